@@ -74,6 +74,7 @@ static int run_sync(long call, int fd) {
 }
 int fsync(int fd) { return run_sync(SYS_fsync, fd); }
 int fdatasync(int fd) { return run_sync(SYS_fdatasync, fd); }
+int syncfs(int fd) { return run_sync(SYS_syncfs, fd); }
 """
 
 os.environ.pop("QRES_STATE", None)
@@ -109,7 +110,7 @@ class Node(Recorder):
             + "".join(
                 f"int {name}(int fd) {{ usleep({pause_ms}000); "
                 f"return (int)syscall(SYS_{name}, fd); }}\n"
-                for name in ("fsync", "fdatasync")
+                for name in ("fsync", "fdatasync", "syncfs")
             )
         )
 

@@ -14,6 +14,7 @@ from pathlib import Path
 INSTANT_SYNC = """
 int fsync(int fd) { return 0 * fd; }
 int fdatasync(int fd) { return 0 * fd; }
+int syncfs(int fd) { return 0 * fd; }
 """
 
 # Maintenance lowers its own priority, and would starve on a loaded machine.

@@ -137,6 +137,11 @@ int output_restart(struct output *output, uint64_t size, struct fault *fault);
  */
 int output_commit(struct output *output, struct fault *fault);
 /*
+ * Instead of a commit: closes a new file without a sync. The caller syncs and
+ * renames or else removes the file at `*temporary`, and frees that path.
+ */
+int output_stage(struct output *output, char **temporary, struct fault *fault);
+/*
  * Undoes an append or a commit, until output_close. If that is impossible, it
  * adds to the reason in `fault` that the file has changed.
  */

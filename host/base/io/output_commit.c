@@ -180,6 +180,24 @@ int output_commit(struct output *output, struct fault *fault) {
     return result;
 }
 
+int output_stage(struct output *output, char **temporary, struct fault *fault) {
+    int file = output->fd;
+
+    if (output->is_broken || output->temporary == NULL) {
+        return fault_set(fault, QRES_E_IO,
+                         "not a regular file, or an earlier write failed");
+    }
+    RETURN_IF_ERROR(output_flush(output, fault));
+    permissions_give(&output->permissions, file, output->spare);
+    output->fd = -1;
+    if (platform_close(file) != 0) {
+        return output_blame(fault, "cannot close");
+    }
+    *temporary = output->temporary;
+    output->temporary = NULL;
+    return QRES_OK;
+}
+
 /* ---- closing ------------------------------------------------------------ */
 
 void output_close(struct output *output) {

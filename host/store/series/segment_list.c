@@ -21,6 +21,7 @@
 #define LIST_TRIES    100
 #define SYNCED_LEVELS 4 /* STATE, archive, STREAM and series */
 #define WRITER_LOCK   "write.lock"
+#define WRITER_BUSY   "the series files are in use"
 
 #define SEGMENT_PATH(directory, segment)                                       \
     STATE_PATH("%s/%08" PRIu32 "-%08" PRIu32 "_%" PRIu64 "-%" PRIu64           \
@@ -488,9 +489,8 @@ int segment_lock(const char *state, const char *stream, const char *name,
 
 int segment_list_lock(struct segment_list *list, const char *state,
                       const char *stream, bool waits, struct fault *fault) {
-    int lock =
-        segment_lock(state, stream, WRITER_LOCK,
-                     waits ? NULL : "the series files are in use", fault);
+    int lock = segment_lock(state, stream, WRITER_LOCK,
+                            waits ? NULL : WRITER_BUSY, fault);
     int result;
 
     *list = (struct segment_list){0};
@@ -501,6 +501,33 @@ int segment_list_lock(struct segment_list *list, const char *state,
     list->is_locked = lock >= 0;
     list->lock = lock;
     return result;
+}
+
+int segment_list_lock_unsynced(struct segment_list *list, const char *state,
+                               const char *stream, bool waits,
+                               struct fault *fault) {
+    const char *path =
+        STATE_PATH(SEGMENT_DIRECTORY "/" WRITER_LOCK, state, stream);
+    int lock = state_file_lock(path, waits ? NULL : WRITER_BUSY, fault);
+    int result;
+
+    *list = (struct segment_list){0};
+    result = lock < 0 ? lock : segment_list_read(list, state, stream, fault);
+    /* A segment may go only when the name that replaces it is durable. */
+    if (result == QRES_OK && list->has_leftovers && folder_sync(path) == 0) {
+        remove_leftovers(list);
+    }
+    list->is_locked = lock >= 0;
+    list->lock = lock;
+    return result;
+}
+
+void segment_list_abandon(struct segment_list *list) {
+    if (list->is_locked) {
+        (void)platform_close(list->lock);
+    }
+    list->is_locked = false;
+    segment_list_free(list);
 }
 
 /* Leaves an empty file whose name has the sequence, and removes older ones. */

@@ -44,6 +44,7 @@ struct segment_writer {
     bool tries_levels;
     struct typed_packer packer;
     struct output out;
+    char **temporary;     /* of segment_stage_file(); or NULL */
     uint32_t group;       /* that is being filled */
     size_t row_count;     /* of that row group, as are the next two */
     size_t key_row_count; /* of the last key */
@@ -434,7 +435,9 @@ int segment_writer_finish(struct segment_writer *writer, uint64_t *size,
         fault, summary_format(&writer->summary, &writer->keys, &writer->note)));
     writer->schema.note = (const char *)writer->note.data;
     RETURN_IF_ERROR(typed_packer_finish(&writer->packer, &counts, fault));
-    RETURN_IF_ERROR(output_commit(&writer->out, fault));
+    RETURN_IF_ERROR(writer->temporary != NULL
+                        ? output_stage(&writer->out, writer->temporary, fault)
+                        : output_commit(&writer->out, fault));
     *size = writer->out.size;
     return QRES_OK;
 }
@@ -452,9 +455,9 @@ void segment_writer_close(struct segment_writer *writer) {
     free(writer);
 }
 
-int segment_write_file(const char *path, const struct series_sources *sources,
+int segment_stage_file(const char *path, const struct series_sources *sources,
                        const struct segment_summary *outline, uint64_t *size,
-                       struct fault *fault) {
+                       char **temporary, struct fault *fault) {
     const struct series_selection all = {.sources = *sources,
                                          .range = ALL_TIME,
                                          .fields = &outline->fields,
@@ -469,12 +472,19 @@ int segment_write_file(const char *path, const struct series_sources *sources,
             (void)segment_writer_put(writer, run, fault);
         }
         if (fault->result == QRES_OK) {
+            writer->temporary = temporary;
             (void)segment_writer_finish(writer, size, fault);
         }
     }
     series_cursor_close(cursor);
     segment_writer_close(writer);
     return fault->result;
+}
+
+int segment_write_file(const char *path, const struct series_sources *sources,
+                       const struct segment_summary *outline, uint64_t *size,
+                       struct fault *fault) {
+    return segment_stage_file(path, sources, outline, size, NULL, fault);
 }
 
 int segment_write(const struct segment_list *list, struct segment *segment,

@@ -84,6 +84,15 @@ int segment_list_forget(struct segment_list *list, struct fault *fault);
  * Writes the list as the manifest. No other process may be changing segments.
  */
 int segment_list_record(const struct segment_list *list, struct fault *fault);
+/*
+ * As segment_list_lock() for an existing directory, which the caller must sync
+ * before it relies on the listed segments or names a new one.
+ */
+int segment_list_lock_unsynced(struct segment_list *list, const char *state,
+                               const char *stream, bool waits,
+                               struct fault *fault);
+/* Frees a list whose names may not be durable, and leaves the manifest. */
+void segment_list_abandon(struct segment_list *list);
 
 /* ==== Series run (series_run.c) =========================================== */
 
@@ -228,7 +237,11 @@ int segment_merge_recent(const char *state, const char *stream,
 int segment_write_file(const char *path, const struct series_sources *sources,
                        const struct segment_summary *outline, uint64_t *size,
                        struct fault *fault);
-/* The same as `segment`, whose size it sets. */
+/* The same, but ends with output_stage() unless `temporary` is NULL. */
+int segment_stage_file(const char *path, const struct series_sources *sources,
+                       const struct segment_summary *outline, uint64_t *size,
+                       char **temporary, struct fault *fault);
+/* Writes them as `segment`, whose size it sets. */
 int segment_write(const struct segment_list *list, struct segment *segment,
                   const struct series_sources *sources,
                   const struct segment_summary *outline, struct fault *fault);

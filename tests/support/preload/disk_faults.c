@@ -337,6 +337,47 @@ int fdatasync(int fd) {
     return fsync(fd);
 }
 
+static void sync_tree(const struct call *call, int parent, const char *name) {
+    const struct dirent *entry;
+    struct stat facts;
+    DIR *names;
+    int fd =
+        openat(parent, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
+
+    if (fd < 0 || fstat(fd, &facts) != 0) {
+        return;
+    }
+    if (!S_ISDIR(facts.st_mode)) {
+        if (S_ISREG(facts.st_mode)) {
+            sync_file(call, fd, facts.st_ino);
+        }
+        (void)close(fd);
+        return;
+    }
+    if (call->error == 0) {
+        sync_directory(fd, facts.st_ino);
+    }
+    names = fdopendir(fd);
+    while ((entry = readdir(names)) != NULL) {
+        if (strcmp(entry->d_name, ".") != 0 &&
+            strcmp(entry->d_name, "..") != 0) {
+            sync_tree(call, fd, entry->d_name);
+        }
+    }
+    (void)closedir(names);
+}
+
+/* One call that syncs, or fails to sync, everything below the root. */
+int syncfs(int fd) {
+    struct call call;
+
+    if (!begin_on_fd(&call, "syncfs", fd)) {
+        return 0;
+    }
+    sync_tree(&call, AT_FDCWD, getenv("DISK_ROOT"));
+    return (int)end_call(&call, 0);
+}
+
 /* ---- names -------------------------------------------------------------- */
 
 int rename(const char *from, const char *to) {

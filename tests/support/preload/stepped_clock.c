@@ -102,6 +102,10 @@ int fdatasync(int fd) {
     return fsync(fd);
 }
 
+int syncfs(int fd) {
+    return fsync(fd);
+}
+
 static int is_lost(void) {
     static unsigned seed;
     const char *loss = getenv("STEPPED_LOSS");
