@@ -106,9 +106,6 @@ static void is_signalled(uv_signal_t *handle, int number) {
         if (!recorder->is_ending) {
             recorder_reload(recorder);
         }
-        if (recorder->is_again) {
-            defer_signals();
-        }
     } else if (recorder->is_again) { /* libuv had already queued it */
         defer_signal(number);
     } else if (number == SIGUSR1) {
@@ -347,6 +344,8 @@ int main(int argc, char **argv) {
         recorder.word_count = argc;
         recorder.words = argv;
         recorder.check_settings = check_settings;
+        recorder.on_reload = defer_signals;
+        recorder.is_stop_deferred = is_stop_deferred;
         recorder.on_finish = close_signals;
         code = options.help || options.version || options.show ||
                        options.tend || options.trust_clock

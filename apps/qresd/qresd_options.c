@@ -108,8 +108,8 @@ static const struct cli_section help_sections[] = {
     {"Tags and timestamps",
      "key by-name time time-zone date-order arrival-time"},
     {"Storage and retention",
-     "state sync keep-days keep-hours-days keep-size max-streams max-series "
-     "separate-databases tend trust-clock"},
+     "state sync acknowledge keep-days keep-hours-days keep-size max-streams "
+     "max-series separate-databases tend trust-clock"},
     {"Detection and alerts", "rule exec notify late-after anomaly-sensitivity "
                              "anomaly-shape predictor watch-days"},
     {"HTTP and dashboard", "http http-hosts dashboard max-body max-rate "

@@ -113,9 +113,11 @@ int row_tail_peek(struct row_tail *tail, const char *path, struct fault *fault);
 /*
  * Makes the collected records of a link durable in the tail, unless they are
  * obsolete. A recorder may hold the tail's lock and log further rows meanwhile.
+ * With `defers_sync`, the caller syncs the tail.
  */
 int row_tail_checkpoint(const char *path, uint64_t link,
-                        const struct qres_buffer *records, struct fault *fault);
+                        const struct qres_buffer *records, bool defers_sync,
+                        struct fault *fault);
 /* Removes the link, so that readers skip the log. No row may depend on it. */
 void row_tail_unlink_log(struct row_tail *tail);
 /*
@@ -407,6 +409,8 @@ void shared_log_close(struct shared_log_writer *log, bool is_checkpointed);
 
 /* Locks a log that no process has locked. Returns its descriptor, or -1. */
 int shared_log_lock(const char *path);
+/* Makes all that can be read from such a log durable; false after an error. */
+bool shared_log_secure(int fd);
 
 /* ==== Tail link (tail_link.c) ============================================= */
 

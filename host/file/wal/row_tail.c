@@ -159,7 +159,12 @@ bool row_tail_has_name(const struct row_tail *tail) {
 
 /* ---- rows in a recorder's log (spec/wal.md 7) --------------------------- */
 
-enum tail_role { TAIL_READER, TAIL_CHECKPOINT, TAIL_OWNER };
+enum tail_role {
+    TAIL_READER,
+    TAIL_CHECKPOINT,
+    TAIL_UNSYNCED_CHECKPOINT,
+    TAIL_OWNER
+};
 
 static uint64_t link_of(const struct row_tail *tail) {
     return tail->fold.size == 0 ? tail->fold.offset : 0;
@@ -188,13 +193,15 @@ static int merge_records(struct row_tail *tail, enum tail_role role,
     if (result == QRES_E_MEMORY) {
         return fault_memory(fault);
     }
-    if (role == TAIL_CHECKPOINT && result == QRES_E_DATA) {
+    if (role != TAIL_READER && role != TAIL_OWNER && result == QRES_E_DATA) {
         return QRES_E_STATE;
     }
     if (role != TAIL_READER && begin != text->size) {
         RETURN_IF_ERROR(write_at(tail, text->data + begin, text->size - begin,
                                  LINE_SIZE + begin, fault));
-        RETURN_IF_ERROR(row_tail_sync(tail, fault));
+        if (role != TAIL_UNSYNCED_CHECKPOINT) {
+            RETURN_IF_ERROR(row_tail_sync(tail, fault));
+        }
         tail->saved = text->size;
     }
     /* A tail that was moved together with the log still needs its link. */
@@ -256,13 +263,15 @@ int row_tail_restore(struct row_tail *tail, struct fault *fault) {
 }
 
 int row_tail_checkpoint(const char *path, uint64_t link,
-                        const struct qres_buffer *records,
+                        const struct qres_buffer *records, bool defers_sync,
                         struct fault *fault) {
     struct row_tail tail;
     int result = open_existing(&tail, path, PLATFORM_READ_WRITE, fault);
 
     if (tail.fd >= 0) {
-        result = merge_locked(&tail, TAIL_CHECKPOINT, link, records, fault);
+        result = merge_locked(
+            &tail, defers_sync ? TAIL_UNSYNCED_CHECKPOINT : TAIL_CHECKPOINT,
+            link, records, fault);
     }
     if (result == QRES_E_STATE) {
         row_tail_close(&tail);

@@ -149,6 +149,19 @@ int shared_log_lock(const char *path) {
     return fd;
 }
 
+/* It rewrites the bytes, because the writer's last sync may have failed. */
+bool shared_log_secure(int fd) {
+    uint8_t page[PAGE];
+    uint64_t at = 0;
+    ptrdiff_t got;
+
+    while ((got = platform_read_at(fd, page, PAGE, at)) > 0 &&
+           file_write_at(fd, page, (size_t)got, at)) {
+        at += (uint64_t)got;
+    }
+    return got == 0 && platform_sync_data(fd) == 0;
+}
+
 static int create_file(struct shared_log_writer *log, const char *state,
                        struct fault *fault) {
     for (unsigned number = 0; number < LOG_COUNT_MAX; number++) {

@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "row_delivery.h"
+
 #include "archive_query.h"
 #include "open_file.h"
 #include "row_time.h"
@@ -261,6 +263,7 @@ int archive_query_open(struct archive_query **query,
                        const char **parameter, struct fault *fault) {
     QRES_ASSERT(request->write != NULL && request->on_damage != NULL);
     QRES_ASSERT(request->from == NULL || request->last_s == 0);
+    (void)row_delivery_sync(request->state, &(struct fault){0});
     *query = malloc(sizeof **query);
     if (*query == NULL) {
         return fault_code(fault, QRES_E_MEMORY);

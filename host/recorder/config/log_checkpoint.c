@@ -20,10 +20,16 @@
 #include "series_log.h"
 #include "series_store.h"
 #include "stream_catalog.h"
+#include "sync_batch.h"
 #include "wall_clock.h"
 
-#define LOGS_OPTION "--checkpoint-logs" /* STATE */
-#define CODE_OPTION "--code" /* PATH SIZE NAMES; the tail is standard input */
+#define LOGS_OPTION  "--checkpoint-logs" /* STATE */
+#define CODE_OPTION  "--code" /* PATH SIZE NAMES; the tail is standard input */
+#define START_OPTION "--recover-logs" /* STATE */
+
+/* With less, deferring a recovery would save little time. */
+#define DEFERRED_STREAMS_MIN 8
+#define DEFERRED_SIZE_MIN    ((size_t)1 << 20)
 
 /* ---- the report --------------------------------------------------------- */
 
@@ -96,6 +102,7 @@ static int add_table_record(void *context,
 
 static void store_tail(const char *state, const char *name,
                        const struct qres_buffer *records,
+                       const struct sync_batch *sync,
                        struct checkpoint_report *report) {
     char *path =
         STATE_PATH("%s/archive/%.*s", state, (int)strcspn(name, " "), name);
@@ -103,8 +110,10 @@ static void store_tail(const char *state, const char *name,
     struct fault fault = {0};
 
     if (link != 0) {
+        bool is_covered = sync_batch_covers(sync, path);
+
         path[recorded_name_size(path)] = '\0';
-        (void)row_tail_checkpoint(path, link, records, &fault);
+        (void)row_tail_checkpoint(path, link, records, is_covered, &fault);
     }
     note_result(report, name, &fault);
 }
@@ -113,18 +122,23 @@ static void store_logged_tables(const char *state,
                                 struct shared_log_selection *selection,
                                 struct checkpoint_report *report) {
     struct logged_tails tails = {0};
+    struct sync_batch sync;
     struct fault fault = {0};
 
     selection->kind = SHARED_LOG_TABLE;
     (void)shared_log_select(state, selection, add_table_record, &tails, &fault);
-    note_result(report, NULL, &fault);
+    sync =
+        sync_batch_open(STATE_PATH("%s/archive", state), tails.records.count);
     for (uint32_t i = 0; i < tails.records.count; i++) {
         if (fault.result == QRES_OK) {
             store_tail(state, (const char *)name_table_at(&tails.names, i).text,
-                       &tails.records.items[i], report);
+                       &tails.records.items[i], &sync, report);
         }
         qres_buffer_free(&tails.records.items[i]);
     }
+    (void)sync_batch_commit(&sync, &fault);
+    note_result(report, NULL, &fault);
+    sync_batch_close(&sync);
     ARRAY_FREE(&tails.records);
     name_table_free(&tails.names);
 }
@@ -226,7 +240,45 @@ static int remove_log(const char *path, const struct fault *damage,
     return QRES_OK;
 }
 
-static void store_logs(const char *state, struct checkpoint_report *report) {
+struct log_survey {
+    struct name_table names;
+    size_t size;
+};
+
+static int survey_record(void *context, const struct shared_log_record *record,
+                         struct fault *fault) {
+    struct log_survey *survey = context;
+
+    survey->size += record->payload.size;
+    return name_table_add(&survey->names, qres_cell_of(record->name)) !=
+                   NAME_NONE
+               ? QRES_OK
+               : fault_memory(fault);
+}
+
+/*
+ * The last commit of a log may be readable without being durable. Sequences,
+ * read positions and forwarding receipts of the new run will rely on it.
+ */
+static bool defer_recovery(const struct claimed_logs *logs) {
+    struct shared_log_selection all = {0};
+    struct log_survey survey = {0};
+    bool can_defer =
+        shared_log_select(logs->state, &all, survey_record, &survey,
+                          &(struct fault){0}) == QRES_OK &&
+        all.damage.result == QRES_OK &&
+        (survey.names.count >= DEFERRED_STREAMS_MIN ||
+         survey.size >= DEFERRED_SIZE_MIN);
+
+    name_table_free(&survey.names);
+    for (size_t i = 0; i < logs->list.count && can_defer; i++) {
+        can_defer = shared_log_secure(logs->list.items[i].lock);
+    }
+    return can_defer;
+}
+
+static void store_logs(const char *state, bool may_defer,
+                       struct checkpoint_report *report) {
     struct claimed_logs logs = {.state = state};
     struct shared_log_selection all = {0};
 
@@ -236,6 +288,10 @@ static void store_logs(const char *state, struct checkpoint_report *report) {
 
         (void)log_gaps_find(state, true, &gaps, &(struct fault){0});
         ARRAY_FREE(&gaps);
+    }
+    if (may_defer && report->fault.result == QRES_OK && defer_recovery(&logs)) {
+        report->is_deferred = release_logs(&logs);
+        return;
     }
     store_logged_tables(state, &all, report);
     store_logged_series(state, &all.damage, report);
@@ -263,7 +319,8 @@ static void store_logs(const char *state, struct checkpoint_report *report) {
 static void run_checkpoint_job(const char *const *arguments, int tail,
                                struct checkpoint_report *report) {
     if (tail < 0) {
-        store_logs(arguments[1], report);
+        store_logs(arguments[1], strcmp(arguments[0], START_OPTION) == 0,
+                   report);
     } else {
         (void)archive_code(arguments[1], tail, strtoull(arguments[2], NULL, 10),
                            arguments[3], &report->fault);
@@ -274,7 +331,8 @@ bool checkpoint_run_child(int argc, char **argv) {
     bool has_tail = argc == 5 && strcmp(argv[1], CODE_OPTION) == 0;
     struct checkpoint_report report = {0};
 
-    if (!has_tail && (argc != 3 || strcmp(argv[1], LOGS_OPTION) != 0)) {
+    if (!has_tail && (argc != 3 || (strcmp(argv[1], LOGS_OPTION) != 0 &&
+                                    strcmp(argv[1], START_OPTION) != 0))) {
         return false;
     }
     (void)wall_clock_set(getenv(WALL_CLOCK_NAME));
@@ -315,14 +373,15 @@ void checkpoint_logs(const char *state, struct checkpoint_report *report) {
     run_apart((const char *[]){LOGS_OPTION, state, NULL}, -1, report);
 }
 
-void checkpoint_unlocked_logs(const char *state,
-                              struct checkpoint_report *report) {
+/* Returns whether the checkpoint was deferred. */
+static bool recover_logs(const char *option, const char *state,
+                         struct checkpoint_report *report) {
     struct claimed_logs logs = {.state = state};
     struct checkpoint_report own = {0};
 
     (void)shared_log_list(state, claim_log, &logs, &(struct fault){0});
     if (release_logs(&logs)) {
-        checkpoint_logs(state, &own);
+        run_apart((const char *[]){option, state, NULL}, -1, &own);
     }
     if (report != NULL) {
         *report = own;
@@ -331,6 +390,16 @@ void checkpoint_unlocked_logs(const char *state,
              "readable, and recovery will be retried",
              own.fault.reason);
     }
+    return own.is_deferred;
+}
+
+void checkpoint_unlocked_logs(const char *state,
+                              struct checkpoint_report *report) {
+    (void)recover_logs(LOGS_OPTION, state, report);
+}
+
+bool checkpoint_begin_recovery(const char *state) {
+    return recover_logs(START_OPTION, state, NULL);
 }
 
 void checkpoint_deleted_log(const char *state, struct shared_log_writer *log) {

@@ -20,6 +20,7 @@ struct checkpoint_report {
     unsigned count; /* 0 unless it failed only for the following streams */
     char names[UNSTORED_COUNT_MAX][STREAM_NAME_SIZE];
     struct fault faults[UNSTORED_COUNT_MAX];
+    bool is_deferred; /* see checkpoint_begin_recovery() */
 };
 
 /* Why rows of a stream may not have been stored, or NULL. */
@@ -34,6 +35,12 @@ void checkpoint_logs(const char *state, struct checkpoint_report *report);
 /* The same, if a log is unlocked. Without `report`, errors are logged. */
 void checkpoint_unlocked_logs(const char *state,
                               struct checkpoint_report *report);
+/*
+ * At the start: recovers small or damaged logs that are unlocked. Other logs
+ * are only made durable, so that new rows can follow theirs. It then returns
+ * true, and the caller runs checkpoint_logs() while it records.
+ */
+bool checkpoint_begin_recovery(const char *state);
 /* Saves the remains of a lost log, records any loss, and closes the log. */
 void checkpoint_deleted_log(const char *state, struct shared_log_writer *log);
 archive_coder checkpoint_compress;

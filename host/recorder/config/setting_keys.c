@@ -177,6 +177,10 @@ uint64_t settings_sync_ms(const struct settings *settings) {
     return setting_interval_ms(settings->sync);
 }
 
+bool settings_acknowledge_early(const struct settings *settings) {
+    return strcmp(settings->acknowledge, "early") == 0;
+}
+
 static bool check_sensitivity(const char *value, char reason[REASON_SIZE]) {
     return strcmp(value, "off") == 0 || anomaly_sensitivity_parse(value) != 0 ||
            refuse_value(reason, "anomaly-sensitivity", value,
@@ -715,6 +719,13 @@ const struct setting_key setting_keys[] = {
      .details =
          "Give it to devices. See "
          "[Tokens](../guides/run-the-recorder.md#allow-remote-clients)."},
+    {"acknowledge", "WHEN", TOPIC_HTTP, TEXT("name"), OF(acknowledge),
+     .choices = "synced early", .initial = "synced", .is_quiet = true,
+     .help = "when to acknowledge HTTP writes: synced (once they are durable) "
+             "or early (before the next periodic sync, which reduces flash "
+             "wear; a crash or power cut loses the last --sync interval)",
+     .details = "See [Reduce flash wear]"
+                "(../concepts/durability.md#reduce-flash-wear)."},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,

@@ -156,6 +156,7 @@ struct settings {
     bool http_read_only; /* and changes nothing */
     bool influx;         /* HTTP accepts InfluxDB writes */
     bool separate_databases;
+    char *acknowledge; /* "synced" or "early" */
     struct mqtt_settings mqtt;
     struct forward_settings forward;
     struct predictor_setting predictors[PREDICTORS_MAX];
@@ -193,6 +194,7 @@ bool settings_take(struct settings *settings, FILE *file, const char *name,
                    char reason[REASON_SIZE]);
 /* The longest time for which rows wait for the disk. */
 uint64_t settings_sync_ms(const struct settings *settings);
+bool settings_acknowledge_early(const struct settings *settings);
 /* Too few to tell who lies: verdicts take ten, and a few to judge. */
 #define SETTINGS_WATCH_LEAST 14
 bool settings_watch_in_vain(const struct settings *settings);

@@ -29,11 +29,47 @@ void recorder_stop(struct recorder *recorder) {
     source_set_close(&recorder->set);
 }
 
+/* A failing stream with rows that exist only in memory, or NULL. */
+static const struct stream *find_unwritten(const struct recorder *recorder) {
+    for (size_t i = 0; i < recorder->set.count; i++) {
+        const struct source *source = &recorder->set.sources[i];
+        const struct stream *stream = &source->stream;
+
+        if (!source->is_replayable && stream->part_count == 0 &&
+            stream_owner(stream)->is_failing &&
+            !stream_has_synced(stream, stream_mark_input(stream))) {
+            return stream;
+        }
+    }
+    return NULL;
+}
+
+/* Returns whether a reload must wait, and logs the start of that wait. */
+static bool postpone_reload(struct recorder *recorder) {
+    const struct stream *stream = find_unwritten(recorder);
+
+    if (stream != NULL && !recorder->is_reload_due) {
+        news("%s: the reload waits until the buffered rows can be written: %s; "
+             "fix that, or restart qresd to discard them",
+             stream->config.name, stream_owner(stream)->failure.reason);
+    }
+    recorder->is_reload_due = stream != NULL;
+    return recorder->is_reload_due;
+}
+
+/* A stop gives up on a failing disk, but a reload alone discards no rows. */
+static bool gives_up_writing(struct recorder *recorder) {
+    return recorder->last_ticks >= LAST_TICKS &&
+           (!recorder->is_again || recorder->is_stop_deferred() ||
+            !postpone_reload(recorder));
+}
+
 /*
  * Settings that are wrong are said, and the old ones hold. Else all ends as
  * ever and the program starts anew: nothing is left of the old settings.
  */
 void recorder_reload(struct recorder *recorder) {
+    recorder->is_reload_due = false;
     for (size_t i = 0; i < recorder->settings.count; i++) {
         const struct source *source = &recorder->set.sources[i];
 
@@ -42,7 +78,8 @@ void recorder_reload(struct recorder *recorder) {
             return;
         }
     }
-    recorder->is_again = recorder->check_settings(recorder);
+    recorder->is_again =
+        recorder->check_settings(recorder) && !postpone_reload(recorder);
     if (recorder->is_again) {
         news("reloading the configuration");
         for (size_t i = 0; i < recorder->settings.count; i++) {
@@ -54,6 +91,15 @@ void recorder_reload(struct recorder *recorder) {
         }
         web_hand_on(recorder->web);
         recorder_stop(recorder);
+        recorder->is_stopped = true;
+        recorder->on_reload();
+    }
+}
+
+static void resume_reload(struct recorder *recorder) {
+    if (recorder->is_reload_due && !recorder->is_ending &&
+        find_unwritten(recorder) == NULL) {
+        recorder_reload(recorder);
     }
 }
 
@@ -233,7 +279,8 @@ static void is_second(uv_timer_t *timer) {
         continuous_timer_tick(&recorder->continuous, &recorder->set);
     }
     share_forecast(recorder, is_behind || is_over);
-    is_done |= recorder->last_ticks >= LAST_TICKS;
+    is_done |= gives_up_writing(recorder);
+    resume_reload(recorder);
     if (!tick_forwarders(recorder, is_done) || !is_done) {
         /* What is left need not wait for a second; a slow disk has its time. */
         (void)uv_timer_start(timer, is_second,

@@ -215,6 +215,7 @@ struct row_inbox {
     struct source_set *set;
     struct inbox_call *calls;
     uv_pipe_t socket;
+    uv_pipe_t early_socket;
     uv_check_t check; /* runs while there are calls */
 };
 
@@ -248,7 +249,8 @@ struct recorder {
     bool is_stopped; /* somebody waits for its end */
     bool is_again;   /* with the settings as they are now */
     bool is_ending;
-    bool is_joining; /* again, once nothing is left of the last time */
+    bool is_reload_due; /* once the buffered rows can be written */
+    bool is_joining;    /* again, once nothing is left of the last time */
     struct membership *membership;     /* or NULL */
     struct mqtt_link *mqtt;            /* or NULL */
     struct web *web;                   /* or NULL */
@@ -257,6 +259,10 @@ struct recorder {
     char **words;
     /* Supplied by the program: are the settings valid if read again now? */
     bool (*check_settings)(const struct recorder *recorder);
+    /* Supplied by the program: a reload has begun. */
+    void (*on_reload)(void);
+    /* Supplied by the program: has a stop been requested since then? */
+    bool (*is_stop_deferred)(void);
     /* Supplied by the program: releases its own handles on the loop. */
     void (*on_finish)(struct recorder *recorder);
 };

@@ -16,8 +16,8 @@
 #include "row_delivery.h"
 
 #define INBOX_BACKLOG 64
-#define OWN_INBOX_PATH(inbox)                                                  \
-    STATE_PATH(INBOX_PATH, (inbox)->set->config.state, (long)getpid())
+#define OWN_INBOX_PATH(inbox, prefix)                                          \
+    STATE_PATH(INBOX_PATH, (inbox)->set->config.state, prefix, (long)getpid())
 
 struct inbox_call {
     uv_pipe_t pipe;
@@ -25,7 +25,8 @@ struct inbox_call {
     struct inbox_call *next;
     struct stream *stream; /* once it has the rows */
     struct stream_mark mark;
-    size_t size; /* received so far */
+    bool awaits_sync; /* of the rows that were acknowledged early */
+    size_t size;      /* received so far */
     uint8_t request[];
 };
 
@@ -46,6 +47,7 @@ static void end_call(struct inbox_call *call, enum inbox_reply reply,
         link = &(*link)->next;
     }
     *link = call->next;
+    call->inbox->set->config.group->waiting_count -= call->awaits_sync;
     uv_close((uv_handle_t *)&call->pipe, on_call_closed);
 }
 
@@ -121,12 +123,29 @@ static void take_call_rows(struct inbox_call *call) {
     row_batch_free(&batch);
 }
 
+/* Meanwhile no more rows are acknowledged early, so the wait ends. */
+static void sync_acknowledged(struct inbox_call *call) {
+    struct group_commit *group = call->inbox->set->config.group;
+    struct fault fault = {0};
+    int result =
+        group_commit_check_acknowledged(group, !call->awaits_sync, &fault);
+
+    group->waiting_count += !call->awaits_sync;
+    call->awaits_sync = true;
+    if (result != QRES_E_STATE) {
+        end_call(call, result == QRES_OK ? INBOX_DONE : INBOX_FAILED,
+                 fault.reason);
+    }
+}
+
 static void advance_call(struct inbox_call *call) {
     struct source_set *set = call->inbox->set;
 
     if (call->request[0] == INBOX_NOTICE) {
         source_deletes_refresh(set);
         end_call(call, INBOX_DONE, "");
+    } else if (call->request[0] == INBOX_SYNC) {
+        sync_acknowledged(call);
     } else if (call->stream == NULL) {
         if (set->is_closed ||
             !(set->config.group->is_crowded || source_set_is_full(set))) {
@@ -201,21 +220,39 @@ static void on_inbox_call(uv_stream_t *socket, int status) {
     (void)uv_check_start(&inbox->check, on_inbox_check);
 }
 
+static int listen_for_calls(struct row_inbox *inbox, uv_pipe_t *socket,
+                            const char *prefix) {
+    int result = listening_local(socket, OWN_INBOX_PATH(inbox, prefix));
+
+    socket->data = inbox;
+    return result != 0
+               ? result
+               : uv_listen((uv_stream_t *)socket, INBOX_BACKLOG, on_inbox_call);
+}
+
 void row_inbox_open(struct row_inbox *inbox, struct source_set *set) {
     int result;
 
     inbox->set = set;
     (void)uv_pipe_init(set->config.hook->loop, &inbox->socket, 0);
+    (void)uv_pipe_init(set->config.hook->loop, &inbox->early_socket, 0);
     (void)uv_check_init(set->config.hook->loop, &inbox->check);
-    inbox->socket.data = inbox->check.data = inbox;
-    result = listening_local(&inbox->socket, OWN_INBOX_PATH(inbox));
-    if (result == 0) {
-        result = uv_listen((uv_stream_t *)&inbox->socket, INBOX_BACKLOG,
-                           on_inbox_call);
-    }
+    inbox->check.data = inbox;
+    result = listen_for_calls(inbox, &inbox->socket, INBOX_PREFIX);
     if (result != 0 && settings_accept_measurements(set->settings)) {
         news("cannot create a socket in %s/run: %s; SELECT INTO cannot write "
              "to the streams of this recorder",
+             set->config.state, uv_strerror(result));
+    }
+    if (!settings_acknowledge_early(set->settings)) {
+        return;
+    }
+    /* Without this socket, a deletion would miss acknowledged rows. */
+    result = listen_for_calls(inbox, &inbox->early_socket, INBOX_EARLY_PREFIX);
+    set->config.group->acknowledges_early = result == 0;
+    if (result != 0) {
+        news("cannot create a socket in %s/run: %s; HTTP writes wait for "
+             "their sync despite acknowledge = early",
              set->config.state, uv_strerror(result));
     }
 }
@@ -227,7 +264,9 @@ void row_inbox_close(struct row_inbox *inbox) {
     while (inbox->calls != NULL) {
         end_call(inbox->calls, INBOX_DECLINED, "");
     }
-    (void)unlink(OWN_INBOX_PATH(inbox));
+    (void)unlink(OWN_INBOX_PATH(inbox, INBOX_PREFIX));
+    (void)unlink(OWN_INBOX_PATH(inbox, INBOX_EARLY_PREFIX));
+    uv_close((uv_handle_t *)&inbox->early_socket, NULL);
     uv_close((uv_handle_t *)&inbox->socket, NULL);
     uv_close((uv_handle_t *)&inbox->check, NULL);
 }

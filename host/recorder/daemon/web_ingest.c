@@ -5,7 +5,8 @@
  * durable before the next one begins. This bounds both the rows in memory and
  * the time for which other requests wait. Writers drop a batch after a 4xx
  * status, so whatever a retry can fix is 503. Importers do not retry, so a
- * large body waits while the log is crowded.
+ * large body waits while the log is crowded. With `acknowledge = early`, small
+ * requests do not wait for their sync.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -250,6 +251,11 @@ static int put_lines(struct web_write *write, struct measurement_input *input,
 
 static void on_slice(uv_timer_t *timer);
 
+/* Large bodies need the backpressure, and their syncs add little wear. */
+static bool skip_sync(const struct web_write *write, struct stream *stream) {
+    return write->body_size <= BULK_SIZE && stream_acknowledge_early(stream);
+}
+
 static void on_wait(uv_timer_t *timer) {
     struct web_write *write = timer->data;
     const struct group_commit *group =
@@ -331,7 +337,9 @@ static void on_slice(uv_timer_t *timer) {
         struct stream *stream = &set->sources[input.targets.items[i]].stream;
         const struct mark mark = {stream, stream_mark_input(stream)};
 
-        (void)fault_code(&fault, ARRAY_PUSH(&write->marks, mark));
+        if (!skip_sync(write, stream)) {
+            (void)fault_code(&fault, ARRAY_PUSH(&write->marks, mark));
+        }
     }
     measurement_input_free(&input);
     if (fault.result != QRES_OK) {
@@ -558,6 +566,11 @@ void web_post(const struct web_call *call) {
     } else if (source->type->post(source, format, body, &write->line_count,
                                   &fault) == QRES_OK) {
         write->is_post = true;
+        write->body_size = body.size;
+        if (skip_sync(write, &source->stream)) {
+            acknowledge(write, false);
+            return;
+        }
         write->marks.items[write->marks.count++] =
             (struct mark){&source->stream, stream_mark_input(&source->stream)};
         advance(write);

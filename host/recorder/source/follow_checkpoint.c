@@ -45,9 +45,11 @@ static uint64_t count_file(const struct source *source,
         return config->journal != NULL ? config->journal->message_count : 0;
     }
     if (strcmp(file->name, STREAM_SERIES_FILE) == 0) {
-        struct checkpoint_report report;
+        struct checkpoint_report report = {0};
 
-        checkpoint_unlocked_logs(config->state, &report);
+        if (!config->group->is_recovering) {
+            checkpoint_unlocked_logs(config->state, &report);
+        }
         if (checkpoint_failure(&report, config->name) != NULL) {
             *fault = report.fault;
             return 0;

@@ -11,6 +11,7 @@
 
 #define PENDING_SIZE_MAX ((size_t)1 << 20) /* waits for the sync interval */
 #define TICK_JITTER_MS   50
+#define SLOW_COMMIT_MS   4000
 #define CHECKPOINT_MS    3600000
 #define RETRY_MS         60000 /* of a checkpoint */
 #define RETRY_MIN_MS     1000  /* if the log is full */
@@ -158,7 +159,8 @@ static void start_checkpoint(struct group_commit *group) {
     }
     checkpoint->work.data = group;
     checkpoint->is_storing =
-        (batch->log.end.number != batch->log.begin.number ||
+        (group->is_recovering ||
+         batch->log.end.number != batch->log.begin.number ||
          batch->loss_number != checkpoint->loss_number ||
          batch->report.fault.result != QRES_OK) &&
         uv_queue_work(group->hook->loop, &checkpoint->work, on_checkpoint_work,
@@ -214,6 +216,7 @@ static void end_checkpoint(struct group_commit *group) {
     checkpoint->is_pinned =
         exclude_unstored(group, is_sealed) && report->count != 0;
     checkpoint->is_running = checkpoint->seals = false;
+    group->is_recovering = false;
     checkpoint->ended_ms = now_ms(group);
     can_release = !has_failed || (report->count != 0 && !checkpoint->is_pinned);
     batch->release = checkpoint->mark;
@@ -304,6 +307,11 @@ static void on_commit_done(uv_work_t *work, int status) {
     for (struct stream *stream = first; stream != NULL;
          stream = stream->turn.next_in_batch) {
         finish_stream(stream);
+    }
+    group->is_failing = false;
+    for (const struct stream *stream = group->streams; stream != NULL;
+         stream = stream->turn.next) {
+        group->is_failing |= stream->is_failing;
     }
     hook_tell_written(group->hook);
     for (struct stream *stream = first; stream != NULL;
@@ -542,13 +550,71 @@ bool stream_is_durable(const struct stream *stream) {
     return stream_is_flushed(stream) && !stream->is_failing;
 }
 
+/* ---- early acknowledgements --------------------------------------------- */
+
+/* Whether the next periodic commit can be expected to take a stream's rows. */
+static bool is_commit_timely(const struct group_commit *group,
+                             const struct stream *stream) {
+    if (group->is_failing || group->is_crowded || group->checkpoint.seals ||
+        stream->is_failing || stream->turn.must_pause ||
+        stream->writer.unstored != NULL || group->compression.data == stream) {
+        return false;
+    }
+    return (stream->is_busy || !stream->writer.is_stalled) &&
+           (!group->is_committing ||
+            now_ms(group) - group->started_ms < SLOW_COMMIT_MS);
+}
+
+/* Only its first commit shows whether a stream can be written at all. */
+bool stream_acknowledge_early(struct stream *stream) {
+    const struct group_commit *group = stream->config.group;
+
+    if (!group->acknowledges_early || stream->stats.durable[STREAM_ROWS] == 0 ||
+        stream->table != NULL || stream->config.journal != NULL ||
+        stream_is_full(stream) || group->waiting_count != 0 ||
+        !is_commit_timely(group, stream)) {
+        return false;
+    }
+    stream->turn.acknowledged = stream_mark_input(stream);
+    return true;
+}
+
+int group_commit_check_acknowledged(struct group_commit *group, bool flushes,
+                                    struct fault *fault) {
+    const struct stream *failing = NULL;
+    bool is_waiting = false;
+
+    for (struct stream *stream = group->streams; stream != NULL;
+         stream = stream->turn.next) {
+        if (stream_has_synced(stream, stream->turn.acknowledged)) {
+            continue;
+        }
+        if (stream->is_failing) {
+            failing = stream;
+        } else if (flushes) {
+            stream_flush(stream);
+        }
+        is_waiting |= !stream->is_failing;
+    }
+    if (is_waiting) {
+        return QRES_E_STATE;
+    }
+    return failing == NULL
+               ? QRES_OK
+               : fault_set(fault, QRES_E_IO, "%.60s: %s", failing->config.name,
+                           failing->failure.reason);
+}
+
 /* ---- life cycle --------------------------------------------------------- */
 
 void group_commit_open(struct group_commit *group) {
     (void)uv_timer_init(group->hook->loop, &group->timer);
     group->timer.data = group;
     group->checkpoint.ended_ms = now_ms(group);
-    checkpoint_unlocked_logs(group->state, NULL);
+    group->is_recovering = checkpoint_begin_recovery(group->state);
+    if (group->is_recovering) {
+        start_checkpoint(group);
+    }
 }
 
 void group_commit_tick(struct group_commit *group) {

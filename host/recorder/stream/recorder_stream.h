@@ -175,6 +175,7 @@ struct stream_turn {
     bool is_paused;
     bool needs_compression;
     bool has_failed_compression;
+    struct stream_mark acknowledged; /* before its sync */
 };
 
 /* Zeroed, and after stream_init(), it is ready for rows. It must not move. */
@@ -306,6 +307,11 @@ void stream_fail(struct stream *stream, const struct fault *fault);
 /* Marks all input so far, and tells whether that has become durable. */
 struct stream_mark stream_mark_input(const struct stream *stream);
 bool stream_has_synced(const struct stream *stream, struct stream_mark mark);
+/*
+ * Whether all input so far may be acknowledged before its sync, which requires
+ * that writing is known to work. If so, the stream notes that it has been.
+ */
+bool stream_acknowledge_early(struct stream *stream);
 /* Whether no row is buffered and the worker is idle. */
 bool stream_is_flushed(const struct stream *stream);
 /* The same, and the last flush succeeded. Also valid after stream_close(). */
@@ -401,13 +407,24 @@ struct group_commit {
 
     struct log_checkpoint checkpoint;
     bool has_checkpoint_ended; /* since the last commit started */
-    bool is_crowded; /* bulk input must wait for the running checkpoint */
+    bool is_crowded;    /* bulk input must wait for the running checkpoint */
+    bool is_recovering; /* it has logs of a crash, which are durable by now */
+
+    bool acknowledges_early; /* set once readers can request a sync */
+    bool is_failing;         /* some stream was, after the last commit */
+    unsigned waiting_count;  /* of readers that await acknowledged rows */
 };
 
-/* Recovers the logs of recorders that crashed. The log is created on demand. */
+/* Starts to recover the logs of crashes. Its own log is created on demand. */
 void group_commit_open(struct group_commit *group);
 /* Once a second: starts a checkpoint if one is due. */
 void group_commit_tick(struct group_commit *group);
+/*
+ * Returns 0 if the rows that were acknowledged early are durable, QRES_E_STATE
+ * while some are waiting, or else QRES_E_IO. With `flushes`, starts their sync.
+ */
+int group_commit_check_acknowledged(struct group_commit *group, bool flushes,
+                                    struct fault *fault);
 /* Starts no more work, so that the event loop can end. */
 void group_commit_stop(struct group_commit *group);
 /* After all streams are closed: checkpoints and removes the log. */

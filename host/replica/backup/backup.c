@@ -17,6 +17,7 @@
 #include "file_wal.h"
 #include "input.h"
 #include "replica_backup_private.h"
+#include "row_delivery.h"
 #include "segment_list.h"
 #include "wall_clock.h"
 
@@ -324,6 +325,8 @@ static int create_backup(struct backup_job *job) {
 
 int backup_create(const struct backup_request *request,
                   struct backup_report *report, struct fault *fault) {
+    /* A failing disk must not prevent the backup of what it has. */
+    (void)row_delivery_sync(request->state, &(struct fault){0});
     RETURN_IF_ERROR(run_backup_job(create_backup, request, report, fault));
     if (report->is_committed) {
         record_backup_time(request->state, report->time_s);

@@ -45,9 +45,13 @@ static bool send_to_inbox(int fd, struct qres_cell rest) {
 }
 
 /* Removes the socket of a recorder that has crashed. */
-static int connect_inbox(const char *state, long pid, time_t timeout_s) {
-    const struct timeval timeout = {.tv_sec = timeout_s};
-    const char *path = STATE_PATH(INBOX_PATH, state, pid);
+static int connect_inbox(const char *state, long pid, enum inbox_request kind) {
+    const struct timeval timeout = {
+        .tv_sec = kind == INBOX_NOTICE || kind == INBOX_SYNC ? NOTICE_TIMEOUT_S
+                                                             : ROWS_TIMEOUT_S};
+    const char *path =
+        STATE_PATH(INBOX_PATH, state,
+                   kind == INBOX_SYNC ? INBOX_EARLY_PREFIX : INBOX_PREFIX, pid);
     int fd = status_socket_connect(path, false);
 
     if (fd >= 0) {
@@ -65,8 +69,7 @@ static int connect_inbox(const char *state, long pid, time_t timeout_s) {
 static enum inbox_reply ask_inbox(const char *state, long pid,
                                   enum inbox_request kind,
                                   struct qres_cell body, struct fault *fault) {
-    int fd = connect_inbox(
-        state, pid, kind == INBOX_NOTICE ? NOTICE_TIMEOUT_S : ROWS_TIMEOUT_S);
+    int fd = connect_inbox(state, pid, kind);
     uint8_t head[INBOX_HEAD_SIZE] = {(uint8_t)kind};
     char reply[2 + sizeof fault->reason] = {INBOX_DECLINED};
     ssize_t got = -1;
@@ -97,12 +100,12 @@ static enum inbox_reply ask_inbox(const char *state, long pid,
 }
 
 /* The process ID of the next recorder; 0 at the end. */
-static long next_inbox(struct dir_list *sockets) {
+static long next_inbox(struct dir_list *sockets, const char *prefix) {
     const char *name;
 
     while ((name = dir_list_next(sockets)) != NULL) {
-        if (strncmp(name, INBOX_PREFIX, strlen(INBOX_PREFIX)) == 0) {
-            return strtol(name + strlen(INBOX_PREFIX), NULL, 10);
+        if (strncmp(name, prefix, strlen(prefix)) == 0) {
+            return strtol(name + strlen(prefix), NULL, 10);
         }
     }
     return 0;
@@ -121,7 +124,7 @@ static enum inbox_reply offer_rows(const char *state, struct qres_cell body,
 
     (void)dir_list_open(&sockets, STATE_PATH("%s/run", state));
     while ((reply == INBOX_DECLINED || reply == INBOX_CLAIMED) &&
-           (pid = next_inbox(&sockets)) > 0) {
+           (pid = next_inbox(&sockets, INBOX_PREFIX)) > 0) {
         enum inbox_reply next = ask_inbox(state, pid, INBOX_ROWS, body, fault);
 
         reply = next == INBOX_DECLINED ? reply : next;
@@ -137,11 +140,23 @@ void row_delivery_notify(const char *state) {
     long pid;
 
     (void)dir_list_open(&sockets, STATE_PATH("%s/run", state));
-    while ((pid = next_inbox(&sockets)) > 0) {
+    while ((pid = next_inbox(&sockets, INBOX_PREFIX)) > 0) {
         (void)ask_inbox(state, pid, INBOX_NOTICE, qres_cell_of(""),
                         &(struct fault){0});
     }
     dir_list_close(&sockets);
+}
+
+int row_delivery_sync(const char *state, struct fault *fault) {
+    struct dir_list sockets;
+    long pid;
+
+    (void)dir_list_open(&sockets, STATE_PATH("%s/run", state));
+    while ((pid = next_inbox(&sockets, INBOX_EARLY_PREFIX)) > 0) {
+        (void)ask_inbox(state, pid, INBOX_SYNC, qres_cell_of(""), fault);
+    }
+    dir_list_close(&sockets);
+    return fault->result;
 }
 
 /* ---- without a recorder ------------------------------------------------- */

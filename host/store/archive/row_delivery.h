@@ -13,13 +13,15 @@
 #include "series_store.h"
 #include "state_paths.h"
 
-#define INBOX_PREFIX    ".rows-"
-#define INBOX_PATH      "%s/run/" INBOX_PREFIX "%ld"
-#define INBOX_HEAD_SIZE 5 /* the kind of request, and the size of its body */
-#define INBOX_BODY_MAX  (STREAM_NAME_SIZE + SHARED_LOG_PAYLOAD_MAX)
+#define INBOX_PREFIX       ".rows-"
+#define INBOX_EARLY_PREFIX ".early-"      /* only with early acknowledgements */
+#define INBOX_PATH         "%s/run/%s%ld" /* state, prefix and process ID */
+#define INBOX_HEAD_SIZE    5 /* the kind of request, and the size of its body */
+#define INBOX_BODY_MAX     (STREAM_NAME_SIZE + SHARED_LOG_PAYLOAD_MAX)
 
 enum inbox_request {
     INBOX_NOTICE = 'n',
+    INBOX_SYNC = 's',
     INBOX_ROWS = 'r',
     INBOX_CHILD_ROWS = 'c' /* from a child process of that recorder */
 };
@@ -56,5 +58,10 @@ int row_delivery_close(struct row_delivery *delivery, struct fault *fault);
 
 /* Waits briefly until the running recorders have noticed a changed state. */
 void row_delivery_notify(const char *state);
+/*
+ * Waits briefly until they have synced the rows that they acknowledged early.
+ * Returns 0, or QRES_E_IO if some of those rows are not in the files.
+ */
+int row_delivery_sync(const char *state, struct fault *fault);
 
 #endif
