@@ -67,6 +67,18 @@ static int read_source(struct stream_snapshot *snapshot,
     return result;
 }
 
+/* Without fields, the keys of a segment serve as well as its rollup. */
+static int read_snapshot_series(struct stream_snapshot *snapshot,
+                                struct read_plan plan) {
+    if (plan.request->fields->count == 0) {
+        plan.hours = NO_SPAN;
+    } else if (!ns_range_is_empty(plan.hours)) {
+        RETURN_IF_ERROR(
+            stream_snapshot_open_rollups(snapshot, plan.request->control));
+    }
+    return read_source(snapshot, NULL, plan);
+}
+
 static int read_unordered(struct stream_snapshot *snapshots, size_t count,
                           struct read_plan plan) {
     for (size_t k = 0; k < count; k++) {
@@ -76,7 +88,7 @@ static int read_unordered(struct stream_snapshot *snapshots, size_t count,
             RETURN_IF_ERROR(
                 read_source(snapshot, &snapshot->files.items[i], plan));
         }
-        RETURN_IF_ERROR(read_source(snapshot, NULL, plan));
+        RETURN_IF_ERROR(read_snapshot_series(snapshot, plan));
     }
     return QRES_OK;
 }

@@ -14,7 +14,6 @@
 
 struct snapshot_opening {
     struct stream_snapshot *snapshot;
-    struct rollup_list rollups;
     struct query_control *control;
     struct fault *fault;
 };
@@ -29,31 +28,28 @@ static struct ns_range times_of(const struct rollup_file *name) {
 }
 
 /* A damaged rollup is ignored, because its source has the rows. */
-static bool open_rollup(struct snapshot_opening *opening,
+static bool open_rollup(struct stream_snapshot *snapshot,
                         struct segment_reader *reader,
                         const struct rollup_file *source) {
-    const char *directory = opening->rollups.directory;
+    const char *directory = snapshot->rollup_files.directory;
     const struct rollup_file *file =
-        rollup_list_match(&opening->rollups, source);
+        rollup_list_match(&snapshot->rollup_files, source);
 
     return file != NULL && file->size != 0 &&
            rollup_is_intact(directory, file) &&
-           series_snapshot_pin(&opening->snapshot->series, reader,
+           series_snapshot_pin(&snapshot->series, reader,
                                rollup_path(directory, file),
                                &(struct fault){0}) == QRES_OK;
 }
 
-static int add_snapshot_segment(struct snapshot_opening *opening,
-                                size_t index) {
-    struct stream_snapshot *snapshot = opening->snapshot;
+static void add_segment_rollup(struct stream_snapshot *snapshot, size_t index) {
     const struct series_snapshot *series = &snapshot->series;
     const struct segment_reader *reader = &series->sources.readers[index];
     const struct rollup_file name =
         rollup_of_segment(&series->list, series->places[index]);
     struct segment_reader rollup = {0};
 
-    time_ranges_add(&snapshot->times, segment_times(reader));
-    if (!open_rollup(opening, &rollup, &name) ||
+    if (!open_rollup(snapshot, &rollup, &name) ||
         rollup.summary.row_count >
             reader->summary.row_count / ROWS_PER_HOUR_MIN ||
         ARRAY_INSERT(&snapshot->rollups, 0, rollup) != QRES_OK) {
@@ -61,7 +57,19 @@ static int add_snapshot_segment(struct snapshot_opening *opening,
         time_ranges_add(&snapshot->row_hours,
                         ns_range_outer_hours(segment_times(reader)));
     }
-    return query_control_check(opening->control);
+}
+
+int stream_snapshot_open_rollups(struct stream_snapshot *snapshot,
+                                 struct query_control *control) {
+    if (snapshot->has_rollups) {
+        return QRES_OK;
+    }
+    for (size_t i = snapshot->series.sources.count; i-- > 0;) {
+        add_segment_rollup(snapshot, i);
+        RETURN_IF_ERROR(query_control_check(control));
+    }
+    snapshot->has_rollups = true;
+    return QRES_OK;
 }
 
 /* Either a day file or a rollup of expired rows. */
@@ -78,14 +86,15 @@ static int add_snapshot_file(struct snapshot_opening *opening, const char *path,
     file = &snapshot->files.items[snapshot->files.count - 1];
     file->path = path;
     if (path == NULL &&
-        series_snapshot_pin(&snapshot->series, &file->rollup,
-                            rollup_path(opening->rollups.directory, &name),
-                            &damage) != QRES_OK) {
+        series_snapshot_pin(
+            &snapshot->series, &file->rollup,
+            rollup_path(snapshot->rollup_files.directory, &name),
+            &damage) != QRES_OK) {
         snapshot->files.count--;
         return query_control_skip(opening->control, &damage);
     }
     if (path == NULL ||
-        (open_rollup(opening, &file->rollup, &name) && !has_tail)) {
+        (open_rollup(snapshot, &file->rollup, &name) && !has_tail)) {
         file->times = ns_range_outer_hours(segment_times(&file->rollup));
         RETURN_IF_ERROR(hour_rollup_fields(&file->rollup, &snapshot->schema));
     } else {
@@ -120,25 +129,31 @@ static void add_logged_hours(struct stream_snapshot *snapshot) {
         hours, true);
 }
 
-static int add_snapshot_series(struct snapshot_opening *opening) {
-    struct stream_snapshot *snapshot = opening->snapshot;
+static void add_snapshot_series(struct stream_snapshot *snapshot) {
+    const struct series_snapshot *series = &snapshot->series;
 
     add_logged_hours(snapshot);
-    for (size_t i = snapshot->series.sources.count; i-- > 0;) {
-        RETURN_IF_ERROR(add_snapshot_segment(opening, i));
+    for (size_t i = 0; i < series->sources.count; i++) {
+        const struct segment *segment =
+            &series->list.segments[series->places[i]];
+        const struct rollup_file any_version = {
+            .first_day = segment->first_day,
+            .last_day = segment->last_day,
+            .first_sequence = segment->first_sequence,
+            .end_sequence = segment->end_sequence};
+
+        time_ranges_add(&snapshot->times,
+                        segment_times(&series->sources.readers[i]));
+        /* A rollup does not count as retained while its rows exist. */
+        (void)rollup_list_match(&snapshot->rollup_files, &any_version);
     }
-    return QRES_OK;
 }
 
 void stream_snapshot_add_rollups(struct stream_snapshot *snapshot,
                                  const char *state, const char *stream) {
-    struct query_control control = {0};
-    struct snapshot_opening opening = {.snapshot = snapshot,
-                                       .control = &control};
-
-    (void)rollup_list_read(&opening.rollups, state, stream, &control.fault);
-    (void)add_snapshot_series(&opening); /* it has no time limit */
-    rollup_list_free(&opening.rollups);
+    (void)rollup_list_read(&snapshot->rollup_files, state, stream,
+                           &(struct fault){0});
+    add_snapshot_series(snapshot);
 }
 
 static int list_files(struct snapshot_opening *opening,
@@ -168,21 +183,22 @@ static int list_files(struct snapshot_opening *opening,
         RETURN_IF_ERROR(query_control_skip(opening->control,
                                            &snapshot->series.damage.items[i]));
     }
-    RETURN_IF_ERROR(rollup_list_read(&opening->rollups, state, stream, fault));
+    RETURN_IF_ERROR(
+        rollup_list_read(&snapshot->rollup_files, state, stream, fault));
     return query_time_zone(&snapshot->zone, state, stream, fault);
 }
 
 static int open_files(struct snapshot_opening *opening, struct ns_range range) {
     struct stream_snapshot *snapshot = opening->snapshot;
 
-    RETURN_IF_ERROR(add_snapshot_series(opening));
+    add_snapshot_series(snapshot);
     snapshot->span = time_ranges_span(&snapshot->times);
     for (size_t i = 0; i < snapshot->paths.count; i++) {
         RETURN_IF_ERROR(
             add_snapshot_file(opening, snapshot->paths.paths[i], NULL));
     }
-    for (size_t i = 0; i < opening->rollups.count; i++) {
-        const struct rollup_file *file = &opening->rollups.files[i];
+    for (size_t i = 0; i < snapshot->rollup_files.count; i++) {
+        const struct rollup_file *file = &snapshot->rollup_files.files[i];
 
         if (rollup_is_retained(file) &&
             !ns_range_is_empty(ns_range_clip(times_of(file), range))) {
@@ -245,7 +261,6 @@ int stream_snapshot_open_as(struct stream_snapshot *snapshot,
         if (result == QRES_OK) {
             result = open_files(&opening, request.range);
         }
-        rollup_list_free(&opening.rollups);
     }
     if (result == QRES_OK) {
         result = report_losses(&snapshot->series, request.state, request.stream,
@@ -262,6 +277,7 @@ void stream_snapshot_close(struct stream_snapshot *snapshot) {
         segment_reader_free(&snapshot->files.items[i].rollup);
     }
     ARRAY_FREE(&snapshot->rollups);
+    rollup_list_free(&snapshot->rollup_files);
     ARRAY_FREE(&snapshot->files);
     summary_free(&snapshot->schema);
     time_ranges_free(&snapshot->times);

@@ -11,6 +11,7 @@
 #include <stddef.h>
 
 #include "day_files.h"
+#include "rollup_list.h"
 #include "row_sink.h"
 #include "series_snapshot.h"
 
@@ -28,6 +29,8 @@ struct stream_snapshot {
     struct time_ranges times;      /* includes those of all rows */
     struct ns_range span;          /* and of all rollups */
     struct series_snapshot series;
+    struct rollup_list rollup_files;
+    bool has_rollups;                     /* the next two are complete */
     ARRAY(struct segment_reader) rollups; /* of some of its segments */
     struct time_ranges row_hours;      /* that the log or the others overlap */
     ARRAY(struct snapshot_file) files; /* those of `paths` first */
@@ -56,6 +59,9 @@ int stream_snapshot_open_as(struct stream_snapshot *snapshot,
  */
 void stream_snapshot_add_rollups(struct stream_snapshot *snapshot,
                                  const char *state, const char *stream);
+/* Opens the rollups of the segments. The first read that uses them calls it. */
+int stream_snapshot_open_rollups(struct stream_snapshot *snapshot,
+                                 struct query_control *control);
 /* Reads all or part of that range. Only ROWS_UNORDERED can use rollups. */
 int stream_snapshot_read(struct stream_snapshot *snapshot,
                          struct ns_range range, enum read_order order,
