@@ -5,6 +5,7 @@
  */
 #include "query_influxql_private.h"
 #include "row_delivery.h"
+#include "space_reserve.h"
 
 static void run_select(struct iql_query *query, struct iql_statement *statement,
                        struct iql_output *output) {
@@ -83,7 +84,13 @@ static void run_statement(struct iql_query *query,
         iql_warn(query, "%s was skipped; it requires POST and write access",
                  statement->form->keywords);
     } else if (iql_check(query, query_control_check(&query->control))) {
+        const struct space_loan loan =
+            statement->access == IQL_CHANGES && statement->kind != IQL_SELECT
+                ? space_reserve_borrow(query->request->state)
+                : (struct space_loan){.file = -1};
+
         statement->form->run(query, statement, output);
+        space_reserve_return(loan);
     }
     /* The next statement sees the change, and gets its own warnings. */
     if (statement->access != IQL_READS || query->warnings.count != 0) {

@@ -21,6 +21,7 @@
 #include "series_store.h"
 #include "stream_catalog.h"
 #include "sync_batch.h"
+#include "space_reserve.h"
 #include "wall_clock.h"
 
 #define LOGS_OPTION  "--checkpoint-logs" /* STATE */

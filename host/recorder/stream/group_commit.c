@@ -7,6 +7,7 @@
 #include "recorder_stream_private.h"
 
 #include "rule_set.h"
+#include "space_reserve.h"
 #include "wall_clock.h"
 
 #define PENDING_SIZE_MAX ((size_t)1 << 20) /* waits for the sync interval */
@@ -514,6 +515,11 @@ void group_commit_note(struct stream *stream, size_t size) {
 void stream_flush(struct stream *stream) {
     struct stream *owner = stream->table != NULL ? stream->table : stream;
 
+    /* Waiting rows would take the space that a deletion has just released. */
+    if (owner->is_failing && !owner->turn.must_pause &&
+        space_reserve_is_borrowed(owner->config.state)) {
+        return;
+    }
     if (!stream->config.is_test &&
         (has_pending(owner) || (owner->is_failing && !owner->is_recovering))) {
         enlist(owner)->turn.is_urgent = true;
@@ -521,8 +527,27 @@ void stream_flush(struct stream *stream) {
     }
 }
 
+/* A read position can only be saved once all rows before it are stored. */
+static bool can_pause_without_commit(const struct stream *stream) {
+    for (const struct stream *each = stream; each != NULL;
+         each = each->next_part) {
+        if (each->config.checkpoint != NULL) {
+            return false;
+        }
+    }
+    return !stream->is_busy && !stream_writer_has_staged(stream);
+}
+
 void stream_pause(struct stream *stream, bool must_pause) {
     stream->turn.must_pause = must_pause;
+    /* On a full disk, its rows can be committed only after the deletion. */
+    if (must_pause && stream->is_failing && can_pause_without_commit(stream)) {
+        for (struct stream_archive *slot = stream->writer.archives;
+             slot != NULL; slot = slot->next) {
+            archive_leave(&slot->archive);
+        }
+        stream->turn.is_paused = true;
+    }
     if (must_pause != stream->turn.is_paused) {
         stream->turn.is_paused = false;
         enlist(stream)->turn.is_urgent = true;

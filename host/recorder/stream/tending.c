@@ -18,6 +18,7 @@
 #include "segment_file.h"
 #include "sensor_review.h"
 #include "settings.h"
+#include "space_reserve.h"
 #include "wall_clock.h"
 
 #define FIRST_MS  3000
@@ -254,8 +255,15 @@ static void purge_deleted_rows(const struct upkeep *upkeep,
                                const char *stream) {
     struct fault fault = {0};
 
-    if (segment_purge_stream(upkeep->state, stream, UINT64_MAX, &fault) !=
-        QRES_OK) {
+    if (segment_purge_stream(upkeep->state, stream, UINT64_MAX, &fault) ==
+        QRES_E_IO) {
+        const struct space_loan loan = space_reserve_borrow(upkeep->state);
+
+        fault = (struct fault){0};
+        (void)segment_purge_stream(upkeep->state, stream, UINT64_MAX, &fault);
+        space_reserve_return(loan);
+    }
+    if (fault.result != QRES_OK) {
         news("%s: cannot free the space of deleted rows: %s; will retry in an "
              "hour",
              stream, fault.reason);
@@ -392,6 +400,7 @@ int tend(const struct settings *settings, const char *state) {
     }
     (void)database_catalog_read(&upkeep.databases, state, &(struct fault){0});
     visit_streams(&upkeep, compact_series);
+    space_reserve_grow(state, getenv(VERDICT_ALERTS_VARIABLE) != NULL);
     limit_rollups(&upkeep);
     visit_streams(&upkeep, update_rollups);
     database_catalog_free(&upkeep.databases);
