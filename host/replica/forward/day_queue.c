@@ -16,7 +16,8 @@
 /* A row without a timestamp has that of the row before it. */
 #define CONTEXT_ROW_COUNT 256
 
-#define CUT_COUNT_SHIFT 33 /* in a fingerprint */
+#define CUT_COUNT_SHIFT  33 /* in a fingerprint */
+#define DAY_POSITION_MAX (UINT64_C(1) << 48)
 
 /* Sets the end and the fingerprint, unless the file has no rows. */
 static void identify(struct day_file *file, struct day_cuts *cuts,
@@ -41,23 +42,76 @@ static void identify(struct day_file *file, struct day_cuts *cuts,
     qres_buffer_free(&before.bytes);
 }
 
+/* The current number of a position of the mark; 0 if that was another file. */
+static uint64_t number_after_cuts(const struct day_cuts *cuts,
+                                  uint64_t fingerprint, uint64_t position) {
+    return day_cuts_move(cuts, (unsigned)(fingerprint >> CUT_COUNT_SHIFT),
+                         (uint32_t)(fingerprint - 1), position);
+}
+
+static bool was_cut_since(const struct day_cuts *cuts, uint64_t fingerprint) {
+    return number_after_cuts(cuts, fingerprint, DAY_POSITION_MAX) != 0;
+}
+
+/* The inverse: the position of a current row, which is at least `position`. */
+static uint64_t position_before_cuts(const struct day_cuts *cuts,
+                                     uint64_t fingerprint, uint64_t number,
+                                     uint64_t position) {
+    for (uint64_t step = 1; step != 0 && position < DAY_POSITION_MAX;) {
+        if (number_after_cuts(cuts, fingerprint, position + step) <= number) {
+            position += step;
+            step *= 2;
+        } else {
+            step /= 2;
+        }
+    }
+    return position;
+}
+
+/*
+ * The receiver may have rows beyond the mark, and recognises them only by their
+ * epoch and position. So the epoch is completed with the numbers it began with.
+ */
+static bool keep_epoch_after_cuts(struct queue_mark *mark,
+                                  const struct day_cuts *cuts,
+                                  uint64_t row_count) {
+    uint64_t end;
+
+    if (mark->epoch == 0 || !was_cut_since(cuts, mark->fingerprint)) {
+        return false;
+    }
+    end = position_before_cuts(cuts, mark->fingerprint, row_count, 0);
+    if (end < mark->end || end == mark->position) {
+        return false;
+    }
+    mark->end = end;
+    mark->limit = mark->limit != 0 ? mark->limit : end;
+    mark->stamp = 0;
+    return true;
+}
+
 int day_queue_survey(const char *path, struct queue_mark *mark,
                      struct fault *fault) {
     struct queue_mark found = {.stamp = forward_day_stamp(path)};
     struct day_file file = {.path = path};
     struct day_cuts cuts = {0};
+    bool keeps_epoch;
 
     if (found.stamp != 0 && found.stamp == mark->stamp) {
         return QRES_OK;
     }
     identify(&file, &cuts, &found);
+    keeps_epoch = file.damage.result == QRES_OK &&
+                  keep_epoch_after_cuts(mark, &cuts, found.end);
     found.position =
-        day_cuts_move(&cuts, (unsigned)(mark->fingerprint >> CUT_COUNT_SHIFT),
-                      (uint32_t)(mark->fingerprint - 1), mark->position);
+        number_after_cuts(&cuts, mark->fingerprint, mark->position);
     found.position = found.position <= found.end ? found.position : 0;
     qres_buffer_free(&cuts.bytes);
     day_file_free(&file);
     RETURN_IF_ERROR(day_file_report(&file, fault));
+    if (keeps_epoch) {
+        return QRES_OK;
+    }
     if (found.fingerprint != mark->fingerprint) {
         *mark = found;
         return QRES_OK;
@@ -176,16 +230,11 @@ static int read_day_rows(struct day_read *read, uint64_t first) {
     return read->file.damage.result;
 }
 
-/* Errors become the damage of the file. */
-static void read_file(struct day_read *read, uint64_t fingerprint) {
+/* `row_count` is 0 if it is another file. Errors become its damage. */
+static void read_day_window(struct day_read *read, uint64_t row_count) {
     struct day_file *file = &read->file;
-    struct queue_mark found = {0};
-    struct day_cuts cuts = {0};
 
-    query_clock_start(&read->clock, file->zone, query_time_day(file->path));
-    identify(file, &cuts, &found);
-    qres_buffer_free(&cuts.bytes);
-    if (found.fingerprint != fingerprint || found.end < read->window->end) {
+    if (row_count < read->window->end) {
         (void)fault_set(&file->damage, QRES_E_FOUND,
                         "it was deleted or replaced");
     } else if (day_file_describe(file, true) &&
@@ -193,6 +242,45 @@ static void read_file(struct day_read *read, uint64_t fingerprint) {
                queue_is_damage(read_day_rows(read, find_first_needed(read)))) {
         (void)read_day_rows(read, read->window->first);
     }
+}
+
+/* The same for a window whose positions precede some cuts. */
+static void read_cut_window(struct day_read *read, uint64_t row_count,
+                            const struct day_cuts *cuts, uint64_t fingerprint) {
+    struct forward_window *window = read->window;
+    const uint64_t first = window->first;
+    const uint64_t end = window->end;
+    uint64_t position = first;
+
+    window->first = number_after_cuts(cuts, fingerprint, first);
+    window->end = number_after_cuts(cuts, fingerprint, end);
+    if (window->first < window->end) {
+        read_day_window(read, row_count);
+    }
+    for (size_t i = 0; i < window->rows.set.rows.count; i++) {
+        struct set_row *row = &window->rows.set.rows.items[i];
+
+        row->revision = position =
+            position_before_cuts(cuts, fingerprint, row->revision, position);
+    }
+    position = position_before_cuts(cuts, fingerprint, window->end, position);
+    window->first = first;
+    window->end = position < end ? position : end;
+}
+
+static void read_file(struct day_read *read, uint64_t fingerprint) {
+    struct day_file *file = &read->file;
+    struct queue_mark found = {0};
+    struct day_cuts cuts = {0};
+
+    query_clock_start(&read->clock, file->zone, query_time_day(file->path));
+    identify(file, &cuts, &found);
+    if (file->damage.result == QRES_OK && was_cut_since(&cuts, fingerprint)) {
+        read_cut_window(read, found.end, &cuts, fingerprint);
+    } else {
+        read_day_window(read, found.fingerprint == fingerprint ? found.end : 0);
+    }
+    qres_buffer_free(&cuts.bytes);
 }
 
 int day_queue_read(const char *state, const char *stream, const char *path,

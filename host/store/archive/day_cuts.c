@@ -24,7 +24,7 @@ static uint64_t count_kept_rows(struct qres_reader *in, uint64_t position) {
         kept += i % 2 == 0 ? run : 0;
         position -= run;
     }
-    return kept;
+    return kept + position; /* later rows follow the last run */
 }
 
 int day_cuts_read(struct day_cuts *cuts, const char *path,
