@@ -372,6 +372,48 @@ def a_followed_table_is_neither_repeated_nor_skipped(node):
     hub.stop()
 
 
+def a_cut_and_a_crash_repeat_no_forwarded_rows(node):
+    hub = Site(node, "hub").start()
+    edge = Site(node, "edge", "--stdin", "x", *QUIET, *forward(hub.url)).start()
+    state = edge.node.state
+    edge.process.write("time,n\n" + table_rows(0, 50))
+    hub.expect(range(50), stream="x")
+    hub.stop()
+    edge.process.write(table_rows(50, 60))
+    node.wait_for(lambda: 59 in numbers(state, "x"))
+    for first, last in ((7, 7), (0, 1), (48, 52), (59, 59)):
+        run(state, f"DELETE WHERE {between(PAST_S + first, PAST_S + last)}")
+    hub.start()
+    for end in (61, 62):
+        edge.kill()
+        edge.start().process.write("time,n\n" + table_rows(end - 1, end))
+        hub.expect([*range(50), *range(53, 59), *range(60, end)], stream="x")
+    edge.wait(backlog=0)
+    edge.stop()
+    hub.stop()
+
+
+def a_split_hour_is_summarised_again(node):
+    def text(minutes):
+        rows = (
+            f"{stamp(PAST_S + 60 * i)},{i},{-9999 if i == 90 else 20.5 + i % 7}\n"
+            for i in minutes
+        )
+        return 'time,n,"a, b"\n' + "".join(rows)
+
+    process = node.start("--stdin", "x", *QUIET)
+    process.write(text(range(300)))
+    node.wait_for(lambda: node.has_safe("x", 300))
+    # No row; one row; parts of two hours; and the hour that is still open.
+    for first, last in ((1, 2), (3660, 3660), (170 * 60, 190 * 60), (299 * 60,) * 2):
+        run(node.state, f"DELETE WHERE {between(PAST_S + first, PAST_S + last)}")
+    assert node.end(process) == 0
+    kept = text([*range(61), *range(62, 170), *range(191, 299)])
+    assert node.end(node.start("--stdin", "y", *QUIET), kept) == 0
+    assert column(node, "x.hours", "readings")[::2] == ["60", "59", "50", "49", "59"]
+    assert table(node, "x.hours") == table(node, "y.hours")
+
+
 def check_faults(node, stream, text, after):
     before = numbers(node.state, stream)
     ignore = shutil.ignore_patterns("run")
@@ -425,6 +467,8 @@ if __name__ == "__main__":
                 dropping_frees_limits,
                 a_dropped_series_leaves_no_names_or_alerts,
                 a_followed_table_is_neither_repeated_nor_skipped,
+                a_cut_and_a_crash_repeat_no_forwarded_rows,
+                a_split_hour_is_summarised_again,
                 faults_in_series,
                 faults_in_day_files,
             ]

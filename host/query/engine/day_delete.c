@@ -20,6 +20,7 @@
 #include "rollup_list.h"
 #include "row_time.h"
 #include "stream_delete.h"
+#include "table_hours.h"
 
 #define RELEASE_STEP_NS   20000000
 #define RELEASE_STEPS_MAX 1000
@@ -29,6 +30,12 @@
 static const struct pack_job day_rewrite_job = {.level = QRES_LEVEL_DEFAULT,
                                                 .record_min = PACK_NO_RECORD};
 
+/* The rows of STREAM.hours for an hour that keeps some of its readings. */
+struct split_hour {
+    struct ns_range times;
+    struct string_array lines;
+};
+
 struct day_deletion {
     const char *state;
     const char *stream;
@@ -37,12 +44,14 @@ struct day_deletion {
     int pause; /* the descriptor of the request; or negative */
     bool has_deleted;
     struct fault *fault;
+    struct split_hour *split; /* [2] while STREAM.hours is cut; or NULL */
 };
 
 /* ---- reading and copying ------------------------------------------------ */
 
 struct day_pass {
     struct ns_range removed;
+    struct split_hour *split;
     const char *copy;      /* the file that receives the other rows; or NULL */
     struct u64_array runs; /* see day_cuts_add() */
     uint32_t first_sum;
@@ -90,19 +99,10 @@ static int extend_day_runs(struct day_pass *pass, bool is_removed,
     return QRES_OK;
 }
 
-static int sort_day_row(struct day_pass *pass, const struct day_reader *reader,
-                        struct fault *fault) {
-    struct qres_cell line = reader->line;
+static int keep_day_row(struct day_pass *pass, const struct day_reader *reader,
+                        struct qres_cell line, struct fault *fault) {
     int64_t time_ns = reader->clock.previous.utc_ns;
-    bool is_removed = ns_range_has(pass->removed, time_ns);
 
-    if (pass->runs.count == 0) {
-        pass->first_sum = qres_crc32c(0, line.text, line.size);
-    }
-    RETURN_IF_ERROR(extend_day_runs(pass, is_removed, 1));
-    if (is_removed) {
-        return QRES_OK;
-    }
     pass->kept_count++;
     pass->kept_sum = qres_crc32c(pass->kept_sum, line.text, line.size);
     pass->kept_sum =
@@ -117,6 +117,37 @@ static int sort_day_row(struct day_pass *pass, const struct day_reader *reader,
     RETURN_IF_ERROR(qres_buffer_put(&pass->text, "\n", 1));
     return pass->text.size < KEPT_TEXT_SIZE ? QRES_OK
                                             : flush_kept_rows(pass, fault);
+}
+
+/* The new summaries take the place of the first old one. */
+static int renew_split_hour(struct day_pass *pass,
+                            const struct day_reader *reader,
+                            struct split_hour *hour, struct fault *fault) {
+    if (reader->clock.previous.utc_ns != hour->times.first) {
+        return QRES_OK;
+    }
+    for (size_t i = 0; i < hour->lines.count; i++) {
+        RETURN_IF_ERROR(keep_day_row(
+            pass, reader, qres_cell_of(hour->lines.items[i]), fault));
+    }
+    hour->times = NO_SPAN;
+    return QRES_OK;
+}
+
+static int sort_day_row(struct day_pass *pass, const struct day_reader *reader,
+                        struct fault *fault) {
+    struct qres_cell line = reader->line;
+    bool is_removed =
+        ns_range_has(pass->removed, reader->clock.previous.utc_ns);
+
+    if (pass->runs.count == 0) {
+        pass->first_sum = qres_crc32c(0, line.text, line.size);
+    }
+    RETURN_IF_ERROR(extend_day_runs(pass, is_removed, 1));
+    for (unsigned i = 0; i < 2 && pass->split != NULL; i++) {
+        RETURN_IF_ERROR(renew_split_hour(pass, reader, &pass->split[i], fault));
+    }
+    return is_removed ? QRES_OK : keep_day_row(pass, reader, line, fault);
 }
 
 /* The caller frees `runs`. A missing file has no rows. */
@@ -267,6 +298,7 @@ static int cut_day_file(const struct day_deletion *work, const char *path,
                         struct row_tail *tail, struct day_cuts *cuts) {
     struct day_pass pass = {
         .removed = work->range,
+        .split = work->split,
         .copy = STATE_PATH(DAY_REWRITE_PATH, path, cuts->count)};
     struct fault *fault = work->fault;
 
@@ -292,11 +324,11 @@ static int cut_day_file(const struct day_deletion *work, const char *path,
     return fault->result;
 }
 
-static bool has_rows_to_delete(const struct day_deletion *work,
-                               const char *path) {
-    struct day_pass pass = {.removed = work->range};
+static bool has_rows_in(const struct day_deletion *work, const char *path,
+                        struct ns_range range) {
+    struct day_pass pass = {.removed = range};
     bool has_rows =
-        ns_range_is_all(work->range) ||
+        ns_range_is_all(range) ||
         (run_day_pass(work, path, &pass) == QRES_OK && pass.runs.count > 1);
 
     ARRAY_FREE(&pass.runs);
@@ -317,28 +349,37 @@ static int remove_day_rollups(const struct day_deletion *work,
     return work->fault->result;
 }
 
-static void delete_in_archive(struct day_deletion *work, const char *archive) {
-    struct fault *fault = work->fault;
+/* Returns whether the archive exists. Free the list in any case. */
+static bool list_days_near(struct archive_list *days, const char *state,
+                           const char *archive, struct ns_range range,
+                           struct fault *fault) {
     struct fault unlisted = {0};
-    struct archive_list days;
     char first[ARCHIVE_DAY_SIZE] = "0000-00-00";
     char last[ARCHIVE_DAY_SIZE] = "9999-99-99";
 
-    if (!ns_range_is_all(work->range)) {
-        archive_day_of(series_seconds(work->range.first) - QUERY_DAY_S, first);
-        archive_day_of(series_seconds(work->range.last) + QUERY_DAY_S, last);
+    if (!ns_range_is_all(range)) {
+        archive_day_of(series_seconds(range.first) - QUERY_DAY_S, first);
+        archive_day_of(series_seconds(range.last) + QUERY_DAY_S, last);
     }
-    if (archive_list(&days, work->state, archive, first, last, &unlisted) !=
-            QRES_OK &&
+    if (archive_list(days, state, archive, first, last, &unlisted) != QRES_OK &&
         unlisted.result != QRES_E_FOUND) {
         (void)fault_set(fault, unlisted.result, "%s", unlisted.reason);
     }
+    return unlisted.result == QRES_OK;
+}
+
+static void delete_in_archive(struct day_deletion *work, const char *archive) {
+    struct fault *fault = work->fault;
+    struct archive_list days;
+    bool exists =
+        list_days_near(&days, work->state, archive, work->range, fault);
+
     for (size_t i = 0; i < days.count && fault->result == QRES_OK; i++) {
         const char *path = days.paths[i];
         struct row_tail tail = {.fd = -1};
         struct day_cuts cuts = {0};
 
-        if (has_rows_to_delete(work, path) &&
+        if (has_rows_in(work, path, work->range) &&
             take_day_file(work, path, &tail) == QRES_OK &&
             remove_day_rollups(work, archive, path) == QRES_OK &&
             day_cuts_read(&cuts, path, fault) == QRES_OK) {
@@ -349,9 +390,9 @@ static void delete_in_archive(struct day_deletion *work, const char *archive) {
         row_tail_close(&tail);
     }
     /* An earlier attempt may have removed the rows, but failed to sync. */
-    if (unlisted.result == QRES_OK) {
-        (void)folder_keep(
-            STATE_PATH("%s/archive/%s/%s", work->state, archive, first), fault);
+    if (exists) {
+        (void)folder_keep(STATE_PATH("%s/archive/%s/DAY", work->state, archive),
+                          fault);
     }
     if (fault->result == QRES_OK &&
         (days.count != 0 ||
@@ -364,9 +405,56 @@ static void delete_in_archive(struct day_deletion *work, const char *archive) {
     archive_list_free(&days);
 }
 
+/* Taking the files makes a recorder store the summary of its current hour. */
+static void summarise_split_hour(struct day_deletion *work,
+                                 struct split_hour *split) {
+    struct table_hour hour = {.times = split->times};
+    struct archive_list days;
+
+    (void)list_days_near(&days, work->state, work->stream, hour.times,
+                         work->fault);
+    for (size_t i = 0; i < days.count && work->fault->result == QRES_OK; i++) {
+        struct day_file file = {.path = days.paths[i], .zone = work->zone};
+        struct row_tail tail = {.fd = -1};
+
+        if (has_rows_in(work, file.path, hour.times) &&
+            take_day_file(work, file.path, &tail) == QRES_OK) {
+            table_hour_add_file(&hour, &file);
+        }
+        row_tail_close(&tail);
+        day_file_free(&file);
+        (void)day_file_report(&file, work->fault);
+    }
+    (void)fault_code(work->fault, table_hour_finish(&hour, &split->lines));
+    archive_list_free(&days);
+}
+
+static void delete_table_hours(struct day_deletion *work) {
+    const struct ns_range range = work->range;
+    struct split_hour split[2] = {{.times = NO_SPAN}, {.times = NO_SPAN}};
+
+    for (unsigned i = 0; i < 2 && !ns_range_is_all(range); i++) {
+        int64_t edge_ns = i == 0 ? range.first : range.last;
+        struct ns_range hour =
+            ns_range_outer_hours((struct ns_range){edge_ns, edge_ns});
+
+        if ((hour.first < range.first || hour.last > range.last) &&
+            hour.first != split[0].times.first) {
+            split[i].times = hour;
+            summarise_split_hour(work, &split[i]);
+        }
+    }
+    work->range = ns_range_is_all(range) ? range : ns_range_outer_hours(range);
+    work->split = split;
+    delete_in_archive(work, STATE_PATH("%s.hours", work->stream));
+    work->split = NULL;
+    string_array_free(&split[0].lines);
+    string_array_free(&split[1].lines);
+}
+
 int day_delete(const char *state, const char *stream, struct ns_range range,
                bool *has_deleted, struct fault *fault) {
-    struct day_deletion work = {state, stream, NULL, range, -1, false, fault};
+    struct day_deletion work = {state, stream, NULL, range, -1, .fault = fault};
 
     if (ns_range_is_all(range)) {
         delete_in_archive(&work, STATE_PATH("%s.text", stream));
@@ -374,8 +462,7 @@ int day_delete(const char *state, const char *stream, struct ns_range range,
         (void)query_time_zone(&work.zone, state, stream, fault);
     }
     delete_in_archive(&work, stream);
-    work.range = ns_range_is_all(range) ? range : ns_range_outer_hours(range);
-    delete_in_archive(&work, STATE_PATH("%s.hours", stream));
+    delete_table_hours(&work);
     if (work.pause >= 0) {
         deletion_pause_end(state, work.pause);
     }
@@ -456,7 +543,8 @@ int day_salvage(const char *state, const char *stream, const char *path,
                 day_salvage_notice *notice, void *context,
                 struct fault *fault) {
     char *owner = STATE_PATH("%s", stream);
-    struct day_deletion work = {state, owner, NULL, NO_SPAN, -1, false, fault};
+    struct day_deletion work = {state,   owner, NULL,
+                                NO_SPAN, -1,    .fault = fault};
     char copy[STATE_PATH_SIZE];
     struct day_pass pass = {.removed = NO_SPAN, .copy = copy};
     struct day_file file = {.path = path};

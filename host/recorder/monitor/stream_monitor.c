@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "format_table.h"
+#include "table_hours.h"
 #include "number_format.h"
 #include "recorder_alerts.h"
 #include "stream_monitor.h"
@@ -503,57 +504,23 @@ static void check_storm(const struct row_check *check) {
 
 /* ---- the table ---------------------------------------------------------- */
 
-/* The name gets only the quotes that it requires. */
-static int print_hour_row(struct qres_buffer *out, const char *time,
-                          const struct column_gauge *column,
-                          struct qres_buffer *name) {
-    struct qres_cell cell = column->name;
-    size_t quote = cell.size >= 2 && cell.text[0] == '"' &&
-                   cell.text[cell.size - 1] == '"';
-    int64_t n[HOUR_NUMBER_COUNT];
-    char text[160];
-
-    RETURN_IF_ERROR(qres_buffer_put(name, NULL, cell.size + 1));
-    name->size = 0;
-    for (size_t i = quote; i < cell.size - quote; i++) {
-        name->data[name->size] = cell.text[i];
-        name->size += cell.text[i] != '\0' && cell.text[i] != '\n';
-        i += quote != 0 && cell.text[i] == '"' && cell.text[i + 1] == '"';
-    }
-    RETURN_IF_ERROR(qres_buffer_put(out, time, strlen(time)));
-    RETURN_IF_ERROR(qres_buffer_put(out, ",", 1));
-    RETURN_IF_ERROR(csv_put_string(out, name->data, name->size));
-    hour_summary_numbers(&column->summary, n);
-    (void)snprintf(text, sizeof text,
-                   ",%d,%" PRId64 ",%" PRId64 ",%" PRId64 ",%d,%d,%d,%d",
-                   (int)n[0], n[1], n[2], n[3], (int)n[4], (int)n[5], (int)n[6],
-                   (int)n[7]);
-    return qres_buffer_put(out, text, strlen(text));
-}
-
 /* A summary is lost without memory, or if a table cannot hold it. */
 static void end_table_hour(struct stream_monitor *monitor) {
     int64_t time_s = monitor->hour * HOUR_SECONDS;
     struct qres_buffer row = {0};
-    struct qres_buffer name = {0};
-    char time[40] = "";
 
-    if (time_s >= CSV_SECONDS_MIN && time_s < CSV_SECONDS_END) {
-        (void)wall_clock_format(time_s, WALL_CLOCK_SECOND, time, sizeof time);
-    }
     for (size_t i = 0; i < monitor->column_count; i++, row.size = 0) {
         struct column_gauge *column = &monitor->columns[i];
 
-        if (column->summary.hour.count != 0 && time[0] != '\0' &&
-            print_hour_row(&row, time, column, &name) == QRES_OK &&
-            row.size < QRES_TABLE_LINE_MAX) {
+        if (column->summary.hour.count != 0 &&
+            table_hour_print(&row, time_s, column->name, &column->summary) ==
+                QRES_OK) {
             monitor->put_hour(monitor->context,
                               (struct qres_cell){row.data, row.size}, time_s);
         }
         column->summary = (struct hour_summary){0};
     }
     qres_buffer_free(&row);
-    qres_buffer_free(&name);
 }
 
 /* Gives each new column the state of the next old one with its name. */

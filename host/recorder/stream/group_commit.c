@@ -345,6 +345,10 @@ static bool has_work(const struct stream *stream) {
 static void enqueue_pending(struct stream *stream) {
     struct row_buffer **last = &stream->writer.queue;
 
+    /* A deletion can correct only the hourly summaries that are stored. */
+    if (stream_owner(stream)->turn.must_pause) {
+        stream_end(stream);
+    }
     while (*last != NULL) {
         last = &(*last)->next;
     }
