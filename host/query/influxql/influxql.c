@@ -122,6 +122,21 @@ static void prepare_changes(struct iql_query *query,
     }
 }
 
+/* Some writers send CREATE DATABASE before each batch, which needs no rows. */
+static void await_acknowledged(struct iql_query *query,
+                               const struct iql_statement *first) {
+    struct fault fault = {0};
+
+    if (first != NULL && iql_is_ok(query) &&
+        (first->access != IQL_CREATES || first->next != NULL) &&
+        row_delivery_sync(query->request->state, &fault) != QRES_OK) {
+        iql_warn(query,
+                 "the query does not cover acknowledged rows that are still "
+                 "waiting for the disk: %s",
+                 fault.reason);
+    }
+}
+
 void iql_query_open(struct iql_query *query,
                     const struct influxql_request *request) {
     *query = (struct iql_query){.request = request};
@@ -144,6 +159,7 @@ int influxql_run(const struct influxql_request *request, struct fault *fault) {
     iql_query_open(&query, request);
     statement = iql_parse(&query, statement_forms);
     prepare_changes(&query, statement);
+    await_acknowledged(&query, statement);
     for (; statement != NULL && iql_is_ok(&query);
          statement = statement->next) {
         run_statement(&query, statement, &output);
