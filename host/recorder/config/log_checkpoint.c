@@ -322,6 +322,10 @@ static void run_checkpoint_job(const char *const *arguments, int tail,
     if (tail < 0) {
         store_logs(arguments[1], strcmp(arguments[0], START_OPTION) == 0,
                    report);
+        /* An import can fill the disk before the next maintenance. */
+        if (space_reserve_is_needed(arguments[1])) {
+            space_reserve_grow(arguments[1], false);
+        }
     } else {
         (void)archive_code(arguments[1], tail, strtoull(arguments[2], NULL, 10),
                            arguments[3], &report->fault);
