@@ -33,6 +33,14 @@ enum { SIGNALS = 4, OPEN_FILES_WANTED = 32768 };
 static uv_signal_t signals[SIGNALS];
 static pthread_t main_thread;
 
+static bool reserve_next_streams(const struct settings *next) {
+    char *state = state_folder(next->state);
+    bool is_reserved = state != NULL && source_set_reserve(next, state);
+
+    free(state);
+    return is_reserved;
+}
+
 static bool check_settings(const struct recorder *recorder) {
     struct qresd_options next = {.settings = calloc(1, sizeof *next.settings)};
     bool is_valid;
@@ -42,7 +50,8 @@ static bool check_settings(const struct recorder *recorder) {
     }
     is_valid =
         qresd_options_parse(&next, recorder->word_count, recorder->words) &&
-        learner_set_check(next.settings) && web_check_tls(next.settings);
+        learner_set_check(next.settings) && web_check_tls(next.settings) &&
+        (recorder->is_test || reserve_next_streams(next.settings));
     settings_free(next.settings);
     free(next.settings);
     return is_valid;

@@ -133,7 +133,7 @@ if(http_server)
     recorder_test(delete GROUP peers)
     long_recorder_test(delete durability test_delete.py 1 faults_in_series
       faults_in_day_files rollups_follow_also_after_expiry)
-    recorder_test(databases GROUP extended)
+    recorder_tests(extended databases ignored_case)
     long_recorder_test(databases durability test_databases.py 1
       statements_survive_faults first_writes_survive_faults)
     recorder_tests(peers migration remote_write)

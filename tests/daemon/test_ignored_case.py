@@ -90,10 +90,10 @@ def one_namespace_deletes_only_the_typed_name(node):
 
 def configured_streams_keep_their_names(node):
     config = node.folder / "qres.ini"
-    config.write_text("[rule hot]\nwhen = OVEN.v > 1\n")
+    config.write_text("rule = hot: OVEN:v > 1\n")
     server = start(node, "--config", str(config), "--post", "oven")
     write(server, ["OVEN v=2"])
-    node.hear(server.process, "OVEN: hot")
+    node.hear(server.process, "OVEN: rule hot is firing")
     config.write_text("[stream Oven]\npost = yes\n")
     server.process.send_signal(signal.SIGHUP)
     node.hear(server.process, "ignores case")

@@ -310,6 +310,10 @@ static bool init_sources(struct recorder *recorder) {
                                        .detectors = &recorder->detectors,
                                        .swarm = &recorder->joined,
                                        .is_test = recorder->is_test}};
+    if (!recorder->is_test &&
+        !source_set_reserve(&recorder->settings, recorder->state)) {
+        return false;
+    }
     if (source_set_init(&recorder->set) != QRES_OK) {
         news("out of memory");
         return false;
