@@ -199,8 +199,14 @@ def read_stream(state: Path, stream: str) -> list[Row]:
                 )
                 rows += [r for r in logged if not is_stored(r, segments)]
     merged: dict[object, Row] = {}
-    for row in sorted(rows, key=lambda row: row.sequence):
-        can_merge = row.row_class == (OWN_TIME if row.key else UNTAGGED_POINT)
-        place = (row.key, row.time_ns) if can_merge else row.sequence
+    untagged: dict[object, object] = {}  # the last such row at each time
+    for row in sorted(rows, key=lambda row: (row.row_class, row.sequence)):
+        place: object = (row.key, row.time_ns)
+        if row.row_class == (OWN_TIME if row.key else UNTAGGED_POINT):
+            place = untagged.get(place, place)
+        else:
+            if row.row_class == OWN_TIME:
+                untagged[place] = row.sequence
+            place = row.sequence
         merged.setdefault(place, row).fields.update(row.fields)
     return sorted(merged.values(), key=lambda row: (row.time_ns, row.sequence))

@@ -102,7 +102,7 @@ def points_without_tags_merge_everywhere(node):
     check(north.start())
 
 
-def stored_rows_without_tags_never_merge(node):
+def a_point_corrects_the_last_old_row_without_tags(node):
     """The files predate points: two rows at T0 in a segment, and two in the log."""
 
     def read_classes():
@@ -113,12 +113,12 @@ def stored_rows_without_tags_never_merge(node):
     for value in "567":
         server = Influx(node)
         assert server.write(f"m v=0 {T0}\nm v={value} {T0}").status == 204
-        assert column(node, "m", "v") == ["1", "2", "3", "4", value]
+        assert column(node, "m", "v") == ["1", "2", "3", value]
         node.crash(server.process)
-        assert read_classes() == [1, 1, 1, 1, 2]
+        assert read_classes() == [1, 1, 1, 1]
         node.tend("x")
     assert len(segments(node, "m")) < 3
-    assert column(node, "m", "v") == ["1", "2", "3", "4", "7"]
+    assert column(node, "m", "v") == ["1", "2", "3", "7"]
 
 
 def limit_files(server, count):
@@ -329,7 +329,7 @@ def large_import_loses_and_refuses_nothing(node):
 
 CASES = (
     points_without_tags_merge_everywhere,
-    stored_rows_without_tags_never_merge,
+    a_point_corrects_the_last_old_row_without_tags,
     streams_outnumber_the_descriptors,
     export_is_imported_twice,
     guide_works_as_written,

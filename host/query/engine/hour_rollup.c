@@ -16,7 +16,8 @@
 #define DECIMAL_SCALE 1e6
 
 static const char *const prefixes[ROLLUP_PART_COUNT] = {
-    "count:", "sum:", "rest:", "min:", "max:", "booleans:", "strings:"};
+    "count:",    "sum:",     "rest:",  "min:", "max:",
+    "booleans:", "strings:", "times:", "seen:"};
 
 static void widen_extremes(struct hour_rollup *rollup,
                            const struct series_value *number) {
@@ -60,6 +61,52 @@ void hour_rollup_add_cells(struct hour_rollup *rollup,
     }
 }
 
+static void join_hour_times(struct hour_times *times, struct hour_times other) {
+    if (times->end_s == 0 || other.first_s < times->first_s) {
+        times->first_s = other.first_s;
+    }
+    if (other.end_s > times->end_s) {
+        times->end_s = other.end_s;
+    }
+    times->check =
+        (uint16_t)((times->check + other.check) % HOUR_CHECK_MODULUS);
+}
+
+void hour_times_add(struct hour_times *times, int64_t time_ns) {
+    int64_t offset_ns = ns_modulo(time_ns, HOUR_NS);
+    uint16_t second = (uint16_t)(offset_ns / SERIES_SECOND_NS);
+
+    join_hour_times(
+        times, (struct hour_times){second, (uint16_t)(second + 1),
+                                   (uint16_t)(offset_ns % HOUR_CHECK_MODULUS)});
+}
+
+void hour_rollup_merge(struct hour_rollup *rollup,
+                       const struct hour_rollup *other) {
+    if (hour_rollup_is_empty(other)) {
+        return;
+    }
+    if (other->times.end_s == 0) {
+        rollup->times = other->times;
+    } else if (rollup->times.end_s != 0 || hour_rollup_is_empty(rollup)) {
+        join_hour_times(&rollup->times, other->times);
+    }
+    /* Only what both have seen is certain to repeat neither. */
+    if (hour_rollup_is_empty(rollup) ||
+        other->seen_sequence < rollup->seen_sequence) {
+        rollup->seen_sequence = other->seen_sequence;
+    }
+    if (other->count != 0) {
+        widen_extremes(rollup, &other->min);
+        widen_extremes(rollup, &other->max);
+    }
+    rollup->count += other->count;
+    rollup->boolean_count += other->boolean_count;
+    rollup->string_count += other->string_count;
+    wide_sum_add_real(&rollup->sum, other->sum.high);
+    wide_sum_add_real(&rollup->sum, other->sum.low);
+}
+
 /* The same total with a decimal first term, which compresses far better. */
 static struct wide_sum prefer_decimal(struct wide_sum sum) {
     double total = wide_sum_real(&sum);
@@ -93,6 +140,10 @@ void hour_rollup_split(const struct hour_rollup *rollup,
     parts[ROLLUP_MAX] = rollup->max;
     parts[ROLLUP_BOOLEANS] = count_or_null(rollup->boolean_count);
     parts[ROLLUP_STRINGS] = count_or_null(rollup->string_count);
+    parts[ROLLUP_TIMES] = count_or_null((uint64_t)rollup->times.first_s << 28 |
+                                        (uint64_t)rollup->times.end_s << 16 |
+                                        rollup->times.check);
+    parts[ROLLUP_SEEN] = count_or_null(rollup->seen_sequence);
 }
 
 struct qres_cell hour_rollup_name(struct qres_cell field, unsigned part,
@@ -110,7 +161,7 @@ struct qres_cell hour_rollup_name(struct qres_cell field, unsigned part,
 /* The maxima and the other counts reveal the types of a field. */
 static int add_types(struct segment_summary *schema, struct qres_cell name,
                      const struct field_summary *stored) {
-    for (unsigned part = ROLLUP_MAX; part < ROLLUP_PART_COUNT; part++) {
+    for (unsigned part = ROLLUP_MAX; part <= ROLLUP_STRINGS; part++) {
         size_t size = strlen(prefixes[part]);
         uint32_t field;
 
@@ -181,7 +232,11 @@ static int put_row(struct row_sink *sink, int64_t time_ns,
             .string_count = parts[ROLLUP_STRINGS].natural,
             .sum = {parts[ROLLUP_SUM].real, parts[ROLLUP_REST].real},
             .min = parts[ROLLUP_MIN],
-            .max = parts[ROLLUP_MAX]};
+            .max = parts[ROLLUP_MAX],
+            .times = {(uint16_t)(parts[ROLLUP_TIMES].natural >> 28),
+                      (uint16_t)(parts[ROLLUP_TIMES].natural >> 16 & 0xfff),
+                      (uint16_t)parts[ROLLUP_TIMES].natural},
+            .seen_sequence = parts[ROLLUP_SEEN].natural};
     }
     return output->sink->put_hour(output->sink, time_ns, assembler->rollups);
 }

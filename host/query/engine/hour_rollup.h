@@ -27,7 +27,18 @@ enum rollup_part {
     ROLLUP_MAX,
     ROLLUP_BOOLEANS,
     ROLLUP_STRINGS,
+    ROLLUP_TIMES,
+    ROLLUP_SEEN,
     ROLLUP_PART_COUNT
+};
+
+#define HOUR_CHECK_MODULUS 65521 /* part of the format */
+
+/* Identifies the timestamps of some values. Zeroed is empty or unknown. */
+struct hour_times {
+    uint16_t first_s; /* seconds of the hour */
+    uint16_t end_s;
+    uint16_t check;
 };
 
 /* Zeroed is empty. */
@@ -38,7 +49,13 @@ struct hour_rollup {
     struct wide_sum sum;
     struct series_value min;
     struct series_value max;
+    struct hour_times times;
+    uint64_t seen_sequence; /* the end of the source's successors; or 0 */
 };
+
+void hour_times_add(struct hour_times *times, int64_t time_ns);
+void hour_rollup_merge(struct hour_rollup *rollup,
+                       const struct hour_rollup *other);
 
 /* ==== Rollup update (rollup_update.c) ===================================== */
 

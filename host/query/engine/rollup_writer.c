@@ -25,6 +25,8 @@ struct rollup_builder {
     uint64_t hour_count;
     ARRAY(struct hour_rollup) rollups; /* of the last hour, by field */
     struct u32_array touched;          /* the fields that have values in it */
+    bool has_times; /* only a rollup that will outlive its rows needs them */
+    uint64_t seen_sequence;
 };
 
 /* ---- output ------------------------------------------------------------- */
@@ -38,7 +40,8 @@ static bool has_rollups(const struct rollup_builder *builder, uint32_t field) {
 static int declare_parts(struct rollup_builder *builder, uint32_t field,
                          enum series_type type, uint64_t count) {
     struct series_value parts[ROLLUP_PART_COUNT];
-    struct hour_rollup example = {0};
+    struct hour_rollup example = {.times.end_s = builder->has_times,
+                                  .seen_sequence = builder->seen_sequence};
     char name[SERIES_NAME_MAX + 1];
 
     hour_rollup_add(&example, &(struct series_value){.type = type});
@@ -95,6 +98,10 @@ static int put_rollup(struct rollup_builder *builder, uint32_t field,
                       struct hour_rollup *rollup) {
     struct series_value parts[ROLLUP_PART_COUNT];
 
+    rollup->seen_sequence = builder->seen_sequence;
+    if (!builder->has_times || hour_rollup_is_empty(rollup)) {
+        rollup->times = (struct hour_times){0};
+    }
     hour_rollup_split(rollup, parts);
     *rollup = (struct hour_rollup){0};
     for (unsigned part = 0; part < ROLLUP_PART_COUNT; part++) {
@@ -168,6 +175,15 @@ static int close_builder(struct rollup_builder *builder, const char *path,
 
 /* ---- segments ----------------------------------------------------------- */
 
+static void add_marked_times(struct hour_times *times, const int64_t *times_ns,
+                             const uint8_t *marks, size_t count) {
+    for (size_t row = 0; row < count; row++) {
+        if (marks[row] != 0) {
+            hour_times_add(times, times_ns[row]);
+        }
+    }
+}
+
 static int add_run(struct rollup_builder *builder, struct ns_range *hour,
                    const struct series_run *run) {
     for (size_t first = run->first, end = first; first < run->end;
@@ -188,6 +204,9 @@ static int add_run(struct rollup_builder *builder, struct ns_range *hour,
             bool was_empty = hour_rollup_is_empty(rollup);
 
             hour_rollup_add_cells(rollup, column, first, end);
+            add_marked_times(&rollup->times, run->times_ns + first,
+                             column->marks + first,
+                             builder->has_times ? end - first : 0);
             if (was_empty && !hour_rollup_is_empty(rollup) &&
                 ARRAY_PUSH(&builder->touched, column->field) != QRES_OK) {
                 return QRES_E_MEMORY;
@@ -277,6 +296,9 @@ static int summarise_segment(struct rollup_builder *builder, const char *path,
         }
     }
     builder->source = &readers->summary;
+    builder->has_times = is_required;
+    builder->seen_sequence =
+        is_required && sources->count > 1 ? list->end_sequence : 0;
     /* A search pays only for a rollup that will outlive its rows. */
     builder->outline.is_quick = !is_required;
     RETURN_IF_ERROR(open_builder(builder, path));
@@ -342,9 +364,14 @@ static int add_table_row(struct row_sink *sink, int64_t time_ns,
         RETURN_IF_ERROR(ARRAY_INSERT(&day->hours, at, hour));
     }
     for (uint32_t i = 0; values != NULL && i < count; i++) {
+        struct hour_rollup *rollup =
+            &day->rollups.items[day->hours.items[at].first + i];
+
         summary_field(&day->schema, i)->counts[values[i].type]++;
-        hour_rollup_add(&day->rollups.items[day->hours.items[at].first + i],
-                        &values[i]);
+        hour_rollup_add(rollup, &values[i]);
+        if (values[i].type != SERIES_NULL) {
+            hour_times_add(&rollup->times, time_ns);
+        }
     }
     day->row_count++;
     return QRES_OK;
@@ -392,7 +419,8 @@ int rollup_write_day(const char *path, const char *source,
         .sink = {.select_key = accept_key, .put_row = add_table_row},
         .schema = {.row_count = 1,
                    .oldest_day = segment_day(query_time_day(source))}};
-    struct rollup_builder builder = {.source = &day.schema, .fault = fault};
+    struct rollup_builder builder = {
+        .source = &day.schema, .fault = fault, .has_times = is_required};
     int result = read_day(&day, source, zone, fault);
 
     if (result == QRES_OK &&

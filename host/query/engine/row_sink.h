@@ -15,6 +15,7 @@
 #include "store_row.h"
 
 struct series_run;
+struct series_sources;
 
 /* ==== Row sink (row_sink.c) =============================================== */
 
@@ -87,6 +88,7 @@ struct row_request {
     unsigned rollup_parts; /* bits 1 << enum rollup_part; 0: rows only */
     uint64_t key_limit; /* the rows per key that a sorted read needs; 0: all */
     struct fault *damage; /* why unreadable series were skipped; or NULL */
+    const struct series_sources *older; /* see struct series_selection */
 };
 
 /* ==== Row sorter (row_sorter.c) =========================================== */

@@ -84,6 +84,7 @@ int segment_scan(const struct series_sources *sources,
                                          .fields = request->fields,
                                          .tags = request->tags,
                                          .tag_count = request->tag_count,
+                                         .older = request->older,
                                          .on_damage = skip_damage};
     struct stage_scan scan = {
         .request = request,

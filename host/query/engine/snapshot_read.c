@@ -6,10 +6,12 @@
  * the length of the periods so that their rows fit in memory.
  */
 #include "query_engine_private.h"
+#include "rollup_overlap.h"
 #include "stream_snapshot.h"
 
-#define PERIOD_SIZE       ((double)ROW_QUEUE_BUDGET * 0.75) /* bytes of rows */
-#define PERIOD_GROWTH_MAX 8.0
+#define PERIOD_SIZE        ((double)ROW_QUEUE_BUDGET * 0.75) /* bytes of rows */
+#define PERIOD_GROWTH_MAX  8.0
+#define OVERLAP_CELL_COUNT 32768.0 /* hours of a series, compared at a time */
 
 static bool accepts_rollups(const struct row_request *request) {
     for (uint32_t i = 0; i < request->fields->count; i++) {
@@ -26,7 +28,26 @@ struct read_plan {
     struct ns_range hours;
     bool is_descending;
     const struct row_request *request;
+    const struct time_ranges *skipped; /* or NULL */
 };
+
+static void remove_skipped(struct time_ranges *set,
+                           const struct time_ranges *skipped) {
+    struct time_ranges kept = {.lacks_memory = set->lacks_memory};
+    struct ns_range rest = time_ranges_span(set);
+
+    while (!ns_range_is_empty(rest)) {
+        struct ns_range same;
+        bool is_inside = time_ranges_find(set, rest.first, &same);
+
+        same = ns_range_take(&rest, (uint64_t)same.last - (uint64_t)rest.first,
+                             false);
+        time_ranges_add_parts(&kept, is_inside ? same : NO_SPAN, skipped,
+                              false);
+    }
+    time_ranges_free(set);
+    *set = kept;
+}
 
 /* Reads one file, or the series if it is NULL. */
 static int read_source(struct stream_snapshot *snapshot,
@@ -48,7 +69,11 @@ static int read_source(struct stream_snapshot *snapshot,
                                     : NO_SPAN);
     }
     time_ranges_add_parts(&rows, plan.range, &hours, false);
-    result = rows.lacks_memory ? QRES_E_MEMORY : QRES_OK;
+    if (plan.skipped != NULL && plan.skipped->list.size != 0) {
+        remove_skipped(&hours, plan.skipped);
+        remove_skipped(&rows, plan.skipped);
+    }
+    result = rows.lacks_memory || hours.lacks_memory ? QRES_E_MEMORY : QRES_OK;
     for (size_t i = 0; i < count && hours.list.size != 0 && result == QRES_OK;
          i++) {
         result = hour_rollup_scan(&rollups[i], &hours, plan.request);
@@ -79,8 +104,65 @@ static int read_snapshot_series(struct stream_snapshot *snapshot,
     return read_source(snapshot, NULL, plan);
 }
 
+/* Removes the next part that is all inside or all outside a set from `rest`. */
+static bool take_uniform_part(struct ns_range *rest,
+                              const struct time_ranges *set,
+                              struct read_plan *plan) {
+    struct ns_range same;
+    bool is_inside = time_ranges_find(set, rest->first, &same);
+
+    plan->range =
+        ns_range_take(rest, (uint64_t)same.last - (uint64_t)rest->first, false);
+    plan->hours = ns_range_clip(plan->hours, plan->range);
+    return is_inside;
+}
+
+static bool is_merging_pair(const struct stream_snapshot *snapshots,
+                            size_t count) {
+    return count == 2 && snapshots[0].is_preferred != snapshots[1].is_preferred;
+}
+
+/* Rollups serve only for the times at which one of the two has no rows. */
+static int read_pair_series(struct stream_snapshot *pair,
+                            struct read_plan plan) {
+    struct stream_snapshot *newer = &pair[pair[1].is_preferred];
+    struct stream_snapshot *older = &pair[pair[0].is_preferred];
+    struct row_request merged = *plan.request;
+    struct time_ranges common = {0};
+    int result;
+
+    merged.older = &older->series.sources;
+    for (struct ns_range rest = plan.range; !ns_range_is_empty(rest);) {
+        struct read_plan part = plan;
+
+        if (take_uniform_part(&rest, &newer->times, &part) &&
+            time_ranges_overlap(&older->times, part.range)) {
+            time_ranges_add(&common,
+                            ns_range_outer_hours(ns_range_clip(
+                                part.range, time_ranges_span(&older->times))));
+        }
+    }
+    result = common.lacks_memory ? QRES_E_MEMORY : QRES_OK;
+    for (struct ns_range rest = plan.range;
+         !ns_range_is_empty(rest) && result == QRES_OK;) {
+        struct read_plan part = plan;
+
+        if (take_uniform_part(&rest, &common, &part)) {
+            part.hours = NO_SPAN;
+            part.request = &merged;
+        } else {
+            result = read_snapshot_series(older, part);
+        }
+        result = result == QRES_OK ? read_snapshot_series(newer, part) : result;
+    }
+    time_ranges_free(&common);
+    return result;
+}
+
 static int read_unordered(struct stream_snapshot *snapshots, size_t count,
                           struct read_plan plan) {
+    bool is_pair = is_merging_pair(snapshots, count);
+
     for (size_t k = 0; k < count; k++) {
         struct stream_snapshot *snapshot = &snapshots[k];
 
@@ -88,17 +170,212 @@ static int read_unordered(struct stream_snapshot *snapshots, size_t count,
             RETURN_IF_ERROR(
                 read_source(snapshot, &snapshot->files.items[i], plan));
         }
-        RETURN_IF_ERROR(read_snapshot_series(snapshot, plan));
+        RETURN_IF_ERROR(is_pair ? QRES_OK
+                                : read_snapshot_series(snapshot, plan));
+    }
+    return is_pair ? read_pair_series(snapshots, plan) : QRES_OK;
+}
+
+/* ---- with expired rows (spec/rollups.md 5) ------------------------------ */
+
+static int read_expired(struct stream_snapshot *snapshots, size_t count,
+                        struct read_plan plan) {
+    for (struct stream_snapshot *each = snapshots; each < snapshots + count;
+         each++) {
+        for (size_t i = each->paths.count; i < each->files.count; i++) {
+            RETURN_IF_ERROR(read_source(each, &each->files.items[i], plan));
+        }
     }
     return QRES_OK;
 }
 
-static int read_expired(struct stream_snapshot *snapshot,
-                        struct read_plan plan) {
+struct retained_source {
+    struct stream_snapshot *snapshot;
+    struct snapshot_file *file;
+    struct hour_origin origin;
+};
+
+/* One snapshot, or a pair whose rows merge. */
+struct hourly_read {
+    struct stream_snapshot *snapshots;
+    size_t count;
+    struct ns_range range;                  /* of the rows */
+    ARRAY(struct retained_source) retained; /* in the order of arrival */
+    struct time_ranges overlaps; /* the hours that they share with any source */
+    double key_count;            /* in an hour of the densest of them */
+};
+
+static int compare_arrivals(const void *left, const void *right) {
+    const struct retained_source *a = left;
+    const struct retained_source *b = right;
+
+    if (a->snapshot != b->snapshot) {
+        return a->origin.is_preferred - b->origin.is_preferred;
+    }
+    if (a->origin.end_sequence != b->origin.end_sequence) {
+        return a->origin.end_sequence < b->origin.end_sequence ? -1 : 1;
+    }
+    if (a->origin.last_day != b->origin.last_day) {
+        return a->origin.last_day < b->origin.last_day ? -1 : 1;
+    }
+    return (a->file > b->file) - (a->file < b->file);
+}
+
+static int list_retained(struct hourly_read *read,
+                         struct stream_snapshot *snapshot) {
     for (size_t i = snapshot->paths.count; i < snapshot->files.count; i++) {
-        RETURN_IF_ERROR(read_source(snapshot, &snapshot->files.items[i], plan));
+        struct snapshot_file *file = &snapshot->files.items[i];
+        const struct rollup_file *name = &file->name;
+        const struct retained_source source = {
+            snapshot,
+            file,
+            {name->end_sequence,
+             name->end_sequence != 0 ? file->rollup.summary.oldest_day
+                                     : name->retained_day,
+             name->retained_day, snapshot->is_preferred}};
+        double key_count =
+            (double)file->rollup.summary.row_count * (double)HOUR_NS /
+            ((double)file->times.last - (double)file->times.first);
+
+        read->key_count =
+            key_count > read->key_count ? key_count : read->key_count;
+        RETURN_IF_ERROR(ARRAY_PUSH(&read->retained, source));
     }
     return QRES_OK;
+}
+
+static int find_overlaps(struct hourly_read *read, struct ns_range hours) {
+    struct time_ranges covered = {0};
+
+    for (size_t k = 0; k < read->count; k++) {
+        RETURN_IF_ERROR(list_retained(read, &read->snapshots[k]));
+    }
+    ARRAY_SORT(&read->retained, compare_arrivals);
+    for (size_t k = 0; k < read->count && read->retained.count != 0; k++) {
+        for (struct ns_range rest = hours; !ns_range_is_empty(rest);) {
+            struct read_plan part = {0};
+
+            if (take_uniform_part(&rest, &read->snapshots[k].times, &part)) {
+                time_ranges_add(&covered, ns_range_outer_hours(part.range));
+            }
+        }
+    }
+    for (size_t i = 0; i < read->retained.count; i++) {
+        struct ns_range times =
+            ns_range_clip(read->retained.items[i].file->times, hours);
+
+        time_ranges_add_parts(&read->overlaps, times, &covered, true);
+        time_ranges_add(&covered, times);
+    }
+    read->overlaps.lacks_memory |= covered.lacks_memory;
+    time_ranges_free(&covered);
+    return read->overlaps.lacks_memory ? QRES_E_MEMORY : QRES_OK;
+}
+
+/* That of the latest segment with the hour, unless other rows may be in it. */
+static struct hour_origin find_row_origin(void *context, int64_t hour_ns) {
+    const struct hourly_read *read = context;
+    const struct ns_range hour = {hour_ns, ns_add(hour_ns, HOUR_NS - 1)};
+    const struct hour_origin unknown = {UINT64_MAX, UINT32_MAX, 0, true};
+    struct hour_origin latest = {0};
+
+    for (size_t k = 0; k < read->count; k++) {
+        const struct series_snapshot *series = &read->snapshots[k].series;
+        const struct segment_summary *logged = &series->logged.summary;
+
+        if (logged->row_count != 0 && logged->first_ns <= hour.last &&
+            logged->last_ns >= hour.first) {
+            return unknown;
+        }
+        for (size_t i = 0; i < series->sources.count; i++) {
+            const struct segment_reader *reader = &series->sources.readers[i];
+            uint64_t end =
+                series->list.segments[series->places[i]].end_sequence;
+
+            if (ns_range_is_empty(ns_range_clip(segment_times(reader), hour))) {
+                continue;
+            }
+            latest.is_preferred |= read->snapshots[k].is_preferred;
+            if (end > latest.end_sequence) {
+                latest.end_sequence = end;
+                latest.first_day = reader->summary.oldest_day;
+            }
+        }
+    }
+    return latest.end_sequence != 0 ? latest : unknown;
+}
+
+static int read_overlap(struct hourly_read *read, struct ns_range hours,
+                        const struct row_request *output) {
+    struct rollup_overlap overlap;
+    const struct row_request request = rollup_overlap_open(&overlap, output);
+    struct read_plan plan = {hours, hours, .request = &request};
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < read->retained.count && result == QRES_OK; i++) {
+        const struct retained_source *source = &read->retained.items[i];
+
+        overlap.origin = source->origin;
+        result = read_source(source->snapshot, source->file, plan);
+    }
+    plan.range = ns_range_clip(hours, read->range);
+    plan.hours = NO_SPAN;
+    if (result == QRES_OK) {
+        result = read_unordered(read->snapshots, read->count, plan);
+    }
+    if (result == QRES_OK) {
+        result = rollup_overlap_flush(&overlap, find_row_origin, read);
+    }
+    read->snapshots->repeats_expired |= overlap.is_doubtful;
+    rollup_overlap_close(&overlap);
+    return result;
+}
+
+/* `plan` has the hours for which retained rollups count. */
+static int read_hourly_parts(struct hourly_read *read, struct read_plan plan) {
+    struct read_plan rows = plan;
+    struct read_plan expired = plan;
+    uint64_t hour_count = 1;
+
+    if (plan.request->fields->count != 0) {
+        RETURN_IF_ERROR(find_overlaps(read, plan.hours));
+        hour_count += (uint64_t)(OVERLAP_CELL_COUNT / (read->key_count + 1) /
+                                 plan.request->fields->count);
+    }
+    rows.hours = ns_range_inner_hours(plan.range);
+    rows.skipped = expired.skipped = &read->overlaps;
+    RETURN_IF_ERROR(read_unordered(read->snapshots, read->count, rows));
+    RETURN_IF_ERROR(read_expired(read->snapshots, read->count, expired));
+    for (struct ns_range rest = plan.hours; !ns_range_is_empty(rest);) {
+        struct read_plan part = plan;
+        bool is_overlap = take_uniform_part(&rest, &read->overlaps, &part);
+
+        while (is_overlap && !ns_range_is_empty(part.range)) {
+            RETURN_IF_ERROR(read_overlap(
+                read,
+                ns_range_take(&part.range, hour_count * HOUR_NS - 1, false),
+                plan.request));
+        }
+    }
+    return QRES_OK;
+}
+
+static int read_with_rollups(struct stream_snapshot *snapshots, size_t count,
+                             struct read_plan plan) {
+    size_t step = is_merging_pair(snapshots, count) ? 2 : 1;
+    int result = QRES_OK;
+
+    /* Calendar ranges end at 23:59:59, and no rows can complete that hour. */
+    plan.hours = ns_range_inner_hours((struct ns_range){
+        plan.range.first, ns_add(plan.range.last, SERIES_SECOND_NS - 1)});
+    for (size_t k = 0; k < count && result == QRES_OK; k += step) {
+        struct hourly_read read = {&snapshots[k], step, .range = plan.range};
+
+        result = read_hourly_parts(&read, plan);
+        ARRAY_FREE(&read.retained);
+        time_ranges_free(&read.overlaps);
+    }
+    return result;
 }
 
 /* ---- in order ----------------------------------------------------------- */
@@ -171,7 +448,7 @@ static int read_periods(struct stream_snapshot *snapshots, size_t count,
             snapshots, count,
             (struct read_plan){
                 take_period(&times, &range, period_ns, is_descending), NO_SPAN,
-                is_descending, is_sorted ? &sorted : request});
+                is_descending, is_sorted ? &sorted : request, NULL});
         growth = PERIOD_SIZE / ((double)sorter.size + 1);
         period_ns *= growth < PERIOD_GROWTH_MAX ? growth : PERIOD_GROWTH_MAX;
         if (result == QRES_OK) {
@@ -192,23 +469,22 @@ int stream_snapshot_read(struct stream_snapshot *snapshot,
 int stream_snapshot_read_all(struct stream_snapshot *snapshots, size_t count,
                              struct ns_range range, enum read_order order,
                              const struct row_request *request) {
-    bool uses_rollups = order == ROWS_UNORDERED && accepts_rollups(request);
-    struct read_plan plan = {
-        range, uses_rollups ? ns_range_inner_hours(range) : NO_SPAN, false,
-        request};
-    int result = order == ROWS_UNORDERED
+    const struct read_plan plan = {range, NO_SPAN, .request = request};
+    int result;
+
+    for (size_t k = 0; k < count; k++) {
+        snapshots[k].omits_expired = snapshots[k].repeats_expired = false;
+    }
+    if (order == ROWS_UNORDERED && accepts_rollups(request)) {
+        result = read_with_rollups(snapshots, count, plan);
+    } else {
+        result = order == ROWS_UNORDERED
                      ? read_unordered(snapshots, count, plan)
                      : read_periods(snapshots, count, range, order, request);
-    bool needs_oldest = !request->sink->is_complete ||
-                        order == ROWS_ASCENDING || order == ROWS_OLDEST_FIRST;
-
-    /* Calendar ranges end at 23:59:59, and no rows can complete that hour. */
-    range.last = ns_add(range.last, SERIES_SECOND_NS - 1);
-    plan.hours = uses_rollups ? ns_range_inner_hours(range) : NO_SPAN;
-    for (size_t k = 0; k < count; k++) {
-        snapshots[k].omits_expired = false;
-        if (needs_oldest && result == QRES_OK) {
-            result = read_expired(&snapshots[k], plan);
+        if (result == QRES_OK &&
+            (!request->sink->is_complete || order == ROWS_ASCENDING ||
+             order == ROWS_OLDEST_FIRST)) {
+            result = read_expired(snapshots, count, plan);
         }
     }
     if (result == QRES_E_FOUND && request->damage == NULL) {

@@ -85,6 +85,7 @@ static int add_snapshot_file(struct snapshot_opening *opening, const char *path,
     RETURN_IF_ERROR(ARRAY_PAD(&snapshot->files, snapshot->files.count + 1));
     file = &snapshot->files.items[snapshot->files.count - 1];
     file->path = path;
+    file->name = name;
     if (path == NULL &&
         series_snapshot_pin(
             &snapshot->series, &file->rollup,

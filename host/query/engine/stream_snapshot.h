@@ -22,6 +22,7 @@ struct snapshot_file {
     const char *path;             /* NULL: the rows have expired */
     struct ns_range times;        /* includes those of its rows */
     struct segment_reader rollup; /* without a path if there is none */
+    struct rollup_file name;      /* of that rollup */
 };
 
 struct stream_snapshot {
@@ -40,6 +41,10 @@ struct stream_snapshot {
      * Set by a read whose range has rollups of deleted rows that it cannot use.
      */
     bool omits_expired;
+    /* Likewise, if rows may repeat or correct some of those in such a rollup. */
+    bool repeats_expired;
+    /* The caller may set it in one of two snapshots, whose rows then merge. */
+    bool is_preferred;
 };
 
 /*
@@ -66,7 +71,7 @@ int stream_snapshot_open_rollups(struct stream_snapshot *snapshot,
 int stream_snapshot_read(struct stream_snapshot *snapshot,
                          struct ns_range range, enum read_order order,
                          const struct row_request *request);
-/* The same for the union of snapshots. Rows of different ones do not merge. */
+/* The same for the union of snapshots. See `is_preferred`. */
 int stream_snapshot_read_all(struct stream_snapshot *snapshots, size_t count,
                              struct ns_range range, enum read_order order,
                              const struct row_request *request);

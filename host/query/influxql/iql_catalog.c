@@ -382,6 +382,27 @@ static void close_snapshots(struct iql_catalog *catalog) {
     string_array_free(&catalog->streams);
 }
 
+/* A database's own rows correct those of the shared stream. */
+static void prefer_owned_stream(struct iql_query *query) {
+    struct iql_catalog *catalog = query->catalog;
+    const char *database = choose_given(query->request->database, NULL);
+
+    if (catalog->snapshots.count != 2 ||
+        (database[0] != '\0' &&
+         database_find(&catalog->databases, database) == NULL)) {
+        return;
+    }
+    for (size_t i = 0; i < 2; i++) {
+        struct stream_owner owner;
+
+        /* Without its record, it could be the stream of another database. */
+        catalog->snapshots.items[i].is_preferred =
+            stream_owner_read(query->request->state, catalog->streams.items[i],
+                              &owner, &(struct fault){0}) != QRES_OK ||
+            owner.database[0] != '\0';
+    }
+}
+
 static int open_snapshots(struct iql_query *query,
                           const struct string_array *streams,
                           struct ns_range range) {
@@ -406,6 +427,7 @@ static int open_snapshots(struct iql_query *query,
                                       .pins_files = i < PINNING_STREAM_MAX},
             &query->control));
     }
+    prefer_owned_stream(query);
     return QRES_OK;
 }
 

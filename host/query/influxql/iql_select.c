@@ -133,6 +133,13 @@ static void read_measurement(const struct iql_plan *plan,
                                    demand.range, demand.order, &demand.request);
     for (size_t i = 0; i < snapshots.count; i++) {
         omits_expired |= snapshots.items[i].omits_expired;
+        if (snapshots.items[i].repeats_expired) {
+            iql_warn(plan->query,
+                     "%.*s has rows in hours that had already expired; repeats "
+                     "may count twice, and corrections may be ignored; send "
+                     "such an hour again in full, or delete it",
+                     IQL_SHOWN(demand.measurement));
+        }
     }
     if (omits_expired) {
         iql_warn(plan->query,

@@ -6,10 +6,14 @@
 #include "series_cursor.h"
 #include "store_series_private.h"
 
-#define PERIOD_SEGMENTS 4
+#define PERIOD_SEGMENTS       4
+#define NEWER_STREAM_SEQUENCE (UINT64_C(1) << 62)
 
 struct cursor_source {
     struct segment_reader *reader; /* NULL: the log */
+    const struct logged_rows *logged;
+    struct u32_array logged_fields; /* their numbers in the selection */
+    uint64_t sequence_offset;
     struct segment_group group;
     struct u32_array pairs; /* of the selected tags */
     struct qres_buffer key_text;
@@ -34,7 +38,6 @@ struct series_cursor {
     struct series_run run;
     struct run_builder builder;
     struct series_row last;            /* the head of its last row */
-    struct u32_array logged_fields;    /* their numbers in the selection */
     ARRAY(struct series_value) values; /* of a logged row */
 };
 
@@ -60,6 +63,7 @@ static void close_cursor_source(struct cursor_source *source) {
         segment_reader_rest(source->reader);
     }
     ARRAY_FREE(&source->pairs);
+    ARRAY_FREE(&source->logged_fields);
     time_ranges_free(&source->deleted);
     qres_buffer_free(&source->key_text);
     *source = (struct cursor_source){0};
@@ -120,7 +124,7 @@ static int advance_key(const struct series_cursor *cursor,
         }
         if (source->reader == NULL) {
             source->key.text =
-                name_table_at(&selection->sources.logged->stream->keys, key);
+                name_table_at(&source->logged->stream->keys, key);
         } else if (key_table_text(&source->reader->keys, key, text) !=
                    QRES_OK) {
             return QRES_E_MEMORY;
@@ -165,13 +169,13 @@ static int open_segment_source(struct series_cursor *cursor,
 
 static int open_log_source(struct series_cursor *cursor,
                            struct cursor_source *source) {
-    const struct logged_rows *logged = cursor->selection.sources.logged;
+    const struct logged_rows *logged = source->logged;
     const struct name_table *fields;
 
     QRES_ASSERT(logged != NULL);
     fields = &logged->stream->fields;
     for (uint32_t i = 0; i < fields->count; i++) {
-        RETURN_IF_ERROR(ARRAY_PUSH(&cursor->logged_fields,
+        RETURN_IF_ERROR(ARRAY_PUSH(&source->logged_fields,
                                    name_table_find(cursor->selection.fields,
                                                    name_table_at(fields, i))));
     }
@@ -180,21 +184,35 @@ static int open_log_source(struct series_cursor *cursor,
     return advance_key(cursor, source);
 }
 
-static int open_cursor_sources(struct series_cursor *cursor) {
-    const struct series_selection *selection = &cursor->selection;
-    const struct series_sources *all = &selection->sources;
+static int add_cursor_sources(struct series_cursor *cursor,
+                              const struct series_sources *all,
+                              uint64_t sequence_offset) {
+    struct cursor_source source = {.sequence_offset = sequence_offset};
 
     for (size_t i = 0; i < all->count; i++) {
-        if (!ns_range_is_empty(ns_range_clip(segment_times(&all->readers[i]),
-                                             selection->range))) {
-            RETURN_IF_ERROR(
-                ARRAY_PUSH(&cursor->sources,
-                           (struct cursor_source){.reader = &all->readers[i]}));
+        source.reader = &all->readers[i];
+        if (!ns_range_is_empty(ns_range_clip(segment_times(source.reader),
+                                             cursor->selection.range))) {
+            RETURN_IF_ERROR(ARRAY_PUSH(&cursor->sources, source));
         }
     }
-    if (all->logged != NULL && all->logged->spans.count != 0) {
-        RETURN_IF_ERROR(ARRAY_PAD(&cursor->sources, cursor->sources.count + 1));
+    source.reader = NULL;
+    source.logged = all->logged;
+    return all->logged != NULL && all->logged->spans.count != 0
+               ? ARRAY_PUSH(&cursor->sources, source)
+               : QRES_OK;
+}
+
+static int open_cursor_sources(struct series_cursor *cursor) {
+    const struct series_selection *selection = &cursor->selection;
+
+    if (selection->older != NULL) {
+        QRES_ASSERT(!selection->has_sequences);
+        RETURN_IF_ERROR(add_cursor_sources(cursor, selection->older, 0));
     }
+    RETURN_IF_ERROR(add_cursor_sources(
+        cursor, &selection->sources,
+        selection->older != NULL ? NEWER_STREAM_SEQUENCE : 0));
     for (size_t i = 0; i < cursor->sources.count; i++) {
         struct cursor_source *source = &cursor->sources.items[i];
 
@@ -282,21 +300,14 @@ void series_cursor_seek(struct series_cursor *cursor, struct ns_range range) {
     }
 }
 
-static const struct logged_row *logged_at(const struct series_cursor *cursor,
-                                          size_t row) {
-    return &cursor->selection.sources.logged->rows.items[row];
-}
-
-static inline int64_t source_time(const struct series_cursor *cursor,
-                                  const struct cursor_source *source,
+static inline int64_t source_time(const struct cursor_source *source,
                                   size_t row) {
     return source->reader != NULL ? source->group.run.times_ns[row]
-                                  : logged_at(cursor, row)->time_ns;
+                                  : source->logged->rows.items[row].time_ns;
 }
 
 /* The first of the unread rows that is later than a time. */
-static size_t find_later_row(const struct series_cursor *cursor,
-                             const struct cursor_source *source,
+static size_t find_later_row(const struct cursor_source *source,
                              int64_t time_ns) {
     size_t low = source->row;
     size_t high = source->end_row;
@@ -304,7 +315,7 @@ static size_t find_later_row(const struct series_cursor *cursor,
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 
-        if (source_time(cursor, source, middle) <= time_ns) {
+        if (source_time(source, middle) <= time_ns) {
             low = middle + 1;
         } else {
             high = middle;
@@ -328,8 +339,8 @@ static int enter_span(struct series_cursor *cursor,
     if (!source->group.is_damaged) {
         source->row = span->first_row;
         source->end_row = source->row + span->row_count;
-        source->end_row = find_later_row(cursor, source, cursor->range.last);
-        source->row = find_later_row(cursor, source, cursor->range.first - 1);
+        source->end_row = find_later_row(source, cursor->range.last);
+        source->row = find_later_row(source, cursor->range.first - 1);
     }
     return QRES_OK;
 }
@@ -341,15 +352,17 @@ static inline int read_source_head(struct series_cursor *cursor,
         RETURN_IF_ERROR(segment_group_sequences(&source->group, cursor->fault));
         *head = run_head(&source->group.run, source->row);
     } else {
-        const struct logged_row *row = logged_at(cursor, source->row);
+        const struct logged_row *row = &source->logged->rows.items[source->row];
         const struct logged_layout *layout =
-            logged_rows_layout(cursor->selection.sources.logged, row);
+            logged_rows_layout(source->logged, row);
 
         head->time_ns = row->time_ns;
         head->sequence = head->revision = row->sequence;
         head->has_own_time = layout->has_own_time;
         head->is_point = layout->is_point;
     }
+    head->sequence += source->sequence_offset;
+    head->revision += source->sequence_offset;
     head->key = cursor->key.text;
     return QRES_OK;
 }
@@ -384,7 +397,7 @@ static struct cursor_source *find_next_source(struct series_cursor *cursor,
         int64_t time_ns;
 
         if (source->row != source->end_row) {
-            time_ns = source_time(cursor, source, source->row);
+            time_ns = source_time(source, source->row);
         } else if (source->next_span != source->end_span) {
             time_ns = source->spans[source->next_span].times.first;
         } else {
@@ -424,10 +437,11 @@ static inline int merge_value(struct merged_row *row, uint32_t field,
                             : QRES_OK;
 }
 
-static int merge_logged_values(struct series_cursor *cursor, size_t index,
+static int merge_logged_values(struct series_cursor *cursor,
+                               const struct cursor_source *source,
                                struct merged_row *merged) {
-    const struct logged_rows *logged = cursor->selection.sources.logged;
-    const struct logged_row *row = logged_at(cursor, index);
+    const struct logged_rows *logged = source->logged;
+    const struct logged_row *row = &logged->rows.items[source->row];
     const struct logged_layout *layout = logged_rows_layout(logged, row);
 
     RETURN_IF_ERROR(ARRAY_RESIZE(&cursor->values, layout->field_count));
@@ -437,7 +451,7 @@ static int merge_logged_values(struct series_cursor *cursor, size_t index,
     }
     for (uint32_t i = 0; i < layout->field_count; i++) {
         RETURN_IF_ERROR(merge_value(
-            merged, cursor->logged_fields.items[layout->fields[i].field],
+            merged, source->logged_fields.items[layout->fields[i].field],
             &cursor->values.items[i]));
     }
     return QRES_OK;
@@ -471,10 +485,10 @@ static int merge_source_row(struct series_cursor *cursor,
                                 .is_returned = is_returned(cursor, source)};
 
     RETURN_IF_ERROR(read_source_head(cursor, source, &head));
-    merged.is_update =
-        cursor->builder.count != 0 && head.time_ns == last->time_ns &&
-        (head.sequence == last->sequence ||
-         (series_row_can_merge(&head) && series_row_can_merge(last)));
+    merged.is_update = cursor->builder.count != 0 &&
+                       head.time_ns == last->time_ns &&
+                       (head.sequence == last->sequence ||
+                        (series_row_can_merge(&head) && last->has_own_time));
     /* A row that has merged before may have had other values in between. */
     merged.is_change = head.revision != head.sequence;
     if (!merged.is_update && merged.is_returned) {
@@ -483,11 +497,13 @@ static int merge_source_row(struct series_cursor *cursor,
         }
         run_builder_add(&cursor->builder, &head);
         *last = head;
+    } else if (!merged.is_update) {
+        last->has_own_time = false; /* a point would merge with this row */
     }
     RETURN_IF_ERROR(
         source->reader != NULL
             ? merge_stored_values(&source->group, source->row, &merged)
-            : merge_logged_values(cursor, source->row, &merged));
+            : merge_logged_values(cursor, source, &merged));
     if (merged.is_update && merged.is_change &&
         head.revision > last->revision) {
         last->revision = head.revision;
@@ -499,14 +515,29 @@ static int merge_source_row(struct series_cursor *cursor,
 
 /* ---- runs --------------------------------------------------------------- */
 
+/* Release 0.5 stored a point beside the untagged row that it corrects. */
+static size_t find_repeated_time(const struct cursor_source *source,
+                                 size_t end) {
+    const int64_t *times_ns = source->group.run.times_ns;
+
+    for (size_t row = source->row; row + 1 < end; row++) {
+        if (times_ns[row] == times_ns[row + 1]) {
+            return row;
+        }
+    }
+    return end;
+}
+
 /* The end of the next rows that need no merging; there may be none. */
 static size_t find_direct_end(const struct series_cursor *cursor,
                               const struct cursor_source *source,
                               int64_t others_ns) {
+    size_t end;
+
     if (source->reader == NULL || source->group.reads_sparse ||
         (source->group.has_sparse && cursor->selection.has_sequences) ||
         (cursor->builder.count != 0 &&
-         cursor->last.time_ns == source_time(cursor, source, source->row))) {
+         cursor->last.time_ns == source_time(source, source->row))) {
         return source->row;
     }
     /* A row with long strings can continue in the next row group. */
@@ -514,18 +545,18 @@ static size_t find_direct_end(const struct series_cursor *cursor,
         source->spans[source->next_span].times.first < others_ns) {
         others_ns = source->spans[source->next_span].times.first;
     }
-    return find_later_row(cursor, source, others_ns - 1);
+    end = find_later_row(source, others_ns - 1);
+    return cursor->key.text.size == 0 ? find_repeated_time(source, end) : end;
 }
 
 /* If the next row is not deleted, it lowers `end_ns` to the next that is. */
-static bool skip_deleted_rows(const struct series_cursor *cursor,
-                              struct cursor_source *source, int64_t *end_ns) {
+static bool skip_deleted_rows(struct cursor_source *source, int64_t *end_ns) {
     struct ns_range same;
 
-    if (time_ranges_find(&source->deleted,
-                         source_time(cursor, source, source->row), &same)) {
+    if (time_ranges_find(&source->deleted, source_time(source, source->row),
+                         &same)) {
         source->row++; /* progress even if a damaged group is not sorted */
-        source->row = find_later_row(cursor, source, same.last);
+        source->row = find_later_row(source, same.last);
         return true;
     }
     if (same.last < *end_ns) {
@@ -549,7 +580,7 @@ static int read_next_run(struct series_cursor *cursor) {
             continue;
         }
         if (source->deleted.list.size != 0 &&
-            skip_deleted_rows(cursor, source, &others_ns)) {
+            skip_deleted_rows(source, &others_ns)) {
             continue;
         }
         end = find_direct_end(cursor, source, others_ns);
@@ -602,7 +633,6 @@ void series_cursor_close(struct series_cursor *cursor) {
     }
     ARRAY_FREE(&cursor->sources);
     ARRAY_FREE(&cursor->active);
-    ARRAY_FREE(&cursor->logged_fields);
     ARRAY_FREE(&cursor->values);
     run_builder_free(&cursor->builder);
     free(cursor);

@@ -47,6 +47,8 @@ struct series_selection {
     bool (*on_damage)(void *context, struct segment_reader *reader,
                       const struct fault *damage, uint64_t row_count);
     void *context;
+    /* Another stream, whose rows merge as if they had arrived first; or NULL. */
+    const struct series_sources *older;
 };
 
 /* Known from the key tables alone. */
