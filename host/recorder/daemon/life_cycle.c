@@ -12,6 +12,7 @@
 #include "base_os.h"
 #include "recorder_node.h"
 #include "source_type.h"
+#include "space_reserve.h"
 
 #define TICK_MS    1000
 #define LAST_TICKS 5 /* for a disk that is full when all is over */
@@ -407,6 +408,7 @@ int recorder_open(struct recorder *recorder) {
         recorder->hook.alerts.on_unsilenced = on_unsilenced;
         recorder->hook.alerts.context = recorder;
         row_inbox_open(&recorder->inbox, &recorder->set);
+        space_reserve_create(recorder->state);
         news("recording to %s", recorder->state);
         bad = !open_web(recorder);
         if (bad != 0) {
@@ -434,6 +436,9 @@ void recorder_close(struct recorder *recorder) {
     tending_free(&recorder->tending);
     ARRAY_FREE(&recorder->status.damage.reports);
     alert_store_close(&recorder->hook.alerts);
+    if (recorder->inbox.set != NULL && !recorder->is_again) {
+        space_reserve_fit(recorder->state);
+    }
     free(recorder->state);
     settings_free(&recorder->settings);
 }
