@@ -140,6 +140,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(text)
 
+    def do_GET(self):
+        headers = self.server.pages.get((self.path, self.headers["Authorization"]), {})
+        self.send_response(200 if headers else 404)
+        for name, value in headers.items():
+            self.send_header(name, value)
+        self.end_headers()
+
     def log_message(self, *_):
         pass
 
@@ -153,6 +160,7 @@ class Mock(http.server.ThreadingHTTPServer):
     def __init__(self, answer=lambda _: ACCEPT, tls=None):
         super().__init__(("127.0.0.1", 0), Handler)
         self.answer, self.requests, self.lines = answer, [], []
+        self.pages = {}  # the headers of GET responses, by path and credentials
         self.url = f"http{'s' if tls else ''}://127.0.0.1:{self.server_port}"
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)

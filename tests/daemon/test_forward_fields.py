@@ -14,7 +14,17 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from forward_peers import ACCEPT, T0, Mock, Site, forward, launch, lines, select
+from forward_peers import (
+    ACCEPT,
+    T0,
+    Mock,
+    Site,
+    forward,
+    launch,
+    lines,
+    secret_file,
+    select,
+)
 from harness import BUILD, DAY_S, Node, main, stamp
 from mqtt_peers import Broker
 from reference_databases import InfluxDB, VictoriaMetrics
@@ -287,6 +297,36 @@ def recorder_gets_every_value(node: Node) -> None:
     assert not Path(north.target()["directory"], "rejected.lp").exists()
 
 
+def expired_rows_are_refused_in_bulk(node: Node) -> None:
+    """InfluxDB 1.12 quotes a series, and names the database after the count."""
+
+    def answer(body: bytes) -> Reply:
+        count = body.count(b"type=old")
+        text = (
+            f"partial write: dropped {count} points outside retention policy: "
+            f"m,type=old dropped={count} for database: plant for retention policy: week"
+        )
+        return (422, json.dumps({"message": text}).encode(), {}) if count else ACCEPT
+
+    mock = Mock(answer)
+    north = Site(node, "north", *forward(mock.url)).start()
+    north.put("".join(f"m,type=old a=1,b=2,c=3,d=4 {T0 + i}\n" for i in range(200)))
+    north.wait(rejected=200, backlog=0)
+    assert len(mock.requests) <= 4, len(mock.requests)
+
+
+def influxdb_3_is_identified_by_ping(node: Node) -> None:
+    mock = Mock()
+    mock.pages["/proxy/ping", "Token secret"] = {"x-influxdb-build": "Core"}
+    path = "/proxy/api/v2/write?bucket=plant"
+    login = ("--forward-credentials-file", secret_file(node, text="secret"))
+    north = Site(node, "north", *forward(mock.url + path, *login)).start()
+    north.put(f'm v=1,note="a\nb" {T0}')
+    assert north.wait(sent=1)["kind"] == "influxdb"
+    node.wait_for(lambda: 'note="a\nb"' in "\n".join(mock.lines))
+    assert all(request[0].startswith(path) for request in mock.requests)
+
+
 CASES = (
     words_in_a_column_cost_only_themselves,
     first_word_alone_decides_no_type,
@@ -300,6 +340,8 @@ CASES = (
     refused_batch_does_not_block_later_rows,
     unknown_target_gets_the_other_fields,
     recorder_gets_every_value,
+    expired_rows_are_refused_in_bulk,
+    influxdb_3_is_identified_by_ping,
 )
 
 if __name__ == "__main__":

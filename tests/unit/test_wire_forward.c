@@ -261,6 +261,8 @@ static const struct status_case {
      OUTCOME_REJECTED, 12},
     {"unable to parse 'm dropped=2,and=many,more=fields'", 422,
      OUTCOME_REJECTED, 0},
+    {"partial write: old dropped=7 for database: a dropped=9 b", 422,
+     OUTCOME_REJECTED, 7},
     {"plain HTTP request was sent to HTTPS port", 400, OUTCOME_FAILED, 0},
     {"partial write: timeout", 500, OUTCOME_FAILED, 0},
     {"gateway timeout", 504, OUTCOME_TIMEOUT, 0}};

@@ -32,17 +32,27 @@ void forward_answer_of_reply(struct forward_answer *answer,
     forward_answer_set(answer, outcomes[reply->status], "%s", reply->text);
 }
 
-/* InfluxDB ends its message with dropped=N. Returns 0 if it does not. */
+/*
+ * InfluxDB ends its message with dropped=N, to which 1.12 and 2.7 append "for
+ * database: ...". A quoted row can have a field of that name. 0: there is none.
+ */
 static uint64_t count_dropped(struct qres_cell body) {
     static const char word[] = " dropped=";
-    size_t size = body.size < 24 ? body.size : 24;
-    char end[FORWARD_TEXT_SIZE];
-    const char *at;
 
-    forward_copy_text((struct qres_cell){body.text + body.size - size, size},
-                      end);
-    at = strstr(end, word);
-    return at == NULL ? 0 : strtoull(at + strlen(word), NULL, 10);
+    for (size_t i = body.size; i >= strlen(word); i--) {
+        if (memcmp(body.text + i - strlen(word), word, strlen(word)) == 0) {
+            char rest[FORWARD_TEXT_SIZE];
+            char *end;
+            uint64_t count;
+
+            forward_copy_text(qres_cell_after(body, i), rest);
+            count = strtoull(rest, &end, 10);
+            if (*end == '\0' || *end == '"' || strncmp(end, " for ", 5) == 0) {
+                return count;
+            }
+        }
+    }
+    return 0;
 }
 
 /* Any other wording takes a few requests more; see forward_delivery.c. */
@@ -54,8 +64,15 @@ static bool blames_rows(struct qres_cell body) {
            forward_text_has(body, "\"original_line\"");
 }
 
-/* InfluxDB 1 calls an unsigned integer an invalid number. */
+/*
+ * InfluxDB 1 calls an unsigned integer an invalid number. Its reply to expired
+ * rows quotes their tags and database, which can contain any word.
+ */
 static bool blames_field(struct qres_cell body) {
+    if (forward_text_has(body, "points outside retention policy") ||
+        forward_text_has(body, "points beyond retention policy")) {
+        return false;
+    }
     return forward_text_has(body, "type") || forward_text_has(body, "field") ||
            forward_text_has(body, "column") ||
            forward_text_has(body, "invalid number");

@@ -260,6 +260,7 @@ static void hide_in_body(struct http_link *link, const char *secret) {
 
 /* ---- requests ----------------------------------------------------------- */
 
+/* A body without `text` makes it a GET request. */
 static CURLcode perform(struct http_link *link, const char *type,
                         const char *encoding, struct qres_cell body) {
     const char *const lines[] = {type, encoding, link->authorization,
@@ -282,7 +283,8 @@ static CURLcode perform(struct http_link *link, const char *type,
     link->error[0] = '\0';
     if (is_ready && SET(link, HTTPHEADER, headers) &&
         SET(link, POSTFIELDSIZE, (long)body.size) &&
-        SET(link, POSTFIELDS, body.text)) {
+        (body.text != NULL ? SET(link, POSTFIELDS, body.text)
+                           : SET(link, HTTPGET, 1L))) {
         code = link->curl.easy_perform(link->handle);
     }
     link->curl.slist_free_all(headers);
@@ -387,6 +389,41 @@ static bool compress_lines(struct qres_cell lines, struct qres_buffer *out) {
     return is_done;
 }
 
+/* Replaces the write route with /ping, and keeps the prefix of a proxy. */
+static bool make_ping_url(struct forward_url *url) {
+    static const char *const routes[] = {"/api/v2/write", "/api/v3/write_lp",
+                                         "/write"};
+    size_t end = strcspn(url->place, "?");
+
+    for (size_t i = 0; i < sizeof routes / sizeof *routes; i++) {
+        size_t size = strlen(routes[i]);
+
+        if (end > size && url->place[end - size - 1] != '/' &&
+            memcmp(url->place + end - size, routes[i], size) == 0) {
+            memcpy(url->place + end - size, "/ping", sizeof "/ping");
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * InfluxDB 3 identifies itself only in its reply to GET /ping. Other kinds are
+ * ignored here, because many servers imitate the version header on this route.
+ */
+static void identify_by_ping(struct http_link *link,
+                             struct forward_answer *answer) {
+    const struct forward_url url = forward_target_url(link->config->target);
+    struct forward_url ping = url;
+
+    if (make_ping_url(&ping) && SET(link, URL, ping.place) &&
+        perform(link, "", "", (struct qres_cell){0}) == CURLE_OK &&
+        link->kind == FORWARD_TO_INFLUXDB) {
+        answer->kind = link->kind;
+    }
+    (void)SET(link, URL, url.place); /* or no URL is left, and writes fail */
+}
+
 /* A server may refuse an empty body and still accept rows. */
 static void probe(struct http_link *link, const char *type,
                   struct forward_answer *answer) {
@@ -395,6 +432,11 @@ static void probe(struct http_link *link, const char *type,
         read_status(link, answer);
         if (link->status == 400 || link->status == 422) {
             answer->outcome = OUTCOME_REJECTED;
+        }
+        if (answer->kind == FORWARD_TO_UNKNOWN &&
+            answer->outcome != OUTCOME_FAILED &&
+            forward_target_kind(link->config->target) == FORWARD_TO_UNKNOWN) {
+            identify_by_ping(link, answer);
         }
     }
 }
