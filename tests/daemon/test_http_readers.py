@@ -266,7 +266,8 @@ def http_1_0_needs_no_host() -> None:
         for version, headers, status in (
             ("1.0", token, 200),
             ("1.0", "", 401),
-            ("1.0", token + "Host: other.example\r\n", 403),
+            ("1.0", token + "Host: other.example\r\n", 200),
+            ("1.0", "Host: other.example\r\n", 403),
             ("1.0", token + "Origin: http://other.example\r\n", 403),
             ("1.1", token, 403),
         ):

@@ -13,6 +13,7 @@ from functools import partial
 
 import influxdb
 import influxdb_client
+from forward_peers import secret_file
 from harness import HANG_LIMIT_S, free_ports, main
 from influx_recorder import T0, TOKEN, Influx, column, table
 from influxdb.exceptions import InfluxDBClientError
@@ -31,11 +32,15 @@ ROW = {
 }
 
 
-def start(node, *options):
-    path = node.folder / "token"
-    path.touch(0o600)
-    path.write_text(TOKEN)
-    return Influx(node, "--token-file", str(path), *options)
+def start(node, *options, right="write"):
+    """TOKEN is the write-only token, or with right="all" the full one."""
+    full, other = (TOKEN, TOKEN[::-1]) if right == "all" else (TOKEN[::-1], TOKEN)
+    return Influx(
+        node,
+        *("--token-file", secret_file(node, "token", full)),
+        *("--write-token-file", secret_file(node, "write-token", other)),
+        *options,
+    )
 
 
 def expect_row(node, stream):
@@ -71,6 +76,7 @@ def version_1_client(node):
             "127.0.0.1", server.port, "any", TOKEN, "home", gzip=is_gzipped
         )
         assert client.ping().startswith("1.8")
+        assert client.write_points([])  # Home Assistant tests its login so
         client.create_database("home")
         assert client.get_list_database() == [{"name": "home"}]
         assert client.write_points(
@@ -102,7 +108,7 @@ def version_1_client(node):
 
 def version_1_client_queries(node):
     """DataFrameClient needs a ResultSet for a chunked query, not a generator."""
-    server = start(node)
+    server = start(node, right="all")
     client = influxdb.InfluxDBClient("127.0.0.1", server.port, "any", TOKEN, "home")
     fields = {"a": 21.0, "b": -21, "c": 1e300, "d": True, "e": 'é"\t' * 1000, "f": ""}
     point = {

@@ -32,9 +32,11 @@ static void go_on(void *context) {
     }
 }
 
-static bool is_ingest(void *context, const char *path) {
+static struct http_route describe(void *context,
+                                  const struct http_request *request) {
     (void)context;
-    return strcmp(path, "/write") == 0;
+    return (struct http_route){.is_ingest =
+                                   strcmp(request->path, "/write") == 0};
 }
 
 static bool screen(void *context, const struct http_request *request,
@@ -43,7 +45,7 @@ static bool screen(void *context, const struct http_request *request,
         http_refuse(exchange, 403, "read-only", "");
         return false;
     }
-    *kind = is_ingest(context, request->path)       ? HTTP_WRITE
+    *kind = describe(context, request).is_ingest    ? HTTP_WRITE
             : strcmp(request->path, "/health") == 0 ? HTTP_HEALTH
                                                     : HTTP_READ;
     return true;
@@ -65,13 +67,25 @@ static void check_request(const struct http_request *request,
         }
     }
     FUZZ_REQUIRE(http_syntax_header(exchange->syntax, "Authorization") ||
-                 (has_password && is_ingest(NULL, request->path)));
+                 (has_password && describe(NULL, request).is_ingest));
+}
+
+static void split_form(struct http_request request) {
+    char *form = request.body_size != 0
+                     ? strndup(request.body, request.body_size)
+                     : NULL;
+
+    if (form != NULL && http_multipart_split(form, &request)) {
+        FUZZ_REQUIRE(request.word_count <= HTTP_WORDS_MOST);
+    }
+    free(form);
 }
 
 static void answer(void *context, const struct http_request *request,
                    struct http_exchange *exchange) {
     (void)context;
     check_request(request, exchange);
+    split_form(*request);
     if (request->is_upgrade) {
         http_listen(exchange);
     } else if (strcmp(request->path, "/stream") == 0) {
@@ -163,12 +177,12 @@ static void act(void) {
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static uv_loop_t loop;
     struct http_config config = {.loop = &loop,
-                                 .token = TOKEN,
+                                 .tokens = {TOKEN},
                                  .body_max = BODY_MAX,
                                  .rate_max = 1000,
                                  .screen = screen,
                                  .ask = answer,
-                                 .is_ingest = is_ingest};
+                                 .describe = describe};
     char reason[100];
     int silent[2]; /* stands in for the listening socket */
 

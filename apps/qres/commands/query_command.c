@@ -18,6 +18,7 @@
 #include "directories.h"
 #include "interrupt.h"
 #include "options.h"
+#include "change_notes.h"
 #include "query_influxql.h"
 #include "query_time.h"
 #include "replica_backup.h"
@@ -274,6 +275,7 @@ static void on_skipped_damage(void *context, const struct fault *error,
 static enum exit_code query_influxql(const struct options *options,
                                      char *state) {
     struct query_output output = {.to = {.fd = -1}, .state = state};
+    char origin[CHANGE_ORIGIN_SIZE];
     const struct influxql_request request = {
         .state = state,
         .text = {(const uint8_t *)options->influxql, strlen(options->influxql)},
@@ -286,11 +288,14 @@ static enum exit_code query_influxql(const struct options *options,
         .write = write_rows,
         .on_warning = on_warning,
         .before_change = become_state_owner,
+        .log_change = change_notes_add,
+        .origin = origin,
         .on_damage = on_skipped_damage,
         .damage_context = &output,
         .context = &output};
     struct fault fault = {0};
 
+    change_notes_origin("qres query", origin);
     if (access(state, X_OK) != 0) {
         (void)fault_system(&fault, "cannot open the state directory");
         return fault_say(&fault, state);

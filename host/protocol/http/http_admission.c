@@ -40,9 +40,9 @@ static enum http_verdict judge(struct http_exchange *exchange) {
         .host = http_syntax_header(exchange->syntax, "Host"),
         .origin = http_syntax_header(exchange->syntax, "Origin"),
         .authorization = http_syntax_header(exchange->syntax, "Authorization"),
-        .is_ingest = exchange->flags.is_ingest};
+        .is_ingest = exchange->flags.route.is_ingest};
     enum http_verdict verdict;
-    struct http_site site = {.token = server->config.token,
+    struct http_site site = {.token = server->config.tokens[HTTP_FULL_ACCESS],
                              .machine = server->machine,
                              .name = server->config.name,
                              .aliases = server->config.aliases};
@@ -58,22 +58,34 @@ static enum http_verdict judge(struct http_exchange *exchange) {
         }
     }
     verdict = http_guard(&visitor, &site);
-    request->is_read_only =
-        verdict == HTTP_WRONG_TOKEN && server->config.read_token != NULL;
-    site.token = server->config.read_token;
-    return request->is_read_only ? http_guard(&visitor, &site) : verdict;
+    request->token = HTTP_FULL_ACCESS;
+    for (unsigned i = HTTP_READ_ONLY;
+         i < HTTP_TOKEN_COUNT && verdict != HTTP_WELCOME; i++) {
+        site.token = server->config.tokens[i];
+        if (site.token != NULL && http_guard(&visitor, &site) == HTTP_WELCOME) {
+            request->token = (enum http_token)i;
+            verdict = HTTP_WELCOME;
+        }
+    }
+    return verdict;
 }
 
 static void refuse_visitor(struct http_exchange *exchange,
                            enum http_verdict verdict) {
     if (!take_token(&exchange->server->rejected, REJECTED_PER_S)) {
-        http_refuse(exchange, exchange->flags.is_ingest ? 503 : 429, "too-many",
+        http_refuse(exchange, exchange->flags.route.is_ingest ? 503 : 429,
+                    "too-many",
                     "more than 100 requests per second were rejected; check "
                     "the token and the Host and Origin headers");
     } else if (verdict == HTTP_WRONG_HOST) {
-        http_refuse(exchange, 403, "host",
-                    "invalid Host header: expected an IP address, localhost or "
-                    "the name of this machine; add other names to http-hosts");
+        http_refuse(
+            exchange, 403, "host",
+            exchange->server->config.tokens[HTTP_FULL_ACCESS] != NULL
+                ? "missing or wrong token, or invalid Host header; send a "
+                  "valid token, or for a browser's login add the host name to "
+                  "http-hosts"
+                : "invalid Host header: expected an IP address, localhost or "
+                  "the name of this machine; add other names to http-hosts");
     } else if (verdict == HTTP_WRONG_ORIGIN) {
         http_refuse(
             exchange, 403, "origin",
@@ -81,16 +93,16 @@ static void refuse_visitor(struct http_exchange *exchange,
     } else {
         http_refuse(
             exchange, 401, "token",
-            exchange->flags.is_ingest
-                ? "missing or wrong token; send the content of token-file as "
-                  "the InfluxDB token or password"
+            exchange->flags.route.is_ingest
+                ? "missing or wrong token; send the content of token-file or "
+                  "write-token-file as the InfluxDB token or password"
                 : "missing or wrong token; send Authorization: Bearer TOKEN "
                   "with the token in token-file");
     }
 }
 
 size_t http_share(const struct http_exchange *exchange, size_t limit) {
-    return exchange->flags.is_read_only ? limit - limit / 8 : limit;
+    return exchange->flags.token == HTTP_READ_ONLY ? limit - limit / 8 : limit;
 }
 
 /* Reads leave a quarter to writes, and WebSockets a quarter to other reads. */
@@ -136,7 +148,7 @@ static bool check_rate(struct http_exchange *exchange, enum http_class kind) {
     char message[128];
 
     if (kind == HTTP_HEALTH ||
-        take_token(&server->admitted[kind][exchange->flags.is_read_only],
+        take_token(&server->admitted[kind][exchange->flags.token],
                    server->config.rate_max)) {
         return true;
     }
@@ -144,8 +156,8 @@ static bool check_rate(struct http_exchange *exchange, enum http_class kind) {
                    "rate limit of %u requests per second exceeded; retry "
                    "later, or raise max-rate",
                    server->config.rate_max);
-    http_refuse(exchange, exchange->flags.is_ingest ? 503 : 429, "too-many",
-                message);
+    http_refuse(exchange, exchange->flags.route.is_ingest ? 503 : 429,
+                "too-many", message);
     return false;
 }
 
@@ -174,7 +186,7 @@ bool http_admit(struct http_exchange *exchange) {
     flags->is_write = kind == HTTP_WRITE;
     flags->can_defer = kind == HTTP_READ || kind == HTTP_MONITOR;
     flags->is_upgrade = request->is_upgrade;
-    flags->is_read_only = request->is_read_only;
+    flags->token = request->token;
     if (check_rate(exchange, kind) &&
         (kind == HTTP_MONITOR || kind == HTTP_HEALTH || take_slot(exchange))) {
         return true;

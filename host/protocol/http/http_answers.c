@@ -84,6 +84,16 @@ static void put_head(struct http_exchange *exchange, unsigned status,
     http_put(exchange, "\r\n", 2);
 }
 
+struct net_address http_peer(const struct http_exchange *exchange) {
+    struct net_address address = {.host = "an unknown address"};
+
+    if (exchange->peer.any.sa_family == AF_INET ||
+        exchange->peer.any.sa_family == AF_INET6) {
+        net_endpoint_address(&exchange->peer, &address);
+    }
+    return address;
+}
+
 void http_add_header(struct http_exchange *exchange, const char *name,
                      const char *value) {
     const char *const parts[] = {name, ": ", value, "\r\n"};
@@ -114,11 +124,17 @@ void http_refuse(struct http_exchange *exchange, unsigned status,
                  const char *code, const char *message) {
     char text[JSON_QUOTE_BOUND(40 + 2 * 512) + 48];
     struct json json = {.memory = text, .memory_size = sizeof text};
+    const struct http_config *config = &exchange->server->config;
 
+    if (config->on_refusal != NULL) {
+        config->on_refusal(config->context, exchange,
+                           &(struct http_refusal){exchange->flags.route, status,
+                                                  code, message});
+    }
     json_open_compact(&json, NULL, '{');
     json_bytes(&json, "code", code, strnlen(code, 40));
     json_bytes(&json, "message", message, strnlen(message, 512));
-    if (exchange->flags.is_ingest) {
+    if (exchange->flags.route.is_ingest) {
         json_bytes(&json, "error", message, strnlen(message, 512));
     }
     json_close(&json, '}');

@@ -68,7 +68,7 @@ static size_t *memory_of(struct http_exchange *exchange) {
 }
 
 static bool can_wait(const struct http_exchange *exchange) {
-    return exchange->flags.is_ingest && exchange->flags.is_write;
+    return exchange->flags.route.is_ingest && exchange->flags.is_write;
 }
 
 /*
@@ -231,6 +231,7 @@ static bool expand_snappy(struct http_exchange *exchange) {
 
 static bool begin_encoding(struct http_exchange *exchange) {
     const char *name = http_syntax_header(exchange->syntax, "Content-Encoding");
+    bool expects_snappy = exchange->flags.route.expects_snappy;
     char message[128];
 
     if (name == NULL || name[0] == '\0' || strcasecmp(name, "identity") == 0) {
@@ -239,15 +240,15 @@ static bool begin_encoding(struct http_exchange *exchange) {
     if (strcasecmp(name, "gzip") == 0 || strcasecmp(name, "x-gzip") == 0) {
         return begin_gzip(exchange);
     }
-    if (strcasecmp(name, "snappy") == 0 && exchange->flags.is_ingest) {
+    if (strcasecmp(name, "snappy") == 0 && exchange->flags.route.is_ingest) {
         exchange->body.is_snappy = true;
         return true;
     }
     (void)snprintf(message, sizeof message,
-                   "unsupported Content-Encoding '%.40s': expected gzip or "
-                   "identity",
-                   name);
-    http_add_header(exchange, "Accept-Encoding", "gzip");
+                   "unsupported Content-Encoding '%.40s': expected %s", name,
+                   expects_snappy ? "snappy" : "gzip or identity");
+    http_add_header(exchange, "Accept-Encoding",
+                    expects_snappy ? "snappy" : "gzip");
     http_refuse(exchange, 415, "encoding", message);
     return false;
 }

@@ -283,6 +283,9 @@ bool http_connection_open(struct http_server *server, int socket) {
     exchange->poll.data = exchange;
     exchange->server = server;
     exchange->socket = socket;
+    /* After a reset, the socket no longer has this address. */
+    exchange->peer.size = sizeof exchange->peer.v6;
+    (void)getpeername(socket, &exchange->peer.any, &exchange->peer.size);
     exchange->next = server->exchanges;
     server->exchanges = exchange;
     server->counts.connected++;

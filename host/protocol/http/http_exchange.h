@@ -61,7 +61,8 @@ struct http_body {
 
 /* Zeroed for each request. */
 struct http_flags {
-    bool is_ingest;
+    struct http_route route;
+    enum http_token token;
     bool is_head;         /* the response has no body */
     bool is_old;          /* HTTP/1.0 has no chunks */
     bool is_last;         /* the connection ends with the response */
@@ -69,7 +70,6 @@ struct http_flags {
     bool is_admitted;     /* counted in the server's `active` */
     bool is_write;
     bool is_upgrade;
-    bool is_read_only;
     bool can_defer;  /* it is neither a write nor a health check */
     uint64_t ticket; /* its place among the deferred requests; 0: not one */
     bool has_begun;  /* the status line is in `out` or sent */
@@ -88,6 +88,7 @@ struct http_exchange {
     /* The connection. */
     uv_poll_t poll;
     int socket;
+    struct net_endpoint peer;
     struct tls_session *tls; /* or NULL */
     int poll_events;
     int input_event; /* the one that lets it receive, or 0 */
@@ -140,7 +141,7 @@ struct http_server {
     struct qres_buffer spare_body; /* kept until the next tick */
     size_t taken_size;             /* by http_take_body() */
     size_t body_memory[2];         /* by `is_write` */
-    struct http_bucket admitted[HTTP_CLASS_COUNT][2]; /* by `is_read_only` */
+    struct http_bucket admitted[HTTP_CLASS_COUNT][HTTP_TOKEN_COUNT];
     struct http_bucket rejected;
     struct event events[EVENTS_KEPT];
     uint64_t event_count; /* so far */
@@ -175,7 +176,7 @@ void http_request_end(struct http_exchange *exchange);
 bool http_admit(struct http_exchange *exchange);
 /* Undoes http_admit(), if that counted the request. */
 void http_release(struct http_exchange *exchange);
-/* The read-only token leaves an eighth of a limit to the other token. */
+/* The read-only token leaves an eighth of a limit to the other tokens. */
 size_t http_share(const struct http_exchange *exchange, size_t limit);
 
 /* http_body.c: each returns false after refusing the request. */

@@ -164,17 +164,20 @@ enum http_verdict http_guard(const struct http_visitor *visitor,
     const char *origin = visitor->origin == NULL ? "" : visitor->origin;
     const char *said =
         visitor->authorization == NULL ? "" : visitor->authorization;
+    bool has_token =
+        token != NULL && (brings_token(said, token) ||
+                          (visitor->is_ingest &&
+                           has_influx_token(said, visitor->password, token)));
 
-    if (!is_own(host, site)) {
+    /*
+     * A site that points its name at this machine does not have the token. It
+     * gets no 401 either, which would make the browser ask its user for it.
+     */
+    if (has_token ? host[0] == '\0' : !is_own(host, site)) {
         return HTTP_WRONG_HOST;
     }
     if (origin[0] != '\0' && !is_same_site(origin, host)) {
         return HTTP_WRONG_ORIGIN;
     }
-    if (token != NULL && !brings_token(said, token) &&
-        !(visitor->is_ingest &&
-          has_influx_token(said, visitor->password, token))) {
-        return HTTP_WRONG_TOKEN;
-    }
-    return HTTP_WELCOME;
+    return token == NULL || has_token ? HTTP_WELCOME : HTTP_WRONG_TOKEN;
 }

@@ -48,9 +48,10 @@ static bool read_target(struct http_exchange *exchange) {
         return true;
     }
     fits = http_target_split(target, &exchange->request);
-    exchange->flags.is_ingest =
-        config->is_ingest != NULL &&
-        config->is_ingest(config->context, exchange->request.path);
+    if (config->describe != NULL) {
+        exchange->flags.route =
+            config->describe(config->context, &exchange->request);
+    }
     return fits;
 }
 

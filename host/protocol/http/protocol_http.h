@@ -68,17 +68,44 @@ enum http_class {
     HTTP_CLASS_COUNT
 };
 
+enum http_token {
+    HTTP_FULL_ACCESS, /* also without a token, if none is required */
+    HTTP_READ_ONLY,
+    HTTP_WRITE_ONLY,
+    HTTP_TOKEN_COUNT
+};
+
+/* What the server must know about a route even to refuse a request for it. */
+struct http_route {
+    /*
+     * It follows InfluxDB's conventions, and also accepts the token as
+     * `Authorization: Token [USER:]TOKEN` and as the parameter `p`. Its rate
+     * limit is 503, not 429, because writers drop a batch on any 4xx status,
+     * and its errors have the member "error".
+     */
+    bool is_ingest;
+    bool adds_rows;
+    bool expects_snappy;
+};
+
+struct http_refusal {
+    struct http_route route;
+    unsigned status;
+    const char *code;
+    const char *message; /* may quote the request */
+};
+
 struct http_request {
     enum http_method method;
+    enum http_token token;
     const char *path;                   /* without escapes */
     const char *words[HTTP_WORDS_MOST]; /* the same */
     unsigned word_count;
-    const char *type;  /* Content-Type, in lower case up to ";"; or "" */
-    const void *body;  /* decompressed; NULL if empty */
-    size_t body_size;  /* in screen(), the announced size or 0 */
-    bool is_upgrade;   /* asks for the events */
-    bool is_read_only; /* it carries the read-only token */
-    bool takes_gzip;   /* as the coding of an answer */
+    const char *type; /* Content-Type, in lower case up to ";"; or "" */
+    const void *body; /* decompressed; NULL if empty */
+    size_t body_size; /* in screen(), the announced size or 0 */
+    bool is_upgrade;  /* asks for the events */
+    bool takes_gzip;  /* as the coding of an answer */
     bool takes_message_pack;
     bool is_from_browser; /* any page can make it send a GET without Origin */
 };
@@ -98,8 +125,8 @@ struct http_config {
     void *loop;             /* uv_loop_t */
     int socket;             /* of TCP, listens; the server closes it */
     struct tls_server *tls; /* or NULL, for plain HTTP */
-    const char *token;      /* that each request must bring; or NULL */
-    const char *read_token; /* an alternative to it; or NULL */
+    /* Each may be NULL. Without the first, no token is required. */
+    const char *tokens[HTTP_TOKEN_COUNT];
     const char *name;    /* accepted in Host besides the machine's; or NULL */
     const char *aliases; /* further such names, comma-separated; or NULL */
     size_t body_max;     /* bytes after decompression, 1 to 2^30 */
@@ -116,13 +143,12 @@ struct http_config {
      */
     void (*ask)(void *context, const struct http_request *request,
                 struct http_exchange *exchange);
-    /*
-     * Whether a path follows InfluxDB's conventions; or NULL. Such a path also
-     * accepts the token as `Authorization: Token [USER:]TOKEN` and as the
-     * parameter `p`. Its rate limit is 503, not 429, because writers drop a
-     * batch on any 4xx status, and its errors have the member "error".
-     */
-    bool (*is_ingest)(void *context, const char *path);
+    /* Optional. Only the method and the path of the request are valid. */
+    struct http_route (*describe)(void *context,
+                                  const struct http_request *request);
+    /* Optional. Sees every call of http_refuse(). */
+    void (*on_refusal)(void *context, const struct http_exchange *exchange,
+                       const struct http_refusal *refusal);
     void *context;
 };
 
@@ -153,6 +179,8 @@ void http_free(struct http_server *server);
 
 /* ---- answers ------------------------------------------------------------ */
 
+/* The client's numeric address, or "an unknown address" as the host. */
+struct net_address http_peer(const struct http_exchange *exchange);
 /* Adds a header to the answer that follows. Neither text has line breaks. */
 void http_add_header(struct http_exchange *exchange, const char *name,
                      const char *value);
@@ -261,6 +289,11 @@ QRES_MUST_CHECK int http_call(const struct http_call *call,
 bool http_target_split(char *target, struct http_request *request);
 /* The same for a URL-encoded form, whose parameters it adds to the words. */
 bool http_form_split(char *query, struct http_request *request);
+/*
+ * The same for multipart/form-data, with the boundary in request->type. Also
+ * returns false if the form is malformed or truncated.
+ */
+bool http_multipart_split(char *form, struct http_request *request);
 
 /* ==== Metrics text (metrics_text.c) ======================================= */
 

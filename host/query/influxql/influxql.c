@@ -89,7 +89,7 @@ static void run_statement(struct iql_query *query,
                 ? space_reserve_borrow(query->request->state)
                 : (struct space_loan){.file = -1};
 
-        statement->form->run(query, statement, output);
+        iql_run_logged(query, statement, output);
         space_reserve_return(loan);
     }
     /* The next statement sees the change, and gets its own warnings. */

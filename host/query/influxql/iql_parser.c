@@ -331,6 +331,10 @@ static void parse_statement(struct iql_lexer *lexer,
     if (form->parse != NULL) {
         form->parse(lexer, statement);
     }
+    if (iql_is_ok(lexer->query)) {
+        statement->text = (struct qres_cell){lexer->source.text + start,
+                                             lexer->start - start};
+    }
     if (statement->access != IQL_READS && request->is_read_only &&
         (statement->access != IQL_CREATES || !request->skips_creation)) {
         (void)fault_set(&lexer->query->control.fault, QRES_E_STATE,
@@ -365,6 +369,9 @@ struct iql_statement *iql_parse(struct iql_query *query,
     }
     if (first == NULL) {
         iql_unexpected(&lexer, "SELECT or SHOW");
+    }
+    if (query->request->only_adds) {
+        iql_check_additions(query, first);
     }
     return first;
 }

@@ -236,6 +236,7 @@ static inline bool iql_limit_has(struct iql_limit limit, uint64_t index) {
 
 struct iql_statement {
     const struct iql_form *form; /* NULL inside another statement */
+    struct qres_cell text;       /* empty there */
     enum iql_statement_kind kind;
     enum iql_access access;
     const char *database; /* of ON; or NULL */
@@ -385,6 +386,15 @@ void iql_parse_cardinality(struct iql_lexer *lexer,
                            struct iql_statement *statement);
 /* Whether the statement has no further token. */
 bool iql_is_at_end(const struct iql_lexer *lexer);
+
+/* ==== InfluxQL access (iql_access.c) ====================================== */
+
+/* Fails the query if `only_adds` forbids any statement of the list. */
+void iql_check_additions(struct iql_query *query,
+                         const struct iql_statement *statement);
+/* Runs a statement, and calls log_change() of the request if that applies. */
+void iql_run_logged(struct iql_query *query, struct iql_statement *statement,
+                    struct iql_output *output);
 
 /* ==== InfluxQL parameters (iql_parameters.c) ============================== */
 

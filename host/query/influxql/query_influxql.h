@@ -42,6 +42,9 @@ struct influxql_request {
     bool skips_creation;
     /* With it: each stream is a measurement, under its listed name. */
     bool names_streams;
+    /* Refuses all but SHOW DATABASES, SHOW RETENTION POLICIES and CREATE DATABASE without a policy. */
+    bool only_adds;
+    bool has_secret;    /* log_change() gets only the keywords of statements */
     bool marks_floats;  /* writes 21.0 instead of 21 */
     unsigned timeout_s; /* 0: no limit, as for any request with INTO */
     uint64_t point_max; /* for each statement */
@@ -52,6 +55,13 @@ struct influxql_request {
      * state. An error refuses the request.
      */
     int (*before_change)(void *context, struct fault *fault);
+    /*
+     * Optional. Gets a line before each statement that deletes rows or changes a
+     * policy or continuous query, and another if that fails. After a result of
+     * false, it is called again once the statement has freed its disk space.
+     */
+    bool (*log_change)(const char *state, const char *line);
+    const char *origin;         /* who asks, for those lines */
     damage_callback *on_damage; /* besides the warning; or NULL */
     void *damage_context;
     void *context;
@@ -60,7 +70,7 @@ struct influxql_request {
 /*
  * Parses all statements, and runs them until one fails. Returns 0 or an error
  * in `fault`: QRES_E_ARG for an invalid or unsupported statement, QRES_E_STATE
- * for one that `is_read_only` forbids, QRES_E_LIMIT, or that of a file or of
+ * for one that `is_read_only` or `only_adds` forbids, QRES_E_LIMIT, or that of a file or of
  * `write`. If the text is refused as a whole, nothing is written.
  */
 int influxql_run(const struct influxql_request *request, struct fault *fault);

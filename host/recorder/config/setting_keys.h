@@ -116,6 +116,12 @@ bool presets_apply(struct settings *settings, char reason[REASON_SIZE]);
 /* Lines that `--config` takes. Files of secrets are named, not read. */
 void settings_show(const struct settings *settings, const char *state,
                    FILE *out);
+/*
+ * Logs the retention limits and their origins. With `next`, logs only those that it
+ * removes, because the start after a reload logs the others.
+ */
+void settings_log_retention(const struct settings *settings,
+                            const struct settings *next);
 /* The table of settings as tab-separated values, for the reference. */
 void settings_describe(FILE *out);
 

@@ -9,11 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "hook.h"
 #include "protocol_mqtt.h"
 #include "setting_keys.h"
 #include "source_type.h"
 
-#define NUMBER_SIZE 32 /* of a number as text */
+#define NUMBER_SIZE 32   /* of a number as text */
+#define ORIGIN_SIZE 4200 /* a path and a line number */
 
 struct shown {
     const struct settings *settings;
@@ -53,11 +55,27 @@ static const char *choose_quote(const char *value) {
                                                                        : "'";
 }
 
+static const char *format_origin(const struct setting_origin *origin,
+                                 char text[ORIGIN_SIZE]) {
+    if (origin == NULL) {
+        return "default";
+    }
+    if (origin->preset != NULL) {
+        (void)snprintf(text, ORIGIN_SIZE, "preset %s", origin->preset);
+    } else if (origin->file != NULL) {
+        (void)snprintf(text, ORIGIN_SIZE, "%s:%u", origin->file, origin->line);
+    } else {
+        return "command line";
+    }
+    return text;
+}
+
 /* The keys of a stream have no origin. */
 static void show_line(const struct shown *shown, const struct setting_key *key,
                       const struct setting_origin *origin, const char *value) {
     const char *name = key->alias != NULL ? key->alias : key->name;
     const char *quote;
+    char place[ORIGIN_SIZE];
     int width;
 
     if (value == NULL) {
@@ -70,16 +88,8 @@ static void show_line(const struct shown *shown, const struct setting_key *key,
         (void)fputc('\n', shown->out);
         return;
     }
-    (void)fprintf(shown->out, "%*s ; ", width < 34 ? 34 - width : 0, "");
-    if (origin == NULL) {
-        (void)fputs("default\n", shown->out);
-    } else if (origin->preset != NULL) {
-        (void)fprintf(shown->out, "preset %s\n", origin->preset);
-    } else if (origin->file != NULL) {
-        (void)fprintf(shown->out, "%s:%u\n", origin->file, origin->line);
-    } else {
-        (void)fputs("command line\n", shown->out);
-    }
+    (void)fprintf(shown->out, "%*s ; %s\n", width < 34 ? 34 - width : 0, "",
+                  format_origin(origin, place));
 }
 
 static const char *format_term(const struct settings *settings,
@@ -115,6 +125,27 @@ static const char *format_value(const struct shown *shown,
                                        : *(const unsigned *)member;
     (void)snprintf(text, NUMBER_SIZE, "%" PRIu64, number);
     return number != 0 || key->initial != NULL ? text : NULL;
+}
+
+void settings_log_retention(const struct settings *settings,
+                            const struct settings *next) {
+    static const char *const names[] = {"keep-days", "keep-hours-days",
+                                        "keep-size"};
+    const struct shown shown = {.settings = settings};
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const struct setting_key *key = setting_key_find(names[i]);
+        char number[NUMBER_SIZE];
+        char place[ORIGIN_SIZE];
+
+        if (format_value(&shown, key, settings, number) != NULL &&
+            (next == NULL || format_value(&shown, key, next, place) == NULL)) {
+            news("%s %s = %s (%s)",
+                 next == NULL ? "applying" : "no longer applying", key->name,
+                 number,
+                 format_origin(settings_origin(settings, key->name), place));
+        }
+    }
 }
 
 /* Each forward URL is followed by its own keys. */

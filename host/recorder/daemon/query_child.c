@@ -17,6 +17,7 @@
 #include "base_collections.h"
 #include "base_json.h"
 #include "base_os.h"
+#include "hook.h"
 #include "query_influxql.h"
 #include "sensor_review.h"
 #include "wall_clock.h"
@@ -62,7 +63,8 @@ static void record_losses(struct answer *answer) {
 static void prepare_output(void) {
     static char piece[PIECE_SIZE];
 
-    (void)signal(SIGPIPE, SIG_DFL); /* the client may be gone */
+    (void)signal(SIGPIPE, SIG_DFL);              /* the client may be gone */
+    (void)setvbuf(stderr, NULL, _IOLBF, BUFSIZ); /* the recorder shares it */
     (void)setvbuf(stdout, piece, _IOFBF, sizeof piece);
 }
 
@@ -399,6 +401,12 @@ static void on_influxql_damage(void *context, const struct fault *error,
     }
 }
 
+static bool log_change(const char *state, const char *line) {
+    (void)state;
+    news("%s", line);
+    return true;
+}
+
 static bool answer_influxql(char **words, bool is_packed) {
     struct answer answer = {.state = words[0]};
     const struct influxql_request request = {
@@ -416,6 +424,10 @@ static bool answer_influxql(char **words, bool is_packed) {
         .before_change = lift_time_limits,
         .parameters = words[8],
         .marks_floats = strcmp(words[9], "typed") == 0,
+        .only_adds = strcmp(words[10], "add") == 0,
+        .origin = words[11],
+        .has_secret = strcmp(words[12], "secret") == 0,
+        .log_change = log_change,
         .on_damage = on_influxql_damage,
         .damage_context = &answer,
         .write = send_rows,
@@ -433,8 +445,9 @@ static bool answer_influxql(char **words, bool is_packed) {
     if (!answer.is_begun) {
         (void)printf("n%s %s",
                      result == QRES_E_ARG     ? "400 invalid"
-                     : result == QRES_E_STATE ? "403 read-only"
-                                              : "500 memory",
+                     : result != QRES_E_STATE ? "500 memory"
+                     : request.only_adds      ? "403 write-only"
+                                              : "403 read-only",
                      fault.reason);
     }
     return (is_packed ? result == QRES_OK : putchar('\0') != EOF) &&

@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_RECORDER_DAEMON_PRIVATE_H
 #define QRES_HOST_RECORDER_DAEMON_PRIVATE_H
 
+#include "protocol_http.h"
 #include "recorder_daemon.h"
 
 struct http_exchange;
@@ -161,7 +162,7 @@ struct query_process {
     struct child *child;   /* NULL: the place is free */
     struct reader *reader; /* NULL: it is idle, or about to exit */
     unsigned reuse_count;  /* further queries that it may run */
-    bool is_read_only;
+    enum http_token token;
     uint64_t idle_ms; /* time of the loop at the end of its last query */
 };
 
@@ -181,6 +182,17 @@ struct web_survey {
     char *metrics;   /* or NULL */
 };
 
+#define REFUSAL_LOG_COUNT 8 /* lines per minute */
+
+/* The state of web_access.c. */
+struct web_refusals {
+    struct logged_refusal {
+        char key[96]; /* the code and the client */
+        int64_t logged_s;
+    } recent[REFUSAL_LOG_COUNT];
+    uint64_t write_count; /* with a 4xx status */
+};
+
 struct web {
     struct web_config config;
     struct http_server *server;
@@ -188,8 +200,8 @@ struct web {
     struct net_address address; /* as configured */
     int socket;                 /* the server's */
     int dashboard;              /* its folder; -1: there is none */
-    char token[TOKEN_MOST + 1];
-    char read_token[TOKEN_MOST + 1];
+    char tokens[HTTP_TOKEN_COUNT][TOKEN_MOST + 1]; /* "": not set */
+    struct web_refusals refusals;
     struct web_submission *submission; /* web_model.c; or NULL */
     struct web_ingest ingest;
     struct web_readers readers;
@@ -206,6 +218,18 @@ struct web_call {
 typedef void web_page(const struct web_call *call);
 /* Adds members to the open JSON object. */
 typedef void web_writer(const struct web_call *call, struct json *json);
+
+/* web_access.c */
+bool web_read_tokens(struct web *web, struct http_config *config);
+/* Whether a text contains one of the tokens, even a truncated one. */
+bool web_has_token(const struct web *web, const char *text);
+/* Overwrites them with asterisks. */
+void web_hide_tokens(const struct web *web, char *text);
+void web_log_refusal(void *context, const struct http_exchange *exchange,
+                     const struct http_refusal *refusal);
+
+/* web.c: logs a line without the tokens of a struct web, which may be NULL. */
+void web_log_line(void *context, char *line);
 
 /* web_pages.c */
 web_page web_health;

@@ -17,10 +17,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "swarm_crypto.h"
-
-#define TOKEN_LEAST 16
-
 static web_page get_pins;
 static web_page post_pin;
 static web_page listen_to_events;
@@ -234,6 +230,32 @@ static const struct route *find_route(const struct http_request *request,
     return NULL;
 }
 
+static bool adds_rows(const struct route *route) {
+    return route != NULL &&
+           (route->page == web_post || route->page == web_ingest_write ||
+            route->page == web_ingest_prometheus);
+}
+
+/* Writers check the server and their database first. See `only_adds`. */
+static bool serves_writers(const struct route *route) {
+    return route != NULL &&
+           (adds_rows(route) || route->kind == HTTP_HEALTH ||
+            route->page == web_influx_query || route->page == web_query);
+}
+
+static struct http_route describe_route(void *context,
+                                        const struct http_request *request) {
+    char name[STREAM_NAME_SIZE];
+    unsigned methods;
+    const struct route *route = find_route(request, name, &methods);
+
+    return (struct http_route){
+        .is_ingest = is_influx_path(context, request->path),
+        .adds_rows = adds_rows(route),
+        .expects_snappy =
+            route != NULL && route->page == web_ingest_prometheus};
+}
+
 static void refuse_route(struct http_exchange *exchange, unsigned methods) {
     if (methods == 0) {
         http_refuse(exchange, 404, "path",
@@ -262,10 +284,16 @@ static bool screen_request(void *context, const struct http_request *request,
         web_influx_refuse_path(exchange, request->path);
         return false;
     }
+    if (request->token == HTTP_WRITE_ONLY && !serves_writers(route)) {
+        http_refuse(exchange, 403, "write-only",
+                    "this token can only add rows; check the method and the "
+                    "path, or use the token in token-file");
+        return false;
+    }
     if (*kind == HTTP_WRITE &&
-        (request->is_read_only || settings->http_read_only)) {
+        (request->token == HTTP_READ_ONLY || settings->http_read_only)) {
         http_refuse(exchange, 403, "read-only",
-                    request->is_read_only
+                    request->token == HTTP_READ_ONLY
                         ? "this token is read-only; use the token in token-file"
                         : "POST requests are disabled by the http-read-only "
                           "setting");
@@ -322,60 +350,6 @@ void web_answer(struct http_exchange *exchange, const char *type, FILE *out,
 
 /* ---- open and close ----------------------------------------------------- */
 
-/* A line of printable characters. */
-static bool read_token(const char *path, char token[TOKEN_MOST + 1]) {
-    size_t size = 0;
-    int result = secret_file_read(path, (uint8_t *)token, TOKEN_MOST, &size);
-
-    if (result != QRES_OK) {
-        news(
-            "%s: %s", path,
-            result == QRES_E_STATE
-                ? "other users can access this secret file; run chmod 600 on it"
-            : result == QRES_E_DATA ? "the token file is longer than 256 "
-                                      "bytes; it must contain only the token"
-                                    : strerror(errno));
-        return false;
-    }
-    size = strcspn(token, "\r\n");
-    for (size_t i = 0; i < size; i++) {
-        if (token[i] <= ' ' || token[i] > '~') {
-            size = 0;
-        }
-    }
-    token[size] = '\0';
-    if (size < TOKEN_LEAST) {
-        news("%s: invalid token: expected at least 16 printable ASCII "
-             "characters without spaces",
-             path);
-    }
-    return size >= TOKEN_LEAST;
-}
-
-static bool read_tokens(struct web *web, struct http_config *config) {
-    const struct settings *settings = web->config.settings;
-
-    if (settings->token_file != NULL) {
-        if (!read_token(settings->token_file, web->token)) {
-            return false;
-        }
-        config->token = web->token;
-    }
-    if (settings->read_token_file != NULL) {
-        if (!read_token(settings->read_token_file, web->read_token)) {
-            return false;
-        }
-        if (strcmp(web->token, web->read_token) == 0) {
-            news("%s: the read-only token is the same as that of token-file; "
-                 "use a different one",
-                 settings->read_token_file);
-            return false;
-        }
-        config->read_token = web->read_token;
-    }
-    return true;
-}
-
 static bool open_tls(const struct settings *settings, bool is_trial,
                      struct tls_server **tls) {
     const struct tls_config config = {settings->tls_cert_file,
@@ -410,7 +384,8 @@ static bool begin(struct web *web) {
                                  .rate_max = settings->max_rate,
                                  .screen = screen_request,
                                  .ask = is_asked,
-                                 .is_ingest = is_influx_path,
+                                 .describe = describe_route,
+                                 .on_refusal = web_log_refusal,
                                  .context = web};
     struct net_endpoint endpoint;
     struct net_address bound;
@@ -426,7 +401,8 @@ static bool begin(struct web *web) {
         return false;
     }
     config.name = web->address.kind == NET_HOST_NAME ? web->address.host : NULL;
-    if (!read_tokens(web, &config) || !open_tls(settings, false, &web->tls)) {
+    if (!web_read_tokens(web, &config) ||
+        !open_tls(settings, false, &web->tls)) {
         return false;
     }
     config.tls = web->tls;
@@ -504,7 +480,19 @@ void web_free(struct web *web) {
     }
 }
 
+void web_log_line(void *context, char *line) {
+    if (context != NULL) {
+        web_hide_tokens(context, line);
+    }
+    news("%s", line);
+}
+
 #else
+
+void web_log_line(void *context, char *line) {
+    (void)context;
+    news("%s", line);
+}
 
 bool web_check_tls(const struct settings *settings) {
     (void)settings;

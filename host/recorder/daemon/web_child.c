@@ -36,7 +36,7 @@ struct reader {
     struct query_process *process;
     bool is_influxql;
     bool is_begun;
-    bool is_read_only;
+    enum http_token token;
     unsigned timeout_s;
     uint64_t queued_ms;                        /* time of the loop */
     struct reader *next;                       /* in its list */
@@ -188,7 +188,7 @@ static void launch(struct reader *reader, struct query_process *process) {
     } else if (own_program_start(&process->child, config) == 0) {
         process->web = reader->web;
         process->reuse_count = REUSE_MAX;
-        process->is_read_only = reader->is_read_only;
+        process->token = reader->token;
     } else {
         free(reader);
         http_wait(exchange, &(struct http_worker){0});
@@ -213,7 +213,7 @@ static void launch(struct reader *reader, struct query_process *process) {
 
 /*
  * Returns an idle process that has received the request, a free place, or NULL.
- * Other idle processes make room. The two tokens never share a process.
+ * Other idle processes make room. Different tokens never share a process.
  */
 static struct query_process *assign_process(const struct reader *reader) {
     struct query_process *place = NULL;
@@ -224,8 +224,7 @@ static struct query_process *assign_process(const struct reader *reader) {
         if (each->child == NULL) {
             place = each;
         } else if (each->reader == NULL && each->reuse_count != 0 &&
-                   reader->is_influxql &&
-                   each->is_read_only == reader->is_read_only &&
+                   reader->is_influxql && each->token == reader->token &&
                    write(child_descriptor(each->child), reader->words,
                          reader->words_size) == (ssize_t)reader->words_size) {
             return each;
@@ -272,7 +271,7 @@ static void refuse_wait(struct http_exchange *exchange) {
 
 /*
  * If every process serves a slow client, returns the one to give up: that of a
- * read-only token, then of a stalled client, then the newest. So the other
+ * limited token, then of a stalled client, then the newest. So the other
  * downloads finish, however often the displaced client retries.
  */
 static struct reader *choose_victim(const struct web *web) {
@@ -293,7 +292,8 @@ static struct reader *choose_victim(const struct web *web) {
         if (delay.total_ms < slow_ms) {
             return NULL;
         }
-        rank = 2U * each->is_read_only + (delay.current_ms >= STALLED_MS);
+        rank = 2U * (each->token != HTTP_FULL_ACCESS) +
+               (delay.current_ms >= STALLED_MS);
         if (victim == NULL || rank > victim_rank) {
             victim = each;
             victim_rank = rank;
@@ -376,8 +376,9 @@ void web_run_child(struct web *web, const struct http_request *request,
     struct reader *reader;
     unsigned count = 0;
 
-    /* The full token goes ahead of the read-only one. */
-    for (; *link != NULL && (request->is_read_only || !(*link)->is_read_only);
+    /* The full token goes ahead of the others. */
+    for (; *link != NULL && (request->token != HTTP_FULL_ACCESS ||
+                             (*link)->token == HTTP_FULL_ACCESS);
          link = &(*link)->next) {
         count++;
     }
@@ -394,7 +395,7 @@ void web_run_child(struct web *web, const struct http_request *request,
     reader->exchange = exchange;
     reader->is_influxql = strcmp(reader->words, INFLUXQL_OPTION) == 0;
     reader->type = child->type;
-    reader->is_read_only = request->is_read_only;
+    reader->token = request->token;
     reader->timeout_s = child->timeout_s;
     reader->queued_ms = uv_now(web->config.loop);
     reader->next = *link;

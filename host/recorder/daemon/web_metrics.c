@@ -259,6 +259,11 @@ static void write_process(struct web *web, FILE *out) {
         "HTTP requests rejected by the rate limit or the Host, Origin or "
         "token check.",
         (double)counts.refused);
+    metric_write_one(
+        out, "qres_http_writes_refused_total", "counter",
+        "HTTP requests with rows that were refused as a whole with a 4xx "
+        "status, after which most clients discard the rows.",
+        (double)web->refusals.write_count);
 }
 
 static void write_mqtt(const struct mqtt_link *link, FILE *out) {

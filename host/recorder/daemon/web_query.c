@@ -11,7 +11,8 @@
 #include "query_influxql.h"
 #include "recorder_daemon_private.h"
 
-#define FORM_TYPE "application/x-www-form-urlencoded"
+#define FORM_TYPE      "application/x-www-form-urlencoded"
+#define MULTIPART_TYPE "multipart/form-data"
 
 /* Percent-encoding triples the size at most. */
 _Static_assert(HTTP_READ_BODY_MAX >= 4 * (size_t)INFLUXQL_TEXT_MAX,
@@ -35,7 +36,7 @@ static const char *choose_access(const struct settings *settings,
     if (strcmp(web_influx_parameter(request, "names"), "streams") == 0) {
         return "streams";
     }
-    if (request->is_read_only) {
+    if (request->token == HTTP_READ_ONLY) {
         return "read";
     }
     if (request->method == HTTP_POST) {
@@ -45,6 +46,19 @@ static const char *choose_access(const struct settings *settings,
                    request->method != HTTP_GET
                ? "skip"
                : "write";
+}
+
+/*
+ * Only statements with full access are logged. Other clients could time this
+ * search to guess a token.
+ */
+static bool quotes_token(const struct web_call *call) {
+    const struct http_request *request = call->request;
+
+    return request->token == HTTP_FULL_ACCESS &&
+           (web_has_token(call->web, web_influx_parameter(request, "q")) ||
+            web_has_token(call->web, web_influx_parameter(request, "db")) ||
+            web_has_token(call->web, web_influx_parameter(request, "params")));
 }
 
 /*
@@ -64,6 +78,7 @@ static void start_query(const struct web_call *call) {
     bool is_packed =
         request->takes_message_pack &&
         strcmp(web_influx_parameter(request, "chunked"), "true") == 0;
+    char origin[128];
     char seconds[16];
     char points[16];
     const char *const words[] = {
@@ -78,8 +93,13 @@ static void start_query(const struct web_call *call) {
         policy,
         parameters,
         request->takes_message_pack ? "typed" : "plain",
+        request->token == HTTP_WRITE_ONLY ? "add" : "all",
+        origin,
+        quotes_token(call) ? "secret" : "public",
         NULL};
 
+    (void)snprintf(origin, sizeof origin, "%.64s (HTTP)",
+                   http_peer(exchange).host);
     (void)snprintf(seconds, sizeof seconds, "%u", settings->max_query_seconds);
     (void)snprintf(points, sizeof points, "%u", settings->max_query_points);
     if (text[0] == '\0') {
@@ -105,19 +125,23 @@ static void start_query(const struct web_call *call) {
 
 void web_with_form(const struct web_call *call, web_page *page) {
     struct http_request merged = *call->request;
+    bool is_multipart =
+        strncmp(merged.type, MULTIPART_TYPE, strlen(MULTIPART_TYPE)) == 0;
     char *form = NULL;
 
     if (call->request->body_size == 0 ||
-        strncmp(call->request->type, FORM_TYPE, strlen(FORM_TYPE)) != 0) {
+        (!is_multipart &&
+         strncmp(merged.type, FORM_TYPE, strlen(FORM_TYPE)) != 0)) {
         page(call);
     } else if ((form = strndup(call->request->body,
                                call->request->body_size)) == NULL) {
         http_refuse(call->exchange, 503, "memory", "out of memory");
     } else if (strlen(form) != call->request->body_size ||
-               !http_form_split(form, &merged)) {
-        http_refuse(
-            call->exchange, 400, "invalid",
-            "invalid form: it has a NUL byte or more than 32 parameters");
+               !(is_multipart ? http_multipart_split(form, &merged)
+                              : http_form_split(form, &merged))) {
+        http_refuse(call->exchange, 400, "invalid",
+                    "invalid form: it has a NUL byte, more than 32 parameters "
+                    "or a malformed part");
     } else {
         struct web_call whole = *call;
 

@@ -1,0 +1,89 @@
+/*
+ * iql_access.c: limits writers to adding, and logs statements that delete.
+ *
+ * Module: query/influxql.
+ */
+#include "iql_syntax.h"
+
+#include <stdio.h>
+
+#include "databases.h"
+
+#define LOGGED_TEXT_MAX 4000
+
+/* CREATE DATABASE ... WITH sets the retention for every writer's rows. */
+static bool creates_with_policy(const struct iql_statement *statement) {
+    const struct database_change *change = statement->details;
+
+    return statement->access == IQL_CREATES && change != NULL &&
+           (change->policy != NULL || change->has_duration ||
+            change->has_replication || change->has_shard_duration);
+}
+
+void iql_check_additions(struct iql_query *query,
+                         const struct iql_statement *statement) {
+    for (; statement != NULL && iql_is_ok(query); statement = statement->next) {
+        bool has_policy = creates_with_policy(statement);
+
+        if (has_policy || (statement->access != IQL_CREATES &&
+                           statement->kind != IQL_SHOW_DATABASES &&
+                           statement->kind != IQL_SHOW_RETENTION_POLICIES)) {
+            (void)fault_set(&query->control.fault, QRES_E_STATE,
+                            "%s%s is not permitted, because this token can "
+                            "only add rows; use the token in token-file",
+                            statement->form->keywords,
+                            has_policy ? " ... WITH" : "");
+        }
+    }
+}
+
+static bool log_statement(const struct iql_query *query,
+                          const struct iql_statement *statement,
+                          const char *failure) {
+    const struct influxql_request *request = query->request;
+    bool is_shown = !request->has_secret;
+    struct qres_cell text =
+        is_shown ? statement->text : qres_cell_of(statement->form->keywords);
+    const char *database =
+        is_shown && statement->database == NULL && request->database != NULL
+            ? request->database
+            : "";
+    const char *values = qres_cell_has(text, '$') && request->parameters != NULL
+                             ? request->parameters
+                             : "";
+    char line[2 * LOGGED_TEXT_MAX];
+
+    (void)snprintf(
+        line, sizeof line, "%s from %s%s%.240s: %.*s%s%s%.2000s%s%s",
+        failure != NULL ? "failed statement" : "statement", request->origin,
+        database[0] != '\0' ? " on database " : "", database,
+        text.size < LOGGED_TEXT_MAX ? (int)text.size : LOGGED_TEXT_MAX,
+        (const char *)text.text,
+        !is_shown || text.size > LOGGED_TEXT_MAX ? " ..." : "",
+        values[0] != '\0' ? " with " : "", values,
+        failure != NULL && is_shown ? ": " : "",
+        failure != NULL && is_shown ? failure : "");
+    for (char *at = line; (at = strpbrk(at, "\t\r\n")) != NULL;) {
+        *at = ' ';
+    }
+    return request->log_change(request->state, line);
+}
+
+void iql_run_logged(struct iql_query *query, struct iql_statement *statement,
+                    struct iql_output *output) {
+    bool must_log =
+        query->request->log_change != NULL &&
+        ((statement->access == IQL_CHANGES && statement->kind != IQL_SELECT) ||
+         creates_with_policy(statement));
+    /* The line comes first, because the process can be killed halfway. */
+    bool is_pending = must_log && !log_statement(query, statement, NULL);
+
+    statement->form->run(query, statement, output);
+    if (must_log && !iql_is_ok(query)) {
+        (void)log_statement(query, statement, query->control.fault.reason);
+    } else if (is_pending && !log_statement(query, statement, NULL)) {
+        iql_warn(query,
+                 "the recorder's log will not show this statement, because the "
+                 "directory STATE/run is full or not writable");
+    }
+}
