@@ -51,6 +51,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: rows for stream {{ or $labels.stream \"(none)\" }} were rejected"
           description: "They are malformed or exceed a limit. The recorder's log gives the reason."
+      - alert: QresWritesRefused
+        expr: increase(qres_http_writes_refused_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: HTTP writes were refused, and their clients may discard the rows"
+          description: "The recorder's log gives the client's address and the reason, such as a wrong token."
+      - alert: QresRequestsRefused
+        expr: |
+          increase(qres_http_refused_total[10m]) > 0
+          unless increase(qres_http_writes_refused_total[10m]) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: HTTP requests have been refused for half an hour"
+          description: "A client has a wrong token or exceeds max-rate, or the recorder is overloaded."
       - alert: QresNearLimit
         expr: qres_series > 0.9 * qres_series_limit or qres_measurement_streams > 0.9 * qres_measurement_streams_limit
         for: 5m

@@ -4,6 +4,18 @@ evaluation_interval: 1m
 tests:
   - interval: 1m
     input_series:
+      - {series: 'qres_http_writes_refused_total{instance="writer"}', values: '0+1x50'}
+      - {series: 'qres_http_refused_total{instance="writer"}', values: '0+1x50'}
+      - {series: 'qres_http_refused_total{instance="reader"}', values: '0+1x50'}
+      - {series: 'qres_http_refused_total{instance="login"}', values: '0x35 1x15'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="QresWritesRefused", instance="writer"}', value: 1}
+          - {labels: '{alertname="QresRequestsRefused", instance="reader"}', value: 1}
+  - interval: 1m
+    input_series:
       - {series: 'up{job="qresd", instance="hut"}', values: '1x5 0x20'}
       - {series: 'qres_stream_writes{instance="hut", stream="oven"}', values: '1x5 0x20'}
       - {series: 'qres_stream_datagrams_dropped_total{instance="hut", stream="oven"}', values: '0x5 3x20'}

@@ -239,7 +239,7 @@ def guide_works_as_written(node):
     node.wait_for(lambda: log.exists() and "listening on" in log.read_text())
     writer, reader = (
         Client(port, p=(node.folder / name).read_text().strip())
-        for name in ("token", "read-token")
+        for name in ("write-token", "read-token")
     )
     for _ in range(2):
         status, output = run(node, ["sh", "-ec", "".join(steps)])

@@ -51,6 +51,7 @@ except ImportError as error:
 
 ROOT = Path(__file__).resolve().parents[2]
 TOKEN = "writer-0123456789"
+WRITE_TOKEN = "device-0123456789"
 READ_TOKEN = "r$host\"';\\n{}#:&`0123456789"  # special to sh, nginx or curl
 CLONE_NEWNS, CLONE_NEWUTS, CLONE_NEWNET = 0x20000, 0x4000000, 0x40000000
 LIBC = ctypes.CDLL(None)
@@ -199,6 +200,8 @@ def keeps_rows_and_tokens_in_the_volume(engine):
         (engine.data / n).read_text()[:-1] for n in ("token", "read-token")
     )
     assert [write(""), write(reader), write(token)] == [401, 403, 204]
+    device = (engine.data / "write-token").read_text()[:-1]
+    assert write(device) == 204
     assert token not in engine.process.log
     engine.send(signal.SIGHUP)
     engine.process.wait_for_log(r"(?s)reloading.*listening on")
@@ -281,7 +284,7 @@ async def use_dashboard(engine: Engine, scheme: str) -> None:
 
 
 def ingress_reads_without_a_login(engine):
-    engine.create_addon(read_token=READ_TOKEN)
+    engine.create_addon(read_token=READ_TOKEN, write_token=WRITE_TOKEN)
     engine.start()
     assert set(engine.processes("qresd").values()) == {7380}
     assert set(engine.processes("nginx").values()) == {33}
@@ -291,7 +294,7 @@ def ingress_reads_without_a_login(engine):
         assert (
             read_response(send_request(port, "GET", "/", None, claim)).status == status
         )
-    assert [write(""), write(READ_TOKEN)] == [401, 403]
+    assert [write(""), write(READ_TOKEN), write(WRITE_TOKEN)] == [401, 403, 204]
     engine.send(signal.SIGTERM, "nginx")
     wait_until(lambda: engine.health() == 1, "a failed health check")
     engine.stop()
@@ -329,6 +332,7 @@ def addon_refuses_invalid_options(engine):
         ({"token": ""}, "invalid option token"),
         ({"read_token": "with spaces 0123456789"}, "invalid option read_token"),
         ({"read_token": TOKEN}, "are equal"),
+        ({"write_token": TOKEN}, "equals another token"),
         ({"ssl": True}, "cannot read /ssl/fullchain.pem"),
         ({"settings": ["keep-days = many"]}, "keep-days"),
     ):

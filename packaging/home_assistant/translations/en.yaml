@@ -3,14 +3,17 @@ configuration:
   token:
     name: Token
     description: >-
-      The password of clients that write: at least 16 ASCII characters, without
-      spaces.
+      The administrator's password, which can also delete data: at least 16
+      ASCII characters, without spaces.
+  write_token:
+    name: Write-only token
+    description: A different password for the InfluxDB integration and devices.
   read_token:
     name: Read-only token
     description: A different password for clients that only query.
   hosts:
     name: Host names
-    description: The names by which other machines reach port 8086.
+    description: The names by which browsers reach port 8086.
   ssl:
     name: HTTPS
     description: Serve HTTPS instead of HTTP on port 8086.
