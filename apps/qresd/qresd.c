@@ -21,6 +21,7 @@
 #include "recorder_daemon.h"
 #include "recorder_node.h"
 #include "recorder_source.h"
+#include "release_guard.h"
 #include "replica_backup.h"
 #include "run_result.h"
 #include "sensor_review.h"
@@ -199,10 +200,11 @@ static int record(struct recorder *recorder) {
                : run_result_say(recorder->set.sources, recorder->set.count);
 }
 
-static int take_over_backup(const char *state) {
+static int take_over_state(const char *state) {
     struct fault fault = {0};
 
-    if (backup_promote(state, &fault) != QRES_OK) {
+    if (backup_promote(state, &fault) != QRES_OK ||
+        release_guard_place(state, &fault) != QRES_OK) {
         news("%s", fault.reason);
     }
     return fault.result;
@@ -226,7 +228,7 @@ static int maintain(const struct qresd_options *options, char *state) {
         news("%s: %s", state, fault.reason);
         return fault.result;
     }
-    RETURN_IF_ERROR(take_over_backup(state));
+    RETURN_IF_ERROR(take_over_state(state));
     if (options->trust_clock) {
         RETURN_IF_ERROR(tending_trust_clock(state));
     }
@@ -270,7 +272,7 @@ static int run_recorder(struct recorder *recorder) {
         return QRESD_EXIT_IO;
     }
     settings_warn(&recorder->settings, recorder->state);
-    if ((!recorder->is_test && take_over_backup(recorder->state) != QRES_OK) ||
+    if ((!recorder->is_test && take_over_state(recorder->state) != QRES_OK) ||
         begin(recorder) != 0) {
         free(recorder->state);
         return QRESD_EXIT_IO;

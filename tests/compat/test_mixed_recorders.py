@@ -17,6 +17,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "daemon"))
 import test_new_files
 from harness import tap
 from masked_swarm import MaskedSwarm
+from recorder_fixture import Recorder
 from stepped_swarm import SteppedSwarm
 from swarms_0_5 import assert_close, pass_step, train
 from test_operations import STRIDE, expiry_s, install, set_clock, start_learning
@@ -240,14 +241,37 @@ def old_command_reads_new_files(_, old):
             case(work)
 
 
+def rollback_loses_no_rows(work, old):
+    """The old recorder acknowledges no tagged row, and leaves nothing to report."""
+    write = ("POST", "/write?precision=s")
+    words = ("--influx", "--http", "127.0.0.1:0", "--stdin", "x")
+    with Recorder(BUILD, work, "rollback") as node:
+        for number, program in enumerate(("qresd", old, old, "qresd")):
+            node.start(*words, program=program)
+            status = node.request(*write, f"m,z=a v=1 {1700000000 + number}").status
+            if program == old:
+                assert status >= 500, status
+                node.wait_for_log("newer version")
+                node.kill()
+            else:
+                assert status == 204, status
+                node.process.write("v\n1\n2\n")
+                wait_until(lambda: node.stream_status().get("rows_safe") == 2, "rows")
+                node.stop()
+            node.start("--tend", "--stdin", "x", program=program).finish()
+        assert (len(node.query("m")), len(node.query("x"))) == (1 + 2, 1 + 4)
+        assert node.qres("check", "--state", node.state).returncode == 0
+
+
 CASES = {
     "0.3": (versions_agree, old_peers_accept_added_and_renewed_nodes,
             old_members_ignore_census_details, old_recorder_refuses_new_options),
-    "0.4": (old_programs_refuse_committee_swarms,
+    "0.4": (rollback_loses_no_rows, old_programs_refuse_committee_swarms,
             old_recorder_refuses_transition_proofs,
             old_masked_swarm_sums_with_both_versions,
             vector_swarm_continues_during_an_upgrade),
-    "0.5": (old_command_reads_new_files, committee_continues_during_an_upgrade,
+    "0.5": (rollback_loses_no_rows,
+            old_command_reads_new_files, committee_continues_during_an_upgrade,
             masked_committee_trains_with_both_versions, versions_agree),
 }
 

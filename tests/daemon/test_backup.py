@@ -35,6 +35,7 @@ from influx_recorder import T0, Influx, segments
 
 STRIDE = COUNT or 9
 USER = 4321
+GUARD = "999999999.wal"
 DELETE_FIRST = f"DELETE WHERE time = {T0}s"
 
 # Like FAT, it has no links and no modes.
@@ -239,7 +240,7 @@ def updates_incrementally(node):
     assert files(backup / "archive") == {
         name: data for name, data in stored if not re.search(r"\.lock$|/\.", name)
     }
-    assert not files(backup / "wal") and (backup / "notes").exists()
+    assert list(files(backup / "wal")) == [GUARD] and (backup / "notes").exists()
 
 
 def keeps_modes_and_times_on_any_disk(node):
@@ -255,6 +256,7 @@ def keeps_modes_and_times_on_any_disk(node):
     assert "copied 0 of" in back_up(node, preload=plain)
     state = restore(node.folder)
     assert contents(state) == contents(node.state)
+    shutil.rmtree(state / "manifest")  # written by the restore, not copied
     for name in files(state):
         copy, original = (state / name).stat(), (node.state / name).stat()
         assert copy.st_mode == original.st_mode, name
@@ -438,7 +440,7 @@ def root_keeps_the_owner(node):
         except OSError as error:
             raise tap.Skip("requires root") from error
         tend(node.state)
-        assert not files(node.state / "wal")
+        assert list(files(node.state / "wal")) == [GUARD]
         for text in (
             "SELECT * INTO copy FROM m GROUP BY *",
             f"DELETE FROM copy WHERE time = {T0}s",

@@ -184,7 +184,7 @@ def streams_share_the_syncs_of_a_checkpoint(node):
     checkpoint(node, faulty_disk(node))
     assert len(syncs(node)) <= 10, len(syncs(node))
     node.disk.cut_power(keep_names=True)
-    assert not list(node.state.glob("wal/*.wal"))
+    assert not list(node.state.glob("wal/?.wal"))
     assert count_rows(node) == 30 + 2 * 12
 
 
@@ -214,10 +214,10 @@ def a_shared_checkpoint_survives_faults(node):
                 node.disk.cut_power(keep_names=True)
             node.disk.plan()
             checkpoint(node, preload)
-            assert not list(node.state.glob("wal/*.wal")), (fault, number)
+            assert not list(node.state.glob("wal/?.wal")), (fault, number)
             # The worst case: of the unsynced changes, only that removal lasts.
             node.disk.cut_power()
-            for log in node.state.glob("wal/*.wal"):
+            for log in node.state.glob("wal/?.wal"):
                 log.unlink()
             assert count_rows(node) == 8 + 2 * 8, (fault, number)
 
@@ -228,7 +228,7 @@ def writes_are_accepted_during_recovery(node):
     preload = faulty_disk(node)
     server = Influx(node, preload=preload)
     write(server, 1, names)
-    (log,) = node.state.glob("wal/*.wal")
+    (log,) = node.state.glob("wal/?.wal")
     durable = node.disk.state / f"f{log.stat().st_ino}"
     before = durable.read_bytes()
     write(server, 2, names)

@@ -10,6 +10,8 @@
 
 struct append_job;
 
+#define TAIL_LINE_SIZE 64 /* of the header; part of the format */
+
 /* ==== Shared log format (shared_log_format.c) ============================= */
 
 struct shared_log_header {

@@ -19,8 +19,9 @@
 #include <string.h>
 
 #include "base_platform.h"
+#include "expected_files.h"
 
-#define LINE_SIZE 64
+#define LINE_SIZE TAIL_LINE_SIZE
 
 /* ---- the line ----------------------------------------------------------- */
 
@@ -201,6 +202,7 @@ static int merge_records(struct row_tail *tail, enum tail_role role,
                                  LINE_SIZE + begin, fault));
         if (role != TAIL_UNSYNCED_CHECKPOINT) {
             RETURN_IF_ERROR(row_tail_sync(tail, fault));
+            expected_grow_tail(tail->path, 0, qres_buffer_view(text));
         }
         tail->saved = text->size;
     }
@@ -259,7 +261,9 @@ int row_tail_look(struct row_tail *tail, const char *path,
 
 int row_tail_restore(struct row_tail *tail, struct fault *fault) {
     RETURN_IF_ERROR(read_tail_rows(tail, fault));
-    return follow_link(tail, TAIL_OWNER, fault);
+    RETURN_IF_ERROR(follow_link(tail, TAIL_OWNER, fault));
+    expected_settle(EXPECTED_TAIL, tail->path);
+    return QRES_OK;
 }
 
 int row_tail_checkpoint(const char *path, uint64_t link,
@@ -343,7 +347,9 @@ int row_tail_repair(struct row_tail *tail, struct fault *fault) {
                          "a failed write could not be rolled back; open the "
                          "file again to recover it");
     }
-    if (tail->has_excess && platform_truncate(tail->fd, size) != 0) {
+    if (tail->has_excess &&
+        ((size == 0 && !expected_remove(EXPECTED_TAIL, tail->path)) ||
+         platform_truncate(tail->fd, size) != 0)) {
         return fault_system(fault, "cannot truncate the write-ahead log");
     }
     tail->has_excess = false;
@@ -378,6 +384,21 @@ static int sync_name(struct row_tail *tail, struct fault *fault) {
     return QRES_OK;
 }
 
+/* Only a recorder links its tails. */
+static void witness_pieces(const struct row_tail *tail,
+                           const struct row_text *pieces, size_t count) {
+    uint64_t offset = tail->saved;
+
+    if (tail->new_link == 0) {
+        return;
+    }
+    expected_add(EXPECTED_TAIL, tail->path);
+    for (size_t i = 0; i < count; offset += pieces[i++].size) {
+        expected_grow_tail(tail->path, offset,
+                           (struct qres_cell){pieces[i].bytes, pieces[i].size});
+    }
+}
+
 int row_tail_add(struct row_tail *tail, const struct row_text *pieces,
                  size_t count, struct fault *fault) {
     struct fault ignored = {0};
@@ -395,6 +416,7 @@ int row_tail_add(struct row_tail *tail, const struct row_text *pieces,
         result = row_tail_sync(tail, fault);
     }
     if (result == QRES_OK) {
+        witness_pieces(tail, pieces, count);
         tail->saved = size;
         return QRES_OK;
     }

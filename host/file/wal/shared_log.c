@@ -14,6 +14,7 @@
 #include "directories.h"
 #include "input.h"
 #include "qres/hash.h"
+#include "release_guard.h"
 
 #define WINDOW_SIZE (2 * SHARED_LOG_RECORD_MAX)
 
@@ -351,7 +352,8 @@ static int read_log(void *context, const char *file, struct fault *fault) {
 static bool is_log(const char *name) {
     size_t digits = strspn(name, "0123456789");
 
-    return digits != 0 && digits < 10 && strcmp(name + digits, ".wal") == 0;
+    return digits != 0 && digits < 10 && strcmp(name + digits, ".wal") == 0 &&
+           strcmp(name, RELEASE_GUARD_FILE) != 0;
 }
 
 int shared_log_list(const char *state,

@@ -13,6 +13,8 @@
 
 #include "base_platform.h"
 #include "directories.h"
+#include "expected_files.h"
+#include "release_guard.h"
 
 #define PAGE           SHARED_LOG_PAGE_SIZE
 #define RING           SHARED_LOG_RING_OFFSET
@@ -72,6 +74,7 @@ static bool extend(struct shared_log_writer *log, size_t size) {
     }
     if (is_written && platform_sync_data(log->fd) == 0) {
         log->size = size;
+        expected_grow_log(log->path, size);
         return true;
     }
     error = errno;
@@ -211,8 +214,10 @@ int shared_log_create(struct shared_log_writer *log, const char *state,
     *log = (struct shared_log_writer){.size_max = FIRST_SIZE_MAX};
     log->begin.offset = log->end.offset = RING;
     RETURN_IF_ERROR(folder_make_path(STATE_PATH("%s/wal", state), 2, fault));
+    RETURN_IF_ERROR(release_guard_place(state, fault));
     RETURN_IF_ERROR(choose_salt(log, fault));
     RETURN_IF_ERROR(create_file(log, state, fault));
+    expected_settle(EXPECTED_LOG, log->path); /* an earlier log of that name */
     log->size = PAGE + SHARED_LOG_HEADER_SIZE;
     if (!write_header(log, 0, 0) || !write_header(log, 0, 1) ||
         platform_sync_data(log->fd) != 0 || folder_sync(log->path) != 0) {
@@ -221,12 +226,17 @@ int shared_log_create(struct shared_log_writer *log, const char *state,
         return result;
     }
     log->size = RING;
+    /* A repair writes its copy outside any state directory. */
+    if (platform_exists(STATE_PATH("%s/archive", state))) {
+        expected_add(EXPECTED_LOG, log->path);
+    }
     return QRES_OK;
 }
 
 void shared_log_close(struct shared_log_writer *log, bool is_checkpointed) {
     if (log->path != NULL) {
-        if (is_checkpointed && folder_has_file(log->fd, log->path)) {
+        if (is_checkpointed && folder_has_file(log->fd, log->path) &&
+            expected_remove(EXPECTED_LOG, log->path)) {
             (void)platform_unlink(log->path);
         }
         (void)platform_close(log->fd);
@@ -265,6 +275,8 @@ bool shared_log_salvage(struct shared_log_writer *log, const char *state) {
     struct shared_log_writer copy;
     bool is_intact;
 
+    /* The caller learns whether records are missing, and reports that. */
+    (void)expected_remove(EXPECTED_LOG, log->path);
     if (folder_has_file(log->fd, log->path)) {
         return restore_headers(log) && has_all_records(log);
     }

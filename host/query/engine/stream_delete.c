@@ -11,6 +11,7 @@
 
 #include "deletion_notice.h"
 #include "directories.h"
+#include "expected_files.h"
 #include "series_run.h"
 #include "series_snapshot.h"
 #include "series_store.h"
@@ -341,12 +342,29 @@ bool stream_is_dropped(struct dropped_probe *probe, const char *state,
     return is_dropped;
 }
 
+/* Dropping a stream accepts the loss of its missing files. */
+static int remove_stream_witnesses(const char *state, const char *stream,
+                                   struct fault *fault) {
+    return expected_remove_all(state, STATE_PATH("rollups/%s", stream)) &&
+                   expected_remove_all(state,
+                                       STATE_PATH("archive/%s", stream)) &&
+                   expected_remove_all(state,
+                                       STATE_PATH("archive/%s.text", stream)) &&
+                   expected_remove_all(state,
+                                       STATE_PATH("archive/%s.hours", stream))
+               ? QRES_OK
+               : fault_system(fault, "cannot update " WITNESS_DIRECTORY);
+}
+
 static int delete_locked(struct deletion_work *work) {
     const struct stream_deletion *request = work->request;
     const char *state = request->state;
     const char *stream = request->stream;
     struct fault *fault = work->fault;
 
+    if (is_whole_stream(request)) {
+        RETURN_IF_ERROR(remove_stream_witnesses(state, stream, fault));
+    }
     /* Retention turns the first two kinds of rows into the third. */
     RETURN_IF_ERROR(delete_series_rows(work));
     if (is_deleted_key(request, qres_cell_of(""))) {

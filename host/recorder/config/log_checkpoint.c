@@ -13,15 +13,16 @@
 
 #include "base_collections.h"
 #include "damage_report.h"
+#include "expected_files.h"
 #include "file_wal.h"
 #include "hook.h"
 #include "own_program.h"
 #include "replica_forward.h"
 #include "series_log.h"
 #include "series_store.h"
+#include "space_reserve.h"
 #include "stream_catalog.h"
 #include "sync_batch.h"
-#include "space_reserve.h"
 #include "wall_clock.h"
 
 #define LOGS_OPTION  "--checkpoint-logs" /* STATE */
@@ -119,6 +120,22 @@ static void store_tail(const char *state, const char *name,
     note_result(report, name, &fault);
 }
 
+static void confirm_stored_tails(const char *state,
+                                 const struct name_table *names,
+                                 const struct checkpoint_report *report) {
+    for (uint32_t i = 0; i < names->count; i++) {
+        const char *name = (const char *)name_table_at(names, i).text;
+        char *path =
+            STATE_PATH("%s/archive/%.*s", state, (int)strcspn(name, " "), name);
+
+        if (tail_link_of(name) != 0 &&
+            checkpoint_failure(report, name) == NULL) {
+            path[recorded_name_size(path)] = '\0';
+            expected_confirm_tail(path, tail_link_of(name));
+        }
+    }
+}
+
 static void store_logged_tables(const char *state,
                                 struct shared_log_selection *selection,
                                 struct checkpoint_report *report) {
@@ -140,6 +157,7 @@ static void store_logged_tables(const char *state,
     (void)sync_batch_commit(&sync, &fault);
     note_result(report, NULL, &fault);
     sync_batch_close(&sync);
+    confirm_stored_tails(state, &tails.names, report);
     ARRAY_FREE(&tails.records);
     name_table_free(&tails.names);
 }
@@ -227,6 +245,10 @@ static int remove_log(const char *path, const struct fault *damage,
                       struct fault *fault) {
     const char *kept = STATE_PATH("%s.damaged", path);
 
+    expected_settle(EXPECTED_LOG, path);
+    if (!expected_remove(EXPECTED_LOG, path)) {
+        return fault_system(fault, "cannot remove a recovered log");
+    }
     if (damage->result == QRES_OK) {
         return unlink(path) == 0
                    ? QRES_OK

@@ -19,6 +19,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "damage_report.h"
+#include "expected_files.h"
 #include "qres/hash.h"
 
 #define POSITION_PATH "%s/follow/%.152s"
@@ -159,17 +161,29 @@ static bool parse_position(struct position *position,
 int position_load(struct position *position, const char *state,
                   const char *stream, struct fault *fault) {
     struct qres_buffer text = {0};
+    const char *path = STATE_PATH(POSITION_PATH, state, stream);
     struct fault cause = {0};
+    bool is_complete;
     bool is_read;
 
     position_free(position);
-    if (state_file_read(STATE_PATH(POSITION_PATH, state, stream), &text,
-                        &cause) != QRES_OK) {
+    if (state_file_read(path, &text, &cause) != QRES_OK) {
         return fault_set(fault, cause.result,
                          "cannot read the saved read position: %s",
                          cause.reason);
     }
+    is_complete = text.size != 0 && text.data[text.size - 1] == '\n';
     is_read = parse_position(position, &text);
+    /* The next save would hide the loss. */
+    if (text.data != NULL ? !is_read || !is_complete
+                          : expected_is_missed(EXPECTED_POSITION, path)) {
+        (void)damage_record(
+            state,
+            damage_report_make(DAMAGE_LOST, path + strlen(state) + 1,
+                               "the read position was missing or damaged, so "
+                               "lines may be recorded twice"),
+            &(struct fault){0});
+    }
     if (!is_read && text.data != NULL) {
         news("%s: the saved read position is corrupt; reading the file from "
              "the start, so some lines may be recorded twice",
@@ -225,6 +239,10 @@ int position_save(const struct position *position, const char *state,
             : state_file_write(STATE_PATH(POSITION_PATH, state, stream), 0,
                                qres_buffer_view(&text), fault);
 
+    if (result == QRES_OK) {
+        expected_add(EXPECTED_POSITION,
+                     STATE_PATH(POSITION_PATH, state, stream));
+    }
     qres_buffer_free(&text);
     return result;
 }

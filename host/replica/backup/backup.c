@@ -14,6 +14,7 @@
 
 #include "base_collections.h"
 #include "directories.h"
+#include "expected_files.h"
 #include "file_wal.h"
 #include "input.h"
 #include "replica_backup_private.h"
@@ -405,6 +406,27 @@ static int record_unrestored_files(const struct backup_job *job) {
     return result;
 }
 
+/* Otherwise the next backup could copy the loss of a restored file. */
+static void expect_restored_files(const struct backup_job *job) {
+    const char *state = job->request->state;
+
+    for (size_t i = 0; i < job->next.files.count; i++) {
+        const char *name = backup_list_path(&job->next, i);
+        const char *path = STATE_PATH("%s/%s", state, name);
+        char *witness = STATE_PATH(WITNESS_PATH, state, name);
+        enum expected_kind kind = expected_kind_of(name);
+
+        expected_add(kind, path);
+        if (expected_is_missed(kind, path)) { /* a tail without rows */
+            (void)expected_remove(kind, path);
+        }
+        while (kind != EXPECTED_NONE && strlen(witness) > strlen(state)) {
+            backup_target_give(&job->target, witness);
+            *strrchr(witness, '/') = '\0';
+        }
+    }
+}
+
 static int require_vacant_state(const char *state, struct fault *fault) {
     return backup_is_vacant(state)
                ? QRES_OK
@@ -446,6 +468,7 @@ static int restore_backup(struct backup_job *job) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(commit_backup_job(job));
+    expect_restored_files(job);
     return record_unrestored_files(job);
 }
 

@@ -55,7 +55,7 @@ static bool is_source_damaged(const struct backup_job *job, const char *path,
     uint64_t index_offset;
 
     if (backup_path_is(path, "rollups/*.rollup")) {
-        return input->size != 0 && !backup_path_is(path, "*_0.rollup") &&
+        return !backup_path_is(path, "*_0.rollup") &&
                !stored_content_is_intact(input);
     }
     /* A day file lacks its end during an append, and after a crash in one. */

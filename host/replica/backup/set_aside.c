@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "directories.h"
+#include "expected_files.h"
 #include "replica_backup_private.h"
 
 #define ASIDE_LEVELS 5 /* as in damage/files/archive/STREAM/series */
@@ -106,7 +107,8 @@ int examined_set_aside(struct examined_file *file, bool is_loss,
 }
 
 int examined_remove(const struct examined_file *file, struct fault *fault) {
-    return unlink(file->path) == 0 || errno == ENOENT
+    return expected_remove(expected_kind_of(examined_name(file)), file->path) &&
+                   (unlink(file->path) == 0 || errno == ENOENT)
                ? folder_keep(file->path, fault)
                : fault_system(fault, "cannot remove");
 }

@@ -13,9 +13,11 @@
 #include "databases.h"
 #include "day_files.h"
 #include "directories.h"
+#include "expected_files.h"
 #include "file_wal.h"
 #include "hour_rollup.h"
 #include "qres/hash.h"
+#include "release_guard.h"
 #include "stream_catalog.h"
 #include "wall_clock.h"
 
@@ -117,6 +119,10 @@ static bool examine_path(struct state_check *check, const char *stream,
     struct fault damage;
     struct stat facts;
 
+    /* Earlier releases wrote no witnesses, and a power cut can lose them. */
+    if (check->is_audit && expected_kind_of(name) != EXPECTED_TAIL) {
+        expected_add(expected_kind_of(name), path);
+    }
     if (kind == NULL ||
         (is_quick && (check->skips_tables || !is_audit_due(check, name)))) {
         return true;
@@ -359,6 +365,69 @@ static void examine_logs(struct state_check *check) {
     ARRAY_FREE(&recorded);
 }
 
+/* A final loss moves from its witness to the reports. */
+static void examine_missed(struct state_check *check,
+                           struct damage_report report) {
+    const char *lost =
+        STATE_PATH(WITNESS_PATH WITNESS_LOST, check->state, report.file);
+    struct fault fault = {0};
+
+    if (report.kind == DAMAGE_MISSING &&
+        damage_list_has(&check->problems, DAMAGE_UNREADABLE, report.file)) {
+        return;
+    }
+    if (report.kind == DAMAGE_MISSING && check->accepts_loss) {
+        if (expected_remove(expected_kind_of(report.file),
+                            STATE_PATH("%s/%s", check->state, report.file))) {
+            push_report(check, &check->accepted, report);
+            return;
+        }
+        (void)fault_system(&fault, "cannot update " WITNESS_DIRECTORY);
+    } else if (report.kind == DAMAGE_LOST && may_write(check) &&
+               damage_record(check->state, report, &fault) == QRES_OK &&
+               examined_remove(
+                   &(struct examined_file){check->state, NULL, lost, ""},
+                   &fault) == QRES_OK) {
+        return;
+    }
+    note_failed_step(check, report.file, &fault);
+    push_report(check, &check->problems, report);
+}
+
+static void examine_witnesses_in(struct state_check *check,
+                                 const char *directory) {
+    struct damage_list missed = {0};
+
+    if (manifest_find_missed(check->state, directory, 0, UINT32_MAX, &missed) !=
+        QRES_OK) {
+        (void)fault_system(&check->fault, "cannot list " WITNESS_DIRECTORY);
+    }
+    for (size_t i = 0; i < missed.count; i++) {
+        examine_missed(check, missed.items[i]);
+    }
+    ARRAY_FREE(&missed);
+}
+
+static void examine_witnesses(struct state_check *check) {
+    examine_witnesses_in(check, "wal");
+    examine_witnesses_in(check, "follow");
+    for (struct state_area area = {.phase = COPY_ROWS};
+         state_area_next(&area);) {
+        struct dir_list streams;
+        const char *stream;
+
+        if (!dir_list_open(&streams,
+                           STATE_PATH(WITNESS_PATH, check->state, area.name)) &&
+            errno != ENOENT && errno != ENOTDIR) {
+            (void)fault_system(&check->fault, "cannot list " WITNESS_DIRECTORY);
+        }
+        while ((stream = dir_list_next(&streams)) != NULL) {
+            examine_witnesses_in(check, STATE_PATH("%s/%s", area.name, stream));
+        }
+        dir_list_close(&streams);
+    }
+}
+
 /* Reports that others have added since the start stay. */
 static void settle_reports(struct state_check *check) {
     struct damage_list ended = {0};
@@ -396,6 +465,7 @@ static void settle_reports(struct state_check *check) {
 }
 
 int state_check_run(struct state_check *check) {
+    RETURN_IF_ERROR(release_guard_check(check->state, &check->fault));
     (void)damage_list_read(&check->known, check->state, &check->fault);
     if (!check->is_audit) { /* checkpoints verify the logs */
         examine_logs(check);
@@ -407,6 +477,7 @@ int state_check_run(struct state_check *check) {
             examine_matches(check, entry, check->state, entry->path);
         }
     }
+    examine_witnesses(check);
     (void)backup_verify(check->state, &check->problems, &check->fault);
     settle_reports(check);
     return check->fault.result;

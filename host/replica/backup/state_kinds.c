@@ -9,6 +9,7 @@
 
 #include "continuous_list.h"
 #include "databases.h"
+#include "expected_files.h"
 #include "file_wal.h"
 #include "pin_list.h"
 #include "qres/hash.h"
@@ -201,7 +202,10 @@ static int repair_log_file(struct examined_file *file, struct fault *fault) {
         all.damage.result != QRES_OK &&
         shared_log_commit(&copy, fault) == QRES_OK &&
         examined_set_aside(file, true, all.damage.reason, fault) == QRES_OK) {
+        /* The copy may be smaller than the witness expects. */
+        (void)expected_remove(EXPECTED_LOG, file->path);
         (void)state_file_rename(copy.path, file->path, fault);
+        expected_add(EXPECTED_LOG, file->path);
     }
     shared_log_close(&copy, true);
     (void)rmdir(STATE_PATH("%s/wal", scratch));

@@ -54,6 +54,8 @@ const struct state_entry state_table[] = {
      .removal = "the device continues with its next key frame", .is_loss = true,
      .contents = "The model of a predictive sender"},
 
+    {"wal/999999999.wal", SYNC_ALWAYS, COPY_FIRST,
+     .contents = "Keeps older releases out. The recorder restores it"},
     {"wal/*.wal", SYNC_ALWAYS, COPY_RECORDS, &log_file_kind,
      .contents = "The write-ahead log of one recorder"},
     {"wal/*.wal.damaged", SYNC_NEVER, COPY_FIRST,

@@ -15,6 +15,7 @@
 
 #include "day_files.h"
 #include "directories.h"
+#include "expected_files.h"
 #include "packer.h"
 #include "wall_clock.h"
 
@@ -240,6 +241,7 @@ static void set_apart(const struct archive *archive, const char *day) {
         const char *tail = STATE_PATH("%s-tail", path);
 
         if (access(path, F_OK) != 0 && access(tail, F_OK) != 0 &&
+            expected_remove(EXPECTED_TAIL, archive->tail->path) &&
             rename(archive->tail->path, tail) == 0) {
             return;
         }

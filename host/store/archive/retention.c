@@ -12,6 +12,7 @@
 
 #include "day_files.h"
 #include "directories.h"
+#include "expected_files.h"
 #include "file_wal.h"
 #include "retention.h"
 #include "series_log.h"
@@ -224,7 +225,8 @@ static bool delete_file(const struct pass *pass, const struct aged_file *file) {
 
     (void)row_tail_claim(&tail, file->stored->path, true, &ignored);
     if ((tail.fd < 0 || tail.is_own) &&
-        access(TODAYS_ARRIVAL(pass, file), F_OK) != 0) {
+        access(TODAYS_ARRIVAL(pass, file), F_OK) != 0 &&
+        (!tail.is_own || expected_remove(EXPECTED_TAIL, tail.path))) {
         is_deleted = day_manifest_unlink(file->stored->path) == 0;
         if (is_deleted) {
             (void)unlink(STATE_PATH(DAY_CUTS_PATH, file->stored->path));

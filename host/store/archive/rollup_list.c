@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "directories.h"
+#include "expected_files.h"
 #include "file_reader.h"
 #include "input.h"
 #include "qres/bits.h"
@@ -280,16 +281,28 @@ int rollup_rename(const char *directory, struct rollup_file *file,
     const char *from = ROLLUP_PATH(directory, file);
 
     file->retained_day = retained_day;
-    return state_file_rename(from, ROLLUP_PATH(directory, file), fault);
+    if (!expected_remove(EXPECTED_ROLLUP, from)) {
+        return fault_system(fault, "cannot rename a rollup");
+    }
+    RETURN_IF_ERROR(
+        state_file_rename(from, ROLLUP_PATH(directory, file), fault));
+    (void)expected_remove(EXPECTED_ROLLUP, from); /* as in rollup_remove() */
+    expected_add(EXPECTED_ROLLUP, ROLLUP_PATH(directory, file));
+    return QRES_OK;
 }
 
 void rollup_delete(const char *directory, const struct rollup_file *file) {
-    (void)unlink(ROLLUP_PATH(directory, file));
+    (void)rollup_remove(directory, file, &(struct fault){0});
 }
 
+/* Maintenance may add a witness between the first two steps. */
 int rollup_remove(const char *directory, const struct rollup_file *file,
                   struct fault *fault) {
-    return unlink(ROLLUP_PATH(directory, file)) == 0 || errno == ENOENT
+    const char *path = ROLLUP_PATH(directory, file);
+
+    return expected_remove(EXPECTED_ROLLUP, path) &&
+                   (unlink(path) == 0 || errno == ENOENT) &&
+                   expected_remove(EXPECTED_ROLLUP, path)
                ? QRES_OK
                : fault_system(fault, "cannot delete a rollup");
 }

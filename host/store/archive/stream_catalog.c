@@ -178,9 +178,15 @@ static bool concerns_stream(const char *file, const char *stream) {
 
 static int add_recorded_losses(const char *state, const char *stream,
                                struct segment days, struct damage_list *found) {
+    const char *const witnessed[] = {"wal", STATE_PATH("archive/%s", stream),
+                                     STATE_PATH("rollups/%s", stream)};
     struct damage_list all = {0};
     int result = QRES_OK;
 
+    for (size_t i = 0; i < sizeof witnessed / sizeof *witnessed; i++) {
+        (void)manifest_find_missed(state, witnessed[i], days.first_day,
+                                   days.last_day, found);
+    }
     (void)damage_list_read(&all, state, &(struct fault){0});
     for (size_t i = 0; i < all.count && result == QRES_OK; i++) {
         const struct damage_report *report = &all.items[i];

@@ -97,5 +97,13 @@ int manifest_write(const char *path, struct string_array *names,
 /* Before files are removed on purpose: durably keeps only the missing ones. */
 int manifest_reduce(const char *path, const struct string_array *missing,
                     struct fault *fault);
+/*
+ * Appends the missed and lost files of those days that have a witness in a
+ * directory, such as "wal" (expected_files.h). Returns 0, QRES_E_MEMORY or
+ * QRES_E_IO.
+ */
+int manifest_find_missed(const char *state, const char *directory,
+                         uint32_t first_day, uint32_t last_day,
+                         struct damage_list *found);
 
 #endif

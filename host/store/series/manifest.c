@@ -4,6 +4,8 @@
  * Module: store/series. Spec: spec/damage.md 2.
  */
 #include "damage_report.h"
+#include "directories.h"
+#include "expected_files.h"
 #include "fault.h"
 #include "state_file.h"
 
@@ -44,6 +46,55 @@ int manifest_write(const char *path, struct string_array *names,
     manifest_prepare(path);
     /* The names of missing files cannot be derived again. */
     return checked_lines_write(path, names, has_missing, fault);
+}
+
+/* A listed witness may become that of a final loss at any moment. */
+static int add_missed_file(const char *state, const char *name,
+                           struct damage_list *found) {
+    const char *path = STATE_PATH("%s/%s", state, name);
+
+    if (!damage_list_has(found, DAMAGE_MISSING, name) &&
+        expected_is_missed(expected_kind_of(name), path)) {
+        RETURN_IF_ERROR(ARRAY_PUSH(
+            found, platform_exists(path)
+                       ? damage_report_make(
+                             DAMAGE_MISSING, name,
+                             "the file was emptied, truncated or overwritten")
+                       : damage_report_of_missing(name)));
+    }
+    return !damage_list_has(found, DAMAGE_LOST, name) &&
+                   platform_exists(
+                       STATE_PATH(WITNESS_PATH WITNESS_LOST, state, name))
+               ? ARRAY_PUSH(
+                     found,
+                     damage_report_make(
+                         DAMAGE_LOST, name,
+                         "the file was removed, truncated or overwritten"))
+               : QRES_OK;
+}
+
+int manifest_find_missed(const char *state, const char *directory,
+                         uint32_t first_day, uint32_t last_day,
+                         struct damage_list *found) {
+    struct dir_list witnesses;
+    const char *entry;
+    int result = QRES_OK;
+
+    if (!dir_list_open(&witnesses,
+                       STATE_PATH(WITNESS_PATH, state, directory))) {
+        return errno == ENOENT || errno == ENOTDIR ? QRES_OK : QRES_E_IO;
+    }
+    while (result == QRES_OK && (entry = dir_list_next(&witnesses)) != NULL) {
+        const char *name = STATE_PATH("%s/%.*s", directory,
+                                      (int)strcspn(entry, WITNESS_LOST), entry);
+        const struct damage_report days = damage_report_of_missing(name);
+
+        if (days.last_day >= first_day && days.first_day <= last_day) {
+            result = add_missed_file(state, name, found);
+        }
+    }
+    dir_list_close(&witnesses);
+    return result;
 }
 
 /* Retention has to work on a full disk, where no new file can be written. */

@@ -1,0 +1,55 @@
+/*
+ * release_guard.c: keeps older releases out of a state directory.
+ *
+ * Module: file/wal. Spec: spec/wal.md 8. Releases 0.4 and 0.5 check no version
+ * of the directory, but they refuse a newer log, so the guard looks like one.
+ */
+#include "release_guard.h"
+
+#include "file_wal_private.h"
+#include "qres/bits.h"
+#include "qres/hash.h"
+
+/* Raise it whenever the previous release would misread the directory. */
+#define STATE_VERSION 3
+
+enum { GUARD_VERSION = 7, GUARD_SUM = 20 };
+
+/* 0 without an intact guard. */
+static unsigned read_state_version(const char *state) {
+    struct qres_buffer bytes = {0};
+    struct shared_log_header header;
+    unsigned version = 0;
+
+    (void)state_file_read(SHARED_LOG_PATH(state, RELEASE_GUARD_FILE), &bytes,
+                          &(struct fault){0});
+    if (bytes.size >= SHARED_LOG_HEADER_SIZE &&
+        shared_log_header_read(bytes.data, &header) != QRES_E_DATA) {
+        version = bytes.data[GUARD_VERSION];
+    }
+    qres_buffer_free(&bytes);
+    return version;
+}
+
+int release_guard_check(const char *state, struct fault *fault) {
+    return read_state_version(state) > STATE_VERSION
+               ? fault_set(fault, QRES_E_VERSION,
+                           "a newer version of QRES has changed the state "
+                           "directory; use that version")
+               : QRES_OK;
+}
+
+int release_guard_place(const char *state, struct fault *fault) {
+    uint8_t bytes[SHARED_LOG_HEADER_SIZE];
+
+    if (read_state_version(state) < STATE_VERSION &&
+        platform_exists(STATE_PATH("%s/archive", state))) {
+        shared_log_header_put(&(struct shared_log_header){0}, bytes);
+        bytes[GUARD_VERSION] = STATE_VERSION;
+        qres_store32(bytes + GUARD_SUM, qres_crc32c(0, bytes, GUARD_SUM));
+        (void)state_file_write(SHARED_LOG_PATH(state, RELEASE_GUARD_FILE), 0,
+                               (struct qres_cell){bytes, sizeof bytes},
+                               &(struct fault){0});
+    }
+    return release_guard_check(state, fault);
+}

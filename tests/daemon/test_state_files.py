@@ -1,0 +1,258 @@
+#!/usr/bin/env python3
+"""test_state_files.py: lost and ruined state files are reported, not backed up.
+
+Usage: test_state_files.py BUILD [STRIDE] [CASE...]. Prints TAP.
+"""
+
+import os
+import random
+import shutil
+import sys
+
+from command_faults import sweep
+from harness import DAY_S, Node, clock, main, run_program, stamp, trust_clock
+from influx_recorder import Influx
+from influxql_command import QUIET, T0, command, values
+from recorder_fixture import STATE_TABLE
+from test_backup import back_up, files, restore
+from test_check import STRIDE, check, count, health, spoil, write
+
+GUARD = "wal/999999999.wal"
+TAIL = "archive/x/2025-06-01.qres-tail"
+HARMS = {
+    "removed": os.unlink,
+    "emptied": lambda path: os.truncate(path, 0),
+    "truncated": lambda path: os.truncate(path, path.stat().st_size - 3),
+    "garbage": lambda path: path.write_text("garbage\n"),
+    "zeros": lambda path: path.write_bytes(bytes(path.stat().st_size)),
+}
+
+
+def reported(state):
+    return {name for _, name in check(state)}
+
+
+def harm_in_turn(node, name, **more_harms):
+    """Yields after each harm to a file, so that the caller can run a recorder."""
+    assert check(node.state) == []
+    back_up(node)
+    before = files(node.folder / "backup")
+    good = node.state
+    for label, harm in (HARMS | more_harms).items():
+        node.state = node.folder / label
+        shutil.copytree(good, node.state, ignore=shutil.ignore_patterns("run"))
+        path = node.state / name
+        harm(path)
+        assert reported(node.state) == {path.name}, label
+        assert name in back_up(node, status=1), label
+        yield
+        assert reported(node.state) == {path.name}, label
+        assert name in back_up(node, status=1), label
+        assert files(node.folder / "backup") == before, label
+        assert check(node.state, "--repair", "--accept-loss") == [], label
+        assert check(node.state) == [], label
+    node.state = restore(node.folder)
+    assert check(node.state) == []
+    (node.state / name).unlink()
+    assert name in back_up(node, status=1)
+
+
+def run_on(node, day, *words, text=""):
+    if node.state.exists():
+        trust_clock(node, T0 + day * DAY_S + 7200)
+    process = node.start(*words, *QUIET, QRES_CLOCK=clock(T0 + day * DAY_S + 7200))
+    assert node.end(process, text) == 0, node.said
+
+
+def retain_rollup(node):
+    limits = ("--stdin", "x", "--keep-days", "2", "--keep-hours-days", "3650")
+    text = "".join(f"m,z=a v={i} {T0 + i}000000000\n" for i in range(90))
+    run_on(node, 0, *limits, text=text)
+    run_on(node, 5, *limits, "--tend")
+    run_on(node, 5, *limits)
+    (rollup,) = node.state.glob("rollups/m/*.rollup")
+    assert not list(node.state.glob("archive/m/series/*.qres"))
+    assert count(node.state) == (90, "")
+    return rollup
+
+
+def leave_tail(node, time_s=T0):
+    """Of its three rows, two have passed through the log."""
+    words = ("--stdin", "x", "--sync", "10ms", *QUIET)
+    process = node.start(*words, QRES_CLOCK=clock(time_s))
+    for i in range(3):
+        process.write("time,v\n" * (i == 0) + f"{stamp(time_s + i)},700{i}\n")
+        node.wait_for(lambda i=i: node.has_safe("x", i + 1))
+    node.shut_down(process)
+    (tail,) = node.state.glob("archive/x/*-tail")
+    assert tail.read_text().endswith("7002\n")
+
+
+def lost_rollup(node):
+    rollup = retain_rollup(node)
+    for _ in harm_in_turn(node, f"rollups/m/{rollup.name}"):
+        rows, warning = count(node.state)
+        assert rows == 90 or rollup.name in warning, (rows, warning)
+        run_on(node, 5, "--tend")
+    values(node.state, "DROP MEASUREMENT m")
+    assert check(node.state) == []
+
+
+def lost_log(node):
+    server = Influx(node, *QUIET)
+    write(server, 0, 10)
+    node.crash(server.process)
+    for _ in harm_in_turn(node, "wal/0.wal"):
+        assert "wal/0.wal" in count(node.state)[1]
+        server = Influx(node, *QUIET)
+        write(server, 10, 11)
+        node.wait_for(lambda server=server: health(server))
+        server.stop()
+
+
+def lost_tail(node):
+    leave_tail(node)
+    for _ in harm_in_turn(node, TAIL, changed=lambda path: spoil(path, 0.99)):
+        assert TAIL in count(node.state, "SELECT count(v) FROM x")[1]
+        run_on(node, 0, "--stdin", "x", text=f"time,v\n{stamp(T0 + 9)},1\n")
+
+
+def lost_read_position(node):
+    def follow(number):
+        with (node.folder / "log").open("a") as file:
+            file.write("time,v\n" * (number == 0) + f"{stamp(T0 + number)},{number}\n")
+        process = node.start("--follow", "x=log", "--sync", "10ms", *QUIET)
+        node.wait_for(lambda: node.stream_status().get("rows_safe"))
+        node.shut_down(process)
+
+    follow(0)
+    for number, _ in enumerate(harm_in_turn(node, "follow/x"), 1):
+        follow(number)
+
+
+def rollups_of_earlier_releases_are_tracked(node):
+    rollup = retain_rollup(node)
+    shutil.rmtree(node.state / "manifest")
+    run_on(node, 5, "--tend")
+    kept = rollup.parent.rename(node.folder / "kept")
+    assert check(node.state) == [("missing", rollup.name)]
+    kept.rename(rollup.parent)
+    assert check(node.state) == []
+
+
+def other_programs_may_compress_a_tail(node):
+    """Putting the manifests back imitates a release that does not know them."""
+    leave_tail(node)
+    kept = shutil.copytree(node.state / "manifest", node.folder / "kept")
+    more = node.folder / "more.csv"
+    more.write_text(f"time,v\n{stamp(T0 + 5)},1\n")
+    directory = node.state / "archive/x"
+    run_program("qres", "append", "2025-06-01.qres", more, cwd=directory, check=True)
+    assert check(node.state) == []
+    shutil.copytree(kept, node.state / "manifest", dirs_exist_ok=True)
+    assert check(node.state) == []
+    run_on(node, 0, "--stdin", "x", text=f"time,v\n{stamp(T0 + 9)},1\n")
+    assert check(node.state) == [] and len(node.query("x")) == 1 + 5
+
+
+def interrupted_removals_are_no_loss(node):
+    prepared = node.folder / "prepared"
+    node.state = prepared / "state"
+    retain_rollup(node)
+    leave_tail(node, T0 + 6 * DAY_S)
+    assert node.end(node.start("--trust-clock")) == 0
+    limits = ("--stdin", "x", "--keep-days", "2", "--keep-hours-days", "9", *QUIET)
+    for program, *words in (
+        ("qresd", "--tend", *limits),
+        ("qres", "query", "--influxql", "DELETE WHERE time < '2025-07-01'"),
+    ):
+        words += ["--state", "state"]
+        for run in sweep(prepared, *words, stride=STRIDE, program=program):
+            assert check(run.root / "state") == [], run
+    assert node.record("", "--keep-days", "2") == 0
+    assert node.end(node.start("--tend", *limits)) == 0
+    left = [*node.state.glob("rollups/m/*"), *node.state.glob("archive/x/2*")]
+    assert not left, left
+    assert check(node.state) == []
+
+
+def garbage_is_noticed_in_every_durable_kind(node):
+    unread = ("qres-backup/", "damage/files/", "forward/*/rejected.lp*", GUARD)
+    rows = "20250601-20250601_0-9"
+    examples = {
+        "wal/*.wal": "wal/0.wal",
+        "archive/*/series/*.qres": f"archive/x/series/{rows}_20250601.qres",
+        "archive/*/*.qres": "archive/x/2025-06-02.qres",
+        "archive/*/*.qres-tail": TAIL,
+        "rollups/*/*_0.rollup": f"rollups/x/{rows}_00000000_0.rollup",
+        "rollups/*/*.rollup": f"rollups/x/{rows}_00000000_20250601.rollup",
+    }
+    names = {
+        examples.get(entry.path, entry.path.replace("*", "x").replace("[01]", "0")): entry
+        for entry in STATE_TABLE
+        if entry.is_checked or (entry.sync == "ALWAYS" and entry.path not in unread)
+    }
+    for name in names:
+        (node.state / name).parent.mkdir(parents=True, exist_ok=True)
+        (node.state / name).write_bytes(random.Random(1).randbytes(9000))
+    done = run_program("qres", "check", "--state", node.state)
+    assert [name for name in names if f" {name}: " not in done.stdout] == [], done
+    run_program("qres", "check", "--state", node.state, "--repair")
+    for name, entry in names.items():
+        if entry.removal:
+            assert not (node.state / name).exists(), name
+            assert (node.state / "damage/files" / name).exists(), name
+    assert (node.state / "swarm/x/budget").exists()
+
+
+def fixture_rejects_an_unlisted_file(node):
+    try:
+        with Node(node.folder) as inner:
+            assert inner.record("v\n1\n") == 0
+            inner.qres("query", "--state", "state", "x", "-o", "state/archive/x/new.csv")
+    except AssertionError as error:
+        assert "['archive/x/new.csv']" in str(error), error
+    else:
+        raise AssertionError("the file was accepted")
+
+
+def guard_stays_and_stops_older_releases(node):
+    """test_mixed_recorders.py runs the real releases against it."""
+    guard = node.state / GUARD
+    assert node.record(f"m,z=a v=1 {T0}000000000\n", *QUIET) == 0
+    current = b"QRESWAL\3" + bytes(12) + bytes.fromhex("121a80c4")
+    assert guard.read_bytes() == current
+    back_up(node)
+    assert (restore(node.folder) / GUARD).read_bytes() == current
+    guard.unlink()
+    assert count(node.state) == (1, "") and check(node.state) == []
+    assert not guard.exists()
+    values(node.state, "DELETE FROM m WHERE time < 0")
+    assert guard.read_bytes() == current
+    guard.write_text("garbage")
+    run_on(node, 0, "--tend")
+    assert guard.read_bytes() == current
+
+    guard.write_bytes(b"QRESWAL\4" + bytes(12) + bytes.fromhex("29b3be56"))
+    before = files(node.state)
+    assert node.record("") == 3 and "newer version" in node.said, node.said
+    assert "newer version" in command(node.state, "DROP MEASUREMENT m").stderr
+    assert "newer version" in node.qres("check", "--state", "state", "--repair").stderr
+    assert files(node.state) == before
+
+
+CASES = (
+    interrupted_removals_are_no_loss,
+    lost_rollup,
+    lost_log,
+    lost_tail,
+    lost_read_position,
+    rollups_of_earlier_releases_are_tracked,
+    other_programs_may_compress_a_tail,
+    garbage_is_noticed_in_every_durable_kind,
+    fixture_rejects_an_unlisted_file,
+    guard_stays_and_stops_older_releases,
+)
+
+if __name__ == "__main__":
+    sys.exit(main(CASES))
