@@ -28,6 +28,7 @@ Later versions may add keys to an object; existing keys keep their name and type
 If [`token-file`](configuration.md) is set, every request must carry the token, either
 as `Authorization: Bearer TOKEN` or as the password of Basic authentication with any
 user name. The token in `read-token-file` permits only GET requests and queries.
+The token in `write-token-file` only [adds rows](../guides/run-the-recorder.md#allow-remote-clients).
 With `tls-cert-file`, the server uses
 [HTTPS](../guides/run-the-recorder.md#serve-https).
 
@@ -38,15 +39,16 @@ brackets. These errors apply to all routes:
 | --- | --- |
 | 400 | The request is not valid HTTP/1.1 (`syntax`), or its gzip data is damaged or truncated (`gzip`). |
 | 401 | The token is missing or wrong (`token`). |
-| 403 | `Host` is not an IP address, `localhost`, the machine's name, `NAME.local`, the name given to `http` or one in `http-hosts` (`host`). |
+| 403 | The request has no valid token, and `Host` is not an IP address, `localhost`, the machine's name, `NAME.local`, the name given to `http` or one in `http-hosts` (`host`). |
 | 403 | The request comes from a page of another origin (`origin`). |
 | 403 | A POST request other than a query has the read-only token, or `http-read-only` is set (`read-only`). |
+| 403 | The write-only token does not permit this route or statement (`write-only`). |
 | 404 | The path is neither a route nor a dashboard file (`path`). |
 | 405 | The route does not accept this method (`method`); `Allow` lists those that it accepts. |
 | 411 | `Content-Length` is invalid, or `Transfer-Encoding` is not `chunked` (`length`). |
 | 413 | The body exceeds `max-body` after decompression, or 256 KiB if the request is not a write (`too-large`). |
 | 414 | The URL is too long or has too many parameters (`too-long`). |
-| 415 | `Content-Encoding` is neither `gzip` nor `identity` (`encoding`). |
+| 415 | `Content-Encoding` is neither `gzip` nor `identity`, nor `snappy` on an InfluxDB route (`encoding`). |
 | 429 | `max-rate` or the separate limit on rejected requests is exceeded (`too-many`). |
 | 431 | The headers are too large (`headers`). |
 | 503 | Too many requests or bodies are in progress (`busy`), or the recorder is out of memory (`memory`). |
