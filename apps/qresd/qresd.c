@@ -23,6 +23,7 @@
 #include "recorder_source.h"
 #include "release_guard.h"
 #include "replica_backup.h"
+#include "change_notes.h"
 #include "run_result.h"
 #include "sensor_review.h"
 #include "setting_keys.h"
@@ -53,6 +54,9 @@ static bool check_settings(const struct recorder *recorder) {
         qresd_options_parse(&next, recorder->word_count, recorder->words) &&
         learner_set_check(next.settings) && web_check_tls(next.settings) &&
         (recorder->is_test || reserve_next_streams(next.settings));
+    if (is_valid) {
+        settings_log_retention(&recorder->settings, next.settings);
+    }
     settings_free(next.settings);
     free(next.settings);
     return is_valid;
@@ -216,7 +220,9 @@ static int maintain(const struct qresd_options *options, char *state) {
     struct fault fault = {0};
     bool has_source = settings->count != 0 || settings->join_count != 0 ||
                       settings_accept_measurements(settings);
+    char origin[CHANGE_ORIGIN_SIZE];
 
+    change_notes_origin("qresd --trust-clock", origin);
     if (!has_source && access(state, R_OK | X_OK) != 0) {
         news("%s: cannot open the state directory: %s; check --state", state,
              strerror(errno));
@@ -230,7 +236,12 @@ static int maintain(const struct qresd_options *options, char *state) {
     }
     RETURN_IF_ERROR(take_over_state(state));
     if (options->trust_clock) {
+        char line[CHANGE_ORIGIN_SIZE + 80];
+
         RETURN_IF_ERROR(tending_trust_clock(state));
+        (void)snprintf(line, sizeof line,
+                       "%s confirmed the time up to which rows expire", origin);
+        (void)change_notes_add(state, line);
     }
     return options->tend ? tend(settings, state) : QRES_OK;
 }

@@ -117,8 +117,8 @@ bool presets_apply(struct settings *settings, char reason[REASON_SIZE]);
 void settings_show(const struct settings *settings, const char *state,
                    FILE *out);
 /*
- * Logs the retention limits and their origins. With `next`, logs only those that it
- * removes, because the start after a reload logs the others.
+ * Logs the retention limits and their origins. With `next`, logs only those
+ * that it removes, because the start after a reload logs the others.
  */
 void settings_log_retention(const struct settings *settings,
                             const struct settings *next);

@@ -10,6 +10,8 @@
 #include <string.h>
 
 #include "base_os.h"
+#include "change_notes.h"
+#include "setting_keys.h"
 #include "recorder_node.h"
 #include "source_type.h"
 #include "space_reserve.h"
@@ -242,6 +244,9 @@ static void is_second(uv_timer_t *timer) {
     heap_release();
     process_load_tick(&recorder->status.load);
     join_again(recorder);
+    if (recorder->status.set != NULL) { /* the tokens are known */
+        change_notes_take(recorder->state, web_log_line, recorder->web);
+    }
     /* After a failed start, nothing would protect the unsent rows. */
     if (recorder->tending.guard.is_needed != NULL) {
         tending_trim(&recorder->tending, &recorder->settings, recorder->state);
@@ -409,6 +414,7 @@ int recorder_open(struct recorder *recorder) {
         recorder->hook.alerts.context = recorder;
         row_inbox_open(&recorder->inbox, &recorder->set);
         space_reserve_create(recorder->state);
+        settings_log_retention(&recorder->settings, NULL);
         news("recording to %s", recorder->state);
         bad = !open_web(recorder);
         if (bad != 0) {

@@ -11,9 +11,9 @@
 
 #define CHANGE_ORIGIN_SIZE 128
 
-/* Names the command, its user and the time. Call it before changing the user. */
+/* Names the command, its user and the time. Call it before setuid(). */
 void change_notes_origin(const char *command, char out[CHANGE_ORIGIN_SIZE]);
-/* Appends a line, which must not contain a line break. Returns whether it did. */
+/* Appends a line that has no line break. Returns whether it did. */
 bool change_notes_add(const char *state, const char *line);
 /* Passes each line to `log`, and then removes them all. Never waits. */
 void change_notes_take(const char *state,
