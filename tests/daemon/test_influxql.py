@@ -13,10 +13,12 @@ import select
 import socket
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from pathlib import Path
 from urllib.parse import urlencode
 
-from harness import main
-from influx_recorder import TOKEN, Influx
+from harness import main, wait_until
+from influx_recorder import TOKEN, Influx, segments
 from influxql_command import QUIET, T0, command, result, values
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded;charset=UTF-8"}
@@ -269,6 +271,55 @@ def tag_values_are_filtered_by_value(node):
         assert found == expected, (rest, found)
 
 
+def repeated_queries_read_only_changes(node):
+    """Gaps of two years keep the 20 segments apart."""
+    record(node, [f"m,d=old v=1 {T0 - i * 63_000_000}000000000" for i in range(20)])
+    server = Influx(node, *QUIET)
+    for i in range(20):
+        server.write(f'other{i},d=x s="{"a" * 30_000}" {T0}')
+    show = "SHOW TAG VALUES FROM m WITH KEY = d"
+
+    def ask(text):
+        return [row[1] for row in post(server, text)[1]["series"][0]["values"]]
+
+    def count_reads():
+        """The bytes and calls so far of each query process."""
+        assert ask(show) == ["old"]
+        pid, counts = server.process.pid, {}
+        for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
+            with suppress(OSError):
+                if "influxql" in Path(f"/proc/{child}/cmdline").read_text():
+                    words = Path(f"/proc/{child}/io").read_text().split()
+                    counts[child] = int(words[1]), int(words[5])
+        return counts
+
+    def measure():
+        before, after = count_reads(), count_reads()
+        if len(before) != 1 or before.keys() != after.keys():
+            return None
+        return [b - a for a, b in zip(*before.values(), *after.values())]
+
+    size, calls = wait_until(measure, "two queries in one process")
+    assert size < 200_000 and calls < 60, (size, calls)
+    for change, tags, total in (
+        (f"m,d=new v=100 {T0}", ["new", "old"], 120),
+        (f"m,d=old v=5 {T0}", ["new", "old"], 124),
+        ("DELETE FROM m WHERE d = 'new'", ["old"], 24),
+        (f"DELETE FROM m WHERE time = {T0}s", ["old"], 19),
+        (f"m,d=new v=7 {T0}", ["new", "old"], 26),
+    ):
+        if change.startswith("DELETE"):
+            assert "error" not in post(server, change)[1]
+        else:
+            assert server.write(change).status == 204
+        assert ask(show) == ask(show.replace("FROM m", "")) == tags
+        assert ask("SELECT sum(v) FROM m") == [total]
+    oldest = segments(node, "m")[0]
+    oldest.write_bytes(bytes(oldest.stat().st_size))
+    assert oldest.name in post(server, show)[1]["messages"][0]["text"]
+    server.stop()
+
+
 def results_beyond_influxdb(node):
     """The differences that docs/reference/influxql.md lists."""
     record(
@@ -328,6 +379,7 @@ CASES = [
     mixed_columns_get_a_warning,
     long_lists_match_as_sets,
     tag_values_are_filtered_by_value,
+    repeated_queries_read_only_changes,
     results_beyond_influxdb,
 ]
 

@@ -145,6 +145,48 @@ static void ring_is_reused(void **state) {
     assert_int_equal(read_all(&own).count, 0);
 }
 
+/* Returns whether the bookmark was usable. note() refuses a repeated record. */
+static bool read_on(const struct fixture *own, struct shared_log_selection *all,
+                    struct found *found) {
+    all->bookmark = all->next;
+    assert_int_equal(
+        shared_log_select(own->state, all, note, found, &(struct fault){0}), 0);
+    return all->next.offset != 0;
+}
+
+static void reader_continues_at_its_bookmark(void **state) {
+    struct fixture own = {0};
+    struct shared_log_selection all = {0};
+    struct shared_log_writer second;
+    struct shared_log_mark mark = {0};
+    struct found found = {0};
+    struct fault fault = {0};
+
+    (void)state;
+    open_fixture(&own);
+    for (unsigned i = 1; i < 120; i++) { /* three laps of the ring */
+        assert_int_equal(add(&own, 1500), 0);
+        commit(&own);
+        if (i % 10 == 5) {
+            mark = own.log.end;
+        } else if (i % 10 == 0) {
+            assert_int_equal(shared_log_release(&own.log, &mark, &fault), 0);
+            assert_false(read_on(&own, &all, &found));
+            found = (struct found){0};
+        }
+        assert_true(read_on(&own, &all, &found));
+        assert_true(read_on(&own, &all, &found));
+        assert_int_equal(found.count, own.next - own.log.begin.number);
+    }
+    assert_int_equal(shared_log_create(&second, own.state, &fault), 0);
+    assert_false(read_on(&own, &all, &found));
+    shared_log_close(&second, true);
+    assert_true(read_on(&own, &all, &(struct found){0}));
+    assert_int_equal(ftruncate(own.log.fd, RING), 0);
+    assert_false(read_on(&own, &all, &found));
+    shared_log_close(&own.log, true);
+}
+
 /* cmocka's assertions must not run on this thread. */
 static void *write_laps(void *context) {
     struct fixture *own = context;
@@ -307,6 +349,7 @@ int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, ring_is_reused);
+    ROWS_TEST(&rows, reader_continues_at_its_bookmark);
     ROWS_TEST(&rows, reader_keeps_up_with_a_writer);
     ROWS_TEST(&rows, recorders_have_a_log_each);
     ROWS_TABLE(&rows, damage_hides_no_other_record, damages);

@@ -276,6 +276,14 @@ typedef int shared_log_visit(void *context,
                              const struct shared_log_record *record,
                              struct fault *fault);
 
+/* Where a reader of the only log can continue. Zeroed is nowhere. */
+struct shared_log_bookmark {
+    uint32_t salt; /* of the header, as is `first` */
+    uint64_t first;
+    uint64_t end_number;
+    size_t offset; /* of the last record */
+};
+
 /* Zeroed, it selects every record. */
 struct shared_log_selection {
     uint8_t kind;        /* or 0 */
@@ -284,6 +292,12 @@ struct shared_log_selection {
     const int *fd;       /* of that log, if it is open; or NULL */
     struct fault damage; /* out: QRES_E_DATA if durable records are missing */
     uint64_t end_number; /* out: after the last record of the last log */
+    /*
+     * An earlier `next`, to select only the records after it. If that yields
+     * no `next`, discard all records, the earlier ones too, and read again.
+     */
+    struct shared_log_bookmark bookmark;
+    struct shared_log_bookmark next; /* out */
     /* Gets the checkpointed records that are still in the ring; or NULL. */
     int (*on_released)(void *context, const char *name, uint64_t position);
 };

@@ -36,6 +36,8 @@ struct snapshot {
     uint64_t synced;            /* records with lower numbers were durable */
     struct qres_buffer records; /* the selected ones, as in the file */
     ARRAY(struct run) runs;
+    size_t window_offset;
+    size_t last_offset; /* of the record that was found last */
 };
 
 /* ---- finding the records ------------------------------------------------ */
@@ -145,6 +147,7 @@ static int search_window(struct snapshot *snapshot, struct qres_cell window,
         if (keep_record(snapshot, &frame, bytes) != QRES_OK) {
             return QRES_E_MEMORY;
         }
+        snapshot->last_offset = snapshot->window_offset + *at - 1;
         /* An unverified payload may have been overwritten by other records. */
         *at += bytes.size != 0 ? frame.size - 1 : 0;
     }
@@ -169,6 +172,7 @@ static int search_range(struct snapshot *snapshot, size_t offset, size_t end,
                                &got, fault);
         offset += got;
         size += got;
+        snapshot->window_offset = offset - size;
         is_last = size < WINDOW_SIZE || offset == end;
         limit = is_last ? size : size - SHARED_LOG_RECORD_MAX;
         for (; !snapshot->has_header && at < limit; at++) {
@@ -198,6 +202,11 @@ static int search_ring(struct snapshot *snapshot, struct fault *fault) {
     RETURN_IF_ERROR(input_read_at(&snapshot->file, SHARED_LOG_HEADER_SIZE,
                                   bytes, sizeof bytes, &got, fault));
     extent = shared_log_extent_read(bytes);
+    /* An extent that is not intact does not show whether the ring wraps. */
+    if (snapshot->selection->bookmark.offset != 0 &&
+        extent.end < SHARED_LOG_SIZE_MAX) {
+        extent.begin = (uint32_t)snapshot->selection->bookmark.offset;
+    }
     if (extent.end <= extent.begin) {
         RETURN_IF_ERROR(
             search_range(snapshot, extent.begin, SHARED_LOG_SIZE_MAX, fault));
@@ -267,7 +276,8 @@ static int visit_runs(const struct snapshot *snapshot, size_t run_count,
             if (!shared_log_frame_read(rest, &all, &frame)) {
                 return fault_code(fault, QRES_E_STATE);
             }
-            if (frame.number >= next) {
+            if (frame.number >= next &&
+                frame.number >= snapshot->selection->bookmark.end_number) {
                 next = frame.number + 1;
                 result = visit(context, &frame.record, fault);
             }
@@ -281,6 +291,8 @@ struct reading {
     struct shared_log_selection *selection;
     shared_log_visit *visit;
     void *context;
+    unsigned log_count;
+    struct shared_log_bookmark end;
 };
 
 static int read_snapshot(const struct reading *reading, const char *file,
@@ -321,8 +333,35 @@ static int read_snapshot(const struct reading *reading, const char *file,
                             reading->context, fault);
 }
 
+/* Records never change until a checkpoint raises `first`. */
+static int read_from_bookmark(struct reading *reading, const char *file,
+                              struct snapshot *snapshot, struct fault *fault) {
+    const struct shared_log_bookmark start = reading->selection->bookmark;
+    struct shared_log_header header;
+    uint64_t first;
+
+    RETURN_IF_ERROR(read_header(snapshot, fault));
+    header = snapshot->header;
+    if (start.offset != 0) {
+        if (header.salt != start.salt || header.first != start.first) {
+            return QRES_OK;
+        }
+        /* Finding the last record again shows that the log still has it. */
+        snapshot->header.first = start.end_number - 1;
+    }
+    first = snapshot->header.first;
+    RETURN_IF_ERROR(read_snapshot(reading, file, snapshot, fault));
+    if (snapshot->header.first == first && snapshot->runs.count == 1 &&
+        snapshot->runs.items[0].first == first) {
+        reading->end = (struct shared_log_bookmark){
+            header.salt, header.first, reading->selection->end_number,
+            snapshot->last_offset};
+    }
+    return QRES_OK;
+}
+
 static int read_log(void *context, const char *file, struct fault *fault) {
-    const struct reading *reading = context;
+    struct reading *reading = context;
     struct snapshot snapshot = {.selection = reading->selection,
                                 .context = reading->context};
     const char *path = SHARED_LOG_PATH(reading->state, file);
@@ -340,7 +379,8 @@ static int read_log(void *context, const char *file, struct fault *fault) {
     }
     /* Read-ahead caches large folios, which a small commit would dirty. */
     platform_hint_random_reads(snapshot.file.fd);
-    result = read_snapshot(reading, file, &snapshot, fault);
+    reading->log_count++;
+    result = read_from_bookmark(reading, file, &snapshot, fault);
     (void)platform_close(snapshot.file.fd);
     qres_buffer_free(&snapshot.records);
     ARRAY_FREE(&snapshot.runs);
@@ -380,10 +420,15 @@ int shared_log_list(const char *state,
 int shared_log_select(const char *state, struct shared_log_selection *selection,
                       shared_log_visit *visit, void *context,
                       struct fault *fault) {
-    struct reading reading = {state, selection, visit, context};
+    struct reading reading = {state, selection, visit, .context = context};
+    int result;
 
     QRES_ASSERT(state != NULL);
-    return selection->file != NULL
-               ? read_log(&reading, selection->file, fault)
-               : shared_log_list(state, read_log, &reading, fault);
+    result = selection->file != NULL
+                 ? read_log(&reading, selection->file, fault)
+                 : shared_log_list(state, read_log, &reading, fault);
+    selection->next = result == QRES_OK && reading.log_count == 1
+                          ? reading.end
+                          : (struct shared_log_bookmark){0};
+    return result;
 }

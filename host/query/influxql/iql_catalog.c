@@ -424,6 +424,7 @@ static int open_snapshots(struct iql_query *query,
                                       .range = range,
                                       .log = catalog->has_log ? &catalog->log
                                                               : NULL,
+                                      .cache = query->request->cache,
                                       .pins_files = i < PINNING_STREAM_MAX},
             &query->control));
     }
@@ -448,8 +449,9 @@ struct iql_snapshots iql_catalog_open(struct iql_query *query,
     if (!catalog->has_log &&
         statement->streams->all.count >= WHOLE_LOG_STREAM_MIN) {
         catalog->has_log = iql_check(
-            query, series_log_read(&catalog->log, query->request->state, NULL,
-                                   &query->control.fault));
+            query, series_log_take(
+                       &catalog->log, series_cache_logs(query->request->cache),
+                       query->request->state, NULL, &query->control.fault));
     }
     if (iql_is_ok(query) && !has_open_snapshots(catalog, &streams, range)) {
         (void)iql_check(query, open_snapshots(query, &streams, range));
@@ -460,7 +462,8 @@ struct iql_snapshots iql_catalog_open(struct iql_query *query,
 void iql_catalog_close(struct iql_query *query) {
     if (query->catalog != NULL) {
         close_snapshots(query->catalog);
-        series_log_free(&query->catalog->log);
+        series_log_return(&query->catalog->log,
+                          series_cache_logs(query->request->cache));
         database_catalog_free(&query->catalog->databases);
     }
     free(query->catalog);

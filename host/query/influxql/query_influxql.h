@@ -11,6 +11,8 @@
 #include "damage_report.h"
 #include "output.h"
 
+struct series_cache;
+
 /* ==== InfluxQL (influxql.c) =============================================== */
 
 /*
@@ -48,6 +50,7 @@ struct influxql_request {
     bool marks_floats;  /* writes 21.0 instead of 21 */
     unsigned timeout_s; /* 0: no limit, as for any request with INTO */
     uint64_t point_max; /* for each statement */
+    struct series_cache *cache; /* shared by consecutive requests; or NULL */
     output_sink *write;
     void (*on_warning)(void *context, const char *text); /* or NULL */
     /*

@@ -20,6 +20,7 @@
 #include "hook.h"
 #include "query_influxql.h"
 #include "sensor_review.h"
+#include "series_snapshot.h"
 #include "wall_clock.h"
 
 #define PIECE_SIZE  65536
@@ -407,7 +408,8 @@ static bool log_change(const char *state, const char *line) {
     return true;
 }
 
-static bool answer_influxql(char **words, bool is_packed) {
+static bool answer_influxql(char **words, bool is_packed,
+                            struct series_cache *cache) {
     struct answer answer = {.state = words[0]};
     const struct influxql_request request = {
         .state = words[0],
@@ -421,6 +423,7 @@ static bool answer_influxql(char **words, bool is_packed) {
         .skips_creation = strcmp(words[6], "skip") == 0,
         .names_streams = strcmp(words[6], "streams") == 0,
         .policy = words[7],
+        .cache = cache,
         .before_change = lift_time_limits,
         .parameters = words[8],
         .marks_floats = strcmp(words[9], "typed") == 0,
@@ -456,17 +459,19 @@ static bool answer_influxql(char **words, bool is_packed) {
 
 int influxql_print_packed(char **words) {
     prepare_output();
-    return !answer_influxql(words, true);
+    return !answer_influxql(words, true, NULL);
 }
 
 int influxql_print(char **words) {
     char *next[1 + INFLUXQL_ARGUMENT_COUNT] = {NULL};
     size_t sizes[1 + INFLUXQL_ARGUMENT_COUNT] = {0};
+    struct series_cache cache = {0};
     bool has_query = dup2(STDIN_FILENO, STDOUT_FILENO) >= 0;
 
     prepare_output();
     heap_retain();
-    for (; has_query && answer_influxql(words, false); words = next + 1) {
+    for (; has_query && answer_influxql(words, false, &cache);
+         words = next + 1) {
         for (size_t i = 0; has_query && i <= INFLUXQL_ARGUMENT_COUNT; i++) {
             has_query =
                 getdelim(&next[i], &sizes[i], '\0', stdin) > 0 && !feof(stdin);
@@ -475,5 +480,6 @@ int influxql_print(char **words) {
     for (size_t i = 0; i <= INFLUXQL_ARGUMENT_COUNT; i++) {
         free(next[i]);
     }
+    series_cache_free(&cache);
     return !feof(stdin);
 }

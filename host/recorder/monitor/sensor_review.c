@@ -461,8 +461,8 @@ static void review_series_once(const struct review_request *request,
                                struct fault *fault) {
     const struct ns_range range = ns_range_outer_hours((struct ns_range){
         clamp_to_ns(findings->clock.start_s), clamp_to_ns(request->now_s)});
-    const struct snapshot_request files = {request->state, stream,       range,
-                                           range,          request->log, true};
+    const struct snapshot_request files = {
+        request->state, stream, range, range, request->log, .pins_files = true};
     struct query_control control = {0};
     struct sensor_review review = {.request = request,
                                    .findings = findings,

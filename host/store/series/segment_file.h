@@ -125,6 +125,7 @@ struct segment_reader {
     uint64_t group_cells;  /* of its largest row group */
     struct key_table keys; /* after segment_reader_keys() */
     bool is_damaged;       /* for the caller */
+    bool is_cached;        /* a cache owns the summary and the keys */
     const struct tombstones *tombstones; /* that cursors apply; or NULL */
     uint64_t end_sequence;               /* set along with them */
 };
@@ -150,6 +151,23 @@ segment_times(const struct segment_reader *reader) {
  */
 int segment_reader_open(struct segment_reader *reader, char *path,
                         enum segment_hold hold, struct fault *fault);
+
+/*
+ * The summaries and keys of files that were opened before. A file that has
+ * changed gets a new entry, and a full cache accepts none. Zeroed is empty.
+ */
+struct segment_cache {
+    struct name_table versions;           /* the status and path of each file */
+    ARRAY(struct segment_reader) entries; /* without files */
+    size_t size;                          /* bytes, roughly */
+};
+
+/* As segment_reader_open(). The cache is NULL, or outlives the reader. */
+int segment_cache_open(struct segment_cache *cache,
+                       struct segment_reader *reader, char *path,
+                       enum segment_hold hold, struct fault *fault);
+void segment_cache_free(struct segment_cache *cache);
+
 /* After an error, the keys cover all but `*lost_count` rows. */
 int segment_reader_keys(struct segment_reader *reader, uint64_t *lost_count,
                         struct fault *fault);

@@ -14,6 +14,10 @@
     "its series index is missing or damaged; `qres cat` recovers the intact "  \
     "rows"
 
+#define SEGMENT_CACHE_SIZE_MAX    ((size_t)8 << 20)
+#define CACHED_SUMMARY_SIZE_MAX   65536
+#define CACHED_SIZE(summary_size) (2048 + 4 * (summary_size)) /* estimate */
+
 struct segment_file {
     struct input in;
     bool is_open;
@@ -126,7 +130,9 @@ static void unload_segment(struct segment_reader *reader) {
     }
     free(decoder);
     reader->file->decoder = NULL;
-    key_table_free(&reader->keys);
+    if (!reader->is_cached) {
+        key_table_free(&reader->keys);
+    }
 }
 
 static int read_segment_summary(struct segment_reader *reader,
@@ -153,25 +159,6 @@ static int read_segment_summary(struct segment_reader *reader,
                                                                   : QRES_E_DATA;
 }
 
-int segment_reader_open(struct segment_reader *reader, char *path,
-                        enum segment_hold hold, struct fault *fault) {
-    struct fault cause = {0};
-    int result;
-
-    *reader = (struct segment_reader){.hold = hold};
-    reader->path = path;
-    reader->file = calloc(1, sizeof *reader->file);
-    if (path == NULL || reader->file == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
-    result = load_segment_index(reader, &cause);
-    if (result == QRES_OK) {
-        result = read_segment_summary(reader, &cause);
-    }
-    segment_reader_rest(reader);
-    return end_access(reader, result, &cause, fault);
-}
-
 void segment_reader_rest(struct segment_reader *reader) {
     release_descriptor(reader);
     if (reader->hold != SEGMENT_LOADED) {
@@ -190,7 +177,9 @@ void segment_reader_free(struct segment_reader *reader) {
         reader->hold = SEGMENT_CLOSED;
         segment_reader_rest(reader);
     }
-    summary_free(&reader->summary);
+    if (!reader->is_cached) {
+        summary_free(&reader->summary);
+    }
     free(reader->file);
     free(reader->path);
     *reader = (struct segment_reader){0};
@@ -333,13 +322,13 @@ static int load_keys(struct segment_reader *reader, struct fault *fault) {
 int segment_reader_keys(struct segment_reader *reader, uint64_t *lost_count,
                         struct fault *fault) {
     struct fault cause = {0};
-    int result = reader->file->decoder == NULL
+    int result = reader->file->decoder == NULL && !reader->is_cached
                      ? load_segment_index(reader, &cause)
                      : QRES_OK;
 
     if (result != QRES_OK) {
         unload_segment(reader);
-    } else if (!reader->file->decoder->has_keys) {
+    } else if (!reader->is_cached && !reader->file->decoder->has_keys) {
         result = load_keys(reader, &cause);
     }
     *lost_count = reader->summary.table_row_count;
@@ -347,6 +336,124 @@ int segment_reader_keys(struct segment_reader *reader, uint64_t *lost_count,
         *lost_count -= reader->keys.spans.items[i].row_count;
     }
     return end_access(reader, result, &cause, fault);
+}
+
+/* ---- opening ------------------------------------------------------------ */
+
+static int identify_segment(const struct segment_reader *reader,
+                            struct qres_buffer *version) {
+    const struct platform_status *facts = &reader->file->facts;
+    const uint64_t numbers[] = {facts->inode,
+                                facts->size,
+                                (uint64_t)facts->modified.seconds,
+                                facts->modified.nanoseconds,
+                                (uint64_t)facts->changed.seconds,
+                                facts->changed.nanoseconds};
+
+    RETURN_IF_ERROR(qres_buffer_put(version, numbers, sizeof numbers));
+    return qres_buffer_put(version, reader->path, strlen(reader->path));
+}
+
+/* Damaged keys stay out, so that each query that needs them reports them. */
+static void add_to_segment_cache(struct segment_cache *cache,
+                                 struct segment_reader *reader,
+                                 struct qres_cell version) {
+    if (cache->size < SEGMENT_CACHE_SIZE_MAX && reader->summary.has_key_table &&
+        reader->summary_size <= CACHED_SUMMARY_SIZE_MAX &&
+        load_keys(reader, &(struct fault){0}) == QRES_OK &&
+        ARRAY_RESERVE(&cache->entries, 1) == QRES_OK &&
+        name_table_add(&cache->versions, version) != NAME_NONE) {
+        struct segment_reader *entry =
+            &cache->entries.items[cache->entries.count++];
+
+        reader->is_cached = true;
+        *entry = *reader;
+        entry->path = NULL;
+        entry->file = NULL;
+        cache->size += CACHED_SIZE(reader->summary_size);
+    }
+}
+
+/* `version` is scratch. */
+static int find_segment_summary(struct segment_cache *cache,
+                                struct segment_reader *reader,
+                                struct qres_buffer *version,
+                                struct fault *fault) {
+    uint32_t number = NAME_NONE;
+
+    RETURN_IF_ERROR(open_segment_file(reader, fault));
+    if (cache != NULL) {
+        RETURN_IF_ERROR(identify_segment(reader, version));
+        number = name_table_find(&cache->versions, qres_buffer_view(version));
+    }
+    if (number != NAME_NONE) {
+        struct segment_reader entry = cache->entries.items[number];
+
+        entry.path = reader->path;
+        entry.file = reader->file;
+        entry.hold = reader->hold;
+        *reader = entry;
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(load_segment_index(reader, fault));
+    RETURN_IF_ERROR(read_segment_summary(reader, fault));
+    if (cache != NULL) {
+        add_to_segment_cache(cache, reader, qres_buffer_view(version));
+    }
+    return QRES_OK;
+}
+
+int segment_cache_open(struct segment_cache *cache,
+                       struct segment_reader *reader, char *path,
+                       enum segment_hold hold, struct fault *fault) {
+    struct qres_buffer version = {0};
+    struct fault cause = {0};
+    int result;
+
+    *reader = (struct segment_reader){.hold = hold};
+    reader->path = path;
+    reader->file = calloc(1, sizeof *reader->file);
+    if (path == NULL || reader->file == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    result = find_segment_summary(cache, reader, &version, &cause);
+    qres_buffer_free(&version);
+    segment_reader_rest(reader);
+    return end_access(reader, result, &cause, fault);
+}
+
+int segment_reader_open(struct segment_reader *reader, char *path,
+                        enum segment_hold hold, struct fault *fault) {
+    return segment_cache_open(NULL, reader, path, hold, fault);
+}
+
+void segment_cache_free(struct segment_cache *cache) {
+    for (size_t i = 0; i < cache->entries.count; i++) {
+        summary_free(&cache->entries.items[i].summary);
+        key_table_free(&cache->entries.items[i].keys);
+    }
+    ARRAY_FREE(&cache->entries);
+    name_table_free(&cache->versions);
+    cache->size = 0;
+}
+
+/* A reader with cached keys needs the index only for rows. */
+static int require_segment_index(struct segment_reader *reader,
+                                 struct fault *fault) {
+    int result;
+
+    if (reader->file->decoder != NULL) {
+        return QRES_OK;
+    }
+    result = load_segment_index(reader, fault);
+    if (result == QRES_OK) {
+        result =
+            place_spans(&reader->keys.spans, &reader->file->decoder->index);
+    }
+    if (result != QRES_OK) {
+        unload_segment(reader);
+    }
+    return result;
 }
 
 /* ---- row groups --------------------------------------------------------- */
@@ -442,14 +549,18 @@ static int decode_row_group(struct segment_group *group,
 
 int segment_group_read(struct segment_group *group, const struct key_span *span,
                        struct fault *fault) {
-    const struct group_index *index = &group->reader->file->decoder->index;
     struct fault cause = {0};
-    int result;
+    int result = require_segment_index(group->reader, &cause);
 
     group->index = span->group;
-    group->run.end = index->places.items[span->group].group.row_count;
+    group->run.end = span->row_count;
     group->run.sequences = group->run.revisions = NULL;
-    result = decode_row_group(group, span, &cause);
+    if (result == QRES_OK) {
+        const struct group_index *index = &group->reader->file->decoder->index;
+
+        group->run.end = index->places.items[span->group].group.row_count;
+        result = decode_row_group(group, span, &cause);
+    }
     group->is_damaged = result != QRES_OK;
     return end_access(group->reader, result, &cause, fault);
 }

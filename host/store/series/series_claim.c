@@ -108,8 +108,8 @@ void claim_pool_close(struct claim_pool *pool) {
 
 int series_store_count(const char *state, const char *stream, uint64_t *count,
                        struct fault *fault) {
-    const struct snapshot_request request = {state,   stream, NO_SPAN,
-                                             NO_SPAN, NULL,   false};
+    const struct snapshot_request request = {state, stream, NO_SPAN,
+                                             .logged_range = NO_SPAN};
     struct series_snapshot now = {0};
     int result = series_store_exists(state, stream)
                      ? series_snapshot_open(&now, &request, fault)

@@ -11,6 +11,8 @@
 #include "row_batch.h"
 #include "series_log.h"
 
+#define LOG_CACHE_SIZE_MAX ((size_t)4 << 20)
+
 struct logged_scope {
     uint64_t first_sequence;
     struct u32_array numbers; /* by label: 1 + that in the stream; 0: none */
@@ -189,19 +191,38 @@ static int compare_logged_records(const void *left, const void *right) {
     return compare_u64s(&a->range.first_sequence, &b->range.first_sequence);
 }
 
-int series_log_read(struct series_log *log, const char *state,
-                    const char *stream, struct fault *fault) {
-    struct shared_log_selection selection = {.kind = SHARED_LOG_SERIES,
-                                             .name = stream};
+/* Only the records of several logs can be out of order. */
+static void sort_logged_records(struct logged_stream *stream) {
+    const struct logged_record *records = stream->records.items;
 
-    *log = (struct series_log){0};
+    for (size_t i = 1; i < stream->records.count; i++) {
+        if (records[i - 1].range.first_sequence >
+            records[i].range.first_sequence) {
+            ARRAY_SORT(&stream->records, compare_logged_records);
+            return;
+        }
+    }
+}
+
+static int read_new_records(struct series_log *log, const char *state,
+                            const char *stream, struct fault *fault) {
+    struct shared_log_selection selection = {
+        .kind = SHARED_LOG_SERIES, .name = stream, .bookmark = log->end};
+
     RETURN_IF_ERROR(
         shared_log_select(state, &selection, series_log_add, log, fault));
     log->damage = selection.damage;
+    log->end = selection.next;
     for (size_t i = 0; i < log->streams.count; i++) {
-        ARRAY_SORT(&log->streams.items[i].records, compare_logged_records);
+        sort_logged_records(&log->streams.items[i]);
     }
     return QRES_OK;
+}
+
+int series_log_read(struct series_log *log, const char *state,
+                    const char *stream, struct fault *fault) {
+    *log = (struct series_log){0};
+    return read_new_records(log, state, stream, fault);
 }
 
 const struct logged_stream *series_log_find(const struct series_log *log,
@@ -234,6 +255,70 @@ void series_log_free(struct series_log *log) {
     }
     name_table_free(&log->names);
     ARRAY_FREE(&log->streams);
+}
+
+/* ---- the cache ---------------------------------------------------------- */
+
+static size_t measure_series_log(const struct series_log *log) {
+    size_t size = 0;
+
+    for (size_t i = 0; i < log->streams.count; i++) {
+        const struct logged_stream *stream = &log->streams.items[i];
+
+        size += sizeof *stream + stream->rows.size + stream->notes.size +
+                stream->keys.text.size + stream->layout_texts.text.size +
+                stream->records.count * sizeof(struct logged_record);
+    }
+    return size;
+}
+
+int series_log_take(struct series_log *log, struct series_log_cache *cache,
+                    const char *state, const char *stream,
+                    struct fault *fault) {
+    uint32_t slot =
+        cache == NULL
+            ? NAME_NONE
+            : name_table_add(&cache->streams,
+                             qres_cell_of(stream != NULL ? stream : ""));
+
+    if (slot == NAME_NONE ||
+        ARRAY_PAD(&cache->logs, cache->streams.count) != QRES_OK) {
+        return series_log_read(log, state, stream, fault);
+    }
+    *log = cache->logs.items[slot];
+    cache->logs.items[slot] = (struct series_log){0};
+    cache->size -= measure_series_log(log);
+    if (log->end.offset == 0 ||
+        read_new_records(log, state, stream, &(struct fault){0}) != QRES_OK ||
+        log->end.offset == 0) {
+        series_log_free(log);
+        RETURN_IF_ERROR(series_log_read(log, state, stream, fault));
+    }
+    log->cache_slot = slot + 1;
+    return QRES_OK;
+}
+
+void series_log_return(struct series_log *log, struct series_log_cache *cache) {
+    size_t size = measure_series_log(log);
+
+    if (log->cache_slot != 0 && log->end.offset != 0 &&
+        cache->size + size <= LOG_CACHE_SIZE_MAX &&
+        cache->logs.items[log->cache_slot - 1].cache_slot == 0) {
+        cache->logs.items[log->cache_slot - 1] = *log;
+        cache->size += size;
+    } else {
+        series_log_free(log);
+    }
+    *log = (struct series_log){0};
+}
+
+void series_log_cache_free(struct series_log_cache *cache) {
+    for (size_t i = 0; i < cache->logs.count; i++) {
+        series_log_free(&cache->logs.items[i]);
+    }
+    ARRAY_FREE(&cache->logs);
+    name_table_free(&cache->streams);
+    cache->size = 0;
 }
 
 /* ---- rows --------------------------------------------------------------- */

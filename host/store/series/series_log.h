@@ -9,9 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "file_wal.h"
 #include "segment_file.h"
-
-struct shared_log_record;
 
 /* ==== Series log (series_log.c) =========================================== */
 
@@ -64,6 +63,8 @@ struct series_log {
     struct name_table names;
     ARRAY(struct logged_stream) streams; /* by the number of the name */
     struct fault damage;                 /* if durable records are missing */
+    struct shared_log_bookmark end;
+    uint32_t cache_slot; /* 1 + its place in the cache; or 0 */
 };
 
 /* Reads one stream, or all if it is NULL. Free the log in any case. */
@@ -76,6 +77,20 @@ int series_log_add(void *context, const struct shared_log_record *record,
 const struct logged_stream *series_log_find(const struct series_log *log,
                                             const char *stream);
 void series_log_free(struct series_log *log);
+
+/* Logs of one state directory that were read before. Zeroed is empty. */
+struct series_log_cache {
+    struct name_table streams; /* "" stands for all */
+    ARRAY(struct series_log) logs;
+    size_t size; /* bytes, roughly */
+};
+
+/* As series_log_read(), but reads only what `cache` lacks. It may be NULL. */
+int series_log_take(struct series_log *log, struct series_log_cache *cache,
+                    const char *state, const char *stream, struct fault *fault);
+/* Moves the log back to that cache, or frees it. */
+void series_log_return(struct series_log *log, struct series_log_cache *cache);
+void series_log_cache_free(struct series_log_cache *cache);
 
 /* All bounds are inclusive. */
 struct logged_range {

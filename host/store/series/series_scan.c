@@ -110,9 +110,12 @@ int series_scan_open(struct series_scan **scan, const char *state,
     *scan = calloc(1, sizeof **scan);
     if (*scan != NULL) {
         (*scan)->filter = *filter;
-        (*scan)->request = (struct snapshot_request){
-            state,    stream,      {filter->from_ns, filter->to_ns},
-            ALL_TIME, filter->log, false};
+        (*scan)->request =
+            (struct snapshot_request){state,
+                                      stream,
+                                      {filter->from_ns, filter->to_ns},
+                                      ALL_TIME,
+                                      .log = filter->log};
         result = make_schema(*scan, fault);
     }
     if (result != QRES_OK) {

@@ -9,6 +9,11 @@
 #define PINNED_MAX      128
 #define LOADED_SIZE_MAX ((size_t)1 << 20) /* of at most 32 summaries */
 
+void series_cache_free(struct series_cache *cache) {
+    segment_cache_free(&cache->segments);
+    series_log_cache_free(&cache->logs);
+}
+
 int series_snapshot_pin(struct series_snapshot *snapshot,
                         struct segment_reader *reader, char *path,
                         struct fault *fault) {
@@ -16,8 +21,10 @@ int series_snapshot_pin(struct series_snapshot *snapshot,
                              : snapshot->loaded_size > LOADED_SIZE_MAX
                                  ? SEGMENT_PINNED
                                  : SEGMENT_LOADED;
+    struct segment_cache *cache =
+        snapshot->cache != NULL ? &snapshot->cache->segments : NULL;
 
-    if (segment_reader_open(reader, path, hold, fault) != QRES_OK) {
+    if (segment_cache_open(cache, reader, path, hold, fault) != QRES_OK) {
         segment_reader_free(reader);
     } else if (hold != SEGMENT_CLOSED) {
         snapshot->pins_left--;
@@ -73,10 +80,12 @@ static int fill_snapshot(struct series_snapshot *snapshot,
     struct segment_list *list = &snapshot->list;
     const struct logged_stream *logged;
 
+    snapshot->cache = request->cache;
     if (log == NULL) {
         log = &snapshot->own_log;
-        RETURN_IF_ERROR(series_log_read(&snapshot->own_log, request->state,
-                                        request->stream, fault));
+        RETURN_IF_ERROR(series_log_take(
+            &snapshot->own_log, series_cache_logs(request->cache),
+            request->state, request->stream, fault));
     }
     if (log->damage.result != QRES_OK) {
         snapshot->is_log_damaged = true;
@@ -136,6 +145,6 @@ void series_snapshot_close(struct series_snapshot *snapshot) {
     summary_free(&snapshot->summary);
     logged_rows_free(&snapshot->logged);
     segment_list_free(&snapshot->list);
-    series_log_free(&snapshot->own_log);
+    series_log_return(&snapshot->own_log, series_cache_logs(snapshot->cache));
     *snapshot = (struct series_snapshot){0};
 }

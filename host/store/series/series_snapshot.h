@@ -17,6 +17,22 @@
 
 #define SNAPSHOT_TRIES 100 /* each fails only if a file was just replaced */
 
+/*
+ * Spares later snapshots of one state directory some reading. They still list
+ * and open the files, so they see the same rows as without it. Zeroed is empty.
+ */
+struct series_cache {
+    struct segment_cache segments;
+    struct series_log_cache logs;
+};
+
+static inline struct series_log_cache *
+series_cache_logs(struct series_cache *cache) {
+    return cache != NULL ? &cache->logs : NULL;
+}
+
+void series_cache_free(struct series_cache *cache);
+
 struct snapshot_request {
     const char *state;
     const char *stream;
@@ -24,6 +40,7 @@ struct snapshot_request {
     struct ns_range logged_range;
     const struct series_log *log; /* NULL: the snapshot reads the logs */
     bool pins_files; /* keeps the newest ones open, safe from compaction */
+    struct series_cache *cache; /* outlives the snapshot; or NULL */
 };
 
 /* Zeroed is empty. It must not move. */
@@ -38,6 +55,7 @@ struct series_snapshot {
     bool is_log_damaged;
     uint64_t gap_count; /* of sequences between the segments and the log */
 
+    struct series_cache *cache;
     struct series_log own_log;
     struct logged_rows logged;
     unsigned pins_left;
