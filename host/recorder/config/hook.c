@@ -32,6 +32,7 @@ void news(const char *format, ...) {
     va_list arguments;
 
     va_start(arguments, format);
+    flockfile(stderr);
     (void)fputs("qresd: ", stderr);
     if (wall_clock_speed() != 1) { /* nobody else knows when that was */
         wall_clock_text(now);
@@ -39,6 +40,7 @@ void news(const char *format, ...) {
     }
     visible_vprint(stderr, format, arguments);
     (void)fputc('\n', stderr);
+    funlockfile(stderr);
     va_end(arguments);
 }
 

@@ -113,11 +113,13 @@ static bool is_needed(void *context, const char *stream,
     return has_unsent;
 }
 
-static void on_deleted(void *context) {
+static void on_deleted(void *context, uint64_t row_count) {
     struct forwarders *set = context;
 
     for (size_t i = 0; i < set->count; i++) {
-        set->list[i].deleted_count += set->list[i].unsent_count;
+        uint64_t unsent = set->list[i].unsent_count;
+
+        set->list[i].deleted_count += unsent < row_count ? unsent : row_count;
     }
 }
 

@@ -16,7 +16,7 @@
 #include "file_wal.h"
 #include "log_checkpoint.h"
 #include "qres-files.h"
-#include "retention.h"
+#include "size_limit.h"
 #include "row_time.h"
 #include "series_store.h"
 #include "store_row.h"
@@ -501,6 +501,7 @@ struct tending {
     uint64_t next_ms;    /* time of the loop */
     struct policy_days policies; /* when retention last ran */
     struct retention_guard guard;
+    struct size_limit size_limit;
     unsigned trim_ticks;
     /* Readings of the wall clock that are not yet in its record. */
     struct clock_period readings;
@@ -509,7 +510,6 @@ struct tending {
     int64_t warned_skipped_s;
     bool has_warned_unsaved;
     bool has_warned_unlisted;
-    bool is_over_size;
     bool has_run; /* the other process has ended, or failed to start */
     bool has_new_rollups;
     bool awaits_rollups; /* retention depends on the other process */

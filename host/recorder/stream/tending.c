@@ -116,6 +116,7 @@ static void on_end(void *context, const struct child_result *result) {
     struct tending *tending = context;
 
     tending->has_run = tending->has_new_rollups = true;
+    tending->size_limit.examined_size = 0;
     take_text(tending, result->output, NULL);
 }
 
@@ -151,6 +152,7 @@ void tending_tick(struct tending *tending) {
     result = own_program_start(&tending->child, config);
     if (result != 0) {
         tending->has_run = tending->has_new_rollups = true;
+        tending->size_limit.examined_size = 0;
         news("cannot start the hourly maintenance (compaction and sensor "
              "check): %s; will retry in an hour",
              uv_strerror(result));
@@ -164,6 +166,7 @@ void tending_stop(struct tending *tending) {
              "`qresd --tend` with the same settings");
     }
     child_kill(tending->child, SIGTERM);
+    size_limit_stop(&tending->size_limit);
 }
 
 void tending_free(struct tending *tending) {
@@ -497,27 +500,13 @@ static void report_clock(struct tending *tending,
     }
 }
 
-static void report_trim(struct tending *tending, const struct retention *limits,
-                        const struct retention_result *result) {
-    bool is_over_size = limits->bytes != 0 && result->bytes > limits->bytes &&
-                        (limits->rollup_days == 0 || tending->has_run);
-
-    if (result->deleted != 0) {
-        news("retention deleted %zu file%s", result->deleted,
-             result->deleted == 1 ? "" : "s");
-    }
-    if (is_over_size && !tending->is_over_size) {
-        news("the archive has %llu bytes, more than keep-size, because rows "
-             "that arrived today are never deleted; raise keep-size or record "
-             "less data",
-             (unsigned long long)result->bytes);
-    }
+static void report_unlisted(struct tending *tending,
+                            const struct retention_result *result) {
     if (result->unlisted[0] != '\0' && !tending->has_warned_unlisted) {
         news("warning: retention skips the stream %s: %s; check the owner and "
              "mode of its directories",
              result->unlisted, result->unlisted_fault.reason);
     }
-    tending->is_over_size = is_over_size;
     tending->has_warned_unlisted = result->unlisted[0] != '\0';
 }
 
@@ -530,6 +519,7 @@ static bool apply_limits(struct tending *tending,
                                      .days = settings->keep_days,
                                      .bytes = settings->keep_size,
                                      .guard = tending->guard,
+                                     .on_removed = size_limit_log,
                                      .databases = databases,
                                      .rollup_days = settings->keep_hours_days,
                                      .has_maintenance_run = tending->has_run};
@@ -542,7 +532,8 @@ static bool apply_limits(struct tending *tending,
              fault.reason);
         return false;
     }
-    report_trim(tending, &limits, &result);
+    report_unlisted(tending, &result);
+    size_limit_start(&tending->size_limit, state, &limits, result.bytes);
     return result.unlisted[0] == '\0';
 }
 
@@ -562,6 +553,9 @@ void tending_trim(struct tending *tending, const struct settings *settings,
     }
     tending->awaits_rollups =
         settings->keep_hours_days != 0 && has_limits(settings);
+    if (!size_limit_poll(&tending->size_limit)) {
+        return;
+    }
     is_stepped = !follow_clock(tending, now_s);
     if (is_stepped ||
         (tending->has_new_rollups && settings->keep_hours_days != 0)) {

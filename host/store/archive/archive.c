@@ -357,13 +357,13 @@ int archive_log(struct archive *archive, struct qres_cell rows, uint64_t count,
     return QRES_OK;
 }
 
-/* Retention must know of late rows before they are acknowledged. */
+/* Retention must know of late and early rows before they are acknowledged. */
 static int note_arrival(struct archive *archive, struct fault *fault) {
     char today[ARCHIVE_DAY_SIZE];
     int result = QRES_OK;
 
     archive_day_of(wall_clock_s(), today);
-    if (strcmp(archive->day, today) < 0 &&
+    if (strcmp(archive->day, today) != 0 &&
         strcmp(archive->put_day, today) != 0) {
         result =
             state_file_mark(STATE_PATH("%s" ARRIVAL_NAME, archive->arrivals,

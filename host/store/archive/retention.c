@@ -1,5 +1,5 @@
 /*
- * retention.c: finds the age of each file and deletes the oldest.
+ * retention.c: finds the age of each file and deletes expired ones.
  *
  * Module: store/archive.
  */
@@ -10,16 +10,14 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "day_files.h"
-#include "directories.h"
 #include "expected_files.h"
 #include "file_wal.h"
-#include "retention.h"
-#include "series_log.h"
-#include "stream_catalog.h"
+#include "retention_pass.h"
+#include "segment_trim.h"
 #include "wall_clock.h"
 
-#define DAY_S INT64_C(86400)
+#define DAY_S        INT64_C(86400)
+#define POLICY_LIMIT "retention policy"
 
 /* A disk is nearly full if its free space is below both. */
 #define FREE_SIZE_MIN (UINT64_C(256) << 20)
@@ -28,61 +26,76 @@
 /* The last readings of a wrong clock may not have been recorded. */
 #define MISDATED_MARGIN_S 3600
 
-struct aged_file {
-    const struct stream_catalog *catalog;
-    struct catalog_file *stored;
-    struct rollup_file *rollup; /* the current one, or NULL */
-    uint64_t size;              /* of both */
-    uint32_t day;               /* from which its age counts */
-    bool is_past_policy;        /* older than the duration of its policy */
-    bool is_spared;             /* by the guard */
-};
-
-struct pass {
-    const char *state;
-    struct dir_list streams;
-    ARRAY(struct stream_catalog) catalogs; /* numbered like them */
-    struct u32_array policy_days; /* the oldest that each keeps, or 0 */
-    ARRAY(struct aged_file) files;
-    char date[ARCHIVE_DAY_SIZE]; /* of today */
-    uint32_t today;
-    uint32_t recent_day;        /* no file from this day on is deleted */
-    uint32_t oldest_day;        /* that `days` keeps; or 0 */
-    uint32_t oldest_rollup_day; /* UINT32_MAX: no rollup is retained */
-    uint32_t misdated_first;
-    uint32_t misdated_last;     /* 0: there is no such period */
-    struct segment_list locked; /* of the last segment that was changed */
-    struct series_log log;      /* of that stream */
-    const char *locked_stream;  /* or NULL */
-};
-
 /* The record that rows of a day file have arrived today. */
 #define TODAYS_ARRIVAL(pass, file)                                             \
     STATE_PATH(ARRIVALS_DIRECTORY ARRIVAL_NAME, (pass)->state,                 \
                (file)->catalog->stream,                                        \
                strrchr((file)->stored->path, '/') + 1, (pass)->date)
 
-static void unlock_stream(struct pass *pass) {
-    segment_list_free(&pass->locked);
-    series_log_free(&pass->log);
+static void report_removal(struct retention_pass *pass) {
+    if (pass->removal.stream != NULL) {
+        pass->limits->on_removed(&pass->removal);
+    }
+    pass->removal.stream = NULL;
 }
 
-/*
- * Locking lists all segments, so consecutive changes share one lock. While the
- * stream is being merged, this fails, and the change is left to the next pass.
- */
-static bool lock_stream(struct pass *pass, const char *stream) {
+/* Adjacent months of a stream are reported together. */
+static void add_removal(struct retention_pass *pass,
+                        struct retention_removal next) {
+    struct retention_removal *all = &pass->removal;
+
+    pass->result->deleted++;
+    if (all->stream != next.stream || strcmp(all->limit, next.limit) != 0 ||
+        all->is_rollup != next.is_rollup ||
+        segment_month(next.first_day) > segment_month(all->last_day) + 1 ||
+        segment_month(all->first_day) > segment_month(next.last_day) + 1) {
+        report_removal(pass);
+        *all = next;
+    }
+    all->first_day =
+        next.first_day < all->first_day ? next.first_day : all->first_day;
+    all->last_day =
+        next.last_day > all->last_day ? next.last_day : all->last_day;
+}
+
+void retention_note(struct retention_pass *pass, const struct aged_file *file,
+                    struct segment days, uint64_t row_count) {
+    const struct retention_guard *guard = &pass->limits->guard;
+    uint64_t *size = &pass->result->bytes;
+    const char *limit = pass->is_for_size      ? "keep-size"
+                        : file->is_past_policy ? POLICY_LIMIT
+                                               : "keep-days";
+
+    if (file->is_spared) {
+        guard->on_deleted(guard->context, row_count);
+    }
+    *size -= file->size < *size ? file->size : *size;
+    add_removal(pass, (struct retention_removal){file->catalog->stream, limit,
+                                                 days.first_day, days.last_day,
+                                                 false});
+}
+
+void retention_pass_unlock(struct retention_pass *pass) {
+    report_removal(pass);
+    segment_list_free(&pass->locked);
+    series_log_free(&pass->log);
+    pass->locked_stream = NULL;
+}
+
+/* If this fails during a merge, the change is left to the next pass. */
+bool retention_pass_lock(struct retention_pass *pass, const char *stream,
+                         bool waits) {
     struct fault ignored = {0};
 
     if (pass->locked_stream != stream) {
-        unlock_stream(pass);
+        retention_pass_unlock(pass);
         pass->locked_stream = stream;
-        (void)series_log_read(&pass->log, pass->state, stream,
-                              &(struct fault){0});
-        if (segment_list_lock(&pass->locked, pass->state, stream, false,
+        if (segment_list_lock(&pass->locked, pass->state, stream, waits,
                               &ignored) != QRES_OK) {
             segment_list_free(&pass->locked);
         }
+        (void)series_log_read(&pass->log, pass->state, stream,
+                              &(struct fault){0});
     }
     return pass->locked.is_locked;
 }
@@ -90,7 +103,7 @@ static bool lock_stream(struct pass *pass, const char *stream) {
 /* ---- listing ------------------------------------------------------------ */
 
 /* Whether that day of arrival was read from a clock that has since been set. */
-static bool is_misdated(const struct pass *pass, uint32_t day) {
+static bool is_misdated(const struct retention_pass *pass, uint32_t day) {
     uint32_t set_day = segment_day(CLOCK_SET_S);
 
     return day < pass->today &&
@@ -98,12 +111,21 @@ static bool is_misdated(const struct pass *pass, uint32_t day) {
             (day >= pass->misdated_first && day <= pass->misdated_last));
 }
 
-static int redate(struct pass *pass, const struct aged_file *file,
+static int redate(struct retention_pass *pass, const struct aged_file *file,
                   struct fault *fault) {
     if (!catalog_is_segment(file->stored)) {
+        const char *name = strrchr(file->stored->path, '/') + 1;
+
+        /* This record keeps the days from looking like an import. */
+        if (file->stored->extent.arrival_day == file->stored->extent.last_day) {
+            RETURN_IF_ERROR(state_file_mark(
+                STATE_PATH(ARRIVALS_DIRECTORY ARRIVAL_NAME, pass->state,
+                           file->catalog->stream, name, name),
+                fault));
+        }
         return state_file_mark(TODAYS_ARRIVAL(pass, file), fault);
     }
-    return lock_stream(pass, file->catalog->stream) &&
+    return retention_pass_lock(pass, file->catalog->stream, false) &&
                    segment_list_redate(&pass->locked, &file->stored->extent,
                                        pass->today,
                                        &(struct fault){0}) == QRES_OK
@@ -121,8 +143,9 @@ static uint32_t find_oldest_day(const struct retention_clock *clock,
     return days != 0 && oldest_s >= 0 ? segment_day(oldest_s) : 0;
 }
 
-static int add_files(struct pass *pass, struct stream_catalog *catalog,
-                     uint32_t policy_day, struct fault *fault) {
+static int add_files(struct retention_pass *pass,
+                     struct stream_catalog *catalog, uint32_t policy_day,
+                     struct fault *fault) {
     RETURN_IF_ERROR(
         stream_catalog_read_arrivals(catalog, pass->recent_day, fault));
     for (size_t i = 0; i < catalog->files.count; i++) {
@@ -136,6 +159,11 @@ static int add_files(struct pass *pass, struct stream_catalog *catalog,
                 stream_catalog_rollup(catalog, i, &has_tail);
 
             file.rollup = rollup_list_match(&catalog->rollups, &name);
+        }
+        /* Rows that arrive on the day of their file leave no record. */
+        if (!catalog_is_segment(file.stored) &&
+            extent->last_day <= pass->today) {
+            extent->arrival_day = segment_expiry_day(extent);
         }
         if (is_misdated(pass, extent->arrival_day)) {
             RETURN_IF_ERROR(redate(pass, &file, fault));
@@ -151,64 +179,60 @@ static int add_files(struct pass *pass, struct stream_catalog *catalog,
     return QRES_OK;
 }
 
-/* The segments of a stream and a day stay together, for lock_stream(). */
-static uint64_t rank_file(const struct aged_file *file) {
-    return (uint64_t)file->day << 32 |
-           (catalog_is_segment(file->stored) ? UINT32_MAX
-                                             : file->stored->extent.first_day);
-}
-
-static int compare_files(const void *left, const void *right) {
+static int compare_arrivals(const void *left, const void *right) {
     const struct aged_file *a = left;
     const struct aged_file *b = right;
+    uint64_t a_end = a->stored->extent.end_sequence;
+    uint64_t b_end = b->stored->extent.end_sequence;
 
-    if (rank_file(a) != rank_file(b)) {
-        return rank_file(a) < rank_file(b) ? -1 : 1;
-    }
     return a->catalog != b->catalog ? (int)(a->catalog - b->catalog)
+           : a_end != b_end         ? (a_end < b_end ? -1 : 1)
                                     : (int)(a->stored - b->stored);
 }
 
-/*
- * Lists the files of all streams, the oldest first. A stream that cannot be
- * listed must not let the others fill the disk, so it is skipped. Without the
- * list of its rollups, rows would be deleted whose rollups are not retained.
- */
-static int list_files(struct pass *pass, const struct retention *limits,
-                      struct retention_result *outcome, struct fault *fault) {
-    RETURN_IF_ERROR(archive_open_streams(&pass->streams, pass->state, fault));
-    if (ARRAY_PAD(&pass->catalogs, pass->streams.names.count) != QRES_OK ||
-        ARRAY_PAD(&pass->policy_days, pass->streams.names.count) != QRES_OK) {
-        return fault_memory(fault);
-    }
-    for (size_t i = 0; i < pass->catalogs.count; i++) {
-        struct stream_catalog *catalog = &pass->catalogs.items[i];
-        const char *stream = pass->streams.names.items[i];
-        struct fault unlisted = {0};
-        struct fault ignored = {0};
-        unsigned days = limits->databases != NULL
-                            ? database_stream_days(limits->databases, stream)
-                            : 0;
+static int compare_ages(const void *left, const void *right) {
+    const struct aged_file *a = left;
+    const struct aged_file *b = right;
 
-        if (stream[0] == '.' ||
-            (days == 0 && limits->days == 0 && limits->bytes == 0 &&
-             pass->misdated_last == 0)) {
-            continue;
-        }
-        pass->policy_days.items[i] = find_oldest_day(limits->clock, days);
-        if (stream_catalog_read(
-                catalog, pass->state, stream,
-                pass->oldest_rollup_day != UINT32_MAX ? &unlisted : &ignored,
-                &unlisted) == QRES_OK) {
-            RETURN_IF_ERROR(
-                add_files(pass, catalog, pass->policy_days.items[i], fault));
-        } else if (outcome->unlisted[0] == '\0' &&
-                   archive_is_stream(&pass->streams, stream)) {
-            memcpy(outcome->unlisted, stream, strlen(stream) + 1);
-            outcome->unlisted_fault = unlisted;
-        }
+    return a->day != b->day ? (a->day < b->day ? -1 : 1)
+                            : compare_arrivals(a, b);
+}
+
+void retention_pass_sort(struct retention_pass *pass) {
+    ARRAY_SORT(&pass->files, compare_arrivals);
+}
+
+/*
+ * A stream that cannot be listed must not let the others fill the disk, so it is skipped. Without the list of its rollups, rows would be deleted whose rollups are not retained.
+ */
+int retention_pass_list(struct retention_pass *pass, size_t stream,
+                        struct fault *fault) {
+    const struct retention *limits = pass->limits;
+    struct stream_catalog *catalog = &pass->catalogs.items[stream];
+    const char *name = pass->streams.names.items[stream];
+    struct fault unlisted = {0};
+    struct fault ignored = {0};
+    unsigned days = limits->databases != NULL
+                        ? database_stream_days(limits->databases, name)
+                        : 0;
+
+    if (name[0] == '.' || (days == 0 && limits->days == 0 &&
+                           limits->bytes == 0 && pass->misdated_last == 0)) {
+        return QRES_OK;
     }
-    ARRAY_SORT(&pass->files, compare_files);
+    pass->policy_days.items[stream] = find_oldest_day(limits->clock, days);
+    stream_catalog_free(catalog);
+    if (stream_catalog_read(catalog, pass->state, name,
+                            pass->oldest_rollup_day != UINT32_MAX ? &unlisted
+                                                                  : &ignored,
+                            &unlisted) == QRES_OK) {
+        return add_files(pass, catalog, pass->policy_days.items[stream], fault);
+    }
+    if (pass->result->unlisted[0] == '\0' &&
+        archive_is_stream(&pass->streams, name)) {
+        memcpy(pass->result->unlisted, name, strlen(name) + 1);
+        pass->result->unlisted_fault = unlisted;
+    }
     return QRES_OK;
 }
 
@@ -218,7 +242,8 @@ static int list_files(struct pass *pass, const struct retention *limits,
  * A recorder adds rows only while it holds the lock of the write-ahead log, and
  * records their arrival first. If there is no log, a new one stays untouched.
  */
-static bool delete_file(const struct pass *pass, const struct aged_file *file) {
+static bool delete_file(const struct retention_pass *pass,
+                        const struct aged_file *file) {
     struct fault ignored = {0};
     struct row_tail tail;
     bool is_deleted = false;
@@ -239,27 +264,55 @@ static bool delete_file(const struct pass *pass, const struct aged_file *file) {
     return is_deleted;
 }
 
-static bool delete_rows(struct pass *pass, const struct aged_file *file) {
+static bool delete_rows(struct retention_pass *pass,
+                        const struct aged_file *file) {
     return catalog_is_segment(file->stored)
                ? segment_list_delete(&pass->locked, &file->stored->extent,
                                      &(struct fault){0}) == QRES_OK
                : delete_file(pass, file);
 }
 
-/* Without the segment, the values that it replaces would count again. */
-static bool has_predecessor(const struct segment_list *list,
-                            const struct segment *segment) {
-    bool exists = false;
+/* Also true if that is unknown. */
+static bool corrects_segment(const struct aged_file *file,
+                             const struct tombstones *kept,
+                             const char *earlier) {
+    struct segment_reader pair[2] = {{0}, {0}};
+    struct fault fault = {0};
+    bool corrects = true;
 
-    for (size_t i = 0; i < list->count && !exists; i++) {
-        if (rollup_is_successor(segment, &list->segments[i])) {
+    if (segment_reader_open(&pair[0], strdup(earlier), SEGMENT_LOADED,
+                            &fault) == QRES_OK &&
+        segment_reader_open(&pair[1], strdup(file->stored->path),
+                            SEGMENT_LOADED, &fault) == QRES_OK) {
+        pair[1].tombstones = kept;
+        corrects = segments_share_rows(pair);
+    }
+    segment_reader_free(&pair[0]);
+    segment_reader_free(&pair[1]);
+    return corrects;
+}
+
+/*
+ * Without the segment, the values that it replaces would count again. So would those of a deleted segment that a power failure brings back.
+ */
+static bool hides_earlier_values(const struct segment_list *list,
+                                 const struct aged_file *file,
+                                 const struct tombstones *kept) {
+    bool needs_sync = list->has_leftovers;
+    bool hides = false;
+
+    for (size_t i = 0; i < list->count && !hides; i++) {
+        if (rollup_is_successor(&file->stored->extent, &list->segments[i])) {
             char *path = segment_path(list, &list->segments[i]);
 
-            exists = path == NULL || access(path, F_OK) == 0;
+            hides = path == NULL || (access(path, F_OK) == 0 &&
+                                     corrects_segment(file, kept, path));
+            needs_sync = true;
             free(path);
         }
     }
-    return exists;
+    return hides || (needs_sync && folder_keep(file->stored->path,
+                                               &(struct fault){0}) != QRES_OK);
 }
 
 static int stop_at_row(void *context, const struct logged_row *row) {
@@ -269,7 +322,7 @@ static int stop_at_row(void *context, const struct logged_row *row) {
 }
 
 /* Without the segment, a checkpoint would store those rows again. */
-static bool has_logged_rows(const struct pass *pass,
+static bool has_logged_rows(const struct retention_pass *pass,
                             const struct segment *segment) {
     const struct logged_range range = {INT64_MIN, INT64_MAX,
                                        segment->first_sequence,
@@ -279,8 +332,17 @@ static bool has_logged_rows(const struct pass *pass,
                               range, stop_at_row, NULL) == QRES_E_EXISTS;
 }
 
+bool retention_may_remove(struct retention_pass *pass,
+                          const struct aged_file *file,
+                          const struct tombstones *kept) {
+    return retention_pass_lock(pass, file->catalog->stream, false) &&
+           !has_logged_rows(pass, &file->stored->extent) &&
+           !hides_earlier_values(&pass->locked, file, kept);
+}
+
 /* spec/rollups.md 1. The lock of the stream keeps compaction out. */
-static bool replace_by_rollup(struct pass *pass, const struct aged_file *file) {
+static bool replace_by_rollup(struct retention_pass *pass,
+                              const struct aged_file *file) {
     const char *directory = file->catalog->rollups.directory;
     struct fault ignored = {0};
     int lock = rollup_lock(directory, false);
@@ -299,46 +361,65 @@ static bool replace_by_rollup(struct pass *pass, const struct aged_file *file) {
     return is_deleted;
 }
 
-static bool needs_rollup(const struct pass *pass,
-                         const struct aged_file *file) {
+bool retention_needs_rollup(const struct retention_pass *pass,
+                            const struct aged_file *file) {
     return file->catalog->rollups.directory != NULL && !file->is_past_policy &&
            file->day >= pass->oldest_rollup_day;
 }
 
-static bool has_rollup(const struct aged_file *file) {
-    return file->rollup != NULL && file->rollup->size != 0;
+bool retention_verify_rollup(const struct aged_file *file) {
+    const char *directory = file->catalog->rollups.directory;
+
+    if (file->rollup == NULL || file->rollup->size == 0) {
+        return false;
+    }
+    if (rollup_is_intact(directory, file->rollup)) {
+        return true;
+    }
+    rollup_delete(directory, file->rollup);
+    return false;
 }
 
-/* Returns whether the file was deleted. */
-static bool expire(struct pass *pass, const struct aged_file *file,
-                   bool is_urgent) {
-    const char *directory = file->catalog->rollups.directory;
-    const struct segment *extent = &file->stored->extent;
-    bool is_retained = needs_rollup(pass, file);
+bool retention_is_needed(const struct retention_pass *pass,
+                         const struct aged_file *file) {
+    const struct retention_guard *guard = &pass->limits->guard;
+
+    return guard->is_needed != NULL &&
+           guard->is_needed(guard->context, file->catalog->stream, file->stored,
+                            file->is_spared);
+}
+
+bool retention_expire(struct retention_pass *pass, const struct aged_file *file,
+                      bool is_urgent) {
+    bool needs_rollup = retention_needs_rollup(pass, file);
+    bool is_retained;
 
     if (catalog_is_segment(file->stored) &&
-        (!lock_stream(pass, file->catalog->stream) ||
-         has_logged_rows(pass, extent) ||
-         (is_retained && !is_urgent &&
-          has_predecessor(&pass->locked, extent)))) {
+        !retention_may_remove(pass, file, NULL)) {
         return false;
     }
-    if (is_retained && has_rollup(file)) {
-        if (rollup_is_intact(directory, file->rollup)) {
-            return replace_by_rollup(pass, file);
-        }
-        rollup_delete(directory, file->rollup); /* to be written again */
-    }
-    if ((is_retained && !is_urgent) || !delete_rows(pass, file)) {
+    is_retained = needs_rollup && retention_verify_rollup(file);
+    if (needs_rollup && !is_retained && !is_urgent) {
         return false;
     }
-    if (file->rollup != NULL) {
-        rollup_delete(directory, file->rollup);
+    if (file->is_spared) {
+        (void)retention_is_needed(pass, file);
     }
+    if (!(is_retained ? replace_by_rollup(pass, file)
+                      : delete_rows(pass, file))) {
+        return false;
+    }
+    if (!is_retained && file->rollup != NULL) {
+        rollup_delete(file->catalog->rollups.directory, file->rollup);
+    }
+    retention_note(pass, file, file->stored->extent, UINT64_MAX);
     return true;
 }
 
-static void begin_pass(struct pass *pass, const struct retention *limits) {
+/* ---- the pass ----------------------------------------------------------- */
+
+int retention_pass_begin(struct retention_pass *pass, struct fault *fault) {
+    const struct retention *limits = pass->limits;
     const struct retention_clock *clock = limits->clock;
     int64_t now_s = clock->now_s;
     unsigned rollup_days = retention_clock_days(clock, limits->rollup_days);
@@ -357,16 +438,39 @@ static void begin_pass(struct pass *pass, const struct retention *limits) {
         pass->misdated_last =
             segment_day(clock->misdated.last_s + MISDATED_MARGIN_S);
     }
+    *pass->result = (struct retention_result){0};
+    RETURN_IF_ERROR(archive_open_streams(&pass->streams, pass->state, fault));
+    return ARRAY_PAD(&pass->catalogs, pass->streams.names.count) == QRES_OK &&
+                   ARRAY_PAD(&pass->policy_days, pass->streams.names.count) ==
+                       QRES_OK
+               ? QRES_OK
+               : fault_memory(fault);
 }
 
-static bool is_past_age(const struct pass *pass, const struct aged_file *file) {
-    return file->day < pass->oldest_day || file->is_past_policy;
+void retention_pass_end(struct retention_pass *pass) {
+    const struct retention_guard *guard = &pass->limits->guard;
+
+    retention_pass_unlock(pass);
+    if (guard->on_end != NULL) {
+        guard->on_end(guard->context);
+    }
+    for (size_t i = 0; i < pass->catalogs.count; i++) {
+        struct stream_catalog *catalog = &pass->catalogs.items[i];
+
+        if (pass->result->deleted != 0 &&
+            catalog->files.count > catalog->segments.count) {
+            (void)day_manifest_update(pass->state, catalog->stream, false,
+                                      &(struct fault){0});
+        }
+        stream_catalog_free(catalog);
+    }
+    ARRAY_FREE(&pass->catalogs);
+    ARRAY_FREE(&pass->policy_days);
+    dir_list_close(&pass->streams);
+    ARRAY_FREE(&pass->files);
 }
 
-static bool is_over_size(const struct retention *limits,
-                         const struct retention_result *result) {
-    return limits->bytes != 0 && result->bytes > limits->bytes;
-}
+/* ---- limits of age ------------------------------------------------------ */
 
 static bool is_disk_nearly_full(const char *path) {
     struct statvfs disk;
@@ -376,62 +480,36 @@ static bool is_disk_nearly_full(const char *path) {
            (uint64_t)disk.f_bavail * disk.f_frsize < FREE_SIZE_MIN;
 }
 
-static bool is_needed(const struct retention_guard *guard,
-                      const struct aged_file *file) {
-    return guard->is_needed != NULL &&
-           guard->is_needed(guard->context, file->catalog->stream, file->stored,
-                            file->is_spared);
-}
-
-/* Returns false if the rest has to wait for maintenance. */
-static bool delete_due(struct pass *pass, const struct retention *limits,
-                       struct retention_result *result) {
+static void delete_due(struct retention_pass *pass) {
+    retention_pass_sort(pass);
     for (size_t i = 0; i < pass->files.count; i++) {
         struct aged_file *file = &pass->files.items[i];
-        bool is_urgent = is_over_size(limits, result);
 
-        if ((!is_past_age(pass, file) && !is_urgent) ||
+        pass->result->bytes += file->size;
+        if ((file->day >= pass->oldest_day && !file->is_past_policy) ||
             file->day >= pass->recent_day) {
             continue;
         }
-        /* Newer files must not be deleted in place of one that waits. */
-        if (is_urgent && !limits->has_maintenance_run &&
-            needs_rollup(pass, file) && !has_rollup(file)) {
-            return false;
-        }
-        file->is_spared = is_needed(&limits->guard, file);
-        if (!file->is_spared && expire(pass, file, is_urgent)) {
-            result->bytes -= file->size;
-            result->deleted++;
+        file->is_spared = retention_is_needed(pass, file);
+        if (!file->is_spared) {
+            (void)retention_expire(pass, file, false);
         }
     }
-    return true;
 }
 
-static void delete_spared(struct pass *pass, const struct retention *limits,
-                          struct retention_result *result) {
-    const struct retention_guard *guard = &limits->guard;
-
+static void delete_spared(struct retention_pass *pass) {
+    ARRAY_SORT(&pass->files, compare_ages);
     for (size_t i = 0; i < pass->files.count; i++) {
         const struct aged_file *file = &pass->files.items[i];
 
-        if (!file->is_spared || !(is_over_size(limits, result) ||
-                                  (is_past_age(pass, file) &&
-                                   is_disk_nearly_full(file->stored->path)))) {
-            continue;
-        }
-        (void)is_needed(guard, file);
-        if (expire(pass, file, true)) {
-            guard->on_deleted(guard->context);
-            result->bytes -= file->size;
-            result->deleted++;
+        if (file->is_spared && is_disk_nearly_full(file->stored->path)) {
+            (void)retention_expire(pass, file, true);
         }
     }
 }
 
 /* Rollups that outlived their rows end with the duration of their policy. */
-static void delete_retained(const struct pass *pass,
-                            struct retention_result *result) {
+static void delete_retained(struct retention_pass *pass) {
     for (size_t i = 0; i < pass->catalogs.count; i++) {
         const struct rollup_list *rollups = &pass->catalogs.items[i].rollups;
 
@@ -441,7 +519,10 @@ static void delete_retained(const struct pass *pass,
             if (file->retained_day != 0 && !file->has_source &&
                 file->retained_day < pass->policy_days.items[i]) {
                 rollup_delete(rollups->directory, file);
-                result->deleted++;
+                add_removal(pass,
+                            (struct retention_removal){
+                                pass->catalogs.items[i].stream, POLICY_LIMIT,
+                                file->first_day, file->last_day, true});
             }
         }
     }
@@ -449,38 +530,18 @@ static void delete_retained(const struct pass *pass,
 
 int retention_apply(const char *state, const struct retention *limits,
                     struct retention_result *result, struct fault *fault) {
-    struct pass pass = {.state = state};
-    int error;
+    struct retention_pass pass = {
+        .state = state, .limits = limits, .result = result};
+    int error = retention_pass_begin(&pass, fault);
 
-    *result = (struct retention_result){0};
-    begin_pass(&pass, limits);
-    error = list_files(&pass, limits, result, fault);
-    for (size_t i = 0; i < pass.files.count; i++) {
-        result->bytes += pass.files.items[i].size;
-    }
-    if (error == QRES_OK && delete_due(&pass, limits, result)) {
-        delete_spared(&pass, limits, result);
+    for (size_t i = 0; i < pass.catalogs.count && error == QRES_OK; i++) {
+        error = retention_pass_list(&pass, i, fault);
     }
     if (error == QRES_OK) {
-        delete_retained(&pass, result);
+        delete_due(&pass);
+        delete_spared(&pass);
+        delete_retained(&pass);
     }
-    if (limits->guard.on_end != NULL) {
-        limits->guard.on_end(limits->guard.context);
-    }
-    for (size_t i = 0; i < pass.catalogs.count; i++) {
-        struct stream_catalog *catalog = &pass.catalogs.items[i];
-
-        if (result->deleted != 0 &&
-            catalog->files.count > catalog->segments.count) {
-            (void)day_manifest_update(state, catalog->stream, false,
-                                      &(struct fault){0});
-        }
-        stream_catalog_free(catalog);
-    }
-    ARRAY_FREE(&pass.catalogs);
-    ARRAY_FREE(&pass.policy_days);
-    dir_list_close(&pass.streams);
-    unlock_stream(&pass);
-    ARRAY_FREE(&pass.files);
+    retention_pass_end(&pass);
     return error;
 }

@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_RETENTION_H
 #define QRES_HOST_RETENTION_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -27,6 +28,8 @@ struct database_catalog;
  */
 
 #define CLOCK_PERIODS_MAX 64
+/* A clock that stays behind for longer is accepted. */
+#define CLOCK_BEHIND_DAYS_MAX 14
 
 struct clock_period {
     int64_t first_s;
@@ -74,7 +77,7 @@ int64_t retention_clock_skipped_s(const struct retention_clock *clock,
 unsigned retention_clock_days(const struct retention_clock *clock,
                               unsigned keep_days);
 
-/* ==== Retention (retention.c) ============================================= */
+/* ==== Retention (retention.c, retention_size.c) =========================== */
 
 /*
  * Deletes the oldest files of all streams. The age of a file counts from its
@@ -92,10 +95,18 @@ struct retention_guard {
     /* `is_doomed`: it is about to be deleted even if it is needed. */
     bool (*is_needed)(void *context, const char *stream,
                       const struct catalog_file *file, bool is_doomed);
-    /* The file of the last call was deleted although it is needed. */
-    void (*on_deleted)(void *context);
+    /* At most so many rows of the file of the last call were deleted. */
+    void (*on_deleted)(void *context, uint64_t row_count);
     void (*on_end)(void *context); /* of each pass */
     void *context;
+};
+
+struct retention_removal {
+    const char *stream;
+    const char *limit;  /* such as "keep-size" */
+    uint32_t first_day; /* of the timestamps, as in a segment's name */
+    uint32_t last_day;
+    bool is_rollup;
 };
 
 struct retention {
@@ -112,23 +123,32 @@ struct retention {
     const struct database_catalog *databases;
     bool has_maintenance_run;
     struct retention_guard guard; /* zeroed: none */
+    void (*on_removed)(const struct retention_removal *removal);
+    const atomic_bool *is_cancelled; /* ends the trims of retention_fit() */
 };
 
 struct retention_result {
-    size_t deleted; /* files */
-    uint64_t bytes; /* that remain */
+    size_t deleted;         /* files */
+    uint64_t bytes;         /* that remain */
+    bool has_recent_excess; /* today's rows keep the archive over its size */
     /* The first stream that was skipped as it cannot be listed; or "". */
     char unlisted[STREAM_NAME_SIZE];
     struct fault unlisted_fault;
 };
 
 /*
- * Deletes files, the oldest first, until both limits hold. Files of today and
+ * Deletes the files that are past a limit of age. Files of today and
  * files that a recorder has open remain. On an error, such as an arrival that
  * cannot be read or recorded, nothing is deleted. Rows from the misdated period
  * of the clock, which must not be behind, count as arriving now.
  */
 int retention_apply(const char *state, const struct retention *limits,
                     struct retention_result *result, struct fault *fault);
+/*
+ * Removes the oldest days until `bytes` holds, with the same exceptions. It
+ * rewrites segments and waits for locks, so it can take long.
+ */
+int retention_fit(const char *state, const struct retention *limits,
+                  struct retention_result *result, struct fault *fault);
 
 #endif

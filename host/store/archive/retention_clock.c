@@ -22,8 +22,6 @@
 /* A stop counts up to half of the age limit, within these bounds. */
 #define STOP_MIN_S (3 * DAY_S)
 #define STOP_MAX_S (14 * DAY_S)
-/* A clock that stays behind for this long is accepted. */
-#define BEHIND_MAX_S (14 * DAY_S)
 
 static int64_t earlier(int64_t a, int64_t b) {
     return a < b ? a : b;
@@ -107,7 +105,7 @@ void retention_clock_add(struct retention_clock *clock,
     }
     if (retention_clock_is_behind(clock)) {
         retention_clock_add_misdated(clock, period);
-        if (length_of(clock->misdated) <= BEHIND_MAX_S) {
+        if (length_of(clock->misdated) <= CLOCK_BEHIND_DAYS_MAX * DAY_S) {
             return;
         }
         forget_after(clock, clock->misdated.first_s);

@@ -96,6 +96,9 @@ int stream_catalog_read_arrivals(struct stream_catalog *catalog,
                 is_used = true;
             }
         }
+        /* spec/recorder.md 8.1: this record lasts as long as its file. */
+        is_used |= day == read_date(name) && end < catalog->files.count &&
+                   files[end].extent.first_day == day;
         if (!is_used && day < kept_day) {
             dir_list_remove(&records, name);
         }

@@ -132,6 +132,9 @@ static int compare_segments(const void *left, const void *right) {
     if (segment_month(a->last_day) != segment_month(b->last_day)) {
         return a->last_day > b->last_day ? -1 : 1;
     }
+    if (a->first_day != b->first_day) { /* an interrupted trim */
+        return a->first_day < b->first_day ? -1 : 1;
+    }
     return (a->arrival_day < b->arrival_day) -
            (a->arrival_day > b->arrival_day);
 }

@@ -35,6 +35,8 @@
 #define SLACK_DIVISOR  8
 #define SLACK_DAYS_MAX 366 /* for a limit that is set later */
 
+#define HISTORY_DAYS_MIN 7
+
 /* Segments that one segment could replace. */
 struct merge {
     const struct segment_list *list;
@@ -79,6 +81,28 @@ static bool fits_retention(const struct merge_totals *all,
            (limits->keep_size == 0 ||
             (days == 0 && segment_month_count(&all->joined) == 1) ||
             all->joined.size <= limits->keep_size / SLACK_DIVISOR);
+}
+
+static int64_t count_days(uint32_t from, uint32_t to) {
+    return (segment_day_start(to) - segment_day_start(from)) / DAY_S;
+}
+
+/*
+ * Whether the merge adds much later arrivals to a long segment. keep-size could then not distinguish its history from the rows of a wrong clock.
+ */
+static bool hides_arrivals(const struct merge *merge) {
+    const struct segment *joined = &merge->all.joined;
+    int64_t lag = count_days(joined->last_day, joined->arrival_day);
+
+    for (size_t i = 0; i < merge->all.count && lag > 1; i++) {
+        const struct segment *part = &merge->list->segments[merge->indexes[i]];
+
+        if (count_days(part->first_day, part->last_day) >= HISTORY_DAYS_MIN &&
+            count_days(part->last_day, part->arrival_day) < lag) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Version 1 gains a key table in a merge, which also reports any error. */
@@ -164,7 +188,10 @@ static int add_to_merge(struct merge *merge, size_t index,
         all->summary_size > TYPED_EXTRAS_MAX) {
         return QRES_E_SPACE;
     }
-    return fits_retention(all, merge->limits) ? QRES_OK : QRES_E_RANGE;
+    return fits_retention(all, merge->limits) &&
+                   (merge->limits->keep_size == 0 || !hides_arrivals(merge))
+               ? QRES_OK
+               : QRES_E_RANGE;
 }
 
 static bool is_in_merge(const struct merge *merge, size_t index) {

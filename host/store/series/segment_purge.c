@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "directories.h"
-#include "segment_file.h"
+#include "segment_trim.h"
 #include "series_cursor.h"
 #include "state_file.h"
 #include "wall_clock.h"
@@ -121,24 +121,77 @@ void purge_advance_mtime(const char *path, int64_t before_s) {
     }
 }
 
+static void write_remaining(struct segment_reader *reader,
+                            const struct segment_summary *outline,
+                            const char *path, uint64_t *size,
+                            struct fault *fault) {
+    struct stat before = {0};
+
+    (void)stat(path, &before);
+    (void)segment_write_file(path, &(struct series_sources){reader, 1, NULL},
+                             outline, size, fault);
+    purge_advance_mtime(path, before.st_mtime);
+}
+
 int segment_purge(struct segment_reader *reader, bool *is_empty,
                   struct fault *fault) {
-    const struct series_sources sources = {reader, 1, NULL};
     struct segment_summary outline = {0};
-    struct stat before = {0};
     bool has_changed = may_have_deleted_rows(reader, fault) &&
                        outline_remaining(reader, &outline, fault) == QRES_OK &&
                        outline.row_count != reader->summary.row_count;
 
     *is_empty = has_changed && outline.row_count == 0;
     if (has_changed && !*is_empty) {
-        (void)stat(reader->path, &before);
-        (void)segment_write_file(reader->path, &sources, &outline,
-                                 &(uint64_t){0}, fault);
-        purge_advance_mtime(reader->path, before.st_mtime);
+        write_remaining(reader, &outline, reader->path, &(uint64_t){0}, fault);
     }
     summary_free(&outline);
     return fault->result;
+}
+
+int segment_copy(struct segment_reader *reader, const char *path,
+                 uint64_t *size, struct fault *fault) {
+    struct segment_summary outline = {0};
+
+    *size = 0;
+    if (outline_remaining(reader, &outline, fault) == QRES_OK &&
+        outline.row_count != 0) {
+        write_remaining(reader, &outline, path, size, fault);
+    }
+    summary_free(&outline);
+    return fault->result;
+}
+
+static uint64_t count_merged_rows(struct segment_reader *readers, size_t count,
+                                  struct ns_range range, struct fault *fault) {
+    const struct series_selection rows = {.sources = {readers, count, NULL},
+                                          .range = range,
+                                          .fields = &(struct name_table){0},
+                                          .has_sequences = true};
+    const struct series_run *run;
+    struct series_cursor *cursor;
+    uint64_t row_count = 0;
+
+    (void)series_cursor_open(&cursor, &rows, fault);
+    while ((run = series_cursor_next(cursor)) != NULL) {
+        row_count += run->end - run->first;
+    }
+    series_cursor_close(cursor);
+    return row_count;
+}
+
+bool segments_share_rows(struct segment_reader pair[2]) {
+    const struct ns_range both =
+        ns_range_clip(segment_times(&pair[0]), segment_times(&pair[1]));
+    struct fault fault = {0};
+    uint64_t count;
+
+    if (ns_range_is_empty(both)) {
+        return false;
+    }
+    count = count_merged_rows(&pair[0], 1, both, &fault);
+    count += count_merged_rows(&pair[1], 1, both, &fault);
+    return count_merged_rows(pair, 2, both, &fault) != count ||
+           fault.result != QRES_OK;
 }
 
 /* ---- a stream ----------------------------------------------------------- */

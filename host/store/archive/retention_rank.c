@@ -1,0 +1,292 @@
+/*
+ * retention_rank.c: distinguishes imports from the rows of wrong clocks.
+ *
+ * Module: store/archive. Spec: spec/recorder.md 8.1. Both have old timestamps,
+ * but only those of an import advance faster than real time.
+ */
+#include "store_archive_private.h"
+
+#include <unistd.h>
+
+#include "retention_pass.h"
+#include "series_cursor.h"
+#include "state_file.h"
+#include "wall_clock.h"
+
+#define LATE_DAYS_MIN       2 /* a checkpoint after midnight is one day late */
+#define BATCH_GAP_NS        (32 * DAY_NS)
+#define CHECKPOINT_DELAY_NS (2 * HOUR_NS)
+#define TABLE_KEY           "table" /* the key of a series would have a = */
+
+struct series_cursor *rank_cursor_open(struct segment_reader *reader,
+                                       struct fault *fault) {
+    static const struct name_table no_fields;
+    const struct series_selection all = {
+        .sources = {reader, 1, NULL}, .range = ALL_TIME, .fields = &no_fields};
+    struct series_cursor *cursor;
+
+    (void)series_cursor_open(&cursor, &all, fault);
+    return cursor;
+}
+
+/* Other errors concern only the file. */
+static int filter_damage(const struct fault *fault) {
+    return fault->result == QRES_E_FOUND || fault->result == QRES_E_MEMORY
+               ? fault->result
+               : QRES_OK;
+}
+
+/* ---- batches ------------------------------------------------------------ */
+
+static struct late_batch describe_rows(struct ns_range times,
+                                       uint32_t oldest_day,
+                                       const struct segment *extent) {
+    return (struct late_batch){.times = times,
+                               .first_arrival = rank_of_day(oldest_day),
+                               .last_arrival =
+                                   rank_of_day(extent->arrival_day)};
+}
+
+/* From the name of a file alone. */
+static struct late_batch describe_first_day(const struct segment *extent) {
+    int64_t time_ns = segment_day_start_ns(extent->first_day);
+
+    return describe_rows((struct ns_range){time_ns, time_ns},
+                         extent->arrival_day, extent);
+}
+
+/* At least this many days passed before the first row was stored. */
+static int64_t find_lag(struct late_batch rows) {
+    int64_t lag = rows.first_arrival - rank_of_time(rows.times.first);
+
+    return lag >= LATE_DAYS_MIN ? lag : 0;
+}
+
+static bool has_late_rows(const struct segment_reader *reader,
+                          const struct segment *extent) {
+    return find_lag(describe_rows(segment_times(reader),
+                                  reader->summary.oldest_day, extent)) != 0;
+}
+
+static bool are_within(struct ns_range a, struct ns_range b, int64_t gap_ns) {
+    return a.first <= ns_add(b.last, gap_ns) &&
+           b.first <= ns_add(a.last, gap_ns);
+}
+
+static bool extend_late_batch(struct late_batch *known,
+                              struct late_batch rows) {
+    if (known->first_arrival > rows.last_arrival ||
+        rows.first_arrival > known->last_arrival ||
+        !are_within(known->times, rows.times, BATCH_GAP_NS)) {
+        return false;
+    }
+    known->times = ns_range_join(known->times, rows.times);
+    if (rows.first_arrival < known->first_arrival) {
+        known->first_arrival = rows.first_arrival;
+    }
+    if (rows.last_arrival > known->last_arrival) {
+        known->last_arrival = rows.last_arrival;
+    }
+    return true;
+}
+
+static int add_late_batch(struct late_batches *batches, struct qres_cell key,
+                          struct late_batch rows) {
+    uint32_t number;
+
+    if (find_lag(rows) == 0) {
+        return QRES_OK;
+    }
+    number = name_table_add(&batches->keys, key);
+    if (number == NAME_NONE) {
+        return QRES_E_MEMORY;
+    }
+    RETURN_IF_ERROR(ARRAY_PAD(&batches->latest, (size_t)number + 1));
+    rows.previous = batches->latest.items[number];
+    for (uint32_t at = rows.previous; at != 0;
+         at = batches->all.items[at - 1].previous) {
+        if (extend_late_batch(&batches->all.items[at - 1], rows)) {
+            return QRES_OK;
+        }
+    }
+    RETURN_IF_ERROR(ARRAY_PUSH(&batches->all, rows));
+    batches->latest.items[number] = (uint32_t)batches->all.count;
+    return QRES_OK;
+}
+
+static int add_segment_batches(struct late_batches *batches,
+                               const struct catalog_file *file) {
+    struct series_cursor *cursor = NULL;
+    const struct series_key *key;
+    struct segment_reader reader;
+    struct fault fault = {0};
+
+    if (segment_reader_open(&reader, strdup(file->path), SEGMENT_LOADED,
+                            &fault) == QRES_OK &&
+        has_late_rows(&reader, &file->extent)) {
+        cursor = rank_cursor_open(&reader, &fault);
+    }
+    while ((key = series_cursor_key(cursor)) != NULL) {
+        const struct late_batch rows =
+            describe_rows(key->times, reader.summary.oldest_day, &file->extent);
+
+        (void)fault_code(&fault, add_late_batch(batches, key->text, rows));
+    }
+    series_cursor_close(cursor);
+    segment_reader_free(&reader);
+    return filter_damage(&fault);
+}
+
+/* Such day files share an arrival only because the clock was corrected. */
+static bool was_redated(const struct stream_catalog *catalog,
+                        const struct catalog_file *file) {
+    const char *name = strrchr(file->path, '/') + 1;
+
+    return access(STATE_PATH(ARRIVALS_DIRECTORY ARRIVAL_NAME, catalog->state,
+                             catalog->stream, name, name),
+                  F_OK) == 0;
+}
+
+int late_batches_read(struct late_batches *batches,
+                      const struct stream_catalog *catalog, uint32_t today) {
+    *batches = (struct late_batches){.today = today};
+    for (size_t i = 0; i < catalog->files.count; i++) {
+        const struct catalog_file *file = &catalog->files.items[i];
+        const struct late_batch day = describe_first_day(&file->extent);
+
+        if (find_lag(day) == 0) {
+            continue;
+        }
+        if (catalog_is_segment(file)) {
+            RETURN_IF_ERROR(add_segment_batches(batches, file));
+        } else if (!was_redated(catalog, file)) {
+            RETURN_IF_ERROR(
+                add_late_batch(batches, qres_cell_of(TABLE_KEY), day));
+        }
+    }
+    return QRES_OK;
+}
+
+void late_batches_free(struct late_batches *batches) {
+    name_table_free(&batches->keys);
+    ARRAY_FREE(&batches->latest);
+    ARRAY_FREE(&batches->all);
+}
+
+/* A clock that was never set jumps back with each restart of its device. */
+static bool is_import(const struct late_batch *rows) {
+    int64_t last_s = series_seconds(rows->times.last);
+    int64_t span_s =
+        last_s - series_seconds(ns_add(rows->times.first, CHECKPOINT_DELAY_NS));
+
+    return last_s >= CLOCK_SET_S &&
+           span_s > (rows->last_arrival - rows->first_arrival + 1) *
+                        (DAY_NS / SERIES_SECOND_NS);
+}
+
+/* This includes earlier rows that an import may have replaced. */
+static bool is_imported(const struct late_batches *batches,
+                        struct qres_cell key, struct late_batch rows) {
+    uint32_t number = name_table_find(&batches->keys, key);
+    uint32_t at = number == NAME_NONE ? 0 : batches->latest.items[number];
+
+    while (at != 0) {
+        const struct late_batch *known = &batches->all.items[at - 1];
+
+        if (is_import(known) && known->last_arrival >= rows.first_arrival &&
+            are_within(known->times, rows.times, 0)) {
+            return true;
+        }
+        at = known->previous;
+    }
+    return false;
+}
+
+/* ---- ranks -------------------------------------------------------------- */
+
+/* Correcting the recorder's clock changes only the name of a segment. */
+static int64_t find_redated_lag(const struct segment *extent,
+                                struct late_batch rows) {
+    int64_t last_day = rank_of_day(extent->last_day);
+    int64_t lag = rows.last_arrival - last_day;
+
+    return lag >= LATE_DAYS_MIN &&
+                   (last_day - rank_of_day(extent->first_day) <=
+                        CLOCK_BEHIND_DAYS_MAX ||
+                    segment_day_start(extent->last_day) < CLOCK_SET_S)
+               ? lag
+               : 0;
+}
+
+struct rank_rule ranked_file_rule(const struct ranked_file *file,
+                                  const struct series_key *key) {
+    const struct catalog_file *stored = file->aged->stored;
+    const struct segment *extent = &stored->extent;
+    const struct late_batch rows = describe_rows(
+        key->times,
+        catalog_is_segment(stored) ? file->reader.summary.oldest_day
+                                   : extent->arrival_day,
+        extent);
+    int64_t redated_lag = find_redated_lag(extent, rows);
+    struct rank_rule rule = {find_lag(rows), INT64_MAX};
+
+    if (rule.lag != 0 && is_imported(file->batches, key->text, rows)) {
+        rule.lag = 0;
+    } else if (redated_lag > rule.lag) {
+        rule.lag = redated_lag;
+    }
+    if (rule.lag != 0 || extent->last_day > file->batches->today) {
+        rule.last = rows.last_arrival;
+    }
+    return rule;
+}
+
+static void add_ranks(struct ranked_file *file, const struct series_key *key) {
+    const struct rank_rule rule = ranked_file_rule(file, key);
+    int64_t first = rank_of_row(rule, key->times.first);
+    int64_t last = rank_of_row(rule, key->times.last);
+
+    file->first = first < file->first ? first : file->first;
+    file->last = last > file->last ? last : file->last;
+}
+
+static void rank_segment(struct ranked_file *file) {
+    struct segment_reader *reader = &file->reader;
+    const struct series_key *key;
+    struct series_cursor *cursor;
+
+    if (!has_late_rows(reader, &file->aged->stored->extent)) {
+        add_ranks(file, &(struct series_key){.times = segment_times(reader)});
+        return;
+    }
+    cursor = rank_cursor_open(reader, &file->damage);
+    while ((key = series_cursor_key(cursor)) != NULL) {
+        add_ranks(file, key);
+    }
+    series_cursor_close(cursor);
+}
+
+int ranked_file_open(struct ranked_file *file, const struct aged_file *aged,
+                     const struct late_batches *batches) {
+    const struct catalog_file *stored = aged->stored;
+
+    *file = (struct ranked_file){.aged = aged,
+                                 .batches = batches,
+                                 .first = INT64_MAX,
+                                 .last = INT64_MIN};
+    if (!catalog_is_segment(stored)) {
+        const struct series_key day = {
+            .text = qres_cell_of(TABLE_KEY),
+            .times = describe_first_day(&stored->extent).times};
+
+        add_ranks(file, &day);
+    } else if (segment_reader_open(&file->reader, strdup(stored->path),
+                                   SEGMENT_LOADED, &file->damage) == QRES_OK) {
+        rank_segment(file);
+    }
+    if (file->damage.result != QRES_OK || file->first > file->last) {
+        file->first = rank_of_day(stored->extent.first_day);
+        file->last = rank_of_day(aged->day);
+    }
+    return filter_damage(&file->damage);
+}

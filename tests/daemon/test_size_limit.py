@@ -1,0 +1,317 @@
+#!/usr/bin/env python3
+"""test_size_limit.py: keep-size removes the oldest days, and no correction is undone.
+
+Usage: test_size_limit.py BUILD [CASE...]. Prints TAP. Days count from NOON.
+"""
+
+import random
+import shutil
+import sys
+from datetime import datetime
+
+from harness import (
+    DAY_S,
+    INSTANT_SYNC,
+    NOON,
+    clock,
+    compile_library,
+    main,
+    run_program,
+    stamp,
+)
+from influx_recorder import Influx, segments, table
+from influxql_command import QUIET, command, values
+
+MIDNIGHT = NOON - DAY_S // 2
+HOURS = ("--keep-hours-days", "100")
+
+
+def times(first_day, end_day, per_day=8):
+    start, end = (MIDNIGHT + day * DAY_S for day in (first_day, end_day))
+    return list(range(start, end, DAY_S // per_day))
+
+
+def points(key, times_s):
+    draw = random.Random(key + str(times_s[0]))
+    return "".join(f"{key} v={draw.random()} {at}\n" for at in times_s)
+
+
+def csv_rows(times_s):
+    return "time,v\n" + "".join(f"{stamp(at)},1\n" for at in times_s)
+
+
+def start(node, day, *words, stream="x"):
+    library = node.disk.library if node.disk else compile_library(INSTANT_SYNC)
+    now = clock(NOON + day * DAY_S)
+    return node.start(
+        "--stdin", stream, *QUIET, *words, QRES_CLOCK=now, preload=library
+    )
+
+
+def run(node, day, text, *words):
+    """Table rows go to x, whose queries would also return measurements that it fed."""
+    stream = "gate" if "=" in text else "x"
+    assert node.end(start(node, day, *words, stream=stream), text) == 0, node.said
+
+
+def size(node, streams="*"):
+    patterns = (f"archive/{streams}/**/*.qres", f"rollups/{streams}/*_0.rollup")
+    return sum(f.stat().st_size for each in patterns for f in node.state.glob(each))
+
+
+def shrink(node, day, excess, *words):
+    """Applies a limit that is `excess` bytes below the size, and returns it."""
+    limit = size(node) - int(excess)
+    run(node, day, "", "--keep-size", str(limit), *words)
+    check(node)
+    return limit
+
+
+def check(node):
+    done = run_program("qres", "check", "--state", node.state)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def stored(node, stream, device=None):
+    return [
+        int(datetime.fromisoformat(row["time"]).timestamp())
+        for row in table(node, stream)
+        if device is None or row["id"] == device
+    ]
+
+
+def assert_newest_days(found, written, share_min, share_max):
+    assert share_min <= len(found) / len(written) <= share_max, len(found)
+    assert found == written[-len(found) :] and found[0] % DAY_S == 0
+
+
+def imports_lose_their_oldest_days(node):
+    """Each measurement has one long segment, as in release 0.5."""
+    history = times(-400, -30)
+    run(node, 0, "".join(points(f"{name},id=a", history) for name in "abc"))
+    assert len(segments(node, "a")) == 1
+    limit = shrink(node, 1, size(node) / 20)
+    kept = stored(node, "a")
+    assert_newest_days(kept, history, 0.9, 0.96)
+    assert stored(node, "b") == stored(node, "c") == kept and size(node) <= limit
+    dates = f"{stamp(history[0])[:10]} to {stamp(kept[0] - 1)[:10]}"
+    for name in "abc":
+        assert f"{name}: retention deleted rows dated {dates} (keep-size)" in node.said
+
+
+def segment_is_trimmed_once_a_day(node):
+    history, live = times(-300, -30), times(0, 1)
+    run(node, 0, points("m,id=a", history) + points("live,id=a", live))
+    shrink(node, 1, 2000)
+    before = segments(node, "m")
+    shrink(node, 1, 2000)
+    assert segments(node, "m") == before and stored(node, "live") == live
+    shrink(node, 2, 2000)
+    assert_newest_days(stored(node, "m"), history, 0.6, 0.8)
+
+
+def dense_days_count_by_their_rows(node):
+    history = times(-300, -290, 200) + times(-290, -30, 1)
+    run(node, 0, points("m,id=a", history))
+    shrink(node, 1, size(node) / 5)
+    assert_newest_days(stored(node, "m"), history, 0.7, 0.8)
+
+
+def import_spares_live_rows(node):
+    """Also on its first day, when the import itself cannot be deleted."""
+    for day in range(3):
+        run(node, day, points("m,id=a", times(day, day + 1)))
+    history = times(-900, -700)
+    run(node, 3, points("m,id=a", history))
+    shrink(node, 3, 5000)
+    assert stored(node, "m") == history + times(0, 3)
+    assert "more than keep-size" in node.said, node.said
+    shrink(node, 4, 5000)
+    assert_newest_days(stored(node, "m"), history + times(0, 3), 0.4, 0.7)
+
+
+def tables_and_series_share_one_order(node):
+    run(node, 0, csv_rows(times(0, 1)))
+    run(node, 1, csv_rows(times(-100, -90)))
+    run(node, 2, points("m,id=a", times(-110, -90)))
+    run(node, 3, "", "--tend")
+    shrink(node, 3, size(node) / 2)
+    first_day = (stored(node, "m")[0] - MIDNIGHT) // DAY_S
+    assert -100 < first_day < -92, first_day
+    assert stored(node, "x") in [
+        times(day, -90) + times(0, 1) for day in (first_day - 1, first_day)
+    ]
+    assert f"x: retention deleted rows dated {stamp(NOON - 100 * DAY_S)[:10]}" in node.said
+
+
+def wrong_clocks_count_from_arrival(node):
+    """Two of them share the segment of the import, and one that of the live rows."""
+    lags = {"live": 0, "slow": 9, "year": 250, "reset": 400, "unset": NOON // DAY_S}
+    history = times(-300, -100)
+    for day in range(4):
+        text = "".join(
+            points(f"m,id={device}", times(day - lag, day - lag + 1, 100))
+            for device, lag in lags.items()
+        )
+        run(node, day, text + (day == 0) * points("m,id=old", history))
+        run(node, day, csv_rows(times(day - 3000, day - 2999)))
+    run(node, 4, "", "--tend")
+    shrink(node, 4, 6000)
+    assert_newest_days(stored(node, "m", "old"), history, 0.3, 0.7)
+    assert stored(node, "x") == times(-3000, -2996)
+    for device, lag in lags.items():
+        assert stored(node, "m", device) == times(-lag, 4 - lag, 100), device
+    for day, excess, first in ((5, 7500, 1), (6, 2000, 2)):
+        shrink(node, day, excess)
+        assert stored(node, "m", "old") == []
+        for device, lag in lags.items():
+            assert stored(node, "m", device) == times(first - lag, 4 - lag, 100), device
+
+
+def corrected_recorder_clock_is_not_an_import(node):
+    run(node, 0, points("old,id=a", times(-200, -100)))
+    for day in range(-900, -896):
+        run(node, day, "v\n1\n")
+        run(node, day, "m,id=a v=1\n")
+    run(node, -896, "", "--tend")
+    run(node, 1, "", "--keep-size", "1G")
+    shrink(node, 2, 2000)
+    assert len(stored(node, "x")) == len(stored(node, "m")) == 4
+    assert_newest_days(stored(node, "old"), times(-200, -100), 0.5, 0.8)
+
+
+def future_rows_count_from_arrival(node):
+    future = times(5000, 5002)
+    run(node, 0, points("first,id=a", times(0, 1)))
+    run(node, 1, points("m,id=a", future))
+    run(node, 1, csv_rows(future))
+    run(node, 2, points("last,id=a", times(2, 3)))
+    shrink(node, 3, 1)
+    assert not segments(node, "first")
+    assert stored(node, "m") == stored(node, "x") == future
+    run(node, 3, "", "--keep-size", str(size(node, "last")))
+    assert size(node, "[mx]") == 0 and stored(node, "last") == times(2, 3)
+
+
+def age_limits_still_count_from_arrival(node):
+    keep = ("--keep-days", "3")
+    run(node, 0, points("m,id=a", times(-200, -100) + times(90, 91)))
+    run(node, 0, csv_rows(times(90, 91)))
+    shrink(node, 1, 2000, *keep)
+    kept = stored(node, "m")
+    run(node, 3, "", *keep)
+    assert stored(node, "m") == kept and len(kept) > 400
+    run(node, 4, "", *keep)
+    assert stored(node, "m") == stored(node, "x") == times(90, 91)
+    assert f"{stamp(kept[0])[:10]} to {stamp(kept[-9])[:10]} (keep-days)" in node.said
+
+
+def correction_outlasts_a_forecast(node):
+    """Under a policy and under keep-days. Rows that correct nothing do not wait."""
+    forecast = "".join(f"m,id=a v=1 {at}\n" for at in times(0, 6, 1))
+    for text in (forecast, f"m,id=a v=2 {MIDNIGHT}", f"m,id=a v=3 {NOON}"):
+        server = Influx(node, *QUIET, "--keep-days", "3", QRES_CLOCK=clock(NOON))
+        for database in ("short", "long"):
+            assert server.write(text, f"/write?precision=s&db={database}").status == 204
+        server.stop()
+    policy = "ALTER RETENTION POLICY autogen ON short DURATION 2d SHARD DURATION 1d"
+    assert command(node.state, policy).stderr == ""
+    for day, expected in ((2, [[2], [3]]), (4, [[2]]), (6, [[2]]), (7, [[2]]), (9, [])):
+        run(node, day, "", "--keep-days", "3")
+        for database in ("short", "long"):
+            text = f"SELECT v FROM {database}..m WHERE time <= {NOON}s"
+            assert values(node.state, text) == expected, (day, database)
+    assert "(retention policy)" in node.said and "(keep-days)" in node.said, node.said
+
+
+def size_limit_undoes_no_correction(node):
+    """A trial with one day, an import, and a corrected import."""
+    history = times(-200, -100)
+    run(node, 0, points("m,id=a", times(-190, -189)))
+    run(node, 1, points("m,id=a", history))
+    run(node, 2, "".join(f"m,id=a v=2 {at}\n" for at in history))
+    shrink(node, 3, 3000)
+    assert_newest_days(stored(node, "m"), history, 0.4, 0.8)
+    assert {row["v"] for row in table(node, "m")} == {"2"}
+
+
+def late_correction_does_not_renew_an_import(node):
+    history = times(-110, -100, 100)
+    run(node, -10, points("live,id=a", times(-10, -9)))
+    run(node, -9, points("m,id=a", history))
+    run(node, 3, points("m,id=a", history[-1:]))
+    run(node, 4, "", "--tend", "--keep-size", "1M")
+    shrink(node, 4, 2000)
+    assert stored(node, "live") == times(-10, -9)
+    assert_newest_days(stored(node, "m"), history, 0.5, 0.8)
+
+
+def trimmed_days_keep_their_rollups(node):
+    history = times(-60, -30, 48)
+    totals = "SELECT count(v), sum(v) FROM m"
+    run(node, 0, points("m,id=a", history))
+    expected = values(node.state, totals)
+    shrink(node, 1, 3000, *HOURS)
+    assert values(node.state, totals) == expected
+    for day in (2, 3):
+        run(node, day, "", "--tend", *HOURS)
+        shrink(node, day, size(node) / 4, *HOURS)
+        assert values(node.state, totals) == expected
+    assert_newest_days(stored(node, "m"), history, 0.3, 0.6)
+
+
+def interrupted_trim_counts_each_row_once(node):
+    """A kill, a power cut or an error at each call that changes the stream."""
+    history = times(-45, -35, 24)
+    run(node, 0, points("m,id=a", history))
+    run(node, 1, "", "--tend", *HOURS)
+    words = ("--keep-size", str(size(node) * 3 // 4), *HOURS)
+    original = shutil.copytree(node.state, node.folder / "original")
+    node.note_synced()
+    run(node, 1, "", *words)
+    trimmed = stored(node, "m")
+    assert_newest_days(trimmed, history, 0.5, 0.8)
+    calls = [
+        number
+        for number, call in enumerate(node.disk.calls(), 1)
+        if ("archive/m" in call or "rollups/m" in call) and "write" not in call
+    ]
+    assert calls
+    for number in (*calls, calls[-1] + 1):
+        for event in ("kill", "power", "error"):
+            shutil.rmtree(node.state)
+            shutil.copytree(original, node.state)
+            node.disk.settle()
+            node.disk.plan(**{"fail" if event == "error" else "crash": number})
+            node.end(start(node, 1, *words))
+            if event == "power":
+                node.disk.cut_power()
+            node.disk.plan()
+            for is_recovered in (False, True):
+                if is_recovered:
+                    run(node, 1, "", "--tend", *HOURS)
+                count = values(node.state, "SELECT count(v) FROM m")
+                assert count == [[len(history)]], (number, event)
+            assert stored(node, "m") in (history, trimmed), (number, event)
+            check(node)
+
+
+CASES = (
+    interrupted_trim_counts_each_row_once,
+    imports_lose_their_oldest_days,
+    segment_is_trimmed_once_a_day,
+    dense_days_count_by_their_rows,
+    import_spares_live_rows,
+    tables_and_series_share_one_order,
+    wrong_clocks_count_from_arrival,
+    corrected_recorder_clock_is_not_an_import,
+    future_rows_count_from_arrival,
+    age_limits_still_count_from_arrival,
+    correction_outlasts_a_forecast,
+    size_limit_undoes_no_correction,
+    late_correction_does_not_renew_an_import,
+    trimmed_days_keep_their_rollups,
+)
+
+if __name__ == "__main__":
+    sys.exit(main(CASES))
