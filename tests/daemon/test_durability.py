@@ -471,6 +471,8 @@ def attempt(scenario, fault, call, variant):
         run = Run(directory, fault, call, variant)
         try:
             scenario(run)
+            problems = run.qres("check", "-q", "--state", run.state).stdout
+            assert not problems, problems
         except (AssertionError, OSError, subprocess.SubprocessError):
             return run.calls, traceback.format_exc(limit=-3) + run.log
         finally:

@@ -13,14 +13,15 @@
 
 #include "archive_query.h"
 #include "base_os.h"
+#include "change_notes.h"
 #include "choices.h"
 #include "day_files.h"
 #include "directories.h"
 #include "interrupt.h"
 #include "options.h"
-#include "change_notes.h"
 #include "query_influxql.h"
 #include "query_time.h"
+#include "release_guard.h"
 #include "replica_backup.h"
 #include "state_paths.h"
 #include "stream_delete.h"
@@ -260,7 +261,8 @@ static int become_state_owner(void *context, struct fault *fault) {
                          "changes run as the owner of the state directory; "
                          "redirect the output instead of using -o");
     }
-    return directory_owner_adopt(output->state, fault);
+    RETURN_IF_ERROR(directory_owner_adopt(output->state, fault));
+    return release_guard_place(output->state, fault);
 }
 
 static void on_skipped_damage(void *context, const struct fault *error,
