@@ -44,7 +44,10 @@ struct influxql_request {
     bool skips_creation;
     /* With it: each stream is a measurement, under its listed name. */
     bool names_streams;
-    /* Refuses all but SHOW DATABASES, SHOW RETENTION POLICIES and CREATE DATABASE without a policy. */
+    /*
+     * Refuses all but SHOW DATABASES, SHOW RETENTION POLICIES and CREATE
+     * DATABASE without a policy.
+     */
     bool only_adds;
     bool has_secret;    /* log_change() gets only the keywords of statements */
     bool marks_floats;  /* writes 21.0 instead of 21 */
@@ -59,8 +62,8 @@ struct influxql_request {
      */
     int (*before_change)(void *context, struct fault *fault);
     /*
-     * Optional. Gets a line before each statement that deletes rows or changes a
-     * policy or continuous query, and another if that fails. After a result of
+     * Optional. Gets a line before each statement that deletes rows or changes
+     * a policy or continuous query, and another if that fails. If it returns
      * false, it is called again once the statement has freed its disk space.
      */
     bool (*log_change)(const char *state, const char *line);
@@ -73,8 +76,8 @@ struct influxql_request {
 /*
  * Parses all statements, and runs them until one fails. Returns 0 or an error
  * in `fault`: QRES_E_ARG for an invalid or unsupported statement, QRES_E_STATE
- * for one that `is_read_only` or `only_adds` forbids, QRES_E_LIMIT, or that of a file or of
- * `write`. If the text is refused as a whole, nothing is written.
+ * for one that `is_read_only` or `only_adds` forbids, QRES_E_LIMIT, or that of
+ * a file or of `write`. If the text is refused as a whole, nothing is written.
  */
 int influxql_run(const struct influxql_request *request, struct fault *fault);
 /* The nanoseconds of a unit such as "ms"; 0 if there is no such unit. */
