@@ -169,7 +169,7 @@ static void refuse_field_names(struct delete_plan *plan) {
     stream_snapshot_close(&rows);
 }
 
-/* ---- shared streams ------------------------------------------------------- */
+/* ---- shared streams ------------------------------------------------------ */
 
 /*
  * Whether the statement selects a measurement only as a part of its database,
@@ -227,7 +227,7 @@ static bool involves_databases(struct delete_plan *plan) {
     const struct database_catalog *catalog = iql_catalog_databases(plan->query);
 
     return catalog != NULL &&
-           (!catalog->is_separate || catalog->databases.count != 0 ||
+           (catalog->databases.count != 0 ||
             iql_catalog_database(plan->query, plan->statement)[0] != '\0');
 }
 

@@ -22,8 +22,8 @@ void stream_case_usual(const char *stored, char out[STREAM_NAME_SIZE]);
 
 /*
  * Replaces a usual name with the stored name of that stream, which need not
- * exist. Returns 0, QRES_E_LIMIT if it requires an alias that would be too long,
- * QRES_E_IO or QRES_E_MEMORY.
+ * exist. Returns 0, QRES_E_LIMIT if it requires an alias that would be too
+ * long, QRES_E_IO or QRES_E_MEMORY.
  */
 int stream_case_locate(struct stream_locator *locator,
                        char name[STREAM_NAME_SIZE], struct fault *fault);

@@ -15,7 +15,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define NEXT(name)    (__extension__(__typeof__(name) *) dlsym(RTLD_NEXT, #name))
+#define NEXT(name) (__extension__(__typeof__(name) *) dlsym(RTLD_NEXT, #name))
+
 #define MATCHED(path) match_path(path, (char[PATH_MAX]){0})
 
 static void match_entry(const char *directory, char *name) {
