@@ -356,12 +356,18 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "data. An earlier backup then stays unchanged.",
          1, 1, "qres backup --state data copy\n"},
     [COMMAND_RESTORE] =
-        {"restore", "BACKUP",
+        {"restore", "BACKUP [MEASUREMENT]",
          "restore a recorder's state directory from a backup" POSIX_NOTE,
          "Verifies every file of BACKUP and copies it to the state directory, "
          "which must be empty or missing. BACKUP is not changed. Exits with "
-         "status 1 if a file is damaged or missing.",
-         1, 1, "qres restore --state restored copy\n"},
+         "status 1 if a file is damaged or missing.\n"
+         "With MEASUREMENT, --database, --from or --to, it instead adds the "
+         "selected rows that the state directory lacks, also while the "
+         "recorder is running. Existing rows are not changed. Exits with "
+         "status 1 if BACKUP has no such rows.",
+         1, 2,
+         "qres restore --state restored copy\n"
+         "qres restore --state data copy oven --from 2016-02-01\n"},
     [COMMAND_SWARM] =
         {"swarm", "ACTION [NAME|FILE|FOLDER]",
          "create a swarm, or average a model through it" POSIX_NOTE,

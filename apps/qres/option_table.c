@@ -236,6 +236,14 @@ static const struct cli_option option_table[] = {
     {"database", "NAME", NULL,
      "with --influxql: the database of the statements (default: all)",
      FIELD(database), KNOWN_BY(QUERY), 0, OPTION_TEXT},
+    {"database", "NAME", NULL, "restore only the rows of this database",
+     FIELD(database), KNOWN_BY(RESTORE), 0, OPTION_TEXT},
+    {"from", "TIME", NULL,
+     "restore only rows at or after TIME, such as 2016-01-31 or "
+     "2016-01-31T12:00:00+01:00; a time without a zone is UTC",
+     FIELD(from), KNOWN_BY(RESTORE), 0, OPTION_TEXT},
+    {"to", "TIME", NULL, "restore only rows before TIME", FIELD(to),
+     KNOWN_BY(RESTORE), 0, OPTION_TEXT},
     {"where", "TAG=VALUE", NULL,
      "select rows in which a tag, or a column of plain input, has this value; "
      "if repeated, all must match",

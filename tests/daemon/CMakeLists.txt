@@ -131,7 +131,7 @@ if(http_server)
     recorder_test(influxql_databases GROUP main)
     recorder_test(rollups GROUP extended)
     recorder_test(delete GROUP peers)
-    recorder_tests(extended full_disk repeated_rows)
+    recorder_tests(extended full_disk repeated_rows restore_rows)
     long_recorder_test(delete durability test_delete.py 1 faults_in_series
       faults_in_day_files rollups_follow_also_after_expiry)
     recorder_tests(extended databases ignored_case)

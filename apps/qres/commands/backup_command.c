@@ -7,8 +7,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include "base_os.h"
+#include "directories.h"
 #include "options.h"
+#include "query_time.h"
+#include "row_restore.h"
+#include "state_file.h"
 #include "replica_backup.h"
 #include "state_paths.h"
 #include "visible.h"
@@ -85,6 +92,144 @@ static enum exit_code run_backup_request(const struct backup_request *request,
                : EXIT_CODE_DONE;
 }
 
+/* ---- a measurement, a database or a time range -------------------------- */
+
+/* Gives the tree to `owner`, its top last, or removes it if that is NULL. */
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as a state directory */
+static void release_tree(const char *path, const struct stat *owner) {
+    struct dir_list entries;
+    const char *name;
+
+    if (owner == NULL && unlink(path) == 0) {
+        return;
+    }
+    (void)dir_list_open(&entries, path);
+    while ((name = dir_list_next(&entries)) != NULL) {
+        release_tree(STATE_PATH("%s/%s", path, name), owner);
+    }
+    dir_list_close(&entries);
+    (void)!(owner != NULL ? lchown(path, owner->st_uid, owner->st_gid)
+                          : rmdir(path));
+}
+
+static enum exit_code report_restored_rows(const struct row_restore *restore,
+                                           const struct options *options) {
+    struct string_array cursors = {0};
+
+    if (restore->row_count + restore->present_count + restore->hour_count ==
+        0) {
+        say("%s: no rows match; `qres query --state BACKUP` lists its streams",
+            options->operands[0]);
+        return EXIT_CODE_NO;
+    }
+    if (!options->quiet) {
+        visible_print(stderr,
+                      "restored %" PRIu64 " row(s) and %" PRIu64
+                      " hourly rollup(s); %" PRIu64
+                      " row(s) were present and are unchanged\n",
+                      restore->row_count, restore->hour_count,
+                      restore->present_count);
+    }
+    (void)path_match(restore->state, "forward/*/cursor", &cursors);
+    if (cursors.count != 0 && restore->unmerged_count != 0) {
+        say("warning: %" PRIu64 " restored row(s) lack tags or their own "
+            "timestamp; a recorder that they were forwarded to before will "
+            "store them twice",
+            restore->unmerged_count);
+    }
+    string_array_free(&cursors);
+    return EXIT_CODE_DONE;
+}
+
+/* The rows are written as the recorder's user, who may not read the backup. */
+static enum exit_code restore_through_copy(struct backup_request request,
+                                           struct row_restore *restore,
+                                           char *state) {
+    struct backup_report report = {0};
+    struct fault fault = {0};
+    struct stat owner;
+
+    request.state = restore->source;
+    request.selects = row_restore_needs;
+    request.context = restore;
+    if (stat(STATE_PATH("%s/archive", state), &owner) != 0 &&
+        stat(state, &owner) != 0) {
+        (void)fault_system(&fault, "cannot open the state directory");
+        return fault_say(&fault, state);
+    }
+    if (backup_forbid_change(state, &fault) != QRES_OK ||
+        backup_restore(&request, &report, &fault) != QRES_OK) {
+        say("%s", fault.reason);
+        return fault_exit_code(fault.result);
+    }
+    if (!report.is_committed) {
+        say("%s: not restored; use another backup or time range", state);
+        return EXIT_CODE_NO;
+    }
+    if (geteuid() == 0) {
+        release_tree(restore->source, &owner);
+    }
+    if (directory_owner_adopt(state, &fault) == QRES_OK &&
+        access(restore->source, R_OK) != 0) {
+        (void)fault_set(&fault, QRES_E_IO,
+                        "the recorder's user cannot reach %.100s; remove it, "
+                        "and set TMPDIR to another directory",
+                        restore->source);
+    }
+    if (fault.result == QRES_OK &&
+        row_restore_run(restore, &fault) == QRES_OK) {
+        return EXIT_CODE_DONE;
+    }
+    say("%s", fault.reason);
+    say("the restore is incomplete; repeating it adds no row twice");
+    return fault_exit_code(fault.result);
+}
+
+static enum exit_code restore_chosen_rows(const struct backup_request *request,
+                                          const struct options *options,
+                                          char *state) {
+    const char *const texts[] = {options->from, options->to};
+    struct query_bound bounds[] = {{INT64_MIN, true}, {INT64_MAX, true}};
+    const char *scratch = getenv("TMPDIR");
+    char *copy =
+        STATE_PATH("%s/qres-restore.XXXXXX",
+                   scratch != NULL && *scratch == '/' ? scratch : "/tmp");
+    struct row_restore restore = {
+        state, copy, options->operand_count > 1 ? options->operands[1] : NULL,
+        .database = options->database};
+    struct fault fault = {0};
+    enum exit_code code;
+
+    if (options->force) {
+        return say_usage("restore", "--force applies only to a full restore");
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        if (texts[i] != NULL &&
+            !query_time_bound(&bounds[i], texts[i], request->backup, "")) {
+            return say_usage("restore",
+                             "invalid time '%s': expected one such as "
+                             "2016-01-31 or 2016-01-31T12:00:00Z",
+                             texts[i]);
+        }
+    }
+    restore.range =
+        (struct ns_range){bounds[0].time_ns,
+                          ns_add(bounds[1].time_ns, texts[1] != NULL ? -1 : 0)};
+    if (ns_range_is_empty(restore.range)) {
+        return say_usage("restore", "--to must be later than --from");
+    }
+    if (mkdtemp(copy) == NULL) {
+        (void)fault_system(&fault, "cannot create a directory in TMPDIR");
+        return fault_say(&fault, copy);
+    }
+    code = restore_through_copy(*request, &restore, state);
+    release_tree(copy, NULL);
+    return code == EXIT_CODE_DONE ? report_restored_rows(&restore, options)
+                                  : code;
+}
+
+/* ---- the commands ------------------------------------------------------- */
+
 static enum exit_code run_backup_options(const struct options *options,
                                          bool restores) {
     char *state = state_folder(options->state);
@@ -105,6 +250,9 @@ static enum exit_code run_backup_options(const struct options *options,
     code = request.backup[0] == '\0'
                ? say_usage(restores ? "restore" : "backup",
                            "the name of the backup directory is empty")
+           : options->operand_count > 1 || options->database != NULL ||
+                   options->from != NULL || options->to != NULL
+               ? restore_chosen_rows(&request, options, state)
                : run_backup_request(&request, restores, options->quiet);
     free(state);
     return code;

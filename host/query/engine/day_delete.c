@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "damage_report.h"
+#include "day_copy.h"
 #include "deletion_notice.h"
 #include "directories.h"
 #include "file_wal.h"
@@ -19,12 +20,14 @@
 #include "qres/hash.h"
 #include "rollup_list.h"
 #include "row_time.h"
+#include "stream_catalog.h"
 #include "stream_delete.h"
 #include "table_hours.h"
 
-#define RELEASE_STEP_NS   20000000
-#define RELEASE_STEPS_MAX 1000
-#define KEPT_TEXT_SIZE    ((size_t)4 << 20) /* is compressed at a time */
+#define RELEASE_STEP_NS     20000000
+#define RELEASE_STEPS_MAX   1000
+#define DAY_FILE_NUMBER_END 1000
+#define KEPT_TEXT_SIZE      ((size_t)4 << 20) /* is compressed at a time */
 
 /* As the recorder writes them, because it may append to the result. */
 static const struct pack_job day_rewrite_job = {.level = QRES_LEVEL_DEFAULT,
@@ -51,6 +54,7 @@ struct day_deletion {
 
 struct day_pass {
     struct ns_range removed;
+    const struct day_copy *filter; /* replaces `removed`; or NULL */
     struct split_hour *split;
     const char *copy;      /* the file that receives the other rows; or NULL */
     struct u64_array runs; /* see day_cuts_add() */
@@ -137,8 +141,10 @@ static int renew_split_hour(struct day_pass *pass,
 static int sort_day_row(struct day_pass *pass, const struct day_reader *reader,
                         struct fault *fault) {
     struct qres_cell line = reader->line;
-    bool is_removed =
-        ns_range_has(pass->removed, reader->clock.previous.utc_ns);
+    int64_t time_ns = reader->clock.previous.utc_ns;
+    bool is_removed = pass->filter != NULL
+                          ? !pass->filter->keeps(pass->filter->context, time_ns)
+                          : ns_range_has(pass->removed, time_ns);
 
     if (pass->runs.count == 0) {
         pass->first_sum = qres_crc32c(0, line.text, line.size);
@@ -468,6 +474,78 @@ int day_delete(const char *state, const char *stream, struct ns_range range,
     }
     time_zone_close(work.zone);
     *has_deleted |= work.has_deleted;
+    return fault->result;
+}
+
+/* ---- restored rows ------------------------------------------------------ */
+
+/* A recorder may begin a file at any time, but first locks its tail. */
+static int take_vacant_day(const struct day_deletion *work, const char *stem,
+                           char path[STATE_PATH_SIZE], struct row_tail *tail) {
+    struct fault cause = {0};
+
+    for (unsigned number = 1; number < DAY_FILE_NUMBER_END; number++) {
+        (void)state_path(path, "%s%s%.0u.qres", stem, number > 1 ? "." : "",
+                         number > 1 ? number : 0);
+        if (access(path, F_OK) == 0 ||
+            access(STATE_PATH("%s-tail", path), F_OK) == 0) {
+            continue;
+        }
+        cause = (struct fault){0};
+        if (row_tail_open(tail, path, &cause) == QRES_OK && tail->saved == 0 &&
+            access(path, F_OK) != 0 &&
+            check_read_positions(work, strrchr(path, '/') + 1, &cause) ==
+                QRES_OK) {
+            return QRES_OK;
+        }
+        row_tail_close(tail);
+    }
+    return fault_set(work->fault, QRES_E_IO, "cannot add a file for %s: %s",
+                     strrchr(stem, '/') + 1,
+                     cause.result != QRES_OK ? cause.reason
+                                             : "it has too many");
+}
+
+int day_copy_add(const struct day_copy *copy, const char *source,
+                 const char *archive, struct fault *fault) {
+    const struct day_deletion work = {copy->state, copy->stream, copy->zone,
+                                      .fault = fault};
+    const char *day = STATE_PATH("%.10s", strrchr(source, '/') + 1);
+    const char *stem =
+        STATE_PATH("%s/archive/%s/%s", copy->state, archive, day);
+    /* No day file has the number 1, so compaction never uses this name. */
+    struct day_pass pass = {.filter = copy,
+                            .copy = STATE_PATH("%s.1.qres~", stem)};
+    struct row_tail tail = {.fd = -1};
+    char path[STATE_PATH_SIZE];
+
+    RETURN_IF_ERROR(
+        discard_day_copy(source, pass.copy, &(struct day_cuts){0}, fault));
+    if (run_day_pass(&work, source, &pass) == QRES_OK && pass.kept_count != 0 &&
+        verify_day_copy(&work, &pass) == QRES_OK &&
+        archive_note_arrival(copy->state, archive, day, fault) == QRES_OK &&
+        take_vacant_day(&work, stem, path, &tail) == QRES_OK) {
+        (void)unlink(STATE_PATH(DAY_CUTS_PATH, path)); /* of a lost file */
+        (void)state_file_rename(pass.copy, path, fault);
+        row_tail_close(&tail);
+        (void)day_manifest_update(copy->state, archive, false,
+                                  &(struct fault){0});
+    }
+    (void)unlink(pass.copy);
+    ARRAY_FREE(&pass.runs);
+    return fault->result;
+}
+
+int day_copy_summarise(const struct day_copy *copy, struct ns_range hour,
+                       struct fault *fault) {
+    struct day_deletion work = {copy->state, copy->stream,
+                                copy->zone,  {hour.first, hour.first},
+                                -1,          .fault = fault};
+
+    delete_table_hours(&work);
+    if (work.pause >= 0) {
+        deletion_pause_end(copy->state, work.pause);
+    }
     return fault->result;
 }
 

@@ -67,12 +67,6 @@ struct query_latest {
 void query_time_latest(struct query_latest *latest, const char *state,
                        const char *stream);
 /*
- * Parses ISO 8601, the format of the stream's last row, or seconds,
- * milliseconds, microseconds or nanoseconds since 1970.
- */
-bool query_time_bound(struct query_bound *bound, const char *text,
-                      const char *state, const char *stream);
-/*
  * The start of the last `duration_s` seconds. They count back from now, unless
  * the stream's timestamps have no zone: such a clock is known only by its last
  * row. `stream` is NULL if the zone is known by other means.

@@ -55,6 +55,12 @@ struct query_bound {
     bool has_zone;
 };
 
+/*
+ * Parses ISO 8601, the format of the stream's last row, or seconds,
+ * milliseconds, microseconds or nanoseconds since 1970.
+ */
+bool query_time_bound(struct query_bound *bound, const char *text,
+                      const char *state, const char *stream);
 /* The zone of a stream's timestamps that lack one; NULL if it is not set. */
 int query_time_zone(struct time_zone **zone, const char *state,
                     const char *stream, struct fault *fault);

@@ -80,9 +80,30 @@ static enum inbox_reply judge_claim(const struct inbox_call *call,
                                                             : INBOX_DONE;
 }
 
+/* A read position would count restored rows as lines of its file. */
+static struct stream *find_restored_stream(struct source_set *set,
+                                           const char *name,
+                                           struct fault *fault) {
+    struct source *source = source_set_find(set, name);
+
+    if (source == NULL || source >= set->sources + set->settings->count) {
+        return source_set_named(set, name, fault);
+    }
+    if (source->stream.config.checkpoint != NULL) {
+        (void)fault_set(fault, QRES_E_DATA,
+                        "its rows with tags come from a followed file; stop "
+                        "the recorder first");
+        return NULL;
+    }
+    return &source->stream;
+}
+
 static int buffer_call(struct inbox_call *call, const char *name,
                        const struct row_batch *batch, struct fault *fault) {
-    struct stream *stream = source_set_named(call->inbox->set, name, fault);
+    bool is_restore = call->request[0] == INBOX_RESTORED_ROWS;
+    struct stream *stream =
+        (is_restore ? find_restored_stream : source_set_named)(call->inbox->set,
+                                                               name, fault);
 
     if (stream == NULL) {
         return fault->result;
@@ -90,8 +111,9 @@ static int buffer_call(struct inbox_call *call, const char *name,
     if (stream->is_failing) {
         return fault_set(fault, QRES_E_IO, "%s", stream->failure.reason);
     }
-    RETURN_IF_ERROR(
-        fault_code(fault, stream_put_batch(stream, batch, qres_cell_of(""))));
+    RETURN_IF_ERROR(fault_code(
+        fault, is_restore ? stream_put_restored(stream, batch)
+                          : stream_put_batch(stream, batch, qres_cell_of(""))));
     call->stream = stream;
     call->mark = stream_mark_input(stream);
     stream_flush(stream);
@@ -262,7 +284,12 @@ void row_inbox_close(struct row_inbox *inbox) {
         return;
     }
     while (inbox->calls != NULL) {
-        end_call(inbox->calls, INBOX_DECLINED, "");
+        /* Restored rows may be stored already, and must not be sent again. */
+        bool is_taken = inbox->calls->stream != NULL &&
+                        inbox->calls->request[0] == INBOX_RESTORED_ROWS;
+
+        end_call(inbox->calls, is_taken ? INBOX_FAILED : INBOX_DECLINED,
+                 is_taken ? "the recorder has stopped" : "");
     }
     (void)unlink(OWN_INBOX_PATH(inbox, INBOX_PREFIX));
     (void)unlink(OWN_INBOX_PATH(inbox, INBOX_EARLY_PREFIX));

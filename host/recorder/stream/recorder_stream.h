@@ -249,6 +249,8 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
  */
 int stream_put_batch(struct stream *stream, const struct row_batch *batch,
                      struct qres_cell note);
+/* The same for rows of a backup, which rules and detectors have seen before. */
+int stream_put_restored(struct stream *stream, const struct row_batch *batch);
 /* Keeps any bytes in STREAM.text, each line after `label` unless it is NULL. */
 int stream_put_text(struct stream *stream, const char *label,
                     struct qres_cell text);

@@ -322,6 +322,12 @@ int stream_put_batch(struct stream *stream, const struct row_batch *batch,
     return QRES_OK;
 }
 
+int stream_put_restored(struct stream *stream, const struct row_batch *batch) {
+    RETURN_IF_ERROR(row_buffer_add_batch(stream, batch, qres_cell_of("")));
+    stream->stats.read[STREAM_ROWS] += batch->block.row_count;
+    return QRES_OK;
+}
+
 int stream_put_text(struct stream *stream, const char *label,
                     struct qres_cell text) {
     struct stream_row row = {.header = qres_cell_of("time,line"),

@@ -349,6 +349,10 @@ static int restore_listed_file(struct backup_job *job, const char *name,
     struct input input;
     int result;
 
+    if (job->request->selects != NULL &&
+        !job->request->selects(job->request->context, name)) {
+        return QRES_OK;
+    }
     if (backup_is_directory(listed)) {
         return backup_list_put(&job->next, name, listed);
     }
@@ -469,7 +473,7 @@ static int restore_backup(struct backup_job *job) {
     }
     RETURN_IF_ERROR(commit_backup_job(job));
     expect_restored_files(job);
-    return record_unrestored_files(job);
+    return request->selects == NULL ? record_unrestored_files(job) : QRES_OK;
 }
 
 int backup_restore(const struct backup_request *request,

@@ -28,6 +28,9 @@ struct backup_request {
     /* Lists the source's problems; it need not read the .qres files. */
     int (*check)(const char *state, struct damage_list *found,
                  struct fault *fault);
+    /* For a restore: the files and directories to copy; NULL: all. */
+    bool (*selects)(const void *context, const char *path);
+    const void *context;
 };
 
 struct backup_report {

@@ -29,6 +29,8 @@ const struct state_entry state_table[] = {
      .contents = "A temporary file"},
     {".*", SYNC_NEVER, COPY_FIRST,
      .contents = "Temporary files, and hidden files of other programs"},
+    {"deletes/.reserve", SYNC_NEVER, COPY_NEVER,
+     .contents = "Disk space that is reserved for deletes"},
     {"**/.*", SYNC_NEVER, COPY_NEVER,
      .contents = "Temporary files, locks and requests"},
     {"**/lock", SYNC_NEVER, COPY_NEVER, .is_lock = true,

@@ -90,6 +90,9 @@ static enum inbox_reply ask_inbox(const char *state, long pid,
                         "the recorder with process ID %ld does not answer; "
                         "check its log",
                         pid);
+    } else if (got <= 0 && kind == INBOX_RESTORED_ROWS) {
+        reply[0] = INBOX_FAILED;
+        (void)fault_set(fault, QRES_E_IO, "the recorder has stopped");
     } else if (reply[0] == INBOX_REFUSED || reply[0] == INBOX_FAILED) {
         (void)fault_set(fault,
                         reply[0] == INBOX_FAILED ? QRES_E_IO : QRES_E_ARG, "%s",
@@ -115,24 +118,25 @@ static long next_inbox(struct dir_list *sockets, const char *prefix) {
  * A recorder keeps a claim, so it should be the one that gets other writes to
  * the stream: the parent if that accepts measurements, or else another.
  */
-static enum inbox_reply offer_rows(const char *state, struct qres_cell body,
-                                   struct fault *fault) {
+static enum inbox_reply offer_rows(const char *state, enum inbox_request kind,
+                                   struct qres_cell body, struct fault *fault) {
     enum inbox_reply reply =
-        ask_inbox(state, (long)getppid(), INBOX_ROWS, body, fault);
+        ask_inbox(state, (long)getppid(), kind, body, fault);
     struct dir_list sockets;
     long pid;
 
     (void)dir_list_open(&sockets, STATE_PATH("%s/run", state));
     while ((reply == INBOX_DECLINED || reply == INBOX_CLAIMED) &&
            (pid = next_inbox(&sockets, INBOX_PREFIX)) > 0) {
-        enum inbox_reply next = ask_inbox(state, pid, INBOX_ROWS, body, fault);
+        enum inbox_reply next = ask_inbox(state, pid, kind, body, fault);
 
         reply = next == INBOX_DECLINED ? reply : next;
     }
     dir_list_close(&sockets);
-    return reply != INBOX_DECLINED ? reply
-                                   : ask_inbox(state, (long)getppid(),
-                                               INBOX_CHILD_ROWS, body, fault);
+    return reply != INBOX_DECLINED || kind != INBOX_ROWS
+               ? reply
+               : ask_inbox(state, (long)getppid(), INBOX_CHILD_ROWS, body,
+                           fault);
 }
 
 void row_delivery_notify(const char *state) {
@@ -174,12 +178,35 @@ static bool is_fed_by_source(const char *state, const char *stream) {
     return is_fed;
 }
 
+/* The third line of a read position counts rows, except after a clean stop. */
+static int require_uncounted(const char *state, const char *stream,
+                             struct fault *fault) {
+    struct qres_buffer text = {0};
+    const char *line = NULL;
+    size_t at = 0;
+
+    (void)state_file_read(STATE_PATH("%s/follow/%s", state, stream), &text,
+                          fault);
+    for (unsigned i = 0; i < 3; i++) {
+        line = state_file_line(&text, &at);
+    }
+    if (line != NULL && strstr(line, "series") != NULL) {
+        (void)fault_set(fault, QRES_E_ARG,
+                        "the position in its followed file depends on its "
+                        "rows; start and stop the recorder first");
+    }
+    qres_buffer_free(&text);
+    return fault->result;
+}
+
 /* The log stays closed, without an error, if another process has the claim. */
 static int open_own_log(struct row_delivery *delivery, struct fault *fault) {
     const char *state = delivery->state;
     struct fault own = {0};
 
-    if (is_fed_by_source(state, delivery->stream)) {
+    if (delivery->is_restore) {
+        RETURN_IF_ERROR(require_uncounted(state, delivery->stream, fault));
+    } else if (is_fed_by_source(state, delivery->stream)) {
         return fault_set(fault, QRES_E_ARG,
                          "the stream %.100s belongs to another source; rename "
                          "the measurement",
@@ -243,7 +270,10 @@ static int append_own_log(struct row_delivery *delivery, struct qres_cell batch,
 static int deliver_body(struct row_delivery *delivery, struct qres_cell body,
                         struct fault *fault) {
     for (unsigned i = 0; i < CLAIM_TRIES; i++) {
-        enum inbox_reply reply = offer_rows(delivery->state, body, fault);
+        enum inbox_reply reply =
+            offer_rows(delivery->state,
+                       delivery->is_restore ? INBOX_RESTORED_ROWS : INBOX_ROWS,
+                       body, fault);
 
         if (reply == INBOX_DONE || fault->result != QRES_OK) {
             return fault->result;
@@ -281,7 +311,8 @@ static int deliver_batch(struct row_delivery *delivery, struct fault *fault) {
 
 int row_delivery_put(struct row_delivery *delivery,
                      const struct series_row *row, struct fault *fault) {
-    QRES_ASSERT(series_row_can_merge(row) && fault->result == QRES_OK);
+    QRES_ASSERT((delivery->is_restore || series_row_can_merge(row)) &&
+                fault->result == QRES_OK);
     RETURN_IF_ERROR(row_batch_put(&delivery->batch, row, fault));
     return numbered_block_size(&delivery->batch.block) < DELIVERY_BATCH_SIZE
                ? QRES_OK

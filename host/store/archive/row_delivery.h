@@ -23,6 +23,7 @@ enum inbox_request {
     INBOX_NOTICE = 'n',
     INBOX_SYNC = 's',
     INBOX_ROWS = 'r',
+    INBOX_RESTORED_ROWS = 'b',
     INBOX_CHILD_ROWS = 'c' /* from a child process of that recorder */
 };
 
@@ -34,19 +35,21 @@ enum inbox_reply {
     INBOX_FAILED = 'f'
 };
 
-/* The caller zeroes it and fills in the first two. */
+/* The caller zeroes it and fills in the first three. */
 struct row_delivery {
     const char *state;
     char stream[STREAM_NAME_SIZE];
+    bool is_restore; /* allows rows that do not merge, and configured streams */
     struct row_batch batch;
     struct shared_log_writer log; /* open while this process has the claim */
     struct series_claim claim;
 };
 
 /*
- * Adds a row, which must merge with a copy of itself: a batch is sent again if
- * its reply is lost. Returns 0, QRES_E_ARG if the stream accepts no such rows,
- * or the error of a file. Earlier batches stay stored after an error.
+ * Adds a row. Except in a restore, it must merge with a copy of itself: a batch
+ * is sent again if its reply is lost. Returns 0, QRES_E_ARG if the stream
+ * accepts no such rows, or the error of a file. Earlier batches stay stored
+ * after an error.
  */
 int row_delivery_put(struct row_delivery *delivery,
                      const struct series_row *row, struct fault *fault);

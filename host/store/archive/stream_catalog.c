@@ -14,6 +14,7 @@
 #include "series_snapshot.h"
 #include "state_file.h"
 #include "stream_catalog.h"
+#include "wall_clock.h"
 
 #define DATE_LENGTH (ARCHIVE_DAY_SIZE - 1)
 
@@ -64,6 +65,14 @@ int stream_catalog_read(struct stream_catalog *catalog, const char *state,
         (void)rollup_list_read(&catalog->rollups, state, stream, rollup_fault);
     }
     return fault->result;
+}
+
+int archive_note_arrival(const char *state, const char *stream, const char *day,
+                         struct fault *fault) {
+    return state_file_mark(STATE_PATH(ARRIVALS_DIRECTORY ARRIVAL_NAME, state,
+                                      stream, day,
+                                      UTC_TEXT(wall_clock_s(), DAY)),
+                           fault);
 }
 
 int stream_catalog_read_arrivals(struct stream_catalog *catalog,

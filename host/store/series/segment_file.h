@@ -13,6 +13,7 @@
 #include "segment_list.h"
 
 struct series_run;
+struct series_sources;
 
 /* ==== Key table (key_table.c) ============================================= */
 
@@ -220,5 +221,9 @@ int segment_writer_finish(struct segment_writer *writer, uint64_t *size,
                           struct fault *fault);
 /* Accepts NULL. */
 void segment_writer_close(struct segment_writer *writer);
+/* All of these steps, for the merged rows of some sources. */
+int segment_write_file(const char *path, const struct series_sources *sources,
+                       const struct segment_summary *outline, uint64_t *size,
+                       struct fault *fault);
 
 #endif

@@ -233,10 +233,6 @@ int segment_merge_recent(const char *state, const char *stream,
 
 /* ==== Segment writer (segment_writer.c) =================================== */
 
-/* Writes all rows of some sources to a file. */
-int segment_write_file(const char *path, const struct series_sources *sources,
-                       const struct segment_summary *outline, uint64_t *size,
-                       struct fault *fault);
 /* The same, but ends with output_stage() unless `temporary` is NULL. */
 int segment_stage_file(const char *path, const struct series_sources *sources,
                        const struct segment_summary *outline, uint64_t *size,

@@ -1,0 +1,556 @@
+/*
+ * row_restore.c: adds missing rows from a backup to a state directory.
+ *
+ * Module: replica/backup. Spec: spec/backup_format.md, "Restoring rows".
+ */
+#include "row_restore.h"
+
+#include <unistd.h>
+
+#include "databases.h"
+#include "day_copy.h"
+#include "day_files.h"
+#include "day_reader.h"
+#include "directories.h"
+#include "expected_files.h"
+#include "replica_backup_private.h"
+#include "rollup_list.h"
+#include "row_delivery.h"
+#include "row_time.h"
+#include "series_scan.h"
+
+struct stream_restore {
+    struct row_restore *all;
+    const struct database_catalog *databases; /* of the backup */
+    const char *stream;                       /* in the backup */
+    struct stream_owner owner;
+    char target[STREAM_NAME_SIZE]; /* "" until there is something to restore */
+    struct fault *fault;
+};
+
+/* ---- selecting ---------------------------------------------------------- */
+
+static bool is_chosen_measurement(const struct row_restore *restore,
+                                  const char *archive) {
+    char *stream = STATE_PATH("%.*s", (int)strcspn(archive, "/"), archive);
+    char name[STREAM_NAME_SIZE];
+
+    if (!stream_name_is_stored(stream)) {
+        return false;
+    }
+    if (stream_name_is_internal(stream)) {
+        *strrchr(stream, '.') = '\0';
+    }
+    (void)stream_name_measurement(stream, name);
+    return restore->measurement == NULL ||
+           strcmp(name, restore->measurement) == 0;
+}
+
+/* A time zone can put a row into the file of the next or previous day. */
+static bool has_chosen_days(struct ns_range range, const char *name) {
+    size_t digit_count = strspn(name, "0123456789");
+    uint64_t days[6];
+
+    segment_name_split(name, 10, days);
+    if (digit_count == strlen("2026")) {
+        days[0] = days[1] = days[0] * 10000 + days[1] * 100 + days[2];
+    }
+    return digit_count == 0 ||
+           (days[0] <= segment_day(series_seconds(range.last) + QUERY_DAY_S) &&
+            days[1] >= segment_day(series_seconds(range.first) - QUERY_DAY_S));
+}
+
+bool row_restore_needs(const void *restore, const char *path) {
+    const struct row_restore *chosen = restore;
+
+    if (backup_path_is(path, "deletes/*")) {
+        return is_chosen_measurement(chosen, strchr(path, '/') + 1);
+    }
+    if (backup_path_is(path, "archive/*") ||
+        backup_path_is(path, "rollups/*")) {
+        return is_chosen_measurement(chosen, strchr(path, '/') + 1) &&
+               !backup_path_is(path, "*_0.rollup") &&
+               (!backup_path_is(path, "*/*/*") ||
+                has_chosen_days(chosen->range, strrchr(path, '/') + 1));
+    }
+    return backup_path_is(path, "wal/*") ||
+           backup_path_is(path, "databases/*") || strchr(path, '/') == NULL;
+}
+
+/* ---- the target --------------------------------------------------------- */
+
+/* A missing policy gets the settings that it has in the backup. */
+static int restore_policy(const struct stream_restore *work, const char *name) {
+    const char *database = work->owner.database;
+    const struct policy *saved =
+        database_find_policy(database_find(work->databases, database), name);
+    struct database_catalog now;
+
+    if (database_catalog_read(&now, work->all->state, work->fault) == QRES_OK &&
+        !now.is_separate) {
+        (void)fault_set(work->fault, QRES_E_ARG,
+                        "the backup has separate databases; start the recorder "
+                        "with separate-databases = yes");
+    } else if (work->fault->result == QRES_OK && saved != NULL) {
+        const struct database *found = database_find(&now, database);
+        const struct database_change change = {
+            .action = found == NULL ? DATABASE_CREATE : POLICY_CREATE,
+            .database = database,
+            .policy = saved->name,
+            .has_duration = true,
+            .has_shard_duration = true,
+            .has_replication = true,
+            .duration_ns = saved->duration_ns,
+            .shard_duration_ns = saved->shard_duration_ns,
+            .replication = saved->replication};
+
+        if (found == NULL ||
+            (name[0] != '\0' && database_find_policy(found, name) == NULL)) {
+            (void)database_change_apply(work->all->state, &change, work->fault);
+        }
+    }
+    database_catalog_free(&now);
+    return work->fault->result;
+}
+
+static int find_restore_target(struct stream_restore *work) {
+    char measurement[STREAM_NAME_SIZE];
+
+    if (work->target[0] != '\0') {
+        return QRES_OK;
+    }
+    if (work->owner.database[0] != '\0') {
+        RETURN_IF_ERROR(restore_policy(work, ""));
+        RETURN_IF_ERROR(restore_policy(work, work->owner.policy));
+    }
+    (void)stream_name_measurement(work->stream, measurement);
+    RETURN_IF_ERROR(database_stream_for_write(
+        work->all->state, work->owner.database, work->owner.policy,
+        qres_cell_of(measurement), work->target, work->fault));
+    return archive_make_folder(
+        STATE_PATH("%s/archive/%s", work->all->state, work->target),
+        work->fault);
+}
+
+/* ---- rows that are present ---------------------------------------------- */
+
+/* A multiset, because rows that do not merge can repeat. Zeroed is empty. */
+struct present_rows {
+    struct name_table names;
+    struct u32_array counts;
+};
+
+static int add_present_row(struct present_rows *rows, struct qres_cell name) {
+    uint32_t number = name_table_add(&rows->names, name);
+
+    if (number == NAME_NONE ||
+        ARRAY_PAD(&rows->counts, rows->names.count) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    rows->counts.items[number]++;
+    return QRES_OK;
+}
+
+static bool take_present_row(struct present_rows *rows, struct qres_cell name) {
+    uint32_t number = name_table_find(&rows->names, name);
+
+    if (number >= rows->counts.count || rows->counts.items[number] == 0) {
+        return false;
+    }
+    rows->counts.items[number]--;
+    return true;
+}
+
+static void free_present_rows(struct present_rows *rows) {
+    name_table_free(&rows->names);
+    ARRAY_FREE(&rows->counts);
+}
+
+/* ---- series ------------------------------------------------------------- */
+
+struct series_restore {
+    struct series_scan *saved;
+    struct series_scan *live;
+    const struct series_row *next_live;
+    int64_t time_ns;
+    struct present_rows keys; /* of the live rows at that time */
+    struct row_delivery delivery;
+};
+
+static int find_live_keys(struct series_restore *series, int64_t time_ns,
+                          struct fault *fault) {
+    if (time_ns != series->time_ns) {
+        free_present_rows(&series->keys);
+        series->time_ns = time_ns;
+    }
+    while (series->next_live != NULL && series->next_live->time_ns <= time_ns) {
+        if (series->next_live->time_ns == time_ns) {
+            RETURN_IF_ERROR(
+                add_present_row(&series->keys, series->next_live->key));
+        }
+        RETURN_IF_ERROR(
+            series_scan_next(series->live, &series->next_live, fault));
+    }
+    return QRES_OK;
+}
+
+static int deliver_missing_rows(struct stream_restore *work,
+                                struct series_restore *series) {
+    static const struct name_table no_fields;
+    struct row_restore *all = work->all;
+    struct fault *fault = work->fault;
+    struct series_filter filter = {.from_ns = all->range.first,
+                                   .to_ns = ns_add(all->range.last, 1)};
+    const struct series_row *row;
+
+    RETURN_IF_ERROR(series_scan_open(&series->saved, all->source, work->stream,
+                                     &filter, fault));
+    RETURN_IF_ERROR(series_scan_next(series->saved, &row, fault));
+    if (row == NULL) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(find_restore_target(work));
+    memcpy(series->delivery.stream, work->target, sizeof work->target);
+    filter.fields = &no_fields;
+    RETURN_IF_ERROR(series_scan_open(&series->live, all->state, work->target,
+                                     &filter, fault));
+    RETURN_IF_ERROR(series_scan_next(series->live, &series->next_live, fault));
+    while (row != NULL) {
+        RETURN_IF_ERROR(find_live_keys(series, row->time_ns, fault));
+        if (take_present_row(&series->keys, row->key)) {
+            all->present_count++;
+        } else {
+            RETURN_IF_ERROR(row_delivery_put(&series->delivery, row, fault));
+            all->row_count++;
+            all->unmerged_count += !series_row_can_merge(row);
+        }
+        RETURN_IF_ERROR(series_scan_next(series->saved, &row, fault));
+    }
+    return QRES_OK;
+}
+
+static int restore_series_rows(struct stream_restore *work) {
+    struct series_restore series = {
+        .delivery = {.state = work->all->state, .is_restore = true}};
+
+    (void)fault_code(work->fault, deliver_missing_rows(work, &series));
+    series_scan_close(series.saved);
+    series_scan_close(series.live);
+    free_present_rows(&series.keys);
+    return row_delivery_close(&series.delivery, work->fault);
+}
+
+/* ---- day files ---------------------------------------------------------- */
+
+#define TIME_CELL(time_ns)                                                     \
+    ((struct qres_cell){(const uint8_t *)&(time_ns), sizeof(int64_t)})
+
+/* One of STREAM, STREAM.text and STREAM.hours. */
+struct table_restore {
+    struct ns_range range;
+    struct present_rows times; /* of the live rows of one day */
+    struct time_ranges live_hours;
+    struct time_ranges mixed_hours; /* that gain only some of their rows */
+    uint64_t row_count;
+    uint64_t present_count;
+};
+
+static struct ns_range hour_around(int64_t time_ns) {
+    return ns_range_outer_hours((struct ns_range){time_ns, time_ns});
+}
+
+static bool is_missing_table_row(void *context, int64_t time_ns) {
+    struct table_restore *table = context;
+    const struct ns_range hour = hour_around(time_ns);
+
+    if (!ns_range_has(table->range, time_ns)) {
+        return false;
+    }
+    if (take_present_row(&table->times, TIME_CELL(time_ns))) {
+        table->present_count++;
+        return false;
+    }
+    if (hour.first < table->range.first || hour.last > table->range.last ||
+        time_ranges_overlap(&table->live_hours, hour)) {
+        time_ranges_add(&table->mixed_hours, hour);
+    }
+    table->row_count++;
+    return true;
+}
+
+static bool is_missing_summary(void *context, int64_t time_ns) {
+    const struct table_restore *table = context;
+
+    return ns_range_has(table->range, time_ns) &&
+           !time_ranges_overlap(&table->live_hours, hour_around(time_ns));
+}
+
+static int find_live_times(const struct day_copy *copy, const char *archive,
+                           const char *day, struct fault *fault) {
+    struct table_restore *table = copy->context;
+    struct archive_list files;
+
+    free_present_rows(&table->times);
+    RETURN_IF_ERROR(archive_make_folder(
+        STATE_PATH("%s/archive/%s", copy->state, archive), fault));
+    (void)archive_list(&files, copy->state, archive, day, day, fault);
+    for (size_t i = 0; i < files.count && fault->result == QRES_OK; i++) {
+        struct day_file file = {.path = files.paths[i], .zone = copy->zone};
+        struct day_reader reader;
+
+        (void)day_reader_open(&reader, &file, (struct day_selection){0});
+        while (day_reader_next(&reader)) {
+            int64_t time_ns = reader.clock.previous.utc_ns;
+
+            time_ranges_add(&table->live_hours, hour_around(time_ns));
+            (void)fault_code(
+                &reader.fault,
+                add_present_row(&table->times, TIME_CELL(time_ns)));
+        }
+        day_reader_close(&reader);
+        day_file_free(&file);
+        (void)day_file_report(&file, fault);
+    }
+    archive_list_free(&files);
+    return table->live_hours.lacks_memory ? fault_memory(fault) : fault->result;
+}
+
+/* The rows keep their text, so they need the zone that they had. */
+static int restore_time_zone(struct stream_restore *work,
+                             struct time_zone **zone) {
+    const struct row_restore *all = work->all;
+    const char *path =
+        STATE_PATH("%s/archive/%s/time-zone", all->state, work->target);
+    struct qres_buffer text = {0};
+
+    if (access(path, F_OK) != 0 &&
+        state_file_read(
+            STATE_PATH("%s/archive/%s/time-zone", all->source, work->stream),
+            &text, work->fault) == QRES_OK &&
+        text.size != 0) {
+        (void)state_file_write(path, 0, qres_buffer_view(&text), work->fault);
+    }
+    qres_buffer_free(&text);
+    RETURN_IF_ERROR(work->fault->result);
+    return query_time_zone(zone, all->state, work->target, work->fault);
+}
+
+static void restore_archive(struct stream_restore *work, struct day_copy *copy,
+                            const char *suffix, struct table_restore *table) {
+    struct fault *fault = work->fault;
+    struct fault unlisted = {0};
+    struct archive_list saved;
+    char day[ARCHIVE_DAY_SIZE] = "";
+
+    copy->context = table;
+    if (archive_list(&saved, work->all->source,
+                     STATE_PATH("%s%s", work->stream, suffix), "0000-00-00",
+                     "9999-99-99", &unlisted) != QRES_OK &&
+        unlisted.result != QRES_E_FOUND) {
+        (void)fault_set(fault, unlisted.result, "%s", unlisted.reason);
+    }
+    if (saved.count != 0 && fault->result == QRES_OK &&
+        find_restore_target(work) == QRES_OK && copy->zone == NULL) {
+        (void)restore_time_zone(work, &copy->zone);
+    }
+    for (size_t i = 0; i < saved.count && fault->result == QRES_OK; i++) {
+        const char *archive = STATE_PATH("%s%s", work->target, suffix);
+        const char *name = strrchr(saved.paths[i], '/') + 1;
+        bool is_same_day = strncmp(day, name, sizeof day - 1) == 0;
+
+        (void)snprintf(day, sizeof day, "%.10s", name);
+        if (is_same_day ||
+            find_live_times(copy, archive, day, fault) == QRES_OK) {
+            (void)day_copy_add(copy, saved.paths[i], archive, fault);
+        }
+    }
+    archive_list_free(&saved);
+    free_present_rows(&table->times);
+    time_ranges_free(&table->live_hours);
+}
+
+static int restore_table_rows(struct stream_restore *work) {
+    struct row_restore *all = work->all;
+    struct day_copy copy = {all->state, work->target,
+                            .keeps = is_missing_table_row};
+    struct table_restore rows = {.range = all->range};
+    struct table_restore text = rows;
+    struct table_restore hours = {.range = ns_range_outer_hours(all->range)};
+    struct ns_range rest;
+
+    restore_archive(work, &copy, "", &rows);
+    restore_archive(work, &copy, ".text", &text);
+    copy.keeps = is_missing_summary;
+    restore_archive(work, &copy, ".hours", &hours);
+    rest = time_ranges_span(&rows.mixed_hours);
+    while (!ns_range_is_empty(rest) && work->fault->result == QRES_OK) {
+        struct ns_range hour = ns_range_take(&rest, HOUR_NS - 1, false);
+
+        if (time_ranges_overlap(&rows.mixed_hours, hour)) {
+            (void)day_copy_summarise(&copy, hour, work->fault);
+        }
+    }
+    all->row_count += rows.row_count + text.row_count;
+    all->unmerged_count += rows.row_count;
+    all->present_count += rows.present_count + text.present_count;
+    time_ranges_free(&rows.mixed_hours);
+    time_ranges_free(&text.mixed_hours);
+    time_zone_close(copy.zone);
+    return work->fault->result;
+}
+
+/* ---- retained rollups --------------------------------------------------- */
+
+/* Returns whether any hour remains. */
+static bool trim_saved_rollup(const struct stream_restore *work,
+                              const char *path) {
+    const struct ns_range hours = ns_range_inner_hours(work->all->range);
+    struct tombstone outside[] = {
+        {.range = {INT64_MIN, ns_add(hours.first, -1)}},
+        {.range = {ns_add(hours.last, 1), INT64_MAX}}};
+    const struct tombstones both = {.pending = {outside, 2, 2}};
+    struct segment_reader reader;
+    bool is_empty = true;
+
+    if (segment_reader_open(&reader, strdup(path), SEGMENT_LOADED,
+                            work->fault) == QRES_OK) {
+        reader.tombstones = &both;
+        (void)segment_purge(&reader, &is_empty, work->fault);
+    }
+    segment_reader_free(&reader);
+    return !is_empty && work->fault->result == QRES_OK;
+}
+
+/* Two versions of a rollup differ only in the hours that were deleted. */
+static void unite_rollups(struct stream_restore *work, const char *saved,
+                          const char *path) {
+    struct segment_reader readers[2] = {{0}, {0}};
+    const struct series_sources sources = {
+        readers, access(path, F_OK) == 0 ? 2 : 1, NULL};
+    struct segment_summary outline = {0};
+    struct fault *fault = work->fault;
+
+    for (size_t i = 0; i < sources.count; i++) {
+        if (segment_reader_open(&readers[i], strdup(i == 0 ? saved : path),
+                                SEGMENT_LOADED, fault) == QRES_OK) {
+            (void)fault_code(
+                fault, summary_add_summary(&outline, &readers[i].summary));
+        }
+    }
+    if (fault->result == QRES_OK &&
+        segment_write_file(path, &sources, &outline, &(uint64_t){0}, fault) ==
+            QRES_OK) {
+        expected_add(EXPECTED_ROLLUP, path);
+        work->all->hour_count += readers[0].summary.row_count;
+    }
+    summary_free(&outline);
+    segment_reader_free(&readers[0]);
+    segment_reader_free(&readers[1]);
+}
+
+static int restore_rollup(struct stream_restore *work, const char *saved) {
+    char directory[STATE_PATH_SIZE];
+    int lock;
+
+    RETURN_IF_ERROR(find_restore_target(work));
+    RETURN_IF_ERROR(folder_make_path(
+        state_path(directory, ROLLUP_DIRECTORY, work->all->state, work->target),
+        2, work->fault));
+    lock = rollup_lock(directory, true);
+    if (lock < 0) {
+        return fault_system(work->fault, "cannot lock the rollups");
+    }
+    unite_rollups(work, saved,
+                  STATE_PATH("%s%s", directory, strrchr(saved, '/')));
+    (void)close(lock);
+    return work->fault->result;
+}
+
+static int restore_expired_hours(struct stream_restore *work) {
+    struct rollup_list saved;
+
+    (void)rollup_list_read(&saved, work->all->source, work->stream,
+                           work->fault);
+    for (size_t i = 0; i < saved.count && work->fault->result == QRES_OK; i++) {
+        char *path = rollup_path(saved.directory, &saved.files[i]);
+
+        if (path == NULL) {
+            (void)fault_memory(work->fault);
+        } else if (trim_saved_rollup(work, path)) {
+            (void)restore_rollup(work, path);
+        }
+        free(path);
+    }
+    rollup_list_free(&saved);
+    return work->fault->result;
+}
+
+/* ---- streams ------------------------------------------------------------ */
+
+/* The lock also keeps two restores from adding the same rows. */
+static int restore_stream(struct stream_restore *work) {
+    const char *state = work->all->state;
+    int lock = state_file_lock(STATE_PATH(DELETION_LOCK_PATH, state), NULL,
+                               work->fault);
+
+    if (lock < 0) {
+        return lock;
+    }
+    if (row_delivery_sync(state, work->fault) == QRES_OK &&
+        restore_series_rows(work) == QRES_OK &&
+        restore_table_rows(work) == QRES_OK) {
+        (void)restore_expired_hours(work);
+    }
+    (void)close(lock);
+    return work->fault->result;
+}
+
+/* `database` is NULL for all streams and "" for shared ones. Counts them. */
+static size_t restore_streams_of(struct row_restore *restore,
+                                 const struct database_catalog *databases,
+                                 const char *database, struct fault *fault) {
+    struct dir_list streams;
+    const char *stream;
+    size_t count = 0;
+
+    (void)archive_open_streams(&streams, restore->source, fault);
+    while (fault->result == QRES_OK &&
+           (stream = dir_list_next(&streams)) != NULL) {
+        struct fault cause = {0};
+        struct stream_restore work = {restore, databases, stream,
+                                      .fault = &cause};
+
+        if (!stream_name_is_internal(stream) &&
+            stream_owner_read(restore->source, stream, &work.owner, &cause) ==
+                QRES_OK &&
+            (database == NULL || strcmp(database, work.owner.database) == 0)) {
+            count++;
+            (void)restore_stream(&work);
+        }
+        if (cause.result != QRES_OK) {
+            (void)fault_set(fault, cause.result, "%.48s: %s", stream,
+                            cause.reason);
+        }
+    }
+    dir_list_close(&streams);
+    return count;
+}
+
+int row_restore_run(struct row_restore *restore, struct fault *fault) {
+    struct database_catalog databases;
+    const char *database;
+
+    (void)database_catalog_read(&databases, restore->source, fault);
+    database = databases.is_separate ? restore->database : NULL;
+    if (database != NULL && database_find(&databases, database) == NULL) {
+        (void)fault_set(fault, QRES_E_ARG,
+                        "database not found in the backup: %.80s", database);
+    }
+    /* These are the streams that a deletion in that database reaches. */
+    if (restore_streams_of(restore, &databases, database, fault) == 0 &&
+        restore->measurement != NULL) {
+        (void)restore_streams_of(restore, &databases, "", fault);
+    }
+    database_catalog_free(&databases);
+    return fault->result;
+}

@@ -1,0 +1,31 @@
+/*
+ * row_restore.h: adds missing rows from a backup to a state directory.
+ *
+ * Module: replica/backup. Spec: spec/backup_format.md, "Restoring rows".
+ * Recorders may be running.
+ */
+#ifndef QRES_HOST_ROW_RESTORE_H
+#define QRES_HOST_ROW_RESTORE_H
+
+#include "store_row.h"
+
+struct row_restore {
+    const char *state;
+    const char *source;      /* a copy of the backup, which is modified */
+    const char *measurement; /* NULL: all */
+    const char *database;    /* NULL: all */
+    struct ns_range range;
+
+    /* Results. */
+    uint64_t row_count;
+    uint64_t unmerged_count; /* of those, the rows that merge with no copy */
+    uint64_t present_count;  /* rows that were not missing */
+    uint64_t hour_count;     /* of retained rollups, for each set of tags */
+};
+
+/* Whether the copy needs a file of the backup. `restore` is such a struct. */
+bool row_restore_needs(const void *restore, const char *path);
+/* It replaces no row, and can be repeated after an error or a crash. */
+int row_restore_run(struct row_restore *restore, struct fault *fault);
+
+#endif

@@ -1,0 +1,208 @@
+#!/usr/bin/env python3
+"""test_restore_rows.py: `qres restore` of a measurement, database or time range.
+
+Usage: test_restore_rows.py BUILD [STRIDE] [CASE...]. Prints TAP.
+"""
+
+import os
+import shutil
+import sys
+from pathlib import Path
+from tempfile import gettempdir
+
+from command_faults import sweep
+from forward_peers import Mock, forward
+from harness import COUNT, main, run_program, stamp
+from influx_recorder import Influx, column, segments, table
+from influxql_command import QUIET, T0, result
+from test_influxql_databases import cells, send, write
+from test_repeated_rows import expire, put, totals
+
+NOBODY = 65534
+CAN_SWITCH_USER = os.getuid() == 0 and all(
+    path.stat().st_mode & 1 for path in Path(gettempdir(), "copy").parents
+)
+
+
+def qres(node, command, *words, status=0):
+    backup = [] if command == "check" else [node.folder / "backup"]
+    done = run_program("qres", command, "--state", node.state, *backup, *words)
+    assert done.returncode == status, done
+    return done.stderr
+
+
+def span(first_s, end_s):
+    return "--from", stamp(T0 + first_s), "--to", stamp(T0 + end_s)
+
+
+def table_text(minutes):
+    return "".join(f"{stamp(T0 + 60 * i)},{i}.50\n" for i in minutes)
+
+
+def a_measurement_returns_with_logged_rows(node):
+    def lines(first, end):
+        fields = f'f=1.5,i={2**62 + 1}i,u={2**63 + 1}u,b=true,s="a \\"b\\""'
+        return [rf"m,id=a\ {i % 2} {fields} {T0 + i}" for i in range(first, end)]
+
+    def dump():
+        text = "SELECT * FROM m GROUP BY *; SHOW FIELD KEYS; SHOW RETENTION POLICIES"
+        return send(server, text, db="d").text
+
+    server = Influx(node, *QUIET)
+    cells(server, "CREATE DATABASE d WITH DURATION 5000d NAME p")
+    write(server, lines(0, 100), "db=d")
+    server.stop()
+    server = Influx(node, *QUIET)
+    write(server, [*lines(100, 150), "m n=1", "m n=2", f"m n=3 {T0}"], "db=d")
+    write(server, [f"m v=1 {T0}", f"o v=1 {T0}"], "db=e")
+    before = dump()
+    qres(node, "backup")
+    cells(server, "DROP DATABASE d; DROP DATABASE e")
+    for count in (153, 0):
+        assert f"restored {count} row" in qres(node, "restore", "m", "--database", "d")
+        assert dump() == before and cells(server, "SHOW DATABASES") == ["d"]
+    qres(node, "restore", "m")
+    assert cells(server, "SHOW MEASUREMENTS", db="e") == ["m"]
+    node.crash(server.process)
+    server = Influx(node, *QUIET)
+    assert dump() == before
+    server.stop()
+    qres(node, "check")
+
+
+def a_range_keeps_newer_values(node):
+    for key in ("m,id=a", "o"):
+        put(node, 0, range(1, 9), key=key)
+    result(node.state, f"DELETE WHERE time = {T0 + 4}s")
+    qres(node, "backup")
+    result(node.state, f"DELETE WHERE time < {T0 + 8}s")
+    put(node, 0, [3, 9], 99)
+    qres(node, "restore", *span(2, 6))
+    assert column(node, "m", "v") == ["2", "99", "5", "8", "99"]
+    assert column(node, "o", "v") == ["2", "3", "5", "8"]
+
+
+def a_table_returns_with_its_summaries(node):
+    process = node.start("--stdin", "x", *QUIET, *forward(Mock().url))
+    process.write("time,v\n" + table_text([*range(100), 99, *range(100, 200)]))
+    node.wait_for(lambda: node.has_safe("x", 201))
+    node.wait_for(lambda: list(node.state.glob("forward/*/cursor")))
+    rows, hours = table(node, "x"), table(node, "x.hours")
+    qres(node, "backup")
+    result(node.state, f"DELETE WHERE time >= {T0 + 1800}s")
+    assert "twice" in qres(node, "restore", "x", *span(0, 5400))
+    assert table(node, "x") == rows[:90]
+    assert column(node, "x.hours", "readings") == ["60", "30"]
+    for count in (111, 0):
+        assert f"restored {count} row" in qres(node, "restore", "x")
+    process.write(table_text([300]))
+    assert node.end(process) == 0
+    assert table(node, "x")[:-1] == rows and table(node, "x.hours")[:3] == hours
+    qres(node, "check")
+
+
+def configured_streams_get_their_series(node):
+    path = node.folder / "f.txt"
+    line = '{"id":"a","v":%d}\n'
+    path.write_text(line % 1)
+    (node.folder / "qresd.conf").write_text(
+        f"[stream x]\nstdin = yes\nkey = id\n[stream f]\nfollow = {path}\nkey = id\n"
+    )
+    options = ("--config", str(node.folder / "qresd.conf"), *QUIET)
+    process = node.start(*options)
+    process.write(line % 1)
+    node.wait_for(lambda: table(node, "x") and table(node, "f"))
+    qres(node, "backup")
+    result(node.state, "DROP SERIES FROM x, f")
+    qres(node, "restore", "x")
+    assert column(node, "x", "id") == ["a"]
+    assert "stop the recorder" in qres(node, "restore", "f", status=2)
+    node.shut_down(process)
+    qres(node, "restore", "f")
+    with path.open("a") as file:
+        file.write(line % 2)
+    process = node.start(*options)
+    node.wait_for(lambda: column(node, "f", "v") == ["1", "2"])
+    node.shut_down(process)
+
+
+def expired_hours_count_once(node):
+    for key in ("m,id=a", "m"):
+        put(node, 0, range(0, 3 * 3600, 120), 1, key)
+    qres(node, "backup")
+    (node.folder / "backup").rename(node.folder / "rows")
+    expire(node, 0)
+    qres(node, "backup")
+    result(node.state, "DROP MEASUREMENT m")
+    for words, count in ((span(3600, 7200), 60), ((), 180)):
+        qres(node, "restore", "m", *words)
+        assert totals(node) == (count, count, False)
+    shutil.rmtree(node.folder / "backup")
+    (node.folder / "rows").rename(node.folder / "backup")
+    qres(node, "restore", "m")
+    assert totals(node) == (180, 180, False) and len(table(node, "m")) == 180
+    qres(node, "check")
+
+
+def mistakes_restore_nothing(node):
+    for key in "mo":
+        put(node, 0, [1], key=key)
+    qres(node, "backup")
+    damaged = node.folder / "backup" / segments(node, "m")[0].relative_to(node.state)
+    damaged.write_text("damaged")
+    result(node.state, "DROP SERIES FROM m, o")
+    assert "damaged" in qres(node, "restore", "m", status=1)
+    assert "no rows match" in qres(node, "restore", "typo", status=1)
+    for words in (("--database", "typo"), ("--from", "soon"), span(5, 5), ("-f",)):
+        qres(node, "restore", "o", *words, status=2)
+    assert not table(node, "m") and not table(node, "o")
+    qres(node, "restore", "o")
+
+
+def root_writes_as_the_owner(node):
+    put(node, 0, [1])
+    qres(node, "backup")
+    (node.folder / "backup").chmod(0o700)
+    result(node.state, "DROP MEASUREMENT m")
+    for path in (node.state, *node.state.rglob("*")):
+        os.chown(path, NOBODY, NOBODY)
+    qres(node, "restore", "m")
+    assert column(node, "m", "v") == ["1"]
+    assert {path.stat().st_uid for path in node.state.rglob("*")} == {NOBODY}
+
+
+def an_interrupted_restore_can_be_repeated(node):
+    def read(state):
+        return result(state, "SELECT v FROM m, x")
+
+    assert node.record("time,v\n" + table_text([0, 0, 1]), *QUIET) == 0
+    server = Influx(node, *QUIET)
+    write(server, ["m v=1", "m v=1"])
+    server.stop()
+    before = read(node.state)
+    qres(node, "backup")
+    result(node.state, "DROP SERIES FROM m, x")
+    prepared = shutil.copytree(node.state, node.folder / "prepared/state").parent
+    words = ("restore", "--state", "state", node.folder / "backup", "--from", "0")
+    for done in sweep(prepared, *words, stride=COUNT or 13):
+        if done.status != 0:
+            again = run_program("qres", *words, cwd=done.root)
+            assert again.returncode == 0, (done, again)
+        assert read(done.root / "state") == before, done
+
+
+if __name__ == "__main__":
+    sys.exit(
+        main(
+            [
+                a_measurement_returns_with_logged_rows,
+                a_range_keeps_newer_values,
+                a_table_returns_with_its_summaries,
+                configured_streams_get_their_series,
+                expired_hours_count_once,
+                mistakes_restore_nothing,
+                *([root_writes_as_the_owner] if CAN_SWITCH_USER else []),
+                an_interrupted_restore_can_be_repeated,
+            ]
+        )
+    )
