@@ -231,6 +231,7 @@ static const struct cli_program program_without_settings = {
         "Reload the configuration.\n"
         "If it is invalid, the previous configuration stays in effect.\n"
         "Ignored while standard input, a FIFO or a serial port is being read.\n"
+        "Postponed while buffered rows cannot be written.\n"
         ".TP\n"
         ".BR SIGTERM \", \" SIGINT\n"
         "Write all pending rows and exit.\n"

@@ -370,6 +370,8 @@ int recorder_open(struct recorder *recorder) {
     recorder->learners.settings = &recorder->settings;
     recorder->learners.state = recorder->is_test ? NULL : recorder->state;
     recorder->detectors.has_shape = recorder->settings.anomaly_shape;
+    recorder->detectors.is_hourly =
+        settings_acknowledge_early(&recorder->settings);
     recorder->detectors.state = recorder->learners.state;
     recorder->forwarders =
         (struct forwarders){.state = recorder->state, .hook = &recorder->hook};

@@ -410,10 +410,12 @@ static void on_chunk_written(uv_work_t *work, int status) {
 }
 
 void detector_store_tick(struct detector_store *store, uv_loop_t *loop) {
+    bool is_hourly = store->saver != NULL && store->saver->is_hourly;
     /* The interval doubles at first. A second per detector limits the wear. */
     size_t interval_s =
         SAVE_MIN_S + store->detectors.count +
-        (store->saved_s < SAVE_MAX_S ? store->saved_s : SAVE_MAX_S);
+        (store->saved_s < SAVE_MAX_S && !is_hourly ? store->saved_s
+                                                   : SAVE_MAX_S);
 
     if (!store->is_loaded || store->save != NULL) {
         return;

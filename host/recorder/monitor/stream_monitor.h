@@ -59,6 +59,7 @@ struct stored_detector {
 struct detector_saver {
     const char *state; /* directory; NULL: nothing is saved */
     bool has_shape;    /* each detector has a waveform */
+    bool is_hourly;    /* also in the first hour, to spare the flash */
     bool is_busy;      /* one save at a time leaves threads for the rows */
     bool has_failed;   /* and logged that */
 };
