@@ -50,7 +50,7 @@ recorder_test(recorder GROUP main)
 recorder_tests(main sources input_formats query_table retention size_limit
   wrong_clock)
 recorder_tests(extended configuration hours command_line device_input predictive
-  shared_log)
+  shared_log wear)
 recorder_test(durability GROUP extended ARGS 12)
 recorder_test(uplinks GROUP peers)
 recorder_test(uplink_times GROUP main)
