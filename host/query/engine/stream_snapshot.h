@@ -41,7 +41,7 @@ struct stream_snapshot {
      * Set by a read whose range has rollups of deleted rows that it cannot use.
      */
     bool omits_expired;
-    /* Likewise, if rows may repeat or correct some of those in such a rollup. */
+    /* Likewise, if rows may repeat or correct those in such a rollup. */
     bool repeats_expired;
     /* The caller may set it in one of two snapshots, whose rows then merge. */
     bool is_preferred;

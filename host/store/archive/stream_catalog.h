@@ -91,7 +91,7 @@ int stream_losses_find(const char *state, const char *stream,
                        const struct series_snapshot *series,
                        struct ns_range range, struct damage_list *found);
 
-/* Durably records that the files of a day, such as 2026-12-20, got rows today. */
+/* Durably records that a day, such as 2026-12-20, got rows today. */
 int archive_note_arrival(const char *state, const char *stream, const char *day,
                          struct fault *fault);
 

@@ -47,7 +47,7 @@ struct series_selection {
     bool (*on_damage)(void *context, struct segment_reader *reader,
                       const struct fault *damage, uint64_t row_count);
     void *context;
-    /* Another stream, whose rows merge as if they had arrived first; or NULL. */
+    /* Another stream, whose rows merge as if they arrived first; or NULL. */
     const struct series_sources *older;
 };
 
