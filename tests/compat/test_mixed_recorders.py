@@ -243,24 +243,31 @@ def old_command_reads_new_files(_, old):
 
 def rollback_loses_no_rows(work, old):
     """The old recorder acknowledges no tagged row, and leaves nothing to report."""
-    write = ("POST", "/write?precision=s")
-    words = ("--influx", "--http", "127.0.0.1:0", "--stdin", "x")
+    words = ("--influx", "yes", "--http", "127.0.0.1:0", "--post", "x")
+    acknowledged = set()
     with Recorder(BUILD, work, "rollback") as node:
+        def post(path, text):
+            return node.request("POST", path, text, {"Content-Type": "text/csv"}).status
+
         for number, program in enumerate(("qresd", old, old, "qresd")):
             node.start(*words, program=program)
-            status = node.request(*write, f"m,z=a v=1 {1700000000 + number}").status
+            for value in range(10 * number, 11 * number + 1):
+                if post("/api/v1/streams/x/samples", f"v\n{value}\n") != 200:
+                    break
+                acknowledged.add(str(value))
+            status = post("/write?precision=s", f"m,z=a v=1 {1700000000 + number}")
             if program == old:
                 assert status >= 500, status
                 node.wait_for_log("newer version")
                 node.kill()
             else:
                 assert status == 204, status
-                node.process.write("v\n1\n2\n")
-                wait_until(lambda: node.stream_status().get("rows_safe") == 2, "rows")
                 node.stop()
-            node.start("--tend", "--stdin", "x", program=program).finish()
-        assert (len(node.query("m")), len(node.query("x"))) == (1 + 2, 1 + 4)
-        assert node.qres("check", "--state", node.state).returncode == 0
+            node.start("--tend", *words, program=program).finish()
+        assert len(node.query("m")) == 1 + 2
+        assert acknowledged <= {row.split(",")[-1] for row in node.query("x")}
+        done = node.qres("check", "--state", node.state)
+        assert done.returncode == 0, done.stdout
 
 
 CASES = {

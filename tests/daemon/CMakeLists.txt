@@ -119,6 +119,9 @@ if(http_server)
   long_recorder_test(check durability test_check.py 1
     interrupted_repair_destroys_and_hides_nothing crashes_are_no_loss)
   if(pcre2)
+    recorder_test(state_files GROUP extended)
+    long_recorder_test(state_files durability test_state_files.py 1
+      interrupted_removals_are_no_loss)
     recorder_test(backup GROUP extended ARGS 9)
     long_recorder_test(backup backup test_backup.py 1)
     recorder_test(into GROUP main)
