@@ -34,6 +34,7 @@ struct model_row {
 };
 
 struct bench {
+    unsigned random_count; /* of rows */
     char state[64];
     struct shared_log_writer log;
     struct series_claim claim;
@@ -203,7 +204,8 @@ static void put_random_rows(struct bench *bench, uint64_t *seed, unsigned count,
                                     (2 * DAY_S / time_count),
             .device = (unsigned)(random_u64(seed) % 12),
             .has_own_time = random_u64(seed) % 8 != 0,
-            .is_point = i % 3 != 0};
+            /* The first rows are those of release 0.4. */
+            .is_point = bench->random_count++ >= 300};
 
         for (unsigned k = 0; k < 3; k++) {
             uint64_t bits = random_u64(seed);
@@ -228,7 +230,7 @@ static int compare_model_rows(const void *left, const void *right) {
 
 static bool merge_into(struct model_row *into, const struct model_row *row) {
     if (into->device != row->device ||
-        (row->device == 0 && !(into->is_point && row->is_point)) ||
+        (row->device == 0 && !row->is_point) ||
         !into->has_own_time || !row->has_own_time) {
         return false;
     }
