@@ -98,6 +98,19 @@ def lost_rollup(node):
     assert check(node.state) == []
 
 
+def lost_day_file_beside_a_tail(node):
+    """Each run begins its tail with a header row, as for a new file."""
+    rows = "".join(f"{stamp(T0 + i)},{i}\n" for i in range(900))
+    run_on(node, 0, "--stdin", "x", text="time,v\n" + rows)
+    leave_tail(node, T0 + 7200)
+    back_up(node)
+    day = node.state / TAIL.removesuffix("-tail")
+    day.unlink()
+    assert reported(node.state) == {day.name}
+    assert day.name in back_up(node, status=1)
+    assert check(node.state, "--repair", "--accept-loss") == []
+
+
 def lost_log(node):
     server = Influx(node, *QUIET)
     write(server, 0, 10)
@@ -246,6 +259,7 @@ CASES = (
     lost_rollup,
     lost_log,
     lost_tail,
+    lost_day_file_beside_a_tail,
     lost_read_position,
     rollups_of_earlier_releases_are_tracked,
     other_programs_may_compress_a_tail,

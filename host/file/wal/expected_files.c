@@ -295,6 +295,15 @@ bool expected_is_missed(enum expected_kind kind, const char *path) {
     return consult_witness(&witness, kind, path) == WITNESS_MISSES;
 }
 
+bool expected_follows_day(const char *tail) {
+    struct witness witness;
+
+    if (open_witness(&witness, EXPECTED_TAIL, tail, PLATFORM_READ)) {
+        (void)platform_close(witness.fd);
+    }
+    return witness.day_size != 0;
+}
+
 void expected_settle(enum expected_kind kind, const char *path) {
     struct witness witness;
     enum witness_verdict verdict = consult_witness(&witness, kind, path);

@@ -38,7 +38,9 @@ void expected_confirm_tail(const char *day_path, uint64_t link);
 
 /* Whether the file lacks what its witness describes. It needs no lock. */
 bool expected_is_missed(enum expected_kind kind, const char *path);
-/* Makes such a loss final. Precedes anything that could hide it. */
+/* Whether a tail was begun beside a day file, whose rows it therefore lacks. */
+bool expected_follows_day(const char *tail);
+/* Makes a loss final. Precedes anything that could hide it. */
 void expected_settle(enum expected_kind kind, const char *path);
 /* Precedes removing or emptying the file. Sets errno if it returns false. */
 bool expected_remove(enum expected_kind kind, const char *path);

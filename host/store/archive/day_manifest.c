@@ -11,9 +11,10 @@
 #include "damage_report.h"
 #include "day_files.h"
 #include "directories.h"
+#include "expected_files.h"
 #include "file_wal.h"
 
-/* A tail that has the header row will create its file. */
+/* A tail that has the header row will create its file, unless it had one. */
 static bool is_day_missing(const char *path) {
     struct row_tail tail;
     bool is_missing;
@@ -22,7 +23,9 @@ static bool is_day_missing(const char *path) {
         return false;
     }
     (void)row_tail_peek(&tail, path, &(struct fault){0});
-    is_missing = !rows_have_head(&tail.rows) && access(path, F_OK) != 0;
+    is_missing =
+        (!rows_have_head(&tail.rows) || expected_follows_day(tail.path)) &&
+        access(path, F_OK) != 0;
     row_tail_close(&tail);
     return is_missing;
 }
