@@ -203,7 +203,9 @@ void retention_pass_sort(struct retention_pass *pass) {
 }
 
 /*
- * A stream that cannot be listed must not let the others fill the disk, so it is skipped. Without the list of its rollups, rows would be deleted whose rollups are not retained.
+ * A stream that cannot be listed must not let the others fill the disk, so it
+ * is skipped. Without the list of its rollups, rows would be deleted whose
+ * rollups are not retained.
  */
 int retention_pass_list(struct retention_pass *pass, size_t stream,
                         struct fault *fault) {
@@ -293,7 +295,8 @@ static bool corrects_segment(const struct aged_file *file,
 }
 
 /*
- * Without the segment, the values that it replaces would count again. So would those of a deleted segment that a power failure brings back.
+ * Without the segment, the values that it replaces would count again. So would
+ * those of a deleted segment that a power failure brings back.
  */
 static bool hides_earlier_values(const struct segment_list *list,
                                  const struct aged_file *file,
@@ -392,14 +395,11 @@ bool retention_is_needed(const struct retention_pass *pass,
 bool retention_expire(struct retention_pass *pass, const struct aged_file *file,
                       bool is_urgent) {
     bool needs_rollup = retention_needs_rollup(pass, file);
-    bool is_retained;
+    bool is_retained = needs_rollup && retention_verify_rollup(file);
 
-    if (catalog_is_segment(file->stored) &&
-        !retention_may_remove(pass, file, NULL)) {
-        return false;
-    }
-    is_retained = needs_rollup && retention_verify_rollup(file);
-    if (needs_rollup && !is_retained && !is_urgent) {
+    if ((needs_rollup && !is_retained && !is_urgent) ||
+        (catalog_is_segment(file->stored) &&
+         !retention_may_remove(pass, file, NULL))) {
         return false;
     }
     if (file->is_spared) {

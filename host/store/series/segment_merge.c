@@ -88,7 +88,8 @@ static int64_t count_days(uint32_t from, uint32_t to) {
 }
 
 /*
- * Whether the merge adds much later arrivals to a long segment. keep-size could then not distinguish its history from the rows of a wrong clock.
+ * Whether the merge adds much later arrivals to a long segment. keep-size could
+ * then not distinguish its history from the rows of a wrong clock.
  */
 static bool hides_arrivals(const struct merge *merge) {
     const struct segment *joined = &merge->all.joined;
