@@ -16,6 +16,7 @@ from harness import (
     clock,
     compile_library,
     main,
+    named_library,
     run_program,
     stamp,
 )
@@ -141,7 +142,9 @@ def tables_and_series_share_one_order(node):
     assert stored(node, "x") in [
         times(day, -90) + times(0, 1) for day in (first_day - 1, first_day)
     ]
-    assert f"x: retention deleted rows dated {stamp(NOON - 100 * DAY_S)[:10]}" in node.said
+    assert (
+        f"x: retention deleted rows dated {stamp(NOON - 100 * DAY_S)[:10]}" in node.said
+    )
 
 
 def wrong_clocks_count_from_arrival(node):
@@ -260,6 +263,23 @@ def trimmed_days_keep_their_rollups(node):
     assert_newest_days(stored(node, "m"), history, 0.3, 0.6)
 
 
+def trim_works_on_a_full_disk(node):
+    """The disk has less free space than the copy of the segment needs."""
+    history = times(-300, -30)
+    run(node, 0, points("m,id=a", history))
+    used = sum(path.stat().st_size for path in node.state.rglob("*") if path.is_file())
+    (node.folder / "quota").write_bytes(bytes(used + 4096))
+    process = node.start(
+        *("--stdin", "x", "--keep-size", str(size(node) - 2000)),
+        preload=named_library("disk_quota"),
+        QRES_CLOCK=clock(NOON + DAY_S),
+        QUOTA_FILE=str(node.folder / "quota"),
+        QUOTA_ROOT=f"{node.state.resolve()}/",
+    )
+    assert node.end(process) == 0, node.said
+    assert_newest_days(stored(node, "m"), history, 0.8, 0.9)
+
+
 def interrupted_trim_counts_each_row_once(node):
     """A kill, a power cut or an error at each call that changes the stream."""
     history = times(-45, -35, 24)
@@ -311,6 +331,7 @@ CASES = (
     size_limit_undoes_no_correction,
     late_correction_does_not_renew_an_import,
     trimmed_days_keep_their_rollups,
+    trim_works_on_a_full_disk,
 )
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ Usage: test_storage_model.py BUILD SEEDS [seed_N...]. Prints TAP.
 After each step, every answer must equal that of the model, and `qres check` must
 find nothing. The same holds for each restored backup. A seed fixes the steps, but
 not the moments at which kills and concurrent maintenance take effect.
+The model cannot predict sizes, so it checks the order in which keep-size removes rows.
 """
 
 import copy
@@ -20,7 +21,7 @@ import sys
 import time
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from datetime import datetime
 from functools import partial
 from itertools import product
@@ -32,9 +33,12 @@ from harness import (
     DAY_S,
     HANG_LIMIT_S,
     INSTANT_SYNC,
+    NOON,
     NORMAL_PRIORITY,
+    clock,
     compile_library,
     main,
+    named_library,
     preload_variables,
     run_program,
     stamp,
@@ -47,10 +51,12 @@ OWNED = ("m", "n")
 SHARED = ("s", "t")  # series without a database, and a table
 TAGS = ("", "x", "y")
 START = 1706742000  # 2024-01-31T23:00:00Z
-HOURS = (START, START + 3600, START + 40 * DAY_S, START + 500 * DAY_S)
+FUTURE = NOON + 900 * DAY_S
+HOURS = (START, START + 3600, START + 40 * DAY_S, START + 500 * DAY_S, FUTURE)
+IMPORTED = range(START - 700 * DAY_S, START - 500 * DAY_S, DAY_S // 2)
 AGGREGATES = (
     "SELECT count(v), sum(v), min(v), max(v) FROM {}././ "
-    f"WHERE time >= {START - DAY_S}s AND time < {START + 502 * DAY_S}s "
+    f"WHERE time >= {IMPORTED[0] - DAY_S}s AND time < {FUTURE + DAY_S}s "
     "GROUP BY time(1d), id fill(none)"
 )
 
@@ -144,30 +150,47 @@ class World:
         self.saved = None
         self.history = []
         self.backup = node.folder / "backup"
-        self.preload = compile_library(INSTANT_SYNC + NORMAL_PRIORITY)
-        self.variables = os.environ | preload_variables(self.preload)
+        self.quota = node.folder / "quota"
+        self.preload = ":".join(
+            (
+                compile_library(INSTANT_SYNC + NORMAL_PRIORITY),
+                named_library("disk_quota"),
+            )
+        )
+        self.now = NOON
+        self.machine = {
+            "QRES_CLOCK": clock(self.now),
+            "QUOTA_FILE": str(self.quota),
+            "QUOTA_ROOT": f"{node.state.resolve()}/",
+        }
         self.start()
         for database in DATABASES:
             self.ask(database, self.creation(database))
 
-    def start(self):
+    @property
+    def variables(self):
+        return os.environ | preload_variables(self.preload) | self.machine
+
+    def start(self, *options):
         self.server = Influx(
             self.node,
             "--post",
             "t",
             "--watch-days",
             "0",
+            *options,
             preload=self.preload,
             new_session=True,
+            **self.machine,
         )
 
     def kill(self):
         os.killpg(self.server.process.pid, signal.SIGKILL)
         self.node.end(self.server.process)
 
-    def run(self, *words):
+    def run(self, *words, status=0):
         done = run_program(*words, env=self.variables, errors="replace")
-        assert done.returncode == 0, (words, done.returncode, done.stdout, done.stderr)
+        assert done.returncode == status, done
         return done.stdout
 
     def run_and_kill(self, program, *words):
@@ -238,7 +261,7 @@ class World:
     def write_points(self):
         """Full hours get rollups, and the few distinct times cause corrections."""
         draw = self.random
-        database, policy, name = place = self.draw_place((*OWNED, "s"))
+        place = self.draw_place((*OWNED, "s"))
         keys = [
             (draw.choice(TAGS), self.draw_time()) for _ in range(draw.randint(1, 6))
         ]
@@ -254,6 +277,17 @@ class World:
             )
             for key in keys
         ]
+        return self.write(place, points)
+
+    def import_points(self):
+        """Older than all other rows. A second import corrects the first."""
+        draw = self.random
+        keys = product([draw.choice(TAGS)], IMPORTED)
+        points = [(key, {"v": draw.getrandbits(40)}) for key in keys]
+        return self.write(self.draw_place((*OWNED, "s")), points)
+
+    def write(self, place, points):
+        database, policy, name = place
         self.model.write(place, points)
         self.history.append(f"  {len(points)} points to {place}")
         text = "".join(
@@ -331,31 +365,35 @@ class World:
             self.drop_series,
             self.drop_measurement,
             self.drop_namespace,
+            self.import_points,
         )
-        return self.random.choices(changes, (8, 4, 3, 2, 1, 1))[0]()
+        return self.random.choices(changes, (8, 4, 3, 2, 1, 1, 1))[0]()
 
     # ---- steps ----
 
     def change(self):
         self.draw_change()()
 
-    def post_table(self):
+    def post(self, times):
         """Table rows never merge, so their times are new."""
         rows = self.model.stream("", "", "t")
+        times = sorted(set(times) - {at for _, at in rows})
+        new = {("", at): {"v": self.random.randrange(1000)} for at in times}
+        text = "".join(f"{stamp(at)},{row['v']}\n" for (_, at), row in new.items())
+        if new:
+            response = self.server.write(
+                "time,v\n" + text,
+                "/api/v1/streams/t/samples",
+                {"Content-Type": "text/csv"},
+            )
+            assert response.status in (200, 202), response.text
+            if response.status == 202:  # not durable yet
+                self.restart()
+        rows.update(new)
+
+    def post_table(self):
         for count in (self.random.choice((3, 150)), 2):
-            times = {self.draw_time() for _ in range(count)} - {at for _, at in rows}
-            new = {("", at): {"v": self.random.randrange(1000)} for at in sorted(times)}
-            text = "".join(f"{stamp(at)},{row['v']}\n" for (_, at), row in new.items())
-            if new:
-                response = self.server.write(
-                    "time,v\n" + text,
-                    "/api/v1/streams/t/samples",
-                    {"Content-Type": "text/csv"},
-                )
-                assert response.status in (200, 202), response.text
-                if response.status == 202:  # not durable yet
-                    self.restart()
-            rows.update(new)
+            self.post(self.draw_time() for _ in range(count))
 
     def checkpoint(self):
         self.run("qresd", "--checkpoint-logs", self.node.state)
@@ -444,6 +482,100 @@ class World:
         self.model = copy.deepcopy(self.saved)
         self.start()
 
+    def lose_a_file(self):
+        """The loss is reported, and does not reach the backup."""
+        self.write_points()()
+        self.post_table()
+        self.kill()
+        state = self.node.state
+        files = sorted(state.glob("wal/?.wal"))
+        if self.random.random() < 0.7:
+            self.compact()  # removes the leftovers of the kill
+            pattern = self.random.choice(("*/series/*.qres", "t/*.qres*"))
+            files = sorted(state.glob("archive/" + pattern))
+        self.run("qres", "backup", "--state", state, self.backup)
+        self.saved = copy.deepcopy(self.model)
+        lost = self.random.choice(
+            [path for path in files if path.suffix != ".cuts" and path.stat().st_size]
+        )
+        self.history.append(f"  {lost}")
+        aside = lost.rename(self.node.folder / "lost")
+        self.run("qres", "check", "--state", state, status=1)
+        self.run("qres", "backup", "--state", state, self.backup, status=1)
+        self.check_files(self.restore(self.node.folder / "restored"))
+        if self.random.random() < 0.5:
+            aside.rename(lost)
+        else:
+            self.restore(state)
+        self.start()
+
+    def measure(self, *patterns):
+        size = 0
+        for pattern in patterns:
+            for path in self.node.state.glob(pattern):
+                with suppress(FileNotFoundError):
+                    size += path.stat().st_size * path.is_file()
+        return size
+
+    @contextmanager
+    def full_disk(self):
+        with (self.node.folder / "next-quota").open("w") as file:
+            file.truncate(self.measure("**/*"))
+        os.rename(file.name, self.quota)
+        yield
+        self.quota.unlink()
+
+    def delete_on_a_full_disk(self):
+        self.write_points()()
+        for change in (self.delete_range, self.drop_series, self.drop_measurement):
+            with self.full_disk():
+                change()()
+                difference = self.model.difference(self.ask)
+                assert not difference, difference
+
+    def apply_size_limit(self, find_limit):
+        """Runs retention on the next day. Returns the times that lost a value."""
+        self.server.stop()
+        self.now += DAY_S
+        self.machine["QRES_CLOCK"] = clock(self.now)
+        self.compact()
+        counted = ("archive/**/*.qres", "rollups/*/*.rollup")
+        limit = find_limit(self.measure(*counted))
+        self.history.append(f"  keep-size {limit} of {self.measure(*counted)}")
+        self.start("--keep-size", str(limit))
+        self.node.hear(self.server.process, "retention deleted")
+        self.restart()
+        removed = set()
+        for (database, policy, name), rows in self.model.streams.items():
+            text = f"SELECT v, w FROM {policy or 'autogen'}.{name} GROUP BY id"
+            found = {
+                (tag, at): {
+                    f: x for f, x in zip("vw", row, strict=True) if x is not None
+                }
+                for _, tag, at, *row in flatten(*self.ask(database or "a", text))
+            }
+            for key, row in found.items():
+                assert row.items() <= rows.get(key, {}).items(), (name, key, row)
+            removed |= {key[1] for key in rows if found.get(key) != rows[key]}
+            rows.clear()
+            rows.update(found)
+        return removed
+
+    def import_beyond_the_size_limit(self):
+        """The excess is a small part of the import, so only its first days go."""
+        self.import_points()()
+        self.post(at + len(self.history) for at in IMPORTED[::50])
+        excess = self.random.randrange(300, 700)
+        last_day = max(self.apply_size_limit(lambda size: size - excess)) // DAY_S
+        first = min(at for rows in self.model.streams.values() for _, at in rows)
+        assert last_day <= first // DAY_S <= IMPORTED[200] // DAY_S, (last_day, first)
+
+    def shrink_the_archive(self):
+        """It reaches corrected and future rows. No earlier value may return."""
+        self.write_points()()
+        share = self.random.uniform(0.1, 0.6)
+        assert self.apply_size_limit(lambda size: int(size * share))
+
     def play(self):
         steps = [self.change] * 6 + [self.back_up, self.kill_during_change] * 2
         steps += [
@@ -454,6 +586,9 @@ class World:
             self.kill_compaction,
             self.restart,
             self.change_after_kill,
+            self.import_beyond_the_size_limit,
+            self.delete_on_a_full_disk,
+            self.lose_a_file,
         ]
         steps = [*steps, *steps, self.lose_the_disk]
         self.random.shuffle(steps)
@@ -461,7 +596,7 @@ class World:
             self.write_points()()
         self.compact()
         assert any(path.stat().st_size for path in self.node.state.glob("rollups/*/*"))
-        for step in (self.post_table, self.back_up, *steps):
+        for step in (self.post_table, self.back_up, *steps, self.shrink_the_archive):
             self.history.append(step.__name__)
             step()
             self.check(self.node.state, self.ask)
