@@ -21,6 +21,7 @@ from typing import NamedTuple
 
 import figures
 import ingest_data
+import ingest_history
 from ingest_data import Workload
 from ingest_queries import QUERIES, describe, sorted_values, time_ms
 from ingest_servers import InfluxDB, Qres, Server, Usage, VictoriaMetrics, tree_pss
@@ -233,6 +234,18 @@ def describe_servers() -> str:
     return " and ".join(versions.stdout.splitlines())
 
 
+def report_history(options: argparse.Namespace) -> int:
+    rows = list(ingest_history.measure(options.history, options.build.resolve()))
+    page = ingest_history.PAGE.format(
+        processor=describe_processor(),
+        versions=describe_servers(),
+        table=table(ingest_history.HEADER, rows),
+    )
+    print(page)
+    (HERE / "results/history.md").write_text(page)
+    return int(options.check and any(float(row[-1]) > 2 for row in rows))
+
+
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="directory with qres and qresd")
@@ -253,6 +266,13 @@ def parse_options() -> argparse.Namespace:
         help="leave the state directories in this new directory",
     )
     parser.add_argument(
+        "--history",
+        type=Path,
+        metavar="DIR",
+        help="only query three years of data, which the first run stores in DIR, "
+        "and write bench/results/history.md",
+    )
+    parser.add_argument(
         "--check", action="store_true", help="fail if a target is missed"
     )
     return parser.parse_args()
@@ -263,12 +283,14 @@ def main() -> int:
     programs = {"VictoriaMetrics": "victoria-metrics", "InfluxDB": "influxd"}
     needed = [programs[title] for title in options.servers if title in programs]
     missing = [name for name in needed if not shutil.which(name)]
-    if "real" in options.workloads:
+    if "real" in options.workloads and not options.history:
         paths = options.data, options.data.parent / "corpus"
         missing += [str(path) for path in paths if not path.is_dir()]
     if missing:
         print(f"SKIPPED: {', '.join(missing)} not found", file=sys.stderr)
         return 77
+    if options.history:
+        return report_history(options)
     results, sections, now_s = {}, [], int(time.time())
     for name in options.workloads:
         workload = ingest_data.generate(name, options.data, options.scale, now_s)
