@@ -92,10 +92,20 @@ static int read_source(struct stream_snapshot *snapshot,
     return result;
 }
 
-/* Without fields, the keys of a segment serve as well as its rollup. */
+static bool have_key_tables(const struct series_sources *sources) {
+    for (size_t i = 0; i < sources->count; i++) {
+        if (!sources->readers[i].summary.has_key_table) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Without fields, the key table of a segment serves as well as its rollup. */
 static int read_snapshot_series(struct stream_snapshot *snapshot,
                                 struct read_plan plan) {
-    if (plan.request->fields->count == 0) {
+    if (plan.request->fields->count == 0 &&
+        have_key_tables(&snapshot->series.sources)) {
         plan.hours = NO_SPAN;
     } else if (!ns_range_is_empty(plan.hours)) {
         RETURN_IF_ERROR(

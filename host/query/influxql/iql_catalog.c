@@ -22,6 +22,7 @@ struct iql_catalog {
     bool has_log;
     struct string_array streams; /* of the snapshots */
     struct ns_range range;
+    bool is_for_keys;
     struct iql_snapshots snapshots;
 };
 
@@ -425,6 +426,7 @@ static int open_snapshots(struct iql_query *query,
                                       .log = catalog->has_log ? &catalog->log
                                                               : NULL,
                                       .cache = query->request->cache,
+                                      .is_for_keys = catalog->is_for_keys,
                                       .pins_files = i < PINNING_STREAM_MAX},
             &query->control));
     }
@@ -445,6 +447,10 @@ struct iql_snapshots iql_catalog_open(struct iql_query *query,
         !iql_check(query, query_control_check(&query->control)) ||
         streams.count == 0) {
         return (struct iql_snapshots){0};
+    }
+    if (catalog->is_for_keys != (statement->kind > IQL_SELECT)) {
+        close_snapshots(catalog);
+        catalog->is_for_keys = statement->kind > IQL_SELECT;
     }
     if (!catalog->has_log &&
         statement->streams->all.count >= WHOLE_LOG_STREAM_MIN) {

@@ -167,6 +167,9 @@ struct segment_cache {
 int segment_cache_open(struct segment_cache *cache,
                        struct segment_reader *reader, char *path,
                        enum segment_hold hold, struct fault *fault);
+/* The same with SEGMENT_CLOSED, if the cache has the file. Else no effect. */
+bool segment_cache_recall(const struct segment_cache *cache,
+                          struct segment_reader *reader, char *path);
 void segment_cache_free(struct segment_cache *cache);
 
 /* After an error, the keys cover all but `*lost_count` rows. */

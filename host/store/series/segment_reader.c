@@ -340,9 +340,9 @@ int segment_reader_keys(struct segment_reader *reader, uint64_t *lost_count,
 
 /* ---- opening ------------------------------------------------------------ */
 
-static int identify_segment(const struct segment_reader *reader,
+static int identify_segment(const char *path,
+                            const struct platform_status *facts,
                             struct qres_buffer *version) {
-    const struct platform_status *facts = &reader->file->facts;
     const uint64_t numbers[] = {facts->inode,
                                 facts->size,
                                 (uint64_t)facts->modified.seconds,
@@ -351,7 +351,7 @@ static int identify_segment(const struct segment_reader *reader,
                                 facts->changed.nanoseconds};
 
     RETURN_IF_ERROR(qres_buffer_put(version, numbers, sizeof numbers));
-    return qres_buffer_put(version, reader->path, strlen(reader->path));
+    return qres_buffer_put(version, path, strlen(path));
 }
 
 /* Damaged keys stay out, so that each query that needs them reports them. */
@@ -383,7 +383,8 @@ static int find_segment_summary(struct segment_cache *cache,
 
     RETURN_IF_ERROR(open_segment_file(reader, fault));
     if (cache != NULL) {
-        RETURN_IF_ERROR(identify_segment(reader, version));
+        RETURN_IF_ERROR(
+            identify_segment(reader->path, &reader->file->facts, version));
         number = name_table_find(&cache->versions, qres_buffer_view(version));
     }
     if (number != NAME_NONE) {
@@ -420,6 +421,29 @@ int segment_cache_open(struct segment_cache *cache,
     qres_buffer_free(&version);
     segment_reader_rest(reader);
     return end_access(reader, result, &cause, fault);
+}
+
+bool segment_cache_recall(const struct segment_cache *cache,
+                          struct segment_reader *reader, char *path) {
+    struct segment_file *file = calloc(1, sizeof *file);
+    struct qres_buffer version = {0};
+    uint32_t number = NAME_NONE;
+
+    if (cache != NULL && path != NULL && file != NULL &&
+        platform_stat(path, &file->facts) == 0 &&
+        identify_segment(path, &file->facts, &version) == QRES_OK) {
+        number = name_table_find(&cache->versions, qres_buffer_view(&version));
+    }
+    qres_buffer_free(&version);
+    if (number == NAME_NONE) {
+        free(file);
+        return false;
+    }
+    *reader = cache->entries.items[number];
+    reader->path = path;
+    reader->file = file;
+    reader->hold = SEGMENT_CLOSED;
+    return true;
 }
 
 int segment_reader_open(struct segment_reader *reader, char *path,

@@ -24,6 +24,9 @@ int series_snapshot_pin(struct series_snapshot *snapshot,
     struct segment_cache *cache =
         snapshot->cache != NULL ? &snapshot->cache->segments : NULL;
 
+    if (snapshot->is_for_keys && segment_cache_recall(cache, reader, path)) {
+        return fault->result;
+    }
     if (segment_cache_open(cache, reader, path, hold, fault) != QRES_OK) {
         segment_reader_free(reader);
     } else if (hold != SEGMENT_CLOSED) {
@@ -81,6 +84,7 @@ static int fill_snapshot(struct series_snapshot *snapshot,
     const struct logged_stream *logged;
 
     snapshot->cache = request->cache;
+    snapshot->is_for_keys = request->is_for_keys;
     if (log == NULL) {
         log = &snapshot->own_log;
         RETURN_IF_ERROR(series_log_take(

@@ -19,7 +19,7 @@
 
 /*
  * Spares later snapshots of one state directory some reading. They still list
- * and open the files, so they see the same rows as without it. Zeroed is empty.
+ * and check the files, so their rows are just as current. Zeroed is empty.
  */
 struct series_cache {
     struct segment_cache segments;
@@ -41,6 +41,7 @@ struct snapshot_request {
     const struct series_log *log; /* NULL: the snapshot reads the logs */
     bool pins_files; /* keeps the newest ones open, safe from compaction */
     struct series_cache *cache; /* outlives the snapshot; or NULL */
+    bool is_for_keys; /* no rows are read, so cached files need no pin */
 };
 
 /* Zeroed is empty. It must not move. */
@@ -56,6 +57,7 @@ struct series_snapshot {
     uint64_t gap_count; /* of sequences between the segments and the log */
 
     struct series_cache *cache;
+    bool is_for_keys;
     struct series_log own_log;
     struct logged_rows logged;
     unsigned pins_left;
