@@ -383,7 +383,10 @@ static void close_snapshots(struct iql_catalog *catalog) {
     string_array_free(&catalog->streams);
 }
 
-/* A database's own rows correct those of the shared stream. */
+/*
+ * A database's own rows correct those of a shared stream that existed before
+ * them, and therefore has the plain name.
+ */
 static void prefer_owned_stream(struct iql_query *query) {
     struct iql_catalog *catalog = query->catalog;
     const char *database = choose_given(query->request->database, NULL);
@@ -400,7 +403,8 @@ static void prefer_owned_stream(struct iql_query *query) {
         catalog->snapshots.items[i].is_preferred =
             stream_owner_read(query->request->state, catalog->streams.items[i],
                               &owner, &(struct fault){0}) != QRES_OK ||
-            owner.database[0] != '\0';
+            owner.database[0] != '\0' ||
+            strchr(catalog->streams.items[i], '@') != NULL;
     }
 }
 
