@@ -194,6 +194,8 @@ const struct state_entry state_table[] = {
      .contents = "Forecast weights from the swarm"},
 
     /* Removing these could make a node sign twice or exceed its budget. */
+    {"swarm/revoked/*", SYNC_ALWAYS, COPY_FIRST, &summed_file_kind,
+     .contents = "An installed revocation"},
     {"swarm/*/spoken.[01]", SYNC_ALWAYS, COPY_FIRST, &updates_file_kind,
      .contents = "The latest updates that a swarm node has signed"},
     {"swarm/*/*.[01]", SYNC_ALWAYS, COPY_FIRST, &patterned_file_kind,
