@@ -108,6 +108,9 @@ def lost_day_file_beside_a_tail(node):
     day.unlink()
     assert reported(node.state) == {day.name}
     assert day.name in back_up(node, status=1)
+    run_on(node, 0, "--stdin", "x", text="time,v\n" + rows)
+    assert day.exists() and check(node.state) == [("lost", day.name)]
+    assert day.name in back_up(node, status=1)
     assert check(node.state, "--repair", "--accept-loss") == []
 
 
@@ -201,7 +204,8 @@ def garbage_is_noticed_in_every_durable_kind(node):
         "rollups/*/*.rollup": f"rollups/x/{rows}_00000000_20250601.rollup",
     }
     names = {
-        examples.get(entry.path, entry.path.replace("*", "x").replace("[01]", "0")): entry
+        examples.get(entry.path, entry.path).replace("*", "x").replace("[01]", "0"):
+        entry
         for entry in STATE_TABLE
         if entry.is_checked or (entry.sync == "ALWAYS" and entry.path not in unread)
     }
@@ -222,9 +226,9 @@ def fixture_rejects_an_unlisted_file(node):
     try:
         with Node(node.folder) as inner:
             assert inner.record("v\n1\n") == 0
-            inner.qres("query", "--state", "state", "x", "-o", "state/archive/x/new.csv")
+            inner.qres("query", "--state", "state", "x", "-o", "state/archive/x/new")
     except AssertionError as error:
-        assert "['archive/x/new.csv']" in str(error), error
+        assert "['archive/x/new']" in str(error), error
     else:
         raise AssertionError("the file was accepted")
 

@@ -159,8 +159,8 @@ void expected_add(enum expected_kind kind, const char *path) {
     }
     (void)platform_close(witness.fd);
     /* Retention deletes rollups without a lock. */
-    if (!platform_exists(path)) {
-        (void)expected_remove(kind, path);
+    if (!platform_exists(path) && platform_unlink(witness.path) == 0) {
+        (void)folder_sync(witness.path);
     }
 }
 

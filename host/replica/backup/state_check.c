@@ -158,10 +158,9 @@ static void examine_sources(struct state_check *check,
     for (size_t i = 0; i < catalog->files.count; i++) {
         const struct catalog_file *file = &catalog->files.items[i];
 
-        if (catalog_is_segment(file)) {
-            (void)examine_path(check, catalog->stream, file->path);
-        } else if (examine_path(check, catalog->stream,
-                                STATE_PATH("%s-tail", file->path))) {
+        if (catalog_is_segment(file) ||
+            examine_path(check, catalog->stream,
+                         STATE_PATH("%s-tail", file->path))) {
             (void)examine_path(check, catalog->stream, file->path);
         }
     }

@@ -109,8 +109,10 @@ int archive_code(const char *path, int tail, uint64_t size, const char *names,
     struct row_text text;
     struct qres_buffer named = {0};
     bool is_new = access(path, F_OK) != 0;
-    int result = row_tail_borrow(&rows, path, tail, fault);
+    int result;
 
+    day_manifest_settle(path);
+    result = row_tail_borrow(&rows, path, tail, fault);
     if (result == QRES_OK && rows.saved != size) {
         result = fault_set(
             fault, QRES_E_DATA,
@@ -265,6 +267,7 @@ static int try_file(struct archive *archive, const char *day, unsigned number,
     }
     archive->is_begun = false;
     archive->waiting = 0;
+    day_manifest_settle(archive->path);
     result = row_tail_open(archive->tail, archive->path, fault);
     if (result == QRES_OK) {
         result = fold_recover(archive->path, archive->tail, &by_day, fault);

@@ -13,6 +13,7 @@
 #include "day_files.h"
 #include "directories.h"
 #include "file_wal.h"
+#include "store_archive_private.h"
 
 /* Cells of a group at least, where a file was coded at once: 16 MB of text. */
 #define CELLS_LEAST ((uint64_t)1 << 19)
@@ -152,6 +153,7 @@ void archive_code_left(const char *state, const char *stream,
     for (size_t i = 0; i < list.count; i++) {
         struct fault of_file = {0};
 
+        day_manifest_settle(list.paths[i]);
         (void)fold_left(list.paths[i], &of_file); /* readers know its rows */
     }
     archive_list_free(&list);
@@ -184,8 +186,10 @@ int archive_pack(const char *path, struct archive_gain *gain,
                  struct fault *fault) {
     const char *next = STATE_PATH("%s~", path);
     bool is_worth = false;
-    int result = fold_left(path, fault);
+    int result;
 
+    day_manifest_settle(path);
+    result = fold_left(path, fault);
     if (result == QRES_E_IO) {
         *fault = (struct fault){0}; /* a recorder has it: another time */
     } else if (result == QRES_OK && access(path, F_OK) == 0 &&

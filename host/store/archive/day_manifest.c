@@ -143,6 +143,26 @@ void day_manifest_add(const char *path) {
     }
 }
 
+void day_manifest_settle(const char *path) {
+    char *state = STATE_PATH("%s", path);
+    const char *stream = split_day_path(state);
+    const char *name = platform_base_name(path);
+    struct string_array missing = {0};
+
+    if (stream != NULL && is_day_missing(path) &&
+        day_manifest_missing(state, stream, archive_day_number(name),
+                             archive_day_number(name), &missing) == QRES_OK &&
+        lists_day(&missing, name)) {
+        (void)damage_record(
+            state,
+            damage_report_make(
+                DAMAGE_LOST, path + strlen(state) + 1,
+                "the file was missing, and has been started again"),
+            &(struct fault){0});
+    }
+    string_array_free(&missing);
+}
+
 int day_manifest_unlink(const char *path) {
     char *state = STATE_PATH("%s", path);
     const char *stream = split_day_path(state);
