@@ -33,7 +33,10 @@ SETUP = {
                      "else echo 'no qresd' >&2; exit 1; fi",
     "qres backup": "mkdir -p data/archive",
     "qres check": "mkdir -p data/archive",
-    "qres restore": "mkdir -p data/archive; qres backup --state data copy",
+    "qres restore": "mkdir -p data/archive/oven; "
+                    r"printf 'time,t\n2016-02-01T00:00:00Z,1\n' >oven.csv; "
+                    "qres compress oven.csv -o data/archive/oven/2016-02-01.qres; "
+                    "qres backup --state data copy",
     "qres cert": "qres swarm init greenhouse --nodes 8",
     "qresd": "cp day1.csv oven.csv; "
              r"printf '[stream oven]\nfollow = oven.csv\n' >qresd.ini",
