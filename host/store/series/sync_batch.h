@@ -1,8 +1,8 @@
 /*
  * sync_batch.h: makes the changes to many files durable with one sync.
  *
- * Module: store/series. It syncs a whole file system, which writes each block of
- * metadata once, but also waits for the unsynced data of other programs.
+ * Module: store/series. It syncs a whole file system, which writes each block
+ * of metadata once, but also waits for the unsynced data of other programs.
  */
 #ifndef QRES_HOST_SYNC_BATCH_H
 #define QRES_HOST_SYNC_BATCH_H
