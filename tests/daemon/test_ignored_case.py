@@ -10,6 +10,7 @@ import shutil
 import signal
 import sys
 
+from forward_peers import Mock, forward
 from harness import main, named_library, preload_variables, run_program
 from influx_recorder import Influx, column
 from influxql_command import QUIET, T0, values
@@ -77,6 +78,22 @@ def databases_and_policies_stay_apart(node):
     assert values(node.state, "SELECT sum(v) FROM M, m") == [[6], [4]]
 
 
+def aliases_are_forwarded_and_restored_by_name(node):
+    mock = Mock()
+    server = start(node, *forward(mock.url))
+    write(server, [f"mW v=1 {T0}", f"MW v=2 {T0}"], "db=a")
+    node.wait_for(lambda: {line[:2] for line in mock.lines} == {"mW", "MW"})
+    backup = node.folder / "backup"
+    qres("backup", "--state", node.state, backup)
+    server.stop()
+    shutil.rmtree(node.state)
+    server = start(node)
+    for name, wanted in ("MW", [2]), ("mW", [2, 1]):  # the alias changes hands
+        qres("restore", "--state", node.state, backup, name)
+        assert cells(server, "SELECT v FROM MW, mW", db="a") == wanted
+    server.stop()
+
+
 def one_namespace_deletes_only_the_typed_name(node):
     (node.state / "archive").mkdir(parents=True)
     server = start(node)
@@ -109,6 +126,7 @@ def configured_streams_keep_their_names(node):
 CASES = (
     measurements_stay_apart,
     databases_and_policies_stay_apart,
+    aliases_are_forwarded_and_restored_by_name,
     one_namespace_deletes_only_the_typed_name,
     configured_streams_keep_their_names,
 )
