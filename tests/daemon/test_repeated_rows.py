@@ -79,12 +79,14 @@ def rollups_without_timestamps_compare_totals(node):
 
 
 def a_resent_table_replaces_its_rollup(node):
-    for day, value in ((0, 1), (5, 2)):
+    """Other values at the same times can be those of another device."""
+    once, both = (150, 150, False), (300, 450, True)
+    for day, value, wanted in ((0, 1, once), (5, 1, once), (10, 2, both)):
         rows = "".join(f"{stamp(T0 + 60 * i)},{value}\n" for i in range(150))
         harness.run_at(node, T0 + day * DAY_S, "time,v\n" + rows, *QUIET)
-        assert totals(node, "x") == (150, 150 * value, False)
+        assert totals(node, "x") == wanted
         expire(node, day)
-        assert totals(node, "x") == (150, 150 * value, False)
+        assert totals(node, "x") == wanted
 
 
 def a_database_corrects_shared_rows(node):
@@ -95,6 +97,13 @@ def a_database_corrects_shared_rows(node):
         assert cells(server, "SELECT sum(v) FROM m", db="d") == [184]
         assert cells(server, "SELECT first(v) FROM m", db="d") == [2]
         assert cells(server, f"SELECT v FROM m {where}", db="e") == [1]
+        for source, database, total in (
+            ("m", "", 3),
+            ("typo..m", "d", 3),
+            ("d..m", "typo", 2),
+        ):
+            text = f"SELECT v FROM m {where}; SELECT sum(v) FROM {source} {where}"
+            assert cells(server, text, db=database) == [total], (source, database)
 
     server = Influx(node, *QUIET)
     write(server, [f"m,id=a v=1,w=5 {T0 + 60 * i}" for i in range(180)])

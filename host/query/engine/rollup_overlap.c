@@ -67,6 +67,11 @@ static bool are_times_known(const struct overlap_cell *cell) {
     return cell->counted.times.end_s != 0 && cell->later.times.end_s != 0;
 }
 
+/* Table rows never merge: those of several devices can have the same times. */
+static bool can_be_corrected(const struct overlap_cell *cell) {
+    return cell->origin.end_sequence != 0;
+}
+
 /* Such values have already replaced the counted ones that they repeat. */
 static bool arrived_before_expiry(const struct overlap_cell *cell,
                                   struct hour_origin origin) {
@@ -93,7 +98,9 @@ static void settle_cell(struct rollup_overlap *overlap,
     if (are_times_known(cell)) {
         is_new |= later->times.first_s >= counted->times.end_s ||
                   later->times.end_s <= counted->times.first_s;
-        is_repeat = !is_new && has_all_times_of(later, counted);
+        is_repeat =
+            !is_new && has_all_times_of(later, counted) &&
+            (can_be_corrected(cell) || have_same_totals(counted, later));
     } else {
         is_repeat = !is_new && have_same_totals(counted, later);
         /* Equal totals prove little if all values are equal. */
@@ -118,7 +125,7 @@ static struct hour_rollup total_of_cell(struct rollup_overlap *overlap,
                                         struct overlap_cell *cell) {
     overlap->is_doubtful |= cell->is_undecided;
     if (cell->is_undecided &&
-        !(are_times_known(cell) &&
+        !(can_be_corrected(cell) && are_times_known(cell) &&
           has_all_times_of(&cell->counted, &cell->later))) {
         hour_rollup_merge(&cell->counted, &cell->later);
     }

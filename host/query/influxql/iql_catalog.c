@@ -30,6 +30,7 @@ struct iql_streams {
     struct name_table all;
     struct name_table measurements;
     ARRAY(struct string_array) lists; /* by the number of the measurement */
+    bool lacks_database;              /* a source has no name of the catalog */
 };
 
 /* ---- databases ---------------------------------------------------------- */
@@ -227,6 +228,8 @@ static void search_source(struct stream_search *search,
     search->database = choose_given(
         source->database, iql_catalog_database(query, search->statement));
     search->policy = choose_source_policy(search, source);
+    search->statement->streams->lacks_database |=
+        database_find(search->databases, search->database) == NULL;
     (void)database_list_streams(
         search->databases, search->database, search->policy,
         pattern->kind == IQL_NAME ? pattern->name : qres_cell_of(""), &streams,
@@ -385,26 +388,23 @@ static void close_snapshots(struct iql_catalog *catalog) {
 
 /*
  * A database's own rows correct those of a shared stream that existed before
- * them, and therefore has the plain name.
+ * them, and therefore has the plain name. Outside the database, both count.
  */
-static void prefer_owned_stream(struct iql_query *query) {
+static void prefer_owned_stream(struct iql_query *query,
+                                const struct iql_streams *found) {
     struct iql_catalog *catalog = query->catalog;
-    const char *database = choose_given(query->request->database, NULL);
 
-    if (catalog->snapshots.count != 2 ||
-        (database[0] != '\0' &&
-         database_find(&catalog->databases, database) == NULL)) {
-        return;
-    }
-    for (size_t i = 0; i < 2; i++) {
+    for (size_t i = 0; catalog->snapshots.count == 2 && i < 2; i++) {
+        const char *stream = catalog->streams.items[i];
         struct stream_owner owner;
 
         /* Without its record, it could be the stream of another database. */
         catalog->snapshots.items[i].is_preferred =
-            stream_owner_read(query->request->state, catalog->streams.items[i],
-                              &owner, &(struct fault){0}) != QRES_OK ||
-            owner.database[0] != '\0' ||
-            strchr(catalog->streams.items[i], '@') != NULL;
+            !found->lacks_database &&
+            (strchr(stream, '@') != NULL ||
+             stream_owner_read(query->request->state, stream, &owner,
+                               &(struct fault){0}) != QRES_OK ||
+             owner.database[0] != '\0');
     }
 }
 
@@ -434,7 +434,6 @@ static int open_snapshots(struct iql_query *query,
                                       .pins_files = i < PINNING_STREAM_MAX},
             &query->control));
     }
-    prefer_owned_stream(query);
     return QRES_OK;
 }
 
@@ -466,7 +465,11 @@ struct iql_snapshots iql_catalog_open(struct iql_query *query,
     if (iql_is_ok(query) && !has_open_snapshots(catalog, &streams, range)) {
         (void)iql_check(query, open_snapshots(query, &streams, range));
     }
-    return iql_is_ok(query) ? catalog->snapshots : (struct iql_snapshots){0};
+    if (!iql_is_ok(query)) {
+        return (struct iql_snapshots){0};
+    }
+    prefer_owned_stream(query, statement->streams);
+    return catalog->snapshots;
 }
 
 void iql_catalog_close(struct iql_query *query) {
