@@ -144,6 +144,53 @@ def expired_hours_count_once(node):
     qres(node, "check")
 
 
+def part_of_a_lost_day_does_not_hide_the_loss(node):
+    assert node.record("time,v\n" + table_text(range(120)), *QUIET) == 0
+    qres(node, "backup")
+    next(node.state.glob("archive/x/*.qres")).unlink()
+    qres(node, "restore", "x", *span(0, 3600))
+    qres(node, "backup", status=1)
+    qres(node, "restore", "x")
+    assert len(table(node, "x")) == 120
+    qres(node, "check", "--repair", "--accept-loss")
+    qres(node, "backup")
+
+
+def part_of_a_lost_rollup_does_not_hide_the_loss(node):
+    put(node, 0, range(0, 7200, 120), 1)
+    expire(node, 0)
+    qres(node, "backup")
+    for words, status in ((), 0), (span(0, 3600), 1):
+        shutil.rmtree(node.state / "rollups/m")
+        qres(node, "restore", "m", *words)
+        qres(node, "backup", status=status)
+    qres(node, "restore", "m")
+    qres(node, "check", "--repair", "--accept-loss")
+    assert totals(node) == (60, 60, False)
+
+
+def a_restored_table_keeps_older_releases_out(node):
+    assert node.record("time,v\n" + table_text([0]), *QUIET) == 0
+    qres(node, "backup")
+    result(node.state, "DROP MEASUREMENT x")
+    guard = node.state / "wal/999999999.wal"
+    guard.unlink()
+    qres(node, "restore", "x")
+    assert guard.exists()
+
+
+def an_empty_directory_keeps_databases_apart(node):
+    server = Influx(node, *QUIET)
+    write(server, [f"a v=1 {T0}"])
+    write(server, [f"m v=2 {T0}"], "db=d")
+    server.stop()
+    qres(node, "backup")
+    shutil.rmtree(node.state)
+    node.state.mkdir()
+    qres(node, "restore", *span(0, 1))
+    assert column(node, "a", "v") + column(node, "m@d@autogen", "v") == ["1", "2"]
+
+
 def mistakes_restore_nothing(node):
     for key in "mo":
         put(node, 0, [1], key=key)
@@ -200,6 +247,10 @@ if __name__ == "__main__":
                 a_table_returns_with_its_summaries,
                 configured_streams_get_their_series,
                 expired_hours_count_once,
+                part_of_a_lost_day_does_not_hide_the_loss,
+                part_of_a_lost_rollup_does_not_hide_the_loss,
+                a_restored_table_keeps_older_releases_out,
+                an_empty_directory_keeps_databases_apart,
                 mistakes_restore_nothing,
                 *([root_writes_as_the_owner] if CAN_SWITCH_USER else []),
                 an_interrupted_restore_can_be_repeated,

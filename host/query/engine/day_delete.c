@@ -492,6 +492,7 @@ static int take_vacant_day(const struct day_deletion *work, const char *stem,
             continue;
         }
         cause = (struct fault){0};
+        day_manifest_settle(path);
         if (row_tail_open(tail, path, &cause) == QRES_OK && tail->saved == 0 &&
             access(path, F_OK) != 0 &&
             check_read_positions(work, strrchr(path, '/') + 1, &cause) ==

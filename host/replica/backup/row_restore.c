@@ -13,6 +13,7 @@
 #include "day_reader.h"
 #include "directories.h"
 #include "expected_files.h"
+#include "release_guard.h"
 #include "replica_backup_private.h"
 #include "rollup_list.h"
 #include "row_delivery.h"
@@ -113,11 +114,27 @@ static int restore_policy(const struct stream_restore *work, const char *name) {
     return work->fault->result;
 }
 
+/* An archive without a catalog would count as a single namespace. */
+static int store_new_catalog(const char *state, struct fault *fault) {
+    static const struct database_change change = {.action = DATABASES_SEPARATE};
+    struct database_catalog now;
+
+    if (database_catalog_read(&now, state, fault) == QRES_OK &&
+        now.is_separate && !now.is_stored && now.damage.result == QRES_OK) {
+        (void)database_change_apply(state, &change, fault);
+    }
+    database_catalog_free(&now);
+    return fault->result;
+}
+
 static int find_restore_target(struct stream_restore *work) {
     char measurement[STREAM_NAME_SIZE];
 
     if (work->target[0] != '\0') {
         return QRES_OK;
+    }
+    if (work->databases->is_separate) {
+        RETURN_IF_ERROR(store_new_catalog(work->all->state, work->fault));
     }
     if (work->owner.database[0] != '\0') {
         RETURN_IF_ERROR(restore_policy(work, ""));
@@ -430,6 +447,10 @@ static void unite_rollups(struct stream_restore *work, const char *saved,
     struct segment_summary outline = {0};
     struct fault *fault = work->fault;
 
+    /* Some hours of a lost rollup must not pass for all of it. */
+    if (!ns_range_is_all(work->all->range)) {
+        expected_settle(EXPECTED_ROLLUP, path);
+    }
     for (size_t i = 0; i < sources.count; i++) {
         if (segment_reader_open(&readers[i], strdup(i == 0 ? saved : path),
                                 SEGMENT_LOADED, fault) == QRES_OK) {
@@ -540,6 +561,7 @@ int row_restore_run(struct row_restore *restore, struct fault *fault) {
     struct database_catalog databases;
     const char *database;
 
+    RETURN_IF_ERROR(release_guard_place(restore->state, fault));
     (void)database_catalog_read(&databases, restore->source, fault);
     database = databases.is_separate ? restore->database : NULL;
     if (database != NULL && database_find(&databases, database) == NULL) {

@@ -13,7 +13,6 @@
 #include "day_files.h"
 #include "directories.h"
 #include "file_wal.h"
-#include "store_archive_private.h"
 
 /* Cells of a group at least, where a file was coded at once: 16 MB of text. */
 #define CELLS_LEAST ((uint64_t)1 << 19)

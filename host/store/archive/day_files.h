@@ -228,6 +228,8 @@ uint64_t day_cuts_move(const struct day_cuts *cuts, unsigned count,
  */
 int day_manifest_update(const char *state, const char *stream, bool accepts,
                         struct fault *fault);
+/* Before a day file may be created: records the loss of an earlier one. */
+void day_manifest_settle(const char *path);
 /*
  * Removes such a file on purpose, and returns as unlink(). The stream's other
  * files are unlisted until the next update, so that many removals share a sync.

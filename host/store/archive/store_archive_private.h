@@ -68,8 +68,6 @@ int day_manifest_missing(const char *state, const char *stream,
                          struct string_array *missing);
 /* Updates the manifest for a new STATE/archive/STREAM/FILE, if possible. */
 void day_manifest_add(const char *path);
-/* Before such a file may be created: records the loss of an earlier one. */
-void day_manifest_settle(const char *path);
 
 /* ==== Stream catalog (stream_catalog.c) =================================== */
 
