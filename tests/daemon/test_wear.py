@@ -8,9 +8,10 @@ import fcntl
 import shutil
 import signal
 import sys
+import time
 from urllib.parse import quote
 
-from harness import compile_library, controlled_disk, main, run_program
+from harness import DAY_S, compile_library, controlled_disk, main, run_program
 from influx_recorder import T0, Influx, column, segments
 
 EARLY = ("--acknowledge", "early", "--sync", "60m")
@@ -86,6 +87,23 @@ def readers_and_deletions_cover_early_rows(node):
     assert column(node, "m", "v") == ["1"]
     node.state = node.folder / "b"
     assert column(node, "m", "v") == ["1", "2", "3", "4"]
+
+
+def continuous_queries_cover_early_rows(node):
+    """It starts the recorder's child itself, so that no interval has to pass."""
+    server = Influx(node, *EARLY)
+    select = "SELECT sum(v) INTO total FROM m GROUP BY time(1d)"
+    for text in ("DATABASE d", f"CONTINUOUS QUERY c ON d BEGIN {select} END"):
+        assert "error" not in statement(server, "CREATE " + text)
+    metric = "\nqres_continuous_queries 1\n"
+    node.wait_for(lambda: metric in server.ask("GET", "/metrics").text)
+    due_s = (int(time.time()) // DAY_S + 2) * DAY_S
+    for value in (1, 2):
+        assert server.write(f"m,id=a v={value} {due_s - value}").status == 204
+    words = (node.state, f"{due_s}000000000", "0", "1000")
+    run_program("qresd", "--continuous-queries", *words, check=True)
+    server.stop()
+    assert column(node, "total", "sum") == ["3"]
 
 
 def forwarded_rows_are_durable_before_their_receipt(node):
@@ -260,6 +278,7 @@ CASES = (
     early_writes_share_a_sync,
     a_power_cut_keeps_the_periodic_sync,
     readers_and_deletions_cover_early_rows,
+    continuous_queries_cover_early_rows,
     forwarded_rows_are_durable_before_their_receipt,
     a_failing_disk_is_reported_and_postpones_a_reload,
     a_reload_keeps_unwritten_posts,

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "continuous_list.h"
+#include "row_delivery.h"
 #include "state_file.h"
 #include "wall_clock.h"
 
@@ -256,6 +257,8 @@ static int run_continuous_list(struct continuous_pass *pass,
                          "the clock shows %s; set the system time",
                          SHOWN_TIME(pass->request->now_ns));
     }
+    /* An interval may be computed only once, so no row of it can be late. */
+    RETURN_IF_ERROR(row_delivery_sync(state, fault));
     is_reset = continuous_list_read_runs(list, state, fault) == QRES_E_DATA;
     if (is_reset) {
         fail_pass(pass, "continue from the current time", fault);
