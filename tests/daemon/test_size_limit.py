@@ -171,6 +171,47 @@ def wrong_clocks_count_from_arrival(node):
             assert stored(node, "m", device) == times(first - lag, 4 - lag, 100), device
 
 
+def one_imported_day_spares_live_rows(node):
+    """It waits a day, in which only the wrong clock continues."""
+    old = times(-700, -699, 100)
+    run(node, 0, points("live,id=a", times(0, 1)))
+    run(node, 1, points("old,id=a", old) + points("slow,id=a", times(-800, -799)))
+    run(node, 1, points("brief,id=a", times(-900, -899)[:4]))
+    shrink(node, 2, size(node, "old"))
+    assert stored(node, "live") == times(0, 1) and stored(node, "old") == old
+    run(node, 2, points("slow,id=a", times(-799, -798)))
+    shrink(node, 3, 1)
+    assert stored(node, "live") == times(0, 1) and not segments(node, "old")
+    assert stored(node, "slow") == times(-800, -798) and segments(node, "brief")
+
+
+def import_of_short_series_loses_its_oldest_days(node):
+    trips = {day: times(day, day + 1, 240)[:20] for day in range(-200, -160)}
+    run(node, 0, points("live,id=a", times(0, 1)))
+    run(node, 1, "".join(points(f"m,id={day}", trips[day]) for day in trips))
+    for day in (2, 3):
+        shrink(node, day, size(node) / 5)
+        assert stored(node, "live") == times(0, 1)
+    history = [at for trip in trips.values() for at in trip]
+    assert_newest_days(stored(node, "m"), history, 0.5, 0.8)
+
+
+def backlog_of_a_wrong_clock_is_not_an_import(node):
+    """One device uploads every third day, and the other after an outage."""
+    history = times(-300, -100)
+    run(node, 0, points("old,id=a", history))
+    for day, first in ((0, 0), (3, 1)):
+        text = points("batch,id=a", times(day - 3002, day - 2999))
+        run(node, day, text + points("outage,id=a", times(first - 3000, day - 2999)))
+    for day in (4, 5):
+        shrink(node, day, 2000)
+        assert stored(node, "batch") == times(-3002, -2996)
+        assert stored(node, "outage") == times(-3000, -2996)
+        run(node, day, "", "--tend", "--keep-size", "1M")
+        assert len(segments(node, "batch")) == 1
+    assert_newest_days(stored(node, "old"), history, 0.5, 0.8)
+
+
 def corrected_recorder_clock_is_not_an_import(node):
     run(node, 0, points("old,id=a", times(-200, -100)))
     for day in range(-900, -896):
@@ -324,6 +365,9 @@ CASES = (
     import_spares_live_rows,
     tables_and_series_share_one_order,
     wrong_clocks_count_from_arrival,
+    one_imported_day_spares_live_rows,
+    import_of_short_series_loses_its_oldest_days,
+    backlog_of_a_wrong_clock_is_not_an_import,
     corrected_recorder_clock_is_not_an_import,
     future_rows_count_from_arrival,
     age_limits_still_count_from_arrival,

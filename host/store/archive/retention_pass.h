@@ -93,6 +93,7 @@ void retention_note(struct retention_pass *pass, const struct aged_file *file,
 struct rank_rule {
     int64_t lag;  /* days that are added to the timestamp */
     int64_t last; /* no rank is higher */
+    bool is_short_import;
 };
 
 static inline int64_t rank_of_time(int64_t time_ns) {
@@ -113,12 +114,20 @@ static inline int64_t rank_of_row(struct rank_rule rule, int64_t time_ns) {
     return rank < rule.last ? rank : rule.last;
 }
 
+enum late_cause {
+    LATE_BY_CLOCK,
+    LATE_BY_IMPORT,
+    LATE_BY_SHORT_IMPORT /* unless the next day continues it */
+};
+
 /* Late rows of one key that arrived together. */
 struct late_batch {
     struct ns_range times;
     int64_t first_arrival; /* days since 1970 */
     int64_t last_arrival;
     uint32_t previous; /* of the same key: its index plus 1, or 0 */
+    bool is_isolated;
+    enum late_cause cause;
 };
 
 /* Of one stream. Zeroed is empty. */
@@ -136,6 +145,7 @@ struct ranked_file {
     struct fault damage;
     int64_t first; /* ranks */
     int64_t last;
+    bool has_short_import;
 };
 
 /*

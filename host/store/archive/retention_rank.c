@@ -6,6 +6,7 @@
  */
 #include "store_archive_private.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "retention_pass.h"
@@ -13,10 +14,14 @@
 #include "state_file.h"
 #include "wall_clock.h"
 
-#define LATE_DAYS_MIN       2 /* a checkpoint after midnight is one day late */
-#define BATCH_GAP_NS        (32 * DAY_NS)
-#define CHECKPOINT_DELAY_NS (2 * HOUR_NS)
-#define TABLE_KEY           "table" /* the key of a series would have a = */
+#define LATE_DAYS_MIN      2 /* a checkpoint after midnight is one day late */
+#define BATCH_GAP_NS       (32 * DAY_NS)
+#define RANK_DAY_S         (DAY_NS / SERIES_SECOND_NS)
+#define CHECKPOINT_DELAY_S 7200
+#define BACKLOG_DAYS_MAX   7     /* in the first upload of a wrong clock */
+#define WHOLE_DAY_S        72000 /* a day has readings over 20 hours */
+#define SCATTERED_DAYS_MIN 8
+#define TABLE_KEY          "table" /* the key of a series would have a = */
 
 struct series_cursor *rank_cursor_open(struct segment_reader *reader,
                                        struct fault *fault) {
@@ -147,6 +152,107 @@ static bool was_redated(const struct stream_catalog *catalog,
                   F_OK) == 0;
 }
 
+/* ---- causes ------------------------------------------------------------- */
+
+static int64_t measure_batch_s(const struct late_batch *rows) {
+    return series_seconds(rows->times.last) - series_seconds(rows->times.first);
+}
+
+static bool outruns_arrivals(const struct late_batch *rows,
+                             int64_t backlog_days) {
+    int64_t days = rows->last_arrival - rows->first_arrival + 1 + backlog_days;
+
+    return measure_batch_s(rows) > days * RANK_DAY_S + CHECKPOINT_DELAY_S;
+}
+
+/* Whether both are uploads from a clock that is behind by a constant time. */
+static bool keeps_pace_with(const struct late_batch *rows,
+                            const struct late_batch *other) {
+    int64_t days = rows->last_arrival - other->last_arrival;
+    int64_t drift_s = series_seconds(rows->times.last) -
+                      series_seconds(other->times.last) - days * RANK_DAY_S;
+
+    return days != 0 && llabs(drift_s) < RANK_DAY_S &&
+           !are_within(rows->times, other->times, 0) &&
+           !outruns_arrivals(rows, llabs(days));
+}
+
+/* `latest` starts the list of the key's batches. */
+static void classify_batch(const struct late_batches *batches, uint32_t latest,
+                           struct late_batch *rows) {
+    int64_t days = rows->last_arrival - rows->first_arrival;
+    int64_t backlog_days = days < BACKLOG_DAYS_MAX ? days : BACKLOG_DAYS_MAX;
+    bool ends_late =
+        rows->last_arrival - rank_of_time(rows->times.last) >= LATE_DAYS_MIN;
+    bool is_import = outruns_arrivals(rows, ends_late ? backlog_days : 0);
+
+    /* A clock that was never set jumps back with each restart of its device. */
+    if (series_seconds(rows->times.last) < CLOCK_SET_S) {
+        return;
+    }
+    rows->is_isolated = days == 0 && !is_import;
+    for (uint32_t at = latest; at != 0 && (is_import || rows->is_isolated);) {
+        const struct late_batch *other = &batches->all.items[at - 1];
+
+        if (other != rows &&
+            are_within(rows->times, other->times, BATCH_GAP_NS)) {
+            rows->is_isolated = false;
+            is_import &= !ends_late || !keeps_pace_with(rows, other);
+        }
+        at = other->previous;
+    }
+    if (is_import) {
+        rows->cause = LATE_BY_IMPORT;
+    } else if (rows->is_isolated && measure_batch_s(rows) >= WHOLE_DAY_S) {
+        rows->cause = LATE_BY_SHORT_IMPORT;
+    }
+}
+
+/* Whether the isolated batches of a day of arrival begin on many days. */
+static bool are_scattered(const struct late_batches *batches, int64_t arrival) {
+    int64_t days[SCATTERED_DAYS_MIN];
+    size_t count = 0;
+
+    for (size_t i = 0; i < batches->all.count && count < SCATTERED_DAYS_MIN;
+         i++) {
+        const struct late_batch *rows = &batches->all.items[i];
+        size_t at = 0;
+
+        if (rows->is_isolated && rows->last_arrival == arrival) {
+            days[count] = rank_of_time(rows->times.first);
+            while (days[at] != days[count]) {
+                at++;
+            }
+            count += at == count;
+        }
+    }
+    return count == SCATTERED_DAYS_MIN;
+}
+
+static void classify_batches(struct late_batches *batches) {
+    struct late_batch *all = batches->all.items;
+    int64_t arrival = INT64_MIN;
+    bool is_history = false;
+
+    for (size_t key = 0; key < batches->latest.count; key++) {
+        uint32_t latest = batches->latest.items[key];
+
+        for (uint32_t at = latest; at != 0; at = all[at - 1].previous) {
+            classify_batch(batches, latest, &all[at - 1]);
+        }
+    }
+    /* With a tag for each trip or job, no single key shows the pace. */
+    for (size_t i = 0; i < batches->all.count; i++) {
+        if (all[i].is_isolated && all[i].last_arrival != arrival) {
+            arrival = all[i].last_arrival;
+            is_history = are_scattered(batches, arrival);
+        }
+        if (all[i].is_isolated && is_history) {
+            all[i].cause = LATE_BY_SHORT_IMPORT;
+        }
+    }
+}
+
 int late_batches_read(struct late_batches *batches,
                       const struct stream_catalog *catalog, uint32_t today) {
     *batches = (struct late_batches){.today = today};
@@ -164,6 +270,7 @@ int late_batches_read(struct late_batches *batches,
                 add_late_batch(batches, qres_cell_of(TABLE_KEY), day));
         }
     }
+    classify_batches(batches);
     return QRES_OK;
 }
 
@@ -173,33 +280,24 @@ void late_batches_free(struct late_batches *batches) {
     ARRAY_FREE(&batches->all);
 }
 
-/* A clock that was never set jumps back with each restart of its device. */
-static bool is_import(const struct late_batch *rows) {
-    int64_t last_s = series_seconds(rows->times.last);
-    int64_t span_s =
-        last_s - series_seconds(ns_add(rows->times.first, CHECKPOINT_DELAY_NS));
-
-    return last_s >= CLOCK_SET_S &&
-           span_s > (rows->last_arrival - rows->first_arrival + 1) *
-                        (DAY_NS / SERIES_SECOND_NS);
-}
-
-/* This includes earlier rows that an import may have replaced. */
-static bool is_imported(const struct late_batches *batches,
-                        struct qres_cell key, struct late_batch rows) {
+/* An import also includes the earlier rows that it may have replaced. */
+static enum late_cause find_late_cause(const struct late_batches *batches,
+                                       struct qres_cell key,
+                                       struct late_batch rows) {
     uint32_t number = name_table_find(&batches->keys, key);
     uint32_t at = number == NAME_NONE ? 0 : batches->latest.items[number];
 
     while (at != 0) {
         const struct late_batch *known = &batches->all.items[at - 1];
 
-        if (is_import(known) && known->last_arrival >= rows.first_arrival &&
+        if (known->cause != LATE_BY_CLOCK &&
+            known->last_arrival >= rows.first_arrival &&
             are_within(known->times, rows.times, 0)) {
-            return true;
+            return known->cause;
         }
         at = known->previous;
     }
-    return false;
+    return LATE_BY_CLOCK;
 }
 
 /* ---- ranks -------------------------------------------------------------- */
@@ -228,9 +326,13 @@ struct rank_rule ranked_file_rule(const struct ranked_file *file,
                                    : extent->arrival_day,
         extent);
     int64_t redated_lag = find_redated_lag(extent, rows);
-    struct rank_rule rule = {find_lag(rows), INT64_MAX};
+    struct rank_rule rule = {.lag = find_lag(rows), .last = INT64_MAX};
+    enum late_cause cause =
+        rule.lag != 0 ? find_late_cause(file->batches, key->text, rows)
+                      : LATE_BY_CLOCK;
 
-    if (rule.lag != 0 && is_imported(file->batches, key->text, rows)) {
+    if (cause != LATE_BY_CLOCK) {
+        rule.is_short_import = cause == LATE_BY_SHORT_IMPORT;
         rule.lag = 0;
     } else if (redated_lag > rule.lag) {
         rule.lag = redated_lag;
@@ -248,6 +350,7 @@ static void add_ranks(struct ranked_file *file, const struct series_key *key) {
 
     file->first = first < file->first ? first : file->first;
     file->last = last > file->last ? last : file->last;
+    file->has_short_import |= rule.is_short_import;
 }
 
 static void rank_segment(struct ranked_file *file) {

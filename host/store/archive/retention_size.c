@@ -238,7 +238,11 @@ static int cut_file(struct size_pass *work, struct aged_file *aged,
     int64_t rank = limit_cut(work, aged, work->cuts.items[work->stream]);
     struct fault own = file->damage;
 
-    if (file->first > rank) {
+    /* Yesterday's short import may still turn out to be a wrong clock. */
+    if (file->first > rank ||
+        (file->has_short_import &&
+         rank_of_day(aged->stored->extent.arrival_day) + 1 ==
+             work->recent_rank)) {
         return QRES_OK;
     }
     if (aged->stored->extent.arrival_day >= pass->recent_day) {
