@@ -304,6 +304,20 @@ def trimmed_days_keep_their_rollups(node):
     assert_newest_days(stored(node, "m"), history, 0.3, 0.6)
 
 
+def retired_series_does_not_stop_trims(node):
+    """A wrong clock on the first day does, if the hours are to be retained."""
+    history = times(-60, -30, 48)
+    text = points("m,id=a", history) + points("m,id=retired", history[:9])
+    run(node, 0, text + points("n,id=a", history) + points("n,id=slow", history[:48]))
+    run(node, 1, points("n,id=slow", history[48:96]))
+    run(node, 2, "", "--tend", *HOURS)
+    shrink(node, 2, size(node) / 4, *HOURS)
+    assert_newest_days(stored(node, "m"), history, 0.5, 0.8)
+    assert values(node.state, "SELECT count(v) FROM m") == [[len(history) + 9]]
+    assert stored(node, "n", "slow") == history[:96]
+    assert "warning: n: keep-size cannot trim" in node.said, node.said
+
+
 def trim_works_on_a_full_disk(node):
     """The disk has less free space than the copy of the segment needs."""
     history = times(-300, -30)
@@ -375,6 +389,7 @@ CASES = (
     size_limit_undoes_no_correction,
     late_correction_does_not_renew_an_import,
     trimmed_days_keep_their_rollups,
+    retired_series_does_not_stop_trims,
     trim_works_on_a_full_disk,
 )
 

@@ -77,6 +77,14 @@ static void end_size_job(struct size_limit *limit) {
              "less data",
              (unsigned long long)job->result.bytes);
     }
+    if (job->result.untrimmed[0] != '\0' && !limit->has_warned_untrimmed) {
+        news(
+            "warning: %s: keep-size cannot trim a file without losing its "
+            "hourly rollups, because its first rows may be from a wrong clock; "
+            "remove old rows with DELETE, or allow for a larger archive",
+            job->result.untrimmed);
+        limit->has_warned_untrimmed = true;
+    }
     limit->has_warned = job->result.has_recent_excess;
     limit->job = NULL;
     free(job);

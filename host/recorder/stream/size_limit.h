@@ -14,6 +14,7 @@ struct size_limit {
     uint64_t examined_size; /* of the archive before the last job; or 0 */
     bool has_started;
     bool has_warned;
+    bool has_warned_untrimmed;
 };
 
 /* For `on_removed`, on any thread. */

@@ -131,6 +131,8 @@ struct retention_result {
     size_t deleted;         /* files */
     uint64_t bytes;         /* that remain */
     bool has_recent_excess; /* today's rows keep the archive over its size */
+    /* A stream that cannot be trimmed with its hours retained; or "". */
+    char untrimmed[STREAM_NAME_SIZE];
     /* The first stream that was skipped as it cannot be listed; or "". */
     char unlisted[STREAM_NAME_SIZE];
     struct fault unlisted_fault;

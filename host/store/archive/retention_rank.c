@@ -208,8 +208,13 @@ static void classify_batch(const struct late_batches *batches, uint32_t latest,
     }
 }
 
-/* Whether the isolated batches of a day of arrival begin on many days. */
-static bool are_scattered(const struct late_batches *batches, int64_t arrival) {
+/*
+ * The times that were imported on a day. With a tag for each trip or job, no
+ * single key shows the pace, but isolated batches begin on many days.
+ */
+static struct ns_range find_imported_times(const struct late_batches *batches,
+                                           int64_t arrival) {
+    struct ns_range times = NO_SPAN;
     int64_t days[SCATTERED_DAYS_MIN];
     size_t count = 0;
 
@@ -224,15 +229,19 @@ static bool are_scattered(const struct late_batches *batches, int64_t arrival) {
                 at++;
             }
             count += at == count;
+        } else if (rows->cause == LATE_BY_IMPORT &&
+                   rows->first_arrival <= arrival &&
+                   rows->last_arrival >= arrival) {
+            times = ns_range_join(times, rows->times);
         }
     }
-    return count == SCATTERED_DAYS_MIN;
+    return count == SCATTERED_DAYS_MIN ? ALL_TIME : times;
 }
 
 static void classify_batches(struct late_batches *batches) {
     struct late_batch *all = batches->all.items;
     int64_t arrival = INT64_MIN;
-    bool is_history = false;
+    struct ns_range imported = NO_SPAN;
 
     for (size_t key = 0; key < batches->latest.count; key++) {
         uint32_t latest = batches->latest.items[key];
@@ -241,13 +250,12 @@ static void classify_batches(struct late_batches *batches) {
             classify_batch(batches, latest, &all[at - 1]);
         }
     }
-    /* With a tag for each trip or job, no single key shows the pace. */
     for (size_t i = 0; i < batches->all.count; i++) {
         if (all[i].is_isolated && all[i].last_arrival != arrival) {
             arrival = all[i].last_arrival;
-            is_history = are_scattered(batches, arrival);
+            imported = find_imported_times(batches, arrival);
         }
-        if (all[i].is_isolated && is_history) {
+        if (all[i].is_isolated && are_within(all[i].times, imported, 0)) {
             all[i].cause = LATE_BY_SHORT_IMPORT;
         }
     }

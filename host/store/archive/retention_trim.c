@@ -139,7 +139,7 @@ static int replace_by_rest(struct segment_list *list, struct ranked_file *file,
 }
 
 /* Deleting the old name also makes the rollup of the removed rows count. */
-static bool replace_by_rest_and_hours(struct segment_list *list,
+static bool replace_by_rest_and_hours(struct retention_pass *pass,
                                       struct ranked_file *file,
                                       struct segment_split *split,
                                       struct fault *fault) {
@@ -148,8 +148,13 @@ static bool replace_by_rest_and_hours(struct segment_list *list,
     struct rollup_file hours;
     int lock;
 
-    if (split->rest.first_day == aged->stored->extent.first_day ||
-        !retention_verify_rollup(aged)) {
+    if (split->rest.first_day == aged->stored->extent.first_day) {
+        const char *stream = aged->catalog->stream;
+
+        memcpy(pass->result->untrimmed, stream, strlen(stream) + 1);
+        return false;
+    }
+    if (!retention_verify_rollup(aged)) {
         return false;
     }
     lock = rollup_lock(directory, false);
@@ -159,7 +164,7 @@ static bool replace_by_rest_and_hours(struct segment_list *list,
     hours = *aged->rollup;
     hours.version = ~hours.version; /* it must never be current */
     if ((retain_removed_hours(aged, split, &hours, fault) != QRES_OK ||
-         replace_by_rest(list, file, split, fault) != QRES_OK) &&
+         replace_by_rest(&pass->locked, file, split, fault) != QRES_OK) &&
         hours.retained_day != 0) {
         (void)rollup_rename(directory, &hours, 0, &(struct fault){0});
     }
@@ -198,7 +203,7 @@ bool retention_trim(struct retention_pass *pass, struct ranked_file *file,
         split.removed.row_count != 0 && split.kept.row_count != 0 &&
         retention_may_remove(pass, aged, &split.kept.rows) &&
         (retention_needs_rollup(pass, aged)
-             ? replace_by_rest_and_hours(&pass->locked, file, &split, fault)
+             ? replace_by_rest_and_hours(pass, file, &split, fault)
              : replace_by_rest(&pass->locked, file, &split, fault) == QRES_OK);
 
     if (is_trimmed) {
