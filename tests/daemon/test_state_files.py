@@ -19,6 +19,7 @@ from test_check import STRIDE, check, count, health, spoil, write
 
 GUARD = "wal/999999999.wal"
 TAIL = "archive/x/2025-06-01.qres-tail"
+TABLE = "time,v\n" + "".join(f"{stamp(T0 + i)},{i}\n" for i in range(900))
 HARMS = {
     "removed": os.unlink,
     "emptied": lambda path: os.truncate(path, 0),
@@ -98,20 +99,46 @@ def lost_rollup(node):
     assert check(node.state) == []
 
 
-def lost_day_file_beside_a_tail(node):
+def lose_day_file(node):
     """Each run begins its tail with a header row, as for a new file."""
-    rows = "".join(f"{stamp(T0 + i)},{i}\n" for i in range(900))
-    run_on(node, 0, "--stdin", "x", text="time,v\n" + rows)
+    run_on(node, 0, "--stdin", "x", text=TABLE)
     leave_tail(node, T0 + 7200)
     back_up(node)
     day = node.state / TAIL.removesuffix("-tail")
     day.unlink()
     assert reported(node.state) == {day.name}
+    return day
+
+
+def lost_day_file_beside_a_tail(node):
+    day = lose_day_file(node)
     assert day.name in back_up(node, status=1)
-    run_on(node, 0, "--stdin", "x", text="time,v\n" + rows)
+    run_on(node, 0, "--stdin", "x", text=TABLE)
     assert day.exists() and check(node.state) == [("lost", day.name)]
     assert day.name in back_up(node, status=1)
     assert check(node.state, "--repair", "--accept-loss") == []
+
+
+def resuming_a_file_hides_no_lost_day(node):
+    """After a crash, the recorder opens the tail to count its rows."""
+    words = ("--follow", "x=log", "--sync", "10ms", *QUIET)
+    run_on(node, 0, "--stdin", "x", text=TABLE)
+    day = node.state / TAIL.removesuffix("-tail")
+    for number in range(2):
+        with (node.folder / "log").open("a") as file:
+            file.write("time,v\n" * (number == 0) + f"{stamp(T0 + 7200 + number)},1\n")
+        process = node.start(*words, QRES_CLOCK=clock(T0 + 7200))
+        node.wait_for(lambda: node.has_safe("x", 1))
+        node.crash(process)
+        if number == 0:
+            day.unlink()
+        assert reported(node.state) == {day.name}, number
+
+
+def a_deletion_hides_no_lost_day(node):
+    day = lose_day_file(node)
+    values(node.state, f"DELETE FROM x WHERE time = {T0 + 7200}s")
+    assert check(node.state) == [("lost", day.name)]
 
 
 def lost_log(node):
@@ -142,6 +169,9 @@ def lost_read_position(node):
         node.shut_down(process)
 
     follow(0)
+    # An editor's copy must not get a witness, whose name would mean a loss.
+    shutil.copy(node.state / "follow/x", node.state / "follow/x~")
+    assert node.end(node.start("--tend")) == 0
     for number, _ in enumerate(harm_in_turn(node, "follow/x"), 1):
         follow(number)
 
@@ -264,6 +294,8 @@ CASES = (
     lost_log,
     lost_tail,
     lost_day_file_beside_a_tail,
+    resuming_a_file_hides_no_lost_day,
+    a_deletion_hides_no_lost_day,
     lost_read_position,
     rollups_of_earlier_releases_are_tracked,
     other_programs_may_compress_a_tail,

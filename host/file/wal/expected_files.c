@@ -54,6 +54,7 @@ enum expected_kind expected_kind_of(const char *name) {
     unsigned kind = EXPECTED_ROLLUP;
 
     if (has_name_ends(name, "rollups/", "_0.rollup") ||
+        strstr(name, WITNESS_LOST) != NULL ||
         strcmp(name, "wal/" RELEASE_GUARD_FILE) == 0) {
         return EXPECTED_NONE;
     }
@@ -280,10 +281,17 @@ static enum witness_verdict consult_witness(struct witness *witness,
         folder_has_file(witness->fd, witness->path)) {
         verdict = WITNESS_MISSES;
     }
-    /* An earlier release may have moved the rows into the day file. */
-    if (kind == EXPECTED_TAIL && witness->has_content &&
-        witness->day_size != measure_day_of(path)) {
-        verdict = WITNESS_IS_OBSOLETE;
+    /*
+     * An earlier release may have moved the rows into the day file, or deleted
+     * both files. If only the day file is gone, the witness proves its loss.
+     */
+    if (kind == EXPECTED_TAIL && witness->has_content) {
+        uint64_t day_size = measure_day_of(path);
+
+        if (day_size != witness->day_size &&
+            (day_size != 0 || verdict == WITNESS_MISSES)) {
+            verdict = WITNESS_IS_OBSOLETE;
+        }
     }
     (void)platform_close(witness->fd);
     return verdict;

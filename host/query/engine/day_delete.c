@@ -314,6 +314,7 @@ static int cut_day_file(const struct day_deletion *work, const char *path,
         (void)fold_recover(path, tail, &day_rewrite_job, &(struct fault){0});
         return remove_day_file(path, tail, fault);
     }
+    day_manifest_settle(path);
     /* An old tail must not return beside the new file after a power cut. */
     RETURN_IF_ERROR(fold_recover(path, tail, &day_rewrite_job, fault));
     RETURN_IF_ERROR(row_tail_repair(tail, fault));
