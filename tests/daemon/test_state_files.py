@@ -4,6 +4,7 @@
 Usage: test_state_files.py BUILD [STRIDE] [CASE...]. Prints TAP.
 """
 
+import fcntl
 import os
 import random
 import shutil
@@ -288,6 +289,21 @@ def guard_stays_and_stops_older_releases(node):
     assert files(node.state) == before
 
 
+def commands_do_not_disable_an_older_recorder(node):
+    """A locked log without a guard imitates that recorder."""
+    server = Influx(node, *QUIET)
+    write(server, 0, 10)
+    node.crash(server.process)
+    (node.state / GUARD).unlink()
+    with (node.state / "wal/0.wal").open() as log:
+        fcntl.flock(log, fcntl.LOCK_EX)
+        done = command(node.state, "DROP MEASUREMENT m")
+        assert done.returncode != 0 and "restart qresd" in done.stderr, done
+        assert count(node.state) == (10, "") and not (node.state / GUARD).exists()
+    values(node.state, "DROP MEASUREMENT m")
+    assert (node.state / GUARD).exists()
+
+
 CASES = (
     interrupted_removals_are_no_loss,
     lost_rollup,
@@ -302,6 +318,7 @@ CASES = (
     garbage_is_noticed_in_every_durable_kind,
     fixture_rejects_an_unlisted_file,
     guard_stays_and_stops_older_releases,
+    commands_do_not_disable_an_older_recorder,
 )
 
 if __name__ == "__main__":

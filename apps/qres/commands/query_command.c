@@ -262,7 +262,7 @@ static int become_state_owner(void *context, struct fault *fault) {
                          "redirect the output instead of using -o");
     }
     RETURN_IF_ERROR(directory_owner_adopt(output->state, fault));
-    return release_guard_place(output->state, fault);
+    return release_guard_admit_command(output->state, fault);
 }
 
 static void on_skipped_damage(void *context, const struct fault *error,

@@ -6,6 +6,8 @@
  */
 #include "release_guard.h"
 
+#include <errno.h>
+
 #include "file_wal_private.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
@@ -52,4 +54,30 @@ int release_guard_place(const char *state, struct fault *fault) {
                                &(struct fault){0});
     }
     return release_guard_check(state, fault);
+}
+
+static int refuse_locked_log(void *context, const char *file,
+                             struct fault *fault) {
+    const char *const *state = context;
+    int fd = platform_open(SHARED_LOG_PATH(*state, file), PLATFORM_READ);
+    bool is_locked = fd >= 0 &&
+                     platform_lock(fd, PLATFORM_LOCK_TRY_SHARED) != 0 &&
+                     errno == EAGAIN;
+
+    if (fd >= 0) {
+        (void)platform_close(fd);
+    }
+    return is_locked ? fault_set(fault, QRES_E_IO,
+                                 "a recorder of an earlier release uses the "
+                                 "state directory; upgrade and restart qresd "
+                                 "first, or use the qres of that release")
+                     : QRES_OK;
+}
+
+int release_guard_admit_command(const char *state, struct fault *fault) {
+    if (read_state_version(state) < STATE_VERSION) {
+        RETURN_IF_ERROR(
+            shared_log_list(state, refuse_locked_log, &state, fault));
+    }
+    return release_guard_place(state, fault);
 }

@@ -17,5 +17,10 @@ int release_guard_check(const char *state, struct fault *fault);
  * streams. A failure to do so is no error: a full disk must not stop a delete.
  */
 int release_guard_place(const char *state, struct fault *fault);
+/*
+ * The same for a command. It returns QRES_E_IO while a recorder of an earlier
+ * release has a log open, because the guard would disable that recorder.
+ */
+int release_guard_admit_command(const char *state, struct fault *fault);
 
 #endif

@@ -561,7 +561,7 @@ int row_restore_run(struct row_restore *restore, struct fault *fault) {
     struct database_catalog databases;
     const char *database;
 
-    RETURN_IF_ERROR(release_guard_place(restore->state, fault));
+    RETURN_IF_ERROR(release_guard_admit_command(restore->state, fault));
     (void)database_catalog_read(&databases, restore->source, fault);
     database = databases.is_separate ? restore->database : NULL;
     if (database != NULL && database_find(&databases, database) == NULL) {
