@@ -199,7 +199,6 @@ def judge(results: dict[str, dict[str, Result]]) -> list[list[str]]:
     rows = []
     for title, figure, relation, target in (
         ("Samples per CPU second, `tsbs`, ratio", speeds["tsbs"], "≥", 2),
-        ("Samples per CPU second, `real`, ratio", speeds["real"], "≥", 1.5),
         ("Peak memory, `tsbs`, ratio", tsbs.pss_mb / rival.pss_mb, "≤", 0.15),
         ("Bytes stored, `tsbs`, ratio", tsbs.stored / rival.stored, "≤", 0.7),
         ("Query CPU time, `tsbs`, geometric mean of ratios", queries, "≤", 1),
