@@ -15,7 +15,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#define PAGE_SIZE 262144
+#define SCREEN_SIZE 262144
 
 static struct termios usual;
 static volatile sig_atomic_t end_signal; /* that came; 0: none */
@@ -45,11 +45,11 @@ bool screen_open(struct screen *screen) {
     if (isatty(STDOUT_FILENO) != 1 || tcgetattr(STDIN_FILENO, &usual) != 0) {
         return false;
     }
-    screen->page = malloc(PAGE_SIZE);
+    screen->page = malloc(SCREEN_SIZE);
     if (screen->page == NULL) {
         return false;
     }
-    screen->capacity = PAGE_SIZE;
+    screen->capacity = SCREEN_SIZE;
     screen->colours = getenv("NO_COLOR") == NULL;
     memset(&action, 0, sizeof action);
     action.sa_handler = end;

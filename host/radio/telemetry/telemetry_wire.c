@@ -16,7 +16,7 @@
 #include "radio_telemetry_private.h"
 #include "sample_set.h"
 
-#define LINK_MAX (1u << 20)
+#define LINK_SIZE_MAX (1u << 20)
 
 static int refuse(struct fault *fault, int result) {
     return fault_set(fault, result, "cannot process the stream: %s",
@@ -80,15 +80,16 @@ static int read_chunk_head(struct input *in, uint8_t *chunk, size_t *head,
         }
         *length |= (size_t)(chunk[*head] & 127u) << (7 * (*head - 1));
     } while (chunk[(*head)++] >= 128 && *head < 4);
-    return *length <= LINK_MAX ? QRES_OK
-                               : fault_set(fault, QRES_E_LIMIT,
-                                           "not a stream file; expected the "
-                                           "output of qres stream send");
+    return *length <= LINK_SIZE_MAX
+               ? QRES_OK
+               : fault_set(fault, QRES_E_LIMIT,
+                           "not a stream file; expected the "
+                           "output of qres stream send");
 }
 
 int telemetry_link_take(struct telemetry_link *own, struct input *in,
                         struct fault *fault) {
-    uint8_t *chunk = malloc(LINK_MAX + QRES_CHUNK_EXTRA);
+    uint8_t *chunk = malloc(LINK_SIZE_MAX + QRES_CHUNK_EXTRA);
     struct qres_chunk_view view;
     uint8_t magic[QRES_MAGIC_SIZE];
     size_t head;
@@ -113,7 +114,7 @@ int telemetry_link_take(struct telemetry_link *own, struct input *in,
     }
     if (result == QRES_OK) {
         result = qres_chunk_unpack(chunk, head + length + 4,
-                                   LINK_MAX + QRES_CHUNK_EXTRA, &view);
+                                   LINK_SIZE_MAX + QRES_CHUNK_EXTRA, &view);
         result = result != QRES_OK ? refuse(fault, result)
                  : view.type != QRES_CHUNK_STREAM
                      ? fault_set(fault, QRES_E_DATA,
