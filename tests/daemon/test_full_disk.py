@@ -80,6 +80,24 @@ def a_stopped_recorder_leaves_a_reserve(node):
     assert run_program("qres", "check", "--state", node.state).returncode == 0
 
 
+def a_missing_reserve_has_a_remedy(node):
+    server = Influx(node, *QUIET)
+    write(server, noise("m,id=a", 0, 50), "db=d")
+    server.stop()
+    shutil.rmtree(node.state / "deletes")  # as an older release leaves it
+    spare = node.state / "spare"
+    spare.write_bytes(bytes(2 << 20))
+    fill(node)
+    server = Influx(node, *QUIET)
+    fill(node)
+    for text in ("DELETE FROM m", "DROP DATABASE d"):
+        assert "free a few megabytes" in send(server, text, db="d").text
+    spare.unlink()
+    cells(server, "DROP DATABASE d")
+    assert stored_size(node) == 0
+    node.crash(server.process)
+
+
 def waiting_rows_do_not_take_the_reserve(node):
     def feed(first, end, note=""):
         rows = (f"{stamp(T0 + i)},{i},a{note}\n" for i in range(first, end))
@@ -109,6 +127,7 @@ if __name__ == "__main__":
     CASES = [
         each_statement_frees_space,
         a_stopped_recorder_leaves_a_reserve,
+        a_missing_reserve_has_a_remedy,
         waiting_rows_do_not_take_the_reserve,
     ]
     sys.exit(tap.run(CASES, NAMES, fixture=small_disk, parallel=3))

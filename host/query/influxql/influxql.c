@@ -4,6 +4,9 @@
  * Module: query/influxql.
  */
 #include "query_influxql_private.h"
+
+#include <errno.h>
+
 #include "row_delivery.h"
 #include "space_reserve.h"
 
@@ -72,6 +75,20 @@ static void warn_of_damage(void *context, const struct fault *error,
     }
 }
 
+/* Older releases left no reserve, and a full disk has no room for one. */
+static void explain_full_disk(struct fault *fault) {
+    const char *cause = platform_error_text(ENOSPC);
+
+    if (fault->result == QRES_E_IO && strstr(fault->reason, cause) != NULL) {
+        (void)snprintf(
+            fault->reason, sizeof fault->reason,
+            "%.40s, and too little is reserved for deletions; free a few "
+            "megabytes outside the state directory or enlarge the disk, and "
+            "repeat the statement",
+            cause);
+    }
+}
+
 static void run_statement(struct iql_query *query,
                           struct iql_statement *statement,
                           struct iql_output *output) {
@@ -84,13 +101,17 @@ static void run_statement(struct iql_query *query,
         iql_warn(query, "%s was skipped; it requires POST and write access",
                  statement->form->keywords);
     } else if (iql_check(query, query_control_check(&query->control))) {
+        bool uses_reserve =
+            statement->access == IQL_CHANGES && statement->kind != IQL_SELECT;
         const struct space_loan loan =
-            statement->access == IQL_CHANGES && statement->kind != IQL_SELECT
-                ? space_reserve_borrow(query->request->state)
-                : (struct space_loan){.file = -1};
+            uses_reserve ? space_reserve_borrow(query->request->state)
+                         : (struct space_loan){.file = -1};
 
         iql_run_logged(query, statement, output);
         space_reserve_return(loan);
+        if (uses_reserve) {
+            explain_full_disk(&query->control.fault);
+        }
     }
     /* The next statement sees the change, and gets its own warnings. */
     if (statement->access != IQL_READS || query->warnings.count != 0) {
