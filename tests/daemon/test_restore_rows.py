@@ -12,7 +12,7 @@ from tempfile import gettempdir
 
 from command_faults import sweep
 from forward_peers import Mock, forward
-from harness import COUNT, main, run_program, stamp
+from harness import COUNT, clock, main, run_program, stamp
 from influx_recorder import Influx, column, segments, table
 from influxql_command import QUIET, T0, result
 from test_influxql_databases import cells, send, write
@@ -61,6 +61,7 @@ def a_measurement_returns_with_logged_rows(node):
     for count in (153, 0):
         assert f"restored {count} row" in qres(node, "restore", "m", "--database", "d")
         assert dump() == before and cells(server, "SHOW DATABASES") == ["d"]
+    node.hear(server.process, "policy p on database d with duration 432000000s")
     qres(node, "restore", "m")
     assert cells(server, "SHOW MEASUREMENTS", db="e") == ["m"]
     node.crash(server.process)
@@ -134,14 +135,70 @@ def expired_hours_count_once(node):
     expire(node, 0)
     qres(node, "backup")
     result(node.state, "DROP MEASUREMENT m")
-    for words, count in ((span(3600, 7200), 60), ((), 180)):
-        qres(node, "restore", "m", *words)
-        assert totals(node) == (count, count, False)
+    for words, new, old in (span(3600, 7200), 2, 0), ((), 4, 2), ((), 0, 6):
+        report = qres(node, "restore", "m", *words)
+        assert f"{new} hourly rollup(s); 0 row(s) and {old} rollup(s) were" in report
+        assert totals(node) == (30 * (new + old), 30 * (new + old), False)
     shutil.rmtree(node.folder / "backup")
     (node.folder / "rows").rename(node.folder / "backup")
+    assert "skipped 180 row" in qres(node, "restore", "m")
+    assert totals(node) == (180, 180, False)
+    result(node.state, f"DELETE WHERE time < {T0 + 3 * 3600}s")
     qres(node, "restore", "m")
     assert totals(node) == (180, 180, False) and len(table(node, "m")) == 180
     qres(node, "check")
+
+
+def hours_that_expired_since_the_backup_stay(node):
+    seconds = [60 * i for i in range(30) if i not in (7, 8)]
+    for key in ("corrected", "grown", "cut", "dropped"):
+        put(node, 0, seconds, 1, f"m,id={key}")
+    qres(node, "backup")
+    put(node, 0, seconds, 2, "m,id=corrected")
+    put(node, 0, [3000], 1, "m,id=grown")
+    result(node.state, f"DELETE WHERE id = 'cut' AND time = {T0 + 60}s")
+    result(node.state, "DROP SERIES WHERE id = 'dropped'")
+    expire(node, 0)
+    for words, count in (span(60, 120), 1), ((), 28):
+        report = qres(node, "restore", "m", "-q", *words)
+        assert f"skipped {3 * count} row" in report and "delete the whole hour" in report
+        assert totals(node) == (84 + count, 112 + count, False)
+
+
+def expired_hours_of_a_table_stay(node):
+    text = "time,v\n" + table_text(range(120))
+    process = node.start("--stdin", "x", *QUIET, QRES_CLOCK=clock(T0 + 7200))
+    process.write(text)
+    assert node.end(process) == 0
+    qres(node, "backup")
+    result(node.state, f"DELETE WHERE time >= {T0 + 1800}s")
+    expire(node, 0)
+    assert "skipped 60 row" in qres(node, "restore", "x")
+    assert totals(node, "x") == (90, 5850, False)
+
+
+def a_saved_rollup_does_not_double_a_newer_one(node):
+    for key in ("m,id=a", "m"):
+        put(node, 0, [1, 2, 9, 3600, 7201, 7202, 7209], 1, key)
+    expire(node, 0)
+    qres(node, "backup")
+    result(node.state, "DROP MEASUREMENT m")
+    put(node, 5, [2, 7202], 100)
+    expire(node, 5)
+    assert "skipped 0 row(s) and 2 hourly" in qres(node, "restore", "m")
+    assert totals(node) == (10, 208, False)
+
+
+def late_rows_return_beside_their_rollup(node):
+    put(node, 0, [1, 2], 1)
+    expire(node, 0)
+    put(node, 5, [3], 1)
+    qres(node, "backup")
+    segments(node, "m")[0].write_text("damaged")
+    assert "check --repair" in qres(node, "restore", "m", status=4)
+    qres(node, "check", "--repair", "--accept-loss")
+    assert "skipped" not in qres(node, "restore", "m")
+    assert totals(node) == (3, 3, False)
 
 
 def part_of_a_lost_day_does_not_hide_the_loss(node):
@@ -247,6 +304,10 @@ if __name__ == "__main__":
                 a_table_returns_with_its_summaries,
                 configured_streams_get_their_series,
                 expired_hours_count_once,
+                hours_that_expired_since_the_backup_stay,
+                expired_hours_of_a_table_stay,
+                a_saved_rollup_does_not_double_a_newer_one,
+                late_rows_return_beside_their_rollup,
                 part_of_a_lost_day_does_not_hide_the_loss,
                 part_of_a_lost_rollup_does_not_hide_the_loss,
                 a_restored_table_keeps_older_releases_out,

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base_os.h"
+#include "change_notes.h"
 #include "directories.h"
 #include "options.h"
 #include "query_time.h"
@@ -116,7 +117,8 @@ static enum exit_code report_restored_rows(const struct row_restore *restore,
                                            const struct options *options) {
     struct string_array cursors = {0};
 
-    if (restore->row_count + restore->present_count + restore->hour_count ==
+    if (restore->row_count + restore->present_count + restore->hour_count +
+            restore->present_hour_count + restore->skipped_count ==
         0) {
         say("%s: no rows match; `qres query --state BACKUP` lists its streams",
             options->operands[0]);
@@ -125,10 +127,10 @@ static enum exit_code report_restored_rows(const struct row_restore *restore,
     if (!options->quiet) {
         visible_print(stderr,
                       "restored %" PRIu64 " row(s) and %" PRIu64
-                      " hourly rollup(s); %" PRIu64
-                      " row(s) were present and are unchanged\n",
+                      " hourly rollup(s); %" PRIu64 " row(s) and %" PRIu64
+                      " rollup(s) were present and are unchanged\n",
                       restore->row_count, restore->hour_count,
-                      restore->present_count);
+                      restore->present_count, restore->present_hour_count);
     }
     (void)path_match(restore->state, "forward/*/cursor", &cursors);
     if (cursors.count != 0 && restore->unmerged_count != 0) {
@@ -181,6 +183,11 @@ static enum exit_code restore_through_copy(struct backup_request request,
         return EXIT_CODE_DONE;
     }
     say("%s", fault.reason);
+    if (fault_exit_code(fault.result) == EXIT_CODE_DATA) {
+        say("if that file is damaged, run `qres check --repair --state %s` "
+            "first",
+            state);
+    }
     say("the restore is incomplete; repeating it adds no row twice");
     return fault_exit_code(fault.result);
 }
@@ -194,9 +201,14 @@ static enum exit_code restore_chosen_rows(const struct backup_request *request,
     char *copy =
         STATE_PATH("%s/qres-restore.XXXXXX",
                    scratch != NULL && *scratch == '/' ? scratch : "/tmp");
+    char origin[CHANGE_ORIGIN_SIZE];
     struct row_restore restore = {
-        state, copy, options->operand_count > 1 ? options->operands[1] : NULL,
-        .database = options->database};
+        state,
+        copy,
+        options->operand_count > 1 ? options->operands[1] : NULL,
+        .database = options->database,
+        .origin = origin,
+        .warn = say_backup_warning};
     struct fault fault = {0};
     enum exit_code code;
 
@@ -222,6 +234,7 @@ static enum exit_code restore_chosen_rows(const struct backup_request *request,
         (void)fault_system(&fault, "cannot create a directory in TMPDIR");
         return fault_say(&fault, copy);
     }
+    change_notes_origin("qres restore", origin);
     code = restore_through_copy(*request, &restore, state);
     release_tree(copy, NULL);
     return code == EXIT_CODE_DONE ? report_restored_rows(&restore, options)

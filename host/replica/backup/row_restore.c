@@ -5,20 +5,31 @@
  */
 #include "row_restore.h"
 
+#include <inttypes.h>
 #include <unistd.h>
 
+#include "change_notes.h"
 #include "databases.h"
 #include "day_copy.h"
 #include "day_files.h"
 #include "day_reader.h"
 #include "directories.h"
 #include "expected_files.h"
+#include "hour_rollup.h"
 #include "release_guard.h"
 #include "replica_backup_private.h"
 #include "rollup_list.h"
 #include "row_delivery.h"
 #include "row_time.h"
+#include "series_run.h"
 #include "series_scan.h"
+#include "wall_clock.h"
+
+/* The hours that rollups have of each key. Zeroed is empty. */
+struct key_hours {
+    struct name_table keys;
+    ARRAY(struct time_ranges) hours;
+};
 
 struct stream_restore {
     struct row_restore *all;
@@ -26,6 +37,11 @@ struct stream_restore {
     const char *stream;                       /* in the backup */
     struct stream_owner owner;
     char target[STREAM_NAME_SIZE]; /* "" until there is something to restore */
+    int rollup_lock;               /* of the target; or -1 */
+    struct key_hours expired;      /* in the target, since the backup */
+    uint64_t skipped_row_count;
+    uint64_t skipped_hour_count;
+    struct ns_range skipped; /* spans the hours of both */
     struct fault *fault;
 };
 
@@ -78,7 +94,152 @@ bool row_restore_needs(const void *restore, const char *path) {
            backup_path_is(path, "databases/*") || strchr(path, '/') == NULL;
 }
 
+/* ---- hours that have expired since the backup --------------------------- */
+
+static struct ns_range hour_around(int64_t time_ns) {
+    return ns_range_outer_hours((struct ns_range){time_ns, time_ns});
+}
+
+static int add_key_hours(struct key_hours *set, const struct series_run *run) {
+    uint32_t key = name_table_add(&set->keys, run->key);
+
+    if (key == NAME_NONE ||
+        ARRAY_PAD(&set->hours, set->keys.count) != QRES_OK) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t row = run->first; row < run->end; row++) {
+        time_ranges_add(&set->hours.items[key],
+                        hour_around(run->times_ns[row]));
+    }
+    return set->hours.items[key].lacks_memory ? QRES_E_MEMORY : QRES_OK;
+}
+
+static void read_key_hours(struct key_hours *set, const char *path,
+                           struct ns_range range, struct fault *fault) {
+    struct segment_reader reader;
+    const struct series_selection selection = {.sources = {&reader, 1, NULL},
+                                               .range = range,
+                                               .fields =
+                                                   &(struct name_table){0},
+                                               .has_sequences = true};
+    struct series_cursor *cursor = NULL;
+    const struct series_run *run;
+
+    if (segment_reader_open(&reader, strdup(path), SEGMENT_LOADED, fault) ==
+        QRES_OK) {
+        (void)series_cursor_open(&cursor, &selection, fault);
+    }
+    while ((run = series_cursor_next(cursor)) != NULL) {
+        (void)fault_code(fault, add_key_hours(set, run));
+    }
+    series_cursor_close(cursor);
+    segment_reader_free(&reader);
+}
+
+static bool has_key_hour(const struct key_hours *set, struct qres_cell key,
+                         int64_t time_ns) {
+    uint32_t number = name_table_find(&set->keys, key);
+
+    return number < set->hours.count &&
+           time_ranges_overlap(&set->hours.items[number], hour_around(time_ns));
+}
+
+static void free_key_hours(struct key_hours *set) {
+    for (size_t i = 0; i < set->hours.count; i++) {
+        time_ranges_free(&set->hours.items[i]);
+    }
+    ARRAY_FREE(&set->hours);
+    name_table_free(&set->keys);
+}
+
+/* A rollup that the backup also retains has none of the backup's other rows. */
+static void note_retained_rollup(struct stream_restore *work,
+                                 const char *path) {
+    const struct row_restore *all = work->all;
+    const char *name = strrchr(path, '/') + 1;
+
+    if (has_chosen_days(all->range, name) &&
+        access(
+            STATE_PATH(ROLLUP_DIRECTORY "/%s", all->source, work->stream, name),
+            F_OK) != 0) {
+        read_key_hours(&work->expired, path, ns_range_outer_hours(all->range),
+                       work->fault);
+    }
+}
+
+static int visit_retained_rollups(struct stream_restore *work,
+                                  const char *state, const char *stream,
+                                  void (*visit)(struct stream_restore *work,
+                                                const char *path)) {
+    struct rollup_list list;
+
+    (void)rollup_list_read(&list, state, stream, work->fault);
+    for (size_t i = 0; i < list.count && work->fault->result == QRES_OK; i++) {
+        char *path = rollup_path(list.directory, &list.files[i]);
+
+        if (path == NULL) {
+            (void)fault_memory(work->fault);
+        } else if (list.files[i].retained_day != 0) {
+            visit(work, path);
+        }
+        free(path);
+    }
+    rollup_list_free(&list);
+    return work->fault->result;
+}
+
+/* A rollup does not show which of its rows were corrected, added or deleted. */
+static bool skip_expired_hour(struct stream_restore *work, struct qres_cell key,
+                              int64_t time_ns) {
+    if (!has_key_hour(&work->expired, key, time_ns)) {
+        return false;
+    }
+    work->skipped = ns_range_join(work->skipped, hour_around(time_ns));
+    work->all->skipped_count++;
+    return true;
+}
+
+static void warn_of_skipped_hours(const struct stream_restore *work) {
+    char text[STREAM_NAME_SIZE + 512];
+
+    (void)snprintf(
+        text, sizeof text,
+        "warning: %s: skipped %" PRIu64 " row(s) and %" PRIu64
+        " hourly rollup(s) between %s and %s, because their hours have expired "
+        "into rollups that the backup lacks; to return such an hour to the "
+        "state of the backup and lose its later changes, delete the whole hour "
+        "and restore again",
+        work->target, work->skipped_row_count, work->skipped_hour_count,
+        UTC_TEXT(series_seconds(work->skipped.first), SECOND),
+        UTC_TEXT(series_seconds(work->skipped.last) + 1, SECOND));
+    work->all->warn(text);
+}
+
 /* ---- the target --------------------------------------------------------- */
+
+/* The line comes first, because the process can be killed halfway. */
+static void create_logged_policy(const struct stream_restore *work,
+                                 const struct database_change *change) {
+    const struct row_restore *all = work->all;
+    char line[1024];
+
+    (void)snprintf(line, sizeof line,
+                   "%s creates retention policy %.255s on database %.255s with "
+                   "duration %" PRId64 "s",
+                   all->origin, change->policy, change->database,
+                   series_seconds(change->duration_ns));
+    if (!change_notes_add(all->state, line)) {
+        all->warn(
+            "warning: the recorder's log will not show a new retention "
+            "policy, because the directory STATE/run is full or not writable");
+    }
+    if (database_change_apply(all->state, change, work->fault) != QRES_OK) {
+        (void)snprintf(line, sizeof line,
+                       "%s failed to create the retention policy: %s",
+                       all->origin, work->fault->reason);
+        (void)change_notes_add(all->state, line);
+    }
+}
 
 /* A missing policy gets the settings that it has in the backup. */
 static int restore_policy(const struct stream_restore *work, const char *name) {
@@ -107,7 +268,7 @@ static int restore_policy(const struct stream_restore *work, const char *name) {
 
         if (found == NULL ||
             (name[0] != '\0' && database_find_policy(found, name) == NULL)) {
-            (void)database_change_apply(work->all->state, &change, work->fault);
+            create_logged_policy(work, &change);
         }
     }
     database_catalog_free(&now);
@@ -144,6 +305,11 @@ static int find_restore_target(struct stream_restore *work) {
     RETURN_IF_ERROR(database_stream_for_write(
         work->all->state, work->owner.database, work->owner.policy,
         qres_cell_of(measurement), work->target, work->fault));
+    /* No further rows may turn into rollups until the stream is restored. */
+    work->rollup_lock = rollup_lock(
+        STATE_PATH(ROLLUP_DIRECTORY, work->all->state, work->target), true);
+    RETURN_IF_ERROR(visit_retained_rollups(work, work->all->state, work->target,
+                                           note_retained_rollup));
     return archive_make_folder(
         STATE_PATH("%s/archive/%s", work->all->state, work->target),
         work->fault);
@@ -236,6 +402,8 @@ static int deliver_missing_rows(struct stream_restore *work,
         RETURN_IF_ERROR(find_live_keys(series, row->time_ns, fault));
         if (take_present_row(&series->keys, row->key)) {
             all->present_count++;
+        } else if (skip_expired_hour(work, row->key, row->time_ns)) {
+            work->skipped_row_count++;
         } else {
             RETURN_IF_ERROR(row_delivery_put(&series->delivery, row, fault));
             all->row_count++;
@@ -264,6 +432,8 @@ static int restore_series_rows(struct stream_restore *work) {
 
 /* One of STREAM, STREAM.text and STREAM.hours. */
 struct table_restore {
+    struct stream_restore *work;
+    bool has_rollups;
     struct ns_range range;
     struct present_rows times; /* of the live rows of one day */
     struct time_ranges live_hours;
@@ -271,10 +441,6 @@ struct table_restore {
     uint64_t row_count;
     uint64_t present_count;
 };
-
-static struct ns_range hour_around(int64_t time_ns) {
-    return ns_range_outer_hours((struct ns_range){time_ns, time_ns});
-}
 
 static bool is_missing_table_row(void *context, int64_t time_ns) {
     struct table_restore *table = context;
@@ -285,6 +451,11 @@ static bool is_missing_table_row(void *context, int64_t time_ns) {
     }
     if (take_present_row(&table->times, TIME_CELL(time_ns))) {
         table->present_count++;
+        return false;
+    }
+    if (table->has_rollups &&
+        skip_expired_hour(table->work, qres_cell_of(""), time_ns)) {
+        table->work->skipped_row_count++;
         return false;
     }
     if (hour.first < table->range.first || hour.last > table->range.last ||
@@ -299,6 +470,7 @@ static bool is_missing_summary(void *context, int64_t time_ns) {
     const struct table_restore *table = context;
 
     return ns_range_has(table->range, time_ns) &&
+           !has_key_hour(&table->work->expired, qres_cell_of(""), time_ns) &&
            !time_ranges_overlap(&table->live_hours, hour_around(time_ns));
 }
 
@@ -390,9 +562,11 @@ static int restore_table_rows(struct stream_restore *work) {
     struct row_restore *all = work->all;
     struct day_copy copy = {all->state, work->target,
                             .keeps = is_missing_table_row};
-    struct table_restore rows = {.range = all->range};
-    struct table_restore text = rows;
-    struct table_restore hours = {.range = ns_range_outer_hours(all->range)};
+    struct table_restore rows = {work, .has_rollups = true,
+                                 .range = all->range};
+    struct table_restore text = {work, .range = all->range};
+    struct table_restore hours = {work,
+                                  .range = ns_range_outer_hours(all->range)};
     struct ns_range rest;
 
     restore_archive(work, &copy, "", &rows);
@@ -418,24 +592,67 @@ static int restore_table_rows(struct stream_restore *work) {
 
 /* ---- retained rollups --------------------------------------------------- */
 
-/* Returns whether any hour remains. */
-static bool trim_saved_rollup(const struct stream_restore *work,
-                              const char *path) {
-    const struct ns_range hours = ns_range_inner_hours(work->all->range);
-    struct tombstone outside[] = {
-        {.range = {INT64_MIN, ns_add(hours.first, -1)}},
-        {.range = {ns_add(hours.last, 1), INT64_MAX}}};
-    const struct tombstones both = {.pending = {outside, 2, 2}};
-    struct segment_reader reader;
-    bool is_empty = true;
+/* Returns the number of missing hours, and adds skipped ones to `unwanted`. */
+static uint64_t select_saved_hours(struct stream_restore *work,
+                                   struct qres_cell key,
+                                   const struct time_ranges *saved,
+                                   const struct key_hours *present,
+                                   struct tombstones *unwanted) {
+    struct ns_range rest = time_ranges_span(saved);
+    struct tombstone *last = NULL;
+    uint64_t count = 0;
 
+    while (!ns_range_is_empty(rest) && work->fault->result == QRES_OK) {
+        const struct ns_range hour = ns_range_take(&rest, HOUR_NS - 1, false);
+
+        if (!time_ranges_overlap(saved, hour)) {
+            continue;
+        }
+        if (has_key_hour(present, key, hour.first)) {
+            work->all->present_hour_count++;
+            continue;
+        }
+        if (!skip_expired_hour(work, key, hour.first)) {
+            last = NULL;
+            count++;
+            continue;
+        }
+        work->skipped_hour_count++;
+        if (last == NULL &&
+            ARRAY_PUSH(&unwanted->pending, (struct tombstone){.range = hour}) ==
+                QRES_OK) {
+            last = &unwanted->pending.items[unwanted->pending.count - 1];
+        }
+        if (last == NULL || name_table_add(&last->keys, key) == NAME_NONE) {
+            (void)fault_memory(work->fault);
+        } else {
+            last->range.last = hour.last;
+        }
+    }
+    return count;
+}
+
+/* It also removes the hours outside the range. Some hour must remain. */
+static int trim_saved_rollup(const struct stream_restore *work,
+                             const char *path, struct tombstones *unwanted) {
+    const struct ns_range hours = ns_range_inner_hours(work->all->range);
+    const struct tombstone before = {
+        .range = {INT64_MIN, ns_add(hours.first, -1)}};
+    const struct tombstone after = {
+        .range = {ns_add(hours.last, 1), INT64_MAX}};
+    struct segment_reader reader;
+
+    if (ARRAY_PUSH(&unwanted->pending, before) != QRES_OK ||
+        ARRAY_PUSH(&unwanted->pending, after) != QRES_OK) {
+        return fault_memory(work->fault);
+    }
     if (segment_reader_open(&reader, strdup(path), SEGMENT_LOADED,
                             work->fault) == QRES_OK) {
-        reader.tombstones = &both;
-        (void)segment_purge(&reader, &is_empty, work->fault);
+        reader.tombstones = unwanted;
+        (void)segment_purge(&reader, &(bool){false}, work->fault);
     }
     segment_reader_free(&reader);
-    return !is_empty && work->fault->result == QRES_OK;
+    return work->fault->result;
 }
 
 /* Two versions of a rollup differ only in the hours that were deleted. */
@@ -447,10 +664,6 @@ static void unite_rollups(struct stream_restore *work, const char *saved,
     struct segment_summary outline = {0};
     struct fault *fault = work->fault;
 
-    /* Some hours of a lost rollup must not pass for all of it. */
-    if (!ns_range_is_all(work->all->range)) {
-        expected_settle(EXPECTED_ROLLUP, path);
-    }
     for (size_t i = 0; i < sources.count; i++) {
         if (segment_reader_open(&readers[i], strdup(i == 0 ? saved : path),
                                 SEGMENT_LOADED, fault) == QRES_OK) {
@@ -462,48 +675,67 @@ static void unite_rollups(struct stream_restore *work, const char *saved,
         segment_write_file(path, &sources, &outline, &(uint64_t){0}, fault) ==
             QRES_OK) {
         expected_add(EXPECTED_ROLLUP, path);
-        work->all->hour_count += readers[0].summary.row_count;
     }
     summary_free(&outline);
     segment_reader_free(&readers[0]);
     segment_reader_free(&readers[1]);
 }
 
-static int restore_rollup(struct stream_restore *work, const char *saved) {
+static int prepare_target_rollups(struct stream_restore *work) {
     char directory[STATE_PATH_SIZE];
-    int lock;
 
     RETURN_IF_ERROR(find_restore_target(work));
     RETURN_IF_ERROR(folder_make_path(
         state_path(directory, ROLLUP_DIRECTORY, work->all->state, work->target),
         2, work->fault));
-    lock = rollup_lock(directory, true);
-    if (lock < 0) {
-        return fault_system(work->fault, "cannot lock the rollups");
+    if (work->rollup_lock < 0) {
+        work->rollup_lock = rollup_lock(directory, true);
     }
-    unite_rollups(work, saved,
-                  STATE_PATH("%s%s", directory, strrchr(saved, '/')));
-    (void)close(lock);
-    return work->fault->result;
+    return work->rollup_lock < 0
+               ? fault_system(work->fault, "cannot lock the rollups")
+               : QRES_OK;
 }
 
-static int restore_expired_hours(struct stream_restore *work) {
-    struct rollup_list saved;
+static void add_missing_hours(struct stream_restore *work, const char *source,
+                              const struct key_hours *saved) {
+    const char *path = STATE_PATH(ROLLUP_DIRECTORY "%s", work->all->state,
+                                  work->target, strrchr(source, '/'));
+    struct key_hours present = {0};
+    struct tombstones unwanted = {0};
+    uint64_t count = 0;
 
-    (void)rollup_list_read(&saved, work->all->source, work->stream,
-                           work->fault);
-    for (size_t i = 0; i < saved.count && work->fault->result == QRES_OK; i++) {
-        char *path = rollup_path(saved.directory, &saved.files[i]);
-
-        if (path == NULL) {
-            (void)fault_memory(work->fault);
-        } else if (trim_saved_rollup(work, path)) {
-            (void)restore_rollup(work, path);
-        }
-        free(path);
+    if (access(path, F_OK) == 0) {
+        read_key_hours(&present, path, ALL_TIME, work->fault);
     }
-    rollup_list_free(&saved);
-    return work->fault->result;
+    for (uint32_t i = 0; i < saved->hours.count; i++) {
+        count +=
+            select_saved_hours(work, name_table_at(&saved->keys, i),
+                               &saved->hours.items[i], &present, &unwanted);
+    }
+    /* Some hours of a lost rollup must not pass for all of it. */
+    if (count != 0 &&
+        (unwanted.pending.count != 0 || !ns_range_is_all(work->all->range))) {
+        expected_settle(EXPECTED_ROLLUP, path);
+    }
+    if (count != 0 && work->fault->result == QRES_OK &&
+        trim_saved_rollup(work, source, &unwanted) == QRES_OK) {
+        unite_rollups(work, source, path);
+        work->all->hour_count += count;
+    }
+    tombstones_free(&unwanted);
+    free_key_hours(&present);
+}
+
+static void restore_rollup(struct stream_restore *work, const char *source) {
+    struct key_hours saved = {0};
+
+    read_key_hours(&saved, source, ns_range_inner_hours(work->all->range),
+                   work->fault);
+    if (saved.hours.count != 0 && work->fault->result == QRES_OK &&
+        prepare_target_rollups(work) == QRES_OK) {
+        add_missing_hours(work, source, &saved);
+    }
+    free_key_hours(&saved);
 }
 
 /* ---- streams ------------------------------------------------------------ */
@@ -518,10 +750,20 @@ static int restore_stream(struct stream_restore *work) {
         return lock;
     }
     if (row_delivery_sync(state, work->fault) == QRES_OK &&
+        rollup_recover(work->all->source, work->stream, work->fault) ==
+            QRES_OK &&
         restore_series_rows(work) == QRES_OK &&
         restore_table_rows(work) == QRES_OK) {
-        (void)restore_expired_hours(work);
+        (void)visit_retained_rollups(work, work->all->source, work->stream,
+                                     restore_rollup);
     }
+    if (!ns_range_is_empty(work->skipped)) {
+        warn_of_skipped_hours(work);
+    }
+    if (work->rollup_lock >= 0) {
+        (void)close(work->rollup_lock);
+    }
+    free_key_hours(&work->expired);
     (void)close(lock);
     return work->fault->result;
 }
@@ -538,8 +780,9 @@ static size_t restore_streams_of(struct row_restore *restore,
     while (fault->result == QRES_OK &&
            (stream = dir_list_next(&streams)) != NULL) {
         struct fault cause = {0};
-        struct stream_restore work = {restore, databases, stream,
-                                      .fault = &cause};
+        struct stream_restore work = {
+            restore,           databases,          stream,
+            .rollup_lock = -1, .skipped = NO_SPAN, .fault = &cause};
 
         if (!stream_name_is_internal(stream) &&
             stream_owner_read(restore->source, stream, &work.owner, &cause) ==

@@ -15,12 +15,16 @@ struct row_restore {
     const char *measurement; /* NULL: all */
     const char *database;    /* NULL: all */
     struct ns_range range;
+    const char *origin; /* from change_notes_origin() */
+    void (*warn)(const char *text);
 
     /* Results. */
     uint64_t row_count;
     uint64_t unmerged_count; /* of those, the rows that merge with no copy */
     uint64_t present_count;  /* rows that were not missing */
     uint64_t hour_count;     /* of retained rollups, for each set of tags */
+    uint64_t present_hour_count;
+    uint64_t skipped_count; /* rows and hours; `warn` has reported them */
 };
 
 /* Whether the copy needs a file of the backup. `restore` is such a struct. */
