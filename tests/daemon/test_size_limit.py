@@ -173,16 +173,16 @@ def wrong_clocks_count_from_arrival(node):
 
 def one_imported_day_spares_live_rows(node):
     """It waits a day, in which only the wrong clock continues."""
-    old = times(-700, -699, 100)
+    old, slow = times(-700, -699, 200), times(-800, -798, 100)
     run(node, 0, points("live,id=a", times(0, 1)))
-    run(node, 1, points("old,id=a", old) + points("slow,id=a", times(-800, -799)))
+    run(node, 1, points("old,id=a", old) + points("slow,id=a", slow[:100]))
     run(node, 1, points("brief,id=a", times(-900, -899)[:4]))
     shrink(node, 2, size(node, "old"))
     assert stored(node, "live") == times(0, 1) and stored(node, "old") == old
-    run(node, 2, points("slow,id=a", times(-799, -798)))
+    run(node, 2, points("slow,id=a", slow[100:]))
     shrink(node, 3, 1)
     assert stored(node, "live") == times(0, 1) and not segments(node, "old")
-    assert stored(node, "slow") == times(-800, -798) and segments(node, "brief")
+    assert stored(node, "slow") == slow and segments(node, "brief")
 
 
 def import_of_short_series_loses_its_oldest_days(node):
@@ -210,6 +210,50 @@ def backlog_of_a_wrong_clock_is_not_an_import(node):
         run(node, day, "", "--tend", "--keep-size", "1M")
         assert len(segments(node, "batch")) == 1
     assert_newest_days(stored(node, "old"), history, 0.5, 0.8)
+
+
+def assert_uploads_outlast_history(node, uploads):
+    """`uploads` has the days of a wrong clock that arrive on each day."""
+    starts = {"unset": -(NOON // DAY_S), "reset": -9000, "built": -900, "year": -365}
+    history = times(-400, -1, 100)
+    sent = {name: [] for name in starts}
+    run(node, 0, points("old,id=a", history))
+    for day, dates in uploads.items():
+        new = {
+            name: [at + day for n in dates for at in times(zero + n, zero + n + 1)]
+            for name, zero in starts.items()
+        }
+        run(node, day, "".join(points(f"m,id={name}", new[name]) for name in new))
+        run(node, day, csv_rows(new["reset"]))
+        run(node, day + 1, "", "--tend", "--keep-size", "1M")
+        shrink(node, day + 2, 20000)
+        for name in starts:
+            sent[name] = sorted(sent[name] + new[name])
+            assert stored(node, "m", name) == sent[name], (day, name)
+        assert sorted(stored(node, "x")) == sent["reset"], day
+    assert stored(node, "old")[0] > history[0]
+
+
+def weekly_uploads_count_from_arrival(node):
+    assert_uploads_outlast_history(node, {1: range(7), 8: range(7, 14)})
+
+
+def restarted_clocks_count_from_arrival(node):
+    assert_uploads_outlast_history(node, {1: (39, 40, 0), 3: (1, 2, 0), 5: (1, 0)})
+
+
+def one_wrong_day_counts_from_arrival(node):
+    assert_uploads_outlast_history(node, {1: (0,)})
+
+
+def large_import_of_few_days_spares_live_rows(node):
+    """No measurement is large by itself."""
+    history, names = times(-704, -700, 100), "abcdefghijklmnop"
+    run(node, 0, points("live,id=a", times(0, 1)))
+    run(node, 1, "".join(points(f"{name},id=a", history) for name in names))
+    shrink(node, 2, size(node) / 10)
+    assert stored(node, "live") == times(0, 1)
+    assert stored(node, "a") == stored(node, "p") == history[100:]
 
 
 def corrected_recorder_clock_is_not_an_import(node):
@@ -382,6 +426,10 @@ CASES = (
     one_imported_day_spares_live_rows,
     import_of_short_series_loses_its_oldest_days,
     backlog_of_a_wrong_clock_is_not_an_import,
+    weekly_uploads_count_from_arrival,
+    restarted_clocks_count_from_arrival,
+    one_wrong_day_counts_from_arrival,
+    large_import_of_few_days_spares_live_rows,
     corrected_recorder_clock_is_not_an_import,
     future_rows_count_from_arrival,
     age_limits_still_count_from_arrival,

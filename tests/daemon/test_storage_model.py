@@ -564,7 +564,7 @@ class World:
     def import_beyond_the_size_limit(self):
         """The excess is a small part of the import, so only its first days go."""
         self.import_points()()
-        self.post(at + len(self.history) for at in IMPORTED[::50])
+        self.post(at + len(self.history) for at in IMPORTED[::12])  # over 32 days
         excess = self.random.randrange(300, 700)
         last_day = max(self.apply_size_limit(lambda size: size - excess)) // DAY_S
         first = min(at for rows in self.model.streams.values() for _, at in rows)

@@ -120,14 +120,24 @@ enum late_cause {
     LATE_BY_SHORT_IMPORT /* unless the next day continues it */
 };
 
+#define BATCH_DAY_WORDS 8
+
 /* Late rows of one key that arrived together. */
 struct late_batch {
     struct ns_range times;
     int64_t first_arrival; /* days since 1970 */
     int64_t last_arrival;
     uint32_t previous; /* of the same key: its index plus 1, or 0 */
-    bool is_isolated;
+    uint64_t days[BATCH_DAY_WORDS]; /* a bit for each with rows; wraps around */
+    double size;                    /* its share of the bytes of its files */
+    bool is_clock;                  /* whatever arrived with it */
     enum late_cause cause;
+};
+
+/* The batches of all streams, joined by their first arrival and their times. */
+struct late_groups {
+    uint64_t size_limit; /* keep-size */
+    ARRAY(struct late_batch) all;
 };
 
 /* Of one stream. Zeroed is empty. */
@@ -153,7 +163,8 @@ struct ranked_file {
  * and the reader in any case.
  */
 int late_batches_read(struct late_batches *batches,
-                      const struct stream_catalog *catalog, uint32_t today);
+                      const struct stream_catalog *catalog,
+                      const struct late_groups *groups, uint32_t today);
 int ranked_file_open(struct ranked_file *file, const struct aged_file *aged,
                      const struct late_batches *batches);
 struct rank_rule ranked_file_rule(const struct ranked_file *file,
@@ -161,6 +172,8 @@ struct rank_rule ranked_file_rule(const struct ranked_file *file,
 /* Over the keys and times of a segment. */
 struct series_cursor *rank_cursor_open(struct segment_reader *reader,
                                        struct fault *fault);
+int late_groups_add(struct late_groups *groups,
+                    const struct late_batches *batches);
 void late_batches_free(struct late_batches *batches);
 
 /* ==== Trimming (retention_trim.c) ========================================= */

@@ -1,8 +1,9 @@
 /*
  * retention_rank.c: distinguishes imports from the rows of wrong clocks.
  *
- * Module: store/archive. Spec: spec/recorder.md 8.1. Both have old timestamps,
- * but only those of an import advance faster than real time.
+ * Module: store/archive. Spec: spec/recorder.md 8.1. Both have old timestamps.
+ * Mistaking a clock for an import deletes its newest rows, while the opposite
+ * costs only the import's size in old rows. So an import must be long or large.
  */
 #include "store_archive_private.h"
 
@@ -11,17 +12,18 @@
 
 #include "retention_pass.h"
 #include "series_cursor.h"
+#include "series_run.h"
 #include "state_file.h"
 #include "wall_clock.h"
 
-#define LATE_DAYS_MIN      2 /* a checkpoint after midnight is one day late */
-#define BATCH_GAP_NS       (32 * DAY_NS)
-#define RANK_DAY_S         (DAY_NS / SERIES_SECOND_NS)
-#define CHECKPOINT_DELAY_S 7200
-#define BACKLOG_DAYS_MAX   7     /* in the first upload of a wrong clock */
-#define WHOLE_DAY_S        72000 /* a day has readings over 20 hours */
-#define SCATTERED_DAYS_MIN 8
-#define TABLE_KEY          "table" /* the key of a series would have a = */
+#define LATE_DAYS_MIN    2 /* a checkpoint after midnight is one day late */
+#define BATCH_GAP_NS     (32 * DAY_NS)
+#define BATCH_DAY_BITS   (INT64_C(64) * BATCH_DAY_WORDS)
+#define BACKLOG_DAYS_MAX 31      /* in one upload of a device */
+#define SHORT_DAYS_MAX   2       /* the dates in 24 hours */
+#define LARGE_DIVISOR    8       /* of keep-size */
+#define UPLOAD_RATIO_MAX 16      /* a smaller neighbour is a correction */
+#define TABLE_KEY        "table" /* the key of a series would have a = */
 
 struct series_cursor *rank_cursor_open(struct segment_reader *reader,
                                        struct fault *fault) {
@@ -78,6 +80,54 @@ static bool are_within(struct ns_range a, struct ns_range b, int64_t gap_ns) {
            b.first <= ns_add(a.last, gap_ns);
 }
 
+static void mark_batch_days(struct late_batch *rows, int64_t first,
+                            int64_t last) {
+    for (int64_t day = first; day <= last && day < first + BATCH_DAY_BITS;
+         day++) {
+        uint64_t bit = (uint64_t)day % BATCH_DAY_BITS;
+
+        rows->days[bit / 64] |= UINT64_C(1) << bit % 64;
+    }
+}
+
+/* The days with rows, less the days between the first and last arrival. */
+static int64_t count_gained_days(const struct late_batch *rows) {
+    int64_t count = 0;
+
+    for (size_t i = 0; i < BATCH_DAY_WORDS; i++) {
+        count += __builtin_popcountll(rows->days[i]);
+    }
+    return count - (rows->last_arrival - rows->first_arrival);
+}
+
+static bool is_long_batch(const struct late_batch *rows) {
+    return count_gained_days(rows) > BACKLOG_DAYS_MAX + 1;
+}
+
+/*
+ * A clock that jumps leaves days without rows. Decoding stops once the batch is
+ * long. A day file needs no cursor.
+ */
+static void read_batch_days(struct late_batch *rows, struct ns_range times,
+                            struct series_cursor *cursor) {
+    int64_t day = rank_of_time(times.first);
+    int64_t last = rank_of_time(times.last);
+    const struct series_run *run;
+
+    mark_batch_days(rows, day, day);
+    while (day + 1 < last && !is_long_batch(rows)) {
+        run = series_cursor_run(cursor);
+        if (run == NULL) {
+            return;
+        }
+        for (size_t row = run->first; row < run->end; row++) {
+            day = rank_of_time(run->times_ns[row]);
+            mark_batch_days(rows, day, day);
+        }
+    }
+    mark_batch_days(rows, day, last);
+}
+
 static bool extend_late_batch(struct late_batch *known,
                               struct late_batch rows) {
     if (known->first_arrival > rows.last_arrival ||
@@ -85,6 +135,7 @@ static bool extend_late_batch(struct late_batch *known,
         !are_within(known->times, rows.times, BATCH_GAP_NS)) {
         return false;
     }
+    known->size += rows.size;
     known->times = ns_range_join(known->times, rows.times);
     if (rows.first_arrival < known->first_arrival) {
         known->first_arrival = rows.first_arrival;
@@ -96,7 +147,8 @@ static bool extend_late_batch(struct late_batch *known,
 }
 
 static int add_late_batch(struct late_batches *batches, struct qres_cell key,
-                          struct late_batch rows) {
+                          struct late_batch rows,
+                          struct series_cursor *cursor) {
     uint32_t number;
 
     if (find_lag(rows) == 0) {
@@ -111,9 +163,11 @@ static int add_late_batch(struct late_batches *batches, struct qres_cell key,
     for (uint32_t at = rows.previous; at != 0;
          at = batches->all.items[at - 1].previous) {
         if (extend_late_batch(&batches->all.items[at - 1], rows)) {
+            read_batch_days(&batches->all.items[at - 1], rows.times, cursor);
             return QRES_OK;
         }
     }
+    read_batch_days(&rows, rows.times, cursor);
     RETURN_IF_ERROR(ARRAY_PUSH(&batches->all, rows));
     batches->latest.items[number] = (uint32_t)batches->all.count;
     return QRES_OK;
@@ -132,10 +186,13 @@ static int add_segment_batches(struct late_batches *batches,
         cursor = rank_cursor_open(&reader, &fault);
     }
     while ((key = series_cursor_key(cursor)) != NULL) {
-        const struct late_batch rows =
+        struct late_batch rows =
             describe_rows(key->times, reader.summary.oldest_day, &file->extent);
 
-        (void)fault_code(&fault, add_late_batch(batches, key->text, rows));
+        rows.size = (double)file->extent.size * (double)key->row_count /
+                    (double)reader.summary.table_row_count;
+        (void)fault_code(&fault,
+                         add_late_batch(batches, key->text, rows, cursor));
     }
     series_cursor_close(cursor);
     segment_reader_free(&reader);
@@ -154,119 +211,100 @@ static bool was_redated(const struct stream_catalog *catalog,
 
 /* ---- causes ------------------------------------------------------------- */
 
-static int64_t measure_batch_s(const struct late_batch *rows) {
-    return series_seconds(rows->times.last) - series_seconds(rows->times.first);
-}
+/*
+ * Whether the key has been arriving for as many days as the batch gained.
+ * `latest` starts the list of its batches.
+ */
+static bool batch_keeps_pace(const struct late_batches *batches,
+                             uint32_t latest, const struct late_batch *rows) {
+    int64_t gained = count_gained_days(rows);
 
-static bool outruns_arrivals(const struct late_batch *rows,
-                             int64_t backlog_days) {
-    int64_t days = rows->last_arrival - rows->first_arrival + 1 + backlog_days;
-
-    return measure_batch_s(rows) > days * RANK_DAY_S + CHECKPOINT_DELAY_S;
-}
-
-/* Whether both are uploads from a clock that is behind by a constant time. */
-static bool keeps_pace_with(const struct late_batch *rows,
-                            const struct late_batch *other) {
-    int64_t days = rows->last_arrival - other->last_arrival;
-    int64_t drift_s = series_seconds(rows->times.last) -
-                      series_seconds(other->times.last) - days * RANK_DAY_S;
-
-    return days != 0 && llabs(drift_s) < RANK_DAY_S &&
-           !are_within(rows->times, other->times, 0) &&
-           !outruns_arrivals(rows, llabs(days));
-}
-
-/* `latest` starts the list of the key's batches. */
-static void classify_batch(const struct late_batches *batches, uint32_t latest,
-                           struct late_batch *rows) {
-    int64_t days = rows->last_arrival - rows->first_arrival;
-    int64_t backlog_days = days < BACKLOG_DAYS_MAX ? days : BACKLOG_DAYS_MAX;
-    bool ends_late =
-        rows->last_arrival - rank_of_time(rows->times.last) >= LATE_DAYS_MIN;
-    bool is_import = outruns_arrivals(rows, ends_late ? backlog_days : 0);
-
-    /* A clock that was never set jumps back with each restart of its device. */
-    if (series_seconds(rows->times.last) < CLOCK_SET_S) {
-        return;
-    }
-    rows->is_isolated = days == 0 && !is_import;
-    for (uint32_t at = latest; at != 0 && (is_import || rows->is_isolated);) {
+    for (uint32_t at = latest; at != 0;) {
         const struct late_batch *other = &batches->all.items[at - 1];
+        int64_t before = rows->last_arrival - other->first_arrival;
+        int64_t after = other->last_arrival - rows->first_arrival;
+        int64_t days = before > after ? before : after;
 
-        if (other != rows &&
+        if (days != 0 && gained <= days + 1 &&
+            other->size * UPLOAD_RATIO_MAX >= rows->size &&
             are_within(rows->times, other->times, BATCH_GAP_NS)) {
-            rows->is_isolated = false;
-            is_import &= !ends_late || !keeps_pace_with(rows, other);
+            return true;
         }
         at = other->previous;
     }
-    if (is_import) {
-        rows->cause = LATE_BY_IMPORT;
-    } else if (rows->is_isolated && measure_batch_s(rows) >= WHOLE_DAY_S) {
-        rows->cause = LATE_BY_SHORT_IMPORT;
-    }
+    return false;
 }
 
-/*
- * The times that were imported on a day. With a tag for each trip or job, no
- * single key shows the pace, but isolated batches begin on many days.
- */
-static struct ns_range find_imported_times(const struct late_batches *batches,
-                                           int64_t arrival) {
-    struct ns_range times = NO_SPAN;
-    int64_t days[SCATTERED_DAYS_MIN];
-    size_t count = 0;
+static bool is_in_imported_group(const struct late_groups *groups,
+                                 const struct late_batch *rows) {
+    for (size_t i = 0; i < groups->all.count; i++) {
+        const struct late_batch *group = &groups->all.items[i];
 
-    for (size_t i = 0; i < batches->all.count && count < SCATTERED_DAYS_MIN;
-         i++) {
-        const struct late_batch *rows = &batches->all.items[i];
-        size_t at = 0;
-
-        if (rows->is_isolated && rows->last_arrival == arrival) {
-            days[count] = rank_of_time(rows->times.first);
-            while (days[at] != days[count]) {
-                at++;
-            }
-            count += at == count;
-        } else if (rows->cause == LATE_BY_IMPORT &&
-                   rows->first_arrival <= arrival &&
-                   rows->last_arrival >= arrival) {
-            times = ns_range_join(times, rows->times);
+        if (group->first_arrival == rows->first_arrival &&
+            are_within(group->times, rows->times, 0)) {
+            return group->size * LARGE_DIVISOR > (double)groups->size_limit;
         }
     }
-    return count == SCATTERED_DAYS_MIN ? ALL_TIME : times;
+    return false;
 }
 
-static void classify_batches(struct late_batches *batches) {
+static void classify_batch(const struct late_batches *batches, uint32_t latest,
+                           const struct late_groups *groups,
+                           struct late_batch *rows) {
+    bool is_long = is_long_batch(rows);
+
+    rows->is_clock = series_seconds(rows->times.last) < CLOCK_SET_S ||
+                     (!is_long && batch_keeps_pace(batches, latest, rows));
+    if (!rows->is_clock && (is_long || is_in_imported_group(groups, rows))) {
+        rows->cause = count_gained_days(rows) > SHORT_DAYS_MAX
+                          ? LATE_BY_IMPORT
+                          : LATE_BY_SHORT_IMPORT;
+    }
+}
+
+static void classify_batches(struct late_batches *batches,
+                             const struct late_groups *groups) {
     struct late_batch *all = batches->all.items;
-    int64_t arrival = INT64_MIN;
-    struct ns_range imported = NO_SPAN;
 
     for (size_t key = 0; key < batches->latest.count; key++) {
         uint32_t latest = batches->latest.items[key];
 
         for (uint32_t at = latest; at != 0; at = all[at - 1].previous) {
-            classify_batch(batches, latest, &all[at - 1]);
-        }
-    }
-    for (size_t i = 0; i < batches->all.count; i++) {
-        if (all[i].is_isolated && all[i].last_arrival != arrival) {
-            arrival = all[i].last_arrival;
-            imported = find_imported_times(batches, arrival);
-        }
-        if (all[i].is_isolated && are_within(all[i].times, imported, 0)) {
-            all[i].cause = LATE_BY_SHORT_IMPORT;
+            classify_batch(batches, latest, groups, &all[at - 1]);
         }
     }
 }
 
+int late_groups_add(struct late_groups *groups,
+                    const struct late_batches *batches) {
+    for (size_t i = 0; i < batches->all.count; i++) {
+        struct late_batch group = batches->all.items[i];
+
+        if (group.is_clock) {
+            continue;
+        }
+        /* A long batch makes its whole group an import. */
+        if (is_long_batch(&group)) {
+            group.size = (double)groups->size_limit;
+        }
+        group.last_arrival = group.first_arrival;
+        for (size_t k = groups->all.count; k-- > 0;) {
+            if (extend_late_batch(&group, groups->all.items[k])) {
+                groups->all.items[k] = groups->all.items[--groups->all.count];
+            }
+        }
+        RETURN_IF_ERROR(ARRAY_PUSH(&groups->all, group));
+    }
+    return QRES_OK;
+}
+
 int late_batches_read(struct late_batches *batches,
-                      const struct stream_catalog *catalog, uint32_t today) {
+                      const struct stream_catalog *catalog,
+                      const struct late_groups *groups, uint32_t today) {
     *batches = (struct late_batches){.today = today};
     for (size_t i = 0; i < catalog->files.count; i++) {
         const struct catalog_file *file = &catalog->files.items[i];
-        const struct late_batch day = describe_first_day(&file->extent);
+        struct late_batch day = describe_first_day(&file->extent);
 
         if (find_lag(day) == 0) {
             continue;
@@ -274,11 +312,12 @@ int late_batches_read(struct late_batches *batches,
         if (catalog_is_segment(file)) {
             RETURN_IF_ERROR(add_segment_batches(batches, file));
         } else if (!was_redated(catalog, file)) {
+            day.size = (double)file->extent.size;
             RETURN_IF_ERROR(
-                add_late_batch(batches, qres_cell_of(TABLE_KEY), day));
+                add_late_batch(batches, qres_cell_of(TABLE_KEY), day, NULL));
         }
     }
-    classify_batches(batches);
+    classify_batches(batches, groups);
     return QRES_OK;
 }
 

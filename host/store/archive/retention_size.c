@@ -32,6 +32,9 @@ struct day_saving {
 
 struct size_pass {
     struct retention_pass pass;
+    struct late_groups groups;
+    bool has_groups;
+    uint64_t grouped_size; /* of the archive when they were formed */
     int64_t recent_rank;
     int64_t last_rank; /* to be removed from any stream */
     ARRAY(struct day_saving) savings;
@@ -56,7 +59,7 @@ static int visit_ranked_files(struct size_pass *work, ranked_file_visit *visit,
     RETURN_IF_ERROR(retention_pass_list(pass, work->stream, fault));
     retention_pass_sort(pass);
     result = late_batches_read(&batches, &pass->catalogs.items[work->stream],
-                               pass->today);
+                               &work->groups, pass->today);
     for (size_t i = 0; i < pass->files.count && result == QRES_OK; i++) {
         struct aged_file *aged = &pass->files.items[i];
         struct ranked_file file;
@@ -69,6 +72,9 @@ static int visit_ranked_files(struct size_pass *work, ranked_file_visit *visit,
             result = visit(work, aged, &file);
         }
         segment_reader_free(&file.reader);
+    }
+    if (result == QRES_OK && !work->has_groups) {
+        result = late_groups_add(&work->groups, &batches);
     }
     late_batches_free(&batches);
     return result;
@@ -196,10 +202,8 @@ static int compare_savings(const void *left, const void *right) {
                : (a->stream > b->stream) - (a->stream < b->stream);
 }
 
-/* Divides the segments up to `last_rank` into days, and then updates it. */
-static int choose_cuts(struct size_pass *work, struct fault *fault) {
+static int list_savings(struct size_pass *work, struct fault *fault) {
     const struct retention_pass *pass = &work->pass;
-    uint64_t size;
 
     RETURN_IF_ERROR(
         fault_code(fault, ARRAY_PAD(&work->cuts, pass->catalogs.count)));
@@ -208,8 +212,19 @@ static int choose_cuts(struct size_pass *work, struct fault *fault) {
         work->cuts.items[work->stream] = RANK_NONE;
         RETURN_IF_ERROR(add_stream_savings(work, fault));
     }
+    return QRES_OK;
+}
+
+/* Divides the segments up to `last_rank` into days, and then updates it. */
+static int choose_cuts(struct size_pass *work, struct fault *fault) {
+    const struct retention_pass *pass = &work->pass;
+    uint64_t size;
+
+    RETURN_IF_ERROR(list_savings(work, fault));
     ARRAY_SORT(&work->savings, compare_savings);
-    size = pass->result->bytes;
+    /* Rows that arrive during the pass may be an import without a group. */
+    size = pass->result->bytes < work->grouped_size ? pass->result->bytes
+                                                    : work->grouped_size;
     work->last_rank = RANK_NONE;
     for (size_t i = 0; i < work->savings.count; i++) {
         const struct day_saving *saving = &work->savings.items[i];
@@ -324,11 +339,17 @@ int retention_fit(const char *state, const struct retention *limits,
                   struct retention_result *result, struct fault *fault) {
     struct size_pass work = {
         .pass = {.state = state, .limits = limits, .result = result},
+        .groups.size_limit = limits->bytes,
         .last_rank = RANK_NONE};
     int error = retention_pass_begin(&work.pass, fault);
 
     work.pass.is_for_size = true;
     work.recent_rank = rank_of_day(work.pass.recent_day);
+    if (error == QRES_OK) {
+        error = list_savings(&work, fault);
+        work.has_groups = true;
+        work.grouped_size = result->bytes;
+    }
     /* The first round, with whole files, limits what the second decodes. */
     for (unsigned i = 0; i < 2 && error == QRES_OK; i++) {
         error = choose_cuts(&work, fault);
@@ -339,6 +360,7 @@ int retention_fit(const char *state, const struct retention *limits,
     retention_pass_end(&work.pass);
     ARRAY_FREE(&work.savings);
     ARRAY_FREE(&work.cuts);
+    ARRAY_FREE(&work.groups.all);
     string_array_free(&work.trims);
     return fault->result;
 }
