@@ -73,7 +73,9 @@ def a_stopped_recorder_leaves_a_reserve(node):
     rows = (f"{stamp(T0 + i)},{NOISE.random()}\n" for i in range(9000))
     assert node.record("time,v\n" + "".join(rows), *QUIET) == 0
     fill(node)
-    assert result(node.state, f"DELETE WHERE time < {T0 + 7200}s") == {"statement_id": 0}
+    assert result(node.state, f"DELETE WHERE time < {T0 + 7200}s") == {
+        "statement_id": 0
+    }
     assert values(node.state, "SELECT count(v) FROM x") == [[1800]]
     assert shutil.disk_usage(node.state).free > 0
     (node.state / "filler").unlink()
@@ -119,7 +121,9 @@ def waiting_rows_do_not_take_the_reserve(node):
 if __name__ == "__main__":
     if "QRES_TEST_HAS_MOUNTS" not in os.environ:
         with tap.temporary_directory() as probe:
-            if not shutil.which("unshare") or subprocess.call([*UNSHARE, *MOUNT, probe]):
+            if not shutil.which("unshare") or subprocess.call(
+                [*UNSHARE, *MOUNT, probe]
+            ):
                 print("1..1\nok 1 # SKIP not applicable: cannot mount a file system")
                 sys.exit(0)
         os.environ["QRES_TEST_HAS_MOUNTS"] = "1"

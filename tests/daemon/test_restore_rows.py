@@ -161,7 +161,9 @@ def hours_that_expired_since_the_backup_stay(node):
     expire(node, 0)
     for words, count in (span(60, 120), 1), ((), 28):
         report = qres(node, "restore", "m", "-q", *words)
-        assert f"skipped {3 * count} row" in report and "delete the whole hour" in report
+        assert (
+            f"skipped {3 * count} row" in report and "delete the whole hour" in report
+        )
         assert totals(node) == (84 + count, 112 + count, False)
 
 
