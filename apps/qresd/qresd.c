@@ -288,6 +288,9 @@ static int run_recorder(struct recorder *recorder) {
         free(recorder->state);
         return QRESD_EXIT_IO;
     }
+    if (!recorder->is_test) {
+        state_track_files(recorder->state);
+    }
     code = record(recorder);
     recorder_close(recorder);
     /* The next start would exit successfully, and so hide a loss. */

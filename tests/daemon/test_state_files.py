@@ -187,6 +187,63 @@ def rollups_of_earlier_releases_are_tracked(node):
     assert check(node.state) == []
 
 
+def refused_until_forced(node, name):
+    before = files(node.folder / "backup")
+    for _ in range(2):
+        assert name in back_up(node, status=1)
+    assert files(node.folder / "backup") == before
+    back_up(node, "--force")
+    back_up(node)
+
+
+def the_first_start_tracks_rollups(node):
+    rollup = retain_rollup(node)
+    shutil.rmtree(node.state / "manifest")
+    run_on(node, 5, "--stdin", "x")
+    back_up(node)
+    rollup.unlink()
+    refused_until_forced(node, rollup.name)
+
+
+def rollups_lost_before_the_first_start(node):
+    rollup = retain_rollup(node)
+    shutil.rmtree(node.state / "manifest")
+    back_up(node)
+    shutil.rmtree(node.state / "rollups")
+    refused_until_forced(node, rollup.name)
+
+
+def a_restore_tracks_segments_and_day_files(node):
+    text = "".join(f"m,z=a v=1 {T0 - i * 400 * DAY_S}000000000\n" for i in range(2))
+    run_on(node, 0, "--stdin", "y", text=text)
+    run_on(node, 0, "--stdin", "x", text=TABLE)
+    back_up(node)
+    for pattern in ("m/series/*.qres", "x/*.qres"):
+        node.state = restore(node.folder)
+        lost = min(node.state.glob("archive/" + pattern))
+        lost.unlink()
+        assert lost.name in back_up(node, status=1)
+    node.state = restore(node.folder)
+    values(node.state, "DROP MEASUREMENT m; DROP MEASUREMENT x")
+    back_up(node)
+
+
+def files_lost_with_the_manifests(node):
+    rollup = retain_rollup(node)
+    back_up(node)
+    shutil.rmtree(node.state / "manifest")
+    back_up(node)  # this update discards nothing
+    server = Influx(node, *QUIET)
+    write(server, 0, 10)
+    node.crash(server.process)
+    back_up(node)
+    for lost in (node.state / "wal/0.wal", rollup):
+        shutil.rmtree(node.state / "manifest")
+        lost.unlink()
+        run_on(node, 5, "--stdin", "x")
+        refused_until_forced(node, lost.name)
+
+
 def other_programs_may_compress_a_tail(node):
     """Putting the manifests back imitates a release that does not know them."""
     leave_tail(node)
@@ -225,6 +282,7 @@ def interrupted_removals_are_no_loss(node):
 
 def garbage_is_noticed_in_every_durable_kind(node):
     unread = ("qres-backup/", "damage/files/", "forward/*/rejected.lp*", GUARD)
+    unread += ("manifest/id",)
     rows = "20250601-20250601_0-9"
     examples = {
         "wal/*.wal": "wal/0.wal",
@@ -314,6 +372,10 @@ CASES = (
     a_deletion_hides_no_lost_day,
     lost_read_position,
     rollups_of_earlier_releases_are_tracked,
+    the_first_start_tracks_rollups,
+    rollups_lost_before_the_first_start,
+    a_restore_tracks_segments_and_day_files,
+    files_lost_with_the_manifests,
     other_programs_may_compress_a_tail,
     garbage_is_noticed_in_every_durable_kind,
     fixture_rejects_an_unlisted_file,

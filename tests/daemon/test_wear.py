@@ -144,6 +144,20 @@ def a_failing_disk_is_reported_and_postpones_a_reload(node):
     assert column(node, "m", "v") == ["1", "2"]
 
 
+def a_backup_without_early_rows_fails(node):
+    server = break_disk_after_early_row(node)
+    words = ("backup", "--quiet", "--state", node.state, node.folder / "b")
+    for more in ((), ("--force",)):
+        done = node.qres(*words, *more)
+        assert done.returncode == 3 and "acknowledged rows" in done.stderr, done
+    assert node.qres("query", "--state", "b", "idle").stdout.endswith(",1\n")
+    (node.folder / "broken").unlink()
+    node.wait_for(lambda: node.qres(*words).returncode == 0)
+    server.stop()
+    node.state = node.folder / "b"
+    assert column(node, "m", "v") == ["1", "2"]
+
+
 def a_reload_keeps_unwritten_posts(node):
     server = Influx(node, "--post", "x", preload=controlled_disk(node))
     (node.folder / "broken").touch()
@@ -281,6 +295,7 @@ CASES = (
     continuous_queries_cover_early_rows,
     forwarded_rows_are_durable_before_their_receipt,
     a_failing_disk_is_reported_and_postpones_a_reload,
+    a_backup_without_early_rows_fails,
     a_reload_keeps_unwritten_posts,
     streams_share_the_syncs_of_a_checkpoint,
     other_file_systems_sync_each_file,

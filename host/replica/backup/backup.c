@@ -29,6 +29,10 @@ static bool has_child(const char *directory, const char *name) {
     return access(STATE_PATH("%s/%s", directory, name), F_OK) == 0;
 }
 
+static bool is_stream_directory(const char *path) {
+    return backup_path_is(path, "archive/*") && !backup_path_is(path, "*/*/*");
+}
+
 /* `inner` need not exist yet. */
 static bool lies_within(const char *inner, const char *outer) {
     char *top = realpath(outer, NULL);
@@ -166,18 +170,39 @@ static int examine_state(struct backup_job *job) {
     return QRES_OK;
 }
 
-/* A source that is read-only or full is backed up without an identifier. */
-static void identify_source(const struct backup_job *job) {
-    const char *state = job->request->state;
-    const char *path = STATE_PATH("%s/" SOURCE_ID_FILE, state);
+static void create_identifier(const struct backup_job *job, const char *name) {
+    const char *path = STATE_PATH("%s/%s", job->request->state, name);
     const char *text =
         STATE_PATH("%016llx\n", (unsigned long long)tail_link_make());
     struct stat facts;
 
-    if (lstat(path, &facts) != 0 && errno == ENOENT && !backup_has(state, "")) {
-        record_backup_time(state, backup_last_time(state));
+    if (lstat(path, &facts) != 0 && errno == ENOENT) {
         (void)state_file_write(path, 0, qres_cell_of(text), &(struct fault){0});
         (void)!lchown(path, (uid_t)job->next.user, (gid_t)job->next.group);
+    }
+}
+
+/* A source that is read-only or full is backed up without identifiers. */
+static void identify_source(const struct backup_job *job) {
+    const char *state = job->request->state;
+    const char *manifests = STATE_PATH("%s/manifest", state);
+    struct stat facts;
+
+    if (backup_has(state, "")) {
+        return;
+    }
+    if (!has_child(state, SOURCE_ID_FILE)) {
+        record_backup_time(state, backup_last_time(state));
+        create_identifier(job, SOURCE_ID_FILE);
+    }
+    /* The recorder must be able to write there. */
+    if ((geteuid() == 0 || geteuid() == job->next.user) &&
+        mkdir(manifests, 0777) == 0) {
+        (void)!lchown(manifests, (uid_t)job->next.user, (gid_t)job->next.group);
+    }
+    if (lstat(manifests, &facts) == 0 && S_ISDIR(facts.st_mode) &&
+        !has_child(state, MANIFEST_ID_FILE) && folder_sync(manifests) == 0) {
+        create_identifier(job, MANIFEST_ID_FILE);
     }
 }
 
@@ -258,6 +283,51 @@ static int compare_stream_with_backup(struct backup_job *job,
     return job->fault->result;
 }
 
+/* Without its manifests, a source cannot tell a loss from a removal. */
+static void compare_manifests_with_backup(struct backup_job *job) {
+    const struct backup_file *identifier =
+        backup_list_find(&job->earlier, MANIFEST_ID_FILE);
+    const char *example = NULL;
+    size_t count = 0;
+
+    if (identifier == NULL ||
+        has_listed_content(
+            STATE_PATH("%s/" MANIFEST_ID_FILE, job->request->state),
+            identifier)) {
+        return;
+    }
+    for (size_t i = 0; i < job->earlier.files.count; i++) {
+        const char *path = backup_list_path(&job->earlier, i);
+        const struct backup_file *now = backup_list_find(&job->next, path);
+
+        if ((expected_kind_of(path) != EXPECTED_NONE ||
+             backup_path_is(path, "archive/*.qres")) &&
+            (now == NULL ||
+             now->digest != job->earlier.files.items[i].digest)) {
+            example = example == NULL || now == NULL ? path : example;
+            count++;
+        }
+    }
+    /* It is not listed as reported, because it can only recur as a new loss. */
+    if (example != NULL) {
+        job->report->problem_count++;
+        job->request->warn(STATE_PATH(
+            "manifest: lost since the last backup, so `qres check` cannot find "
+            "other losses; %zu file(s) of the backup are gone or changed in "
+            "the state directory, such as %s",
+            count, example));
+    }
+}
+
+/* No release removes this directory, so its loss needs no witness. */
+static void compare_rollup_with_backup(struct backup_job *job,
+                                       const char *path) {
+    if (!has_child(job->request->state, dirname(STATE_PATH("%s", path)))) {
+        backup_job_problem(
+            job, STATE_PATH("%s: missing in the state directory", path));
+    }
+}
+
 static int report_checked_problems(struct backup_job *job) {
     struct damage_list found = {0};
     int result = job->request->check(job->request->state, &found, job->fault);
@@ -294,12 +364,14 @@ static int find_source_problems(struct backup_job *job, bool has_earlier) {
     for (size_t i = 0; i < job->earlier.files.count; i++) {
         const char *path = backup_list_path(&job->earlier, i);
 
-        if (backup_path_is(path, "archive/*") &&
-            !backup_path_is(path, "*/*/*")) {
+        if (is_stream_directory(path)) {
             RETURN_IF_ERROR(
                 compare_stream_with_backup(job, path + strlen("archive/")));
+        } else if (expected_kind_of(path) == EXPECTED_ROLLUP) {
+            compare_rollup_with_backup(job, path);
         }
     }
+    compare_manifests_with_backup(job);
     return QRES_OK;
 }
 
@@ -326,9 +398,19 @@ static int create_backup(struct backup_job *job) {
 
 int backup_create(const struct backup_request *request,
                   struct backup_report *report, struct fault *fault) {
+    struct fault unsynced = {0};
+
     /* A failing disk must not prevent the backup of what it has. */
-    (void)row_delivery_sync(request->state, &(struct fault){0});
+    (void)row_delivery_sync(request->state, &unsynced);
     RETURN_IF_ERROR(run_backup_job(create_backup, request, report, fault));
+    if (report->is_committed && unsynced.result != QRES_OK) {
+        request->warn(unsynced.reason);
+        return fault_set(fault, QRES_E_IO,
+                         "%.70s: written without the acknowledged rows that "
+                         "are still waiting for the recorder's disk; back up "
+                         "again once it works",
+                         request->backup);
+    }
     if (report->is_committed) {
         record_backup_time(request->state, report->time_s);
     }
@@ -380,7 +462,7 @@ static int restore_listed_file(struct backup_job *job, const char *name,
     return backup_list_put(&job->next, name, &file);
 }
 
-/* The restored directory has no manifests, so no check would miss them. */
+/* The new manifests do not list them, so no check would miss them. */
 static int record_unrestored_files(const struct backup_job *job) {
     static const char *const created[] = {"damage", DAMAGE_REPORTS_FILE,
                                           (DAMAGE_REPORTS_FILE ".lock")};
@@ -410,6 +492,24 @@ static int record_unrestored_files(const struct backup_job *job) {
     return result;
 }
 
+static void give_with_parents(const struct backup_job *job, char *path) {
+    while (strlen(path) > strlen(job->request->state)) {
+        backup_target_give(&job->target, path);
+        *strrchr(path, '/') = '\0';
+    }
+}
+
+static void expect_restored_stream(const struct backup_job *job,
+                                   const char *stream) {
+    const char *state = job->request->state;
+
+    state_track_stream(state, stream);
+    /* The lock may belong to root, and no recorder can run here yet. */
+    (void)unlink(STATE_PATH("%s/archive/%s/series/write.lock", state, stream));
+    give_with_parents(job, STATE_PATH(MANIFEST_OF_SERIES, state, stream));
+    give_with_parents(job, STATE_PATH(MANIFEST_OF_DAYS, state, stream));
+}
+
 /* Otherwise the next backup could copy the loss of a restored file. */
 static void expect_restored_files(const struct backup_job *job) {
     const char *state = job->request->state;
@@ -417,16 +517,16 @@ static void expect_restored_files(const struct backup_job *job) {
     for (size_t i = 0; i < job->next.files.count; i++) {
         const char *name = backup_list_path(&job->next, i);
         const char *path = STATE_PATH("%s/%s", state, name);
-        char *witness = STATE_PATH(WITNESS_PATH, state, name);
         enum expected_kind kind = expected_kind_of(name);
 
         expected_add(kind, path);
         if (expected_is_missed(kind, path)) { /* a tail without rows */
             (void)expected_remove(kind, path);
         }
-        while (kind != EXPECTED_NONE && strlen(witness) > strlen(state)) {
-            backup_target_give(&job->target, witness);
-            *strrchr(witness, '/') = '\0';
+        if (kind != EXPECTED_NONE) {
+            give_with_parents(job, STATE_PATH(WITNESS_PATH, state, name));
+        } else if (is_stream_directory(name)) {
+            expect_restored_stream(job, name + strlen("archive/"));
         }
     }
 }

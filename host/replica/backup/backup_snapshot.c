@@ -599,6 +599,8 @@ static int hold_state(struct state_walk *walk) {
     }
     walk->purpose = WALK_HOLD;
     RETURN_IF_ERROR(hold_path(walk, &walk->rest, "wal"));
+    RETURN_IF_ERROR(hold_path(walk, &walk->rest, "manifest"));
+    RETURN_IF_ERROR(walk_source(walk, &walk->rest, MANIFEST_ID_FILE));
     for (struct state_area area = {.phase = COPY_LAST};
          state_area_next(&area);) {
         RETURN_IF_ERROR(walk_source(walk, &walk->rest, area.name));

@@ -47,6 +47,7 @@ struct backup_report {
  * Creates or updates a backup with every row that was durable at the call.
  * Problems of the source are not errors, but leave an earlier backup unchanged.
  * After an error or a crash, the earlier or the new backup can be restored.
+ * If a recorder cannot sync acknowledged rows, it commits and then fails.
  */
 int backup_create(const struct backup_request *request,
                   struct backup_report *report, struct fault *fault);
@@ -105,5 +106,11 @@ struct state_check {
 /* Returns the result of `fault`. Problems are not errors. */
 int state_check_run(struct state_check *check);
 void state_check_free(struct state_check *check);
+
+/*
+ * For a starting recorder: notes which files exist, unless a recorder has done
+ * so. Maintenance makes up for any failure.
+ */
+void state_track_files(const char *state);
 
 #endif

@@ -15,6 +15,8 @@ struct input;
 
 /* ==== Backup (backup.c) =================================================== */
 
+#define MANIFEST_ID_FILE "manifest/id"
+
 /*
  * Appends the files that differ from the list, unless `found` has them. Does
  * nothing for a directory that is not a backup.
@@ -158,6 +160,11 @@ int backup_job_store(struct backup_job *job, const char *path,
                      const struct input *input, struct backup_file *file);
 /* Fills `job->next` with a consistent snapshot, and stores its files. */
 int backup_job_snapshot(struct backup_job *job);
+
+/* ==== State check (state_check.c) ========================================= */
+
+/* Lists a stream's segments and day files in its manifests, if possible. */
+void state_track_stream(const char *state, const char *stream);
 
 /* ==== State table (state_table.c) ========================================= */
 

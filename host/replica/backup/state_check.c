@@ -488,3 +488,54 @@ void state_check_free(struct state_check *check) {
     ARRAY_FREE(&check->accepted);
     ARRAY_FREE(&check->known);
 }
+
+/* ---- files that no manifest lists yet ----------------------------------- */
+
+static void track_matches(const char *state, const char *pattern,
+                          enum expected_kind kind) {
+    struct string_array paths = {0};
+
+    (void)path_match(state, pattern, &paths);
+    for (size_t i = 0; i < paths.count; i++) {
+        const char *path = paths.items[i];
+        struct stat facts;
+
+        /* Locks are empty, and temporary files are hidden. */
+        if (stat(path, &facts) == 0 && facts.st_size != 0 &&
+            platform_base_name(path)[0] != '.') {
+            expected_add(kind, path);
+        }
+    }
+    string_array_free(&paths);
+}
+
+void state_track_stream(const char *state, const char *stream) {
+    struct segment_list list = {0};
+    struct fault ignored = {0};
+
+    if (segment_list_read(&list, state, stream, &ignored) == QRES_OK &&
+        !list.is_recorded) {
+        segment_list_free(&list);
+        (void)segment_list_lock(&list, state, stream, false, &ignored);
+    }
+    segment_list_free(&list);
+    (void)day_manifest_update(state, stream, false, &(struct fault){0});
+}
+
+void state_track_files(const char *state) {
+    struct dir_list streams;
+    const char *stream;
+
+    if (access(STATE_PATH(WITNESS_PATH, state, "wal"), F_OK) == 0) {
+        return;
+    }
+    track_matches(state, "rollups/*/*.rollup", EXPECTED_ROLLUP);
+    track_matches(state, "follow/*", EXPECTED_POSITION);
+    (void)dir_list_open(&streams, STATE_PATH("%s/archive", state));
+    while ((stream = dir_list_next(&streams)) != NULL) {
+        if (archive_is_stream(&streams, stream)) {
+            state_track_stream(state, stream);
+        }
+    }
+    dir_list_close(&streams);
+}

@@ -21,6 +21,8 @@ const struct state_entry state_table[] = {
      .contents = "That list while it is removed"},
     {"damage/files/", SYNC_ALWAYS, COPY_NEVER,
      .contents = "The originals of repaired files"},
+    {"manifest/id", SYNC_ALWAYS, COPY_FIRST,
+     .contents = "Lets a backup notice the loss of the manifests"},
     {"manifest/", SYNC_NEVER, COPY_NEVER,
      .contents = "The files that should exist"},
     {"run/", SYNC_NEVER, COPY_NEVER,
