@@ -158,6 +158,19 @@ def a_backup_without_early_rows_fails(node):
     assert column(node, "m", "v") == ["1", "2"]
 
 
+def a_deletion_without_early_rows_fails(node):
+    server = break_disk_after_early_row(node)
+    text = "DELETE FROM m; DROP MEASUREMENT idle"
+    words = ("query", "--state", node.state, "--influxql", text)
+    done = node.qres(*words)
+    assert done.returncode == 3 and "repeat the deletion" in done.stderr, done
+    assert "series" not in statement(server, "SELECT v FROM idle")
+    (node.folder / "broken").unlink()
+    node.wait_for(lambda: node.qres(*words).returncode == 0)
+    assert statement(server, "SELECT v FROM m") == {"statement_id": 0}
+    server.stop()
+
+
 def a_reload_keeps_unwritten_posts(node):
     server = Influx(node, "--post", "x", preload=controlled_disk(node))
     (node.folder / "broken").touch()
@@ -296,6 +309,7 @@ CASES = (
     forwarded_rows_are_durable_before_their_receipt,
     a_failing_disk_is_reported_and_postpones_a_reload,
     a_backup_without_early_rows_fails,
+    a_deletion_without_early_rows_fails,
     a_reload_keeps_unwritten_posts,
     streams_share_the_syncs_of_a_checkpoint,
     other_file_systems_sync_each_file,

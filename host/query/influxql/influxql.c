@@ -89,8 +89,30 @@ static void explain_full_disk(struct fault *fault) {
     }
 }
 
+static bool removes_rows(const struct iql_form *form) {
+    return form->run == iql_delete || form->run == iql_drop_series ||
+           form->parse == iql_parse_drop_database ||
+           form->parse == iql_parse_drop_policy;
+}
+
+/* An error ends the request, so all its deletions first free their space. */
+static void fail_last_deletion(struct iql_query *query,
+                               const struct iql_statement *statement) {
+    bool is_last = removes_rows(statement->form);
+
+    while (is_last && (statement = statement->next) != NULL) {
+        is_last = !removes_rows(statement->form);
+    }
+    if (is_last && iql_is_ok(query)) {
+        (void)fault_set(&query->control.fault, QRES_E_IO,
+                        "the stored rows were deleted, but acknowledged rows "
+                        "that are still waiting for the disk may appear later; "
+                        "repeat the deletion once the recorder can write");
+    }
+}
+
 static void run_statement(struct iql_query *query,
-                          struct iql_statement *statement,
+                          struct iql_statement *statement, bool is_synced,
                           struct iql_output *output) {
     query->point_count = 0;
     query->control.damage = (struct fault){0};
@@ -111,6 +133,9 @@ static void run_statement(struct iql_query *query,
         space_reserve_return(loan);
         if (uses_reserve) {
             explain_full_disk(&query->control.fault);
+        }
+        if (!is_synced) {
+            fail_last_deletion(query, statement);
         }
     }
     /* The next statement sees the change, and gets its own warnings. */
@@ -144,7 +169,7 @@ static void prepare_changes(struct iql_query *query,
 }
 
 /* Some writers send CREATE DATABASE before each batch, which needs no rows. */
-static void await_acknowledged(struct iql_query *query,
+static bool await_acknowledged(struct iql_query *query,
                                const struct iql_statement *first) {
     struct fault fault = {0};
 
@@ -156,6 +181,7 @@ static void await_acknowledged(struct iql_query *query,
                  "waiting for the disk: %s",
                  fault.reason);
     }
+    return fault.result == QRES_OK;
 }
 
 void iql_query_open(struct iql_query *query,
@@ -175,15 +201,16 @@ int influxql_run(const struct influxql_request *request, struct fault *fault) {
     struct iql_query query;
     struct iql_output output = {.query = &query};
     struct iql_statement *statement;
+    bool is_synced;
 
     QRES_ASSERT(request->write != NULL && request->epoch_ns >= 0);
     iql_query_open(&query, request);
     statement = iql_parse(&query, statement_forms);
     prepare_changes(&query, statement);
-    await_acknowledged(&query, statement);
+    is_synced = await_acknowledged(&query, statement);
     for (; statement != NULL && iql_is_ok(&query);
          statement = statement->next) {
-        run_statement(&query, statement, &output);
+        run_statement(&query, statement, is_synced, &output);
     }
     iql_output_close(&output);
     iql_query_close(&query);
