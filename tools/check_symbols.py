@@ -53,7 +53,7 @@ def read_symbols(nm, objects):
                             text=True, check=True).stdout
     for match in re.finditer(r"^[0-9a-f]* +([A-Za-z]) (\S+)$", output,
                              re.MULTILINE):
-        (undefined if match[1] == "U" else defined).add(match[2])
+        (undefined if match[1] in "Uvw" else defined).add(match[2])  # v, w: weak
     return defined, undefined - defined
 
 
