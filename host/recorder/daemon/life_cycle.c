@@ -233,6 +233,17 @@ static void stop_services(struct recorder *recorder) {
     hook_end(&recorder->hook, recorder->is_again ? 0 : LAST_TICKS * TICK_MS);
 }
 
+/* Retention skips the streams that are being recovered, so it runs again. */
+static void apply_retention(struct recorder *recorder) {
+    struct tending *tending = &recorder->tending;
+
+    if (tending->awaits_recovery && !recorder->group.is_recovering) {
+        tending->trim_ticks = 0;
+    }
+    tending->awaits_recovery = recorder->group.is_recovering;
+    tending_trim(tending, &recorder->settings, recorder->state);
+}
+
 static void is_second(uv_timer_t *timer) {
     struct recorder *recorder = timer->data;
     bool is_over = recorder->is_ending;
@@ -249,7 +260,7 @@ static void is_second(uv_timer_t *timer) {
     }
     /* After a failed start, nothing would protect the unsent rows. */
     if (recorder->tending.guard.is_needed != NULL) {
-        tending_trim(&recorder->tending, &recorder->settings, recorder->state);
+        apply_retention(recorder);
     }
     source_set_tick(&recorder->set);
     cadence_store_tick(&recorder->cadences);

@@ -505,6 +505,7 @@ struct tending {
     struct retention_guard guard;
     struct size_limit size_limit;
     unsigned trim_ticks;
+    bool awaits_recovery; /* of the logs of a crash */
     /* Readings of the wall clock that are not yet in its record. */
     struct clock_period readings;
     uint64_t clock_ms; /* monotonic time of the last reading */

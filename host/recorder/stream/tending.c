@@ -145,7 +145,8 @@ void tending_tick(struct tending *tending) {
     if (tending->next_ms == 0) {
         tending->next_ms = now + FIRST_MS;
     }
-    if (now < tending->next_ms || tending->child != NULL) {
+    if (now < tending->next_ms || tending->child != NULL ||
+        tending->awaits_recovery) {
         return;
     }
     tending->next_ms = now + HOUR_MS / wall_clock_speed();
