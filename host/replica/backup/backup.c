@@ -177,7 +177,11 @@ static void create_identifier(const struct backup_job *job, const char *name) {
     struct stat facts;
 
     if (lstat(path, &facts) != 0 && errno == ENOENT) {
-        (void)state_file_write(path, 0, qres_cell_of(text), &(struct fault){0});
+        if (state_file_write(path, 0, qres_cell_of(text), &(struct fault){0}) !=
+            QRES_OK) {
+            (void)unlink(path); /* a power cut would make it look lost */
+            return;
+        }
         (void)!lchown(path, (uid_t)job->next.user, (gid_t)job->next.group);
     }
 }
