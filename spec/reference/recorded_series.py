@@ -189,6 +189,8 @@ def read_stream(state: Path, stream: str) -> list[Row]:
         if sum(covers) == 1:  # only by itself
             rows += read_segment(path.read_bytes())
     for path in state.glob("wal/*.wal"):
+        if path.name == "999999999.wal":  # not a log: wal.md 8
+            continue
         scopes: dict[int, dict[int, bytes]] = {}
         for kind, name, position, payload in read_records(path.read_bytes()):
             if kind in b"sn" and name == stream.encode():
