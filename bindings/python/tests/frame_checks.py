@@ -80,7 +80,7 @@ def run(cases):
     failed = 0
     for number, (name, case) in enumerate(cases, 1):
         if isinstance(case, str):
-            print(f"ok {number} - {name} # SKIP requires {case}")
+            print(f"ok {number} - {name} # SKIP not applicable: requires {case}")
             continue
         with tempfile.TemporaryDirectory() as directory:
             try:
