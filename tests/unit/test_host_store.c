@@ -229,8 +229,7 @@ static int compare_model_rows(const void *left, const void *right) {
 }
 
 static bool merge_into(struct model_row *into, const struct model_row *row) {
-    if (into->device != row->device ||
-        (row->device == 0 && !row->is_point) ||
+    if (into->device != row->device || (row->device == 0 && !row->is_point) ||
         !into->has_own_time || !row->has_own_time) {
         return false;
     }

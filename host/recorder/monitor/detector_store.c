@@ -410,16 +410,16 @@ static void on_chunk_written(uv_work_t *work, int status) {
 }
 
 void detector_store_tick(struct detector_store *store, uv_loop_t *loop) {
-    bool is_hourly = store->saver != NULL && store->saver->is_hourly;
-    /* The interval doubles at first. A second per detector limits the wear. */
-    size_t interval_s =
-        SAVE_MIN_S + store->detectors.count +
-        (store->saved_s < SAVE_MAX_S && !is_hourly ? store->saved_s
-                                                   : SAVE_MAX_S);
+    size_t interval_s;
 
     if (!store->is_loaded || store->save != NULL) {
         return;
     }
+    /* The interval doubles at first. A second per detector limits the wear. */
+    interval_s = SAVE_MIN_S + store->detectors.count +
+                 (store->saved_s < SAVE_MAX_S && !store->saver->is_hourly
+                      ? store->saved_s
+                      : SAVE_MAX_S);
     if (++store->age_s % SWEEP_S == 0) {
         sweep_detectors(store, SWEEP_S);
     }

@@ -489,7 +489,7 @@ static int merge_source_row(struct series_cursor *cursor,
                        head.time_ns == last->time_ns &&
                        (head.sequence == last->sequence ||
                         (series_row_can_merge(&head) && last->has_own_time &&
-          head.sequence > last->sequence));
+                         head.sequence > last->sequence));
     /* A row that has merged before may have had other values in between. */
     merged.is_change = head.revision != head.sequence;
     if (!merged.is_update && merged.is_returned) {
