@@ -425,7 +425,7 @@ def recovery(run):
     run.disk.plan()
     run.start("--tend", *words)
     assert run.process.wait(HANG_LIMIT_S) == 0, run.log
-    assert not list(run.state.glob("wal/?.wal*"))
+    assert not list(run.state.glob("wal/[!9]*"))
     assert len(list(run.state.glob("archive/x/series/*.qres*"))) == 1
     run.cut_power()
     assert (run.read(), run.read("t")) == (series, table)

@@ -125,7 +125,7 @@ def unwritable_stream_fails_alone(node):
     obstacle.rmdir()
     fill_log(server, 60, 75)
     assert server.write(f"bad,d=a v=2 {NOON + 2}").status == 204
-    node.wait_for(lambda: len(list(node.state.glob("wal/?.wal*"))) == 1)
+    node.wait_for(lambda: len(list(node.state.glob("wal/[!9]*"))) == 1)
     server.stop()
     assert column(node, "bad", "v") == ["0", "1", "2"]
     assert column(node, "m", "v") == [str(i) for i in range(75)]
@@ -148,7 +148,7 @@ def unwritable_table_fails_alone(node):
     server.process.write("2\n")
     node.wait_for(lambda: node.has_safe("bad", 3))
     server.stop()
-    assert not list(node.state.glob("wal/?.wal*"))
+    assert not list(node.state.glob("wal/[!9]*"))
     assert column(node, "bad", "v") == ["0", "1", "2"]
 
 

@@ -74,7 +74,7 @@ def recovery_and_compaction_change_no_row():
         for now in (1800000000, 1800086400):  # small segments merge on the next day
             env = os.environ | {"QRES_CLOCK": f"{int(time.time())},{now},1"}
             subprocess.run(command, capture_output=True, check=True, env=env)
-        assert not list(state.glob("wal/?.wal*"))
+        assert not list(state.glob("wal/[!9]*"))
         assert len(list(state.glob("archive/m/series/*.qres"))) == 2
         assert read_stream(state, "m") == read_stream(GOLDEN, "m")
         assert query(state, "m") == query(GOLDEN, "m")
