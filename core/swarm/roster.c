@@ -35,20 +35,19 @@ static int is_held(const struct qres_window *window, uint64_t author) {
 
 /* The entry that makes room: never the first, which is the member's own. */
 static struct qres_roster_entry *choose(const struct qres_roster *roster) {
-    struct qres_roster_entry *chosen = NULL;
+    struct qres_roster_entry *chosen = &roster->entries[1];
     int chosen_held = 1;
 
     for (uint32_t i = 1; i < roster->count; i++) {
         struct qres_roster_entry *entry = &roster->entries[i];
         int held = is_held(roster->window, entry->certificate.serial);
 
-        if (chosen == NULL || held < chosen_held ||
+        if (held < chosen_held ||
             (held == chosen_held && entry->used < chosen->used)) {
             chosen = entry;
             chosen_held = held;
         }
     }
-    QRES_ASSERT(chosen != NULL);
     return chosen;
 }
 
@@ -146,20 +145,19 @@ static const struct qres_certificate *find_card(void *context,
 /* The one that makes room, by the same rule as above. */
 static struct qres_roster_card *
 choose_card(const struct qres_small_roster *roster) {
-    struct qres_roster_card *chosen = NULL;
+    struct qres_roster_card *chosen = &roster->cards[0];
     int chosen_held = 1;
 
     for (uint32_t i = 0; i < roster->count; i++) {
         struct qres_roster_card *card = &roster->cards[i];
         int held = is_held(roster->window, qres_load64(card->serial));
 
-        if (chosen == NULL || held < chosen_held ||
+        if (held < chosen_held ||
             (held == chosen_held && card->age > chosen->age)) {
             chosen = card;
             chosen_held = held;
         }
     }
-    QRES_ASSERT(chosen != NULL);
     return chosen;
 }
 
