@@ -2,8 +2,8 @@
 # check_tidy.sh: clang-tidy finds nothing in core, host, sim and apps.
 # Usage: check_tidy.sh BUILD [quick|NODES]; BUILD holds compile_commands.json.
 # `quick` leaves out the analyser of paths, which takes far longer than all
-# others together, and reads many sources as one. NODES limits the states that
-# the analyser explores in each function.
+# others together, and reads many sources as one. NODES runs only the analyser,
+# and limits the states that it explores in each function.
 set -eu
 command -v run-clang-tidy-14 >/dev/null || exit 77
 tools=$(cd "$(dirname "$0")" && pwd)
@@ -23,6 +23,7 @@ if [ "${2:-}" = quick ]; then
     build=$work sources=''
 elif [ $# = 2 ]; then
     options=$(printf ' -extra-arg=-Xclang -extra-arg=%s' -analyzer-config "max-nodes=$2")
+    options="$options -checks=-bugprone-*,-cert-*,-misc-*,-performance-*,-portability-*,-readability-*"
 fi
 set -f
 # shellcheck disable=SC2086 # one word per option
