@@ -127,8 +127,43 @@ def import_spares_live_rows(node):
     shrink(node, 3, 5000)
     assert stored(node, "m") == history + times(0, 3)
     assert "more than keep-size" in node.said, node.said
+    warning = f"{stamp(history[0])[:10]} and later, which keep-size will delete first"
+    assert warning in node.said and "wrong clock" not in node.said, node.said
     shrink(node, 4, 5000)
     assert_newest_days(stored(node, "m"), history + times(0, 3), 0.4, 0.7)
+
+
+def small_import_is_reported(node):
+    """It cannot be told from the backlog of a wrong clock."""
+    for day in range(2):
+        run(node, day, points("live,id=a", times(day, day + 1, 1440)))
+    history = times(-900, -897)
+    run(node, 2, points("m,id=a", history))
+    shrink(node, 2, 1)
+    assert stored(node, "m") == history
+    assert f"m received rows dated {stamp(history[0])[:10]}" in node.said, node.said
+    assert "wrong clock" in node.said and "tomorrow" not in node.said, node.said
+
+
+def continuous_queries_get_a_warning(node):
+    run(node, 0, points("m,id=a", times(0, 1)))
+    select = "SELECT sum(v) INTO total FROM m GROUP BY time(1d)"
+    for text in ("DATABASE d", f"CONTINUOUS QUERY c ON d BEGIN {select} END"):
+        assert command(node.state, "CREATE " + text).stderr == ""
+    process = start(node, 0, "--keep-size", "1G")
+    node.hear(process, "keep-size deletes the results of continuous queries")
+    assert node.end(process) == 0
+
+
+def expired_rollups_are_logged(node):
+    limits = ("--keep-days", "1", "--keep-hours-days", "3")
+    run(node, 0, points("m,id=a", times(-2, 1, 96)))
+    run(node, 1, "", "--tend", *limits)
+    run(node, 2, "", *limits)
+    run(node, 4, "", "--tend", *limits)
+    assert values(node.state, "SELECT count(v) FROM m") == []
+    dates = f"{stamp(NOON - 2 * DAY_S)[:10]} to {stamp(NOON)[:10]}"
+    assert f"hourly rollups dated {dates} (keep-hours-days)" in node.said, node.said
 
 
 def tables_and_series_share_one_order(node):
@@ -421,6 +456,9 @@ CASES = (
     segment_is_trimmed_once_a_day,
     dense_days_count_by_their_rows,
     import_spares_live_rows,
+    small_import_is_reported,
+    continuous_queries_get_a_warning,
+    expired_rollups_are_logged,
     tables_and_series_share_one_order,
     wrong_clocks_count_from_arrival,
     one_imported_day_spares_live_rows,

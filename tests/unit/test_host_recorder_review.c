@@ -158,7 +158,8 @@ static void finds_the_same_faults_in_passes_and_in_rollups(void **state) {
     (void)state;
     begin();
     put_fleet();
-    assert_int_equal(rollup_update(own.state, "x", END_S, 1, &own.fault), 0);
+    assert_int_equal(rollup_update(own.state, "x", END_S, 1, NULL, &own.fault),
+                     0);
     for (unsigned i = 0; i < 4; i++) {
         const struct review_request request = {
             .memory_size = i % 2 == 0 ? REVIEW_MEMORY_SIZE : 1,
@@ -179,7 +180,8 @@ static void occasional_error_codes_are_no_outage(void **state) {
         put(1, "temp", START_S + 600 * i, i > 300 && i % 6 == 0 ? -999 : i % 7);
     }
     checkpoint();
-    assert_int_equal(rollup_update(own.state, "x", END_S, 1, &own.fault), 0);
+    assert_int_equal(rollup_update(own.state, "x", END_S, 1, NULL, &own.fault),
+                     0);
     (void)assert_findings((struct review_request){0}, "");
     end();
 }
@@ -196,7 +198,8 @@ static void keeps_completed_days_until_they_change(void **state) {
     (void)snprintf(path, sizeof path, "%s/saved", own.state);
     put_fleet();
     from_s = assert_findings(request, FAULTS);
-    assert_int_equal(rollup_update(own.state, "x", END_S, 1, &own.fault), 0);
+    assert_int_equal(rollup_update(own.state, "x", END_S, 1, NULL, &own.fault),
+                     0);
     put(0, "temp", END_S, 10);
     checkpoint();
     /* Reading the past days again would now give the time of a rollup. */

@@ -61,6 +61,8 @@ void hour_rollup_merge(struct hour_rollup *rollup,
 
 /* Brings the rollups of a stream up to date. Spec: spec/rollups.md 1. */
 
+struct retention_removal;
+
 /*
  * Undoes what an interrupted deletion has done to the rollups. Call it before
  * their sources can change, or the rows of those would count twice.
@@ -69,9 +71,11 @@ int rollup_recover(const char *state, const char *stream, struct fault *fault);
 /*
  * Writes the missing rollups of the days before `now_s`, and deletes outdated
  * ones. If `keep_days` is not 0, every source gets a rollup, and retained ones
- * expire after so many days. After an error, it continues with the other files.
+ * expire after so many days; `expired`, unless NULL, then receives their dates.
+ * After an error, it continues with the other files.
  */
 int rollup_update(const char *state, const char *stream, int64_t now_s,
-                  unsigned keep_days, struct fault *fault);
+                  unsigned keep_days, struct retention_removal *expired,
+                  struct fault *fault);
 
 #endif

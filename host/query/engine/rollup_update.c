@@ -11,6 +11,7 @@
 
 #include "directories.h"
 #include "hour_rollup.h"
+#include "retention.h"
 #include "row_time.h"
 #include "state_file.h"
 #include "stream_catalog.h"
@@ -125,8 +126,19 @@ int rollup_recover(const char *state, const char *stream, struct fault *fault) {
     return end_pass(&pass);
 }
 
+static void add_expired_days(struct retention_removal *expired,
+                             const struct rollup_file *file) {
+    if (expired->first_day == 0 || file->first_day < expired->first_day) {
+        expired->first_day = file->first_day;
+    }
+    if (file->last_day > expired->last_day) {
+        expired->last_day = file->last_day;
+    }
+}
+
 int rollup_update(const char *state, const char *stream, int64_t now_s,
-                  unsigned keep_days, struct fault *fault) {
+                  unsigned keep_days, struct retention_removal *expired,
+                  struct fault *fault) {
     struct rollup_pass pass = {.today = segment_day(now_s),
                                .hour = (unsigned)((uint64_t)now_s / 3600 % 24),
                                .is_required = keep_days != 0,
@@ -146,6 +158,9 @@ int rollup_update(const char *state, const char *stream, int64_t now_s,
         if (file->retained_day != 0 ? file->retained_day < oldest_day
                                     : !file->is_current) {
             rollup_delete(pass.catalog.rollups.directory, file);
+            if (file->retained_day != 0 && expired != NULL) {
+                add_expired_days(expired, file);
+            }
         }
     }
     return end_pass(&pass);

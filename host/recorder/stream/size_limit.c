@@ -56,6 +56,21 @@ static void run_size_job(void *context) {
     job->is_done = true;
 }
 
+/* At most once a day. */
+static void warn_of_late_rows(const struct late_streams *streams,
+                              uint32_t *warned_day, const char *consequence) {
+    uint32_t today = segment_day(wall_clock_s());
+    char date[ARCHIVE_DAY_SIZE];
+
+    if (streams->count != 0 && *warned_day != today) {
+        *warned_day = today;
+        archive_day_of(segment_day_start(streams->day), date);
+        news("warning: %s%s received rows dated %s and later, which %s",
+             streams->first, streams->count > 1 ? " and other streams" : "",
+             date, consequence);
+    }
+}
+
 static void end_size_job(struct size_limit *limit) {
     struct size_job *job = limit->job;
     const struct retention_guard *guard = &job->limits.guard;
@@ -77,6 +92,14 @@ static void end_size_job(struct size_limit *limit) {
              "less data",
              (unsigned long long)job->result.bytes);
     }
+    warn_of_late_rows(
+        &job->result.imported, &limit->imported_day,
+        "keep-size will delete first, from tomorrow; raise keep-size to keep "
+        "them, and check the sender's clock unless they are history");
+    warn_of_late_rows(&job->result.spared, &limit->spared_day,
+                      "may come from a wrong clock, so keep-size deletes rows "
+                      "with newer dates first; correct the clock, or raise "
+                      "keep-size if they are history");
     if (job->result.untrimmed[0] != '\0' && !limit->has_warned_untrimmed) {
         news(
             "warning: %s: keep-size cannot trim a file without losing its "

@@ -12,6 +12,8 @@
 struct size_limit {
     struct size_job *job;
     uint64_t examined_size; /* of the archive before the last job; or 0 */
+    uint32_t imported_day;  /* of the last such warning */
+    uint32_t spared_day;
     bool has_started;
     bool has_warned;
     bool has_warned_untrimmed;

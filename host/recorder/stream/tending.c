@@ -284,13 +284,18 @@ static void recover_rollups(const struct upkeep *upkeep, const char *stream) {
 }
 
 static void update_rollups(const struct upkeep *upkeep, const char *stream) {
+    struct retention_removal expired = {stream, "keep-hours-days",
+                                        .is_rollup = true};
     struct fault fault = {0};
 
     if (!stream_name_is_internal(stream) &&
         rollup_update(upkeep->state, stream, upkeep->now_s, upkeep->rollup_days,
-                      &fault) != QRES_OK) {
+                      &expired, &fault) != QRES_OK) {
         news("%s: some rollups were not written: %s; will retry in an hour",
              stream, fault.reason);
+    }
+    if (expired.last_day != 0) {
+        size_limit_log(&expired);
     }
 }
 

@@ -209,7 +209,7 @@ static void rebuild_rollups(const char *state, const char *stream,
     }
     if (fault->result == QRES_OK && catalog.rollups.directory != NULL) {
         /* Maintenance writes the rollups that fail here. */
-        (void)rollup_update(state, stream, wall_clock_s(), 0,
+        (void)rollup_update(state, stream, wall_clock_s(), 0, NULL,
                             &(struct fault){0});
     }
     stream_catalog_free(&catalog);

@@ -127,10 +127,19 @@ struct retention {
     const atomic_bool *is_cancelled; /* ends the trims of retention_fit() */
 };
 
+/* Streams with old timestamps, and the earliest day in the first of them. */
+struct late_streams {
+    size_t count;
+    char first[STREAM_NAME_SIZE];
+    uint32_t day;
+};
+
 struct retention_result {
     size_t deleted;         /* files */
     uint64_t bytes;         /* that remain */
     bool has_recent_excess; /* today's rows keep the archive over its size */
+    struct late_streams imported; /* today, and are the next to be deleted */
+    struct late_streams spared;   /* as those of a wrong clock would be */
     /* A stream that cannot be trimmed with its hours retained; or "". */
     char untrimmed[STREAM_NAME_SIZE];
     /* The first stream that was skipped as it cannot be listed; or "". */

@@ -93,6 +93,7 @@ void retention_note(struct retention_pass *pass, const struct aged_file *file,
 struct rank_rule {
     int64_t lag;  /* days that are added to the timestamp */
     int64_t last; /* no rank is higher */
+    bool is_import;
     bool is_short_import;
 };
 
@@ -155,6 +156,7 @@ struct ranked_file {
     struct fault damage;
     int64_t first; /* ranks */
     int64_t last;
+    bool has_import;
     bool has_short_import;
 };
 
@@ -172,6 +174,12 @@ struct rank_rule ranked_file_rule(const struct ranked_file *file,
 /* Over the keys and times of a segment. */
 struct series_cursor *rank_cursor_open(struct segment_reader *reader,
                                        struct fault *fault);
+/*
+ * The first day of the rows that count from an arrival after `rank`, although
+ * they may be an import; or INT64_MAX.
+ */
+int64_t late_batches_find_doubtful(const struct late_batches *batches,
+                                   int64_t rank);
 int late_groups_add(struct late_groups *groups,
                     const struct late_batches *batches);
 void late_batches_free(struct late_batches *batches);

@@ -321,6 +321,22 @@ int late_batches_read(struct late_batches *batches,
     return QRES_OK;
 }
 
+int64_t late_batches_find_doubtful(const struct late_batches *batches,
+                                   int64_t rank) {
+    int64_t first = INT64_MAX;
+
+    for (size_t i = 0; i < batches->all.count; i++) {
+        const struct late_batch *rows = &batches->all.items[i];
+        int64_t day = rank_of_time(rows->times.first);
+
+        if (!rows->is_clock && rows->cause == LATE_BY_CLOCK &&
+            rows->first_arrival > rank && day < first) {
+            first = day;
+        }
+    }
+    return first;
+}
+
 void late_batches_free(struct late_batches *batches) {
     name_table_free(&batches->keys);
     ARRAY_FREE(&batches->latest);
@@ -379,6 +395,7 @@ struct rank_rule ranked_file_rule(const struct ranked_file *file,
                       : LATE_BY_CLOCK;
 
     if (cause != LATE_BY_CLOCK) {
+        rule.is_import = true;
         rule.is_short_import = cause == LATE_BY_SHORT_IMPORT;
         rule.lag = 0;
     } else if (redated_lag > rule.lag) {
@@ -397,6 +414,7 @@ static void add_ranks(struct ranked_file *file, const struct series_key *key) {
 
     file->first = first < file->first ? first : file->first;
     file->last = last > file->last ? last : file->last;
+    file->has_import |= rule.is_import;
     file->has_short_import |= rule.is_short_import;
 }
 

@@ -39,8 +39,10 @@ struct size_pass {
     int64_t last_rank; /* to be removed from any stream */
     ARRAY(struct day_saving) savings;
     ARRAY(int64_t) cuts; /* the last rank to be removed from each stream */
-    struct string_array trims; /* the lines of TRIMS_PATH for today */
-    uint32_t stream;           /* the rest concerns this one */
+    struct string_array trims;    /* the lines of TRIMS_PATH for today */
+    ARRAY(int64_t) doubtful_days; /* of each stream's recent late rows */
+    uint32_t stream;              /* the rest concerns this one */
+    int64_t imported_day; /* the first that waits because it arrived today */
     bool was_trimmed;
     bool is_trimmed;
     struct fault failure;
@@ -76,6 +78,8 @@ static int visit_ranked_files(struct size_pass *work, ranked_file_visit *visit,
     if (result == QRES_OK && !work->has_groups) {
         result = late_groups_add(&work->groups, &batches);
     }
+    work->doubtful_days.items[work->stream] =
+        late_batches_find_doubtful(&batches, work->recent_rank - 2);
     late_batches_free(&batches);
     return result;
 }
@@ -207,6 +211,8 @@ static int list_savings(struct size_pass *work, struct fault *fault) {
 
     RETURN_IF_ERROR(
         fault_code(fault, ARRAY_PAD(&work->cuts, pass->catalogs.count)));
+    RETURN_IF_ERROR(fault_code(
+        fault, ARRAY_PAD(&work->doubtful_days, pass->catalogs.count)));
     pass->result->bytes = work->savings.count = 0;
     for (work->stream = 0; work->stream < work->cuts.count; work->stream++) {
         work->cuts.items[work->stream] = RANK_NONE;
@@ -262,6 +268,9 @@ static int cut_file(struct size_pass *work, struct aged_file *aged,
     }
     if (aged->stored->extent.arrival_day >= pass->recent_day) {
         pass->result->has_recent_excess = true;
+        if (file->has_import && file->first < work->imported_day) {
+            work->imported_day = file->first;
+        }
     } else if (file->last <= rank) {
         /* A trimmed segment has no rollup until the next maintenance. */
         (void)retention_expire(
@@ -313,6 +322,16 @@ static void cut_stream(struct size_pass *work, struct fault *fault) {
     }
 }
 
+static void add_late_stream(const struct size_pass *work,
+                            struct late_streams *streams, int64_t day) {
+    const char *name = work->pass.streams.names.items[work->stream];
+
+    if (day <= work->last_rank && streams->count++ == 0) {
+        memcpy(streams->first, name, strlen(name) + 1);
+        streams->day = rank_to_day(day);
+    }
+}
+
 /* Losing the record only permits another trim. */
 static void cut_streams(struct size_pass *work, struct fault *fault) {
     const char *path = STATE_PATH(TRIMS_PATH, work->pass.state);
@@ -326,9 +345,13 @@ static void cut_streams(struct size_pass *work, struct fault *fault) {
     }
     count = trims->count;
     for (work->stream = 0; work->stream < work->cuts.count; work->stream++) {
+        work->imported_day = INT64_MAX;
         if (work->cuts.items[work->stream] != RANK_NONE) {
             cut_stream(work, fault);
         }
+        add_late_stream(work, &work->pass.result->imported, work->imported_day);
+        add_late_stream(work, &work->pass.result->spared,
+                        work->doubtful_days.items[work->stream]);
     }
     if (trims->count != count) {
         (void)checked_lines_write(path, trims, false, &(struct fault){0});
@@ -360,6 +383,7 @@ int retention_fit(const char *state, const struct retention *limits,
     retention_pass_end(&work.pass);
     ARRAY_FREE(&work.savings);
     ARRAY_FREE(&work.cuts);
+    ARRAY_FREE(&work.doubtful_days);
     ARRAY_FREE(&work.groups.all);
     string_array_free(&work.trims);
     return fault->result;
