@@ -45,7 +45,7 @@ WORKLOADS = {
     "sparse": "An import of 500 measurements with one value per day for five years.",
 }
 # These directories do not grow with the stored history.
-FIXED_PARTS = ("wal", "cache", "detectors")
+FIXED_PARTS = ("wal", "cache", "detectors", "deletes")
 
 PAGE = """\
 # The recorder beside VictoriaMetrics and InfluxDB
@@ -65,8 +65,8 @@ Debian's {versions}.
   forced compaction. For `qresd` that is `--tend`, with one hourly sensor comparison.
 - Proportional set size (PSS) is sampled every 10 ms. That of `--tend` is added to
   that of the recorder, because they normally run together.
-- Stored bytes include indexes, rollups and alerts, but no logs, caches or detector
-  state. Files and disk use include everything.
+- Stored bytes include indexes, rollups and alerts, but no logs, caches, detector
+  state or space reserved for deletions. Files and disk use include everything.
 - After a restart, each server must return as many samples as were sent, and the same
   values for each query. Files are in the page cache; caches of responses are off.
 
