@@ -63,13 +63,20 @@ def early_writes_share_a_sync(node):
 
 
 def a_power_cut_keeps_the_periodic_sync(node):
-    server = Influx(node, "--acknowledge", "early", preload=node.note_synced())
+    server = Influx(node, *EARLY[:2], "--sync", "1s", preload=node.note_synced())
     for value in range(3):
         write(server, value)
     node.wait_for(lambda: node.has_safe("m", 3))
     node.crash(server.process)
     node.disk.cut_power()
     assert column(node, "m", "v") == ["0", "1", "2"]
+
+
+def early_writes_lengthen_only_the_default_interval(node):
+    for words, interval in (((), "1s"), (EARLY[:2], "5s"), (EARLY, "60m")):
+        options = ("--state", node.state, "--post", "x", "--http", "8086", *words)
+        done = run_program("qresd", "--show", *options, check=True)
+        assert f"\nsync = {interval}" in done.stdout, done.stdout
 
 
 def readers_and_deletions_cover_early_rows(node):
@@ -303,6 +310,7 @@ CASES = (
     a_reload_outlasts_a_new_failure,
     a_stop_ends_that_wait_with_an_error,
     early_writes_share_a_sync,
+    early_writes_lengthen_only_the_default_interval,
     a_power_cut_keeps_the_periodic_sync,
     readers_and_deletions_cover_early_rows,
     continuous_queries_cover_early_rows,

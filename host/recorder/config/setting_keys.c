@@ -173,8 +173,16 @@ static bool check_sync(const char *value, char reason[REASON_SIZE]) {
                         "30s or 5m");
 }
 
+/* Even an almost empty sync writes a page, so the interval decides the wear. */
+const char *settings_sync(const struct settings *settings) {
+    return settings_acknowledge_early(settings) &&
+                   settings_origin(settings, "sync") == NULL
+               ? "5s"
+               : settings->sync;
+}
+
 uint64_t settings_sync_ms(const struct settings *settings) {
-    return setting_interval_ms(settings->sync);
+    return setting_interval_ms(settings_sync(settings));
 }
 
 bool settings_acknowledge_early(const struct settings *settings) {
@@ -723,7 +731,8 @@ const struct setting_key setting_keys[] = {
      .choices = "synced early", .initial = "synced", .is_quiet = true,
      .help = "when to acknowledge HTTP writes: synced (once they are durable) "
              "or early (before the next periodic sync, which reduces flash "
-             "wear; a crash or power cut loses the last --sync interval)",
+             "wear; a crash or power cut loses the last --sync interval, "
+             "whose default becomes 5s)",
      .details = "See [Reduce flash wear]"
                 "(../concepts/durability.md#reduce-flash-wear)."},
     {.name = NULL}};

@@ -193,6 +193,7 @@ bool settings_read(struct settings *settings, const char *path,
 bool settings_take(struct settings *settings, FILE *file, const char *name,
                    char reason[REASON_SIZE]);
 /* The longest time for which rows wait for the disk. */
+const char *settings_sync(const struct settings *settings);
 uint64_t settings_sync_ms(const struct settings *settings);
 bool settings_acknowledge_early(const struct settings *settings);
 /* Too few to tell who lies: verdicts take ten, and a few to judge. */

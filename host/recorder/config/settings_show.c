@@ -112,6 +112,9 @@ static const char *format_value(const struct shown *shown,
     if (key->kind == SETTING_TERM) {
         return format_term(shown->settings, (enum terms_key)key->offset, text);
     }
+    if (member == &shown->settings->sync) {
+        return settings_sync(shown->settings);
+    }
     if (key->kind == SETTING_TEXT) {
         return member == &shown->settings->state ? shown->state
                                                  : *(char *const *)member;
