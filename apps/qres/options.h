@@ -42,6 +42,7 @@ struct options {
     const char *max_error;
     const char *max_error_rel;
     const char *columns;
+    const char *key;
     const char *rows;
     const char *from;
     const char *to;
@@ -144,6 +145,8 @@ struct options {
     bool unique;
     bool delete_range;
     bool replace_range;
+    bool update;
+    bool dry_run;
     bool prior_by_digest;
     bool force;
     bool quiet;

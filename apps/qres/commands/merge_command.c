@@ -9,7 +9,6 @@
 #include <stdio.h>
 
 #include "base_json.h"
-#include "interrupt.h"
 #include "reading.h"
 #include "thread_pool.h"
 #include "visible.h"
@@ -66,7 +65,7 @@ enum exit_code merging_open(struct merging *task, const struct options *options,
                     .hints = &options->hints},
         .group_rows = options->group,
         .adds_columns_only = retyped != NULL,
-        .open_output = interrupt_open};
+        .on_temporary = platform_unlink_on_interrupt};
 
     if (retyped != NULL) {
         request.fields = retyped->fields;

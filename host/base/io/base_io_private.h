@@ -23,8 +23,6 @@ int input_inflate(struct input *input, struct fault *fault);
 
 /* Reports errno as an error of the output file. */
 int output_blame(struct fault *fault, const char *action);
-/* Reports that the output file exists. */
-int output_refuse(struct fault *fault);
 /* Writes the buffered bytes. */
 int output_flush(struct output *output, struct fault *fault);
 

@@ -18,6 +18,7 @@
 
 #include "base_platform.h"
 #include "c_locale.h"
+#include "directories.h"
 #include "fault.h"
 #include "input.h"
 #include "native_only.h"
@@ -28,6 +29,8 @@
 #define SEND_SIZE ((uint64_t)8 << 20)
 /* Most file systems allow names of 255 bytes; eCryptfs allows 143. */
 #define KEPT_NAME_MAX 128
+/* .NAME.XXXXXX alone would also match .NAME.backup, and the files of rsync. */
+#define SWEEP_MARK "qtmp-"
 
 int output_blame(struct fault *fault, const char *action) {
     fault->is_output = fault->is_output || fault->result == QRES_OK;
@@ -53,26 +56,31 @@ static int prepare(struct output *output, const char *name,
                : fault_set(fault, QRES_E_MEMORY, "out of memory");
 }
 
-char *output_temporary_name(const char *path) {
+static char *make_temporary_name(const char *path, const char *mark) {
     size_t folder = (size_t)(platform_base_name(path) - path);
-    size_t size = strlen(path) + sizeof "..XXXXXX";
+    size_t size = strlen(path) + strlen(mark) + sizeof "..XXXXXX";
     size_t kept = utf8_prefix_size((const uint8_t *)path + folder,
                                    strlen(path + folder), KEPT_NAME_MAX);
     char *name = malloc(size);
 
     if (name != NULL) {
-        (void)snprintf(name, size, "%.*s.%.*s.XXXXXX", (int)folder, path,
-                       (int)kept, path + folder);
+        (void)snprintf(name, size, "%.*s.%.*s.%sXXXXXX", (int)folder, path,
+                       (int)kept, path + folder, mark);
     }
     return name;
 }
 
-static int open_temporary(struct output *output, struct fault *fault) {
+char *output_temporary_name(const char *path) {
+    return make_temporary_name(path, "");
+}
+
+static int open_temporary(struct output *output, const char *mark,
+                          struct fault *fault) {
     output->place = platform_follow_links(output->name);
     if (output->place == NULL) {
         return output_blame(fault, "cannot create");
     }
-    output->temporary = output_temporary_name(output->place);
+    output->temporary = make_temporary_name(output->place, mark);
     if (output->temporary == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
@@ -95,8 +103,8 @@ static int open_temporary(struct output *output, struct fault *fault) {
     return QRES_OK;
 }
 
-int output_open(struct output *output, const char *path, bool force,
-                struct fault *fault) {
+static int open_with_mark(struct output *output, const char *path, bool force,
+                          const char *mark, struct fault *fault) {
     struct platform_status status;
     int result = prepare(output, path, fault);
 
@@ -129,7 +137,43 @@ int output_open(struct output *output, const char *path, bool force,
     } else if (NATIVE_ONLY(errno == ENAMETOOLONG)) {
         return output_blame(fault, "cannot create");
     }
-    return open_temporary(output, fault);
+    return open_temporary(output, mark, fault);
+}
+
+int output_open(struct output *output, const char *path, bool force,
+                struct fault *fault) {
+    return open_with_mark(output, path, force, "", fault);
+}
+
+int output_open_marked(struct output *output, const char *path, bool force,
+                       struct fault *fault) {
+    return open_with_mark(output, path, force, SWEEP_MARK, fault);
+}
+
+void output_sweep(const struct output *output) {
+    const char *own = platform_base_name(output->temporary);
+    const char *spare = platform_base_name(output->spare);
+    /* Other files may share a shortened NAME. */
+    bool is_shared =
+        strlen(platform_base_name(output->place)) > KEPT_NAME_MAX - 4;
+    size_t size = strlen(own) - strlen("XXXXXX");
+    char *directory = strdup(output->temporary);
+    struct dir_list list;
+    const char *name;
+
+    if (directory != NULL) {
+        directory[own - output->temporary + 1] = '\0'; /* ends with "." */
+    }
+    (void)dir_list_open(&list, directory);
+    while (!is_shared && (name = dir_list_next(&list)) != NULL) {
+        if ((strncmp(name, own, size) == 0 ||
+             strncmp(name, spare, size) == 0) &&
+            strncmp(name, own, strlen(own)) != 0) {
+            dir_list_remove(&list, name);
+        }
+    }
+    dir_list_close(&list);
+    free(directory);
 }
 
 void output_like(struct output *output, const struct input *input,

@@ -160,4 +160,15 @@ int output_finish(struct output *output, int result, struct fault *fault);
  */
 char *output_temporary_name(const char *path);
 
+/* Like output_open, but marks the temporary names for output_sweep. */
+int output_open_marked(struct output *output, const char *path, bool force,
+                       struct fault *fault);
+/*
+ * Removes the marked temporary files of other outputs with the same path, such
+ * as those of killed processes. One that is still open fails to commit.
+ */
+void output_sweep(const struct output *output);
+/* Reports that the output exists, and returns QRES_E_EXISTS. */
+int output_refuse(struct fault *fault);
+
 #endif

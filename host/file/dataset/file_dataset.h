@@ -361,9 +361,8 @@ struct merge_request {
      */
     uint32_t retyped_count;
     const char *note; /* of a typed table; NULL keeps that of the file */
-    /* NULL: output_open. */
-    int (*open_output)(struct output *output, const char *path, bool force,
-                       struct fault *fault);
+    /* Receives the name of the temporary file; or NULL. */
+    void (*on_temporary)(const char *path);
 };
 
 /*

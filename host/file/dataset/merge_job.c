@@ -275,8 +275,34 @@ static int lock_merge_target(struct merge_job *merge) {
                : QRES_OK;
 }
 
-static int open_merge_target(struct merge_job *merge) {
+static int open_merge_output(struct merge_job *merge) {
     const struct merge_request *request = &merge->request;
+    bool replaces = request->plan.output == NULL || request->plan.replaces != 0;
+
+    RETURN_IF_ERROR(lock_merge_target(merge));
+    RETURN_IF_ERROR(output_open_marked(&merge->out, merge->target, replaces,
+                                       &merge->fault));
+    if (merge->out.temporary == NULL) { /* it has just become a device */
+        return output_refuse(&merge->fault);
+    }
+    if (request->on_temporary != NULL) {
+        request->on_temporary(merge->out.temporary);
+    }
+    /* Without the lock, another merge may be running: sweep on commit. */
+    if (merge->lock >= 0 && merge_has_result(merge)) {
+        output_sweep(&merge->out);
+    }
+    return QRES_OK;
+}
+
+static int commit_merge_output(struct merge_job *merge) {
+    output_sweep(&merge->out);
+    return merge->is_in_place
+               ? output_commit(&merge->out, &merge->fault)
+               : fold_replace(&merge->out, &merge->tail, &merge->fault);
+}
+
+static int open_merge_target(struct merge_job *merge) {
     struct platform_status status = {0};
 
     merge->blamed = merge->target;
@@ -297,12 +323,7 @@ static int open_merge_target(struct merge_job *merge) {
         }
         merge->is_in_place = true;
     }
-    RETURN_IF_ERROR(lock_merge_target(merge));
-    RETURN_IF_ERROR(
-        (request->open_output != NULL ? request->open_output : output_open)(
-            &merge->out, merge->target,
-            request->plan.output == NULL || request->plan.replaces != 0,
-            &merge->fault));
+    RETURN_IF_ERROR(open_merge_output(merge));
     for (size_t i = 0; i < merge->input_count; i++) {
         const struct platform_status *input = &merge->inputs[i].status;
 
@@ -430,9 +451,7 @@ int merge_commit(struct merge_job *merge, struct qres_error *error) {
     merge->blamed = merge->target;
     files_enter(&locale);
     if (result == QRES_OK && merge_has_result(merge)) {
-        result = merge->is_in_place
-                     ? output_commit(&merge->out, &merge->fault)
-                     : fold_replace(&merge->out, &merge->tail, &merge->fault);
+        result = commit_merge_output(merge);
         if (result == QRES_OK && reporter.options.notice != NULL) {
             note_repeated_rows(merge);
         }
