@@ -47,7 +47,12 @@ static int parse_time_columns(struct time_key *key,
 int time_key_parse(struct time_key *key, const struct time_choice *choice,
                    const struct qres_schema *schema, uint32_t column_count,
                    struct fault *fault) {
-    if (NATIVE_ONLY(choice->columns != NULL)) {
+    if (NATIVE_ONLY(time_note_is_payload(choice->columns))) {
+        (void)time_note_unpack(key, choice->columns);
+        for (uint32_t i = 0; i < key->count; i++) {
+            key->count = key->columns[i] < column_count ? key->count : 0;
+        }
+    } else if (NATIVE_ONLY(choice->columns != NULL)) {
         RETURN_IF_ERROR(parse_time_columns(key, schema, column_count,
                                            choice->columns, fault));
     }
@@ -76,13 +81,19 @@ void time_key_name(const struct time_key *key, const struct qres_schema *schema,
 
 /* ---- in the file -------------------------------------------------------- */
 
-#define TAG "qres\n"
+#define TAG           "qres\n"
+#define INFERRED_LINE "time-inferred=1\n"
 
 bool time_note_is_own(const struct input *in, uint64_t offset) {
     return chunk_has_tag(in, offset, TAG);
 }
 
-size_t time_note_pack(const struct time_key *key, uint8_t out[TIME_NOTE_SIZE]) {
+bool time_note_is_payload(const char *text) {
+    return text != NULL && strncmp(text, TAG, strlen(TAG)) == 0;
+}
+
+size_t time_note_pack(const struct time_key *key, bool is_inferred,
+                      uint8_t out[TIME_NOTE_SIZE]) {
     char *text = (char *)out;
     size_t size = (size_t)snprintf(text, TIME_NOTE_SIZE, TAG);
 
@@ -97,6 +108,10 @@ size_t time_note_pack(const struct time_key *key, uint8_t out[TIME_NOTE_SIZE]) {
     if (key->format[0] != '\0') {
         size += (size_t)snprintf(text + size, TIME_NOTE_SIZE - size,
                                  "time-format=%s\n", key->format);
+    }
+    if (is_inferred) {
+        size +=
+            (size_t)snprintf(text + size, TIME_NOTE_SIZE - size, INFERRED_LINE);
     }
     return size;
 }
@@ -129,13 +144,23 @@ static void read_line(struct time_key *key, const char *line) {
     }
 }
 
-int time_note_read(struct time_key *key, const struct input *in,
-                   uint64_t offset, struct fault *fault) {
+bool time_note_unpack(struct time_key *key, const char *text) {
+    memset(key, 0, sizeof *key);
+    for (const char *line = text; *line != '\0';) {
+        read_line(key, line);
+        line += strcspn(line, "\n");
+        line += *line == '\n';
+    }
+    return NATIVE_ONLY(strstr(text, "\n" INFERRED_LINE) != NULL);
+}
+
+/* `text` is zeroed. */
+static int read_time_payload(const struct input *in, uint64_t offset,
+                             char text[TIME_NOTE_SIZE + 1],
+                             struct fault *fault) {
     struct qres_chunk_view view;
     uint8_t *bytes;
-    char text[TIME_NOTE_SIZE + 1] = "";
 
-    memset(key, 0, sizeof *key);
     if (offset == 0) {
         return QRES_OK;
     }
@@ -147,10 +172,22 @@ int time_note_read(struct time_key *key, const struct input *in,
         memcpy(text, view.payload, view.payload_size);
     }
     free(bytes);
-    for (const char *line = text; *line != '\0';) {
-        read_line(key, line);
-        line += strcspn(line, "\n");
-        line += *line == '\n';
-    }
     return QRES_OK;
+}
+
+int time_note_read(struct time_key *key, const struct input *in,
+                   uint64_t offset, struct fault *fault) {
+    char text[TIME_NOTE_SIZE + 1] = "";
+    int result = read_time_payload(in, offset, text, fault);
+
+    (void)time_note_unpack(key, text);
+    return result;
+}
+
+bool time_note_is_inferred(const struct input *in, uint64_t offset) {
+    char text[TIME_NOTE_SIZE + 1] = "";
+    struct time_key key;
+
+    return read_time_payload(in, offset, text, &(struct fault){0}) == QRES_OK &&
+           time_note_unpack(&key, text);
 }

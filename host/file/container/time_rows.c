@@ -33,6 +33,15 @@ bool time_key_has(const struct time_key *key, uint32_t column) {
     return false;
 }
 
+bool time_key_same_columns(const struct time_key *a, const struct time_key *b) {
+    for (uint32_t i = 0; i < a->count; i++) {
+        if (!time_key_has(b, a->columns[i])) {
+            return false;
+        }
+    }
+    return a->count == b->count;
+}
+
 struct qres_cell time_cell_trim(struct qres_cell cell) {
     /* Nearly every timestamp begins and ends with a digit or a letter. */
     return cell.size != 0 && cell.text[0] > '"' &&

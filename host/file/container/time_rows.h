@@ -30,6 +30,8 @@ struct time_key {
 };
 
 bool time_key_has(const struct time_key *key, uint32_t column);
+/* In any order, and whatever their formats. */
+bool time_key_same_columns(const struct time_key *a, const struct time_key *b);
 
 enum time_state {
     TIME_KNOWN,
@@ -104,7 +106,10 @@ int time_decoder_open(struct qres_table_decoder **decoder,
  * 7.
  */
 
-/* What is known beforehand; NULL: to be found. */
+/*
+ * What is known beforehand; NULL: to be found. For a copy, `columns` may be a
+ * payload of time_note_pack instead; see files_time_for_copy.
+ */
 struct time_choice {
     const char *columns; /* "time", "date,hour"; names or numbers */
     const char *format;
@@ -126,8 +131,14 @@ void time_key_name(const struct time_key *key, const struct qres_schema *schema,
 
 #define TIME_NOTE_SIZE 192
 
-/* The payload of META. */
-size_t time_note_pack(const struct time_key *key, uint8_t out[TIME_NOTE_SIZE]);
+/* The payload of META. `is_inferred`: a writer chose the key, not a user. */
+size_t time_note_pack(const struct time_key *key, bool is_inferred,
+                      uint8_t out[TIME_NOTE_SIZE]);
+/* Whether a text, which may be NULL, is such a payload. */
+bool time_note_is_payload(const char *text);
+/* Returns `is_inferred`. The caller checks that the columns exist. */
+bool time_note_unpack(struct time_key *key, const char *text);
+bool time_note_is_inferred(const struct input *in, uint64_t offset);
 /* No columns, no format: the file says nothing of them. Offset 0: no META. */
 int time_note_read(struct time_key *key, const struct input *in,
                    uint64_t offset, struct fault *fault);

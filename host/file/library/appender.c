@@ -6,6 +6,7 @@
 #include "append_job.h"
 #include "file_library_private.h"
 #include "file_wal.h"
+#include "files_row_time.h"
 #include "thread_pool.h"
 #include "typed_table.h"
 
@@ -359,6 +360,21 @@ static int open_target(struct qres_appender *appender, struct fault *fault) {
                : result;
 }
 
+static void warn_of_other_time(const struct qres_appender *appender,
+                               const struct qres_options *options) {
+    struct qres_error notice = {0};
+
+    if (appender->mode == QRES_APPEND && options != NULL &&
+        options->time != NULL && options->notice != NULL &&
+        files_has_other_time(appender->path, options->time)) {
+        (void)snprintf(notice.text, sizeof notice.text,
+                       "%.180s: the file keeps its timestamp column; to use "
+                       "\"%.60s\" instead, run `qres merge --time`",
+                       appender->path, options->time);
+        options->notice(options->context, &notice);
+    }
+}
+
 int qres_appender_open(struct qres_appender **appender, const char *path,
                        const struct qres_plan *plan,
                        const struct qres_options *options,
@@ -389,6 +405,7 @@ int qres_appender_open(struct qres_appender **appender, const char *path,
     }
     c_locale_leave(&made->locale);
     if (result == QRES_OK) {
+        warn_of_other_time(made, options);
         *appender = made;
     } else {
         qres_appender_close(made);

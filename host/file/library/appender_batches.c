@@ -176,6 +176,7 @@ static int pack_directly(struct qres_appender *appender,
     int result = QRES_OK;
 
     if (appender->packer.schema == NULL) {
+        appender->packer.chooses_time = true;
         job.out = &appender->out;
         job.level = appender->has_level ? job.level : QRES_LEVEL_ARCHIVE;
         result =

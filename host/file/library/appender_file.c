@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "file_library_private.h"
+#include "files_row_time.h"
 #include "files_rows.h"
 #include "open_file.h"
 
@@ -243,6 +244,31 @@ static int copy_batches(struct arrival *arrival, const struct qres_file *file,
                : result;
 }
 
+/* A new table gets the row times of its first source. Text infers the same. */
+static int adopt_source_time(struct qres_appender *appender,
+                             const struct qres_rows *rows, bool is_text) {
+    const struct batch_schema *plan = &appender->plan;
+    char note[TIME_NOTE_SIZE];
+    bool is_given;
+
+    if (appender->found != TARGET_NONE || appender->text.size != 0 ||
+        appender->pushed != 0 || appender->time != NULL ||
+        appender->time_format != NULL) {
+        return QRES_OK;
+    }
+    is_given =
+        appender_is_direct(appender)
+            ? files_time_for_copy(rows->file, plan->fields, plan->count, note)
+            : files_time_for_copy(rows->file, rows->fields, rows->columns.count,
+                                  note);
+    if (note[0] == '\0' || (is_text && !is_given)) {
+        return QRES_OK;
+    }
+    appender->time = strdup(note);
+    appender->wish.time.columns = appender->time;
+    return appender->time != NULL ? QRES_OK : QRES_E_MEMORY;
+}
+
 static int copy_file(struct arrival *arrival, const struct qres_file *file,
                      const struct qres_selection *selection,
                      struct qres_error *error) {
@@ -266,8 +292,12 @@ static int copy_file(struct arrival *arrival, const struct qres_file *file,
                       : rows->printer.source.kind == SOURCE_CSV &&
                             selection->filter_count == 0;
     }
-    result = is_text ? copy_text_rows(arrival, rows, selection, error)
-                     : copy_batches(arrival, file, *selection, error);
+    result =
+        fault_code(arrival->fault, adopt_source_time(appender, rows, is_text));
+    if (result == QRES_OK) {
+        result = is_text ? copy_text_rows(arrival, rows, selection, error)
+                         : copy_batches(arrival, file, *selection, error);
+    }
     qres_rows_close(rows);
     return result;
 }

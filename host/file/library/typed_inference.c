@@ -9,8 +9,8 @@
 #include <stdio.h>
 
 #include "open_file.h"
+#include "row_time_choice.h"
 #include "table_export.h"
-#include "table_head.h"
 
 /* The first rows are examined, up to so many cells. */
 #define SAMPLE_CELLS_MAX ((uint32_t)1 << 20)
@@ -36,62 +36,36 @@ static int print_sample(const struct qres_file *file, struct output *text,
                : result;
 }
 
-static int pack_sample(const struct qres_file *file, const struct output *text,
-                       struct output *packed, struct fault *fault) {
-    struct table_head head = {
-        .choice = {.header = 1, .skip = 1, .separator = ','}};
-    struct pack_counts counts;
-    struct input in;
-    struct pack_job job = {.in = &in,
-                           .out = packed,
-                           .kind = SOURCE_CSV,
-                           .no_check = true,
-                           .before = text->memory};
-    int result;
-
-    for (uint64_t i = 0; i < file->info.field_count; i++) {
-        head.choice.skip = file->fields[i].unit != NULL ? 2 : head.choice.skip;
-    }
-    input_memory(&in, text->memory, (size_t)text->size);
-    job.before_size =
-        text->size < PACK_DETECT_SIZE ? (size_t)text->size : PACK_DETECT_SIZE;
-    in.offset = job.before_size;
-    result = table_head_detect(&head, &job, fault);
-    if (result == QRES_OK) {
-        result = pack(&job, &counts, fault);
-    }
-    table_head_free(&head);
-    return result;
-}
-
 static int infer_from_sample(const struct qres_file *file,
                              const struct time_key *given,
                              struct time_columns *times, struct fault *fault) {
-    struct table_groups groups = {0};
+    const struct batch_schema *schema = &file->printer.typed.schema;
+    struct printed_rows rows = {.head_lines = 1, .column_count = schema->count};
     struct output text;
-    struct output packed;
-    struct input in;
     int result;
 
+    if (typed_is_date_and_clock(schema, given)) {
+        times->key = (struct time_key){
+            {given->columns[0], given->columns[1]}, 2, "%Y-%m-%d %H:%M:%S"};
+        return QRES_OK;
+    }
+    for (uint32_t i = 0; i < rows.column_count; i++) {
+        rows.head_lines = file->fields[i].unit != NULL ? 2 : rows.head_lines;
+    }
     output_memory(&text);
-    output_memory(&packed);
     result = print_sample(file, &text, fault);
     if (result == QRES_OK) {
-        result = pack_sample(file, &text, &packed, fault);
+        rows.text = (struct qres_cell){text.memory, (size_t)text.size};
+        result = row_time_of_printed(&rows, given, times, fault);
     }
-    if (result == QRES_OK) {
-        input_memory(&in, packed.memory, (size_t)packed.size);
-        result = table_groups_open(&groups, &in, NULL, fault);
-    }
-    if (result == QRES_OK && groups.column_count == file->info.field_count) {
-        result = time_columns_guess(times, &groups, given, fault);
-        if (result == QRES_OK) {
-            result = time_columns_settle(times, &groups, fault);
-        }
-    }
-    table_groups_close(&groups);
-    output_close(&packed);
     output_close(&text);
+    /* Appended dates with their own time of day; see typed_cells_time. */
+    if (times->key.count == 0 && given->count == 2 &&
+        !file->printer.typed_times.is_given &&
+        batch_is_time(schema->fields[given->columns[0]].kind)) {
+        times->key =
+            (struct time_key){{given->columns[0]}, 1, "%Y-%m-%dT%H:%M:%S"};
+    }
     return result;
 }
 
@@ -110,6 +84,7 @@ int typed_infer_times(const struct qres_file *file,
         return result;
     }
     result = infer_from_sample(file, given, times, fault);
+    times->is_given = file->printer.typed_times.is_given;
     platform_mutex_lock(&self->lock);
     if (result == QRES_OK) {
         self->inferred_times = *times;

@@ -208,6 +208,11 @@ static int find_typed_times(struct printer *printer, struct fault *fault) {
             typed_times_choose(typed, &printer->typed, &printer->reader.schema,
                                &job->time, &noted, fault);
     }
+    if (NATIVE_ONLY(
+            job->time.columns == NULL &&
+            time_note_is_inferred(job->in, printer->index.note_offset))) {
+        typed->is_given = false;
+    }
     if (result == QRES_OK && typed->is_timestamp) {
         printer->times.key = typed->key;
         printer->times.is_given = typed->is_given;

@@ -95,7 +95,12 @@ struct time_columns {
     bool is_open;                  /* later row groups may change the result */
     bool has_cells;                /* `looked_at` was not null throughout */
     size_t next_group;             /* after the one that was guessed from */
+    struct time_key rival; /* other columns that fit as well; or count 0 */
+    bool has_other_dates;  /* in columns that do not belong to the key */
 };
+
+/* 2: the name of the timestamp; 1: of some time; 0: of anything else. */
+unsigned time_name_rank(const char *name);
 
 /*
  * Looks into the first group that can be read, and others if that leaves a

@@ -364,8 +364,7 @@ static unsigned time_trial_rank(const struct time_trial *trial, unsigned name) {
     return rank + 20 * name + TIME_COLUMNS_MAX - trial->key.count;
 }
 
-/* 2: the name of the timestamp; 1: of some time; 0: of anything else. */
-static unsigned time_name_rank(const char *name) {
+unsigned time_name_rank(const char *name) {
     static const char *const names[] = {
         "time",  "timestamp", "datetime", "date time", "date_time",
         "date",  "ts",        "t",        "utc",       "zeit",
@@ -576,6 +575,26 @@ static void try_formats(struct finder *finder, const struct time_key *key) {
     }
 }
 
+/* Compares a trial with the best one so far. A rank's last digit breaks ties. */
+static void note_rival(struct finder *finder, unsigned rank) {
+    struct time_columns *times = finder->times;
+    const struct time_trial *trial = best_trial(finder);
+    const struct time_trial *held =
+        date_evidence_find(&times->evidence, &times->key);
+
+    if (rank / 10 > finder->rank / 10) {
+        times->rival.count = 0;
+    }
+    if (held == NULL || time_key_has(&held->key, trial->key.columns[0]) ||
+        time_key_has(&trial->key, held->key.columns[0])) {
+        return;
+    }
+    times->has_other_dates = true;
+    if (rank / 10 == finder->rank / 10 && trial->sum != held->sum) {
+        times->rival = rank > finder->rank ? held->key : trial->key;
+    }
+}
+
 /* Tries the columns, and keeps them if nothing better was found before. */
 static void try_key(struct finder *finder, const struct time_key *key) {
     unsigned name = 0;
@@ -596,6 +615,9 @@ static void try_key(struct finder *finder, const struct time_key *key) {
     if (!finder->times->is_given) {
         rank = time_numbers_rank(best_trial(finder),
                                  &finder->groups->table.dialect, rank);
+    }
+    if (NATIVE_ONLY(rank != 0 && finder->rank != 0)) {
+        note_rival(finder, rank);
     }
     if (rank > finder->rank) {
         finder->rank = rank;

@@ -115,11 +115,18 @@ void typed_table_close(struct typed_table *table);
 struct typed_times {
     struct time_key key; /* count 0: rows have no time */
     bool is_timestamp;   /* the key is one column of timestamps or dates */
-    bool is_given;       /* by the user or by the file */
+    bool is_given;       /* by a user, now or when the file was written */
     struct batch_column columns[TIME_COLUMNS_MAX];
     struct qres_cells cells[TIME_COLUMNS_MAX];
     struct batch_type types[TIME_COLUMNS_MAX];
 };
+
+/* The key of a table that stores none: its first timestamp column, if any. */
+struct time_key typed_first_time(const struct batch_schema *schema);
+/* Whether the types alone tell how to combine the two columns of a key. */
+bool typed_is_date_and_clock(const struct batch_schema *schema,
+                             const struct time_key *key);
+bool typed_is_midnight(const struct batch_type *type, int64_t timestamp);
 
 /*
  * The time of a row of any `count` typed columns. All but a single column of

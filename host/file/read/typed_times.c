@@ -11,6 +11,38 @@
 #include "table_batch.h"
 #include "typed_table.h"
 
+struct time_key typed_first_time(const struct batch_schema *schema) {
+    struct time_key key = {0};
+
+    for (uint32_t i = 0; i < schema->count && key.count == 0; i++) {
+        key.columns[0] = i;
+        key.count = batch_is_time(schema->fields[i].kind);
+    }
+    return key;
+}
+
+/* The offset of a named zone is not known. */
+static bool is_date_and_clock(const struct batch_type types[2]) {
+    return batch_is_time(types[0].kind) &&
+           (!types[0].is_local || types[0].offset_s != 0) &&
+           (types[1].logical == QRES_LOGICAL_CLOCK ||
+            types[1].logical == QRES_LOGICAL_DURATION);
+}
+
+bool typed_is_date_and_clock(const struct batch_schema *schema,
+                             const struct time_key *key) {
+    return key->count == 2 && is_date_and_clock((const struct batch_type[]){
+                                  batch_schema_type(schema, key->columns[0]),
+                                  batch_schema_type(schema, key->columns[1])});
+}
+
+bool typed_is_midnight(const struct batch_type *type, int64_t timestamp) {
+    int64_t second = type->kind == QRES_TIME ? 1000000000 : 1000000;
+
+    return timestamp % second == 0 &&
+           (timestamp / second + type->offset_s) % 86400 == 0;
+}
+
 int typed_times_choose(struct typed_times *times,
                        const struct typed_table *table,
                        const struct qres_schema *names,
@@ -26,9 +58,11 @@ int typed_times_choose(struct typed_times *times,
         key->count = key->columns[i] < schema->count ? key->count : 0;
     }
     times->is_given = key->count != 0 || key->format[0] != '\0';
-    for (uint32_t i = 0; i < schema->count && key->count == 0; i++) {
-        key->columns[0] = i;
-        key->count = batch_is_time(schema->fields[i].kind);
+    if (key->count == 0) {
+        struct time_key first = typed_first_time(schema);
+
+        key->columns[0] = first.columns[0];
+        key->count = first.count;
     }
     times->is_timestamp =
         key->count == 1 && batch_is_time(schema->fields[key->columns[0]].kind);
@@ -74,6 +108,27 @@ static struct qres_moment moment_of(const struct batch_type *type,
     return moment;
 }
 
+static enum time_state add_time_of_day(const struct batch_type *type,
+                                       struct series_value clock,
+                                       struct qres_moment *moment) {
+    int64_t unit_ns = 1;
+
+    for (unsigned unit = type->time_unit; unit < QRES_TIME_UNIT_NS; unit++) {
+        unit_ns *= 1000;
+    }
+    if (clock.type == SERIES_NULL) {
+        return TIME_MISSING;
+    }
+    if (clock.integer < 0 || clock.integer > TIME_DAY_NS / unit_ns) {
+        return TIME_OTHER;
+    }
+    if (!qres_moment_is_far(moment)) {
+        moment->clock_ns =
+            qres_add64_wrap(moment->clock_ns, clock.integer * unit_ns);
+    }
+    return TIME_KNOWN;
+}
+
 enum time_state typed_cells_time(const char *format,
                                  const struct batch_type *types,
                                  const struct qres_cells *cells, uint32_t count,
@@ -89,9 +144,17 @@ enum time_state typed_cells_time(const char *format,
         if (value.type == SERIES_NULL) {
             return TIME_MISSING;
         }
-        if (count == 1 && batch_is_time(types->kind)) {
+        if (i == 0 && batch_is_time(types->kind)) {
             *moment = moment_of(types, value.integer);
-            return TIME_KNOWN;
+            /* A supposed date may turn out to have its own time of day. */
+            if (count == 1 || !typed_is_midnight(types, value.integer)) {
+                return TIME_KNOWN;
+            }
+            if (count == 2 && is_date_and_clock(types)) {
+                return add_time_of_day(
+                    &types[1], batch_value_at(&types[1], &cells[1], row),
+                    moment);
+            }
         }
         texts[i] = value.type == SERIES_STRING
                        ? time_cell_trim(value.text)

@@ -84,6 +84,7 @@ typedef int pack_convert(void *converter, struct pack_counts *counts, void *out,
 /* What a text table keeps from the files that it is rewritten from. */
 struct pack_kept {
     struct time_key time;         /* instead of the job's `time`; or zeroed */
+    bool is_time_inferred;        /* see time_note_pack */
     const char *types;            /* letters of column_types.c; or NULL */
     struct qres_cell fields_note; /* payload of that META chunk; or empty */
     const double *bounds; /* [columns] to record; nothing is rounded again */
@@ -252,8 +253,10 @@ struct typed_packer {
     struct typed_storage *storage; /* [count] */
     struct qres_quantum *quanta;   /* [count]; step 0: the column is exact */
     struct bounds bounds;
-    struct time_key
-        time; /* to be noted, if the job names columns or a format */
+    struct time_key time;  /* to be noted; or zeroed */
+    bool is_time_inferred; /* see time_note_pack */
+    bool
+        chooses_time; /* set by the caller: the first rows check or set `time` */
     uint32_t group_rows;
     bool has_strings;
     struct batch_columns pending; /* rows that do not fill a row group yet */

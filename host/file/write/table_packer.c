@@ -367,8 +367,9 @@ static int remember_times(struct table_packer *table,
     }
     result = time_choice_check(choice, key, names, table->dialect, group,
                                table->fault);
-    return result == QRES_OK ? put_note(table, note, time_note_pack(key, note))
-                             : tell(table->fault, result);
+    return result == QRES_OK
+               ? put_note(table, note, time_note_pack(key, false, note))
+               : tell(table->fault, result);
 }
 
 static int put_types_note(struct table_packer *table, const char *types) {
@@ -398,8 +399,9 @@ static int store_kept_notes(struct table_packer *table) {
     uint8_t time[TIME_NOTE_SIZE];
 
     if (kept->time.count != 0 || kept->time.format[0] != '\0') {
-        RETURN_IF_ERROR(
-            put_note(table, time, time_note_pack(&kept->time, time)));
+        RETURN_IF_ERROR(put_note(
+            table, time,
+            time_note_pack(&kept->time, kept->is_time_inferred, time)));
     }
     if (kept->fields_note.size != 0) {
         RETURN_IF_ERROR(

@@ -9,8 +9,10 @@
 #include <string.h>
 
 #include "fault.h"
+#include "native_only.h"
 #include "packer.h"
 #include "quantum.h"
+#include "row_time_choice.h"
 #include "typed_table.h"
 /* A row group ends early when its strings reach this size. */
 #define GROUP_STRINGS_SIZE ((size_t)1 << 23)
@@ -151,7 +153,10 @@ static int choose_quantum(struct typed_packer *packer, uint32_t column,
         .is_quick = packer->job.level == QRES_LEVEL_QUICK};
     int result;
 
-    if (goal.bound == 0 || !is_measurement(packer->schema, column, slice) ||
+    if (goal.bound == 0 ||
+        (time_key_has(&packer->time, column) &&
+         !packer->bounds.is_named[column]) ||
+        !is_measurement(packer->schema, column, slice) ||
         (!packer->bounds.is_named[column] &&
          is_spared(packer, column, slice))) {
         return QRES_OK;
@@ -204,6 +209,55 @@ static int choose_storage(struct typed_packer *packer,
     return result;
 }
 
+/* A copy has the key of its source, unless that does not fit the new types. */
+static int inherit_row_time(struct typed_packer *packer,
+                            const struct typed_slice *rows) {
+    struct time_key *key = &packer->time;
+    int result;
+
+    packer->is_time_inferred =
+        time_note_unpack(&(struct time_key){0}, packer->job.time.columns);
+    if (batch_is_time(packer->schema->fields[key->columns[0]].kind)) {
+        key->format[0] = '\0';
+    }
+    result = row_time_check(packer->schema, rows, key);
+    if (result == QRES_E_ARG) {
+        key->format[0] = '\0';
+        result = row_time_check(packer->schema, rows, key);
+    }
+    key->count = result == QRES_OK ? key->count : 0;
+    return result == QRES_E_ARG ? QRES_OK : result;
+}
+
+static int settle_row_time(struct typed_packer *packer,
+                           const struct typed_slice *rows,
+                           struct fault *fault) {
+    const char *given = packer->job.time.columns;
+    struct time_columns found;
+
+    if (packer->time.count != 0 && !time_note_is_payload(given)) {
+        int result = row_time_check(packer->schema, rows, &packer->time);
+
+        return result != QRES_E_ARG
+                   ? result
+                   : fault_set(
+                         fault, result,
+                         "--time: \"%.80s\" does not contain timestamps; "
+                         "choose another column, or convert it to timestamps",
+                         given);
+    }
+    if (packer->time.count != 0) {
+        RETURN_IF_ERROR(inherit_row_time(packer, rows));
+    }
+    if (packer->job.tail == NULL && packer->time.count == 0 &&
+        packer->time.format[0] == '\0') {
+        RETURN_IF_ERROR(row_time_choose(packer->schema, rows, &found));
+        packer->time = found.key;
+        packer->is_time_inferred = true;
+    }
+    return QRES_OK;
+}
+
 /* `rows->cells` is the array of all columns. */
 static int begin_chunks(struct typed_packer *packer,
                         const struct typed_slice *rows, struct fault *fault) {
@@ -215,8 +269,12 @@ static int begin_chunks(struct typed_packer *packer,
                                          .note_size = sizeof note,
                                          .needs = TYPED_FORMAT};
     struct qres_buffer records = {0};
-    int result = choose_storage(packer, rows);
+    int result;
 
+    if (NATIVE_ONLY(packer->chooses_time || packer->job.tail != NULL)) {
+        RETURN_IF_ERROR(settle_row_time(packer, rows, fault));
+    }
+    result = choose_storage(packer, rows);
     for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
         size_t before = records.size;
 
@@ -368,18 +426,31 @@ int typed_packer_flush(struct typed_packer *packer, struct fault *fault) {
 
 /* ---- the end ------------------------------------------------------------ */
 
+static bool needs_time_note(const struct typed_packer *packer) {
+    const struct time_key first = typed_first_time(packer->schema);
+
+    if (packer->time.count == 0) {
+        return packer->job.tail == NULL && packer->time.format[0] != '\0';
+    }
+    return !packer->is_time_inferred ||
+           !time_key_same_columns(&packer->time, &first);
+}
+
 static int put_notes(const struct typed_packer *packer,
                      struct qres_buffer *out) {
     struct qres_buffer extras = {0};
     uint8_t time[TIME_NOTE_SIZE];
-    int result = typed_extras_pack(packer->schema, &extras);
+    int result = packer->job.tail == NULL
+                     ? typed_extras_pack(packer->schema, &extras)
+                     : QRES_OK;
 
     if (result == QRES_OK && extras.size != 0) {
         result = chunk_put_meta(out, extras.data, extras.size);
     }
-    if (result == QRES_OK &&
-        (packer->time.count != 0 || packer->time.format[0] != '\0')) {
-        result = chunk_put_meta(out, time, time_note_pack(&packer->time, time));
+    if (result == QRES_OK && needs_time_note(packer)) {
+        result = chunk_put_meta(
+            out, time,
+            time_note_pack(&packer->time, packer->is_time_inferred, time));
     }
     qres_buffer_free(&extras);
     return result;
@@ -389,7 +460,7 @@ int typed_packer_finish(struct typed_packer *packer, struct pack_counts *counts,
                         struct fault *fault) {
     int result = encode_pending(packer, fault);
 
-    if (result == QRES_OK && packer->job.tail == NULL) {
+    if (result == QRES_OK) {
         result = put_notes(packer, &packer->packer.trailer);
     }
     if (result == QRES_OK) {

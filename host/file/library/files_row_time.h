@@ -1,0 +1,32 @@
+/*
+ * files_row_time.h: the timestamp columns of an open file, text or typed.
+ *
+ * Module: file/library. Spec: spec/inference.md 7.3.
+ */
+#ifndef QRES_HOST_FILES_ROW_TIME_H
+#define QRES_HOST_FILES_ROW_TIME_H
+
+#include "qres-files.h"
+#include "time_columns.h"
+
+/*
+ * Finds the columns that time ranges apply to. `is_given` is set only if a user
+ * chose them. Otherwise `rival` has any other columns that fit as well, or that
+ * a new file with these rows would use. Decodes the first row group.
+ */
+int files_row_time(const struct qres_file *file, struct time_columns *times,
+                   struct fault *fault);
+
+/*
+ * Writes the value of qres_options.time that gives a copy with these columns
+ * the same row times; "" if the copy must decide. Only the names of the fields
+ * are used. Returns whether a user made the choice.
+ */
+bool files_time_for_copy(const struct qres_file *file,
+                         const struct qres_field *fields, uint32_t count,
+                         char out[TIME_NOTE_SIZE]);
+
+/* Whether a file exists, and `time` does not name its timestamp columns. */
+bool files_has_other_time(const char *path, const char *time);
+
+#endif
