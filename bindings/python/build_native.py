@@ -118,6 +118,12 @@ int merge_open(struct merge_job **, const struct merge_request *, struct qres_er
 const char *merge_copy_path(const struct merge_job *);
 int merge_commit(struct merge_job *, struct qres_error *);
 void merge_close(struct merge_job *);
+#define TIME_NOTE_SIZE ...
+_Bool files_time_for_copy(const struct qres_file *, const struct qres_field *,
+                          uint32_t count, char *out);
+_Bool files_has_other_time(const char *path, const char *time);
+int number_table_row_times(const struct qres_file *, int64_t *times_ns, size_t count,
+                           struct qres_error *);
 _Bool files_is_typed(const struct qres_file *file);
 struct files_numbers {
     uint8_t unit;
@@ -212,6 +218,8 @@ CODE = """
 #include "files_arrays.h"
 #include "files_arrow.h"
 #include "files_dates.h"
+#include "files_row_time.h"
+#include "number_table.h"
 #include "open_file.h"
 #include "qres-scan.h"
 #include "qres-sensors.h"

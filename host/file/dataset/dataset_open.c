@@ -359,6 +359,39 @@ static void note_time_zone(struct qres_dataset *dataset,
     }
 }
 
+/* Each file keeps its row times, even if it has the column that others use. */
+static void note_time_columns(struct qres_dataset *dataset,
+                              const struct qres_file *file) {
+    const struct printer *printer = &file->printer;
+    const struct time_key *key = printer->typed_times.key.count != 0
+                                     ? &printer->typed_times.key
+                                     : &printer->times.key;
+    char *first = dataset->time_names[0];
+    struct time_key usual = {0};
+
+    if (key->count == 0 || file->info.row_count == 0 ||
+        dataset->time_names[1][0] != '\0') {
+        return;
+    }
+    if (first[0] == '\0') {
+        time_key_name(key, &printer->reader.schema, first,
+                      sizeof dataset->time_names[0]);
+    } else if (time_key_parse(&usual, &(struct time_choice){.columns = first},
+                              &printer->reader.schema,
+                              (uint32_t)file->info.field_count,
+                              &(struct fault){0}) == QRES_OK &&
+               !time_key_same_columns(&usual, key)) {
+        size_t size = strlen(file->name) + 1;
+        size_t kept = size < sizeof dataset->other_time_path
+                          ? size
+                          : sizeof dataset->other_time_path;
+
+        time_key_name(key, &printer->reader.schema, dataset->time_names[1],
+                      sizeof dataset->time_names[1]);
+        memcpy(dataset->other_time_path, file->name + size - kept, kept);
+    }
+}
+
 /* Keeps the file for scans, or closes it and keeps only its statistics. */
 static int keep_or_close(struct dataset_loader *loader, size_t index) {
     struct qres_dataset *dataset = loader->dataset;
@@ -401,6 +434,7 @@ static int examine_file(struct dataset_loader *loader, size_t index) {
         file->has_ambiguous_dates = files_dates_add(&loader->dates, file->open);
     }
     note_time_zone(dataset, file->open);
+    note_time_columns(dataset, file->open);
     header_cache_update(&loader->header, &file->open->qres,
                         &file->open->printer.meanings.known);
     file->is_text = file->open->is_foreign;
@@ -512,6 +546,7 @@ static void forget_table(struct qres_dataset *dataset) {
     dataset_free_path_columns(dataset);
     dataset_schema_clear(&dataset->schema);
     memset(&dataset->info, 0, sizeof dataset->info);
+    memset(dataset->time_names, 0, sizeof dataset->time_names);
 }
 
 static int build_table(struct dataset_loader *loader,

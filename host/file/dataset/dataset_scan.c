@@ -105,14 +105,23 @@ static int limit_scan_rows(struct qres_scan *scan,
 }
 
 /* Once for the dataset, because an engine opens a scan for each thread. */
-static void report_time_zone(struct qres_dataset *dataset,
-                             const struct qres_selection *selection) {
+static void report_range_doubts(struct qres_dataset *dataset,
+                                const struct qres_selection *selection) {
     char text[DATASET_TIMES_TEXT_SIZE];
 
     if (dataset_zone_warning(dataset->zoned_column, dataset->zone,
                              selection->start, selection->stop, text) &&
         !atomic_exchange(&dataset->has_reported_zone, true)) {
         files_notice(&dataset->reporter, text);
+    }
+    if ((selection->start != NULL || selection->stop != NULL) &&
+        dataset->time_names[1][0] != '\0' &&
+        !atomic_exchange(&dataset->has_reported_times, true)) {
+        dataset_warn(dataset, dataset->reporter.name,
+                     "the time range applies to \"%s\" in %s, but to \"%s\" in "
+                     "earlier files; choose one with the time option",
+                     dataset->time_names[1], dataset->other_time_path,
+                     dataset->time_names[0]);
     }
 }
 
@@ -138,7 +147,7 @@ int qres_scan_open(const struct qres_dataset *dataset,
         return fault.result;
     }
     qres_scan_seek(made, 0, UINT64_MAX);
-    report_time_zone(made->dataset, &made->groups.plan.selection);
+    report_range_doubts(made->dataset, &made->groups.plan.selection);
     *scan = made;
     return QRES_OK;
 }

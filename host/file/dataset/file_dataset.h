@@ -152,6 +152,10 @@ struct qres_dataset {
     const char *zoned_column;
     const char *zone;
     atomic_bool has_reported_zone;
+    /* The timestamp columns of the first file that has any, and of one that differs. */
+    char time_names[2][128];
+    char other_time_path[128];
+    atomic_bool has_reported_times;
     bool is_reopened;                  /* with a preset */
     char directory[DATASET_PATH_SIZE]; /* current when it was opened, or "" */
     char root[DATASET_PATH_SIZE];      /* common to all inputs and files */

@@ -11,6 +11,7 @@
 #include "base_collections.h"
 #include "fields_note.h"
 #include "file_dataset_private.h"
+#include "row_time_choice.h"
 #include "text_time.h"
 
 struct text_merge {
@@ -121,6 +122,26 @@ static int keep_fields_note(struct text_merge *text, const char *kinds,
     return QRES_OK;
 }
 
+/* With other rows or columns, inference might prefer another column of dates. */
+static int pin_inferred_time(struct text_merge *text) {
+    const struct qres_file *file = text->merge->first;
+    const struct time_columns *own = &file->printer.times;
+    struct time_columns merged;
+
+    if (own->is_given || own->key.count == 0 || text->groups.index.rows == 0 ||
+        qres_moment_parts(own->key.format) == QRES_MOMENT_CLOCK) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(time_columns_guess(
+        &merged, &text->groups, &(struct time_key){0}, &text->merge->fault));
+    if (merged.has_other_dates) {
+        text->kept.time = own->key;
+        text->kept.is_time_inferred = true;
+        row_time_drop_format(&text->kept.time);
+    }
+    return QRES_OK;
+}
+
 static int keep_first_notes(struct text_merge *text, const uint32_t *places) {
     const struct qres_file *file = text->merge->first;
     struct fault *fault = &text->merge->fault;
@@ -139,6 +160,12 @@ static int keep_first_notes(struct text_merge *text, const uint32_t *places) {
     }
     if (result == QRES_OK) {
         result = time_note_read(key, &file->qres, index.note_offset, fault);
+        text->kept.is_time_inferred =
+            file->time.columns == NULL &&
+            time_note_is_inferred(&file->qres, index.note_offset);
+    }
+    if (result == QRES_OK) {
+        result = pin_inferred_time(text);
     }
     for (uint32_t i = 0; i < key->count; i++) {
         uint32_t column = key->columns[i];

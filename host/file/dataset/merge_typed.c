@@ -11,6 +11,7 @@
 #include "append_job.h"
 #include "base_collections.h"
 #include "file_dataset_private.h"
+#include "row_time_choice.h"
 #include "files_rows.h"
 #include "text_shape.h"
 
@@ -711,10 +712,30 @@ static int unite_categories(struct typed_merge *typed) {
     return QRES_OK;
 }
 
+/* The result keeps the row times of the first input, whatever columns it gains. */
+static int keep_first_time(struct typed_merge *typed) {
+    const struct qres_file *first = typed->merge->first;
+    const struct typed_times *own = &first->printer.typed_times;
+    struct typed_packer *packer = &typed->packer;
+    struct time_columns inferred;
+
+    packer->time = own->key;
+    packer->is_time_inferred = !own->is_given;
+    if (own->key.count == 0 && first->info.row_count != 0 &&
+        typed_first_time(&typed->schema).count != 0) {
+        RETURN_IF_ERROR(typed_infer_times(first, &own->key, &inferred,
+                                          &typed->merge->fault));
+        packer->time = inferred.key;
+    }
+    if (!own->is_given) {
+        row_time_drop_format(&packer->time);
+    }
+    packer->chooses_time = packer->time.count == 0;
+    return QRES_OK;
+}
+
 static int open_merged_packer(struct typed_merge *typed) {
     struct merge_job *merge = typed->merge;
-    const struct typed_times *times = &merge->first->printer.typed_times;
-    bool is_displaced = false;
 
     RETURN_IF_ERROR(typed_schema_check(&typed->schema, &merge->fault));
     RETURN_IF_ERROR(typed_packer_open(&typed->packer, &merge->pack,
@@ -724,13 +745,8 @@ static int open_merged_packer(struct typed_merge *typed) {
             typed->is_retyped[i] && !batch_is_real(typed->schema.fields[i].kind)
                 ? 0
                 : typed->bounds[i];
-        is_displaced |= times->is_timestamp && i < times->key.columns[0] &&
-                        batch_is_time(typed->schema.fields[i].kind);
     }
-    if (times->is_given || is_displaced) {
-        typed->packer.time = times->key;
-    }
-    return QRES_OK;
+    return keep_first_time(typed);
 }
 
 static int write_typed_result(struct typed_merge *typed) {

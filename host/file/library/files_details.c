@@ -361,6 +361,11 @@ static int find_text_times(struct walk *walk, const struct qres_file *file,
     if (result == QRES_OK && groups.index.places.count != 0) {
         result = check_time_columns(walk, &groups, fault);
     }
+    if (NATIVE_ONLY(
+            result == QRES_OK && file->time.columns == NULL &&
+            time_note_is_inferred(&groups.in, groups.index.note_offset))) {
+        times->is_given = false;
+    }
     table_groups_close(&groups);
     return result;
 }

@@ -143,7 +143,9 @@ struct table_cursor table_cursor_open(const struct number_table *table,
     }
     for (size_t i = 0;
          i < count && i < TIME_COLUMNS_MAX && cursor.result == QRES_OK; i++) {
-        cursor.types[i] = batch_type_of(&cursor.rows->fields[i], NULL);
+        cursor.types[i] = batch_type_of(
+            &cursor.rows->fields[i],
+            as == QRES_AS_IS && count > 1 ? &cursor.rows->types[i] : NULL);
     }
     free((void *)names);
     return cursor;
@@ -153,9 +155,11 @@ struct table_cursor table_cursor_times(const struct number_table *table,
                                        bool needs_offsets,
                                        struct fault *fault) {
     const struct time_key *key = &table->key;
-    bool is_typed = key->format[0] == '\0' ||
-                    (!needs_offsets && key->count == 1 &&
-                     batch_is_time(table->fields[key->columns[0]].kind));
+    bool is_typed =
+        key->format[0] == '\0' ||
+        (key->count > 1 && table->file->printer.source.kind == SOURCE_TYPED) ||
+        (!needs_offsets && key->count == 1 &&
+         batch_is_time(table->fields[key->columns[0]].kind));
 
     return key->count != 0
                ? table_cursor_open(table, key->columns, key->count,
@@ -406,4 +410,34 @@ int row_order_sort(struct row_order *order) {
 void row_order_free(struct row_order *order) {
     free(order->stamps);
     free(order->rows);
+}
+
+int number_table_row_times(const struct qres_file *file, int64_t *times_ns,
+                           size_t count, struct qres_error *error) {
+    struct number_table table = {.file = file->self};
+    struct files_locale locale;
+    struct fault fault = {0};
+
+    for (size_t i = 0; i < count; i++) {
+        times_ns[i] = NO_TIME;
+    }
+    files_enter(&locale);
+    if (number_table_describe(&table, TIMES_REQUIRED, &fault) == QRES_OK) {
+        struct table_cursor cursor = table_cursor_times(&table, false, &fault);
+        bool has_zone = false;
+
+        while (table_cursor_next(&cursor)) {
+            for (size_t i = 0; i < cursor.count && cursor.first + i < count;
+                 i++) {
+                struct row_stamp stamp =
+                    table_cursor_stamp(&cursor, i, &has_zone);
+
+                times_ns[cursor.first + i] =
+                    stamp.time_s != NO_TIME ? row_stamp_ns(&stamp) : NO_TIME;
+            }
+        }
+        (void)table_cursor_close(&cursor, QRES_OK);
+    }
+    files_leave(&locale);
+    return files_fail(file->name, &fault, error);
 }
