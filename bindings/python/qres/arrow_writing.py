@@ -100,13 +100,14 @@ class Source:
 
     def write(self, path: PathLike, mode: int, level: Optional[str],
               bounds: Optional[str], threads: Optional[int],
-              progress: Optional[Progress], memory_max: int = 0) -> None:
+              progress: Optional[Progress], memory_max: int = 0,
+              time: Optional[str] = None) -> None:
         calls = Calls(os.path.basename(os.fspath(path)), progress)
         plan = ffi.new("struct qres_plan *", {
             "mode": mode, "level": calls.text(level, "level"),
             "max_error": calls.text(bounds)})
         calls.run(lib.qres_arrow_write, calls.text(path), self.stream, plan,
-                  calls.options(threads=threads, memory_max=memory_max))
+                  calls.options(threads=threads, memory_max=memory_max, time=time))
 
 
 def is_rounded(file: File, place: int) -> bool:

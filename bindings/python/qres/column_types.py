@@ -70,7 +70,7 @@ def fit_clock(column: Column, file: "File", place: int) -> bool:
 
 
 def add_clock(dates: np.ndarray, file: "File", place: int) -> np.ndarray:
-    """In a typed table, a time of day that follows a column of dates belongs to it."""
+    """In a typed table of release 0.5, a time of day belongs to the dates before it."""
     from .table_files import Choice
 
     following = file.fields[place + 1:place + 2]
@@ -80,6 +80,18 @@ def add_clock(dates: np.ndarray, file: "File", place: int) -> np.ndarray:
     name = following[0].name
     stamps: np.ndarray = dates + file.read(Choice([name], end=file.row_count))[name]
     return stamps
+
+
+def combine_typed(file: "File", places: list[int]) -> np.ndarray:
+    """Row times that a typed table has in several columns, or as numbers or strings."""
+    stamps = np.empty(file.row_count, "M8[ns]")
+    file.calls.run(lib.number_table_row_times, file.file,
+                   ffi.from_buffer("int64_t[]", stamps.view("i8")), len(stamps))
+    dtypes = [file.fields[place].dtype for place in places]
+    if [one.kind for one in dtypes] == ["M", "m"]:
+        stamps = stamps.astype((np.empty(0, dtypes[0]) + np.empty(0, dtypes[1])).dtype)
+    nulls = np.isnat(stamps)
+    return np.ma.MaskedArray(stamps, nulls) if nulls.any() else stamps
 
 
 def read_timestamps(file: "File") -> np.ndarray:
@@ -94,9 +106,12 @@ def read_timestamps(file: "File") -> np.ndarray:
     place = details[0].times[0]
     name = file.fields[place].name
     if details[0].time_count > 1 or file.fields[place].dtype.kind not in "mM":
+        if file.is_typed:
+            return combine_typed(file, list(details[0].times[0:details[0].time_count]))
         types = [file.options.get("column_types"),
                  format_types({file.stored[place]: "timestamp"})]
         options = {**file.options, "column_types": ",".join(filter(None, types))}
         combined = File(file.source, file.data, None, options).look()
         return combined.read(Choice([name], end=file.row_count))[name]
-    return add_clock(file.read(Choice([name], end=file.row_count))[name], file, place)
+    stamps = file.read(Choice([name], end=file.row_count))[name]
+    return stamps if details[0].is_time_given else add_clock(stamps, file, place)

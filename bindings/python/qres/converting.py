@@ -138,7 +138,7 @@ def require_libraries(name: str, libraries: set[str]) -> None:
 
 
 def check_hints(job: Job, input_format: str) -> None:
-    for hint in sorted(set(job.hints) - HINTS.get(input_format, set())):
+    for hint in sorted(set(job.hints) - HINTS.get(input_format, {"time"})):
         kinds = [words for key, words in (("table", "text"), ("xlsx", ".xlsx"))
                  if hint in HINTS[key]]
         raise UsageError(f"{job.name}: {hint}= applies only to {' and '.join(kinds)} "
@@ -302,6 +302,11 @@ def run_job(job: Job, scratch: str) -> Converted:
                          done.is_complete and file.look_behind() is None)
     staged = os.path.join(scratch, "table.qres")
     with open_stream(job, input_format) as stream:
+        time = job.hints.get("time")
+        # In a sheet, it may name a column that is not converted.
+        if time and (input_format != "xlsx" or time in stream.schema.names
+                     or set(time.split(",")) <= set(stream.schema.names)):
+            stream.time = time
         if job.output_format == "qres":
             return Converted(write_table(stream, job.target, job.level, job.replace,
                                          job.threads), len(stream.schema))
@@ -358,7 +363,7 @@ def convert(source: PathLike, target: PathLike, *,
             `"none"`. By default it is detected.
         skip: The data rows start after this row. By default that is detected.
         encoding: Character encoding of a text table. By default it is detected.
-        time: Name of the timestamp column of a sheet or text table.
+        time: The timestamp column, as for `write`.
         time_format: Format of timestamps in text, such as `"%d/%m/%Y %H:%M"`.
         column_types: Types for columns of a text table, as for `open`. A .qres output
             keeps them.

@@ -171,7 +171,7 @@ def to_qres(frame: Any, path: PathLike, *,
             write_index: Optional[bool] = None, append: bool = False,
             overwrite: bool = False, max_error: Bound = None,
             level: Optional[str] = None, storage_options: StorageOptions = None,
-            compute: bool = True) -> Any:
+            compute: bool = True, time: Optional[str] = None) -> Any:
     """Writes a Dask data frame in parallel, as one .qres file per partition.
 
     The files appear only after every partition has been written. Every worker must
@@ -190,6 +190,7 @@ def to_qres(frame: Any, path: PathLike, *,
         level: Compression level, as for `write`.
         storage_options: Options of the fsspec file system, such as credentials.
         compute: If False, returns a `Delayed` that writes the files.
+        time: The timestamp column, as for `write`.
 
     Returns:
         The paths or URLs of the new files.
@@ -217,7 +218,8 @@ def to_qres(frame: Any, path: PathLike, *,
     writer = DirectoryWriter(
         url, storage_options, keys,
         not has_row_numbers(frame) if write_index is None else write_index,
-        {"max_error": max_error, "level": level, "threads": 1}, uuid.uuid4().hex[:8])
+        {"max_error": max_error, "level": level, "threads": 1, "time": time},
+        uuid.uuid4().hex[:8])
     tables = {name: PART.fullmatch(name) for name in writer.list_tables()}
     parts = [part for part in tables.values() if part]
     if not append and (others := [name for name in tables if not tables[name]]):

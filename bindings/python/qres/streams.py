@@ -10,6 +10,7 @@ from ._native import ffi, lib
 from .arrow import Producer, require
 from .arrow_writing import Source, batch_reader
 from .errors import ColumnError, DataError, QresError, notify
+from .row_times import take_time_metadata, time_for_copy, with_time_metadata
 from .table_files import Choice, File
 from .tables import Table
 
@@ -27,6 +28,7 @@ class Stream:
     name: str  # of its file, for messages
     schema: Any
     batches: Callable[[], Iterator[Any]]
+    time: Optional[str] = None  # the option for a .qres output
 
 
 def batch_rows(column_count: int) -> int:
@@ -47,6 +49,7 @@ def write_table(stream: Stream, path: str, level: Optional[str], replace: bool,
                 threads: Optional[int]) -> int:
     """Writes a .qres file and returns the number of rows."""
     count = 0
+    schema, listed_time = take_time_metadata(stream.schema)
 
     def counted_batches() -> Iterator[Any]:
         nonlocal count
@@ -54,10 +57,11 @@ def write_table(stream: Stream, path: str, level: Optional[str], replace: bool,
             count += batch.num_rows
             yield batch
 
-    with batch_reader(stream.schema, counted_batches()) as reader:
+    with batch_reader(schema, counted_batches()) as reader:
         try:
             Source(reader).write(path, lib.QRES_REPLACE if replace else lib.QRES_NEW,
-                                 level, None, threads, None, WRITE_MEMORY_MAX)
+                                 level, None, threads, None, WRITE_MEMORY_MAX,
+                                 stream.time or listed_time)
         except QresError as error:
             problem = str(error).partition(": ")[2].partition("; ")[0]
             if problem.startswith("column "):
@@ -123,7 +127,10 @@ def read_table(file: File, names: list[str], name: str) -> Stream:
     schema = (open_reader() if is_native else
               table.read(names, rows=slice(0, 1)).to_arrow()).schema
     schema = with_pandas_metadata(with_units(schema, file, names), file, names)
-    return Stream(name, schema, native_batches if is_native else converted_batches)
+    time = time_for_copy(file, names)
+    schema = with_time_metadata(schema, time)
+    return Stream(name, schema, native_batches if is_native else converted_batches,
+                  time)
 
 
 def report_malformed(file: File, count: int) -> bool:

@@ -19,6 +19,7 @@ from .listing import PathLike, is_absent, scratch_directory
 from .names import listed_names
 from .notes import Note
 from .retyping import NewTypes, changed_copy, describe_types
+from .row_times import check_same_time, time_for_copy
 from .sources import display_name
 from .table_files import File, append_target
 from .tables import Rows, Table
@@ -83,10 +84,12 @@ class Plan:
 
 def put_arrow(path: PathLike, source: Source, mode: int, level: Optional[str],
               max_error: Bound, threads: Optional[int],
-              progress: Optional[Progress], add_columns: bool) -> None:
+              progress: Optional[Progress], add_columns: bool,
+              time: Optional[str]) -> None:
     """Rows that appending.py must convert or check pass through a temporary file."""
     if mode != lib.QRES_APPEND:
-        source.write(path, mode, level, source.bounds(max_error), threads, progress)
+        source.write(path, mode, level, source.bounds(max_error), threads, progress,
+                     time=time)
         return
     if append_directly(path, source, level, max_error, threads, progress):
         return
@@ -104,13 +107,16 @@ def put_arrow(path: PathLike, source: Source, mode: int, level: Optional[str],
 
 def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
         max_error: Bound, threads: Optional[int],
-        progress: Optional[Progress], add_columns: bool = False) -> None:
+        progress: Optional[Progress], add_columns: bool = False,
+        time: Optional[str] = None) -> None:
     if is_arrow(frame):
         put_arrow(path, Source(frame), mode, level, max_error, threads, progress,
-                  add_columns)
+                  add_columns, time)
         return
     if isinstance(frame, Table):
         frame = frame.read()
+    if isinstance(frame, Rows) and time is None and mode != lib.QRES_APPEND:
+        time = time_for_copy(frame._reader, frame._names)
     columns, note = (frame.to_columns() if isinstance(frame, Rows) else
                      columns_of(frame))
     if not columns:
@@ -132,7 +138,8 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
     plan.plan.max_error = calls.text(bounds)
     if mode != lib.QRES_APPEND:
         plan.plan.note = calls.text(note.pack())
-    push_with_types(path, calls, plan, columns, types, calls.options(threads=threads))
+    push_with_types(path, calls, plan, columns, types,
+                    calls.options(threads=threads, time=time))
 
 
 def push_with_types(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
@@ -194,7 +201,7 @@ def push(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
 def write(path: Target, frame: Any, *, max_error: Bound = None,
           level: Optional[str] = None, replace: bool = True,
           threads: Optional[int] = None, progress: Optional[Progress] = None,
-          storage_options: StorageOptions = None) -> None:
+          storage_options: StorageOptions = None, time: Optional[str] = None) -> None:
     """Writes a table to a .qres file.
 
     The write is atomic: the file appears only when it is complete.
@@ -216,6 +223,8 @@ def write(path: Target, frame: Any, *, max_error: Bound = None,
             An exception that it raises cancels the call. By default, calls that last
             over two seconds show progress on a terminal or in a notebook.
         storage_options: Options of the fsspec file system, such as credentials.
+        time: The column that time ranges apply to, or several such as `"Date,Time"`.
+            By default it is detected, and a `Table` or `Rows` keeps its own.
 
     Raises:
         UsageError: An argument is invalid, a column has an unsupported type, or `path`
@@ -231,7 +240,7 @@ def write(path: Target, frame: Any, *, max_error: Bound = None,
                              "use a file name that ends in .qres")
         with as_stream(frame) as rows:
             put(local, rows, lib.QRES_REPLACE if replace else lib.QRES_NEW, level,
-                max_error, threads, progress)
+                max_error, threads, progress, time=time)
 
 
 def sink_polars(frame: Any, path: Target, **options: Any) -> None:
@@ -271,7 +280,7 @@ def is_placeholder(path: PathLike, frame: Any) -> bool:
 def append(path: PathLike, frame: Any, *, add_columns: bool = False,
            max_error: Bound = None, level: Optional[str] = None,
            threads: Optional[int] = None, progress: Optional[Progress] = None,
-           storage_options: StorageOptions = None) -> None:
+           storage_options: StorageOptions = None, time: Optional[str] = None) -> None:
     """Appends rows to a .qres file, creating the file if it does not exist.
 
     Either all rows are appended or none. Columns are matched by name, and values are
@@ -297,6 +306,8 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
             An exception that it raises cancels the call. By default, calls that last
             over two seconds show progress on a terminal or in a notebook.
         storage_options: Options of the fsspec file system, such as credentials.
+        time: The timestamp column of a new file, as for `write`. An existing file must
+            already use it.
 
     Raises:
         UsageError: An argument is invalid, or a value does not fit the type of its
@@ -310,8 +321,9 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
         stored = 0 if is_new else count_rows(local)
         if is_new or not stored and is_placeholder(local, rows):
             write(local, rows, max_error=max_error, level=level, threads=threads,
-                  progress=progress, replace=not is_new)
+                  progress=progress, replace=not is_new, time=time)
         else:
+            check_same_time(local, display_name(os.fsdecode(path)), time)
             put(local, rows, lib.QRES_APPEND, level, max_error, threads, progress,
                 add_columns)
             check_appended(local, display_name(os.fsdecode(path)), stored)
