@@ -179,9 +179,10 @@ def old_masked_swarm_sums_with_both_versions(work, old):
                             qresd=old if number % 2 else None)
             swarm.feed(1200)
             turns = set()
-            for _ in range(6 * NODES):
+            # Release 0.4 can miss a round whose first datagram precedes its timer.
+            for round_number in range(1, 6 * NODES):
                 swarm.feed(70)
-                swarm.advance(swarm.now_s + 40)
+                swarm.advance(100 * round_number + 60)
                 views = [swarm.node(number)["masked"] for number in swarm.numbers]
                 if all((view["round"], view["updates"], view["sum"], view["owing"])
                        == (views[0]["round"], NODES, views[0]["sum"], [])

@@ -128,7 +128,9 @@ static void set_timer(struct masked_rounds *masked) {
 
         wait_ms = post_ms < wait_ms ? post_ms : wait_ms;
     }
-    if (masked->is_open) {
+    /* A datagram just after the end of a phase must not postpone its timer. */
+    if (masked->is_open && (!uv_is_active((uv_handle_t *)&masked->timer) ||
+                            wait_ms < uv_timer_get_due_in(&masked->timer))) {
         (void)uv_timer_start(&masked->timer, is_due, wait_ms, 0);
     }
 }
