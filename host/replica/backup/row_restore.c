@@ -641,6 +641,7 @@ static int trim_saved_rollup(const struct stream_restore *work,
     const struct tombstone after = {
         .range = {ns_add(hours.last, 1), INT64_MAX}};
     struct segment_reader reader;
+    bool is_empty = false;
 
     if (ARRAY_PUSH(&unwanted->pending, before) != QRES_OK ||
         ARRAY_PUSH(&unwanted->pending, after) != QRES_OK) {
@@ -649,7 +650,7 @@ static int trim_saved_rollup(const struct stream_restore *work,
     if (segment_reader_open(&reader, strdup(path), SEGMENT_LOADED,
                             work->fault) == QRES_OK) {
         reader.tombstones = unwanted;
-        (void)segment_purge(&reader, &(bool){false}, work->fault);
+        (void)segment_purge(&reader, &is_empty, work->fault);
     }
     segment_reader_free(&reader);
     return work->fault->result;
