@@ -154,6 +154,19 @@ test("the decoder alone reads the same columns", () => {
   assert.throws(() => decoder.open(stations, "a.csv"), /^Error: a\.csv: not a \.qres file/);
 });
 
+test("times are those of the rows, not of the first date column", () => {
+  const hours = [0, 1, 2, 3];
+  for (const [header, row] of [
+    ["Date,Time", (hour) => `2025-06-13,0${hour}:00:00`],
+    ["built,time", (hour) => `2025-01-01,2025-06-13 0${hour}:00:00`],
+  ]) {
+    const table = qres.open(Buffer.from([header, ...hours.map(row), ""].join("\n")));
+
+    assert.deepEqual([...table.times()], hours.map((hour) => Date.UTC(2025, 5, 13, hour)));
+    table.close();
+  }
+});
+
 test("the decoder has the cells of texts, and the original", () => {
   const text = Buffer.from('day,day\n3/4/2026,Süd\n4/4/2026,"a ""b"""\n');
   const table = decoder.open(qres.compress(text));

@@ -10,6 +10,7 @@
 #include "compress_job.h"
 #include "files_rows.h"
 #include "module.h"
+#include "number_table.h"
 
 #define NS_A_MS 1000000
 #define US_A_MS 1000
@@ -288,6 +289,40 @@ static int read_numbers(const struct module_table *table, uint32_t column,
         values[done] = (double)NAN;
     }
     return result;
+}
+
+/* The columns that form the time of a row, one by one, and then -1. */
+EXPORT("time_column")
+int module_time_column(const struct module_table *table, uint32_t index) {
+    struct number_table numbers = {.file = table->file};
+
+    return number_table_describe(&numbers, TIMES_OPTIONAL,
+                                 &(struct fault){0}) == QRES_OK &&
+                   index < numbers.key.count
+               ? (int)numbers.key.columns[index]
+               : -1;
+}
+
+/* [rows] milliseconds, to be released. NULL: see error. */
+EXPORT("times") void *module_times(const struct module_table *table) {
+    int64_t *times = malloc(table->rows * sizeof *times + 1);
+
+    if (times == NULL) {
+        (void)files_fail_early(NULL, &module_error);
+        return NULL;
+    }
+    if (number_table_row_times(table->file, times, table->rows,
+                               &module_error) != QRES_OK) {
+        free(times);
+        return NULL;
+    }
+    for (size_t i = 0; i < table->rows; i++) {
+        double time_ms;
+
+        put_times(&time_ms, &times[i], 1, QRES_TIME);
+        memcpy(&times[i], &time_ms, sizeof time_ms);
+    }
+    return times;
 }
 
 EXPORT("numbers")

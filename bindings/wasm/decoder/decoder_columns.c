@@ -479,6 +479,10 @@ uint32_t decoder_kind(const struct decoded *file, uint32_t column) {
                : KIND_NUMBER;
 }
 
+EXPORT("time_column") int decoder_time_column(const struct decoded *file) {
+    return file->kinds.time_column;
+}
+
 /* The logical type plus 16 times the time unit; -1 if the table is untyped. */
 EXPORT("logical")
 int decoder_logical(const struct decoded *file, uint32_t column) {

@@ -137,6 +137,32 @@ static int find_days(struct decoder_kinds *kinds, struct file_reader *reader,
     return result;
 }
 
+/* Writers put the columns first, and the mark of inferred ones last. */
+static void take_time_note(struct decoder_kinds *kinds,
+                           const struct qres_chunk_view *view) {
+    static const char start[] = TIMES_TAG "time=";
+    static const char mark[] = "time-inferred=1\n";
+    const uint8_t *text = view->payload;
+    size_t size = view->payload_size;
+    size_t at = strlen(start);
+    int column = 0;
+
+    if (size < strlen(TIMES_TAG) ||
+        memcmp(text, TIMES_TAG, strlen(TIMES_TAG)) != 0) {
+        return;
+    }
+    kinds->are_times_given =
+        size < strlen(mark) ||
+        memcmp(text + size - strlen(mark), mark, strlen(mark)) != 0;
+    kinds->time_column = 0;
+    if (size > at && memcmp(text, start, at) == 0) {
+        while (at + 1 < size && text[at] >= '0' && column < QRES_COLUMNS_MAX) {
+            column = column * 10 + text[at++] - '0';
+        }
+        kinds->time_column = text[at] == '\n' ? column + 1 : -1;
+    }
+}
+
 /* The last note of each sort counts; rows that came later may have brought
  * columns. */
 static void take_note(struct decoder_kinds *kinds,
@@ -144,11 +170,8 @@ static void take_note(struct decoder_kinds *kinds,
     const uint8_t *letters = view->payload + strlen(FIELDS_TAG);
     size_t size = strlen(FIELDS_TAG) + kinds->count;
 
-    if (view->payload_size >= strlen(TIMES_TAG) &&
-        memcmp(view->payload, TIMES_TAG, strlen(TIMES_TAG)) == 0) {
-        kinds->are_times_given = true;
-    } else if (view->payload_size > size &&
-               memcmp(view->payload, FIELDS_TAG, strlen(FIELDS_TAG)) == 0) {
+    if (view->payload_size > size &&
+        memcmp(view->payload, FIELDS_TAG, strlen(FIELDS_TAG)) == 0) {
         memset(kinds->letters, 0, kinds->count);
         if (memchr(letters, '\n', kinds->count + 1) == letters + kinds->count) {
             memcpy(kinds->letters, letters, kinds->count);
@@ -161,6 +184,9 @@ int decoder_kinds_take(struct decoder_kinds *kinds, struct file_reader *reader,
     bool is_first = !kinds->has_group;
     int result = file_meanings_take(&kinds->meanings, reader, chunk, fault);
 
+    if (chunk->view.type == QRES_CHUNK_META) {
+        take_time_note(kinds, &chunk->view);
+    }
     if (result != QRES_OK || kinds->meanings.count == 0) {
         return result;
     }

@@ -18,6 +18,7 @@ struct decoder_kinds {
     uint32_t count;       /* columns */
     bool has_group;       /* one was taken */
     bool are_times_given; /* by a note that says which columns they are */
+    int time_column; /* in that note: 1 + the only one; -1: several; 0: none */
 };
 
 /* Takes in a chunk that `reader` gave; QRES_E_MEMORY. */

@@ -26,6 +26,7 @@ interface Exports extends Basics {
   logical(table: number, column: number): number;
   name(table: number, column: number): number;
   numbers(table: number, column: number): number;
+  time_column(table: number): number;
   texts(table: number, column: number): number;
   text(table: number): number;
   bytes(): number;
@@ -58,8 +59,9 @@ export interface Table {
   readonly columns: Column[];
   /**
    * Returns the timestamps in milliseconds since 1970 UTC, or null if the table
-   * has none. For a text table, uses the first column that is not numeric, and
-   * throws if it cannot be read as timestamps.
+   * has none. Unless the file names its timestamp column, a text table uses the
+   * first column that is not numeric. Throws if the column cannot be read as
+   * timestamps, or if the file names several.
    */
   times(): Float64Array | null;
   /**
@@ -129,6 +131,16 @@ class OpenTable extends Opened<Exports> implements Table {
 
   /** In text, an earlier "other" column may be the times: column() throws. */
   times(): Float64Array | null {
+    const stored = this.#memory.call.time_column(this.at);
+
+    if (stored !== 0) {
+      if (this.columns[stored - 1]?.kind !== "time") {
+        throw new Error(
+          `${this.#name}: the timestamps must be combined or parsed; use the full module, qres.wasm`,
+        );
+      }
+      return this.column(stored - 1);
+    }
     const index = this.columns.findIndex(({ kind }) =>
       this.#isTyped ? kind === "time" : kind !== "number",
     );

@@ -169,8 +169,8 @@ export interface Table {
   /** The size as text, in bytes. */
   readonly textSize: number;
   /**
-   * Returns the first timestamp column in milliseconds since 1970 UTC, or null
-   * if the table has none.
+   * Returns the time of each row in milliseconds since 1970 UTC, also from
+   * separate date and time columns, or null if the table has none.
    */
   times(): Float64Array | null;
   /**
@@ -323,14 +323,27 @@ class OpenTable extends Opened<Exports> implements Table {
   }
 
   times(): Float64Array | null {
-    const index = this.columns.findIndex(({ kind }) => kind === "time");
+    const call = this.#memory.call;
+    const index = call.time_column(this.at, 0);
 
-    return index < 0 ? null : this.column(index);
+    if (index < 0) {
+      return null;
+    }
+    const isAlone = call.time_column(this.at, 1) < 0;
+
+    return isAlone && this.columns[index]?.kind === "time"
+      ? this.column(index)
+      : this.#takeNumbers(call.times(this.at));
   }
 
   column(index: number): Float64Array {
+    return this.#takeNumbers(
+      this.#memory.call.numbers(this.at, columnOf(this.columns, index)),
+    );
+  }
+
+  #takeNumbers(at: number): Float64Array {
     const memory = this.#memory;
-    const at = memory.call.numbers(this.at, columnOf(this.columns, index));
 
     if (at === 0) {
       throw memory.error();

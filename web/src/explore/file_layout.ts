@@ -44,8 +44,11 @@ function clockTime(text: string | null): number {
 
 /** A timestamp, a date and a time of day, or the start of an ISO 8601 interval. */
 function fromTimestamps(table: Table): Timing | undefined {
-  const native = table.times();
-  const first = table.columns.findIndex(({ kind }) => kind === "time");
+  const candidates = table.columns.flatMap(({ kind }, i) => (kind === "time" ? i : []));
+  const rowTimes = candidates.length > 1 ? table.times() : null;
+  const isRowTime = (i: number) => rowTimes && table.column(i).every((time, row) => Object.is(time, rowTimes[row]));
+  const first = candidates.find(isRowTime) ?? candidates[0] ?? -1;
+  const native = first < 0 ? null : table.column(first);
   const isDate = (times: Float64Array) => times.every((time) => !(time % DAY));
   if (native?.some((time) => time > DAY) && !isDate(native)) return { axis: TIME_AXIS, times: native, columns: [first] };
   const samples = table.columns.map(({ kind }, i) => ((kind === "time" || kind === "text") && table.texts(i).find(Boolean)) || "");
