@@ -57,7 +57,7 @@ double view_value(const struct sensor *sensor, const struct sensor_view *view,
  */
 void watcher_drop_lone(struct watcher *watcher);
 
-/* ==== Watch absent (watch_absent.c) ======================================= */
+/* ==== Absent codes (absent_codes.c) ======================================= */
 
 /* The number of distinct values seen, up to ABSENT_EXTREME_COUNT. */
 static inline size_t absent_distinct(const struct absent *absent) {

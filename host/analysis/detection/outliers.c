@@ -3,7 +3,7 @@
  *
  * Module: analysis/detection.
  *
- * Error codes that watch_absent.c does not recognise, and corrupt readings,
+ * Error codes that absent_codes.c does not recognise, and corrupt readings,
  * reach the hourly means. The core check bounds their influence only with three
  * or more neighbours, and only after three weeks of learning.
  */

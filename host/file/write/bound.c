@@ -189,9 +189,28 @@ static double select_rank(double *values, size_t count, size_t rank) {
     return values[rank];
 }
 
-double spread_range(struct spread *spread) {
-    size_t cut = spread->count / 200;
+/* A frequent -9999 would multiply the range, and with it the bound. */
+static void drop_codes(struct spread *spread) {
+    struct absent codes = {0};
+    size_t kept = 0;
 
+    for (size_t i = 0; i < spread->count; i++) {
+        absent_look(&codes, spread->values[i]);
+    }
+    absent_decide(&codes, 1);
+    for (size_t i = 0; i < spread->count; i++) {
+        if (!absent_is(&codes, spread->values[i])) {
+            spread->values[kept++] = spread->values[i];
+        }
+    }
+    spread->count = kept;
+}
+
+double spread_range(struct spread *spread) {
+    size_t cut;
+
+    drop_codes(spread);
+    cut = spread->count / 200;
     if (spread->count == 0) {
         return 0;
     }

@@ -107,8 +107,9 @@ int bound_samples_open(struct bound_samples *samples, struct pack_job *job,
                            qres_result_text(result));
 }
 
-void bound_samples_round(const struct bound_samples *samples, uint8_t *rows,
-                         size_t count) {
+/* Looks for missing-value codes, or else rounds. */
+static void pass_over_samples(const struct bound_samples *samples,
+                              uint8_t *rows, size_t count, bool looks) {
     enum qres_type type = samples->quanta[0].type;
     size_t width = qres_type_width(type);
     size_t row_size = width * samples->columns;
@@ -122,10 +123,20 @@ void bound_samples_round(const struct bound_samples *samples, uint8_t *rows,
             uint8_t *first = rows + row * row_size + i * width;
 
             qres_type_load(type, first, row_size, block, cells);
+            if (looks) {
+                qres_quantum_look(&samples->quanta[i], cells, block);
+                continue;
+            }
             qres_quantum_round_cells(&samples->quanta[i], cells, block);
             qres_type_store(type, cells, block, first, row_size);
         }
     }
+}
+
+void bound_samples_round(const struct bound_samples *samples, uint8_t *rows,
+                         size_t count) {
+    pass_over_samples(samples, rows, count, true);
+    pass_over_samples(samples, rows, count, false);
 }
 
 void bound_samples_close(struct bound_samples *samples) {

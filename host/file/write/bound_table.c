@@ -438,6 +438,7 @@ int bound_table_round(struct bound_table *table, uint32_t index,
         rounding.quantum->front.step == 0) {
         return QRES_OK;
     }
+    qres_quantum_look(&table->quanta[index], column->cells, rows);
     if (column->shape.nudged) {
         result = qres_ulp_offsets_open(&old_nudges, &column->text);
     }

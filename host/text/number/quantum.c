@@ -20,7 +20,7 @@
 #define DIGITS_MIN 1e5 /* of a step: it is so fine below what is allowed */
 #define FRONTS_MAX 3
 #define WHOLE_MAX  1e15
-#define REACH_MAX  (UINT64_C(1) << 61)
+#define REACH_MAX  (QRES_FRONT_STEP_MAX / 4) /* a step has up to 3 reaches */
 #define EXACT_MAX  9007199254740992.0 /* 2^53: so many integers are doubles */
 
 /* Quick pages must find the step in the values, so these need few digits. */
@@ -396,12 +396,44 @@ int qres_quantum_init(struct qres_quantum *quantum,
         return QRES_E_MEMORY;
     }
     qres_front_detect(type, cells, count, &found, trial.alphabet, trial.work);
+    qres_quantum_look(quantum, cells, count);
     result = choose_smallest(quantum, &trial, &found);
+    memset(&quantum->codes, 0,
+           sizeof quantum->codes); /* the cells come again */
     close_trial(&trial);
     return result;
 }
 
 /* ---- cells -------------------------------------------------------------- */
+
+void qres_quantum_look(struct qres_quantum *quantum, const int64_t *cells,
+                       size_t count) {
+    for (size_t i = 0; quantum->bound > 0 && i < count; i++) {
+        absent_look(&quantum->codes,
+                    qres_quantum_value(quantum->type, quantum->unit, cells[i]));
+    }
+    absent_suspect(&quantum->codes);
+}
+
+/* The commonest codes count even within the range of the readings. */
+static bool is_missing_code(const struct qres_quantum *quantum, int64_t cell) {
+    static const double codes[] = {-999, -9999, -99999, 9999, 99999};
+    double value = cell_to_double(quantum->type, quantum->unit, cell);
+
+    for (size_t i = 0; fabs(value) >= 999 && i < sizeof codes / sizeof *codes;
+         i++) {
+        if (fabs(value - codes[i]) <= 0) {
+            return true;
+        }
+    }
+    return absent_is(&quantum->codes, value);
+}
+
+/* A code must not become a reading, nor a reading a code. */
+static bool keeps_codes(const struct qres_quantum *quantum, int64_t cell,
+                        int64_t coded) {
+    return !is_missing_code(quantum, cell) && !is_missing_code(quantum, coded);
+}
 
 bool qres_quantum_is_near(const struct qres_quantum *quantum, double original,
                           double restored) {
@@ -466,7 +498,8 @@ static int64_t round_whole(const struct qres_quantum *quantum, int64_t cell) {
         coded += rest < 0 ? -step : step;
     }
     return (quantum->type == QRES_TYPE_I64 || fits(quantum->type, coded)) &&
-                   qres_quantum_allows(quantum, cell, coded)
+                   qres_quantum_allows(quantum, cell, coded) &&
+                   keeps_codes(quantum, cell, coded)
                ? coded
                : cell;
 }
@@ -489,7 +522,8 @@ static void round_reals(const struct qres_quantum *quantum, int64_t *cells,
     for (size_t i = 0; i < count; i++) {
         if (qres_quantum_is_near(quantum,
                                  cell_to_double(quantum->type, 1, cells[i]),
-                                 cell_to_double(quantum->type, 1, coded[i]))) {
+                                 cell_to_double(quantum->type, 1, coded[i])) &&
+            keeps_codes(quantum, cells[i], coded[i])) {
             cells[i] = coded[i];
         }
     }

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "absent_codes.h"
 #include "qres/front.h"
 
 /* A column and the error that it may have. */
@@ -28,9 +29,10 @@ struct qres_quantum {
     unsigned scale;
     bool is_narrow;
     bool is_quick;
-    double unit;    /* integers: 10^scale, floats: 1 */
-    double bound;   /* of the values */
-    uint64_t reach; /* integers: the same in cells */
+    double unit;         /* integers: 10^scale, floats: 1 */
+    double bound;        /* of the values */
+    uint64_t reach;      /* integers: the same in cells */
+    struct absent codes; /* for missing values; they stay exact */
 };
 
 /*
@@ -45,6 +47,9 @@ struct qres_quantum {
 QRES_MUST_CHECK int qres_quantum_init(struct qres_quantum *quantum,
                                       const struct qres_quantum_goal *goal,
                                       const int64_t *cells, size_t count);
+/* Looks for missing-value codes in the cells that will be rounded next. */
+void qres_quantum_look(struct qres_quantum *quantum, const int64_t *cells,
+                       size_t count);
 /* The nearest cell of the quantum; the same cell if none is within the bound:
  * NaNs, infinities and missing cells among them. */
 int64_t qres_quantum_round(const struct qres_quantum *quantum, int64_t cell);

@@ -1,9 +1,9 @@
 /*
- * watch_absent.c: error codes that stand for a missing value, such as -999.9.
+ * absent_codes.c: error codes that stand for a missing value, such as -999.9.
  *
- * Module: analysis/detection.
+ * Module: text/number.
  */
-#include "watcher.h"
+#include "absent_codes.h"
 
 #include <math.h>
 
@@ -133,6 +133,22 @@ void absent_decide(struct absent *columns, size_t count) {
 
             for (size_t k = 0; k < count && end->code_count != 0; k++) {
                 share_codes(end, &columns[k].ends[side]);
+            }
+        }
+    }
+}
+
+void absent_suspect(struct absent *column) {
+    for (size_t side = 0; side < 2; side++) {
+        struct absent_end *end = &column->ends[side];
+
+        find_codes(column, side);
+        for (uint8_t i = end->code_count;
+             i < end->extreme_count && i < LAST_EXTREME; i++) {
+            double value = end->extremes[i].value;
+
+            if (value < 0 && is_usual_code(value) && is_isolated(end, i)) {
+                end->code_count = (uint8_t)(i + 1);
             }
         }
     }
