@@ -53,7 +53,36 @@ def table(row: str, count: int, first: int = 0) -> str:
         for i in range(first, first + count))
 
 
+BINS = [f"{0.5 * 1.4 ** k:.3g}" for k in range(12)]
+EPW_TOP = ("LOCATION,Mill,-,NLD,Demo,000007,52.3,4.7,1.0,-2.0\nHOLIDAYS,No,0,0,0\n"
+           "COMMENTS 1,none\nDATA PERIODS,1,1,Data,Sunday, 1/ 1,12/31\n")
+
 CASES = [
+    Case("size bins", "Operator\tlab\nPeriod\t60\nSample\tDate\t" + "\t".join(BINS)
+         + "\tTotal\n", "{i}\t{t}" + "\t{b}" * 13, "Sample|Date|0.5|0.7"),
+    Case("size bins after a label", "Site,Date," + ",".join(BINS) + "\n",
+         "{room},{t}" + ",{b}" * 12, "Site|Date|0.5"),
+    Case("falling wavelengths", "Scan,Lamp," + ",".join(BINS[::-1]) + "\n",
+         "{i},{n}" + ",{b}" * 12, "Scan|Lamp|20.2"),
+    Case("unsorted depths", "No,Time,5,0.5,20\n", "{i},{t},{a},{b},{a}", "No|Time|5"),
+    Case("tabs before timestamps", "Cell 7\nRate,2\nn,when,volts\n",
+         "{i},\t{t},{a}", "n|when|volts"),
+    Case("semicolons above spaces", "MONITOR\n\nDate; Time; Flow; Mass;\n\n",
+         "{t} {n} {a}", "Date|Time|Flow|Mass"),
+    Case("too few semicolons", "MONITOR\n\nDate; Time; Flow; Mass;\n\n",
+         "{t} {n} {a} 0", "Date|Time|Flow|Mass|", warning="fewer names"),
+    Case("commas above tabs", "time,flow,mass\n", "{t}\t{n}\t{a}", "time|flow|mass"),
+    Case("names that may be shifted", "stamp;flow;mass\n", "{t} {n} {a}", "",
+         warning="another delimiter"),
+    Case("one weather row", EPW_TOP, "1995,1,1,{i},60,C9?9" + ",{a}" * 20, "", rows=1),
+    Case("channel sections", "Level logger\n==== LOGGER DATA ====\n[Channel 1]\n"
+         "Name =LEVEL\n[Channel 2]\nName =TEMP\n[Data]\n", "{t}   {a}   {b}", "",
+         warning="no header row"),
+    Case("underlined names with spaces", "      Date     Hour   Wind dir Wind speed\n"
+         "   -------  -------    -------    -------\n", "{t}{a:>11}{b:>11}", "Date",
+         warning="underlines more columns"),
+    Case("seconds since 2000", "* Probe\n# name 0 = timeK: Time\n# name 1 = t: T\n*END*\n",
+         "7064244{i:0>2}  {a}", "timeK|t", is_listed=True, warning="since 2000"),
     Case("pairs", "logger,demo\nfirmware,3.1\nserial number,0000 0007\n"
          "time zone,UTC\nsamples,60\nlat,48.2\n-----,-----\ntime,temp\n",
          "{t},{a}", "time|temp"),

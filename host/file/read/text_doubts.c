@@ -14,6 +14,7 @@
 #include "file_meanings.h"
 #include "number_text.h"
 #include "text_csv.h"
+#include "text_time.h"
 #include "utf8.h"
 
 #define SETTLED_CELLS 64 /* of ordinary text, after which a column is text */
@@ -280,12 +281,34 @@ static const char *explain_obstacle(enum text_class obstacle) {
                                      : "are not numbers; " CHOOSE_TYPE;
 }
 
+/* Dates with a time of day that no format fits, below the name of a time. */
+static bool has_unknown_times(const struct text_doubts *doubts,
+                              const char *name) {
+    struct qres_cell example = qres_cell_of(doubts->examples[TEXT_CLASS_OTHER]);
+    char format[1][QRES_MOMENT_FORMAT_SIZE];
+
+    return doubts->counts[TEXT_CLASS_OTHER] == count_classified(doubts) &&
+           example.size >= strlen("1/1/25 00:00") &&
+           qres_cell_has(example, ':') &&
+           qres_cell_role_of(example) == QRES_ROLE_DATE &&
+           qres_column_role(qres_cell_of(name), false) == QRES_ROLE_TIME &&
+           qres_moment_guess(example, format, 1) == 0;
+}
+
 bool text_doubts_describe(const struct text_doubts *doubts, const char *name,
                           char *text, size_t size) {
     enum text_class obstacle = find_time_obstacle(doubts);
     const char *reason =
         "are not timestamps; choose time or text" TEXT_DOUBTS_TYPE_REMEDY;
 
+    if (has_unknown_times(doubts, name)) {
+        (void)snprintf(text, size,
+                       "column \"%s\" is read as text because cells such as "
+                       "\"%s\" have an unknown time format; specify the "
+                       "format, or choose text" TEXT_DOUBTS_TYPE_REMEDY,
+                       name, doubts->examples[TEXT_CLASS_OTHER]);
+        return true;
+    }
     if (doubts->is_settled || count_classified(doubts) == 0) {
         return false;
     }

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "fault.h"
+#include "header_doubts.h"
 #include "native_only.h"
 #include "table_head.h"
 #include "text_csv.h"
@@ -76,9 +77,15 @@ bool preamble_describe_doubt(const struct qres_dialect *dialect,
         [QRES_DOUBT_WIDTH] = "has fewer names than the rows have cells",
         [QRES_DOUBT_TABLE] = "resembles the header row of another table"};
 
-    if (dialect->doubt == QRES_DOUBT_NONE || choice->header != 0 ||
-        choice->skip != 0) {
+    if (choice->header != 0 || choice->skip != 0) {
         return false;
+    }
+    if (dialect->doubt == QRES_DOUBT_NONE) {
+        uint32_t line;
+        const char *doubt = qres_header_doubt(dialect, &line);
+
+        return doubt != NULL && snprintf(out, PREAMBLE_DOUBT_SIZE, "line %u %s",
+                                         (unsigned)line, doubt) > 0;
     }
     if (dialect->doubt == QRES_DOUBT_LENGTH) {
         (void)snprintf(out, PREAMBLE_DOUBT_SIZE,

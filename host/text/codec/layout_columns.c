@@ -11,6 +11,7 @@
 #include "base_collections.h"
 #include "fault.h"
 #include "native_only.h"
+#include "header_doubts.h"
 #include "table_layout.h"
 #include "text_csv.h"
 
@@ -108,6 +109,7 @@ static int add_column(struct qres_layout_columns *columns,
 static int split_head(const struct qres_dialect *dialect,
                       struct qres_split_line *names,
                       struct qres_split_line *units) {
+    uint8_t other = qres_header_other_separator(dialect);
     struct qres_cell rest = no_text;
     int result;
 
@@ -115,7 +117,8 @@ static int split_head(const struct qres_dialect *dialect,
         rest = (struct qres_cell){dialect->head.data + dialect->header_from,
                                   dialect->head.size - dialect->header_from};
     }
-    result = qres_split_line(names, rest, dialect->separator);
+    result =
+        qres_split_line(names, rest, other != 0 ? other : dialect->separator);
     rest.text += names->row.size;
     rest.size -= names->row.size;
     if (result == QRES_OK) {
@@ -454,6 +457,7 @@ int qres_layout_columns_dialect(const struct qres_layout_columns *columns,
     dialect->crlf = first->crlf;
     dialect->quotes_strings = first->quotes_strings;
     if (result == QRES_OK && (writer.text.size > QRES_TABLE_PREAMBLE_MAX ||
+                              qres_header_other_separator(first) != 0 ||
                               dialect->columns > QRES_TABLE_COLUMNS_MAX)) {
         result = QRES_E_RANGE;
     }

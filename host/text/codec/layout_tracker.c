@@ -12,8 +12,9 @@
 #include "table_layout.h"
 #include "text_csv.h"
 
-#define HELD_SIZE_MAX ((size_t)1 << 20)
-#define JUDGED_CELLS  64 /* of a line that may be a header row */
+#define HELD_SIZE_MAX       ((size_t)1 << 20)
+#define NAME_DELIMITERS_MAX 5
+#define JUDGED_CELLS        64 /* of a line that may be a header row */
 
 static uint32_t order_count(const struct qres_layout_tracker *tracker) {
     return (uint32_t)tracker->order.count;
@@ -249,6 +250,17 @@ static bool is_status(struct qres_cell cell) {
     return false;
 }
 
+/* Part of a line with another delimiter, rather than a name. */
+static bool is_delimited_text(struct qres_cell cell) {
+    size_t count = 0;
+
+    for (size_t i = 0; i + 1 < cell.size; i++) {
+        count += is_byte_in(cell.text[i], QRES_SEPARATORS) &&
+                 cell.text[i + 1] != ' ';
+    }
+    return count > NAME_DELIMITERS_MAX;
+}
+
 struct evidence {
     uint32_t cells;   /* that are not empty */
     uint32_t known;   /* names of columns */
@@ -281,6 +293,7 @@ static struct evidence weigh(const struct qres_layout_tracker *tracker,
         } else {
             seen.numbers += form == QRES_CELL_NUMBER;
             seen.is_message |=
+                is_delimited_text(name) ||
                 (i < 2 && is_status(name) &&
                  (i == 0 || !qres_cell_is_name(name))) ||
                 (i != 0 && name.size != 0 &&

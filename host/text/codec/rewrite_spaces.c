@@ -196,6 +196,19 @@ static int put_repeated(uint8_t byte, size_t count, struct qres_buffer *out) {
     return QRES_OK;
 }
 
+static bool is_listed_name(struct qres_cell cell) {
+    return qres_cell_is_word(cell) &&
+           is_byte_in(cell.text[cell.size - 1], ";,");
+}
+
+/* "Date; Time; Flow" has its own delimiter. */
+static bool is_delimited_header(struct qres_cell line, uint32_t count) {
+    return line.text[0] >= 'A' && count > 2 && !qres_cell_has(line, '\t') &&
+           (qres_cell_has(line, ';') || qres_cell_has(line, ',')) &&
+           qres_line_count_if(line, QRES_BLANKS, is_listed_name) + 1 >= count &&
+           qres_line_numbers(line, QRES_BLANKS) == 0;
+}
+
 int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
                     struct qres_buffer *out) {
     uint32_t count = count_cells(line, rewrite->wide);
@@ -213,6 +226,7 @@ int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
     is_marked = is_marked && wide == rewrite->wide;
     count = wide != rewrite->wide ? rewrite->columns : count;
     if (count < 2 || count > rewrite->columns + is_marked ||
+        is_delimited_header(line, count) ||
         (!is_marked && qres_line_is_remark(line))) {
         return QRES_E_RANGE;
     }

@@ -9,6 +9,8 @@
 
 #include <string.h>
 
+#include "header_doubts.h"
+
 #define TOP_LINES  40 /* of the text that are looked at */
 #define LAST_LINES 60 /* rows of the table below them */
 
@@ -77,7 +79,21 @@ static uint32_t find_strange(struct qres_cell lines, struct qres_cell text,
 static bool has_own_preamble(const struct qres_dialect *dialect,
                              const struct qres_dialect *own) {
     return own->is_located && !own->header && !dialect->header &&
-           (qres_dialect_lines(dialect) != 0 || qres_dialect_lines(own) > 1);
+           (qres_dialect_lines(dialect) != 0 ||
+            (qres_dialect_lines(own) > 1 &&
+             (dialect->columns > 1 || own->columns == 1)));
+}
+
+/* A header row that the table stores as a title remains one. */
+static void follow_missed_header(const struct qres_dialect *dialect,
+                                 struct qres_dialect *own) {
+    if (own->header && !dialect->header &&
+        has_line(qres_line_unmarked(head_of(dialect, 0)),
+                 qres_line_at(head_of(own, 0), own->header_from))) {
+        own->header = false;
+        own->header_from = 0;
+        own->names.count = 0;
+    }
 }
 
 void qres_dialect_keep_rows(const struct qres_dialect *dialect,
@@ -87,6 +103,7 @@ void qres_dialect_keep_rows(const struct qres_dialect *dialect,
     size_t at = qres_dialect_mark_size(head.text, head.size);
     size_t known_at = qres_dialect_mark_size(known.text, known.size);
 
+    follow_missed_header(dialect, own);
     if (has_own_preamble(dialect, own)) {
         return;
     }
@@ -150,10 +167,13 @@ static uint32_t count_columns(const struct qres_dialect *dialect,
     while (
         from < text.size && rows < TOP_LINES &&
         qres_row_cut(&row, &cut, text.text + from, text.size - from, NULL, 0)) {
-        bool is_blank = text.text[from] == '\n' || text.text[from] == '\r';
+        bool is_skipped =
+            text.text[from] == '\n' || text.text[from] == '\r' ||
+            (row.cells != dialect->columns &&
+             qres_line_marker_size(qres_line_at(text, from)) != 0);
 
         from += row.size;
-        if (!is_blank) {
+        if (!is_skipped) {
             rows++;
             good += row.cells == dialect->columns;
             other = row.cells != dialect->columns ? row.cells : other;
@@ -165,9 +185,13 @@ static uint32_t count_columns(const struct qres_dialect *dialect,
 /* The first column whose names differ, or UINT32_MAX. */
 static uint32_t find_other_name(const struct qres_dialect *dialect,
                                 const struct qres_dialect *own) {
+    /* Release 0.5 kept the delimiters of such a header row in its names. */
+    const char ends[] = {(char)qres_header_other_separator(own), '\0'};
+
     for (uint32_t i = 0; i < own->columns || i < dialect->columns; i++) {
-        if (!qres_cell_same(qres_dialect_column(dialect, i),
-                            qres_dialect_column(own, i))) {
+        if (!qres_cell_same(
+                qres_cell_trim(qres_dialect_column(dialect, i), "", ends),
+                qres_dialect_column(own, i))) {
             return i;
         }
     }
@@ -446,6 +470,32 @@ static bool is_recognised(const struct qres_dialect *dialect,
     return has_own_preamble(dialect, own);
 }
 
+/*
+ * Comments above the first row are stored like those between rows, unless the
+ * table's preamble ends in comments too, or they would be read as rows.
+ */
+static void keep_comments(const struct qres_dialect *dialect,
+                          struct qres_dialect *own) {
+    uint32_t below = qres_dialect_lines(dialect) - qres_dialect_header(dialect);
+    struct qres_cell head = head_of(own, 0);
+    struct qres_cell known = head_of(dialect, 0);
+    size_t from = qres_lines_skip(head, qres_dialect_header(own) + below);
+    size_t last = qres_lines_skip(known, qres_dialect_lines(dialect) - 1);
+
+    if (below != 0 &&
+        qres_line_marker_size(qres_cell_after(known, last)) != 0) {
+        return;
+    }
+    for (size_t at = from; at < head.size;) {
+        struct qres_cell line = qres_text_next_line(head, &at);
+
+        if (qres_line_marker_size(line) == 0 || is_row(dialect, line)) {
+            return;
+        }
+    }
+    own->head.size = from;
+}
+
 static int follow_text(const struct qres_dialect *dialect,
                        const struct qres_head_choice *choice,
                        struct qres_cell last, struct qres_cell text,
@@ -459,6 +509,7 @@ static int follow_text(const struct qres_dialect *dialect,
         count_columns(dialect, text, own->head.size) != dialect->columns) {
         return result;
     }
+    follow_missed_header(dialect, own);
     find_same_head(dialect, text, &same);
     if (same.rows_from != 0 || !is_recognised(dialect, own)) {
         qres_dialect_free(own);
@@ -466,6 +517,10 @@ static int follow_text(const struct qres_dialect *dialect,
     }
     if (result == QRES_OK) {
         qres_dialect_keep_rows(dialect, own);
+    }
+    if (result == QRES_OK && own->header && dialect->header &&
+        qres_dialect_lines(dialect) >= qres_dialect_header(dialect)) {
+        keep_comments(dialect, own);
     }
     return result;
 }

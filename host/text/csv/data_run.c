@@ -7,13 +7,14 @@
 
 #include <string.h>
 
-#define SHAPE_CELLS    32   /* leading cells that describe a line */
-#define KEY_COUNT      32   /* leading rows in which a key may repeat */
-#define SHORT_RUN_ROWS 8    /* fewer rows may well be settings */
-#define LONG_RUN_ROWS  32   /* enough for a table with a header row */
-#define HUGE_RUN_ROWS  500  /* enough for a table without one */
-#define FOLLOW_LINES   64   /* checked from the start of the chosen run */
-#define PROBE_SIZE     4096 /* bytes at the end of a long look */
+#define SHAPE_CELLS     32   /* leading cells that describe a line */
+#define KEY_COUNT       32   /* leading rows in which a key may repeat */
+#define SHORT_RUN_ROWS  8    /* fewer rows may well be settings */
+#define LONG_RUN_ROWS   32   /* enough for a table with a header row */
+#define HUGE_RUN_ROWS   500  /* enough for a table without one */
+#define WIDE_ROW_VALUES 8    /* one such row outweighs one setting */
+#define FOLLOW_LINES    64   /* checked from the start of the chosen run */
+#define PROBE_SIZE      4096 /* bytes at the end of a long look */
 
 /* ---- the shape of a line ------------------------------------------------- */
 
@@ -22,6 +23,7 @@ struct line_shape {
     uint32_t values;
     uint32_t times;
     uint32_t words;
+    uint32_t time_names;
     uint32_t cells; /* at most SHAPE_CELLS */
     uint8_t separator;
     struct qres_cell key; /* the first cell that is not null */
@@ -48,6 +50,9 @@ static struct line_shape shape_of(struct qres_cell line, uint8_t separator) {
         shape.values |= qres_role_is_value(role) ? bit : 0;
         shape.times |= role == QRES_ROLE_DATE ? bit : 0;
         shape.words |= role == QRES_ROLE_WORD ? bit : 0;
+        shape.time_names |=
+            role == QRES_ROLE_WORD && qres_cell_starts_time_name(cell) ? bit
+                                                                       : 0;
         if (shape.key.size == 0 && role != QRES_ROLE_NULL) {
             shape.key = cell;
         }
@@ -71,7 +76,8 @@ static bool shapes_agree(const struct line_shape *first,
         (first->values & next->words) | (first->words & next->values) |
         (first->values & next->values & (first->times ^ next->times));
 
-    if (next->values == 0 || (conflicts & leading_bit(first)) != 0) {
+    if (next->values == 0 || (first->time_names & next->times) != 0 ||
+        (conflicts & leading_bit(first)) != 0) {
         return false;
     }
     return (first->cells == next->cells ||
@@ -159,7 +165,10 @@ static bool outranks(const struct candidate *later,
     }
     if (lead > 0) {
         return later->has_header || rows >= SHORT_RUN_ROWS ||
-               rows > best->place.rows;
+               rows > best->place.rows ||
+               (lead == 2 && rows == best->place.rows && !best->has_header &&
+                later->shape.cells > best->shape.cells &&
+                count_bits(later->shape.values) >= WIDE_ROW_VALUES);
     }
     if (have_same_layout(later, best)) {
         return best->place.rows < 3 && rows > best->place.rows;

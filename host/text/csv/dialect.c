@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "header_doubts.h"
 #include "qres/bits.h"
 #include "text_csv_private.h"
 
@@ -178,7 +179,9 @@ static struct qres_span trim_name(const uint8_t *head, struct qres_span span,
 
 /* Cuts the header line; a head from a strange file may not have one. */
 static int index_names(struct qres_dialect *dialect) {
-    struct qres_cut cut = {dialect->separator, false, true};
+    uint8_t other = qres_header_other_separator(dialect);
+    struct qres_cut cut = {other != 0 ? other : dialect->separator, false,
+                           true};
     size_t from = dialect->header_from;
     struct qres_span *spans;
     struct qres_row row;

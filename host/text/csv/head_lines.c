@@ -228,6 +228,35 @@ static bool is_larger_number(struct qres_cell cell, struct qres_cell before,
              memcmp(cell.text, before.text, cell.size) > 0));
 }
 
+/* Compares unsigned decimals: -1, 0 or 1. */
+static int compare_decimals(struct qres_cell a, struct qres_cell b) {
+    int order = (int)integer_digits(a) - (int)integer_digits(b);
+
+    order = order != 0
+                ? order
+                : memcmp(a.text, b.text, a.size < b.size ? a.size : b.size);
+    order = order != 0 ? order : (int)a.size - (int)b.size;
+    return (order > 0) - (order < 0);
+}
+
+static uint32_t count_bins(const struct qres_cell *cells, uint32_t count) {
+    uint32_t longest = 0;
+    uint32_t length = 0;
+    int trend = 0;
+
+    for (uint32_t i = 0; i < count && i < QRES_PROFILE_COLUMNS; i++) {
+        bool is_number = qres_cell_form_of(cells[i]) == QRES_CELL_NUMBER;
+        int step = is_number && length != 0
+                       ? compare_decimals(cells[i], cells[i - 1])
+                       : 0;
+
+        length = step == 0 ? is_number : step == trend ? length + 1 : 2;
+        longest = length > longest ? length : longest;
+        trend = step;
+    }
+    return longest;
+}
+
 static bool is_assignment(struct qres_cell key) {
     for (size_t i = 1; i < key.size; i++) {
         if ((key.text[i] == '=' && key.text[i - 1] != '=') ||
@@ -271,6 +300,9 @@ struct qres_line_facts head_facts(const struct head_lines *lines,
             i == 0 || is_larger_number(cell, cells[i - 1], i);
     }
     facts.has_rising_numbers &= facts.width > 1;
+    if (facts.labels != 0 && facts.values != 0) {
+        facts.bins = count_bins(cells, line->cells);
+    }
     facts.has_data_word |= facts.quantities != 0 &&
                            facts.quantities == facts.labels && facts.units == 0;
     /* Among comments, a marker in a cell of its own is not a column name. */

@@ -7,10 +7,12 @@
  * with words nearest above it contains the header row, along with any rows of
  * groups, types and units.
  */
+#include "header_doubts.h"
 #include "native_only.h"
 #include "text_csv_private.h"
 
 #define BLOCK_LINES 24 /* above the last line of words that may be the header */
+#define BINS_MIN    8  /* sorted numbers that are names rather than readings */
 #define REMARKS_MAX 8  /* between the rows and a header row of unusual names */
 
 static struct qres_cell upper_line(const struct head_lines *lines,
@@ -96,6 +98,40 @@ static bool has_numbered_names(const struct head_lines *lines, uint32_t index,
     return line->has_time_name ||
            (line->known != 0 && line->width > 2 && index + 1 == lines->count) ||
            (below.units == below.filled && below.units == line->filled);
+}
+
+/* Whether all timestamp columns have words, and one a usual name. */
+static bool names_timestamps(const struct head_lines *lines, uint32_t index) {
+    bool is_named = false;
+
+    for (uint32_t i = 0; i < lines->columns; i++) {
+        struct qres_cell cell = head_cell(lines, index, i);
+
+        if (lines->column[i].role == QRES_ROLE_DATE) {
+            if (qres_cell_role_of(cell) != QRES_ROLE_WORD) {
+                return false;
+            }
+            is_named |=
+                qres_cell_starts_time_name(cell) || qres_cell_is_name(cell);
+        }
+    }
+    return is_named;
+}
+
+/* Sizes or wavelengths beside other names: "Sample,Date,0.54,0.58,Total". */
+static bool has_bin_names(const struct head_lines *lines, uint32_t index,
+                          const struct qres_line_facts *line) {
+    return line->cells >= lines->columns && line->width <= lines->columns &&
+           !line->is_assignment && line->key_role != QRES_ROLE_NUMBER &&
+           (lines->profile.has_times
+                ? names_timestamps(lines, index) &&
+                      (line->bins >= BINS_MIN ||
+                       (line->has_time_name && line->width > 2 &&
+                        line->distinct + line->units == line->filled &&
+                        line->width == lines->columns))
+                : line->bins >= BINS_MIN &&
+                      (line->known != 0 || line->labels > 1) &&
+                      !upper_is_setting(line));
 }
 
 /* Names, units or types: words where the rows have values. */
@@ -377,6 +413,10 @@ static bool is_status_row(const struct qres_line_facts *line) {
  */
 static bool is_empty_description(const struct head_lines *lines, uint32_t names,
                                  uint32_t index) {
+    if (qres_line_other_separator(upper_line(lines, names), lines->separator,
+                                  lines->columns) != 0) {
+        return qres_cell_is_blank(upper_line(lines, index));
+    }
     return index <= names + 2 && head_facts(lines, index).cells > 1 &&
            (qres_cell_has(upper_line(lines, index), '"') ||
             (index == names + 2 && lines->profile.has_times) ||
@@ -446,6 +486,9 @@ static uint32_t skip_titles(const struct head_lines *lines, uint32_t top,
                          (upper_is_channel_setting(lines, &line) &&
                           (line.values == 0 || rows != 0 ||
                            (i + 1 < first && has_axis))));
+            /* "=== START OF DATA ===" has as many cells by chance. */
+            is_title |= line.values == 0 && line.words != 0 &&
+                        line.key.size > 3 && qres_cell_has_only(line.key, "=*");
             if (!is_title && line.values + line.words != 0) {
                 break;
             }
@@ -659,6 +702,43 @@ static bool is_numeric_title(struct head_lines *lines, uint32_t index) {
     return is_title;
 }
 
+/* Unless the names are complete, only a date and a time show where they begin. */
+static bool is_otherwise_delimited(struct head_lines *lines, uint32_t index) {
+    struct qres_cell line = upper_line(lines, index);
+    uint8_t other =
+        qres_line_other_separator(line, lines->separator, lines->columns);
+    uint32_t times = 0;
+    bool are_words = lines->columns > 2;
+    uint32_t count = 0;
+    struct qres_cell name;
+
+    for (; other != 0 && qres_line_next_bare(&line, other, &name) &&
+           name.size != 0;
+         count++) {
+        are_words &= !qres_cell_has(name, ' ');
+        times += count < lines->columns && qres_cell_starts_time_name(name) &&
+                 lines->column[count].role == QRES_ROLE_DATE;
+    }
+    if (count < lines->columns && times > 1) {
+        doubt(lines, QRES_DOUBT_WIDTH, index);
+    }
+    return count == lines->columns ? times != 0 || are_words : times > 1;
+}
+
+/* Names that count only if there is no ordinary header row above `first`. */
+static uint32_t find_unusual_header(struct head_lines *lines, uint32_t first) {
+    for (uint32_t i = first; i-- > 0 && first - i <= REMARKS_MAX;) {
+        struct qres_line_facts line = head_facts(lines, i);
+
+        if (line.marker == 0 && line.labels != 0 &&
+            (line.values != 0 ? has_bin_names(lines, i, &line)
+                              : is_otherwise_delimited(lines, i))) {
+            return i;
+        }
+    }
+    return NO_LINE;
+}
+
 static void choose_lines(struct head_lines *lines) {
     uint32_t first = skip_numeric_settings(lines, find_like_data(lines, 0));
     uint32_t names = upper_find_header_row(lines, first);
@@ -670,6 +750,11 @@ static void choose_lines(struct head_lines *lines) {
         first = 1;
     } else if (names != NO_LINE) {
         names = confirm_header_row(lines, upper_find_first_copy(lines, names));
+    }
+    if (names == NO_LINE || head_facts(lines, names).distinct == 0) {
+        uint32_t unusual = find_unusual_header(lines, first);
+
+        names = unusual != NO_LINE ? unusual : names;
     }
     labelled =
         names == NO_LINE

@@ -156,6 +156,7 @@ struct qres_line_facts {
     uint32_t values;     /* values in columns of values */
     uint32_t matches;    /* those written like the column's */
     uint32_t oversized;  /* numbers far longer than the column's */
+    uint32_t bins;       /* the longest series of rising or falling numbers */
     uint32_t units;      /* units, types and ruled cells */
     uint32_t distinct;   /* filled cells that are not units or repetitions */
     uint32_t known;      /* usual column names, or names with a unit */

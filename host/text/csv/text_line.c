@@ -173,10 +173,36 @@ bool qres_line_is_remark(struct qres_cell line) {
             qres_line_numbers(line, QRES_BLANKS) != 0);
 }
 
+/* Some programs add a tab to timestamps, so that spreadsheets keep them. */
+static bool has_padded_times(struct qres_cell line, uint8_t separator) {
+    struct qres_cell cell;
+    bool has_time = false;
+
+    line = qres_cell_trim(line, "", "\r\n");
+    if (!qres_cell_has(line, separator)) {
+        return false;
+    }
+    while (qres_row_next_cell(&line, separator, &cell)) {
+        if (qres_cell_has(cell, '\t')) {
+            cell = qres_cell_bare(cell);
+            if (qres_cell_has(cell, '\t') ||
+                qres_cell_role_of(cell) != QRES_ROLE_DATE) {
+                return false;
+            }
+            has_time = true;
+        }
+    }
+    return has_time;
+}
+
 bool qres_line_has_unquoted(struct qres_cell line, uint8_t separator) {
     const uint8_t *first = memchr(line.text, separator, line.size);
     bool is_quoted = false;
 
+    if (separator == '\t' && first != NULL &&
+        (has_padded_times(line, ',') || has_padded_times(line, ';'))) {
+        return false;
+    }
     for (size_t i = 0; first != NULL && i < line.size; i++) {
         if (line.text[i] == separator && !is_quoted) {
             return true;
