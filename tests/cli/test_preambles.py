@@ -78,8 +78,10 @@ CASES = [
     Case("channel sections", "Level logger\n==== LOGGER DATA ====\n[Channel 1]\n"
          "Name =LEVEL\n[Channel 2]\nName =TEMP\n[Data]\n", "{t}   {a}   {b}", "",
          warning="no header row"),
-    Case("underlined names with spaces", "      Date     Hour   Wind dir Wind speed\n"
-         "   -------  -------    -------    -------\n", "{t}{a:>11}{b:>11}", "Date",
+    Case("underlined names with spaces",
+         "      Date     Hour   Wind dir Wind speed\n"
+         "   -------  -------    -------    -------\n",
+         "{t}{a:>11}{b:>11}", "Date", rows=900,
          warning="underlines more columns"),
     Case("seconds since 2000", "* Probe\n# name 0 = timeK: Time\n# name 1 = t: T\n*END*\n",
          "7064244{i:0>2}  {a}", "timeK|t", is_listed=True, warning="since 2000"),

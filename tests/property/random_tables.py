@@ -163,12 +163,14 @@ class Trial:
         self.taken = [[0] for _ in batch.tables]
         self.refused = 0
 
-    def run(self, *words: str) -> tuple[int, bytes]:
+    def run(self, *words: str, is_ragged: bool = False) -> tuple[int, bytes]:
         self.script.append(shlex.join(["qres", *words]) +
                            (" >printed" if words[0] == "cat" else ""))
         done = subprocess.run([self.qres, *words], cwd=self.folder,
                               stdin=subprocess.DEVNULL, capture_output=True,
                               timeout=SECONDS, check=False)
+        if is_ragged and done.returncode == 1 and b"malformed row" in done.stderr:
+            return 1, done.stdout
         # What the command mended by itself is a fault of its coder.
         if done.returncode not in (0, *REFUSED) or b"report" in done.stderr:
             raise Loss(f"{self.script[-1]}: exit code {done.returncode}: "
@@ -249,7 +251,12 @@ class Trial:
                      table)
         lines = came.removeprefix(BOM_UTF8).splitlines(keepends=True)
         first, last = self.draw_rows(name, len(lines))
-        some = self.need("cat", "-q", "--rows", f"{first}:{last}", name)
+        code, some = self.run("cat", "--rows", f"{first}:{last}", name,
+                              is_ragged=table.is_ragged)
+        if code == 1:  # it reported the rows with too many cells
+            return
+        if code != 0:
+            raise Loss(f"{self.script[-1]}: exit code {code}")
         wanted = (lines[:head] + lines[first + head:last + head]
                   for head in range(HEAD_LINES))
         if not table.is_odd and \

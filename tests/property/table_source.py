@@ -50,6 +50,7 @@ class Table:
     code: str = ""  # of samples, as of array.array
     channels: int = 0
     is_odd: bool = False  # a quote may hold the ends of rows
+    is_ragged: bool = False  # a cell has a delimiter without quotes
 
     def wholes(self, taken: list[int]) -> list[bytes]:
         """What these parts are together; any is right."""
@@ -522,4 +523,6 @@ def draw_table(rng: Random, columns: int, ends: list[int],
     parts = [((again if index else head) + body).encode()
              for index, body in enumerate(bodies)]
     return Table("csv", head.encode(), parts, separator=separator,
-                 is_odd=is_odd)
+                 is_odd=is_odd, is_ragged=form >= 0.2 and any(
+                     separator in cell and not cell.startswith('"')
+                     for cells in texts for cell in cells))

@@ -107,5 +107,18 @@ def test_table_columns(folder):
                 name, bound)
 
 
+def test_missing_value_codes(folder):
+    for dtype, code in (("f8", -9999), ("f4", -999.9), ("i2", 32767), ("i4", -999),
+                        ("f2", -999)):
+        array = WALK.round(2).astype(dtype)
+        array[7::50] = code
+        for bound in (1.3, 4):
+            qres.write(folder / "a.qres", {"temp": array}, max_error=bound)
+            for found in (qres.decompress(qres.compress(array, max_error=bound)),
+                          qres.open(folder / "a.qres")["temp"]):
+                assert (found[7::50] == array[7]).all(), (dtype, bound, found[7])
+                assert 0 < worst(found, array) <= bound, (dtype, bound)
+
+
 if __name__ == "__main__":
     sys.exit(run_module(globals()))

@@ -47,7 +47,7 @@ struct qres_cell time_cell_trim(struct qres_cell cell) {
     return cell.size != 0 && cell.text[0] > '"' &&
                    cell.text[cell.size - 1] > '"'
                ? cell
-               : qres_cell_trim(cell, " \"", " \"");
+               : qres_cell_trim(cell, " \t\"", " \t\"");
 }
 
 enum time_state time_cells_read(const char *format,

@@ -60,6 +60,9 @@ static int verify_column(struct schema_check *check, uint32_t index,
 
         result = time_columns_format(&own, &check->times, groups, index, false,
                                      fault);
+        if (own.has_tabs) {
+            return result;
+        }
         memcpy(key.format, own.key.format, sizeof key.format);
     }
     is_same = is_same && strcmp(key.format, column->time_format) == 0 &&
@@ -87,6 +90,9 @@ static int verify_record(struct schema_check *check,
     if (result == QRES_OK) {
         result =
             time_columns_find(&check->times, &check->groups, &no_choice, fault);
+    }
+    if (check->times.has_tabs) {
+        return result; /* the record's writer read them as text */
     }
     if (result == QRES_OK &&
         (!is_same_key(&check->times.key, &recorded->key) ||

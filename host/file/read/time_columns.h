@@ -97,7 +97,16 @@ struct time_columns {
     size_t next_group;             /* after the one that was guessed from */
     struct time_key rival; /* other columns that fit as well; or count 0 */
     bool has_other_dates;  /* in columns that do not belong to the key */
+    bool has_tabs; /* around timestamps, which release 0.5 could not read */
 };
+
+/*
+ * Readers choose timestamps with tabs around them last, so that stored files
+ * keep their row times. If they are the best in a new table's first row group,
+ * this sets `key` to the columns that the file must name. QRES_E_MEMORY.
+ */
+int time_columns_with_tabs(struct time_key *key, struct table_groups *groups,
+                           struct fault *fault);
 
 /* 2: the name of the timestamp; 1: of some time; 0: of anything else. */
 unsigned time_name_rank(const char *name);

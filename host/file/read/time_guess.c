@@ -26,7 +26,8 @@ struct time_guess {
     bool is_hour; /* numbers like 13, 1345 or 134500 and nothing else, so far */
     bool is_padded; /* all have six digits */
     bool has_leading_zero;
-    uint8_t name; /* see time_name_rank */
+    bool has_tabs; /* in all cells */
+    uint8_t name;  /* see time_name_rank */
 };
 
 struct finder {
@@ -38,6 +39,7 @@ struct finder {
     size_t group;               /* to sample; it advances past damaged ones */
     bool has_rows;              /* groups->table.group is decoded */
     bool lacks_memory;
+    bool accepts_tabs;
     const char *format;            /* that was given; or NULL */
     struct date_evidence evidence; /* of the columns that are tried */
     unsigned rank;                 /* of times->key; 0: there is none */
@@ -89,6 +91,10 @@ static int look_at_cell(void *context, uint32_t row, uint32_t column,
         return QRES_OK;
     }
     note_clock_number(guess, cell);
+    guess->has_tabs = (guess->tries == 0 || guess->has_tabs) &&
+                      qres_cell_has(cell, '\t') &&
+                      !qres_cell_has(time_cell_trim(cell), '\t');
+    cell = guess->has_tabs ? time_cell_trim(cell) : cell;
     guess->tries++;
     finder->pending -= guess->tries == TIME_TRIES;
     for (unsigned i = 0; i < guess->count; i++) {
@@ -609,6 +615,12 @@ static void try_key(struct finder *finder, const struct time_key *key) {
         unsigned own = finder->guesses[key->columns[i]].name;
 
         name = own > name ? own : name;
+        if (finder->guesses[key->columns[i]].has_tabs) {
+            finder->times->has_tabs = true;
+            if (!finder->accepts_tabs && !finder->times->is_given) {
+                return;
+            }
+        }
     }
     finder->evidence.hint = find_hint(finder->groups, key->columns[0]);
     rank = time_trial_rank(best_trial(finder), name);
@@ -731,15 +743,21 @@ static void search_time_key(struct finder *finder,
             search(finder);
         }
     }
+    if (finder->rank == 0 && times->has_tabs && !times->is_given) {
+        finder->accepts_tabs = true;
+        search(finder);
+    }
     times->next_group = finder->group + 1;
     times->has_cells = finder->guesses[times->looked_at].tries != 0;
 }
 
-int time_columns_search(struct time_columns *times, struct table_groups *groups,
-                        const struct time_key *given, size_t first_group,
-                        struct fault *fault) {
-    struct finder finder = {
-        .times = times, .groups = groups, .group = first_group};
+static int run_finder(struct time_columns *times, struct table_groups *groups,
+                      const struct time_key *given, size_t first_group,
+                      bool accepts_tabs, struct fault *fault) {
+    struct finder finder = {.times = times,
+                            .groups = groups,
+                            .group = first_group,
+                            .accepts_tabs = accepts_tabs};
     size_t count = (size_t)groups->column_count + 1;
 
     memset(times, 0, sizeof *times);
@@ -752,6 +770,30 @@ int time_columns_search(struct time_columns *times, struct table_groups *groups,
     free(finder.wanted);
     free(finder.guesses);
     return finder.lacks_memory ? fault_memory(fault) : QRES_OK;
+}
+
+int time_columns_search(struct time_columns *times, struct table_groups *groups,
+                        const struct time_key *given, size_t first_group,
+                        struct fault *fault) {
+    return run_finder(times, groups, given, first_group, false, fault);
+}
+
+int time_columns_with_tabs(struct time_key *key, struct table_groups *groups,
+                           struct fault *fault) {
+    static const struct time_key none;
+    struct time_columns usual;
+    struct time_columns best;
+
+    RETURN_IF_ERROR(run_finder(&usual, groups, &none, 0, false, fault));
+    RETURN_IF_ERROR(run_finder(&best, groups, &none, 0, true, fault));
+    if (best.key.count != usual.key.count ||
+        best.key.columns[0] != usual.key.columns[0]) {
+        *key = best.key;
+        if (key->count <= 2) {
+            key->format[0] = '\0'; /* later rows may decide the date order */
+        }
+    }
+    return QRES_OK;
 }
 
 void time_numbers_settle(const struct time_columns *times,

@@ -54,6 +54,7 @@ static int find_column_formats(struct schema_builder *builder, bool settles) {
             settles ? time_columns_settle(own, &builder->groups, &ignored)
                     : time_columns_guess(own, &builder->groups, &key, &ignored);
         record->has_state = record->has_state && !own->is_open;
+        record->times.has_tabs |= own->has_tabs;
         if (settles) {
             time_columns_follow(own, qres_date_order(record->times.key.format));
         }
@@ -97,6 +98,9 @@ static int guess_times(struct schema_builder *builder,
     record->has_state = !record->times.is_open;
     if (result == QRES_OK) {
         result = find_column_formats(builder, false);
+    }
+    if (record->times.has_tabs) {
+        return QRES_E_STATE; /* `verify` of release 0.5 would reject the record */
     }
     return result == QRES_OK && !record->has_state ? open_spool(builder)
                                                    : result;

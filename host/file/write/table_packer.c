@@ -9,6 +9,7 @@
 #include "fault.h"
 #include "file_meanings.h"
 #include "file_write_private.h"
+#include "header_doubts.h"
 #include "native_only.h"
 #include "small_table.h"
 #include "text_csv.h"
@@ -177,6 +178,26 @@ static int open_bounds(struct table_packer *table,
                : result;
 }
 
+/* Whether a cell in the first rows of a new table contains a tab. */
+static bool starts_with_tabs(const struct table_packer *table,
+                             const struct qres_table_group *group) {
+    size_t cells = (size_t)group->columns * (group->rows < 4 ? group->rows : 4);
+
+    if (table->job->tail != NULL || table->job->kept != NULL ||
+        group->spans == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < cells; i++) {
+        if (qres_cell_has(
+                qres_group_source_cell(group, i / group->columns,
+                                       (uint32_t)(i % group->columns)),
+                '\t')) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Type, note and, if it is rounded, the front end of a column. */
 static int describe_column(struct table_packer *table, uint32_t index,
                            const struct qres_table_group *group,
@@ -307,7 +328,8 @@ static int begin(struct table_packer *table,
         result = note_columns(table, group, &notes);
     }
     if (result == QRES_OK && is_mixed && job.rewrite == NULL &&
-        table->names.listed.size == 0) {
+        table->names.listed.size == 0 &&
+        qres_header_other_separator(table->dialect) == 0) {
         abbreviated = small_table_abbreviate(table->columns, group);
     }
     table->is_abbreviated = abbreviated != NULL;
@@ -363,7 +385,16 @@ static int remember_times(struct table_packer *table,
     int result;
 
     if (!NATIVE_ONLY(choice->columns != NULL || choice->format != NULL)) {
-        return QRES_OK;
+        struct table_groups groups = {0};
+
+        if (!NATIVE_ONLY(starts_with_tabs(table, group))) {
+            return QRES_OK;
+        }
+        table_groups_borrow(&groups, table->dialect, names, group);
+        RETURN_IF_ERROR(time_columns_with_tabs(key, &groups, table->fault));
+        return key->count != 0
+                   ? put_note(table, note, time_note_pack(key, true, note))
+                   : QRES_OK;
     }
     result = time_choice_check(choice, key, names, table->dialect, group,
                                table->fault);

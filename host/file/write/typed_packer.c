@@ -322,6 +322,7 @@ static int encode_typed_group(struct typed_packer *packer,
         result = typed_page_fill(&packer->work, i, &packer->storage[i], &slice,
                                  cells, &packer->side);
         if (result == QRES_OK) {
+            qres_quantum_look(&packer->quanta[i], cells, slice.count);
             qres_quantum_round_cells(&packer->quanta[i], cells, slice.count);
         }
     }

@@ -481,12 +481,13 @@ static bool find_moment(struct reading *reading, struct qres_moment *moment) {
 static struct reading begin(struct qres_cell cell) {
     struct reading reading = {0};
 
-    while (cell.size != 0 && (cell.text[0] == ' ' || cell.text[0] == '"' ||
-                              cell.text[0] == '\'')) {
+    while (cell.size != 0 && (cell.text[0] == ' ' || cell.text[0] == '\t' ||
+                              cell.text[0] == '"' || cell.text[0] == '\'')) {
         cell.text++;
         cell.size--;
     }
     while (cell.size != 0 && (cell.text[cell.size - 1] == ' ' ||
+                              cell.text[cell.size - 1] == '\t' ||
                               cell.text[cell.size - 1] == '"' ||
                               cell.text[cell.size - 1] == '\'')) {
         cell.size--;
