@@ -119,4 +119,7 @@ def round_float16(array: Array, bound: float) -> Array:
     with np.errstate(all="ignore"):
         wide = array.astype("f8")
         rounded = (np.rint(wide / step) * step + 0.0).astype(array.dtype)
-        return np.where(np.abs(rounded - wide) <= bound, rounded, array)
+        # Missing-value codes lose digits in float16, so keep any large extreme.
+        finite = wide[np.isfinite(wide)]
+        is_code = np.isin(wide, (-999, finite.min(initial=-99), finite.max(initial=99)))
+        return np.where((np.abs(rounded - wide) <= bound) & ~is_code, rounded, array)

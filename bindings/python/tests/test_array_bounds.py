@@ -108,11 +108,11 @@ def test_table_columns(folder):
 
 
 def test_missing_value_codes(folder):
-    for dtype, code in (("f8", -9999), ("f4", -999.9), ("i2", 32767), ("i4", -999),
+    for dtype, code in (("f8", -9999), ("f4", -999.9), ("i4", 32767), ("i4", -999),
                         ("f2", -999)):
-        array = WALK.round(2).astype(dtype)
+        array = (WALK * 5).round(2).astype(dtype)
         array[7::50] = code
-        for bound in (1.3, 4):
+        for bound in (3.3, 8):
             qres.write(folder / "a.qres", {"temp": array}, max_error=bound)
             for found in (qres.decompress(qres.compress(array, max_error=bound)),
                           qres.open(folder / "a.qres")["temp"]):

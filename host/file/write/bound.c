@@ -189,33 +189,39 @@ static double select_rank(double *values, size_t count, size_t rank) {
     return values[rank];
 }
 
-/* A frequent -9999 would multiply the range, and with it the bound. */
-static void drop_codes(struct spread *spread) {
+static double percentile(struct spread *spread, bool is_high) {
+    size_t cut = spread->count / 200;
+
+    return spread->count == 0
+               ? 0
+               : select_rank(spread->values, spread->count,
+                             is_high ? spread->count - 1 - cut : cut);
+}
+
+double spread_range(struct spread *spread) {
     struct absent codes = {0};
     size_t kept = 0;
+    double low;
+    double high;
 
     for (size_t i = 0; i < spread->count; i++) {
         absent_look(&codes, spread->values[i]);
     }
     absent_decide(&codes, 1);
+    low = percentile(spread, false);
+    high = percentile(spread, true);
+    if (!absent_is(&codes, low) && !absent_is(&codes, high)) {
+        return high - low;
+    }
+    /* A frequent -9999 would multiply the range, and with it the bound. */
     for (size_t i = 0; i < spread->count; i++) {
         if (!absent_is(&codes, spread->values[i])) {
             spread->values[kept++] = spread->values[i];
         }
     }
     spread->count = kept;
-}
-
-double spread_range(struct spread *spread) {
-    size_t cut;
-
-    drop_codes(spread);
-    cut = spread->count / 200;
-    if (spread->count == 0) {
-        return 0;
-    }
-    return select_rank(spread->values, spread->count, spread->count - 1 - cut) -
-           select_rank(spread->values, spread->count, cut);
+    high = fmin(high, percentile(spread, true));
+    return fmax(0, high - fmax(low, percentile(spread, false)));
 }
 
 void spread_close(struct spread *spread) {
