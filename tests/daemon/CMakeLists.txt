@@ -47,6 +47,7 @@ function(add_faulty_program name program source)
 endfunction()
 
 recorder_test(recorder GROUP main)
+recorder_test(table_reading GROUP extended)
 recorder_tests(main sources input_formats query_table retention size_limit
   wrong_clock)
 recorder_tests(extended configuration hours command_line device_input predictive

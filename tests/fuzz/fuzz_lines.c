@@ -98,6 +98,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
                                 .reject = check_reason,
                                 .options = piece % 11 < 3 ? &keyed : NULL,
                                 .clock = {.now_s = 1767323045},
+                                .preamble = {.is_open = piece % 4 != 0},
                                 .is_part = piece % 14 == 0,
                                 .by_name = (piece & 1) != 0,
                                 .come_again = piece % 13 < 4};

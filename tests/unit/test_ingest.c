@@ -26,7 +26,9 @@ static int note(void *context, bool is_text, struct qres_cell head,
 }
 
 static const char *record(const char *text, size_t piece) {
-    struct lines lines = {.put = note, .clock = {.now_s = 1767323050}};
+    struct lines lines = {.put = note,
+                          .clock = {.now_s = 1767323050},
+                          .preamble = {.is_open = true}};
     size_t size = strlen(text);
 
     came[0] = '\0';
@@ -111,6 +113,30 @@ static const struct {
     {"times of their own",
      "when,t\n2026-01-02T03:04:05,7\n2026-01-02T03:04:06,8",
      "when,t|2026-01-02T03:04:05,7\nwhen,t|2026-01-02T03:04:06,8\n"},
+    {"a date and a time", "date,time,v\n13.06.2025,10:15,7\n13.06.2025,,8\n",
+     "timestamp,date,time,v|2025-06-13T10:15:00,13.06.2025,10:15,7\n"
+     "timestamp,date,time,v|NOW,13.06.2025,,8\n"},
+    {"a date and a time without names", "2025-06-13,10:15,7\n",
+     "timestamp,c1,c2,c3|2025-06-13T10:15:00,2025-06-13,10:15,7\n"},
+    {"a time of day that gains digits",
+     "Date,Time,v\n2025-06-13,0,7\n2025-06-13,100,8\n",
+     "timestamp,Date,Time,v|2025-06-13T00:00:00,2025-06-13,0,7\n"
+     "timestamp,Date,Time,v|2025-06-13T01:00:00,2025-06-13,100,8\n"},
+    {"a timestamp with any name", "id,taken\n1,2025-06-13 10:15\n",
+     "taken,id|2025-06-13 10:15,1\n"},
+    {"the time of another event", "v,bootTime\n1,2025-06-13 10:15\n",
+     "time,v,bootTime|NOW,1,2025-06-13 10:15\n"},
+    {"daily rows", "date,rain\n2025-06-13,7\n", "date,rain|2025-06-13,7\n"},
+    {"today's date", "date,v\n2026-01-02,7\n",
+     "time,date,v|NOW,2026-01-02,7\n"},
+    {"a counter like a date", "n,v\n20250613,7\n", "time,n,v|NOW,20250613,7\n"},
+    {"settings above the header row",
+     "Serial,12\nRate=5\ntime,v\n2025-06-13 10:15,7\n",
+     "text|NOW,\"Serial,12\"\ntext|NOW,Rate=5\ntime,v|2025-06-13 10:15,7\n"},
+    {"a word in the first row", "ERR,1,2\n5,6,7\n",
+     "time,c1,c2,c3|NOW,ERR,1,2\ntime,c1,c2,c3|NOW,5,6,7\n"},
+    {"words in the first rows", "a,b\nERR,1\nLOW,2\n5,6\n",
+     "time,a,b|NOW,ERR,1\ntime,a,b|NOW,LOW,2\ntime,a,b|NOW,5,6\n"},
     {"seconds since 1970", "1767323045 7\n", "time,c1|1767323045,7\n"},
     {"a counter without a name", "1512345678 7\n",
      "time,c1,c2|NOW,1512345678,7\n"},

@@ -11,6 +11,8 @@
 #include "base_collections.h"
 #include "protocol_ingest_private.h"
 
+#define COMBINED_FORMAT "%Y-%m-%dT%H:%M:%S"
+
 /* Sets order->cells to the cells of a row. */
 static int split(struct column_order *order, struct qres_cell row) {
     struct qres_cell cell;
@@ -23,7 +25,7 @@ static int split(struct column_order *order, struct qres_cell row) {
     return result;
 }
 
-/* The position of the timestamp; 0 also if there is none. */
+/* The position of an evident timestamp; 0 also if there is none. */
 static size_t find_time(struct lines *lines, struct qres_cell row) {
     const struct qres_cell *names = lines->order.cells.items;
     struct qres_cell cell;
@@ -126,70 +128,130 @@ static bool arrange_as_stored(struct lines *lines, size_t time) {
     return fits && missing == 0;
 }
 
+/*
+ * Tagged rows and parts omit the combined columns unless they already store
+ * them. After a restart, stored columns would not be chosen again.
+ */
+static int arrange_combined(struct lines *lines) {
+    struct column_order *order = &lines->order;
+    struct qres_cell stored = lines_stored_names(lines);
+    struct qres_cell first;
+
+    (void)qres_row_next_cell(&stored, ',', &first);
+    RETURN_IF_ERROR(
+        add_column(order, 0, qres_cell_of(column_time_name(lines))));
+    for (uint32_t i = !lines->leads_with_time; i < order->cells.count; i++) {
+        if (order->keeps_parts || !time_key_has(&order->combined, i) ||
+            lines_names_include(stored, order->cells.items[i])) {
+            RETURN_IF_ERROR(add_column(order, i, order->cells.items[i]));
+        }
+    }
+    return QRES_OK;
+}
+
 static void reset(struct column_order *order) {
     order->head.size = 0;
     order->positions.count = 0;
 }
 
-int column_order_plan(struct lines *lines, struct qres_cell row) {
+/* Sets `time` to the position of a timestamp that is not combined, or to 0. */
+static int choose_time(struct lines *lines, struct qres_cell row,
+                       size_t *time) {
     struct column_order *order = &lines->order;
-    int result = split(order, qres_buffer_view(&lines->head));
-    size_t time;
+    struct time_key *key = &order->combined;
 
     order->awaits_time = false;
-    time = result == QRES_OK ? find_time(lines, row) : 0;
-    order->is_admitted = false;
-    order->has_time = lines->leads_with_time || time != 0;
-    order->awaits_time &= !order->has_time;
+    *time = find_time(lines, row);
+    order->has_time = lines->leads_with_time || *time != 0;
     memcpy(order->time_format, lines->time_format, sizeof order->time_format);
+    RETURN_IF_ERROR(column_time_choose(
+        lines, row, order->has_time ? *time : SIZE_MAX, key));
+    order->has_time |= key->count != 0;
+    order->awaits_time &= !order->has_time;
+    order->keeps_parts = !lines->is_part && !lines_has_tags(lines);
+    if (key->count == 1 && !lines_has_tags(lines)) {
+        *time = key->columns[0];
+        memcpy(order->time_format, key->format, sizeof key->format);
+        key->count = 0;
+    } else if (key->count != 0) {
+        memcpy(order->time_format, COMBINED_FORMAT, sizeof COMBINED_FORMAT);
+    }
+    return QRES_OK;
+}
+
+int column_order_plan(struct lines *lines, struct qres_cell row) {
+    struct column_order *order = &lines->order;
+    size_t time;
+
+    order->is_admitted = order->is_unchanged = order->lacks_time = false;
+    order->searched_numbers = qres_line_numbers(row, lines->separator);
+    RETURN_IF_ERROR(split(order, qres_buffer_view(&lines->head)));
+    RETURN_IF_ERROR(choose_time(lines, row, &time));
     reset(order);
-    if (result == QRES_OK &&
-        (lines->stored.size == 0 || !arrange_as_stored(lines, time))) {
+    if (order->combined.count != 0) {
+        return arrange_combined(lines);
+    }
+    if (lines->stored.size == 0 || !arrange_as_stored(lines, time)) {
         reset(order);
-        result = arrange_by_input(lines, time);
+        RETURN_IF_ERROR(arrange_by_input(lines, time));
     }
     order->is_unchanged =
         time == 0 && qres_cell_same(qres_buffer_view(&order->head),
                                     qres_buffer_view(&lines->head));
-    return result;
+    return QRES_OK;
 }
 
 int column_order_update(struct lines *lines, struct qres_cell row) {
-    int result;
+    struct column_order *order = &lines->order;
 
-    if (!lines->order.awaits_time) {
+    /* A cell that was null so far may be a timestamp. */
+    if (!order->has_time && lines->named.size != 0 &&
+        order->searched_numbers < lines->columns &&
+        qres_line_numbers(row, lines->separator) > order->searched_numbers) {
+        return column_order_plan(lines, row);
+    }
+    if (!order->awaits_time) {
         return QRES_OK;
     }
-    result = split(&lines->order, qres_buffer_view(&lines->head));
-    return result == QRES_OK && find_time(lines, row) != 0
-               ? column_order_plan(lines, row)
-               : result;
+    RETURN_IF_ERROR(split(order, qres_buffer_view(&lines->head)));
+    return find_time(lines, row) != 0 ? column_order_plan(lines, row) : QRES_OK;
 }
 
-int column_order_apply(struct column_order *order, struct qres_cell *row,
+static struct qres_cell ordered_cell(const struct column_order *order,
+                                     size_t column) {
+    size_t position = order->positions.items[column];
+
+    return position < order->cells.count ? order->cells.items[position]
+                                         : qres_cell_of("");
+}
+
+int column_order_apply(struct lines *lines, struct qres_cell *row,
                        const char *time) {
-    const size_t *positions = order->positions.items;
-    size_t count = order->positions.count;
-    int result;
+    struct column_order *order = &lines->order;
+    struct qres_cell own;
 
     if (order->is_unchanged) {
         return QRES_OK;
     }
-    result = split(order, *row);
+    if (order->positions.count == 0) {
+        return QRES_E_MEMORY; /* the plan has failed */
+    }
+    RETURN_IF_ERROR(split(order, *row));
+    own = ordered_cell(order, 0);
+    if (order->combined.count != 0) {
+        RETURN_IF_ERROR(column_time_combine(lines, &own));
+    }
+    own = lines_trim(own);
+    order->lacks_time = own.size == 0;
     order->row.size = 0;
-    for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        struct qres_cell cell = positions[i] < order->cells.count
-                                    ? order->cells.items[positions[i]]
-                                    : qres_cell_of("");
-
-        if (i == 0) {
-            cell = lines_trim(cell);
-            cell = cell.size != 0 ? cell : qres_cell_of(time);
-        }
-        result = csv_output_next(&order->row, i == 0, csv_output_raw, cell);
+    RETURN_IF_ERROR(csv_output_cell(
+        &order->row, order->lacks_time ? qres_cell_of(time) : own));
+    for (size_t i = 1; i < order->positions.count; i++) {
+        RETURN_IF_ERROR(csv_output_next(&order->row, false, csv_output_raw,
+                                        ordered_cell(order, i)));
     }
     *row = qres_buffer_view(&order->row);
-    return result;
+    return QRES_OK;
 }
 
 void column_order_free(struct column_order *order) {
@@ -197,4 +259,5 @@ void column_order_free(struct column_order *order) {
     ARRAY_FREE(&order->positions);
     ARRAY_FREE(&order->cells);
     qres_buffer_free(&order->row);
+    qres_buffer_free(&order->time);
 }

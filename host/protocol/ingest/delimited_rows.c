@@ -124,6 +124,12 @@ static int put_series_row(struct lines *lines, struct qres_cell row,
         if (lines->has_time && !lines_read_time(lines, named.time, &time_ns)) {
             named.dropped = SIZE_MAX;
         }
+    } else if (lines->order.combined.count != 0) {
+        named.is_combined = !lines->order.lacks_time;
+        if (!named.is_combined) {
+            (void)qres_row_next_cell(&named.names, ',', &name);
+            named.values = row;
+        }
     } else if (!lines->has_time || qres_cell_is(named.time, time)) {
         /* The time of arrival is not passed on as if it were the row's own. */
         named.names = qres_buffer_view(&lines->head);
@@ -144,7 +150,7 @@ int delimited_put_row(struct lines *lines, struct qres_cell line,
         result = column_order_update(lines, line);
     }
     if (result == QRES_OK) {
-        result = column_order_apply(&lines->order, &row, time);
+        result = column_order_apply(lines, &row, time);
     }
     lines->last_row.size = 0;
     if (result != QRES_OK ||
@@ -171,6 +177,18 @@ static int find_names(const struct lines *lines, struct table_start *start) {
     struct qres_line_header header;
     int result;
 
+    if (count != 0 && lines->above.is_certain) {
+        start->names = count - 1;
+        return QRES_OK;
+    }
+    /* A logger may repeat its whole preamble. */
+    for (size_t i = 0; i < count && continues && lines->preamble.is_found;
+         i++) {
+        if (qres_cell_same(header_lines_get(lines, i, 0), named)) {
+            start->names = i;
+            return QRES_OK;
+        }
+    }
     start->names = count;
     /* Messages and comments between the rows of a table are no header. */
     if (count == 0 || (continues && (!is_adjacent ||

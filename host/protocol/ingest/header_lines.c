@@ -219,6 +219,7 @@ int header_lines_add(struct lines *lines, struct qres_cell line,
     }
     above->is_held = false;
     above->is_old = false;
+    above->is_certain = false;
     above->line[above->count].offset = lines->line_at;
     above->line[above->count].text.size = 0;
     result =

@@ -295,7 +295,7 @@ static int parse_line(struct lines *lines, uint8_t *text, size_t size,
             line.size = (size_t)(text + at - gap - line.data);
             csv_output_replace_nul(&line, 0);
             lines->is_fragment = true;
-            result = lines_parse(lines, qres_buffer_view(&line), time);
+            result = lines_preamble_take(lines, qres_buffer_view(&line), time);
             lines->line_at += line.size + gap;
             line = (struct qres_buffer){text + at, size - at, size - at};
         }
@@ -306,8 +306,9 @@ static int parse_line(struct lines *lines, uint8_t *text, size_t size,
         lines->is_fragment = true;
     }
     csv_output_replace_nul(&line, 0);
-    return result == QRES_OK ? lines_parse(lines, qres_buffer_view(&line), time)
-                             : result;
+    return result == QRES_OK
+               ? lines_preamble_take(lines, qres_buffer_view(&line), time)
+               : result;
 }
 
 /* Parses the complete lines in lines->begun and removes them. */
@@ -354,6 +355,7 @@ int lines_take(struct lines *lines, const char *bytes, size_t size,
 
         result = qres_buffer_put(&lines->begun, bytes + at, piece);
         if (result == QRES_OK) {
+            lines->ahead_at = lines->read;
             lines->read += piece;
             lines->ahead =
                 (struct qres_cell){(const uint8_t *)bytes + at, size - at};

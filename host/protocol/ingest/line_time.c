@@ -48,11 +48,9 @@ static void report_dates(struct lines *lines, enum date_event event,
                          struct qres_cell cell) {
     char message[256];
 
-    if (event == DATE_EVENT_NONE || lines->notify == NULL ||
-        (lines->dates_notified >> event & 1u) != 0) {
+    if (event == DATE_EVENT_NONE) {
         return;
     }
-    lines->dates_notified |= 1u << event;
     (void)snprintf(message, sizeof message,
                    event == DATE_EVENT_GUESSED
                        ? "the date in '%.*s' is ambiguous and is read as %s; "
@@ -63,7 +61,10 @@ static void report_dates(struct lines *lines, enum date_event event,
                    (int)(cell.size < 40 ? cell.size : 40),
                    (const char *)cell.text,
                    qres_date_order_name(lines->dates.order));
-    lines->notify(lines->context, message);
+    lines_notify_once(lines,
+                      event == DATE_EVENT_GUESSED ? NOTICE_DATES_GUESSED
+                                                  : NOTICE_DATES_CHANGED,
+                      message);
 }
 
 static void follow_dates(struct lines *lines, struct qres_cell cell,
@@ -79,15 +80,23 @@ static void follow_dates(struct lines *lines, struct qres_cell cell,
                  cell);
 }
 
+bool lines_follow_dates(struct lines *lines, struct qres_cell cell) {
+    struct qres_short_date date;
+
+    if (!qres_date_scan(cell, &date)) {
+        return false;
+    }
+    follow_dates(lines, cell, &date);
+    return true;
+}
+
 bool lines_read_time(struct lines *lines, struct qres_cell cell,
                      int64_t *time_ns) {
     char format[QRES_MOMENT_FORMAT_SIZE];
-    struct qres_short_date date;
     struct qres_moment moment;
 
     memcpy(format, lines->time_format, sizeof format);
-    if (qres_date_scan(cell, &date)) {
-        follow_dates(lines, cell, &date);
+    if (lines_follow_dates(lines, cell)) {
         /* The format of the table may not be that of this row. */
         if ((!qres_date_reorder(format, lines->dates.order) ||
              !qres_moment_read(format, cell, &moment)) &&

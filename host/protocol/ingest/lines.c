@@ -19,6 +19,31 @@ int lines_keep_text(struct lines *lines, struct qres_cell line,
                       qres_buffer_view(&lines->row));
 }
 
+void lines_notify_once(struct lines *lines, enum lines_notice notice,
+                       const char *message) {
+    if (lines->notify != NULL && (lines->notified >> notice & 1u) == 0) {
+        lines->notified |= 1u << notice;
+        lines->notify(lines->context, message);
+    }
+}
+
+struct qres_cell lines_stored_names(const struct lines *lines) {
+    return lines->recall != NULL ? lines->recall(lines->context)
+                                 : qres_buffer_view(&lines->stored);
+}
+
+bool lines_names_include(struct qres_cell names, struct qres_cell name) {
+    struct qres_cell each;
+
+    name = qres_cell_bare(name);
+    while (names.size != 0 && qres_line_next_bare(&names, ',', &each)) {
+        if (qres_cell_same(each, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int lines_put_tick(struct lines *lines) {
     int result;
 
@@ -47,6 +72,9 @@ uint64_t lines_waiting(const struct lines *lines) {
     }
     if (above->kept < above->count) {
         return lines->read - above->line[above->kept].offset;
+    }
+    if (lines->preamble.lines.count != 0) {
+        return lines->read - lines->preamble.lines.items[0].offset;
     }
     return lines->gathered.names.count != 0 ? lines->read - lines->row_at
                                             : lines->begun.size;
@@ -122,9 +150,13 @@ int lines_parse(struct lines *lines, struct qres_cell line, const char *time) {
     return delimited_take(lines, marked, line.text + line.size, time);
 }
 
-int lines_end_input(struct lines *lines, const char *time) {
+static int end_input(struct lines *lines, bool is_final, const char *time) {
     int result = line_framing_end(lines, time);
 
+    if (result == QRES_OK) {
+        result = is_final ? lines_preamble_release(lines)
+                          : lines_preamble_end_message(lines);
+    }
     if (result == QRES_OK) {
         result = delimited_release(lines, true);
     }
@@ -137,8 +169,12 @@ int lines_end_input(struct lines *lines, const char *time) {
                : result;
 }
 
+int lines_end_input(struct lines *lines, const char *time) {
+    return end_input(lines, false, time);
+}
+
 int lines_end_file(struct lines *lines, const char *time) {
-    int result = lines->read != 0 ? lines_end_input(lines, time) : QRES_OK;
+    int result = lines->read != 0 ? end_input(lines, true, time) : QRES_OK;
 
     if (result == QRES_OK) {
         result = odd_lines_finish(lines);
@@ -151,8 +187,11 @@ int lines_end_file(struct lines *lines, const char *time) {
 
 int lines_settle(struct lines *lines, bool is_end, const char *time) {
     int result =
-        is_end ? lines_end_input(lines, time) : line_framing_tick(lines, time);
+        is_end ? end_input(lines, true, time) : line_framing_tick(lines, time);
 
+    if (result == QRES_OK) {
+        result = lines_preamble_tick(lines);
+    }
     if (result == QRES_OK && !lines->come_again) {
         if (is_end || lines->gathered.is_old) {
             result = lines_end_row(lines);
@@ -177,6 +216,7 @@ void lines_free(struct lines *lines) {
         qres_buffer_free(&lines->odd.line[i].text);
     }
     qres_buffer_free(&lines->begun);
+    lines_preamble_free(&lines->preamble);
     qres_buffer_free(&lines->named);
     qres_buffer_free(&lines->sample);
     qres_buffer_free(&lines->stored);

@@ -14,6 +14,7 @@
 #include "line_protocol.h"
 #include "row_time.h"
 #include "text_csv.h"
+#include "time_rows.h"
 
 /* ==== CSV output (csv_output.c) =========================================== */
 
@@ -129,6 +130,26 @@ struct line_framing {
     size_t restart; /* the break before a line that may be the next object */
 };
 
+/* The first lines of an input, before its first row; see lines_preamble.c. */
+struct preamble_line {
+    size_t from; /* in the held text */
+    size_t size;
+    uint64_t offset; /* in the input */
+    bool may_be_row;
+    char time[40];
+};
+
+struct held_preamble {
+    bool is_open;     /* the caller sets it where an input begins */
+    bool is_found;    /* the rules of files have found this input's header */
+    bool is_replayed; /* an earlier run has stored the next rows, */
+    bool was_found;   /* and this was its `is_found` */
+    bool is_idle;     /* no line has come since the last tick */
+    unsigned ticks;
+    struct qres_buffer text;
+    ARRAY(struct preamble_line) lines;
+};
+
 /* The lines since the last row: titles, names, units. */
 struct header_lines {
     struct {
@@ -137,6 +158,7 @@ struct header_lines {
     } line[HEADER_LINES_MAX];
     size_t count;
     size_t kept; /* the first ones, which need not be put as text any more */
+    bool is_certain; /* the last one has the names */
     /* The last one may as well be a row; the next line or a timeout decides. */
     bool is_held;
     bool is_old; /* it was already held at the last tick */
@@ -166,7 +188,12 @@ struct column_order {
     bool has_time;
     bool awaits_time; /* a column has a timestamp name, but no timestamp yet */
     char time_format[QRES_MOMENT_FORMAT_SIZE];
-    struct cell_array cells; /* of the current row */
+    size_t searched_numbers;  /* the most in a row that had no timestamp */
+    struct time_key combined; /* positions that form the first column, if any */
+    bool keeps_parts;         /* they are stored as columns too */
+    bool lacks_time;          /* the current row got its time of arrival */
+    struct qres_buffer time;  /* its combined timestamp */
+    struct cell_array cells;  /* of the current row */
     struct qres_buffer row;
 };
 
@@ -202,6 +229,7 @@ struct lines {
     struct row_clock clock;                /* the caller keeps it up to date */
     struct qres_buffer begun;              /* a line whose end is to come */
     struct line_framing framing;
+    struct held_preamble preamble;
     struct header_lines above;
     struct odd_lines odd;
     struct column_order order;
@@ -220,19 +248,22 @@ struct lines {
     bool has_time; /* the last row had its own, likely in `time_format` */
     char time_format[QRES_MOMENT_FORMAT_SIZE];
     struct stream_dates dates;
-    unsigned dates_notified; /* a bit for each enum date_event */
-    struct qres_cell ahead;  /* the input of the current lines_take call */
-    bool is_below_names;     /* the text being put is a units row or the like */
+    struct qres_cell ahead; /* the input of the current lines_take call */
+    uint64_t ahead_at;      /* its offset */
+    bool skips_time_search; /* column_time.c is not used */
+    bool is_below_names;    /* the text being put is a units row or the like */
     /* The line that ends next lacks its start or its end, so it is text. */
     bool is_fragment;
 
     /* The head of the stream's last file, if any; see table_start.c. */
     struct qres_buffer stored;
     struct qres_buffer stored_numeric; /* its names of numeric columns */
-    lines_notify *notify;              /* may be NULL */
-    bool is_part;                      /* its names get a prefix */
-    bool is_resumed;   /* the input begins in the middle of a file */
-    unsigned notified; /* a bit for each notice, which is given once */
+    /* Unless NULL, it returns such a head for a stream of series rows. */
+    struct qres_cell (*recall)(void *context);
+    lines_notify *notify; /* may be NULL */
+    bool is_part;         /* its names get a prefix */
+    bool is_resumed;      /* the input begins in the middle of a file */
+    unsigned notified;    /* a bit for each notice, which is given once */
 
     /*
      * A line begins with a name, as "north 21.5": names that speak at a time

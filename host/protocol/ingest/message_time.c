@@ -218,12 +218,12 @@ static unsigned score_member(const struct message_parser *parser,
     rank = rank_name((struct qres_cell){name.text + member->parent_size,
                                         name.size - member->parent_size},
                      unit);
+    if (member->is_time && !member->is_tag) {
+        return 2 * RANK_STRONG;
+    }
     if (setting != NULL) {
         return message_name_is(name, qres_cell_of(setting),
                                parser->options.separator);
-    }
-    if (member->is_time && !member->is_tag) {
-        return 2 * RANK_STRONG;
     }
     if (rank == RANK_NONE || member->is_tag) {
         return 0;

@@ -245,9 +245,13 @@ int tick_end(struct tick *tick, struct qres_buffer *head,
 
 #define SECOND_TIME_NAME "time.2" /* of a column that is not the timestamp */
 
+/* Whether the rows get tags, be it from the caller. */
+static inline bool lines_has_tags(const struct lines *lines) {
+    return lines->options != NULL && lines->options->key != NULL;
+}
+
 static inline bool lines_has_key(const struct lines *lines) {
-    return lines->put_series != NULL && lines->options != NULL &&
-           lines->options->key != NULL;
+    return lines->put_series != NULL && lines_has_tags(lines);
 }
 
 /* ---- lines.c ------------------------------------------------------------- */
@@ -258,6 +262,22 @@ int lines_keep_text(struct lines *lines, struct qres_cell line,
                     const char *time);
 /* Puts the row in lines->tick, if one is begun. */
 int lines_put_tick(struct lines *lines);
+
+enum lines_notice {
+    NOTICE_NAMES_KEPT,
+    NOTICE_NAMES_CHANGED,
+    NOTICE_DATES_GUESSED,
+    NOTICE_DATES_CHANGED,
+    NOTICE_TIME_COLUMNS,
+    NOTICE_FINER_CLOCK
+};
+
+void lines_notify_once(struct lines *lines, enum lines_notice notice,
+                       const char *message);
+/* The stream's timestamp column and its other columns or fields, as CSV. */
+struct qres_cell lines_stored_names(const struct lines *lines);
+/* Whether a line of CSV has the name, ignoring quotes and padding. */
+bool lines_names_include(struct qres_cell names, struct qres_cell name);
 /* Without the blanks around it. */
 struct qres_cell lines_trim(struct qres_cell text);
 
@@ -276,6 +296,36 @@ unsigned lines_rank_time(const struct lines *lines, struct qres_cell name,
 bool lines_detect_time(struct lines *lines, struct qres_cell name,
                        struct qres_cell cell);
 
+/* Updates lines->dates; false unless the cell has a date such as 06/11/25. */
+bool lines_follow_dates(struct lines *lines, struct qres_cell cell);
+
+/* ---- lines_preamble.c ---------------------------------------------------- */
+
+/* Passes a line to lines_parse(), unless it may be part of a preamble. */
+int lines_preamble_take(struct lines *lines, struct qres_cell line,
+                        const char *time);
+/* Parses the held lines one by one, as no row of theirs follows. */
+int lines_preamble_release(struct lines *lines);
+/* The same unless their first row may be in the next datagram. */
+int lines_preamble_end_message(struct lines *lines);
+/* The same if they are overdue. */
+int lines_preamble_tick(struct lines *lines);
+void lines_preamble_free(struct held_preamble *held);
+
+/* ---- column_time.c ------------------------------------------------------- */
+
+/*
+ * Finds the positions of the timestamp; order.cells must have the names.
+ * `evident` is the position that lines_rank_time() suggests, or SIZE_MAX. The
+ * key is empty if that choice stands.
+ */
+int column_time_choose(struct lines *lines, struct qres_cell row,
+                       size_t evident, struct time_key *key);
+/* The name of the column for a combined timestamp. */
+const char *column_time_name(const struct lines *lines);
+/* Combines the timestamp of the row in order.cells; it may be empty. */
+int column_time_combine(struct lines *lines, struct qres_cell *time);
+
 /* ---- named_rows.c -------------------------------------------------------- */
 
 struct named_row {
@@ -284,6 +334,7 @@ struct named_row {
     struct qres_cell time; /* its own if lines->has_time, else `arrival` */
     size_t dropped;        /* the value that became `time`; or SIZE_MAX */
     bool is_part;
+    bool is_combined;      /* the first value is from column_time_combine() */
     struct qres_cell text; /* what is kept if the row is refused */
     const char *arrival;
 };
@@ -378,7 +429,7 @@ int column_order_plan(struct lines *lines, struct qres_cell row);
 /* Plans again if the row has the table's first timestamp. */
 int column_order_update(struct lines *lines, struct qres_cell row);
 /* Replaces a row that matches lines->head by one that matches order->head. */
-int column_order_apply(struct column_order *order, struct qres_cell *row,
+int column_order_apply(struct lines *lines, struct qres_cell *row,
                        const char *time);
 void column_order_free(struct column_order *order);
 

@@ -83,7 +83,8 @@ int series_lines_put_row(struct lines *lines, const struct named_row *named) {
     struct fault fault = {0};
     struct device_message message = {.now_ns =
                                          arrival_ns(lines, named->arrival),
-                                     .has_quoted_numbers = !lines->is_json};
+                                     .has_quoted_numbers = !lines->is_json,
+                                     .is_time_first = named->is_combined};
     const struct qres_cell cells[2] = {named->names, named->values};
     bool has_time =
         lines->has_time && lines_read_time(lines, named->time, &message.now_ns);

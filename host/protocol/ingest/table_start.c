@@ -15,8 +15,6 @@
 #define RELEASED_SEPARATORS ";\t,"
 #define NAMES_SHOWN_MAX     160 /* bytes in a message */
 
-enum names_notice { NAMES_KEPT, NAMES_CHANGED };
-
 struct table_reading {
     struct qres_cell row;
     uint8_t separator;
@@ -155,23 +153,19 @@ static int shown_size(struct qres_cell names) {
 }
 
 /* `head` has the names that the input gives. */
-static void notify_once(struct lines *lines, enum names_notice notice,
+static void notify_once(struct lines *lines, enum lines_notice notice,
                         struct qres_cell head) {
     struct qres_cell stored = qres_buffer_view(&lines->stored);
     char message[2 * NAMES_SHOWN_MAX + 160];
 
-    if (lines->notify == NULL || (lines->notified >> notice & 1u) != 0) {
-        return;
-    }
-    lines->notified |= 1u << notice;
     (void)snprintf(message, sizeof message,
-                   notice == NAMES_KEPT
+                   notice == NOTICE_NAMES_KEPT
                        ? "keeping the recorded column names '%.*s' instead of "
                          "'%.*s'; record to a new stream to use those"
                        : "column names changed from '%.*s' to '%.*s'",
                    shown_size(stored), (const char *)stored.text,
                    shown_size(head), (const char *)head.text);
-    lines->notify(lines->context, message);
+    lines_notify_once(lines, notice, message);
 }
 
 /* Reads the table as release 0.3 did, and changes `start` to match. */
@@ -219,7 +213,7 @@ static int prefer_stored(struct lines *lines, struct table_start *start,
         *start = released;
         if (!has_same_names(qres_buffer_view(&head),
                             qres_buffer_view(&lines->head))) {
-            notify_once(lines, NAMES_KEPT, qres_buffer_view(&head));
+            notify_once(lines, NOTICE_NAMES_KEPT, qres_buffer_view(&head));
         }
     } else if (result == QRES_OK) {
         result = apply_reading(lines, reading);
@@ -263,7 +257,7 @@ static void notify_change(struct lines *lines) {
 
     if (lines->stored.size != 0 && !lines_has_key(lines) &&
         !has_same_names(head, qres_buffer_view(&lines->stored))) {
-        notify_once(lines, NAMES_CHANGED, head);
+        notify_once(lines, NOTICE_NAMES_CHANGED, head);
     }
 }
 
@@ -318,7 +312,7 @@ int table_start_as_stored(struct lines *lines, struct qres_cell line,
         result = *is_row ? finish_start(lines, &start) : result;
     }
     if (*is_row && kind == QRES_LINE_LIKELY_NAMES) {
-        notify_once(lines, NAMES_KEPT, line);
+        notify_once(lines, NOTICE_NAMES_KEPT, line);
     }
     return result;
 }

@@ -20,9 +20,21 @@
 /* So many bytes of input select the shorter interval. */
 #define SAVE_SIZE ((uint64_t)1 << 20)
 
+/*
+ * Ends the saved names if a preamble was found after the position. Its lines
+ * may be rows after a timeout or in an earlier release, so a replay must know.
+ */
+#define PREAMBLE_MARK "\x1e"
+
 _Static_assert(POSITION_KINDS == STREAM_INPUT_COUNT, "rows and text");
 _Static_assert(POSITION_FILE_COUNT_MAX >= STREAM_FILE_COUNT_MAX,
                "all open files");
+
+static bool has_preamble_mark(const struct position *position) {
+    const struct qres_buffer *title = &position->title;
+
+    return title->size != 0 && title->data[title->size - 1] == PREAMBLE_MARK[0];
+}
 
 /* ---- restoring ---------------------------------------------------------- */
 
@@ -110,6 +122,7 @@ static int load_position(struct follow *follow, struct fault *fault) {
     struct source *source = follow->source;
     const struct stream_config *config = &source->stream.config;
     struct position *saved = &follow->checkpoint.saved;
+    struct held_preamble *preamble = &source->lines.preamble;
 
     if (position_load(saved, config->state, config->name, fault) != 1) {
         position_free(saved);
@@ -120,9 +133,12 @@ static int load_position(struct follow *follow, struct fault *fault) {
         position_free(saved);
         return fault->result;
     }
-    if (lines_resume(&source->lines, (struct qres_cell){saved->title.data,
-                                                        saved->title.size}) !=
-        QRES_OK) {
+    preamble->is_open = saved->place.offset == 0;
+    preamble->was_found = has_preamble_mark(saved);
+    if (lines_resume(&source->lines,
+                     (struct qres_cell){saved->title.data,
+                                        saved->title.size -
+                                            preamble->was_found}) != QRES_OK) {
         position_free(saved);
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
@@ -199,6 +215,7 @@ static void prepare(void *context) {
     uint64_t waiting = source->part != NULL ? parts_waiting(source->part)
                                             : lines_waiting(lines);
 
+    own->next_has_preamble = lines->preamble.is_found;
     next->place = follow->at;
     if (waiting != 0) {
         next->place.offset -= waiting;
@@ -255,11 +272,19 @@ static int before_append(void *context, enum stream_content content,
     struct follow_checkpoint *own = &follow->checkpoint;
     const struct place *now = &own->next.place;
     struct position *saved = &own->saved;
+    bool needs_mark =
+        own->next_has_preamble && !has_preamble_mark(saved) &&
+        (saved->place.offset == 0 || now->begun != saved->place.begun);
 
-    if (saved->place.inode == 0 || is_counted(own, content, file)) {
+    if (saved->place.inode == 0 ||
+        (!needs_mark && is_counted(own, content, file))) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(stream_sync(&follow->source->stream, fault));
+    if (needs_mark &&
+        csv_output_plain(&saved->title, PREAMBLE_MARK) != QRES_OK) {
+        return fault_memory(fault);
+    }
     if (now->inode == saved->place.inode && now->begun == saved->place.begun) {
         /* Nothing had been read when the place was noted. */
         saved->place.head_size = now->head_size;

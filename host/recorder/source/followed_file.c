@@ -91,6 +91,8 @@ static void restart_at(struct follow *follow, uint64_t offset) {
     /* In an edited file, the end of an incomplete line may follow later. */
     lines->is_fragment = offset != 0 && lines->begun.size != 0;
     source_end_line(source);
+    lines->preamble.is_open = offset == 0;
+    lines->preamble.is_found = false;
     follow->at = (struct place){.inode = follow->at.inode,
                                 .offset = offset,
                                 .begun = follow->at.begun + 1};

@@ -99,6 +99,10 @@ static int collect_line_protocol(struct request *request) {
 
 /* ---- tables ------------------------------------------------------------- */
 
+#define UNPARSED_LINE                                                          \
+    "a line cannot be parsed as a row; expected CSV with a header row, or "    \
+    "JSON Lines"
+
 struct table_reading {
     struct request *request;
     struct lines lines;
@@ -106,21 +110,26 @@ struct table_reading {
     bool is_collecting;        /* otherwise the rows are only checked */
     struct qres_buffer header; /* of the first row */
     bool has_other_header;
+    bool has_preamble;
+    struct message_options options; /* of `lines` */
     uint64_t row_count;
 };
 
 static int collect_table_row(struct table_reading *reading,
                              struct qres_cell header, struct qres_cell cells) {
     struct request *request = reading->request;
+    const struct column_order *order = &reading->lines.order;
+    bool has_time = reading->lines.has_time && !order->lacks_time;
     const struct device_message message = {
         .now_ns = request->now_ns,
         .has_quoted_numbers = !reading->lines.is_json,
-        .is_time_first = reading->lines.has_time};
+        .is_time_first = has_time && (request->source->options.time == NULL ||
+                                      order->combined.count != 0)};
     struct qres_cell table[2] = {header, cells};
     struct qres_cell arrival;
     struct series_row row;
 
-    if (!reading->lines.has_time) { /* the line parser added the first cell */
+    if (!has_time) { /* the line parser added the first cell */
         (void)qres_row_next_cell(&table[0], ',', &arrival);
         (void)qres_row_next_cell(&table[1], ',', &arrival);
     }
@@ -136,11 +145,10 @@ static int on_table_row(void *context, bool is_text, struct qres_cell header,
     struct qres_buffer *first = &reading->header;
 
     if (is_text) {
-        return reading->lines.is_below_names
+        reading->has_preamble |= !reading->lines.is_below_names;
+        return reading->lines.is_below_names || reading->row_count == 0
                    ? QRES_OK
-                   : fault_set(reading->fault, QRES_E_DATA,
-                               "a line cannot be parsed as a row; expected CSV "
-                               "with a header row, or JSON Lines");
+                   : fault_set(reading->fault, QRES_E_DATA, UNPARSED_LINE);
     }
     if (reading->row_count++ == 0 &&
         qres_buffer_put(first, header.text, header.size) != QRES_OK) {
@@ -156,6 +164,9 @@ static int on_table_row(void *context, bool is_text, struct qres_cell header,
 static const char *check_table(const struct table_reading *reading) {
     const struct lines *lines = &reading->lines;
 
+    if (reading->has_preamble && !lines->preamble.is_found) {
+        return UNPARSED_LINE;
+    }
     if (reading->row_count == 0) {
         return "the body contains no rows; send CSV with a header row and at "
                "least one data row, or JSON Lines";
@@ -173,22 +184,61 @@ static const char *check_table(const struct table_reading *reading) {
     return NULL;
 }
 
+static struct qres_cell on_table_recall(void *context) {
+    const struct table_reading *reading = context;
+
+    return source_stored_names(reading->request->source);
+}
+
+static void on_table_notice(void *context, const char *message) {
+    const struct table_reading *reading = context;
+
+    news("%s: %s", reading->request->source->stream.config.name, message);
+}
+
+/* The message parser applies a `time` setting that names a single field. */
+static void prepare_lines(struct table_reading *reading) {
+    const struct source *source = reading->request->source;
+    const char *time = source->options.time;
+    bool is_list = time != NULL && strchr(time, ',') != NULL;
+
+    reading->options = source->options;
+    reading->options.time = is_list ? time : NULL;
+    reading->options.uses_arrival = false;
+    reading->lines =
+        (struct lines){.put = on_table_row,
+                       .context = reading,
+                       .options = &reading->options,
+                       .clock = {.now_s = wall_clock_s()},
+                       .preamble = {.is_open = true},
+                       .dates = source->lines.dates,
+                       .skips_time_search = !reading->is_collecting ||
+                                            source->options.uses_arrival ||
+                                            (time != NULL && !is_list),
+                       .recall = on_table_recall,
+                       .notify = on_table_notice,
+                       .notified = source->lines.notified};
+}
+
 /* Uses a parser of its own, so that an invalid body leaves no trace. */
 static int read_table(struct table_reading *reading) {
     static const char now[] = "2000-01-01T00:00:00.000Z"; /* not kept */
     struct qres_cell body = reading->request->body;
+    struct lines *lasting = &reading->request->source->lines;
     const char *problem;
     int result;
 
-    reading->lines = (struct lines){.put = on_table_row,
-                                    .context = reading,
-                                    .clock = {.now_s = wall_clock_s()}};
+    prepare_lines(reading);
     result =
         lines_take(&reading->lines, (const char *)body.text, body.size, now);
     if (result == QRES_OK) {
         result = lines_settle(&reading->lines, true, now);
     }
     problem = result == QRES_OK ? check_table(reading) : NULL;
+    lasting->notified = reading->lines.notified;
+    if (result == QRES_OK && problem == NULL) {
+        lasting->dates = reading->lines.dates;
+    }
     lines_free(&reading->lines);
     qres_buffer_free(&reading->header);
     return problem != NULL

@@ -157,6 +157,8 @@ struct source_time {
     bool has_logged_save;
     bool has_checked_field;
     bool has_checked_key;
+    bool has_logged_arrival;
+    struct qres_buffer stored_fields; /* see source_stored_names() */
 
     struct repeated_times repeats;
     bool has_loaded_repeats;

@@ -100,6 +100,13 @@ void source_put_text(struct source *source, const char *bytes, size_t size);
 void source_end_input(struct source *source);
 /* Both, for a message of complete lines, even if the stream is full. */
 void source_force_message(struct source *source, struct qres_cell message);
+/* Logs once that a row has got its time of arrival. */
+void source_time_note_arrival(struct source *source);
+/*
+ * The stream's timestamp column and other columns, as CSV. With `key`, these
+ * are "time" and the fields that were stored before the first call.
+ */
+struct qres_cell source_stored_names(struct source *source);
 /* Calls source_time_check_row(), and stores the row unless a replay has it. */
 int source_put_row(struct source *source, struct series_row row,
                    bool is_explicit, struct fault *fault);
@@ -268,7 +275,8 @@ struct device_port {
 
 /* Once the file has been read, the worker owns all of this while it is busy. */
 struct follow_checkpoint {
-    struct position next; /* after the lines that are being written */
+    bool next_has_preamble; /* the file of `next` began with one */
+    struct position next;   /* after the lines that are being written */
     uint64_t next_skip[STREAM_INPUT_COUNT];
     struct position saved; /* as it is on the disk */
     int64_t saved_s;

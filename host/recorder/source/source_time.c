@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "directories.h"
+#include "series_snapshot.h"
 #include "wall_clock.h"
 
 /* A few messages, such as a device's status, may well lack the timestamp. */
@@ -35,6 +36,7 @@ int source_time_init(struct source *source, const char *zone_name) {
 void source_time_free(struct source *source) {
     time_zone_close(source->time.zone);
     repeated_times_free(&source->time.repeats);
+    qres_buffer_free(&source->time.stored_fields);
 }
 
 /* ---- the file ----------------------------------------------------------- */
@@ -168,6 +170,9 @@ void source_time_check_row(struct source *source, struct series_row *row,
     enum time_repeat repeat;
     int64_t now_ns;
 
+    if (!row->has_own_time) {
+        source_time_note_arrival(source);
+    }
     if (!series_row_can_merge(row) || config->is_test ||
         config->budget == NULL) {
         return;
@@ -195,6 +200,58 @@ void source_time_check_row(struct source *source, struct series_row *row,
 }
 
 /* ---- the field ---------------------------------------------------------- */
+
+void source_time_note_arrival(struct source *source) {
+    if (source->time.has_logged_arrival || source->options.uses_arrival ||
+        source->stream.config.is_test) {
+        return;
+    }
+    source->time.has_logged_arrival = true;
+    news("%s: using the time of arrival for rows without a recognised "
+         "timestamp%s",
+         source->stream.config.name,
+         source->options.time == NULL && source->part == NULL
+             ? "; if they have one, name it with the setting time"
+             : "");
+}
+
+static int list_stored_fields(const struct name_table *fields,
+                              struct qres_buffer *out) {
+    RETURN_IF_ERROR(csv_output_plain(out, "time"));
+    for (uint32_t i = 0; i < fields->count; i++) {
+        RETURN_IF_ERROR(csv_output_plain(out, ","));
+        RETURN_IF_ERROR(csv_output_string(out, name_table_at(fields, i)));
+    }
+    return QRES_OK;
+}
+
+struct qres_cell source_stored_names(struct source *source) {
+    const struct stream_config *config = &source->stream.config;
+    const struct snapshot_request request = {.state = config->state,
+                                             .stream = config->name,
+                                             .range = ALL_TIME,
+                                             .logged_range = ALL_TIME,
+                                             .is_for_keys = true};
+    struct qres_buffer *names = &source->time.stored_fields;
+    struct series_snapshot snapshot = {0};
+    struct fault fault = {0};
+
+    if (source->options.key == NULL) {
+        return qres_buffer_view(&source->lines.stored);
+    }
+    if (names->size == 0 && config->state != NULL) {
+        (void)series_snapshot_open(&snapshot, &request, &fault);
+        (void)fault_code(&fault,
+                         list_stored_fields(&snapshot.summary.fields, names));
+        series_snapshot_close(&snapshot);
+    }
+    if (fault.result != QRES_OK) {
+        news("%s: cannot list the stored fields, so the timestamp column may "
+             "change: %s",
+             config->name, fault.reason);
+    }
+    return qres_buffer_view(names);
+}
 
 static bool has_enough_rows(const struct source *source) {
     return source->stream.stats.read[STREAM_ROWS] >=

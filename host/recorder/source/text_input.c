@@ -35,12 +35,18 @@ static int on_parsed(void *context, bool is_text, struct qres_cell header,
         source->skip[content]--;
         return QRES_OK;
     }
-    if (source->part != NULL && !is_text) {
-        return parts_put(source->part, header, cells);
+    if (is_text) {
+        return stream_put_row(&source->stream, content, &row);
     }
-    row.has_own_time =
-        !is_text && lines_time(&source->lines, cells, &row.time_s);
-    return stream_put_row(&source->stream, content, &row);
+    row.has_own_time = source->part != NULL
+                           ? source->lines.has_time
+                           : lines_time(&source->lines, cells, &row.time_s);
+    if (!row.has_own_time || source->lines.order.lacks_time) {
+        source_time_note_arrival(source);
+    }
+    return source->part != NULL
+               ? parts_put(source->part, header, cells)
+               : stream_put_row(&source->stream, content, &row);
 }
 
 int source_put_row(struct source *source, struct series_row row,
@@ -153,6 +159,7 @@ void source_put_text(struct source *source, const char *bytes, size_t size) {
     wall_clock_text(now);
     source->measurements.now_s = source->lines.clock.now_s = wall_clock_s();
     stream_note_input(&source->stream);
+    source->lines.preamble.is_replayed = source->skip[STREAM_ROWS] != 0;
     finish_parsing(source, lines_take(&source->lines, bytes, size, now));
     note_columns(source);
 }
@@ -164,6 +171,7 @@ void source_end_input(struct source *source) {
     if (!source->is_over) {
         finish_parsing(source, lines_end_input(&source->lines, now));
     }
+    source->lines.preamble.is_open = true;
 }
 
 void source_force_message(struct source *source, struct qres_cell message) {
@@ -185,6 +193,7 @@ void source_end_line(struct source *source) {
     if (!source->is_over) {
         finish_parsing(source, lines_end_file(&source->lines, now));
     }
+    source->lines.preamble.is_open = true;
     /* The offsets of its rows are of one file. */
     if (source->part != NULL && source->lines.read != 0) {
         parts_join_all(source->part);
@@ -202,6 +211,10 @@ static void on_names_notice(void *context, const char *message) {
     const struct source *source = context;
 
     news("%s: %s", source->stream.config.name, message);
+}
+
+static struct qres_cell on_recall(void *context) {
+    return source_stored_names(context);
 }
 
 /*
@@ -252,6 +265,8 @@ void text_input_init(struct source *source, bool by_name, bool is_part) {
     source->lines.put_raw =
         source->uplink_settings != NULL ? on_uplink_line : NULL;
     source->lines.reject = on_malformed;
+    source->lines.recall = on_recall;
+    source->lines.preamble.is_open = true;
     source->lines.options = &source->options;
     source->lines.by_name = by_name;
     source->lines.is_part = is_part;

@@ -1,0 +1,399 @@
+/*
+ * column_time.c: applies the timestamp rule of files to a delimited stream.
+ *
+ * Module: protocol/ingest. Spec: spec/recorder.md 3.1. time_sample.h chooses
+ * the columns from the rows that have arrived, which may be only one. Columns
+ * that the stream must not use are left empty in that sample.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "column_role.h"
+#include "protocol_ingest_private.h"
+#include "time_sample.h"
+
+#define SAMPLE_ROWS_MAX 256
+#define RECENT_S        (INT64_C(2) * 86400) /* today, in any time zone */
+
+struct table_sample {
+    struct lines *lines;
+    const struct qres_cell *names; /* [lines->columns] */
+    struct cell_array cells;       /* [rows][lines->columns] */
+    struct qres_cell stored_time;  /* the name of the stream's first column */
+    struct qres_cell stored;       /* and those of the others */
+    bool was_combined;
+};
+
+/* ---- the sample ---------------------------------------------------------- */
+
+static int add_sample_row(struct table_sample *sample, struct qres_cell row) {
+    for (size_t i = 0; i < sample->lines->columns; i++) {
+        struct qres_cell cell = qres_cell_of("");
+
+        (void)qres_row_next_cell(&row, sample->lines->separator, &cell);
+        RETURN_IF_ERROR(ARRAY_PUSH(&sample->cells, lines_trim(cell)));
+    }
+    return QRES_OK;
+}
+
+/* Adds the rows that arrived together with the current line. */
+static int add_rows_ahead(struct table_sample *sample) {
+    const struct lines *lines = sample->lines;
+    struct qres_cell text = lines->ahead;
+
+    for (size_t at = 0, rows = 1;
+         at < text.size && at < QRES_LOOK_SIZE && rows < SAMPLE_ROWS_MAX;) {
+        bool is_later = at != 0 && lines->ahead_at + at > lines->line_at;
+        struct qres_cell row = qres_line_next(text, &at);
+
+        if (!is_later || row.size == 0) {
+            continue;
+        }
+        if (text.text[at - 1] != '\n' || !delimited_is_row(lines, row)) {
+            break;
+        }
+        RETURN_IF_ERROR(add_sample_row(sample, row));
+        rows++;
+    }
+    return QRES_OK;
+}
+
+static bool column_varies(const struct table_sample *sample, size_t column) {
+    const struct qres_cell *cells = sample->cells.items;
+
+    for (size_t i = column; i < sample->cells.count;
+         i += sample->lines->columns) {
+        if (!qres_cell_same(cells[i], cells[column])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the first row leaves a choice. Some programs start many tables. */
+static bool needs_search(const struct table_sample *sample, bool has_time) {
+    const struct lines *lines = sample->lines;
+    size_t times = 0;
+    size_t numbers = 0;
+    size_t nulls = 0;
+
+    for (size_t i = 0; i < lines->columns; i++) {
+        struct qres_cell cell = qres_cell_bare(sample->cells.items[i]);
+        enum qres_cell_form form = qres_cell_form_of(cell);
+        struct qres_reading reading;
+
+        times += cell.size >= 6 ? qres_moment_readings(cell, &reading, 1) : 0;
+        numbers += form == QRES_CELL_NUMBER;
+        nulls += form == QRES_CELL_EMPTY;
+    }
+    return has_time ? times > 1
+                    : times != 0 || (lines->named.size != 0 &&
+                                     (numbers > 2 || nulls != 0));
+}
+
+/* ---- columns that a stream cannot use ------------------------------------ */
+
+static bool is_tag_column(const struct lines *lines, struct qres_cell name) {
+    struct qres_cell tag;
+
+    for (const char *rest = lines_has_tags(lines) ? lines->options->key : NULL;
+         message_key_next(&rest, &tag);) {
+        if (qres_cell_same(tag, qres_cell_bare(name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A file shows that such a column does not advance, but one row cannot. */
+static bool names_other_event(struct qres_cell name) {
+    char words[QRES_COLUMN_WORDS_SIZE];
+    struct qres_cell rest = {(const uint8_t *)words,
+                             qres_column_words(name, words)};
+    struct qres_cell word;
+
+    while (qres_row_next_cell(&rest, QRES_BLANKS, &word)) {
+        if (word.size != 0 &&
+            is_word_in(" last next since boot booted started reset install "
+                       "installed commissioned cal calibrated calibration "
+                       "serviced build built manufactured firmware expires "
+                       "expiry due sunrise sunset ",
+                       word)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A part does not store the name of its timestamp column. */
+static bool was_row_time(const struct table_sample *sample, size_t column) {
+    return sample->stored_time.size != 0 &&
+           (sample->lines->is_part ||
+            qres_cell_same(qres_cell_bare(sample->names[column]),
+                           qres_cell_bare(sample->stored_time)));
+}
+
+static bool is_excluded(const struct table_sample *sample, size_t column) {
+    const struct lines *lines = sample->lines;
+    struct qres_cell name = sample->names[column];
+    struct qres_cell cell = sample->cells.items[column];
+    char format[QRES_MOMENT_FORMAT_SIZE];
+    bool is_timestamp = row_time_parse(cell, format);
+    bool is_stored =
+        lines_names_include(sample->stored, name) ||
+        (lines_is_time_column(name) &&
+         lines_names_include(sample->stored, qres_cell_of(SECOND_TIME_NAME)));
+    /* Releases up to 0.5 merged the tagged rows of a day by their date. */
+    bool is_refinement = lines_has_tags(lines) && qres_cell_has(cell, ':');
+
+    if (is_stored &&
+        (is_timestamp || !(sample->was_combined || is_refinement))) {
+        return true;
+    }
+    return is_tag_column(lines, name) ||
+           (is_timestamp &&
+            !row_time_detect(&lines->clock, name, cell, format)) ||
+           (!is_stored && !was_row_time(sample, column) &&
+            names_other_event(name) &&
+            (lines_has_tags(lines) || !column_varies(sample, column)));
+}
+
+static void clear_excluded(struct table_sample *sample) {
+    size_t columns = sample->lines->columns;
+
+    for (size_t column = 0; column < columns; column++) {
+        size_t end = is_excluded(sample, column) ? sample->cells.count : 0;
+
+        for (size_t i = column; i < end; i += columns) {
+            sample->cells.items[i].size = 0;
+        }
+    }
+}
+
+/* The time of arrival is more precise than today's date. */
+static bool is_daily_table(const struct table_sample *sample,
+                           const struct time_columns *times) {
+    const struct time_trial *trial =
+        date_evidence_find(&times->evidence, &times->key);
+    uint32_t column = times->key.columns[0];
+    bool is_evident =
+        times->key.count > 1 ||
+        qres_column_role(sample->names[column], false) == QRES_ROLE_TIME ||
+        (column == 0 && sample->lines->named.size != 0 &&
+         qres_cell_form_of(sample->cells.items[0]) != QRES_CELL_NUMBER);
+
+    if (trial == NULL || lines_has_tags(sample->lines)) {
+        return false; /* the rule of device messages decides */
+    }
+    return was_row_time(sample, column) || sample->was_combined ||
+           (is_evident && (trial->distinct > 1 ||
+                           llabs(series_seconds(trial->low) -
+                                 sample->lines->clock.now_s) > RECENT_S));
+}
+
+static bool suits_stream(const struct table_sample *sample,
+                         const struct time_columns *times) {
+    const struct lines *lines = sample->lines;
+    unsigned parts = qres_moment_parts(times->key.format);
+
+    if (times->key.count == 0 || parts == QRES_MOMENT_CLOCK) {
+        return false;
+    }
+    if (times->is_given) {
+        return true;
+    }
+    /* A log message may mention any date. */
+    if (lines->named.size == 0 && lines->separator == QRES_BLANKS &&
+        times->key.columns[0] != 0) {
+        return false;
+    }
+    return parts != QRES_MOMENT_DAY || is_daily_table(sample, times);
+}
+
+/* ---- the choice ---------------------------------------------------------- */
+
+static int write_sample_lines(struct qres_buffer *out,
+                              const struct qres_cell *cells, size_t count,
+                              size_t columns) {
+    for (size_t i = 0; i < count; i++) {
+        RETURN_IF_ERROR(csv_output_cell(out, cells[i]));
+        RETURN_IF_ERROR(
+            csv_output_plain(out, (i + 1) % columns != 0 ? "," : "\n"));
+    }
+    return QRES_OK;
+}
+
+static int search_sample(struct table_sample *sample, const char *setting,
+                         struct time_key *key) {
+    const struct time_choice choice = {.columns = setting};
+    size_t columns = sample->lines->columns;
+    struct qres_buffer text = {0};
+    struct time_columns times;
+    int result = write_sample_lines(&text, sample->names, columns, columns);
+
+    if (result == QRES_OK) {
+        result = write_sample_lines(&text, sample->cells.items,
+                                    sample->cells.count, columns);
+    }
+    if (result == QRES_OK) {
+        result = time_sample_guess(&times, qres_buffer_view(&text), &choice,
+                                   &(struct fault){0});
+    }
+    if (result == QRES_OK && suits_stream(sample, &times)) {
+        *key = times.key;
+    }
+    qres_buffer_free(&text);
+    return result == QRES_E_MEMORY ? result : QRES_OK;
+}
+
+const char *column_time_name(const struct lines *lines) {
+    struct qres_cell names = qres_buffer_view(&lines->head);
+
+    return lines_names_include(names, qres_cell_of("timestamp")) ? "row_time"
+                                                                 : "timestamp";
+}
+
+static int choose_columns(struct table_sample *sample, size_t evident,
+                          struct time_key *key) {
+    struct lines *lines = sample->lines;
+    const char *setting = lines->options != NULL ? lines->options->time : NULL;
+
+    if (setting == NULL && !needs_search(sample, evident != SIZE_MAX)) {
+        return QRES_OK;
+    }
+    sample->stored = lines_stored_names(lines);
+    (void)qres_row_next_cell(&sample->stored, ',', &sample->stored_time);
+    sample->was_combined =
+        qres_cell_is(sample->stored_time, column_time_name(lines));
+    if (evident != SIZE_MAX &&
+        (setting != NULL || row_time_names_row(sample->names[evident]) ||
+         (!lines->is_part && was_row_time(sample, evident)))) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(add_rows_ahead(sample));
+    if (setting == NULL) {
+        clear_excluded(sample);
+    }
+    return search_sample(sample, setting, key);
+}
+
+static void report_columns(const struct table_sample *sample,
+                           const struct time_key *key) {
+    char names[TIME_COLUMNS_MAX * 41 + 1];
+    char message[sizeof names + 80];
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < key->count; i++) {
+        struct qres_cell name = qres_cell_bare(sample->names[key->columns[i]]);
+
+        size += (size_t)snprintf(names + size, sizeof names - size, ",%.*s",
+                                 (int)(name.size < 40 ? name.size : 40),
+                                 (const char *)name.text);
+    }
+    (void)snprintf(message, sizeof message,
+                   "reading the timestamps from '%s'; the setting time selects "
+                   "other columns",
+                   names + 1);
+    lines_notify_once(sample->lines, NOTICE_TIME_COLUMNS, message);
+}
+
+int column_time_choose(struct lines *lines, struct qres_cell row,
+                       size_t evident, struct time_key *key) {
+    size_t first = !lines->leads_with_time;
+    struct table_sample sample = {.lines = lines,
+                                  .names = lines->order.cells.items + first};
+    int result;
+
+    key->count = 0;
+    if (lines_use_arrival(lines) || lines->skips_time_search ||
+        lines->columns < 2 ||
+        lines->order.cells.count != first + lines->columns) {
+        return QRES_OK;
+    }
+    evident -= evident != SIZE_MAX ? first : 0;
+    result = add_sample_row(&sample, row);
+    result = result == QRES_OK ? choose_columns(&sample, evident, key) : result;
+    if (key->count != 0) {
+        report_columns(&sample, key);
+    }
+    if (key->count == 1 && key->columns[0] == evident) {
+        key->count = 0;
+    }
+    for (uint32_t i = 0; i < key->count; i++) {
+        key->columns[i] += (uint32_t)first;
+    }
+    ARRAY_FREE(&sample.cells);
+    return result;
+}
+
+/* ---- each row ------------------------------------------------------------ */
+
+static bool read_key_cells(const struct time_key *key,
+                           const struct qres_cell *cells,
+                           struct qres_moment *moment) {
+    uint64_t fallback_count = 0;
+
+    return time_cells_read(key->format, cells, key->count, false, moment,
+                           &fallback_count) == TIME_KNOWN &&
+           !qres_moment_is_far(moment);
+}
+
+/* A first time of day of 0 does not show that 100 will be one o'clock. */
+static bool read_finer_clock(struct lines *lines, const struct qres_cell *cells,
+                             struct qres_moment *moment) {
+    static const char finest[] = " %H%M%S";
+    struct time_key key = lines->order.combined;
+    char *clock = strrchr(key.format, ' ');
+
+    if (clock == NULL || strncmp(clock, finest, strlen(clock)) != 0 ||
+        strlen(key.format) + sizeof finest > sizeof key.format) {
+        return false;
+    }
+    for (size_t size = strlen(clock) + 2; size < sizeof finest; size += 2) {
+        memcpy(clock, finest, size);
+        clock[size] = '\0';
+        if (read_key_cells(&key, cells, moment)) {
+            lines->order.combined = key;
+            lines_notify_once(
+                lines, NOTICE_FINER_CLOCK,
+                "warning: the numeric time of day has more digits than in the "
+                "first rows, whose timestamps may be wrong; send it with "
+                "leading zeros, as in 0010");
+            return true;
+        }
+    }
+    return false;
+}
+
+int column_time_combine(struct lines *lines, struct qres_cell *time) {
+    struct column_order *order = &lines->order;
+    struct time_key *key = &order->combined;
+    struct qres_cell cells[TIME_COLUMNS_MAX] = {{0}};
+    char text[QRES_MOMENT_TEXT_SIZE];
+    struct qres_moment moment;
+
+    order->time.size = 0;
+    for (uint32_t i = 0; i < key->count; i++) {
+        cells[i] = key->columns[i] < order->cells.count
+                       ? time_cell_trim(
+                             lines_trim(order->cells.items[key->columns[i]]))
+                       : qres_cell_of("");
+    }
+    if (lines_follow_dates(lines, cells[0])) {
+        (void)qres_date_reorder(key->format, lines->dates.order);
+    }
+    if (read_key_cells(key, cells, &moment) ||
+        read_finer_clock(lines, cells, &moment)) {
+        RETURN_IF_ERROR(qres_buffer_put(&order->time, text,
+                                        qres_moment_write_iso(&moment, text)));
+    } else if (!order->keeps_parts) { /* then nothing else has their text */
+        for (uint32_t i = 0; i < key->count; i++) {
+            RETURN_IF_ERROR(csv_output_plain(&order->time, " "));
+            RETURN_IF_ERROR(csv_output_raw(&order->time, cells[i]));
+        }
+    }
+    *time = order->time.size != 0 ? qres_buffer_view(&order->time)
+                                  : qres_cell_of("");
+    return QRES_OK;
+}

@@ -1,0 +1,216 @@
+#!/usr/bin/env python3
+"""test_table_reading.py: every source finds the header and row times of a file.
+
+Usage: test_table_reading.py BUILD [CASE...]. Prints TAP.
+"""
+
+import os
+import socket
+import sys
+import tty
+
+from harness import free_ports, main
+
+# isort: split
+from entry_tables import TABLES, TEMPS
+from query_output import objects, qres
+
+ARRIVAL = "using the time of arrival"
+COMBINED = TABLES["date_and_time"]
+
+
+def read(node, stream, *words):
+    return objects(qres("query", "--state", node.state, stream, "--jsonl", *words))
+
+
+def check(node, stream, column="temp"):
+    """The range includes rows from before and after a restart."""
+    rows = read(node, stream)
+    assert [row.get(column) for row in rows] == TEMPS, (stream, rows)
+    assert all(None not in row.values() for row in rows), (stream, rows)
+    found = read(node, stream, "--from", "2025-06-13T21:00", "--to", "2025-06-14T04:00")
+    assert found == rows[1:8], (stream, rows)
+
+
+def await_rows(node, count):
+    def have_all():
+        streams = node.status().get("streams", ())
+        return streams and all(each["rows_safe"] >= count for each in streams)
+
+    node.wait_for(have_all)
+
+
+def follow_all(node, end, *options):
+    for name, table in TABLES.items():
+        with open(node.folder / name, "a") as file:
+            file.write(table.text(0, end)[file.tell():])
+    return node.start(*(word.format(name) for name in TABLES for word in options))
+
+
+def follow_across_restarts(node, column, *options):
+    for start, end, stop in ((0, 1, node.crash), (1, 5, node.shut_down),
+                             (5, 10, node.shut_down)):
+        process = follow_all(node, end, *options)
+        await_rows(node, end - start)
+        stop(process)
+        assert ARRIVAL not in node.said, node.said
+    for name in TABLES:
+        check(node, name, column)
+
+
+def followed_files(node):
+    follow_across_restarts(node, "temp", "--follow", "{0}={0}")
+
+
+def followed_files_with_a_key(node):
+    follow_across_restarts(node, "temp", "--follow", "{0}={0}", "--key", "{0}=id")
+
+
+def parts(node):
+    follow_across_restarts(node, "p.temp", "--follow", "{0}/p={0}")
+
+
+def headers_wait_for_their_first_row(node):
+    process = follow_all(node, 0, "--follow", "{0}={0}")
+    (node.folder / "clock").write_text("kitchen,21\n")  # a row after a timeout
+    other = node.start("--follow", "clock=clock")
+    node.wait_for(lambda: node.query("clock"))
+    node.shut_down(other)
+    node.shut_down(process)
+    assert not list(node.state.glob("archive/*.text/*"))
+    process = follow_all(node, 10, "--follow", "{0}={0}")
+    await_rows(node, 10)
+    node.shut_down(process)
+    check(node, "toa5")
+    check(node, "settings")
+    assert not node.query("plain.text")
+
+
+def replay_keeps_settings_that_became_rows(node):
+    """Releases up to 0.5 stored them too. Counting them as text would skip a row."""
+    path = node.folder / "x"
+    path.write_text("Serial,1234\n")
+    process = node.start("--follow", "x=x")
+    await_rows(node, 1)
+    node.crash(process)
+    with path.open("a") as file:
+        file.write(COMBINED.text())
+    process = node.start("--follow", "x=x")
+    node.wait_for(lambda: str(TEMPS[-1]) in "".join(node.query("x")))
+    node.shut_down(process)
+    assert [row["temp"] for row in read(node, "x")] == [*TEMPS, None]
+
+
+def post_all(node, *options):
+    for requests in ((0, 1), (1, 5)), ((5, 6), (6, 10)):
+        process = node.start("--http", "0", *(
+            word.format(name) for name in TABLES for word in ("--post", "{}", *options)))
+        for name, table in TABLES.items():
+            for start, end in requests:
+                answer = node.request("POST", f"/api/v1/streams/{name}/samples",
+                                      table.text(start, end),
+                                      {"Content-Type": "text/csv"})
+                assert answer.json().get("rows") == end - start, (name, answer.text)
+        node.shut_down(process)
+    for name in TABLES:
+        check(node, name)
+
+
+def requests(node):
+    post_all(node)
+
+
+def requests_with_a_key(node):
+    post_all(node, "--key", "{}=id")
+
+
+def datagrams_and_serial_lines(node):
+    device, port = os.openpty()
+    tty.setraw(port)
+    number, = free_ports(1)
+    process = node.start("--udp", f"x={number}", "--follow", f"y={os.ttyname(port)}")
+    node.wait_for(node.status)
+    os.write(device, b"\n")  # the first line after opening may be a fragment
+    with socket.socket(type=socket.SOCK_DGRAM) as sender:
+        for line in TABLES["toa5"].lines():
+            sender.sendto(line.encode(), ("127.0.0.1", number))
+    for line in COMBINED.lines():
+        os.write(device, line.encode())
+    await_rows(node, 10)
+    node.shut_down(process)
+    os.close(device)
+    os.close(port)
+    check(node, "x")
+    check(node, "y")
+
+
+def existing_streams_keep_their_time(node):
+    """With arrival-time, the columns are those that releases up to 0.5 stored."""
+    for form, key in (("lower_case", False), ("any_name", False), ("compact", False),
+                      ("date_parts", False), ("any_name", True)):
+        table, name = TABLES[form], f"{form}{key}"
+        words = ["--stdin", name, *(["--key", f"{name}=id"] if key else [])]
+        process = node.start(*words, "--arrival-time", name)
+        assert node.end(process, table.text(0, 5)) == 0
+        assert ARRIVAL not in node.said
+        header = node.query(name)[0]
+        assert node.end(node.start(*words), table.text(5)) == 0
+        assert node.said.count(ARRIVAL) == 1, node.said
+        rows = node.query(name, "--from", "2025-07-01")
+        assert (rows[0], len(rows)) == (header, 11), rows
+
+
+def dates_no_longer_merge_tagged_rows(node):
+    """Releases up to 0.5 chose the column Date alone."""
+    assert node.record(COMBINED.text(4, 5), "--key", "x=id", "--time", "x=Date") == 0
+    assert node.record(COMBINED.text(), "--key", "x=id") == 0
+    check(node, "x")
+
+
+def concatenated_files(node):
+    table = TABLES["toa5"]
+    assert node.record(table.text(0, 5) + table.text(5)) == 0
+    check(node, "x")
+
+
+def the_setting_names_several_columns(node):
+    for name, words in ("x", ()), ("y", ("--key", "y=id")):
+        for setting in ("--arrival-time", name), ("--time", f"{name}=Date,Time"):
+            process = node.start("--stdin", name, *words, *setting)
+            assert node.end(process, COMBINED.text()) == 0
+        assert [row["temp"] for row in read(node, name, "--to", "2025-07-01")] == TEMPS
+
+
+def combined_times_are_in_the_zone_of_the_stream(node):
+    assert node.record(COMBINED.text(), "--time-zone", "x=+02:00") == 0
+    assert "reading the timestamps from 'Date,Time'" in node.said
+    assert len(read(node, "x", "--to", "2025-06-13T20:00Z")) == 2
+
+
+def doubtful_times_merge_no_rows(node):
+    for name, cell in ("last_seen", "2025-06-13 10:00:00"), ("day", "2025-06-13"):
+        process = node.start("--stdin", name, "--key", f"{name}=id")
+        assert node.end(process, f"id,{name},temp\na,{cell},1\na,{cell},2\n") == 0
+        assert ARRIVAL in node.said
+        assert [row["temp"] for row in read(node, name)] == [1, 2]
+
+
+CASES = (
+    followed_files,
+    followed_files_with_a_key,
+    parts,
+    headers_wait_for_their_first_row,
+    replay_keeps_settings_that_became_rows,
+    requests,
+    requests_with_a_key,
+    datagrams_and_serial_lines,
+    existing_streams_keep_their_time,
+    dates_no_longer_merge_tagged_rows,
+    concatenated_files,
+    the_setting_names_several_columns,
+    combined_times_are_in_the_zone_of_the_stream,
+    doubtful_times_merge_no_rows,
+)
+
+if __name__ == "__main__":
+    sys.exit(main(CASES))
