@@ -149,6 +149,7 @@ struct options {
     bool dry_run;
     bool prior_by_digest;
     bool force;
+    bool recursive;
     bool quiet;
     bool json;
     bool csv;

@@ -13,6 +13,7 @@
 #include "options.h"
 #include "wall_clock.h"
 #include "wildcards.h"
+#include "output_guard.h"
 
 static bool is_one_of(const char *word, const char *a, const char *b) {
     return strcmp(word, a) == 0 || strcmp(word, b) == 0;
@@ -52,6 +53,9 @@ static enum exit_code run_command(enum command_id command, size_t word_count,
         return EXIT_CODE_DONE;
     }
     code = wildcards_expand(&options, command, &paths);
+    if (code == EXIT_CODE_DONE) {
+        code = output_guard_command(&options, command);
+    }
     if (code == EXIT_CODE_DONE) {
         code = command_runs[command](&options);
     }

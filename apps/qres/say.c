@@ -9,7 +9,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base_platform.h"
 #include "visible.h"
@@ -75,37 +74,6 @@ enum exit_code fault_say_input(const struct fault *fault, const char *file,
                        fault_remedy(fault, ADVICE_VERIFY, ADVICE_CAT));
 }
 
-bool say_foreign_output(const char *input, const char *output) {
-    const char *advice = output != NULL ? foreign_output_advice(output) : NULL;
-    char named[FOREIGN_ADVICE_SIZE];
-
-    if (advice != NULL) {
-        say("%s: not written in the format of its extension; %s", output,
-            foreign_name_files(advice, input, output, named, sizeof named));
-    }
-    return advice != NULL;
-}
-
-void say_other_extension(const char *output, const char *format, bool is_json) {
-    static const char *const extensions[] = {".gz",  ".bz2", ".xz", ".zst",
-                                             ".zip", ".xls", ".ods"};
-    const char *dot = output != NULL ? strrchr(output, '.') : NULL;
-
-    for (size_t i = 0;
-         dot != NULL && i < sizeof extensions / sizeof *extensions; i++) {
-        if (strcasecmp(dot, extensions[i]) == 0) {
-            say("%s: written uncompressed %s, despite the file extension; "
-                "rename it, or convert it with another tool",
-                output, format);
-        }
-    }
-    if (dot != NULL && strcasecmp(dot, ".json") == 0 && !is_json) {
-        say("%s: not written as JSON, despite the file extension; use .jsonl "
-            "for JSON Lines",
-            output);
-    }
-}
-
 void say_if_exposed(const char *path, const char *secrets) {
     struct platform_status status;
 
@@ -117,7 +85,7 @@ void say_if_exposed(const char *path, const char *secrets) {
     }
 }
 
-void say_foreign_files(const struct input *in, const char *output, bool quiet) {
+void say_markup(const struct input *in, bool quiet) {
     const char *advice = foreign_markup_advice(in);
     char named[FOREIGN_ADVICE_SIZE];
 
@@ -125,7 +93,6 @@ void say_foreign_files(const struct input *in, const char *output, bool quiet) {
         say("%s: %s", in->name,
             foreign_name_files(advice, in->name, NULL, named, sizeof named));
     }
-    (void)say_foreign_output(in->name, output);
 }
 
 enum exit_code fault_say(const struct fault *fault, const char *file) {

@@ -29,13 +29,8 @@ enum exit_code fault_say_advice(const struct fault *fault, const char *file,
 /* Like fault_say; a command in the advice writes to `output`, unless NULL. */
 enum exit_code fault_say_input(const struct fault *fault, const char *file,
                                const char *output);
-/* Warns and returns true if `output` is named like Parquet, Arrow or Excel. */
-bool say_foreign_output(const char *input, const char *output);
-/* Warns of other extensions that do not match. `output` may be NULL. */
-void say_other_extension(const char *output, const char *format, bool is_json);
-/* Like say_foreign_output, and also warns about HTML that is named .xls. */
-struct input;
-void say_foreign_files(const struct input *in, const char *output, bool quiet);
+/* Warns about HTML that is named .xls. */
+void say_markup(const struct input *in, bool quiet);
 /* Shows pending messages; Windows does not buffer streams by line. */
 void say_flush(void);
 /* Warns if other users can access a file that was created with mode 600. */

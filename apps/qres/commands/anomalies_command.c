@@ -16,7 +16,6 @@
 #include "reading.h"
 #include "say_counts.h"
 #include "say_inputs.h"
-#include "written_files.h"
 
 /* Returns `out`, or NULL if the table has no timestamps. */
 static const char *format_time(const struct anomaly_finding *finding,
@@ -263,14 +262,6 @@ enum exit_code run_anomalies(const struct options *options) {
         return say_usage("anomalies",
                          "invalid --sensitivity value '%s': expected %s",
                          options->sensitivity, ANOMALY_SENSITIVITY_RANGE);
-    }
-    if (options->svg != NULL &&
-        written_is_input(options->svg, options->operands,
-                         options->operand_count)) {
-        return say_usage(
-            "anomalies",
-            "%s: cannot overwrite an input file; choose another output name",
-            options->svg);
     }
     reading.notice = options->quiet ? NULL : say_any_notice;
     names = options->columns != NULL ? split_names(options->columns) : NULL;

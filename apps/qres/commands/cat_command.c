@@ -14,6 +14,8 @@
 #include "reading.h"
 #include "say_counts.h"
 #include "visible.h"
+#include "output_guard.h"
+#include "output_name.h"
 
 static const char *plural(uint64_t count) {
     return count == 1 ? "" : "s";
@@ -74,15 +76,36 @@ struct cat {
     struct visible_rows visible;
     bool is_dataset;
     bool has_output;
-    bool is_json; /* by its first byte */
 };
+
+/* These extensions select no format, but the original text may have it. */
+static int check_text_name(struct cat *cat, const char *text, size_t size) {
+    const char *name = cat->to.name;
+    size_t at = 0;
+
+    /* Skips white space and a byte order mark. */
+    while (at + 1 < size &&
+           ((uint8_t)text[at] <= ' ' || (uint8_t)text[at] >= 0x80)) {
+        at++;
+    }
+    if (path_has_extension(name, ".json") &&
+        !is_byte_in((uint8_t)text[at], "{[")) {
+        return output_name_check(name, ".jsonl", &cat->from.fault);
+    }
+    return path_has_extension(name, ".tsv") &&
+                   memchr(text, '\t', size) == NULL &&
+                   (memchr(text, ',', size) != NULL ||
+                    memchr(text, ';', size) != NULL)
+               ? output_name_check(name, ".csv", &cat->from.fault)
+               : QRES_OK;
+}
 
 static int write_text(void *context, const void *bytes, size_t size) {
     struct cat *cat = context;
 
     if (size != 0 && !cat->has_output) {
         cat->has_output = true;
-        cat->is_json = is_byte_in(*(const uint8_t *)bytes, "{[");
+        RETURN_IF_ERROR(check_text_name(cat, bytes, size));
     }
     return visible_rows_write(&cat->visible, &cat->to, bytes, size,
                               &cat->from.fault);
@@ -152,19 +175,18 @@ static int open_input(struct cat *cat, const struct options *options) {
 /* The output replaces no input, and is as private as the most private one. */
 static int protect_inputs(struct cat *cat, const char *output) {
     const struct qres_dataset_info *info = qres_dataset_describe(cat->dataset);
-    struct platform_status replaced;
     struct platform_status input;
-    bool exists = platform_stat(output, &replaced) == 0;
 
     for (uint64_t i = 0; i < info->file_count; i++) {
         if (platform_stat(info->paths[i], &input) != 0) {
             continue;
         }
-        if (exists && platform_is_same_file(&input, &replaced)) {
-            return fault_set(&cat->from.fault, QRES_E_ARG,
-                             "the output %.100s is one of the input files; "
-                             "write it to another directory",
-                             output);
+        /* A file that the shell has just created for the output is empty. */
+        if (input.size != 0 &&
+            output_guard_input(output, info->paths[i], &cat->from.fault) !=
+                QRES_OK) {
+            cat->from.fault.is_output = true;
+            return QRES_E_ARG;
         }
         permissions_limit(&cat->to.permissions, &input);
     }
@@ -177,7 +199,7 @@ static int open_output(struct cat *cat, const struct options *options) {
         interrupt_open(&cat->to, name, options->force, &cat->from.fault);
 
     output_like(&cat->to, &cat->from.in, false);
-    if (result == QRES_OK && cat->dataset != NULL && strcmp(name, "-") != 0) {
+    if (result == QRES_OK && cat->dataset != NULL) {
         result = protect_inputs(cat, name);
     }
     return result == QRES_OK && cat->to.is_terminal &&
@@ -234,9 +256,6 @@ static enum exit_code say_result(const struct cat *cat,
                                        "keep the earlier rows"
                                      : "; only the rows before this point are "
                                        "recoverable");
-    }
-    if (!say_foreign_output(name, options->output) && !options->quiet) {
-        say_other_extension(options->output, "as plain rows", cat->is_json);
     }
     if (!options->quiet) {
         say_left_out(counts, name);

@@ -23,13 +23,21 @@
 #include "thread_pool.h"
 #include "unpacker.h"
 #include "visible.h"
-#include "written_files.h"
+#include "work_list.h"
+#include "output_guard.h"
+#include "output_name.h"
+#include "dataset_select.h"
 
 #define SUFFIX ".qres"
+/* Text files have these names too; many instruments call theirs .xls. */
+#define TEXT_EXTENSIONS                                                        \
+    ".csv .tsv .txt .json .jsonl .ndjson .dat .data .log .tab .asc .nmea "     \
+    ".lvm .xls"
 
 /* What one run of either command does with one file. */
 struct task {
     const struct options *options;
+    struct work_item *item;
     const char *path;
     char *made_name; /* to be freed; or NULL */
     const char *out_name;
@@ -39,13 +47,14 @@ struct task {
     struct progress_bar progress;
     struct json *json;
     struct qres_threads *threads;
-    struct qres_prior prior; /* --prior; or zeroed */
-    struct joined *joined;   /* --join: instead of `path`; or NULL */
-    struct written *written; /* [operand_count] of the inputs before */
-    size_t index;            /* of this input */
-    bool is_text;            /* decompress: the original is a text table */
-    bool is_json;            /* decompress: it is JSON, or may be */
-    bool is_incomplete;      /* decompress: a conversion omitted rows */
+    struct qres_prior prior;    /* --prior; or zeroed */
+    struct joined *joined;      /* --join: instead of `path`; or NULL */
+    struct name_table *written; /* the outputs of this run, by file_identity */
+    bool is_raw;                /* decompress: the original may be any file */
+    bool is_text;               /* decompress: the original is a text table */
+    bool is_json;               /* decompress: it is JSON, or may be */
+    bool may_have_tabs;         /* decompress: not delimited by , or ; */
+    bool is_incomplete;         /* decompress: a conversion omitted rows */
 };
 
 static const char *plural(uint64_t count) {
@@ -59,14 +68,15 @@ static double ratio(uint64_t raw, uint64_t coded) {
 /* OUT, or the input's name with another suffix; "-" stays "-". */
 static int choose_name(struct task *task, const char *old_suffix,
                        const char *suffix, struct fault *fault) {
-    task->out_name = task->options->output;
+    task->out_name = task->item->output;
     if (task->out_name == NULL && strcmp(task->path, "-") == 0) {
         task->out_name = "-";
     }
     if (task->out_name == NULL) {
         /* Of x.csv.gz as of x.csv. */
-        char *bare = name_with_suffix(task->path,
-                                      task->in.is_unpacked ? ".gz" : NULL, "");
+        char *bare = name_with_suffix(
+            task->item->mirror != NULL ? task->item->mirror : task->path,
+            task->in.is_unpacked ? ".gz" : NULL, "");
 
         task->made_name =
             bare != NULL ? name_with_suffix(bare, old_suffix, suffix) : NULL;
@@ -78,20 +88,91 @@ static int choose_name(struct task *task, const char *old_suffix,
                : fault_set(fault, QRES_E_MEMORY, "out of memory");
 }
 
-static int commit_output(struct task *task, struct fault *fault) {
-    int result = fold_replace(&task->out, &task->tail, fault);
+/* A key for a regular file, in `numbers`; empty if there is none. */
+static struct qres_cell file_identity(const char *path, uint64_t numbers[2]) {
+    struct platform_status status;
+    bool is_known = platform_stat(path, &status) == 0 &&
+                    status.kind == PLATFORM_REGULAR && status.inode != 0;
 
-    if (result == QRES_OK) {
-        written_note(&task->written[task->index], task->out_name);
+    numbers[0] = status.device;
+    numbers[1] = status.inode;
+    return (struct qres_cell){(const uint8_t *)numbers,
+                              is_known ? 2 * sizeof *numbers : 0};
+}
+
+static int note_output(struct task *task, struct fault *fault) {
+    uint64_t numbers[2];
+    struct qres_cell key = file_identity(task->out_name, numbers);
+
+    return task->item->is_last || key.size == 0 ||
+                   name_table_add(task->written, key) != NAME_NONE
+               ? QRES_OK
+               : fault_memory(fault);
+}
+
+static int commit_output(struct task *task, struct fault *fault) {
+    RETURN_IF_ERROR(fold_replace(&task->out, &task->tail, fault));
+    task->item->output_size = task->out.size;
+    return note_output(task, fault);
+}
+
+/* A lossy file cannot be compared, but has the time of its input. */
+static bool has_lossy_output(const struct task *task) {
+    const struct qres_options how = {.prior = task->options->prior,
+                                     .only_qres = 1};
+    struct platform_status input;
+    struct platform_status output;
+    struct qres_checked checked;
+    uint64_t numbers[2];
+
+    return (task->options->max_error != NULL ||
+            task->options->max_error_rel != NULL) &&
+           name_table_find(task->written,
+                           file_identity(task->out_name, numbers)) ==
+               NAME_NONE &&
+           platform_stat(task->path, &input) == 0 &&
+           platform_stat(task->out_name, &output) == 0 &&
+           input.modified.seconds == output.modified.seconds &&
+           input.modified.nanoseconds == output.modified.nanoseconds &&
+           qres_verify(task->out_name, &how, &checked, NULL) == QRES_OK;
+}
+
+/* With -r, accepts and reports an output that an earlier run has finished. */
+static bool keep_current(struct task *task, const char *compressed,
+                         const char *original, const struct fault *refusal) {
+    const struct options *options = task->options;
+
+    if (refusal->result != QRES_E_EXISTS || !options->recursive ||
+        strcmp(task->path, "-") == 0 ||
+        (dataset_match_source(compressed, original, options->prior) !=
+             DATASET_IDENTICAL &&
+         !has_lossy_output(task)) ||
+        note_output(task, &(struct fault){0}) != QRES_OK) {
+        return false;
     }
-    return result;
+    task->item->is_current = true;
+    if (options->json) {
+        json_open(task->json, NULL, '{');
+        json_text(task->json, "input", task->path);
+        json_text(task->json, "output", task->out_name);
+        json_bool(task->json, "up_to_date", true);
+        json_close(task->json, '}');
+    } else if (!options->quiet) {
+        visible_print(stderr, "%s%s: up to date\n", task->item->counter,
+                      task->out_name);
+    }
+    return true;
 }
 
 static int open_output(struct task *task, struct fault *fault) {
+    uint64_t numbers[2];
     int result;
 
+    RETURN_IF_ERROR(output_guard_input(task->out_name, task->path, fault));
+    RETURN_IF_ERROR(work_item_make_directories(task->item, fault));
     /* a.csv and a.npy both want a.qres. */
-    if (written_has(task->written, task->index, task->out_name)) {
+    if (name_table_find(task->written,
+                        file_identity(task->out_name, numbers)) != NAME_NONE) {
         fault->is_output = true;
         return fault_set(fault, QRES_E_EXISTS,
                          "already written from another input of this command; "
@@ -100,6 +181,13 @@ static int open_output(struct task *task, struct fault *fault) {
     result =
         interrupt_open(&task->out, task->out_name, task->options->force, fault);
 
+    if (result == QRES_E_EXISTS && task->options->recursive) {
+        /* The caller reports this only if keep_current finds a difference. */
+        *fault = (struct fault){.is_output = true};
+        return fault_set(fault, result,
+                         "already exists with other content; compare the "
+                         "files, then remove one or use -f");
+    }
     if (result == QRES_OK && task->options->json &&
         task->out.fd == PLATFORM_STDOUT) {
         return fault_set(fault, QRES_E_ARG,
@@ -131,24 +219,55 @@ static void close_task(struct task *task) {
 static enum exit_code say_fault(const struct task *task,
                                 const struct fault *fault) {
     const char *in = task->in.name != NULL ? task->in.name : task->path;
-    const char *out = task->options->output;
+    const char *out = task->item->output;
     const char *dot = out != NULL ? strrchr(out, '.') : NULL;
 
+    if (task->options->json && task->options->recursive) {
+        json_open(task->json, NULL, '{');
+        json_text(task->json, "input", in);
+        json_text(task->json, "error", qres_result_name(fault->result));
+        json_close(task->json, '}');
+    }
     return fault_say_input(fault, fault->is_output ? task->out_name : in,
                            dot != NULL && strcmp(dot, SUFFIX) == 0 ? out
                                                                    : NULL);
 }
 
-/* Several inputs: each gets its try, the worst code is the answer. */
-static enum exit_code for_each(const struct options *options,
-                               struct joined *joined,
-                               enum exit_code (*one)(struct task *task)) {
+/* What the files of one run share. */
+struct task_run {
+    enum exit_code (*one)(struct task *task);
+    struct joined *joined;
     struct qres_threads *threads;
-    struct fault fault = {0};
-    struct json json = {0};
     struct prior_file prior;
-    struct written *written;
-    enum exit_code worst = choice_of_prior(&prior, options->prior);
+    struct name_table written;
+};
+
+static enum exit_code run_task(const struct options *options,
+                               struct work_item *item, struct json *json,
+                               void *context) {
+    struct task_run *run = context;
+    struct task task = {.options = options,
+                        .item = item,
+                        .path = item->path,
+                        .in = {.fd = -1},
+                        .out = {.fd = -1},
+                        .tail = {.fd = -1},
+                        .json = json,
+                        .threads = run->threads,
+                        .prior = run->prior.prior,
+                        .joined = run->joined,
+                        .written = &run->written};
+    enum exit_code code = run->one(&task);
+
+    close_task(&task);
+    return code;
+}
+
+static enum exit_code for_each(const struct options *options,
+                               enum command_id command, struct joined *joined,
+                               enum exit_code (*one)(struct task *task)) {
+    struct task_run run = {.one = one, .joined = joined};
+    enum exit_code worst = choice_of_prior(&run.prior, options->prior);
 
     if (worst != EXIT_CODE_DONE) {
         return worst;
@@ -157,41 +276,10 @@ static enum exit_code for_each(const struct options *options,
         return say_usage(NULL, "-o requires a single input; to combine several "
                                "tables, use `qres compress --join`");
     }
-    written = calloc(options->operand_count, sizeof *written);
-    if (written == NULL) {
-        (void)fault_set(&fault, QRES_E_MEMORY, "out of memory");
-        return fault_say(&fault, options->operands[0]);
-    }
-    threads = workers_open(options->threads);
-    if (options->json) {
-        json_open(&json, NULL, '[');
-    }
-    for (size_t i = 0; i < options->operand_count; i++) {
-        struct task task;
-        enum exit_code code;
-
-        memset(&task, 0, sizeof task);
-        task.options = options;
-        task.path = options->operands[i];
-        task.json = &json;
-        task.threads = threads;
-        task.prior = prior.prior;
-        task.joined = joined;
-        task.written = written;
-        task.index = i;
-        task.in.fd = -1;
-        task.out.fd = -1;
-        task.tail.fd = -1;
-        code = one(&task);
-        close_task(&task);
-        say_flush();
-        worst = code > worst ? code : worst;
-    }
-    if (options->json) {
-        json_close(&json, ']');
-    }
-    qres_threads_close(threads);
-    free(written);
+    run.threads = workers_open(options->threads);
+    worst = work_list_run(options, command, run_task, &run);
+    qres_threads_close(run.threads);
+    name_table_free(&run.written);
     return worst;
 }
 
@@ -201,6 +289,8 @@ static void report_packed(const struct task *task,
                           const struct pack_counts *counts) {
     double factor = ratio(counts->bytes, task->out.size);
 
+    task->item->rows = counts->rows;
+    task->item->input_size = counts->bytes;
     if (task->options->json) {
         json_open(task->json, NULL, '{');
         json_text(task->json, "input", task->in.name);
@@ -217,11 +307,12 @@ static void report_packed(const struct task *task,
         json_close(task->json, '}');
     } else if (!task->options->quiet) {
         visible_print(stderr,
-                      "%s: %" PRIu64 " row%s, %u column%s, %" PRIu64
+                      "%s%s: %" PRIu64 " row%s, %u column%s, %" PRIu64
                       " -> %" PRIu64 " bytes (ratio %.2f)\n",
-                      task->out.name, counts->rows, plural(counts->rows),
-                      (unsigned)counts->columns, plural(counts->columns),
-                      counts->bytes, task->out.size, factor);
+                      task->item->counter, task->out.name, counts->rows,
+                      plural(counts->rows), (unsigned)counts->columns,
+                      plural(counts->columns), counts->bytes, task->out.size,
+                      factor);
     }
 }
 
@@ -313,8 +404,7 @@ static void report_all(const struct task *task, const struct pack_job *job,
     } else {
         report_packed(task, counts);
         say_unpacked(task, job);
-        say_foreign_files(&task->in, task->options->output,
-                          task->options->quiet);
+        say_markup(&task->in, task->options->quiet);
     }
     if (bound_is_chosen(&job->choice) && job->kind == SOURCE_CSV &&
         !task->options->quiet) {
@@ -377,7 +467,10 @@ static enum exit_code compress_one(struct task *task) {
         report_all(task, &job.pack, &counts);
     }
     compress_job_close(&job);
-    return result == QRES_OK ? EXIT_CODE_DONE : say_fault(task, &fault);
+    return result == QRES_OK ||
+                   keep_current(task, task->out_name, task->path, &fault)
+               ? EXIT_CODE_DONE
+               : say_fault(task, &fault);
 }
 
 enum exit_code run_compress(const struct options *options) {
@@ -407,12 +500,12 @@ enum exit_code run_compress(const struct options *options) {
 
         one.operand_count = 1;
         if (joined != NULL) {
-            code = for_each(&one, joined, compress_one);
+            code = for_each(&one, COMMAND_COMPRESS, joined, compress_one);
         }
         joined_close(joined);
         return code > worst ? code : worst;
     }
-    return for_each(options, NULL, compress_one);
+    return for_each(options, COMMAND_COMPRESS, NULL, compress_one);
 }
 
 /* ---- decompress --------------------------------------------------------- */
@@ -423,6 +516,28 @@ static bool has_inner_suffix(const char *path) {
     const char *dot = strchr(name, '.');
 
     return dot != NULL && dot != name && dot != strrchr(name, '.');
+}
+
+/* A tree gets its names back: log.txt.qres was log.txt, 1.2.qres 1.2.csv. */
+static bool keeps_inner_name(const struct task *task) {
+    char *name = name_with_suffix(task->path, SUFFIX, "");
+    bool is_kept =
+        name != NULL && path_has_extension(name, task->is_text ? TEXT_EXTENSIONS
+                                                 : task->is_raw ? ".bin .dat"
+                                                                : "");
+
+    free(name);
+    return is_kept;
+}
+
+static bool may_have_tabs(const struct source_format *source) {
+    struct qres_dialect dialect = {0};
+    bool is_other = qres_dialect_unpack(&dialect, source->detail,
+                                        source->detail_size) == QRES_OK &&
+                    (dialect.separator == ',' || dialect.separator == ';');
+
+    qres_dialect_free(&dialect);
+    return !is_other;
 }
 
 /* The origin stands in the first chunk; a pipe's bytes cannot be put back. */
@@ -445,10 +560,14 @@ static int look_at_origin(struct task *task, enum qres_form *form,
                   ? ".json"
                   : source_suffix((enum source_kind)source.kind);
     task->is_text = source.kind == SOURCE_CSV;
+    task->is_raw = source.kind == SOURCE_RAW;
+    task->may_have_tabs = task->is_text && may_have_tabs(&source);
     task->is_json = source_is_json(&source);
     file_reader_close(&reader);
     input_seek(&task->in, 0);
-    if (source.rewrite != NULL && has_inner_suffix(task->path)) {
+    if (task->options->recursive
+            ? keeps_inner_name(task)
+            : source.rewrite != NULL && has_inner_suffix(task->path)) {
         *suffix = "";
     }
     return result;
@@ -522,7 +641,7 @@ static int convert(struct task *task, enum qres_form form, uint64_t *rows,
 
 static int restore(struct task *task, enum qres_form origin, uint64_t *rows,
                    struct fault *fault) {
-    const char *name = task->options->output;
+    const char *name = task->item->output;
     enum source_kind wanted =
         name != NULL ? source_by_name(name) : SOURCE_COUNT;
     enum qres_form form =
@@ -542,6 +661,24 @@ static int restore(struct task *task, enum qres_form origin, uint64_t *rows,
     return result;
 }
 
+/* The original may have had such a name, so it is not refused. */
+static void say_unconverted_name(const struct task *task) {
+    const char *name = task->item->output;
+
+    if (name != NULL &&
+        (task->is_raw
+             ? output_name_check(name, ".raw .csv .jsonl .ndjson .npy",
+                                 &(struct fault){0}) != QRES_OK
+             : path_has_extension(name, ".xls .svg") ||
+                   (!task->is_json && path_has_extension(name, ".json")) ||
+                   (!task->may_have_tabs &&
+                    path_has_extension(name, ".tsv")))) {
+        say("%s: warning: written in the original format; only the extensions "
+            ".csv, .jsonl and .npy convert the table",
+            name);
+    }
+}
+
 static enum exit_code decompress_one(struct task *task) {
     struct fault fault = {0};
     enum qres_form origin = QRES_ORIGINAL;
@@ -549,12 +686,16 @@ static enum exit_code decompress_one(struct task *task) {
     uint64_t rows = 0;
     int result = recorded_open(&task->in, task->path, &fault);
 
-    task->is_json = true;
+    task->is_json = task->may_have_tabs = true;
     if (result == QRES_OK && task->in.can_seek) {
         result = look_at_origin(task, &origin, &suffix, &fault);
     }
     if (result == QRES_OK) {
         result = choose_name(task, SUFFIX, suffix, &fault);
+    }
+    if (result == QRES_OK && task->item->output != NULL && !task->is_raw) {
+        result = output_name_check(task->out_name,
+                                   TEXT_EXTENSIONS " .npy .raw .svg", &fault);
     }
     if (result == QRES_OK) {
         result = open_output(task, &fault);
@@ -572,18 +713,19 @@ static enum exit_code decompress_one(struct task *task) {
         return fault_say(&fault, task->in.name);
     }
     if (result != QRES_OK) {
-        return say_fault(task, &fault);
+        return keep_current(task, task->path, task->out_name, &fault)
+                   ? EXIT_CODE_DONE
+                   : say_fault(task, &fault);
     }
+    task->item->rows = rows;
+    task->item->input_size = task->in.size;
     if (!task->options->quiet) {
-        visible_print(stderr, "%s: %" PRIu64 " row%s, %" PRIu64 " bytes\n",
-                      task->out.name, rows, plural(rows), task->out.size);
+        visible_print(stderr, "%s%s: %" PRIu64 " row%s, %" PRIu64 " bytes\n",
+                      task->item->counter, task->out.name, rows, plural(rows),
+                      task->out.size);
     }
-    if (!say_foreign_output(task->path, task->out.name) &&
-        !task->options->quiet) {
-        say_other_extension(task->out.name, "in the original format",
-                            task->is_json);
-    }
-    if (origin == QRES_JSONL && task->options->output == NULL &&
+    say_unconverted_name(task);
+    if (origin == QRES_JSONL && task->item->output == NULL &&
         format_form_of_path(task->out.name) == QRES_CSV &&
         !task->options->quiet) {
         say("%s: contains the original JSON Lines; for CSV, name the output "
@@ -594,5 +736,5 @@ static enum exit_code decompress_one(struct task *task) {
 }
 
 enum exit_code run_decompress(const struct options *options) {
-    return for_each(options, NULL, decompress_one);
+    return for_each(options, COMMAND_DECOMPRESS, NULL, decompress_one);
 }

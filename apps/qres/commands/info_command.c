@@ -14,6 +14,7 @@
 #include "qres-schema.h"
 #include "reading.h"
 #include "say_counts.h"
+#include "work_list.h"
 
 #define WORDS_SIZE 128
 
@@ -247,14 +248,16 @@ static void print_text(const char *name, const struct qres_file *file,
 
 /* ---- the files ---------------------------------------------------------- */
 
-static enum exit_code info_one(const char *path, const struct options *options,
-                               struct json *json) {
+static enum exit_code info_one(const struct options *options,
+                               struct work_item *item, struct json *json,
+                               void *context) {
     const struct qres_options how = choice_of_reading(options);
     const struct qres_details *details = NULL;
     struct reading reading;
     enum exit_code code;
 
-    if (reading_open(&reading, path, &how) == QRES_OK) {
+    (void)context;
+    if (reading_open(&reading, item->path, &how) == QRES_OK) {
         (void)qres_file_details(reading.file, &details, NULL);
     }
     if (details != NULL && options->json) {
@@ -279,27 +282,17 @@ static enum exit_code info_one(const char *path, const struct options *options,
         say_encoding(reading.file, reading.in.name);
     }
     code = reading_say(&reading, ADVICE_CAT);
+    if (details != NULL) {
+        item->rows = details->row_count;
+        item->input_size = details->size;
+    }
+    if (!options->json && !item->is_last) {
+        (void)putchar('\n');
+    }
     reading_close(&reading);
     return code;
 }
 
 enum exit_code run_info(const struct options *options) {
-    enum exit_code worst = EXIT_CODE_DONE;
-    struct json json = {0};
-
-    if (options->json) {
-        json_open(&json, NULL, '[');
-    }
-    for (size_t i = 0; i < options->operand_count; i++) {
-        enum exit_code code = info_one(options->operands[i], options, &json);
-
-        if (!options->json && i + 1 < options->operand_count) {
-            (void)putchar('\n');
-        }
-        worst = code > worst ? code : worst;
-    }
-    if (options->json) {
-        json_close(&json, ']');
-    }
-    return worst;
+    return work_list_run(options, COMMAND_INFO, info_one, NULL);
 }

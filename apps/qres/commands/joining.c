@@ -82,32 +82,13 @@ void joining_report(const struct joined *joined, const struct options *options,
 
 /* ---- before they are read ----------------------------------------------- */
 
-/* Also where the shell has opened it: `qres ... -o - > x.csv`. */
-static const char *find_output(const struct options *options) {
-    struct platform_status output;
-    struct platform_status input;
-    bool is_standard = strcmp(options->output, "-") == 0;
-
-    if ((is_standard ? platform_fstat(PLATFORM_STDOUT, &output)
-                     : platform_stat(options->output, &output)) != 0 ||
-        output.kind != PLATFORM_REGULAR) {
-        return NULL;
-    }
-    for (size_t i = 0; i < options->operand_count; i++) {
-        const char *path = options->operands[i];
-
-        if ((strcmp(path, "-") == 0 ? platform_fstat(PLATFORM_STDIN, &input)
-                                    : platform_stat(path, &input)) == 0 &&
-            platform_is_same_file(&input, &output)) {
-            return path;
-        }
-    }
-    return NULL;
-}
-
 static enum exit_code check_options(const struct options *options) {
     if (!options->join) {
         return say_usage("compress", "--source requires --join");
+    }
+    if (options->recursive) {
+        return say_usage("compress", "--join cannot be combined with -r; use "
+                                     "`qres merge DIRECTORY -o OUT`");
     }
     if (options->output == NULL) {
         return say_usage("compress", "--join requires -o OUT");
@@ -260,7 +241,6 @@ enum exit_code joining_open(struct joined **joined,
                             const struct options *options) {
     struct joined *made = NULL;
     struct fault fault = {0};
-    const char *input;
     enum exit_code worst = check_options(options);
     enum exit_code code = EXIT_CODE_DONE;
     uint64_t bytes;
@@ -268,13 +248,6 @@ enum exit_code joining_open(struct joined **joined,
     *joined = NULL;
     if (worst != EXIT_CODE_DONE) {
         return worst;
-    }
-    input = find_output(options);
-    if (input != NULL) {
-        (void)fault_set(&fault, QRES_E_ARG,
-                        "the output file is also an input of --join; choose "
-                        "another output");
-        return fault_say(&fault, input);
     }
     if (make(&made, options, &fault) != QRES_OK) {
         joined_close(made);

@@ -11,6 +11,7 @@
 #include "options.h"
 #include "reading.h"
 #include "visible.h"
+#include "work_list.h"
 
 #define VERDICT_FAULTS_MAX 20 /* see struct qres_checked */
 
@@ -80,13 +81,16 @@ static enum exit_code say_faults(const struct verdict *verdict) {
     return worst;
 }
 
-static enum exit_code
-verify_one(const char *path, const struct options *options, struct json *json) {
+static enum exit_code verify_one(const struct options *options,
+                                 struct work_item *item, struct json *json,
+                                 void *context) {
+    const char *path = item->path;
     const struct qres_options how = {.prior = options->prior};
     struct verdict verdict = {.fault_count = 0};
     struct qres_options wish = reading_begin(&verdict.from, &path, &how);
     enum exit_code code;
 
+    (void)context;
     wish.failure = take_fault;
     progress_bar_begin(&verdict.from.progress, path, verdict.from.in.size,
                        !options->quiet);
@@ -95,30 +99,20 @@ verify_one(const char *path, const struct options *options, struct json *json) {
     if (options->json) {
         print_json(json, &verdict);
     } else if (verdict.fault_count == 0 && !options->quiet) {
+        (void)fputs(item->counter, stderr);
         print_good(&verdict);
     }
+    item->rows = verdict.checked.row_count;
+    item->input_size = verdict.from.in.size;
     code = say_faults(&verdict);
     reading_close(&verdict.from);
     return code;
 }
 
 enum exit_code run_verify(const struct options *options) {
-    enum exit_code worst = choice_of_prior(NULL, options->prior);
-    struct json json = {0};
+    enum exit_code code = choice_of_prior(NULL, options->prior);
 
-    if (worst != EXIT_CODE_DONE) {
-        return worst;
-    }
-    if (options->json) {
-        json_open(&json, NULL, '[');
-    }
-    for (size_t i = 0; i < options->operand_count; i++) {
-        enum exit_code code = verify_one(options->operands[i], options, &json);
-
-        worst = code > worst ? code : worst;
-    }
-    if (options->json) {
-        json_close(&json, ']');
-    }
-    return worst;
+    return code != EXIT_CODE_DONE
+               ? code
+               : work_list_run(options, COMMAND_VERIFY, verify_one, NULL);
 }

@@ -15,7 +15,6 @@
 #include "say_counts.h"
 #include "say_inputs.h"
 #include "watch_report.h"
-#include "written_files.h"
 
 static bool ends_with(const char *path, const char *ending) {
     size_t size = strlen(path);
@@ -25,8 +24,6 @@ static bool ends_with(const char *path, const char *ending) {
 }
 
 static enum exit_code check(const struct options *options) {
-    const char *const outputs[] = {options->fill, options->svg};
-
     if (options->fill != NULL && options->operand_count != 1) {
         return say_usage("watch",
                          "--fill requires exactly one FILE, but %zu were given",
@@ -38,16 +35,6 @@ static enum exit_code check(const struct options *options) {
                          "invalid --fill value '%s': expected a name ending in "
                          ".csv or .qres",
                          options->fill);
-    }
-    for (size_t i = 0; i < 2; i++) {
-        if (outputs[i] != NULL &&
-            written_is_input(outputs[i], options->operands,
-                             options->operand_count)) {
-            return say_usage("watch",
-                             "%s: cannot overwrite an input file; choose "
-                             "another output name",
-                             outputs[i]);
-        }
     }
     return EXIT_CODE_DONE;
 }

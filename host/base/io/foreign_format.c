@@ -6,10 +6,10 @@
 #include "fault.h"
 #include "input.h"
 #include "native_only.h"
+#include "output_name.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #define SIGNATURE_SIZE  16
 #define ZIP_NAME_OFFSET 30    /* of the first member's name */
@@ -33,18 +33,19 @@ static const struct foreign foreign_arrow = {"Arrow", RUN_CONVERT, false};
 static const struct foreign foreign_xlsx = {"Excel .xlsx", RUN_CONVERT, false};
 static const struct foreign foreign_xlsb = {"Excel .xlsb", RUN_OFFICE, false};
 static const struct foreign foreign_ods = {".ods", RUN_OFFICE, false};
-static const struct foreign foreign_bzip2 = {
-    "bzip2", "unpack it first with bunzip2", true};
-static const struct foreign foreign_zip = {
+static const struct foreign foreign_bzip2 = {"bzip2", RUN_CONVERT, true};
+static const struct foreign foreign_package = {
     "zip", "unpack it first with `unzip IN`", true};
+static const struct foreign foreign_zip = {"zip", RUN_CONVERT, true};
 
 static const struct {
     const char *magic;
     size_t size;
     struct foreign format;
 } signatures[] = {
-    {"\3757zXZ", 5, {"xz", "unpack it first with unxz", true}},
-    {"\x28\xb5\x2f\xfd", 4, {"zstd", "unpack it first with unzstd", true}},
+    {"\3757zXZ", 5, {"xz", RUN_CONVERT, true}},
+    {"\x28\xb5\x2f\xfd", 4, {"zstd", RUN_CONVERT, true}},
+    {"P*M\x18", 4, {"zstd", RUN_CONVERT, true}}, /* of pzstd */
     {"\x04\x22\x4d\x18", 4, {"lz4", "unpack it first with unlz4", true}},
     {"7z\xbc\xaf\x27\x1c", 6, {"7z", "unpack it first with `7z x`", true}},
     {"ARROW1\0", 8, {"Arrow", RUN_CONVERT, false}},
@@ -64,8 +65,6 @@ static const struct {
 
 static const char markup_advice[] =
     "HTML or XML named .xls is not read as a table; " RUN_OFFICE;
-static const char output_advice[] =
-    "for that format, run `python -m qres convert -f IN OUT.qres`";
 
 /* ---- detection ---------------------------------------------------------- */
 
@@ -80,13 +79,6 @@ static bool has_bytes(const uint8_t *bytes, size_t size, const char *text) {
         }
     }
     return false;
-}
-
-static bool has_extension(const char *path, const char *extension) {
-    size_t size = strlen(path);
-
-    return size > strlen(extension) &&
-           strcasecmp(path + size - strlen(extension), extension) == 0;
 }
 
 /* "BZh", a digit, then the first block or the end of an empty stream. */
@@ -163,7 +155,7 @@ static const struct foreign *classify_zip(struct input *input) {
     }
     return has_bytes(bytes, size, "xl/workbook.bin") ? &foreign_xlsb
            : has_bytes(bytes, size, "xl/")           ? &foreign_xlsx
-                                                     : &foreign_zip;
+                                                     : &foreign_package;
 }
 
 /* Of a pipe, fewer bytes are available, and they can be peeked only once. */
@@ -192,7 +184,10 @@ int foreign_refuse(struct input *input, int code, struct fault *fault) {
         return result;
     }
     if (format == &foreign_zip) {
-        format = classify_zip(input);
+        format = NATIVE_ONLY(input->name != NULL &&
+                             path_has_extension(input->name, ".npz"))
+                     ? &foreign_package
+                     : classify_zip(input);
     }
     if (input->is_unpacked) {
         return fault_set(fault, code,
@@ -222,7 +217,7 @@ const char *foreign_markup_advice(const struct input *input) {
     size_t at = 0;
 
     if (!input->can_seek || input->name == NULL ||
-        !has_extension(input->name, ".xls") ||
+        !path_has_extension(input->name, ".xls") ||
         input_read_at(input, 0, bytes, sizeof bytes, &size, &ignored) != 0) {
         return NULL;
     }
@@ -231,18 +226,6 @@ const char *foreign_markup_advice(const struct input *input) {
         at++;
     }
     return at < size && bytes[at] == '<' ? markup_advice : NULL;
-}
-
-const char *foreign_output_advice(const char *output) {
-    static const char *const extensions[] = {
-        ".parquet", ".pq", ".arrow", ".arrows", ".feather", ".ipc", ".xlsx"};
-
-    for (size_t i = 0; i < sizeof extensions / sizeof extensions[0]; i++) {
-        if (has_extension(output, extensions[i])) {
-            return output_advice;
-        }
-    }
-    return NULL;
 }
 
 /* ---- file names in commands --------------------------------------------- */
@@ -304,6 +287,9 @@ static void put_advice_word(struct advice_text *text, const char *word,
     size_t stem =
         dot != NULL && dot != name ? (size_t)(dot - input) : strlen(input);
 
+    if (path_has_extension(name, ".csv.zst .csv.xz .csv.bz2 .csv.zip")) {
+        stem -= strlen(".csv");
+    }
     if (is_advice_word(word, size, "IN")) {
         put_shell_word(text, input, strlen(input), "");
     } else if (is_advice_word(word, size, "IN.xlsx")) {
@@ -315,10 +301,11 @@ static void put_advice_word(struct advice_text *text, const char *word,
         put_shell_word(text, output, strlen(output), "");
     } else if (is_advice_word(word, size, "OUT.qres")) {
         put_shell_word(text, input, stem,
-                       has_extension(input, ".qres") ? "-2.qres" : ".qres");
+                       path_has_extension(input, ".qres") ? "-2.qres"
+                                                          : ".qres");
     } else if (is_advice_word(word, size, "OUT.csv")) {
         put_shell_word(text, input, stem,
-                       has_extension(input, ".csv") ? "-2.csv" : ".csv");
+                       path_has_extension(input, ".csv") ? "-2.csv" : ".csv");
     } else {
         put_advice(text, word, size);
     }
@@ -329,8 +316,7 @@ const char *foreign_name_files(const char *reason, const char *input,
     struct advice_text text = {.size = size};
 
     text.bytes = out;
-    if ((strstr(reason, UNSUPPORTED) == NULL && reason != markup_advice &&
-         reason != output_advice) ||
+    if ((strstr(reason, UNSUPPORTED) == NULL && reason != markup_advice) ||
         !NATIVE_ONLY(input != NULL) || strcmp(input, "standard input") == 0 ||
         strcmp(input, "-") == 0 || strcmp(input, "memory") == 0 ||
         strncmp(input, "/dev/fd/", 8) == 0) {

@@ -86,12 +86,6 @@ void foreign_advise_csv(struct fault *fault);
 const char *foreign_markup_advice(const struct input *input);
 
 /*
- * Advice if the name `output` promises a format that only Python writes;
- * otherwise NULL.
- */
-const char *foreign_output_advice(const char *output);
-
-/*
  * Replaces the placeholders in the advice above with paths, quoted for a shell.
  *
  *   input   in   the path for IN

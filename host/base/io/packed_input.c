@@ -6,14 +6,32 @@
 #include "base_io_private.h"
 #include "fault.h"
 #include "input.h"
+#include "native_only.h"
+#include "output_name.h"
 
 #include <string.h>
+
+#define SIGNATURE_MIN 4
+
+/* It would pass as a text table. Restored text has its file's name too. */
+static bool is_failed_copy(const char *name, size_t size) {
+    struct platform_status status;
+
+    return size < SIGNATURE_MIN && name != NULL &&
+           path_has_extension(name, ".qres") &&
+           (platform_stat(name, &status) != 0 || status.size == size);
+}
 
 int input_unpack(struct input *input, struct fault *fault) {
     uint8_t first[INPUT_PEEK_MAX];
     size_t size = 0;
     int result = input_peek(input, first, &size, fault);
 
+    if (NATIVE_ONLY(result == QRES_OK && is_failed_copy(input->name, size))) {
+        return fault_set(
+            fault, QRES_E_DATA,
+            "the file is empty or truncated; restore or remove it");
+    }
     if (result == QRES_OK && size >= 3 &&
         memcmp(first, "\x1f\x8b\x08", 3) == 0) {
         result = input_inflate(input, fault);

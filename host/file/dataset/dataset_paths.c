@@ -11,6 +11,7 @@
 #include "directories.h"
 #include "file_dataset_private.h"
 #include "file_wal.h"
+#include "output_name.h"
 
 #define PATTERN_SIZE  8192
 #define SERIES_REMEDY "read rows with tags with `qres query` or qres.read_dask"
@@ -502,6 +503,23 @@ const char *dataset_place(const struct qres_input *input) {
     return input->listed_in != NULL ? input->listed_in : input->path;
 }
 
+/* A failed copy leaves such a file. Opening reports an empty .qres file. */
+static void warn_of_empty_files(const struct qres_dataset *dataset) {
+    for (size_t i = 0; i < dataset->files.count; i++) {
+        const struct dataset_file *file = &dataset->files.items[i];
+        struct platform_status status = {.size = file->input.size};
+
+        if (!path_has_extension(file->path, ".qres") &&
+            (dataset_is_local(&file->input)
+                 ? platform_stat(file->path, &status) == 0 &&
+                       status.kind == PLATFORM_REGULAR
+                 : file->is_listed) &&
+            status.size == 0) {
+            dataset_warn(dataset, file->path, "the file is empty");
+        }
+    }
+}
+
 int dataset_list(struct qres_dataset *dataset,
                  const struct qres_dataset_plan *plan, struct fault *fault) {
     struct path_lister lister = {
@@ -534,5 +552,6 @@ int dataset_list(struct qres_dataset *dataset,
         RETURN_IF_ERROR(select_files(dataset, 0, DATASET_LIST, &omissions));
     }
     dataset_warn(dataset, "dataset", "%s", omissions.copies);
+    warn_of_empty_files(dataset);
     return QRES_OK;
 }

@@ -13,6 +13,8 @@
 
 #include "directories.h"
 #include "qres-files.h"
+#include "dataset_select.h"
+#include "output_name.h"
 
 #define NAMES_SHOWN_MAX 3
 #define NAME_SHOWN_SIZE 64
@@ -89,7 +91,7 @@ static struct listed_entry describe_entry(const char *path, size_t index) {
 }
 
 /* Loggers use any extension, so only those of other content are listed. */
-static bool may_name_table(const char *name) {
+bool dataset_may_name_table(const char *name) {
     static const char *const others[] = {
         "~",    ".bak",  ".tmp", ".temp", ".part",   ".lock",   ".qres-tail",
         ".md",  ".rst",  ".pdf", ".png",  ".jpg",    ".jpeg",   ".svg",
@@ -281,13 +283,13 @@ static int compare_restored(void *context, const void *bytes, size_t size) {
     return 0;
 }
 
-/* Rows may have been appended to the .qres file since it was compressed. */
-static bool starts_with_file(const char *compressed, const char *source,
-                             const char *prior) {
+enum dataset_match dataset_match_source(const char *compressed,
+                                        const char *source, const char *prior) {
     const struct qres_options options = {.prior = prior, .only_qres = 1};
     struct text_comparison comparison = {.text = {.fd = -1}};
     struct qres_file *file = NULL;
     bool is_contained = false;
+    int result = QRES_OK;
 
     if (input_open(&comparison.text, source, &comparison.fault) == QRES_OK &&
         input_unpack(&comparison.text, &comparison.fault) == QRES_OK &&
@@ -295,8 +297,8 @@ static bool starts_with_file(const char *compressed, const char *source,
         uint8_t next;
         size_t got = 1;
 
-        (void)qres_file_export(file, NULL, QRES_ORIGINAL, compare_restored,
-                               &comparison, NULL);
+        result = qres_file_export(file, NULL, QRES_ORIGINAL, compare_restored,
+                                  &comparison, NULL);
         is_contained = !comparison.differs &&
                        input_read(&comparison.text, &next, 1, &got,
                                   &comparison.fault) == QRES_OK &&
@@ -304,7 +306,9 @@ static bool starts_with_file(const char *compressed, const char *source,
     }
     qres_file_close(file);
     input_close(&comparison.text);
-    return is_contained;
+    return !is_contained       ? DATASET_DIFFERENT
+           : result == QRES_OK ? DATASET_IDENTICAL
+                               : DATASET_PREFIX;
 }
 
 /*
@@ -326,7 +330,8 @@ static bool contains_source(const struct dataset_listing *listing,
     }
     return (source.modified.seconds == compressed.modified.seconds &&
             source.changed.seconds < compressed.changed.seconds) ||
-           starts_with_file(kept->path, copy->path, listing->prior);
+           dataset_match_source(kept->path, copy->path, listing->prior) !=
+               DATASET_DIFFERENT;
 }
 
 static int compare_stems(const struct listed_entry *a,
@@ -376,7 +381,7 @@ static int collect_entries(const struct dataset_listing *listing,
         if (listing->origin == DATASET_LIST ||
             (!belongs_to_deletion(name) &&
              (listing->origin == DATASET_PATTERN ||
-              (name[0] != '.' && may_name_table(name))))) {
+              (name[0] != '.' && dataset_may_name_table(name))))) {
             RETURN_IF_ERROR(
                 ARRAY_PUSH(entries, describe_entry(listing->paths[i], i)));
         }
@@ -398,6 +403,7 @@ int dataset_select(const struct dataset_listing *listing, bool *is_read,
     struct shown_names copies = {0};
     const struct listed_entry *first = NULL;
     const char *kept = NULL;
+    bool needs_python = true; /* for all skipped files */
     bool is_list = listing->origin == DATASET_LIST;
     int result = collect_entries(listing, &entries);
 
@@ -414,6 +420,9 @@ int dataset_select(const struct dataset_listing *listing, bool *is_read,
             is_read[entry->index] = accepts_entry(listing->origin, entry);
             if (!is_read[entry->index]) {
                 show_name(&skipped, entry->path);
+                needs_python &= path_has_extension(
+                    entry->path,
+                    ".parquet .pq .arrow .feather .zip .zst .xz .bz2");
             }
         } else if (is_list || !contains_source(listing, first, entry)) {
             is_read[entry->index] = is_list;
@@ -424,7 +433,12 @@ int dataset_select(const struct dataset_listing *listing, bool *is_read,
     if (kept != NULL) {
         describe_copies(listing, &copies, kept, omissions->copies);
     }
-    if (skipped.count != 0) {
+    if (skipped.count != 0 && needs_python) {
+        (void)snprintf(omissions->skipped, DATASET_WARNING_SIZE,
+                       "run `python -m qres convert DIRECTORY NEW/ --to qres` "
+                       "for Parquet, Arrow and packed files; skipped %s",
+                       finish_names(&skipped));
+    } else if (skipped.count != 0) {
         (void)snprintf(
             omissions->skipped, DATASET_WARNING_SIZE,
             "skipped %s, because only the %s files of a directory are read; "

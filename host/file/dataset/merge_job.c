@@ -14,6 +14,7 @@
 #include "file_dataset_private.h"
 #include "file_wal.h"
 #include "thread_pool.h"
+#include "output_name.h"
 
 #define MERGE_SORT_SIZE     ((size_t)32 << 20)
 #define MERGE_SORT_SIZE_MIN ((size_t)1 << 16)
@@ -322,6 +323,10 @@ static int open_merge_target(struct merge_job *merge) {
                              "specify another output file");
         }
         merge->is_in_place = true;
+    }
+    if (!merge->is_in_place) {
+        RETURN_IF_ERROR(
+            output_name_check(merge->target, ".qres", &merge->fault));
     }
     RETURN_IF_ERROR(open_merge_output(merge));
     for (size_t i = 0; i < merge->input_count; i++) {

@@ -9,6 +9,7 @@
 #include "files_row_time.h"
 #include "thread_pool.h"
 #include "typed_table.h"
+#include "output_name.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -333,6 +334,9 @@ static int open_target(struct qres_appender *appender, struct fault *fault) {
         return fault_set(
             fault, QRES_E_ARG,
             "standard output is not supported here; specify a file name");
+    }
+    if (appender->mode != QRES_APPEND || recorded_is_absent(path)) {
+        RETURN_IF_ERROR(output_name_check(path, ".qres", fault));
     }
     if (appender->mode == QRES_APPEND) {
         RETURN_IF_ERROR(check_target_level(appender, fault));

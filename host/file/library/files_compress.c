@@ -11,6 +11,8 @@
 #include "files_rows.h"
 #include "open_file.h"
 #include "thread_pool.h"
+#include "output_name.h"
+#include "native_only.h"
 
 struct making {
     struct qres_file *from;
@@ -137,6 +139,15 @@ static int look(struct making *making, const struct qres_compression *how,
 
 /* ---- the file ----------------------------------------------------------- */
 
+static bool is_own_input(const struct input *in, const char *path) {
+    struct platform_status source;
+    struct platform_status target;
+
+    return in->name != NULL && platform_stat(in->name, &source) == 0 &&
+           platform_stat(path, &target) == 0 &&
+           platform_is_same_file(&source, &target);
+}
+
 static int open_output(struct making *making, const char *to,
                        const struct qres_compression *how,
                        struct fault *fault) {
@@ -151,6 +162,14 @@ static int open_output(struct making *making, const char *to,
                                       "mutually exclusive");
     }
     QRES_ASSERT(to != NULL);
+    RETURN_IF_ERROR(output_name_check(to, ".qres", fault));
+    if (NATIVE_ONLY(replaces && making->from->options.bytes == NULL &&
+                    making->from->options.read == NULL &&
+                    is_own_input(&making->from->in, to))) {
+        return fault_set(
+            fault, QRES_E_ARG,
+            "cannot overwrite an input file; choose another output");
+    }
     result =
         strcmp(to, "-") != 0
             ? output_open(&making->out, to, replaces, fault)

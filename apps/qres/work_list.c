@@ -1,0 +1,306 @@
+/*
+ * work_list.c: runs a command on each operand or, with -r, each file below it.
+ *
+ * Program: qres. Spec: spec/inference.md, "Recursive commands".
+ */
+#include "work_list.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base_json.h"
+#include "dataset_select.h"
+#include "directories.h"
+#include "file_wal.h"
+#include "output_name.h"
+#include "visible.h"
+
+struct work_list {
+    const struct options *options;
+    enum command_id command;
+    ARRAY(struct work_item) items;
+    struct string_array directories; /* of the current operand, root first */
+    size_t skipped;
+    size_t failed;
+    enum exit_code worst;
+};
+
+static void note_work_result(struct work_list *list, enum exit_code code) {
+    list->failed += code != EXIT_CODE_DONE;
+    list->worst = code > list->worst ? code : list->worst;
+}
+
+/* ---- finding the files -------------------------------------------------- */
+
+static char *join_work_path(const char *directory, const char *name) {
+    size_t size = strlen(directory) + strlen(name) + 2;
+    char *path = malloc(size);
+
+    if (path != NULL) {
+        (void)snprintf(path, size, "%s%s%s", directory,
+                       platform_base_name(directory)[0] != '\0' ? "/" : "",
+                       name);
+    }
+    return path;
+}
+
+static int add_work_item(struct work_list *list, const char *path) {
+    const char *output = list->options->output;
+    struct work_item item = {.path = strdup(path), .output = output};
+
+    if (list->directories.count != 0 && output != NULL) {
+        const char *below = path + strlen(list->directories.items[0]);
+
+        below += *below == '/';
+        item.below_size = strlen(below);
+        item.mirror = join_work_path(output, below);
+        item.output = NULL;
+    }
+    if (item.path == NULL || (item.below_size != 0 && item.mirror == NULL) ||
+        ARRAY_PUSH(&list->items, item) != QRES_OK) {
+        free(item.path);
+        free(item.mirror);
+        return QRES_E_MEMORY;
+    }
+    return QRES_OK;
+}
+
+static const char *reason_to_skip(const char *name, enum platform_kind kind) {
+    if (name[0] == '.' || strcmp(name, "lost+found") == 0) {
+        return "a hidden or system name";
+    }
+    if (kind == PLATFORM_LINK || kind == PLATFORM_SPECIAL) {
+        return kind == PLATFORM_LINK ? "a symbolic link" : "a pipe or device";
+    }
+    return kind == PLATFORM_DIRECTORY || dataset_may_name_table(name)
+               ? NULL
+               : "not named like a table";
+}
+
+static void fail_listing(struct work_list *list, const char *path) {
+    struct fault fault = {0};
+
+    (void)fault_system(&fault, "cannot read");
+    note_work_result(list, fault_say(&fault, path));
+}
+
+static int visit_work_entry(struct work_list *list, char *path) {
+    bool wants_qres = list->command != COMMAND_COMPRESS;
+    size_t table_size = recorded_name_size(path);
+    struct platform_status status;
+    const char *reason;
+
+    if (path[table_size] != '\0') {
+        /* A write-ahead log counts only while its table has no file. */
+        path[table_size] = '\0';
+        return wants_qres && !platform_exists(path) && !recorded_is_absent(path)
+                   ? add_work_item(list, path)
+                   : QRES_OK;
+    }
+    if (platform_lstat(path, &status) != 0) {
+        fail_listing(list, path);
+        return QRES_OK;
+    }
+    if (status.kind == PLATFORM_REGULAR &&
+        path_has_extension(path, ".qres") != wants_qres) {
+        /* Only an output directory would lack a compressed table. */
+        if (wants_qres || list->options->output == NULL) {
+            return QRES_OK;
+        }
+        reason = "already compressed";
+    } else {
+        reason = reason_to_skip(platform_base_name(path), status.kind);
+    }
+    if (reason == NULL) {
+        return status.kind == PLATFORM_DIRECTORY
+                   ? string_array_add(&list->directories, path)
+                   : add_work_item(list, path);
+    }
+    list->skipped++;
+    if (!list->options->quiet) {
+        say("%s: skipped: %s", path, reason);
+    }
+    return QRES_OK;
+}
+
+static int visit_work_directory(struct work_list *list, const char *directory) {
+    struct dir_list entries;
+    const char *name;
+    int result = QRES_OK;
+
+    if (!dir_list_open(&entries, directory)) {
+        fail_listing(list, directory);
+        return QRES_OK;
+    }
+    while (result == QRES_OK && (name = dir_list_next(&entries)) != NULL) {
+        char *path = join_work_path(directory, name);
+
+        result = path != NULL ? visit_work_entry(list, path) : QRES_E_MEMORY;
+        free(path);
+    }
+    dir_list_close(&entries);
+    return result;
+}
+
+static int add_work_operand(struct work_list *list, const char *path,
+                            struct fault *fault) {
+    const char *output = list->options->output;
+    size_t before = list->items.count + list->failed;
+    struct platform_status status;
+    int result;
+
+    if (list->options->join || strcmp(path, "-") == 0 ||
+        platform_stat(path, &status) != 0 ||
+        status.kind != PLATFORM_DIRECTORY) {
+        return add_work_item(list, path);
+    }
+    if (!list->options->recursive) {
+        say("%s: use -r to process the files of a directory", path);
+        return add_work_item(list, path);
+    }
+    if (output != NULL &&
+        (strcmp(output, "-") == 0 || output[0] == '\0' ||
+         (platform_stat(output, &status) == 0
+              ? status.kind != PLATFORM_DIRECTORY
+              : output_name_check(output, "", &(struct fault){0}) != 0))) {
+        return fault_set(fault, QRES_E_ARG,
+                         "with -r, -o must name a directory; for one file, use "
+                         "`qres merge` or `qres cat`");
+    }
+    result = string_array_add(&list->directories, path);
+    for (size_t i = 0; result == QRES_OK && i < list->directories.count; i++) {
+        result = visit_work_directory(list, list->directories.items[i]);
+    }
+    string_array_free(&list->directories);
+    list->directories = (struct string_array){0};
+    /* The empty mount point of a missing disk must not pass as verified. */
+    if (result == QRES_OK && list->command != COMMAND_COMPRESS &&
+        list->items.count + list->failed == before) {
+        return fault_set(fault, QRES_E_FOUND,
+                         "no .qres files found; check the path");
+    }
+    return result;
+}
+
+/* ---- processing them ---------------------------------------------------- */
+
+/* Both paths are shortened by `rest` bytes. */
+static int mirror_directory(const struct work_item *item, size_t rest,
+                            struct fault *fault) {
+    char *from = string_copy(item->path, strlen(item->path) - rest);
+    char *to = string_copy(item->mirror, strlen(item->mirror) - rest - 1);
+    struct platform_status status;
+    int result = QRES_OK;
+
+    if (from == NULL || to == NULL) {
+        result = fault_memory(fault);
+    } else if (to[0] != '\0' && !platform_exists(to) &&
+               (platform_stat(from, &status) != 0 ||
+                folder_make(to, status.mode | 0700) != 0)) {
+        fault->is_output = true;
+        result = fault_system(fault, "cannot create its directory");
+    }
+    free(from);
+    free(to);
+    return result;
+}
+
+int work_item_make_directories(const struct work_item *item,
+                               struct fault *fault) {
+    for (size_t rest = item->below_size; rest != 0; rest--) {
+        if (platform_is_separator(
+                item->mirror[strlen(item->mirror) - rest - 1])) {
+            RETURN_IF_ERROR(mirror_directory(item, rest, fault));
+        }
+    }
+    return QRES_OK;
+}
+
+struct work_totals {
+    size_t done;
+    size_t current;
+    uint64_t rows;
+    uint64_t input_size;
+    uint64_t output_size;
+};
+
+static void print_work_summary(const struct work_list *list,
+                               const struct work_totals *totals) {
+    enum command_id command = list->command;
+
+    (void)fflush(stdout);
+    visible_print(stderr, "%zu file%s %s: %" PRIu64 " row%s, %" PRIu64,
+                  totals->done, totals->done == 1 ? "" : "s",
+                  command == COMMAND_COMPRESS     ? "compressed"
+                  : command == COMMAND_DECOMPRESS ? "decompressed"
+                  : command == COMMAND_VERIFY     ? "verified"
+                                                  : "read",
+                  totals->rows, totals->rows == 1 ? "" : "s",
+                  totals->input_size);
+    if (totals->output_size != 0) {
+        visible_print(stderr, " -> %" PRIu64, totals->output_size);
+    }
+    visible_print(stderr, " bytes");
+    if (totals->current != 0) {
+        visible_print(stderr, "; %zu up to date", totals->current);
+    }
+    if (list->skipped != 0) {
+        visible_print(stderr, "; %zu skipped", list->skipped);
+    }
+    if (list->failed != 0) {
+        visible_print(stderr, "; %zu failed", list->failed);
+    }
+    visible_print(stderr, "\n");
+}
+
+enum exit_code work_list_run(const struct options *options,
+                             enum command_id command, work_call *call,
+                             void *context) {
+    struct work_list list = {.options = options, .command = command};
+    struct work_totals totals = {0};
+    struct json json = {0};
+
+    for (size_t i = 0; i < options->operand_count; i++) {
+        const char *path = options->operands[i];
+        struct fault fault = {0};
+
+        if (fault_code(&fault, add_work_operand(&list, path, &fault)) != 0) {
+            note_work_result(&list, fault_say(&fault, path));
+        }
+    }
+    if (options->json) {
+        json_open(&json, NULL, '[');
+    }
+    for (size_t i = 0; i < list.items.count; i++) {
+        struct work_item *item = &list.items.items[i];
+        enum exit_code code;
+
+        if (options->recursive) {
+            (void)snprintf(item->counter, sizeof item->counter, "[%zu/%zu] ",
+                           i + 1, list.items.count);
+        }
+        item->is_last = i + 1 == list.items.count;
+        code = call(options, item, &json, context);
+        say_flush();
+        note_work_result(&list, code);
+        totals.current += item->is_current;
+        if (code == EXIT_CODE_DONE && !item->is_current) {
+            totals.done++;
+            totals.rows += item->rows;
+            totals.input_size += item->input_size;
+            totals.output_size += item->output_size;
+        }
+        free(item->path);
+        free(item->mirror);
+    }
+    if (options->json) {
+        json_close(&json, ']');
+    }
+    if (options->recursive && !options->quiet) {
+        print_work_summary(&list, &totals);
+    }
+    ARRAY_FREE(&list.items);
+    return list.worst;
+}

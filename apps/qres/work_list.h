@@ -1,0 +1,42 @@
+/*
+ * work_list.h: runs a command on each operand or, with -r, each file below it.
+ *
+ * Program: qres. Spec: spec/inference.md, "Recursive commands".
+ */
+#ifndef QRES_APP_WORK_LIST_H
+#define QRES_APP_WORK_LIST_H
+
+#include "options.h"
+
+struct json;
+
+/* One input file. The list is complete before the first one is processed. */
+struct work_item {
+    char *path;
+    const char *output; /* -o, if it names a file; or NULL */
+    char *mirror;       /* `path` in the output directory; or NULL */
+    size_t below_size;  /* of the end of both, below their root directories */
+    char counter[48];   /* such as "[3/40] "; empty without -r */
+    bool is_last;
+    /* Results, for the summary. */
+    bool is_current; /* its output was already there */
+    uint64_t rows;
+    uint64_t input_size;
+    uint64_t output_size;
+};
+
+/* Processes and reports one file. With --json, `json` is an open array. */
+typedef enum exit_code work_call(const struct options *options,
+                                 struct work_item *item, struct json *json,
+                                 void *context);
+
+/* A failure does not stop the others. Returns the highest exit code. */
+enum exit_code work_list_run(const struct options *options,
+                             enum command_id command, work_call *call,
+                             void *context);
+
+/* Creates the directories of `mirror`, as private as those of `path`. */
+int work_item_make_directories(const struct work_item *item,
+                               struct fault *fault);
+
+#endif

@@ -1,0 +1,56 @@
+/*
+ * output_name.c: refuses an output whose extension names another format.
+ *
+ * Module: base/io. Spec: spec/inference.md, "Output names".
+ */
+#include "output_name.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "fault.h"
+
+static const struct {
+    const char *extensions;
+    const char *remedy; /* for commands that write tables */
+} named_formats[] = {
+    {".parquet .pq .arrow .arrows .feather .ipc .xlsx",
+     ", then run `python -m qres convert`"},
+    {".qres", ", then run `qres compress`"},
+    {".csv .tsv .txt .json .jsonl .ndjson .npy .npz .raw .qres-tail .gz .bz2 "
+     ".xz .zst .lz4 .zip .7z .tar .xls .ods .h5 .hdf5 .nc .orc .avro .pkl "
+     ".sqlite .duckdb .svg .png .jpg .jpeg .pdf",
+     ""}};
+
+bool path_has_extension(const char *path, const char *extensions) {
+    size_t length = strlen(path);
+
+    for (const char *at = extensions; *at != '\0';) {
+        size_t size = strcspn(at, " ");
+
+        if (length > size && strncasecmp(path + length - size, at, size) == 0) {
+            return true;
+        }
+        at += size + (at[size] == ' ');
+    }
+    return false;
+}
+
+int output_name_check(const char *path, const char *allowed,
+                      struct fault *fault) {
+    bool is_table =
+        strncmp(allowed, ".qres", 5) == 0 || strncmp(allowed, ".csv", 4) == 0;
+
+    for (size_t i = 0; i < sizeof named_formats / sizeof *named_formats; i++) {
+        if (path_has_extension(path, named_formats[i].extensions) &&
+            !path_has_extension(path, allowed)) {
+            fault->is_output = true;
+            return fault_set(fault, QRES_E_ARG,
+                             "cannot write the %s format; use a file name that "
+                             "ends in %.*s%s",
+                             strrchr(path, '.'), (int)strcspn(allowed, " "),
+                             allowed, is_table ? named_formats[i].remedy : "");
+        }
+    }
+    return QRES_OK;
+}

@@ -1,0 +1,23 @@
+/*
+ * output_name.h: refuses an output whose extension names another format.
+ *
+ * Module: base/io. Spec: spec/inference.md, "Output names".
+ */
+#ifndef QRES_HOST_OUTPUT_NAME_H
+#define QRES_HOST_OUTPUT_NAME_H
+
+#include <stdbool.h>
+
+struct fault;
+
+/* `extensions` is a list such as ".csv .tsv". Case is ignored. */
+bool path_has_extension(const char *path, const char *extensions);
+
+/*
+ * Returns QRES_E_ARG if `path` has the extension of a well-known format that is
+ * not in the list `allowed`; otherwise 0. The message suggests the first one.
+ */
+int output_name_check(const char *path, const char *allowed,
+                      struct fault *fault);
+
+#endif
