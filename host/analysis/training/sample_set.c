@@ -17,6 +17,7 @@
 #include "sample_set.h"
 #include "source_format.h"
 #include "text_encoding.h"
+#include "input_survey.h"
 
 /* ---- the sensor's own width --------------------------------------------- */
 
@@ -258,9 +259,10 @@ static int take_samples(struct sample_set *set, const uint8_t *bytes,
 
 static bool is_plain_text(const uint8_t *bytes, size_t size) {
     struct qres_cell first = {bytes, size < 65536 ? size : 65536};
+    const struct input_survey survey = input_survey_bytes(first);
 
-    return (size < QRES_MAGIC_SIZE || qres_magic_check(bytes) == QRES_E_DATA) &&
-           (source_detect(bytes, first.size) == SOURCE_CSV ||
+    return !input_survey_needs_reader(survey) &&
+           (input_survey_is_text(survey) ||
             encoding_guess_utf16(first) != ENCODING_UTF8);
 }
 

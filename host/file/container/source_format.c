@@ -15,6 +15,7 @@
 #include "format_table.h"
 #include "qres/bits.h"
 #include "rewrite.h"
+#include "native_only.h"
 
 static const char *const suffixes[] = {".raw", ".npy", ".csv"};
 
@@ -117,6 +118,9 @@ enum source_kind source_by_name(const char *path) {
 enum source_kind source_detect(const uint8_t *bytes, size_t size) {
     const struct format_entry *format = format_of_content(bytes, size);
 
+    if (NATIVE_ONLY(format != NULL && format->read != NULL)) {
+        return SOURCE_TYPED;
+    }
     return format == &npy_format   ? SOURCE_NPY
            : format == &csv_format ? SOURCE_CSV
                                    : SOURCE_RAW;

@@ -58,7 +58,8 @@ enum source_kind source_by_name(const char *path);
 
 /*
  * The kind of an input from its first bytes: .npy by its magic, text by the
- * absence of zero bytes; anything else is SOURCE_RAW.
+ * absence of zero bytes, and SOURCE_TYPED for a format with a `read` function.
+ * Anything else is SOURCE_RAW.
  */
 enum source_kind source_detect(const uint8_t *bytes, size_t size);
 

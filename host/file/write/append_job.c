@@ -13,6 +13,7 @@
 #include "compress_job.h"
 #include "fault.h"
 #include "text_encoding.h"
+#include "input_survey.h"
 
 /* ---- the encoding of new rows ------------------------------------------- */
 
@@ -63,14 +64,8 @@ static int append_encoding_follow(struct append_job *job, struct pack_job *next,
     struct recoding how = {job->is_logged ? RECODING_LENIENT : RECODING_CONVERT,
                            job->input.text,
                            {0}};
-    int result = job->is_logged
-                     ? QRES_OK
-                     : text_encoding_find_utf16(&how.from, text, fault);
+    int result;
 
-    if (result != QRES_OK || (how.from.kind < ENCODING_UTF16 && first != NULL &&
-                              source_detect(first, text.size) != SOURCE_CSV)) {
-        return result;
-    }
     if (!job->is_logged && is_open_to_any(job) &&
         (how.from.is_given || text_ascii_size(text) != text.size)) {
         table_encoding_settle(&job->stored);
@@ -255,32 +250,38 @@ int append_job_open(struct append_job *job, struct input *file,
 
 static int check_kind(const struct append_job *job, struct pack_job *next,
                       uint32_t type, uint32_t channels, struct fault *fault) {
-    static const char *const kinds[] = {"raw samples", "a NumPy array", "CSV"};
-    bool is_typed = job->tail.source.kind == SOURCE_TYPED;
+    const struct input_survey survey =
+        input_survey_bytes((struct qres_cell){next->before, next->before_size});
+    enum source_kind stored = job->tail.source.kind;
     const struct qres_schema *schema = &job->reader.schema;
 
-    if (type == 0 && next->before_size >= QRES_MAGIC_SIZE &&
-        qres_magic_check(next->before) != QRES_E_DATA) {
+    if (type == 0 && survey.is_stored) {
         return fault_set(fault, QRES_E_DATA,
                          "cannot append a .qres file; decompress it first, or "
                          "use `qres merge` for tables");
     }
-    if (type != 0 ||
-        (job->tail.source.kind == SOURCE_RAW && next->kind != SOURCE_NPY)) {
-        next->kind = SOURCE_RAW;
+    /* Samples may happen to look like text. */
+    next->kind =
+        type != 0 || (stored == SOURCE_RAW && input_survey_is_text(survey))
+            ? SOURCE_RAW
+            : survey.kind;
+    if (next->kind == SOURCE_TYPED) {
+        return fault_set(fault, QRES_E_ARG,
+                         "cannot append a binary table; use `qres merge`");
     }
-    if (is_typed) {
+    if (stored == SOURCE_TYPED) {
         return next->kind == SOURCE_CSV
                    ? QRES_OK
                    : fault_set(fault, QRES_E_ARG,
                                "cannot append %s to a table; expected CSV",
-                               kinds[next->kind]);
+                               input_survey_noun(next->kind));
     }
-    if (next->kind != job->tail.source.kind) {
+    if (next->kind != stored) {
         return fault_set(fault, QRES_E_ARG,
                          "cannot append %s to a file created from %s; convert "
                          "the input, or compress it to a new file",
-                         kinds[next->kind], kinds[job->tail.source.kind]);
+                         input_survey_noun(next->kind),
+                         input_survey_noun(stored));
     }
     for (uint32_t i = 1; next->kind != SOURCE_CSV && i < schema->column_count;
          i++) {
@@ -322,41 +323,49 @@ int append_job_continue(struct append_job *job, struct pack_job *next,
     return append_check_level(job->format, next->level, fault);
 }
 
+/* `first` [PACK_DETECT_SIZE] receives the start of the input. */
+static int append_input(struct append_job *job, struct pack_job *next,
+                        const struct input_choice *choice, uint8_t *first,
+                        struct pack_counts *counts, struct fault *fault) {
+    bool wants_text = choice->type == 0 && job->tail.source.kind >= SOURCE_CSV;
+    struct input_start start = {next->in, first, 0};
+    struct input_survey survey;
+    int result = QRES_OK;
+
+    RETURN_IF_ERROR(append_job_continue(job, next, fault));
+    RETURN_IF_ERROR(input_survey_read(
+        &survey, &start,
+        wants_text && !job->is_logged ? &job->input.text : NULL, fault));
+    next->before = first;
+    next->before_size = start.size;
+    if (wants_text && input_survey_is_text(survey)) {
+        RETURN_IF_ERROR(append_encoding_follow(job, next, first, fault));
+    }
+    RETURN_IF_ERROR(
+        check_kind(job, next, choice->type, choice->channels, fault));
+    if (job->tail.source.kind == SOURCE_TYPED) {
+        return typed_import(job, next, counts, fault);
+    }
+    if (wants_text) {
+        next->watches_layout = !job->by_name && !job->is_logged;
+        result = table_head_follow(&job->head, next, fault);
+    }
+    if (result != QRES_OK && text_encoding_is_legacy(&next->encoding)) {
+        table_encoding_string(&job->stored, fault->reason,
+                              sizeof fault->reason);
+    }
+    return result == QRES_OK ? pack(next, counts, fault) : result;
+}
+
 int append_job_pack(struct append_job *job, struct pack_job *next,
                     uint32_t type, uint32_t channels,
                     struct pack_counts *counts, struct fault *fault) {
+    const struct input_choice choice = {.type = type, .channels = channels};
     uint8_t *first = malloc(PACK_DETECT_SIZE);
-    int result;
+    int result = first != NULL
+                     ? append_input(job, next, &choice, first, counts, fault)
+                     : fault_memory(fault);
 
-    if (first == NULL) {
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
-    }
-    next->before = first;
-    result = append_job_continue(job, next, fault);
-    if (result == QRES_OK) {
-        result = input_read(next->in, first, PACK_DETECT_SIZE,
-                            &next->before_size, fault);
-    }
-    if (result == QRES_OK && type == 0 && job->tail.source.kind >= SOURCE_CSV) {
-        result = append_encoding_follow(job, next, first, fault);
-    }
-    if (result == QRES_OK) {
-        next->kind = source_detect(first, next->before_size);
-        result = check_kind(job, next, type, channels, fault);
-    }
-    if (result == QRES_OK && job->tail.source.kind == SOURCE_CSV) {
-        next->watches_layout = !job->by_name && !job->is_logged;
-        result = table_head_follow(&job->head, next, fault);
-        if (result != QRES_OK && text_encoding_is_legacy(&next->encoding)) {
-            table_encoding_string(&job->stored, fault->reason,
-                                  sizeof fault->reason);
-        }
-    }
-    if (result == QRES_OK) {
-        result = job->tail.source.kind == SOURCE_TYPED
-                     ? typed_import(job, next, counts, fault)
-                     : pack(next, counts, fault);
-    }
     next->before = NULL;
     next->before_size = 0;
     free(first);

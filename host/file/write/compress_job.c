@@ -47,6 +47,7 @@ int compress_job_open(struct compress_job *job,
             "--encoding applies only to text tables such as CSV; omit it");
     }
     if (result == QRES_OK && job->pack.kind != SOURCE_CSV &&
+        job->pack.imported == NULL &&
         NATIVE_ONLY(time->columns != NULL || time->format != NULL)) {
         result = fault_set(fault, QRES_E_ARG,
                            "--time and --time-format apply only to text tables "

@@ -51,6 +51,8 @@ struct pack_copy {
 };
 
 /* The parts of pack() by kind of input. */
+int pack_imported_format(const struct pack_job *job, struct pack_counts *counts,
+                         struct fault *fault);
 int pack_samples(const struct pack_job *job, struct pack_counts *counts,
                  struct fault *fault);
 

@@ -11,32 +11,26 @@
 #include "base_collections.h"
 #include "joined.h"
 #include "qres/hash.h"
+#include "input_survey.h"
 
 /* ---- one file at a time ------------------------------------------------- */
 
 static int convert_file(struct joined *joined, struct fault *fault) {
     struct recoding how = {RECODING_CONVERT, joined->encoding, {0}};
-    uint8_t *start = malloc(PACK_DETECT_SIZE);
-    struct qres_cell first = {start, 0};
-    int result = start != NULL
-                     ? input_read(&joined->in, start, PACK_DETECT_SIZE,
-                                  &first.size, fault)
-                     : fault_code(fault, QRES_E_MEMORY);
+    struct input_start start = {&joined->in, malloc(PACK_DETECT_SIZE), 0};
+    struct input_survey survey = {0};
+    int result = start.bytes != NULL
+                     ? input_survey_read(&survey, &start, &how.from, fault)
+                     : fault_memory(fault);
 
     if (result == QRES_OK) {
-        result = text_encoding_find_utf16(&how.from, first, fault);
+        /* Binary input is refused by its first bytes. */
+        how.goal = input_survey_is_text(survey) ? how.goal : RECODING_EXACT;
+        result = input_recode(&joined->in,
+                              (struct qres_cell){start.bytes, start.size}, &how,
+                              fault);
     }
-    /* Binary input is refused by its first bytes. */
-    if (result == QRES_OK && how.from.kind < ENCODING_UTF16 &&
-        (source_detect(start, first.size) != SOURCE_CSV ||
-         (first.size >= QRES_MAGIC_SIZE &&
-          qres_magic_check(start) != QRES_E_DATA))) {
-        how.goal = RECODING_EXACT;
-    }
-    if (result == QRES_OK) {
-        result = input_recode(&joined->in, first, &how, fault);
-    }
-    free(start);
+    free(start.bytes);
     return result;
 }
 
@@ -235,7 +229,7 @@ void joined_permit(const struct joined *joined,
     struct platform_status status;
 
     for (size_t i = 0; i < joined->count; i++) {
-        if (joined->parts[i].is_joined && joined->parts[i].number != 0 &&
+        if (joined->parts[i].is_joined && joined->parts[i].status.inode != 0 &&
             platform_stat(joined->parts[i].path, &status) == 0) {
             permissions_limit(permissions, &status);
         }

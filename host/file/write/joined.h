@@ -20,6 +20,7 @@
 #include "output.h"
 #include "rewrite.h"
 #include "table_union.h"
+#include "base_platform.h"
 
 struct source_format;
 
@@ -34,8 +35,7 @@ struct joined_part {
     uint32_t sum;   /* CRC-32C */
     uint64_t size;
     uint64_t copy_offset;
-    uint64_t device;
-    uint64_t number; /* 0: it is no regular file */
+    struct platform_status status; /* zeroed unless it is a regular file */
     struct qres_rewrite rewrite;
     char converted_from[ENCODING_NAME_SIZE]; /* to UTF-8; or "" */
     bool is_rewritten; /* lines of JSON, columns cut by spaces */

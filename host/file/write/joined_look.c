@@ -9,27 +9,22 @@
 #include <string.h>
 
 #include "joined.h"
-#include "qres/file.h"
 #include "text_csv.h"
+#include "input_survey.h"
 
 #define START_SIZE ((size_t)1 << 16)
 
 /* ---- one file ----------------------------------------------------------- */
 
-static const char *find_twin(const struct joined *joined,
-                             const struct joined_part *part) {
+static int refuse_twin(const struct joined *joined,
+                       const struct joined_part *part, struct fault *fault) {
     for (const struct joined_part *i = joined->parts; i != part; i++) {
-        if (i->is_joined && i->number == part->number && part->number != 0 &&
-            i->device == part->device) {
-            return i->path;
+        if (i->is_joined && platform_is_same_file(&i->status, &part->status)) {
+            return fault_set(fault, QRES_E_EXISTS,
+                             "duplicate input: same file as %s", i->path);
         }
     }
-    return NULL;
-}
-
-static int refuse_twin(const char *twin, struct fault *fault) {
-    return fault_set(fault, QRES_E_EXISTS, "duplicate input: same file as %s",
-                     twin);
+    return QRES_OK;
 }
 
 /* A pipe is read once only: its bytes go to a file without a name. */
@@ -64,30 +59,19 @@ static int copy_pipe(struct joined *joined, struct joined_part *part,
 static int open_part(struct joined *joined, struct joined_part *part,
                      struct fault *fault) {
     struct platform_status status;
-    const char *twin;
-    int result;
 
     if (part->given != NULL) {
         joined->in = *part->given;
         part->size = joined->in.size;
-        twin = find_twin(joined, part);
-        return twin != NULL      ? refuse_twin(twin, fault)
-               : part->is_copied ? copy_pipe(joined, part, fault)
-                                 : QRES_OK;
+        RETURN_IF_ERROR(refuse_twin(joined, part, fault));
+        return part->is_copied ? copy_pipe(joined, part, fault) : QRES_OK;
     }
-    result = joined_open_file(joined, part->path, fault);
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(joined_open_file(joined, part->path, fault));
     if (platform_fstat(joined->in.fd, &status) == 0 &&
         status.kind == PLATFORM_REGULAR) {
-        part->device = status.device;
-        part->number = status.inode;
+        part->status = status;
     }
-    twin = find_twin(joined, part);
-    if (twin != NULL) {
-        return refuse_twin(twin, fault);
-    }
+    RETURN_IF_ERROR(refuse_twin(joined, part, fault));
     part->size = UINT64_MAX; /* that of the converted text is not known yet */
     return joined->in.can_seek ? QRES_OK : copy_pipe(joined, part, fault);
 }
@@ -162,6 +146,27 @@ static int find_rewrite(struct joined *joined, struct joined_part *part,
     return result;
 }
 
+static int survey_part(struct joined *joined, struct joined_part *part,
+                       struct qres_cell first, struct fault *fault) {
+    const struct input_survey survey = input_survey_bytes(first);
+
+    if (survey.is_stored) {
+        return fault_set(fault, QRES_E_DATA,
+                         "input is already a .qres file; use `qres merge`");
+    }
+    if (!input_survey_is_text(survey)) {
+        return fault_set(fault, QRES_E_DATA,
+                         "input is %s, but --join accepts only text tables; "
+                         "convert it to UTF-8 CSV",
+                         survey.kind == SOURCE_RAW
+                             ? "not text"
+                             : input_survey_noun(survey.kind));
+    }
+    return joined->table.choice.separator == 0
+               ? find_rewrite(joined, part, first, fault)
+               : QRES_OK;
+}
+
 static int check_kind(struct joined *joined, struct joined_part *part,
                       struct fault *fault) {
     uint8_t *start = malloc(QRES_LONG_LOOK_SIZE);
@@ -179,23 +184,9 @@ static int check_kind(struct joined *joined, struct joined_part *part,
         result = input_read_at(&joined->in, joined->in.offset, start,
                                QRES_LONG_LOOK_SIZE, &size, fault);
     }
-    if (result != QRES_OK) {
-    } else if (size >= QRES_MAGIC_SIZE &&
-               qres_magic_check(start) != QRES_E_DATA) {
-        result = fault_set(fault, QRES_E_DATA,
-                           "input is already a .qres file; use `qres merge`");
-    } else if (source_detect(start, size) == SOURCE_NPY) {
-        result = fault_set(fault, QRES_E_DATA,
-                           "input is a NumPy array, but --join accepts only "
-                           "text tables; convert it to UTF-8 CSV");
-    } else if (source_detect(start, size) == SOURCE_RAW) {
-        result = fault_set(fault, QRES_E_DATA,
-                           "input is not text, but --join accepts only "
-                           "text tables; convert it to UTF-8 CSV");
-    } else if (joined->table.choice.separator == 0) {
-        struct qres_cell text = {start, size};
-
-        result = find_rewrite(joined, part, text, fault);
+    if (result == QRES_OK) {
+        result =
+            survey_part(joined, part, (struct qres_cell){start, size}, fault);
     }
     free(start);
     return result;
@@ -248,8 +239,7 @@ int joined_add_text(struct joined *joined, const char *path,
     *part =
         (struct joined_part){.path = path, .given = text, .is_copied = true};
     if (platform_stat(path, &status) == 0) {
-        part->device = status.device;
-        part->number = status.inode;
+        part->status = status;
     }
     if (fault->result == QRES_OK) {
         joined->table.choice = *choice;

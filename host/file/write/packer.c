@@ -9,6 +9,8 @@
 #include "native_only.h"
 #include "packer.h"
 #include "sample_array.h"
+#include "input_survey.h"
+#include "format_table.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -499,37 +501,29 @@ int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
                 uint8_t *first, struct input_encoding *encoding,
                 struct fault *fault) {
     struct input_start start = {job->in, first, 0};
-    size_t size = 0;
-    int result = QRES_OK;
+    struct input_survey survey;
 
     job->channels = channels != 0 ? channels : 1;
     if (type != 0) {
         job->kind = SOURCE_RAW;
         job->type = (enum qres_type)(type - 1);
-        return result;
+        return QRES_OK;
     }
-    result = input_unpack(job->in, fault);
-    if (result == QRES_OK) {
-        result = input_read(job->in, first, PACK_DETECT_SIZE, &size, fault);
-    }
-    if (result != QRES_OK) {
-        return result;
-    }
-    job->before = first;
-    start.size = size;
-    result = input_encoding_detect(encoding, &start,
-                                   source_detect(first, size) == SOURCE_CSV,
-                                   job->format, fault);
-    if (result != QRES_OK) {
-        return result;
+    RETURN_IF_ERROR(input_unpack(job->in, fault));
+    RETURN_IF_ERROR(input_survey_read(&survey, &start, &encoding->text, fault));
+    if (input_survey_is_text(survey)) {
+        RETURN_IF_ERROR(
+            input_encoding_detect(encoding, &start, job->format, fault));
     }
     job->in = start.in;
-    job->before_size = size = start.size;
+    job->before = first;
+    job->before_size = start.size;
     job->encoding = encoding->text;
-    job->kind = job->encoding.kind >= ENCODING_UTF16
-                    ? SOURCE_CSV
-                    : source_detect(first, size);
-    if (size >= QRES_MAGIC_SIZE && qres_magic_check(first) != QRES_E_DATA) {
+    job->kind = survey.kind;
+    job->imported = survey.kind == SOURCE_TYPED
+                        ? format_of_content(first, start.size)
+                        : NULL;
+    if (survey.is_stored) {
         return fault_set(fault, QRES_E_DATA,
                          "input is already a .qres file; to compress it with "
                          "other options, decompress it first");
@@ -540,12 +534,17 @@ int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
                          "with gunzip, then specify --type and --channels");
     }
     if (job->kind == SOURCE_RAW) {
-        return source_refuse(first, size, fault);
+        return source_refuse(first, start.size, fault);
     }
     if (channels != 0) {
         return fault_set(fault, QRES_E_ARG, "--channels requires --type");
     }
     return QRES_OK;
+}
+
+const char *pack_suffix(const struct pack_job *job) {
+    return job->imported != NULL ? job->imported->extensions[0]
+                                 : source_suffix(job->kind);
 }
 
 static int pack_rows(const struct pack_job *job, struct pack_counts *counts,
@@ -587,6 +586,9 @@ int pack(const struct pack_job *job, struct pack_counts *counts,
     int result = QRES_OK;
 
     memset(counts, 0, sizeof *counts);
+    if (NATIVE_ONLY(job->imported != NULL)) {
+        return pack_imported_format(job, counts, fault);
+    }
     if (job->kind == SOURCE_NPY) {
         result = parse_npy_header(job, &array, fault);
     }

@@ -20,6 +20,7 @@
 #include "time_rows.h"
 #include "typed_page.h"
 
+struct format_entry;
 struct qres_encoder;
 struct qres_quantum;
 struct table_groups;
@@ -124,7 +125,8 @@ struct pack_job {
     struct pack_copy *copy; /* or NULL */
     pack_convert *convert;  /* or NULL */
     void *converter;
-    const struct pack_kept *kept; /* or NULL */
+    const struct pack_kept *kept;        /* or NULL */
+    const struct format_entry *imported; /* reads the input; or NULL */
 };
 
 #define PACK_NO_RECORD UINT64_MAX
@@ -167,6 +169,9 @@ struct pack_counts {
 int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
                 uint8_t *first, struct input_encoding *encoding,
                 struct fault *fault);
+
+/* The usual extension of the input, such as ".csv". */
+const char *pack_suffix(const struct pack_job *job);
 
 int pack(const struct pack_job *job, struct pack_counts *counts,
          struct fault *fault);

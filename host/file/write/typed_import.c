@@ -21,7 +21,7 @@ struct csv_import {
     struct batch_schema schema; /* of the file */
     struct batch_schema given;  /* names of the input's columns */
     struct qres_buffer text;
-    struct format_rows rows;
+    struct csv_strings rows;
     struct batch_view *views;
     struct batch_columns converted;
     size_t header_rows;
@@ -244,8 +244,9 @@ int typed_import(struct append_job *job, const struct pack_job *next,
         result = read_whole_input(next, &import.text, counts, fault);
     }
     if (result == QRES_OK) {
-        result = csv_format.read(skip_preamble(&import.text, &job->head.choice),
-                                 import.schema.count, &import.rows, fault);
+        result =
+            csv_read_strings(skip_preamble(&import.text, &job->head.choice),
+                             import.schema.count, &import.rows, fault);
     }
     if (result == QRES_OK && import.rows.count != 0) {
         result = convert_rows(&import, job, &batch, fault);

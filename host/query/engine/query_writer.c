@@ -207,6 +207,13 @@ int query_writer_open(struct query_writer *writer) {
     const struct query_columns *columns = writer->columns;
 
     writer->rows.format = format_of_form(writer->form);
+    if (format_is_binary(writer->form) && writer->form != QRES_NPY) {
+        check(writer, fault_set(writer->fault, QRES_E_ARG,
+                                "a query cannot write %s files; export CSV, "
+                                "and convert it with `qres cat`",
+                                writer->rows.format->name));
+        return writer->result;
+    }
     for (uint32_t i = 0; i < columns->output_count; i++) {
         check(writer,
               format_add_prefix(

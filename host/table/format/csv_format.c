@@ -12,7 +12,6 @@
 #include "fault.h"
 #include "format_table.h"
 #include "meaning.h"
-#include "native_only.h"
 #include "text_csv.h"
 
 #define CSV_DETECT_SIZE 65536
@@ -145,7 +144,7 @@ static int add_csv_cell(struct csv_input *in, struct qres_span span,
 }
 
 /* The first row sets the number of columns. Blank lines are skipped. */
-static int add_csv_row(struct csv_input *in, struct format_rows *rows,
+static int add_csv_row(struct csv_input *in, struct csv_strings *rows,
                        struct fault *fault) {
     struct qres_row row;
     int result = QRES_OK;
@@ -186,8 +185,8 @@ static int find_delimiter(struct csv_input *in) {
     return result;
 }
 
-static int csv_read(struct qres_cell input, uint32_t column_count,
-                    struct format_rows *rows, struct fault *fault) {
+int csv_read_strings(struct qres_cell input, uint32_t column_count,
+                     struct csv_strings *rows, struct fault *fault) {
     struct csv_input in = {.text = qres_line_unmarked(input),
                            .cut.whole = true,
                            .room = column_count};
@@ -220,10 +219,9 @@ static int csv_read(struct qres_cell input, uint32_t column_count,
 }
 
 const struct format_entry csv_format = {.name = "csv",
-                                        .extensions = ".csv ",
+                                        .extensions = {".csv"},
                                         .row_end = "\n",
                                         .detect = csv_detect,
-                                        .read = NATIVE_FUNCTION(csv_read),
                                         .begin = csv_begin,
                                         .write = value_printer_write,
                                         .put_value = put_csv_value};

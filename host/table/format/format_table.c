@@ -16,11 +16,17 @@
  * Content is matched from the last entry to the first: CSV accepts any text.
  * QRES_ORIGINAL and QRES_SOURCE_TEXT have no entry.
  */
+#define FORMAT_ROWS(ROW)                                                       \
+    ROW(QRES_CSV, csv_format)                                                  \
+    ROW(QRES_JSONL, jsonl_format)                                              \
+    ROW(QRES_NPY, npy_format)
+
+#define DECLARE_FORMAT(form, entry) extern const struct format_entry entry;
+#define LIST_FORMAT(form, entry)    [form] = &(entry),
+/* NOLINTNEXTLINE(readability-redundant-declaration): only for some rows */
+FORMAT_ROWS(DECLARE_FORMAT)
 static const struct format_entry *const format_entries[] = {
-    [QRES_CSV] = &csv_format,
-    [QRES_JSONL] = &jsonl_format,
-    [QRES_NPY] = &npy_format,
-};
+    FORMAT_ROWS(LIST_FORMAT)};
 #define FORMAT_END (sizeof format_entries / sizeof format_entries[0])
 
 const struct format_entry *format_of_form(enum qres_form form) {
@@ -40,24 +46,36 @@ const struct format_entry *format_of_content(const uint8_t *bytes,
     return NULL;
 }
 
-enum qres_form format_form_of_path(const char *path) {
-    size_t length = strlen(path);
-
+static enum qres_form find_named_form(const char *path, size_t size) {
     for (size_t i = QRES_ORIGINAL + 1; i < FORMAT_END; i++) {
         const struct format_entry *entry = format_entries[i];
-        const char *at = entry != NULL ? entry->extensions : "";
 
-        while (*at != '\0') {
-            size_t size = strcspn(at, " ");
+        for (size_t k = 0; entry != NULL && k < FORMAT_EXTENSIONS_MAX &&
+                           entry->extensions[k] != NULL;
+             k++) {
+            size_t own = strlen(entry->extensions[k]);
 
-            if (length > size &&
-                strncasecmp(path + length - size, at, size) == 0) {
+            if (size > own && strncasecmp(path + size - own,
+                                          entry->extensions[k], own) == 0) {
                 return (enum qres_form)i;
             }
-            at += size + 1;
         }
     }
     return QRES_ORIGINAL;
+}
+
+const struct format_entry *format_of_name(const char *path, size_t size) {
+    return format_of_form(find_named_form(path, size));
+}
+
+enum qres_form format_form_of_path(const char *path) {
+    return find_named_form(path, strlen(path));
+}
+
+bool format_is_binary(enum qres_form form) {
+    const struct format_entry *format = format_of_form(form);
+
+    return format != NULL && format->row_end == NULL;
 }
 
 int format_write_table(struct format_writer *writer,
@@ -66,6 +84,12 @@ int format_write_table(struct format_writer *writer,
                        void *context) {
     const struct format_entry *format = writer->format;
 
+    if (format->write == NULL) {
+        return fault_set(writer->fault, QRES_E_ARG,
+                         "%s files can be read but not written; choose another "
+                         "output format",
+                         format->name);
+    }
     if (format->survey != NULL) {
         RETURN_IF_ERROR(pass(context, writer, format->survey));
     }

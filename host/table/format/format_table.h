@@ -14,14 +14,14 @@
 #include "table_batch.h"
 #include "unique_names.h"
 
+struct input;
 struct output;
 
 /* ==== Format table (format_table.c) ======================================= */
 
 /*
  * The file formats that column batches are read from and written to. To add a
- * format, define its entry in a file of its own, add a value to enum qres_form
- * and list the entry in format_table.c.
+ * format, define its entry in a file of its own and add a row to FORMAT_ROWS.
  */
 
 /* One export. The caller zeroes it and sets all fields above `state`. */
@@ -44,28 +44,36 @@ struct format_writer {
 typedef int format_take(struct format_writer *writer,
                         const struct qres_batch *batch);
 
-/* A whole input, as a format's `read` returns it. Zeroed before the call. */
-struct format_rows {
-    struct batch_columns columns;
-    struct batch_type type; /* of all columns */
-    size_t count;
+/*
+ * One import. A format's `read` calls `begin` once, and then `take` for each
+ * batch. Both validate and copy their arguments; `types` may be NULL.
+ */
+struct format_reader {
+    struct input *in; /* at its start; it can seek */
+    struct fault *fault;
+    int (*begin)(struct format_reader *reader, const struct qres_field *fields,
+                 const struct qres_logical *types, uint32_t count);
+    int (*take)(struct format_reader *reader, const struct qres_batch *batch);
 };
 
-/* Functions return 0 or an error, which need not be in writer->fault yet. */
+#define FORMAT_EXTENSIONS_MAX 3
+/* `detect` gets at least this many bytes, unless the file is shorter. */
+#define FORMAT_DETECT_SIZE 1024
+
+/* Functions return 0 or an error, which need not be in the fault yet. */
 struct format_entry {
     const char *name;
-    const char *extensions; /* each followed by a space */
+    const char *extensions[FORMAT_EXTENSIONS_MAX]; /* the usual one first */
     /* Ends a row of text; NULL for a binary format. */
     const char *row_end;
     /* Whether the first bytes of a file are in this format; or NULL. */
     bool (*detect)(const uint8_t *bytes, size_t size);
-    /* Parses rows for a table of `column_count` columns; or NULL. */
-    int (*read)(struct qres_cell input, uint32_t column_count,
-                struct format_rows *rows, struct fault *fault);
+    /* Imports a file as a typed table; NULL if its bytes are stored. */
+    int (*read)(struct format_reader *reader);
     /* Sees all batches before `begin`, which costs a pass; or NULL. */
     format_take *survey;
     int (*begin)(struct format_writer *writer);
-    format_take *write;
+    format_take *write; /* NULL: the format is only read */
     /* Appends a value to writer->text, for value_printer_write. */
     int (*put_value)(struct format_writer *writer, uint32_t column,
                      const struct series_value *value);
@@ -80,8 +88,10 @@ extern const struct format_entry npy_format;
 /* Each returns NULL if there is no such format. */
 const struct format_entry *format_of_form(enum qres_form form);
 const struct format_entry *format_of_content(const uint8_t *bytes, size_t size);
+const struct format_entry *format_of_name(const char *path, size_t size);
 /* By the extension of a path; QRES_ORIGINAL if it names no format. */
 enum qres_form format_form_of_path(const char *path);
+bool format_is_binary(enum qres_form form);
 
 /*
  * Writes a whole table. Each call of `pass` gives all of its batches to `take`;
@@ -145,5 +155,16 @@ int csv_put_cell(const struct format_writer *writer, uint32_t column,
                  const struct printed_column *printed,
                  const struct series_value *value, bool is_alone,
                  struct qres_buffer *out);
+
+/* The cells of a CSV text, including its header row. */
+struct csv_strings {
+    struct batch_columns columns;
+    struct batch_type type; /* of all columns */
+    size_t count;
+};
+
+/* Parses rows of at most `column_count` cells into a zeroed `rows`. */
+int csv_read_strings(struct qres_cell input, uint32_t column_count,
+                     struct csv_strings *rows, struct fault *fault);
 
 #endif

@@ -38,7 +38,7 @@ static int put_json_value(struct format_writer *writer, uint32_t index,
  * As input, JSON Lines is one layout of a text table (rewrite.h).
  */
 const struct format_entry jsonl_format = {.name = "jsonl",
-                                          .extensions = ".jsonl .ndjson ",
+                                          .extensions = {".jsonl", ".ndjson"},
                                           .row_end = "}\n",
                                           .begin = value_printer_begin,
                                           .write = value_printer_write,

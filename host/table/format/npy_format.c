@@ -350,7 +350,7 @@ static void npy_close(struct format_writer *writer) {
 }
 
 const struct format_entry npy_format = {.name = "npy",
-                                        .extensions = ".npy ",
+                                        .extensions = {".npy"},
                                         .detect = npy_detect,
                                         .survey = NATIVE_FUNCTION(npy_survey),
                                         .begin = NATIVE_FUNCTION(npy_begin),

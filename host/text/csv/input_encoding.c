@@ -85,16 +85,12 @@ int input_encoding_recode(struct input_encoding *encoding,
 }
 
 int input_encoding_detect(struct input_encoding *encoding,
-                          struct input_start *start, bool is_text,
-                          uint16_t format, struct fault *fault) {
+                          struct input_start *start, uint16_t format,
+                          struct fault *fault) {
     struct qres_cell text = {start->bytes, start->size};
     struct recoding how = {RECODING_EXACT, {0}, {0}};
     bool allows_layers = format == 0 || format >= QRES_FORMAT(1, 2);
-    int result = text_encoding_find_utf16(&encoding->text, text, fault);
 
-    if (result != QRES_OK) {
-        return result;
-    }
     if (encoding->text.kind >= ENCODING_UTF16 && !allows_layers) {
         return fault_set(fault, QRES_E_ARG,
                          "format %u.%u cannot store UTF-16 text; use format "
@@ -102,7 +98,7 @@ int input_encoding_detect(struct input_encoding *encoding,
                          format >> 8, format & 255u,
                          text_encoding_name(&encoding->text));
     }
-    if (encoding->text.kind < ENCODING_UTF16 && is_text) {
+    if (encoding->text.kind < ENCODING_UTF16) {
         guess_text(encoding, text, allows_layers);
     }
     how.from = how.to = encoding->text;

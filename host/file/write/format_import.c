@@ -1,0 +1,91 @@
+/*
+ * format_import.c: stores the batches that a format reads as a typed table.
+ *
+ * Module: file/write. Spec: spec/table.md 10.
+ */
+#include "file_write_private.h"
+
+#include "fault.h"
+#include "format_table.h"
+#include "typed_table.h"
+
+struct format_import {
+    struct format_reader reader; /* first, so that its functions can cast it */
+    const struct pack_job *job;
+    struct batch_schema schema;
+    struct typed_packer packer;
+    uint64_t row_count;
+};
+
+static int begin_imported_table(struct format_reader *reader,
+                                const struct qres_field *fields,
+                                const struct qres_logical *types,
+                                uint32_t count) {
+    struct format_import *import = (struct format_import *)reader;
+    struct pack_job job = *import->job;
+
+    QRES_ASSERT(import->packer.schema == NULL);
+    job.progress.call = NULL; /* the packer would report rows, not bytes */
+    RETURN_IF_ERROR(batch_schema_copy(&import->schema, fields, types, count,
+                                      NULL, reader->fault));
+    RETURN_IF_ERROR(typed_schema_check(&import->schema, reader->fault));
+    return typed_packer_open(&import->packer, &job, &import->schema,
+                             reader->fault);
+}
+
+static int take_imported_batch(struct format_reader *reader,
+                               const struct qres_batch *batch) {
+    struct format_import *import = (struct format_import *)reader;
+
+    QRES_ASSERT(import->packer.schema != NULL);
+    RETURN_IF_ERROR(batch_check_cells(&import->schema, batch, import->row_count,
+                                      TYPED_STRINGS_MAX, reader->fault));
+    import->row_count += batch->row_count;
+    RETURN_IF_ERROR(typed_packer_push(&import->packer, batch, reader->fault));
+    return progress_tell(&import->job->progress, reader->in->offset,
+                         reader->in->size, reader->fault);
+}
+
+static int import_batches(struct format_import *import, struct output *spool,
+                          struct pack_counts *counts) {
+    const struct pack_job *job = import->job;
+    struct format_reader *reader = &import->reader;
+
+    if (job->choice.relative != NULL) {
+        return fault_set(
+            reader->fault, QRES_E_ARG,
+            "--max-error-rel does not apply to %s input; use --max-error",
+            job->imported->name);
+    }
+    if (job->format != 0 && job->format < QRES_FORMAT_TRANSFORMS) {
+        return fault_set(reader->fault, QRES_E_ARG,
+                         "format %u.%u cannot store %s input; use format 1.3",
+                         job->format >> 8, job->format & 255u,
+                         job->imported->name);
+    }
+    /* Seeking backwards in a gzip file would unpack it again each time. */
+    if (!job->in->can_seek || job->in->is_unpacked ||
+        job->in->offset != job->before_size) {
+        RETURN_IF_ERROR(pack_spool(job, spool, reader->in, reader->fault));
+    }
+    input_seek(reader->in, 0);
+    counts->bytes = reader->in->size;
+    RETURN_IF_ERROR(job->imported->read(reader));
+    QRES_ASSERT(import->packer.schema != NULL);
+    return typed_packer_finish(&import->packer, counts, reader->fault);
+}
+
+int pack_imported_format(const struct pack_job *job, struct pack_counts *counts,
+                         struct fault *fault) {
+    struct input in = *job->in;
+    struct output spool = {.fd = -1};
+    struct format_import import = {
+        .reader = {&in, fault, begin_imported_table, take_imported_batch},
+        .job = job};
+    int result = import_batches(&import, &spool, counts);
+
+    typed_packer_close(&import.packer);
+    batch_schema_free(&import.schema);
+    output_close(&spool);
+    return pack_fail(fault, result);
+}
