@@ -125,7 +125,7 @@ static uint8_t read_rewrite(const struct source_format *source) {
     if (source->rewrite != NULL &&
         qres_rewrite_unpack(&rewrite, source->rewrite, source->rewrite_size) ==
             QRES_OK) {
-        kind = rewrite.kind != QRES_REWRITE_LAYOUT ? rewrite.kind : kind;
+        kind = rewrite.kind;
         qres_rewrite_free(&rewrite);
     }
     return kind;
@@ -138,15 +138,14 @@ static int describe_source(const struct source_format *source,
                                           "csv", [SOURCE_TYPED] = "typed"};
     static const char *const words[] = {"raw samples", "NumPy array",
                                         "CSV", [SOURCE_TYPED] = "typed table"};
-    static const char *const rewritten[QRES_REWRITE_KINDS] = {
-        NULL, "space-delimited text", "JSON Lines"};
     uint8_t rewrite = read_rewrite(source);
     struct qres_dialect dialect = {0};
     int result = QRES_OK;
 
     known->origin = origins[source->kind];
-    known->words = rewrite != QRES_REWRITE_BYTES ? rewritten[rewrite]
-                                                 : words[source->kind];
+    known->words = qres_rewrite_name(rewrite) != NULL
+                       ? qres_rewrite_name(rewrite)
+                       : words[source->kind];
     if (source_is_json_array(source)) {
         known->words = "JSON array";
     }

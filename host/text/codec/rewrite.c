@@ -76,25 +76,13 @@ static int pack_gap(const struct qres_rewrite *rewrite,
                : result;
 }
 
-int qres_rewrite_pack(const struct qres_rewrite *rewrite,
-                      struct qres_buffer *out) {
-    uint8_t kind = rewrite->kind == QRES_REWRITE_JSON ? qres_json_kind(rewrite)
-                                                      : rewrite->kind;
-    uint8_t head =
-        (uint8_t)(kind | rewrite->swaps << 4 | rewrite->wide << 5 |
-                  rewrite->has_bom << 6 | (rewrite->layer != 0) << 7);
+static int pack_gaps(const struct qres_rewrite *rewrite,
+                     struct qres_buffer *out) {
     uint8_t orders = (uint8_t)rewrite->order_count;
     const uint32_t *columns = rewrite->orders.items;
     size_t places = (size_t)rewrite->order_count * rewrite->keys;
-    int result = qres_buffer_put(out, (uint8_t[]){head, rewrite->layer},
-                                 1u + (head >> 7));
+    int result = QRES_OK;
 
-    if (result != QRES_OK || rewrite->kind == QRES_REWRITE_BYTES) {
-        return result;
-    }
-    if (rewrite->kind == QRES_REWRITE_LAYOUT) {
-        return qres_layout_record_pack(&rewrite->layout, out);
-    }
     if (rewrite->kind == QRES_REWRITE_JSON) {
         result = qres_buffer_put(out, &orders, 1);
     }
@@ -110,13 +98,6 @@ int qres_rewrite_pack(const struct qres_rewrite *rewrite,
     return result == QRES_OK && rewrite->is_array
                ? qres_json_envelope_pack(rewrite, out)
                : result;
-}
-
-uint16_t qres_rewrite_format(const struct qres_rewrite *rewrite) {
-    return rewrite->nested || rewrite->has_bom || rewrite->is_array ||
-                   rewrite->layer != 0 || rewrite->kind == QRES_REWRITE_LAYOUT
-               ? QRES_FORMAT(1, 2)
-               : QRES_FORMAT(1, 0);
 }
 
 static int unpack_gap(struct qres_rewrite *rewrite,
@@ -185,6 +166,124 @@ static int unpack_columns(struct qres_rewrite *rewrite,
     return rewrite->columns <= QRES_TABLE_COLUMNS_MAX ? QRES_OK : QRES_E_LIMIT;
 }
 
+static int unpack_gaps(struct qres_rewrite *rewrite,
+                       struct qres_reader *reader) {
+    RETURN_IF_ERROR(unpack_columns(rewrite, reader));
+    for (uint32_t i = 0; i < count_gaps(rewrite); i++) {
+        RETURN_IF_ERROR(unpack_gap(rewrite, reader));
+    }
+    for (uint32_t i = 0; i < rewrite->order_count; i++) {
+        RETURN_IF_ERROR(unpack_order(rewrite, reader));
+    }
+    return QRES_OK;
+}
+
+/* ---- the kinds ------------------------------------------------------- */
+
+static int pack_layouts(const struct qres_rewrite *rewrite,
+                        struct qres_buffer *out) {
+    return qres_layout_record_pack(&rewrite->layout, out);
+}
+
+static int unpack_layouts(struct qres_rewrite *rewrite,
+                          struct qres_reader *reader) {
+    return qres_layout_record_unpack(&rewrite->layout, reader);
+}
+
+static int detect_objects(struct qres_rewrite *rewrite,
+                          const struct qres_dialect *dialect,
+                          struct qres_cell text, bool *found) {
+    (void)dialect;
+    *found = qres_json_detect(rewrite, qres_line_unmarked(text));
+    rewrite->has_bom = qres_line_unmarked(text).size != text.size;
+    return QRES_OK;
+}
+
+static int detect_aligned(struct qres_rewrite *rewrite,
+                          const struct qres_dialect *dialect,
+                          struct qres_cell text, bool *found) {
+    struct qres_cell rest = qres_line_unmarked(text);
+    /* Before spaces, a byte order mark would count as a cell. */
+    bool skips_bom =
+        rest.size != text.size && rest.size != 0 && rest.text[0] == ' ';
+    int result =
+        qres_spaces_detect(rewrite, dialect, skips_bom ? rest : text, found);
+
+    rewrite->has_bom = skips_bom;
+    return result;
+}
+
+static int cut_aligned(struct qres_rewriter *rewriter, struct qres_cell line,
+                       struct qres_buffer *out) {
+    return qres_spaces_cut(rewriter->how, line, out);
+}
+
+static int join_aligned(struct qres_rewriter *rewriter, struct qres_cell line,
+                        struct qres_buffer *out) {
+    return qres_spaces_join(rewriter->how, line, out);
+}
+
+struct rewrite_entry {
+    uint16_t format; /* the first version with this kind; 0: no such kind */
+    /* The record after its first bytes; NULL if nothing follows them. */
+    int (*pack)(const struct qres_rewrite *rewrite, struct qres_buffer *out);
+    int (*unpack)(struct qres_rewrite *rewrite, struct qres_reader *reader);
+    /* The rest is NULL unless each line is rewritten by itself. */
+    const char *name;
+    int (*detect)(struct qres_rewrite *rewrite,
+                  const struct qres_dialect *dialect, struct qres_cell text,
+                  bool *found);
+    int (*cut)(struct qres_rewriter *rewriter, struct qres_cell line,
+               struct qres_buffer *out);
+    int (*join)(struct qres_rewriter *rewriter, struct qres_cell line,
+                struct qres_buffer *out);
+};
+
+/* Text is matched from the last entry to the first. */
+static const struct rewrite_entry rewrite_entries[] = {
+    [QRES_REWRITE_BYTES] = {.format = QRES_FORMAT(1, 0)},
+    [QRES_REWRITE_SPACES] = {QRES_FORMAT(1, 0), pack_gaps, unpack_gaps,
+                             "space-delimited text", detect_aligned,
+                             cut_aligned, join_aligned},
+    [QRES_REWRITE_JSON] = {QRES_FORMAT(1, 0), pack_gaps, unpack_gaps,
+                           "JSON Lines", detect_objects, qres_json_cut,
+                           qres_json_join},
+    [QRES_REWRITE_LAYOUT] = {.format = QRES_FORMAT(1, 2),
+                             .pack = pack_layouts,
+                             .unpack = unpack_layouts},
+};
+#define REWRITE_END (sizeof rewrite_entries / sizeof rewrite_entries[0])
+
+const char *qres_rewrite_name(uint8_t kind) {
+    return rewrite_entries[kind].name;
+}
+
+/* ---- the record ------------------------------------------------------ */
+
+uint16_t qres_rewrite_format(const struct qres_rewrite *rewrite) {
+    uint16_t format = rewrite_entries[rewrite->kind].format;
+    bool has_extras = rewrite->nested || rewrite->has_bom ||
+                      rewrite->is_array || rewrite->layer != 0;
+
+    return has_extras && format < QRES_FORMAT(1, 2) ? QRES_FORMAT(1, 2)
+                                                    : format;
+}
+
+int qres_rewrite_pack(const struct qres_rewrite *rewrite,
+                      struct qres_buffer *out) {
+    const struct rewrite_entry *entry = &rewrite_entries[rewrite->kind];
+    uint8_t kind = rewrite->kind == QRES_REWRITE_JSON ? qres_json_kind(rewrite)
+                                                      : rewrite->kind;
+    uint8_t head =
+        (uint8_t)(kind | rewrite->swaps << 4 | rewrite->wide << 5 |
+                  rewrite->has_bom << 6 | (rewrite->layer != 0) << 7);
+    int result = qres_buffer_put(out, (uint8_t[]){head, rewrite->layer},
+                                 1u + (head >> 7));
+
+    return result == QRES_OK && entry->pack != NULL ? entry->pack(rewrite, out)
+                                                    : result;
+}
+
 static int unpack_fields(struct qres_rewrite *rewrite,
                          struct qres_reader *reader) {
     uint8_t head = qres_reader_u8(reader);
@@ -201,20 +300,12 @@ static int unpack_fields(struct qres_rewrite *rewrite,
     rewrite->has_bom = (head >> 6 & 1u) != 0;
     if (result == QRES_OK &&
         ((head >> 7 != 0 && layer == 0) || layer >= TEXT_LAYER_COUNT ||
-         rewrite->kind > QRES_REWRITE_LAYOUT)) {
+         rewrite->kind >= REWRITE_END ||
+         rewrite_entries[rewrite->kind].format == 0)) {
         return QRES_E_VERSION;
     }
-    if (result == QRES_OK && rewrite->kind == QRES_REWRITE_LAYOUT) {
-        result = qres_layout_record_unpack(&rewrite->layout, reader);
-    } else if (result == QRES_OK && rewrite->kind != QRES_REWRITE_BYTES) {
-        result = unpack_columns(rewrite, reader);
-        for (uint32_t i = 0; result == QRES_OK && i < count_gaps(rewrite);
-             i++) {
-            result = unpack_gap(rewrite, reader);
-        }
-    }
-    for (uint32_t i = 0; result == QRES_OK && i < rewrite->order_count; i++) {
-        result = unpack_order(rewrite, reader);
+    if (result == QRES_OK && rewrite_entries[rewrite->kind].unpack != NULL) {
+        result = rewrite_entries[rewrite->kind].unpack(rewrite, reader);
     }
     if (result == QRES_OK && rewrite->is_array) {
         return qres_json_envelope_unpack(
@@ -295,8 +386,7 @@ static int join_line(struct qres_rewriter *rewriter, struct qres_cell line,
     if (!has_all_cells(how, line)) {
         return qres_buffer_put(out, line.text, line.size);
     }
-    return how->kind == QRES_REWRITE_JSON ? qres_json_join(rewriter, line, out)
-                                          : qres_spaces_join(how, line, out);
+    return rewrite_entries[how->kind].join(rewriter, line, out);
 }
 
 /* The text has no quotes, but \u0022 yields one and leaves room for two. */
@@ -364,8 +454,7 @@ static int cut_checked(struct qres_rewriter *rewriter, struct qres_cell line,
     bool is_json = how->kind == QRES_REWRITE_JSON;
     size_t start = out->size;
     struct qres_cell cells;
-    int result = is_json ? qres_json_cut(rewriter, line, out)
-                         : qres_spaces_cut(how, line, out);
+    int result = rewrite_entries[how->kind].cut(rewriter, line, out);
 
     if (result != QRES_OK) {
         return result;
@@ -671,21 +760,14 @@ static int detect_lines(struct qres_rewrite *rewrite,
     while (!whole && text.size != 0 && text.text[text.size - 1] != '\n') {
         text.size--;
     }
-    *found = qres_json_detect(rewrite, qres_line_unmarked(text));
-    rewrite->has_bom = qres_line_unmarked(text).size != text.size;
-    if (!*found) {
-        /* Before spaces, a byte order mark would count as a cell. */
-        bool skips_bom =
-            rewrite->has_bom && text.size > 3 && text.text[3] == ' ';
-
-        qres_rewrite_free(rewrite);
-        result = qres_spaces_detect(rewrite, dialect,
-                                    skips_bom ? qres_line_unmarked(text) : text,
-                                    found);
-        rewrite->has_bom = skips_bom;
-    }
-    if (result != QRES_OK || !*found) {
-        qres_rewrite_free(rewrite);
+    *found = false;
+    for (size_t i = REWRITE_END; i-- != 0 && result == QRES_OK && !*found;) {
+        if (rewrite_entries[i].detect != NULL) {
+            result = rewrite_entries[i].detect(rewrite, dialect, text, found);
+        }
+        if (result != QRES_OK || !*found) {
+            qres_rewrite_free(rewrite);
+        }
     }
     return result;
 }

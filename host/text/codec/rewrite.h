@@ -25,7 +25,6 @@ enum qres_rewrite_kind {
     QRES_REWRITE_JSON,
     QRES_REWRITE_LAYOUT = 4 /* layout_converter.c produces its rows */
 };
-#define QRES_REWRITE_KINDS 3
 
 /* What stands before a cell, or behind the last one; or a key. */
 struct qres_gap {
@@ -86,6 +85,8 @@ QRES_MUST_CHECK int qres_rewrite_detect(struct qres_rewrite *rewrite,
                                         bool *found);
 QRES_MUST_CHECK int qres_rewrite_pack(const struct qres_rewrite *rewrite,
                                       struct qres_buffer *out);
+/* Such as "JSON Lines"; NULL if the text is delimited. */
+const char *qres_rewrite_name(uint8_t kind);
 /* The lowest format version whose readers know this rewrite. */
 uint16_t qres_rewrite_format(const struct qres_rewrite *rewrite);
 /* QRES_E_DATA, QRES_E_END, QRES_E_LIMIT or QRES_E_VERSION. */
