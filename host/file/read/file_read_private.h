@@ -17,6 +17,7 @@
 
 struct qres_threads;
 struct schema_record;
+struct stored_kind;
 struct unpack_counts;
 struct unpack_job;
 
@@ -143,6 +144,7 @@ struct restorer {
     struct file_reader reader;
     struct file_chunk chunk; /* the current one */
     struct source_format source;
+    const struct stored_kind *kind; /* that it is restored as */
     struct npy_output npy;
     ARRAY(int64_t) cells;
     uint8_t *rows; /* in the output if that is memory, else own_rows */

@@ -15,6 +15,7 @@
 #include "printer.h"
 #include "table_batch.h"
 #include "text_csv.h"
+#include "stored_kind.h"
 
 /* ---- rows --------------------------------------------------------------- */
 
@@ -102,15 +103,18 @@ int printer_rows(struct printer *printer, int (*take)(void *context),
 
 /* ---- row groups --------------------------------------------------------- */
 
-static int adopt_schema(struct printer *printer, struct fault *fault) {
-    int result =
-        printer->source.kind == SOURCE_CSV
-            ? table_restorer_schema(&printer->table, &printer->reader, fault)
-            : typed_table_schema(&printer->typed, &printer->reader, fault);
+static struct stored_walk walk_of_printer(struct printer *printer) {
+    return (struct stored_walk){&printer->reader, &printer->chunk,
+                                &printer->table, &printer->text,
+                                &printer->typed};
+}
 
-    return result == QRES_OK ? table_encoding_schema(&printer->encoding,
-                                                     &printer->reader, fault)
-                             : result;
+static int adopt_schema(struct printer *printer, struct fault *fault) {
+    const struct stored_walk walk = walk_of_printer(printer);
+
+    RETURN_IF_ERROR(
+        stored_kind_of(printer->source.kind)->adopt_schema(&walk, fault));
+    return table_encoding_schema(&printer->encoding, &printer->reader, fault);
 }
 
 int printer_adopt(struct printer *printer, const struct group_place *place,
@@ -144,17 +148,12 @@ size_t printer_find_place(const struct printer *printer, uint64_t row) {
 
 /* Decodes printer->chunk as far as the selection of its rows requires. */
 static int enter_group(struct printer *printer, struct fault *fault) {
-    bool is_text = printer->source.kind == SOURCE_CSV;
+    const struct stored_kind *kind = stored_kind_of(printer->source.kind);
+    const struct stored_walk walk = walk_of_printer(printer);
     int result;
 
-    RETURN_IF_ERROR(
-        is_text
-            ? table_restorer_group(&printer->table, &printer->reader,
-                                   &printer->chunk, printer->is_decoded, fault)
-            : typed_table_group(&printer->typed, &printer->reader,
-                                &printer->chunk, fault));
-    printer->group_rows =
-        is_text ? printer->table.group.rows : printer->typed.rows;
+    RETURN_IF_ERROR(kind->load_group(&walk, printer->is_decoded,
+                                     &printer->group_rows, fault));
     for (uint32_t i = 0; i < printer->chosen_count; i++) {
         printer->is_chosen[printer->chosen[i]] = true;
         printer->row[i].size = 0;

@@ -14,6 +14,7 @@
 #include "file_read_private.h"
 #include "native_only.h"
 #include "progress.h"
+#include "stored_kind.h"
 
 void check_note(struct check *check, const struct fault *fault) {
     if (check->fault_count < FAULTS_MAX) {
@@ -76,7 +77,7 @@ static int measure_group_pages(struct check *check, struct file_group *group,
         if (schema->columns[i].type == QRES_TYPE_BYTES) {
             continue;
         }
-        if (check->text != NULL) {
+        if (check->source.kind == SOURCE_CSV) {
             cells = check->table.group.column[i].cells;
         } else {
             RETURN_IF_ERROR(file_reader_decode(&check->reader, group, i, &page,
@@ -87,54 +88,27 @@ static int measure_group_pages(struct check *check, struct file_group *group,
     return QRES_OK;
 }
 
-static int ignore_text(void *context, const uint8_t *text, size_t size) {
-    (void)context;
-    (void)text;
-    (void)size;
-    return QRES_OK;
-}
-
-/* Nulls and dictionaries must agree with the pages. */
-static int check_typed(struct check *check, struct fault *fault) {
-    struct typed_table *table = &check->typed;
-    struct batch_column values = {0};
-    int result = typed_table_group(table, &check->reader, &check->chunk, fault);
-
-    for (uint32_t i = 0; i < table->schema.count && result == QRES_OK; i++) {
-        if (table->parts[i].presence.size == 0 &&
-            table->schema.fields[i].kind != QRES_TEXT) {
-            continue;
-        }
-        result = batch_column_reset(&values, table->schema.fields[i].kind);
-        if (result == QRES_OK) {
-            result = typed_table_read(table, &check->reader, i, NULL, &values,
-                                      fault);
-        }
-    }
-    batch_column_free(&values);
-    return fault_code(fault, result);
+static struct stored_walk walk_of_check(struct check *check) {
+    return (struct stored_walk){&check->reader, &check->chunk, &check->table,
+                                &check->text, &check->typed};
 }
 
 static int check_group(struct check *check, struct fault *fault) {
     struct seen_group *seen = &check->groups[check->group_count % SEEN_MAX];
+    const struct stored_kind *kind = stored_kind_of(check->source.kind);
+    const struct stored_walk walk = walk_of_check(check);
     struct file_group group;
+    uint32_t row_count;
 
     RETURN_IF_ERROR(
         file_reader_group(&check->reader, &check->chunk, &group, fault));
     RETURN_IF_ERROR(fault_code(fault, note_group(check, &group, seen)));
-    if (check->text != NULL) {
-        RETURN_IF_ERROR(table_restorer_group(&check->table, &check->reader,
-                                             &check->chunk, NULL, fault));
+    if (kind->is_table) {
+        RETURN_IF_ERROR(kind->load_group(&walk, NULL, &row_count, fault));
     }
     RETURN_IF_ERROR(
         measure_group_pages(check, &group, seen->columns.items, fault));
-    /* The text too must come out, though nobody reads it. */
-    if (check->text != NULL) {
-        return table_restorer_write(&check->table, check->text, &check->chunk,
-                                    fault);
-    }
-    return check->source.kind == SOURCE_TYPED ? check_typed(check, fault)
-                                              : QRES_OK;
+    return kind->is_table ? kind->verify_group(&walk, fault) : QRES_OK;
 }
 
 static int check_page_checksums(const struct check *check,
@@ -151,22 +125,14 @@ static int check_page_checksums(const struct check *check,
 }
 
 static int check_schema(struct check *check, struct fault *fault) {
-    int result = QRES_OK;
+    /* A text table cannot continue as another kind. */
+    int result = check->table.begun ? QRES_OK
+                                    : source_format_read(&check->reader.schema,
+                                                         &check->source, fault);
+    const struct stored_walk walk = walk_of_check(check);
 
-    if (check->text == NULL) {
-        result =
-            source_format_read(&check->reader.schema, &check->source, fault);
-    }
-    if (result == QRES_OK && check->source.kind == SOURCE_CSV) {
-        result = table_restorer_schema(&check->table, &check->reader, fault);
-    }
-    if (result == QRES_OK && check->source.kind == SOURCE_CSV &&
-        check->text == NULL) {
-        result = qres_table_decoder_open(&check->text, &check->table.dialect,
-                                         ignore_text, check);
-    }
-    if (result == QRES_OK && check->source.kind == SOURCE_TYPED) {
-        result = typed_table_schema(&check->typed, &check->reader, fault);
+    if (result == QRES_OK && stored_kind_of(check->source.kind)->is_table) {
+        result = stored_kind_of(check->source.kind)->adopt_schema(&walk, fault);
     }
     /* No group may be read by half of this schema and half of the last. */
     check->reader.has_schema = result == QRES_OK;
