@@ -124,20 +124,27 @@ static int keep_fields_note(struct text_merge *text, const char *kinds,
 
 /* With other rows or columns, inference might prefer another column of dates. */
 static int pin_inferred_time(struct text_merge *text) {
-    const struct qres_file *file = text->merge->first;
-    const struct time_columns *own = &file->printer.times;
+    const struct time_columns *own = &text->merge->first->printer.times;
+    struct pack_kept *kept = &text->kept;
     struct time_columns merged;
+    /* The remaining dates may no longer show the order of day and month. */
+    bool pins_format = merge_needs_times(text->merge) &&
+                       own->other.count == 0 &&
+                       qres_date_order(own->key.format) != QRES_ORDER_NONE;
 
-    if (own->is_given || own->key.count == 0 || text->groups.index.rows == 0 ||
-        qres_moment_parts(own->key.format) == QRES_MOMENT_CLOCK) {
+    if (own->key.count == 0 || text->groups.index.rows == 0 ||
+        qres_moment_parts(own->key.format) == QRES_MOMENT_CLOCK ||
+        (own->is_given && !pins_format)) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(time_columns_guess(
         &merged, &text->groups, &(struct time_key){0}, &text->merge->fault));
-    if (merged.has_other_dates) {
-        text->kept.time = own->key;
-        text->kept.is_time_inferred = true;
-        row_time_drop_format(&text->kept.time);
+    if (merged.has_other_dates || pins_format) {
+        kept->time = own->key;
+        kept->is_time_inferred |= !own->is_given;
+        if (!pins_format) {
+            row_time_drop_format(&kept->time);
+        }
     }
     return QRES_OK;
 }

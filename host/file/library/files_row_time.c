@@ -57,8 +57,7 @@ static int choose_again_for_text(const struct qres_file *file,
         table_groups_open(&groups, &file->qres, &file->prior.prior, fault);
 
     if (result == QRES_OK) {
-        result =
-            time_columns_guess(times, &groups, &(struct time_key){0}, fault);
+        result = time_columns_guess_new(times, &groups, fault);
     }
     table_groups_close(&groups);
     return result;

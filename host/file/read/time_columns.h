@@ -101,12 +101,16 @@ struct time_columns {
 };
 
 /*
- * Readers choose timestamps with tabs around them last, so that stored files
- * keep their row times. If they are the best in a new table's first row group,
- * this sets `key` to the columns that the file must name. QRES_E_MEMORY.
+ * The guess for a new file. It also considers cells that are padded with tabs,
+ * and year, month and day beside a constant timestamp. Readers do not, because
+ * stored files keep their row times.
  */
-int time_columns_with_tabs(struct time_key *key, struct table_groups *groups,
-                           struct fault *fault);
+int time_columns_guess_new(struct time_columns *times,
+                           struct table_groups *groups, struct fault *fault);
+bool time_has_year_column(const struct qres_schema *schema, uint32_t count);
+/* Sets `key` if a new file must store it, because readers would guess another. */
+int time_columns_to_store(struct time_key *key, struct table_groups *groups,
+                          struct fault *fault);
 
 /* 2: the name of the timestamp; 1: of some time; 0: of anything else. */
 unsigned time_name_rank(const char *name);

@@ -40,6 +40,7 @@ struct finder {
     bool has_rows;              /* groups->table.group is decoded */
     bool lacks_memory;
     bool accepts_tabs;
+    bool is_new_file;
     const char *format;            /* that was given; or NULL */
     struct date_evidence evidence; /* of the columns that are tried */
     unsigned rank;                 /* of times->key; 0: there is none */
@@ -293,12 +294,11 @@ static bool is_part(const char *name, uint32_t part, bool is_in_order) {
     return false;
 }
 
-static bool has_year_column(const struct finder *finder) {
-    for (uint32_t i = 0; i < finder->groups->column_count; i++) {
+bool time_has_year_column(const struct qres_schema *schema, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
         char name[COLUMN_NAME_SIZE];
 
-        if (is_part(column_name(&finder->groups->reader.schema, i, name),
-                    PART_YEAR, true)) {
+        if (is_part(column_name(schema, i, name), PART_YEAR, true)) {
             return true;
         }
     }
@@ -628,7 +628,7 @@ static void try_key(struct finder *finder, const struct time_key *key) {
         rank = time_numbers_rank(best_trial(finder),
                                  &finder->groups->table.dialect, rank);
     }
-    if (NATIVE_ONLY(rank != 0 && finder->rank != 0)) {
+    if (rank != 0 && finder->rank != 0) {
         note_rival(finder, rank);
     }
     if (rank > finder->rank) {
@@ -691,15 +691,20 @@ static void try_all(struct finder *finder, bool numbers, bool only_parts) {
 
 static void search(struct finder *finder) {
     unsigned parts = QRES_MOMENT_DAY;
+    const struct table_groups *groups = finder->groups;
+    bool is_weak;
 
     try_all(finder, false, false);
     if (finder->rank > RANK_OTHER_COLUMN && finder->rank != RANK_FIRST_COLUMN) {
         parts = qres_moment_parts(finder->times->key.format);
     }
+    is_weak = finder->is_new_file && finder->rank < RANK_FIRST_COLUMN &&
+              finder->guesses[finder->times->key.columns[0]].name < 2;
     /* A day may have its hour among the numbers, and a clock its date. */
     if (parts == QRES_MOMENT_DAY ||
-        (parts == QRES_MOMENT_CLOCK && has_year_column(finder))) {
-        try_all(finder, true, parts == QRES_MOMENT_CLOCK);
+        ((parts == QRES_MOMENT_CLOCK || is_weak) &&
+         time_has_year_column(&groups->reader.schema, groups->column_count))) {
+        try_all(finder, true, parts != QRES_MOMENT_DAY);
     }
 }
 
@@ -753,11 +758,12 @@ static void search_time_key(struct finder *finder,
 
 static int run_finder(struct time_columns *times, struct table_groups *groups,
                       const struct time_key *given, size_t first_group,
-                      bool accepts_tabs, struct fault *fault) {
+                      bool is_new_file, struct fault *fault) {
     struct finder finder = {.times = times,
                             .groups = groups,
                             .group = first_group,
-                            .accepts_tabs = accepts_tabs};
+                            .accepts_tabs = is_new_file,
+                            .is_new_file = is_new_file};
     size_t count = (size_t)groups->column_count + 1;
 
     memset(times, 0, sizeof *times);
@@ -778,18 +784,26 @@ int time_columns_search(struct time_columns *times, struct table_groups *groups,
     return run_finder(times, groups, given, first_group, false, fault);
 }
 
-int time_columns_with_tabs(struct time_key *key, struct table_groups *groups,
-                           struct fault *fault) {
+int time_columns_guess_new(struct time_columns *times,
+                           struct table_groups *groups, struct fault *fault) {
+    return run_finder(times, groups, &(struct time_key){0}, 0, true, fault);
+}
+
+int time_columns_to_store(struct time_key *key, struct table_groups *groups,
+                          struct fault *fault) {
     static const struct time_key none;
     struct time_columns usual;
     struct time_columns best;
 
+    RETURN_IF_ERROR(time_columns_guess_new(&best, groups, fault));
+    if (!best.has_tabs && !best.has_other_dates) {
+        return QRES_OK;
+    }
     RETURN_IF_ERROR(run_finder(&usual, groups, &none, 0, false, fault));
-    RETURN_IF_ERROR(run_finder(&best, groups, &none, 0, true, fault));
     if (best.key.count != usual.key.count ||
         best.key.columns[0] != usual.key.columns[0]) {
         *key = best.key;
-        if (key->count <= 2) {
+        if (key->count <= 2 && strstr(key->format, " %j") == NULL) {
             key->format[0] = '\0'; /* later rows may decide the date order */
         }
     }

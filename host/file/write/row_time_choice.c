@@ -65,7 +65,9 @@ int row_time_of_printed(const struct printed_rows *rows,
         result = table_groups_open(&groups, &in, NULL, fault);
     }
     if (result == QRES_OK && groups.column_count == rows->column_count) {
-        result = time_columns_guess(times, &groups, given, fault);
+        result = given != NULL
+                     ? time_columns_guess(times, &groups, given, fault)
+                     : time_columns_guess_new(times, &groups, fault);
         if (result == QRES_OK) {
             result = time_columns_settle(times, &groups, fault);
         }
@@ -233,8 +235,9 @@ static int guess_from_choice_sample(const struct choice_sample *sample,
     if (result == QRES_OK) {
         const struct printed_rows rows = {{text.data, text.size}, 1, count};
 
-        result = row_time_of_printed(&rows, &sample->given, times,
-                                     &(struct fault){0});
+        result = row_time_of_printed(
+            &rows, sample->given.count != 0 ? &sample->given : NULL, times,
+            &(struct fault){0});
     }
     free(types);
     qres_buffer_free(&text);

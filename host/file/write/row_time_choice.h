@@ -18,7 +18,7 @@ struct printed_rows {
     uint32_t column_count;
 };
 
-/* `given` is as in time_columns_guess. */
+/* `given` is as in time_columns_guess; NULL selects time_columns_guess_new. */
 int row_time_of_printed(const struct printed_rows *rows,
                         const struct time_key *given,
                         struct time_columns *times, struct fault *fault);

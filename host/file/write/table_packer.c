@@ -179,12 +179,10 @@ static int open_bounds(struct table_packer *table,
 }
 
 /* Whether a cell in the first rows of a new table contains a tab. */
-static bool starts_with_tabs(const struct table_packer *table,
-                             const struct qres_table_group *group) {
+static bool starts_with_tabs(const struct qres_table_group *group) {
     size_t cells = (size_t)group->columns * (group->rows < 4 ? group->rows : 4);
 
-    if (table->job->tail != NULL || table->job->kept != NULL ||
-        group->spans == NULL) {
+    if (group->spans == NULL) {
         return false;
     }
     for (size_t i = 0; i < cells; i++) {
@@ -375,6 +373,16 @@ static int put_note(struct table_packer *table, const uint8_t *note,
                              : tell(table->fault, result);
 }
 
+static bool has_parts_and_timestamp(const struct qres_schema *names,
+                                    const struct qres_table_group *group) {
+    for (uint32_t i = 0; i < group->columns; i++) {
+        if (group->column[i].shape.kind >= QRES_SHAPE_TIME) {
+            return time_has_year_column(names, group->columns);
+        }
+    }
+    return false;
+}
+
 /* Behind the first group: what is cut off at the end leaves it alone. */
 static int remember_times(struct table_packer *table,
                           const struct qres_schema *names,
@@ -387,11 +395,13 @@ static int remember_times(struct table_packer *table,
     if (!NATIVE_ONLY(choice->columns != NULL || choice->format != NULL)) {
         struct table_groups groups = {0};
 
-        if (!NATIVE_ONLY(starts_with_tabs(table, group))) {
+        if (table->job->tail != NULL || table->job->kept != NULL ||
+            !(NATIVE_ONLY(starts_with_tabs(group)) ||
+              has_parts_and_timestamp(names, group))) {
             return QRES_OK;
         }
         table_groups_borrow(&groups, table->dialect, names, group);
-        RETURN_IF_ERROR(time_columns_with_tabs(key, &groups, table->fault));
+        RETURN_IF_ERROR(time_columns_to_store(key, &groups, table->fault));
         return key->count != 0
                    ? put_note(table, note, time_note_pack(key, true, note))
                    : QRES_OK;

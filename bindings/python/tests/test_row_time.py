@@ -1,0 +1,179 @@
+#!/usr/bin/env python3
+"""test_row_time.py: text, frames and their copies agree on the time of a row.
+
+Usage: test_row_time.py TREE QRES. One TAP row a test.
+"""
+
+import subprocess
+import sys
+import warnings
+
+import numpy as np
+import pandas as pd
+import pyarrow as pa
+import qres
+from frame_checks import run_module
+
+TIMES = pd.date_range("2025-06-13", periods=48, freq="h")
+LATER = TIMES + pd.Timedelta(days=100)
+BUILT = pd.Timestamp("2025-01-01 08:30")
+SECONDS = TIMES.to_numpy().astype("M8[s]").astype("i8")
+LAYOUTS = {
+    "second": {"calibrated": BUILT, "time": TIMES},
+    "unnamed": {"calibrated": BUILT, "measured": TIMES},
+    "day first": {"date": TIMES.normalize(), "timestamp": TIMES},
+    "clock": {"Date": TIMES.date, "Time": TIMES.time},
+    "clock first": {"Time": TIMES.time, "Date": TIMES.normalize()},
+    "string": {"Date": TIMES.normalize(), "Time": TIMES.strftime("%I:%M %p")},
+    "number": {"Date": TIMES.date, "Hour": TIMES.hour * 100},
+    "parts": {"built": BUILT, "year": TIMES.year, "month": TIMES.month,
+              "day": TIMES.day, "hour": TIMES.hour},
+    "doy": {"built": BUILT, "year": TIMES.year, "doy": TIMES.day_of_year,
+            "Time": TIMES.time},
+    "unix": {"built": BUILT, "ts": SECONDS * 1000},
+    "strings": {"built": BUILT, "time": TIMES.strftime("%d/%m/%Y %H:%M")},
+}
+
+
+def frame_of(**columns):
+    return pd.DataFrame({**columns, "v": np.arange(48)})
+
+
+def command(*words):
+    done = subprocess.run([sys.argv[2], *map(str, words)], capture_output=True,
+                          text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    return done.stdout
+
+
+def check(path, first=0):
+    table = qres.open(path)
+    rows = table.read("v", start="2025-06-13 06:00", stop="2025-06-14 02:00")
+    assert rows["v"].tolist() == list(range(6, 26)), path
+    assert np.array_equal(table.timestamps(), TIMES[first:]), path
+
+
+def refusal(call, *arguments, **options):
+    try:
+        call(*arguments, **options)
+    except qres.UsageError as error:
+        return str(error)
+    raise AssertionError("the call succeeded")
+
+
+def test_every_layout_in_text_frames_and_copies(tmp_path):
+    for name, columns in LAYOUTS.items():
+        frame, text = frame_of(**columns), tmp_path / f"{name}.csv"
+        frame.to_csv(text, index=False)
+        check(text)
+        for way, rows in (("frame", frame), ("arrow", pa.table(frame)),
+                          ("copy", qres.open(text))):
+            path = tmp_path / f"{name} {way}.qres"
+            qres.write(path, rows)
+            check(path)
+            command("merge", path, "--delete", "--to", "2025-06-13 01:00")
+            check(path, 1)
+        assert "user-specified" not in command("info", path)
+
+
+def test_duration_as_time_of_day(tmp_path):
+    days = (TIMES - pd.Timedelta(hours=1)).normalize()  # 01:00 to 24:00
+    qres.write(tmp_path / "a.qres", frame_of(Date=days, Time=TIMES - days))
+    check(tmp_path / "a.qres")
+
+
+def test_short_first_write(tmp_path):
+    for name, count, columns in (
+            ("empty", 0, LAYOUTS["second"]), ("one", 1, LAYOUTS["second"]),
+            ("clock", 1, LAYOUTS["clock"]), ("day", 1, LAYOUTS["day first"]),
+            ("hour", 1, {"date": TIMES, "hour": TIMES.hour})):
+        frame, path = frame_of(**columns), tmp_path / f"{name}.qres"
+        qres.append(path, frame[:count])
+        qres.append(path, frame[count:].reset_index(drop=True))
+        check(path)
+
+
+def test_index_takes_precedence(tmp_path):
+    for name in ("gemäß", None):
+        frame = frame_of(time=LATER).set_index(TIMES.rename(name))
+        frame.to_parquet(tmp_path / "a.parquet")
+        qres.convert(tmp_path / "a.parquet", tmp_path / "a.qres", replace=True)
+        qres.write(tmp_path / "b.qres", frame)
+        for path in (tmp_path / "a.qres", tmp_path / "b.qres"):
+            command("merge", path, "--delete", "--to", "2025-06-13 01:00")
+            check(path, 1)
+            assert list(qres.open(path).to_pandas().index) == list(TIMES[1:])
+
+
+def test_daily_rows_keep_their_first_column(tmp_path):
+    days = pd.date_range("2025-06-01", periods=48)
+    qres.write(tmp_path / "a.qres", frame_of(date=days, imported=LATER))
+    assert np.array_equal(qres.open(tmp_path / "a.qres").timestamps(), days)
+
+
+def test_chosen_column_survives_every_writer(tmp_path):
+    frame = frame_of(time=LATER, seen=TIMES)
+    frame.to_csv(tmp_path / "in.csv", index=False)
+    frame.to_parquet(tmp_path / "in.parquet")
+    paths = [tmp_path / f"{i}.qres" for i in range(9)]
+    qres.write(paths[0], frame, time="seen")
+    qres.write(paths[1], iter([frame]), time="seen")
+    qres.append(paths[2], frame[:9], time="seen")
+    qres.append(paths[2], frame[9:].assign(w=1), time="seen", add_columns=True)
+    qres.convert(tmp_path / "in.parquet", paths[3], time="seen")
+    qres.convert(tmp_path / "in.csv", paths[4], time="seen", columns=list(frame))
+    qres.write(paths[5], qres.open(paths[0])[["v", "time", "seen"]])
+    qres.convert(paths[0], tmp_path / "out.parquet")
+    qres.convert(tmp_path / "out.parquet", paths[6])
+    command("merge", paths[0], "-o", paths[7])
+    qres.write(paths[8], frame[:9])
+    frame[9:].to_csv(tmp_path / "rest.csv", index=False)
+    command("append", paths[8], tmp_path / "rest.csv", "--time", "seen")
+    for path in paths:
+        check(path)
+        assert "user-specified" in command("info", path), path
+    qres.write(paths[1], qres.open(paths[0])[["v", "time"]])
+    assert np.array_equal(qres.open(paths[1]).timestamps(), LATER)
+
+
+def test_wrong_choices_are_refused(tmp_path):
+    frame, path = frame_of(time=TIMES, seen=LATER, site="a"), tmp_path / "a.qres"
+    assert "unknown column" in refusal(qres.write, path, frame, time="nope")
+    assert "not contain timestamps" in refusal(qres.write, path, frame, time="site")
+    assert not path.exists()
+    qres.write(path, frame)
+    assert "not the timestamp column" in refusal(qres.append, path, frame, time="seen")
+    check(path)
+
+
+def test_added_column_does_not_become_the_row_time(tmp_path):
+    frame = frame_of(created_at=SECONDS)
+    frame[:24].to_csv(tmp_path / "a.csv", index=False)
+    qres.write(tmp_path / "b.qres", frame[:24])
+    for first in ("a.csv", "b.qres"):
+        path = tmp_path / f"merged {first}.qres"
+        command("merge", tmp_path / first, "-o", path)
+        rest = frame.assign(time=LATER)[24:].reset_index(drop=True)
+        if first == "a.csv":
+            rest.to_csv(tmp_path / "rest.csv", index=False)
+            command("append", path, tmp_path / "rest.csv", "--add-columns")
+        else:
+            qres.append(path, rest, add_columns=True)
+        check(path)
+        command("verify", path)
+
+
+def test_directory_with_different_choices_warns(tmp_path):
+    frame = frame_of(time=TIMES, seen=LATER)
+    qres.write(tmp_path / "a.qres", frame)
+    qres.write(tmp_path / "b.qres", frame, time="seen")
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        assert len(qres.open(tmp_path, time="time").read(stop="2025-07-01")) == 96
+        assert not caught
+        assert len(qres.open(tmp_path).read(stop="2025-07-01")) == 48
+    assert 'applies to "seen"' in str(caught[0].message)
+
+
+if __name__ == "__main__":
+    sys.exit(run_module(globals()))
