@@ -100,7 +100,7 @@ static int guess_times(struct schema_builder *builder,
         result = find_column_formats(builder, false);
     }
     if (record->times.has_tabs) {
-        return QRES_E_STATE; /* `verify` of release 0.5 would reject the record */
+        return QRES_E_STATE; /* `verify` in 0.5 would reject the record */
     }
     return result == QRES_OK && !record->has_state ? open_spool(builder)
                                                    : result;

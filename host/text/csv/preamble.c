@@ -702,7 +702,7 @@ static bool is_numeric_title(struct head_lines *lines, uint32_t index) {
     return is_title;
 }
 
-/* Unless the names are complete, only a date and a time show where they begin. */
+/* If names are lacking, only a date and a time show that none is shifted. */
 static bool is_otherwise_delimited(struct head_lines *lines, uint32_t index) {
     struct qres_cell line = upper_line(lines, index);
     uint8_t other =

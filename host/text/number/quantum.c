@@ -20,7 +20,7 @@
 #define DIGITS_MIN 1e5 /* of a step: it is so fine below what is allowed */
 #define FRONTS_MAX 3
 #define WHOLE_MAX  1e15
-#define REACH_MAX  (QRES_FRONT_STEP_MAX / 4) /* a step has up to 3 reaches */
+#define REACH_MAX  (QRES_FRONT_STEP_MAX >> 2) /* a step has up to 3 reaches */
 #define EXACT_MAX  9007199254740992.0 /* 2^53: so many integers are doubles */
 
 /* Quick pages must find the step in the values, so these need few digits. */
