@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "file_dataset_private.h"
+#include "stored_kind.h"
 
 #define REPEAT_HEAD_ROWS 32 /* two sensors may well agree in fewer */
 
@@ -225,14 +226,9 @@ static bool is_lossy_member(const struct qres_dataset *dataset,
     for (uint32_t i = 0; i < file->printer.reader.schema.column_count; i++) {
         const struct qres_column *column =
             &file->printer.reader.schema.columns[i];
-        struct qres_shape shape;
+        enum source_kind kind = file->printer.source.kind;
 
-        is_lossy |= file->printer.source.kind != SOURCE_CSV
-                        ? bound_note_read(column) > 0
-                        : column->note_size != 0 &&
-                              qres_shape_unpack(&shape, column->note,
-                                                column->note_size) == QRES_OK &&
-                              shape.bound > 0;
+        is_lossy |= kind != SOURCE_TYPED && stored_kind_bound(kind, column) > 0;
     }
     qres_file_close(file);
     return is_lossy;

@@ -15,6 +15,7 @@
 #include "file_wal.h"
 #include "thread_pool.h"
 #include "output_name.h"
+#include "stored_kind.h"
 
 #define MERGE_SORT_SIZE     ((size_t)32 << 20)
 #define MERGE_SORT_SIZE_MIN ((size_t)1 << 16)
@@ -202,7 +203,7 @@ int merge_open_input(struct merge_job *merge, size_t index,
                          "the file changed during the merge; retry when it is "
                          "no longer being written");
     }
-    if (printer->source.kind < SOURCE_CSV) {
+    if (!stored_kind_of(printer->source.kind)->is_table) {
         return fault_set(fault, QRES_E_DATA,
                          "contains an array, not a table; use `qres append`, "
                          "or decompress and recompress it");
@@ -222,18 +223,14 @@ static int read_schema_bounds(const struct qres_file *file,
     for (uint32_t i = 0; i < file->info.field_count && i < schema->column_count;
          i++) {
         const struct qres_column *column = &schema->columns[i];
-        struct typed_storage storage = {0};
-        struct qres_shape shape = {0};
+        double bound;
 
         if (places[i] == COLUMN_NONE || column->note_size == 0) {
             continue;
         }
-        RETURN_IF_ERROR(
-            file->printer.source.kind == SOURCE_TYPED
-                ? typed_field_unpack(column, &storage, NULL, 0)
-                : qres_shape_unpack(&shape, column->note, column->note_size));
-        bounds[places[i]] =
-            fmax(bounds[places[i]], fmax(storage.bound, shape.bound));
+        RETURN_IF_ERROR(stored_kind_of(file->printer.source.kind)
+                            ->read_bound(column, &bound));
+        bounds[places[i]] = fmax(bounds[places[i]], bound);
     }
     return QRES_OK;
 }

@@ -9,6 +9,7 @@
 #include "file_dataset_private.h"
 #include "joined.h"
 #include "text_csv.h"
+#include "stored_kind.h"
 
 /* ---- stored lines ------------------------------------------------------- */
 
@@ -274,7 +275,8 @@ int merge_join_stored(struct joined *joined, const char *path,
     int result =
         fault->result == QRES_OK ? files_know(file, fault) : fault->result;
 
-    if (result == QRES_OK && file->printer.source.kind < SOURCE_CSV) {
+    if (result == QRES_OK &&
+        !stored_kind_of(file->printer.source.kind)->is_table) {
         result = fault_set(fault, QRES_E_DATA,
                            "contains an array, but --join accepts only tables; "
                            "convert it to CSV");

@@ -15,6 +15,7 @@
 #include "open_file.h"
 #include "pattern_page.h"
 #include "small_table.h"
+#include "stored_kind.h"
 
 /* A column as it is added up, and the texts of its public half. */
 struct stored {
@@ -134,18 +135,15 @@ static uint8_t read_rewrite(const struct source_format *source) {
 /* What it was, and where its names and rows were. */
 static int describe_source(const struct source_format *source,
                            struct qres_details *known) {
-    static const char *const origins[] = {"raw", "npy",
-                                          "csv", [SOURCE_TYPED] = "typed"};
-    static const char *const words[] = {"raw samples", "NumPy array",
-                                        "CSV", [SOURCE_TYPED] = "typed table"};
+    const struct stored_kind *kind = stored_kind_of(source->kind);
     uint8_t rewrite = read_rewrite(source);
     struct qres_dialect dialect = {0};
     int result = QRES_OK;
 
-    known->origin = origins[source->kind];
+    known->origin = kind->origin;
     known->words = qres_rewrite_name(rewrite) != NULL
                        ? qres_rewrite_name(rewrite)
-                       : words[source->kind];
+                       : kind->words;
     if (source_is_json_array(source)) {
         known->words = "JSON array";
     }
@@ -257,8 +255,8 @@ static int take_group(struct walk *walk, const struct file_chunk *chunk,
         stored[i].size += page.size;
         stored[i].rows += group.view.row_count;
         if (walk->reader.schema.columns[i].type == QRES_TYPE_BYTES) {
-            stored[i].has_patterns |=
-                walk->kind >= SOURCE_CSV && has_pattern_page(walk, i, &page);
+            stored[i].has_patterns |= stored_kind_of(walk->kind)->is_table &&
+                                      has_pattern_page(walk, i, &page);
             continue;
         }
         if (page.size == 0 || (page.bytes[0] & 15) >= QRES_METHOD_COUNT) {
@@ -395,21 +393,6 @@ static int find_times(struct walk *walk, const struct qres_file *file,
 
 /* ---- columns ------------------------------------------------------------ */
 
-/* The bound of the error; 0: the column is as it was. */
-static double bound_of(const struct walk *walk,
-                       const struct qres_column *column) {
-    struct qres_shape shape;
-
-    if (walk->kind != SOURCE_CSV) {
-        return bound_note_read(column);
-    }
-    return column->note_size != 0 &&
-                   qres_shape_unpack(&shape, column->note, column->note_size) ==
-                       QRES_OK
-               ? shape.bound
-               : 0;
-}
-
 /* Dates with words are coded as text, and are times. */
 static const char *say_meaning(const struct walk *walk, uint32_t index,
                                const char **unit) {
@@ -439,7 +422,8 @@ static void describe_column(struct walk *walk, uint32_t index) {
     struct qres_stored_column *out = &walk->own->columns[index];
     bool is_table = walk->kind == SOURCE_CSV;
 
-    if (walk->kind >= SOURCE_CSV && index + 1 == schema->column_count) {
+    if (stored_kind_of(walk->kind)->is_table &&
+        index + 1 == schema->column_count) {
         (void)snprintf(stored->name, sizeof stored->name, "(side data)");
     } else {
         (void)column_name(schema, index, stored->name);
@@ -477,7 +461,7 @@ static void describe_column(struct walk *walk, uint32_t index) {
     out->spelled = stored->spelled;
     out->coded_as = stored->coded_as;
     out->scale = column->scale;
-    out->max_error = bound_of(walk, column);
+    out->max_error = stored_kind_bound(walk->kind, column);
     out->row_count = stored->rows;
     out->size = stored->size;
     out->pages = stored->pages;
@@ -545,7 +529,8 @@ static void read_details(const struct qres_file *file,
     if (NATIVE_ONLY(walk.types != NULL)) {
         column_types_apply(walk.types, &walk.meanings);
     }
-    if (result == QRES_OK && walk.in.can_seek && walk.kind >= SOURCE_CSV) {
+    if (result == QRES_OK && walk.in.can_seek &&
+        stored_kind_of(walk.kind)->is_table) {
         (void)find_times(&walk, file, fault);
     }
     if (own->stored.count != 0) {

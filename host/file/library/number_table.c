@@ -13,6 +13,7 @@
 #include "files_rows.h"
 #include "native_only.h"
 #include "open_file.h"
+#include "stored_kind.h"
 
 /* ---- the file ------------------------------------------------------------ */
 
@@ -89,9 +90,8 @@ int number_table_describe(struct number_table *table, enum time_need need,
     RETURN_IF_ERROR(files_know(file, fault));
     table->fields = file->info.fields;
     table->field_count = (uint32_t)file->info.field_count;
-    table->is_array =
-        table->field_count != 0 && (file->printer.source.kind == SOURCE_RAW ||
-                                    file->printer.source.kind == SOURCE_NPY);
+    table->is_array = table->field_count != 0 &&
+                      !stored_kind_of(file->printer.source.kind)->is_table;
     for (uint32_t i = 0; i < table->field_count; i++) {
         table->is_array &= table->fields[i].kind < QRES_TEXT &&
                            table->fields[i].kind == table->fields[0].kind;

@@ -402,14 +402,3 @@ void bound_note_pack(double bound, uint8_t note[BOUND_NOTE_SIZE]) {
     memcpy(&bits, &bound, sizeof bits);
     qres_store64(note, bits);
 }
-
-double bound_note_read(const struct qres_column *column) {
-    double bound = 0;
-
-    if (column->note_size == BOUND_NOTE_SIZE) {
-        uint64_t bits = qres_load64(column->note);
-
-        memcpy(&bound, &bits, sizeof bound);
-    }
-    return bound > 0 ? bound : 0;
-}

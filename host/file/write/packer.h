@@ -64,7 +64,6 @@ struct bound_names {
 /* A bound as the note of a column of samples; 0: there is none. */
 #define BOUND_NOTE_SIZE 8
 void bound_note_pack(double bound, uint8_t note[BOUND_NOTE_SIZE]);
-double bound_note_read(const struct qres_column *column);
 
 /* ==== Packer (packer.c) =================================================== */
 
