@@ -109,7 +109,7 @@ static int add_joined(struct joined *joined, const char *path,
         .notice = options->quiet ? NULL : say_unconverted,
         .prior = options->prior};
 
-    return merge_is_stored(path)
+    return input_survey_needs_reader(merge_survey(path))
                ? merge_join_stored(joined, path, &reading, fault)
                : joined_add(joined, path, NULL, fault);
 }

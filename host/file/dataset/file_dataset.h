@@ -17,6 +17,7 @@
 #include "qres-scan.h"
 #include "scan_reader.h"
 #include "table_batch.h"
+#include "input_survey.h"
 
 struct joined;
 
@@ -383,8 +384,8 @@ int merge_commit(struct merge_job *merge, struct qres_error *error);
 /* Discards a result that was not committed. Accepts NULL. */
 void merge_close(struct merge_job *merge);
 
-/* Whether the path is a .qres file, or has only a write-ahead log so far. */
-bool merge_is_stored(const char *path);
+/* Like input_survey_path, but a write-ahead log alone counts as stored. */
+struct input_survey merge_survey(const char *path);
 /* Like joined_add, for the text that a .qres file restores. */
 int merge_join_stored(struct joined *joined, const char *path,
                       const struct qres_options *options, struct fault *fault);

@@ -45,11 +45,19 @@ find_earlier_input(const struct merge_job *merge,
     return NULL;
 }
 
+struct input_survey merge_survey(const char *path) {
+    struct platform_status status;
+
+    return platform_stat(path, &status) == 0
+               ? input_survey_path(path)
+               : (struct input_survey){.is_stored = !recorded_is_absent(path)};
+}
+
 static int examine_merge_input(struct merge_job *merge, const char *path,
                                struct merge_input *input) {
     merge->blamed = path;
-    *input =
-        (struct merge_input){.path = path, .is_stored = merge_is_stored(path)};
+    *input = (struct merge_input){.path = path,
+                                  .is_stored = merge_survey(path).is_stored};
     if (strcmp(path, "-") != 0 && platform_stat(path, &input->status) != 0 &&
         !input->is_stored) {
         return fault_path(&merge->fault, "cannot open", path);

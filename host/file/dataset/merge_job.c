@@ -145,25 +145,6 @@ static int configure_writer(struct merge_job *merge) {
 
 /* ---- inputs ------------------------------------------------------------- */
 
-bool merge_is_stored(const char *path) {
-    uint8_t magic[INPUT_PEEK_MAX];
-    struct fault ignored = {0};
-    struct platform_status status;
-    struct input in;
-    size_t got = 0;
-
-    if (platform_stat(path, &status) != 0) {
-        return !recorded_is_absent(path);
-    }
-    if (strcmp(path, "-") == 0 || status.kind != PLATFORM_REGULAR ||
-        input_open(&in, path, &ignored) != QRES_OK) {
-        return false;
-    }
-    (void)input_peek(&in, magic, &got, &ignored);
-    input_close(&in);
-    return got >= QRES_MAGIC_SIZE && qres_magic_check(magic) != QRES_E_DATA;
-}
-
 /* Inputs are read several times, and only the target is locked. */
 static bool has_input_changed(struct merge_input *input) {
     struct platform_status now = {0};

@@ -164,7 +164,7 @@ static int join_input(struct merge_stage *stage, struct merge_job *merge,
     merge->blamed = input->path;
     stage->bypass.input = (uint32_t)index;
     stage->bypass.has_wrapper = false;
-    if (index != 0 && !input->is_stored) {
+    if (index != 0 && !input_survey_needs_reader(merge_survey(input->path))) {
         result = joined_add(joined, input->path, NULL, &merge->fault);
     } else if ((result = merge_open_input(merge, index, &file)) == QRES_OK) {
         result = merge_join_file(joined, input->path, file, &stage->bypass,

@@ -25,6 +25,7 @@ static int begin_imported_table(struct format_reader *reader,
     struct pack_job job = *import->job;
 
     QRES_ASSERT(import->packer.schema == NULL);
+    import->packer.chooses_time = true;
     job.progress.call = NULL; /* the packer would report rows, not bytes */
     RETURN_IF_ERROR(batch_schema_copy(&import->schema, fields, types, count,
                                       NULL, reader->fault));
