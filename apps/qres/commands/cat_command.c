@@ -165,7 +165,7 @@ static int open_input(struct cat *cat, const struct options *options) {
     }
     how.prior = options->prior;
     if (options->from == NULL && options->to == NULL &&
-        choice_of_form(options) != QRES_NPY &&
+        !format_is_binary(choice_of_form(options)) &&
         options->hints.column_types == NULL) {
         how.time = how.time_format = NULL;
     }
@@ -203,7 +203,7 @@ static int open_output(struct cat *cat, const struct options *options) {
         result = protect_inputs(cat, name);
     }
     return result == QRES_OK && cat->to.is_terminal &&
-                   choice_of_form(options) == QRES_NPY
+                   format_is_binary(choice_of_form(options))
                ? fault_set(&cat->from.fault, QRES_E_ARG,
                            "refusing to write binary data to a terminal; use "
                            "-o FILE or redirect the output")

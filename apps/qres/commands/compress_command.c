@@ -440,8 +440,7 @@ static enum exit_code compress_one(struct task *task) {
         result = compress_job_open(&job, &choice, &fault);
     }
     if (result == QRES_OK) {
-        result =
-            choose_name(task, source_suffix(job.pack.kind), SUFFIX, &fault);
+        result = choose_name(task, pack_suffix(&job.pack), SUFFIX, &fault);
     }
     if (result == QRES_OK) {
         result = open_packed(task, &fault);
@@ -628,7 +627,7 @@ static int convert(struct task *task, enum qres_form form, uint64_t *rows,
     *rows = counts.rows;
     task->is_incomplete = form != QRES_NPY && counts.odd_rows != 0;
     if (result == QRES_OK && !task->options->quiet && task->is_text &&
-        form != QRES_NPY) {
+        !format_is_binary(form)) {
         say("%s: converted to %s; for the original bytes, omit -o or use "
             "another extension",
             task->path, form == QRES_CSV ? "CSV" : "JSON Lines");

@@ -236,7 +236,7 @@ static enum exit_code check_influxql_options(const struct options *options) {
             "--influxql cannot be combined with a STREAM, --from, --to, "
             "--last, --where or --columns; select the rows in the statement");
     }
-    if (choice_of_form(options) == QRES_NPY ||
+    if (format_is_binary(choice_of_form(options)) ||
         options->csv + options->jsonl + options->json > 1) {
         return say_usage(
             "query", "with --influxql, use one of --csv, --jsonl and --json");

@@ -15,6 +15,7 @@
 #include "qres-files.h"
 #include "dataset_select.h"
 #include "output_name.h"
+#include "format_table.h"
 
 #define NAMES_SHOWN_MAX 3
 #define NAME_SHOWN_SIZE 64
@@ -68,6 +69,7 @@ static struct listed_entry describe_entry(const char *path, size_t index) {
     static const char *const others[] = {".tsv", ".jsonl", ".ndjson"};
     struct listed_entry entry = {path, index, strlen(path), RANK_PLAIN, false};
     size_t *size = &entry.stem_size;
+    const struct format_entry *format;
     bool is_backup = strip_extension(path, size, "~") ||
                      strip_extension(path, size, ".bak") ||
                      strip_extension(path, size, ".tmp") ||
@@ -78,9 +80,12 @@ static struct listed_entry describe_entry(const char *path, size_t index) {
     } else if (strip_extension(path, size, ".gz")) {
         entry.rank = RANK_GZIP;
     }
-    entry.is_readable = strip_extension(path, size, ".csv") ||
-                        strip_extension(path, size, ".npy") ||
-                        entry.rank == RANK_QRES;
+    format = format_of_name(path, *size);
+    entry.is_readable = entry.rank == RANK_QRES;
+    if (format != NULL && format->detect != NULL) {
+        entry.is_readable = true;
+        (void)strip_extension(path, size, format->extensions[0]);
+    }
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         size_t kept = *size;
 

@@ -224,7 +224,7 @@ static void tell(const struct making *making, struct qres_compressed *made) {
         *made = (struct qres_compressed){
             making->counts.rows,   making->counts.columns,
             making->counts.bytes,  making->out.size,
-            making->counts.mended, source_suffix(making->job.pack.kind) + 1};
+            making->counts.mended, pack_suffix(&making->job.pack) + 1};
     }
 }
 
