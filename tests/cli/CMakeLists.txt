@@ -16,7 +16,23 @@ target_link_options(qres_faulty PRIVATE
   LINKER:--wrap=malloc,--wrap=calloc,--wrap=realloc
   LINKER:--wrap=mkstemp64)
 
-qres_test(cli GROUP main NEEDS qres_faulty
+# qres with one more format: demo_format.c, and a row in a copy of the table.
+# With QRES_JOIN_SOURCES the original table is linked too, but after the copy.
+set(format_table ${PROJECT_SOURCE_DIR}/host/table/format/format_table.c)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${format_table})
+file(READ ${format_table} demo_table)
+string(REPLACE "ROW(QRES_CSV," "ROW(31, demo_format) ROW(QRES_CSV,"
+       demo_table "${demo_table}")
+file(CONFIGURE OUTPUT demo_table.c CONTENT "@demo_table@" @ONLY)
+add_executable(qres_demo demo_format.c ${CMAKE_CURRENT_BINARY_DIR}/demo_table.c
+               $<TARGET_OBJECTS:qres>)
+target_link_libraries(qres_demo PRIVATE ${host_libraries} libqres qres_peers
+                      qres_flags)
+set_target_properties(qres_demo PROPERTIES
+  RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+target_link_options(qres_demo PRIVATE LINKER:--allow-multiple-definition)
+
+qres_test(cli GROUP main NEEDS qres_faulty qres_demo
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_cli.py
           $<TARGET_FILE_DIR:qres>)
 
