@@ -63,6 +63,7 @@ size_t recorded_name_size(const char *path);
 _Bool recorded_is_absent(const char *path);
 struct string_array { char **items; size_t count; ...; };
 void string_array_free(struct string_array *);
+_Bool dataset_may_name_table(const char *name);
 _Bool dataset_is_single(const char *path);
 int dataset_list_names(const char *const *paths, const struct qres_options *,
                        struct string_array *, struct qres_error *);
@@ -213,6 +214,7 @@ CODE = """
 #include <stdlib.h>
 #include "anomaly_scan.h"
 #include "arrow_data.h"
+#include "dataset_select.h"
 #include "file_dataset.h"
 #include "file_wal.h"
 #include "files_arrays.h"

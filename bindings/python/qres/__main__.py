@@ -12,7 +12,7 @@ from . import __version__
 from .converting import convert
 from .errors import ColumnError, DataError, Notice, UsageError, as_options, visible
 from .listing import IS_WINDOWS
-from .sources import display_name, is_url
+from .sources import display_name
 
 # The exit codes of the qres command; see docs/reference/limits.md.
 EXIT_INCOMPLETE, EXIT_USAGE, EXIT_IO, EXIT_DATA = 1, 2, 3, 4
@@ -22,10 +22,14 @@ Convert Parquet, Arrow, Excel and text tables to and from .qres.
 
 The format of IN is recognised by its content; - is standard input. The
 extension of OUT selects its format: .qres, .parquet, .arrow or .feather,
-.arrows (an Arrow stream), .xlsx, .csv or .jsonl."""
+.arrows (an Arrow stream), .xlsx, .csv or .jsonl.
+
+IN may be a directory, a quoted pattern, a zip archive, or packed with zstd, xz
+or bzip2. Several files form one table, unless OUT is a directory."""
 EXAMPLES = """\
 examples:
   python -m qres convert plant.parquet plant.qres
+  python -m qres convert archive/ lake/ --to parquet
   python -m qres convert report.xlsx june.qres --sheet June
   python -m qres convert plant.qres plant.xlsx --columns time,temp"""
 
@@ -50,8 +54,11 @@ def make_parser() -> argparse.ArgumentParser:
         "convert", help="convert Parquet, Arrow and Excel to and from .qres",
         description=DESCRIPTION, epilog=EXAMPLES, allow_abbrev=False,
         formatter_class=argparse.RawDescriptionHelpFormatter).add_argument
-    add("source", metavar="IN", help="the input file or URL")
-    add("target", metavar="OUT", help="the output file or URL")
+    add("source", metavar="IN", help="the input file, directory or URL")
+    add("target", metavar="OUT", help="the output file, directory or URL")
+    add("--to", metavar="FORMAT",
+        help="format of the files in the directory OUT (default: parquet for .qres "
+             "files, otherwise qres)")
     add("-f", "--force", dest="replace", action="store_true",
         help="overwrite an existing output file")
     add("-q", "--quiet", action="store_true", help="print only warnings and errors")
@@ -115,7 +122,7 @@ def run(quiet: bool, source: str, target: str, **options: Any) -> int:
             MemoryError) as error:
         return report(error, source)
     if not quiet:
-        size = "" if is_url(target) else f", {os.path.getsize(target)} bytes"
+        size = f", {os.path.getsize(target)} bytes" if os.path.isfile(target) else ""
         say(f"{display_name(target)}: {done.rows} row{'s' * (done.rows != 1)}, "
             f"{done.columns} column{'s' * (done.columns != 1)}{size}")
     return 0 if done.is_complete else EXIT_INCOMPLETE

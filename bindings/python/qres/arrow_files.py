@@ -2,12 +2,15 @@
 
 import contextlib
 import mmap
+import re
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from typing import Any, Optional
 
 from .arrow import require
 from .errors import DataError, QresError, notify
 from .streams import Stream, batch_rows, find_columns
+from .table_files import Reader
 
 BATCH_SIZE = 1 << 23  # bytes; limits batches with long strings
 ROW_GROUP_SIZE = 1 << 25  # bytes of Arrow data in a row group that is written
@@ -49,12 +52,16 @@ def flatten(field: Any, array: Any) -> Iterator[tuple[Any, Any]]:
 
 
 def flat_stream(name: str, schema: Any, batches: Callable[[], Iterator[Any]],
-                columns: Optional[Sequence[str]]) -> Stream:
-    """`columns` can name a nested column or its parts."""
+                columns: Optional[Sequence[str]], is_strict: bool) -> Stream:
+    """`columns` can name a nested column or its parts, and absent ones unless strict."""
     pyarrow = require("pyarrow")
     flat = [(field.name, part) for field in schema
             for part, _ in flatten(field, pyarrow.nulls(0, field.type))]
     names = [part.name for _, part in flat]
+    if columns and not is_strict:
+        lower = {one.lower() for one in columns}
+        columns = [part.name for owner, part in flat
+                   if lower & {owner.lower(), part.name.lower()}] or names[:1]
     places = find_columns(name, names, columns and [
         one for wanted in columns for one in
         [part.name for owner, part in flat if owner == wanted] or [wanted]])
@@ -88,8 +95,8 @@ def rows_per_batch(column_count: int, rows: int, size: int) -> int:
 
 
 @contextlib.contextmanager
-def read_parquet(path: str, name: str,
-                 columns: Optional[Sequence[str]]) -> Iterator[Stream]:
+def read_parquet(path: str, name: str, columns: Optional[Sequence[str]],
+                 is_strict: bool = True) -> Iterator[Stream]:
     import pyarrow.parquet
 
     def batches() -> Iterator[Any]:
@@ -105,7 +112,7 @@ def read_parquet(path: str, name: str,
             file = pyarrow.parquet.ParquetFile(
                 source, buffer_size=COLUMN_BUFFER_SIZE, pre_buffer=False,
                 page_checksum_verification=True)
-            stream = flat_stream(name, file.schema_arrow, batches, columns)
+            stream = flat_stream(name, file.schema_arrow, batches, columns, is_strict)
         yield stream
 
 
@@ -124,7 +131,7 @@ def open_ipc(data: Any, kind: str) -> tuple[Any, Iterator[Any]]:
 
 @contextlib.contextmanager
 def read_arrow(path: str, name: str, columns: Optional[Sequence[str]],
-               kind: str) -> Iterator[Stream]:
+               kind: str, is_strict: bool = True) -> Iterator[Stream]:
     """The file is mapped, so an uncompressed batch of any size is read in parts."""
     with open(path, "rb") as file:
         mapped = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)
@@ -144,7 +151,7 @@ def read_arrow(path: str, name: str, columns: Optional[Sequence[str]],
 
     with reading(name, "Arrow"):
         schema, stored = open_ipc(require("pyarrow").py_buffer(mapped), kind)
-        stream = flat_stream(name, schema, batches, columns)
+        stream = flat_stream(name, schema, batches, columns, is_strict)
     yield stream
 
 
@@ -169,6 +176,38 @@ def parquet_type(kind: Any) -> Any:
                                   kind.ordered)
     return {"string_view": pyarrow.large_string(),
             "binary_view": pyarrow.large_binary()}.get(str(kind), kind)
+
+
+def with_common_types(stream: Stream, common: Any, file: Reader) -> Stream:
+    """Casts numbers, times and empty columns to their types in the schema `common`."""
+    pyarrow = require("pyarrow")
+
+    def family(kind: Any) -> Any:
+        name = re.split(r"[\d[(<]", str(kind))[0].removeprefix("large_")
+        is_number = name in ("int", "uint", "halffloat", "float", "double", "decimal")
+        return is_number or (name, getattr(kind, "tz", None) is None)
+
+    def widen(field: Any) -> Any:
+        place = common.get_field_index(field.name)
+        kind = common.field(place).type if place >= 0 else field.type
+        if kind == field.type or any(map(pyarrow.types.is_dictionary, (kind, field.type))):
+            return field
+        if family(kind) == family(field.type) or (
+                field.name in file.places and not file.may_have(field.name, "not null")):
+            return field.with_type(kind)
+        notify(f'{stream.name}: column "{field.name}" is {field.type} here, but {kind} '
+               "across all files; for a uniform type, convert them to one file")
+        return field
+
+    def batches() -> Iterator[Any]:
+        for batch in stream.batches():
+            yield pyarrow.RecordBatch.from_arrays([
+                one if one.type == kind else one.cast(kind) if one.null_count < len(one)
+                else pyarrow.nulls(len(one), kind)
+                for one, kind in zip(batch.columns, schema.types)], schema=schema)
+
+    schema = pyarrow.schema(map(widen, stream.schema), stream.schema.metadata)
+    return replace(stream, schema=schema, batches=batches)
 
 
 def write_parquet(stream: Stream, output: Any) -> int:

@@ -5,7 +5,7 @@ temporary.
 """
 
 import contextlib
-import errno
+import dataclasses
 import importlib
 import os
 import re
@@ -14,19 +14,37 @@ import shutil
 import stat
 import subprocess
 import sys
-import zipfile
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, Optional, Union
 
 from ._native import ffi, lib
 from .arrow import require
-from .arrow_files import read_arrow, read_parquet, write_arrow, write_parquet, writing
+from .arrow_files import (
+    read_arrow,
+    read_parquet,
+    with_common_types,
+    write_arrow,
+    write_parquet,
+    writing,
+)
 from .calls import Calls
 from .column_types import ColumnTypes, format_types
-from .errors import DataError, FileError, FileTakenError, MissingFileError, UsageError
+from .converting_trees import Tree, is_within
+from .datasets import Dataset, Input, Recipe
+from .errors import (
+    DataError,
+    FileError,
+    FileTakenError,
+    MissingFileError,
+    QresError,
+    UsageError,
+    file_errors,
+    notify,
+)
 from .listing import IS_WINDOWS, PathLike, is_absent, scratch_directory
 from .sources import display_name, is_url
+from .staging import Stager, is_place
 from .streams import (
     MEMORY_MAX,
     Stream,
@@ -36,20 +54,23 @@ from .streams import (
     report_malformed,
     write_table,
 )
-from .table_files import Choice, File
-from .tables import Table
-from .targets import StorageOptions, local_input, local_output, sync_path
+from .table_files import Choice, File, Reader
+from .tables import Table, list_inputs
+from .targets import (
+    RemoteFile,
+    StorageOptions,
+    local_input,
+    local_output,
+    remote_errors,
+    sync_path,
+)
+from .unpacking import COLUMNAR, PACKED, Unpacked, file_format, unpack
 from .xlsx_reading import read_xlsx
 from .xlsx_writing import write_xlsx
 
 EXTENSIONS = {".qres": "qres", ".parquet": "parquet", ".pq": "parquet",
               ".arrow": "arrow", ".feather": "arrow", ".ipc": "arrow",
               ".arrows": "stream", ".xlsx": "xlsx", ".csv": "csv", ".jsonl": "jsonl"}
-# host/base/io/foreign_format.c has the same signatures.
-SIGNATURES = {
-    "parquet": rb"PAR1[\0-\x08\x0b\x0c\x0e-\x1f]", "arrow": rb"ARROW1\0\0",
-    "feather1": rb"FEA1\0\0\0\0", "stream": rb"\xff{4}...\0[^\0]\0",
-    "zip": rb"PK\x03\x04"}
 MARKUP = re.compile(rb"[\0- \x80-\xff]*<(html|table|!doctype|\?xml|meta|head|style)",
                     re.IGNORECASE)
 LIBRARIES = {"parquet": ["pyarrow"], "arrow": ["pyarrow"], "feather1": ["pyarrow"],
@@ -66,7 +87,7 @@ class Converted:
 
     Attributes:
         rows: The number of rows in the output.
-        columns: The number of columns in the output.
+        columns: The number of columns in the output, or in its widest file.
         is_complete: False if rows of the input were omitted because they are malformed
             or damaged. A `Notice` gives the details.
     """
@@ -89,20 +110,11 @@ class Job:
     level: Optional[str]
     replace: bool
     threads: Optional[int]
+    origin: str = ""  # the file whose permissions an unpacked input has
+    common: Any = None  # the Arrow schema of all files of a directory
 
 
 # ---- the input --------------------------------------------------------------
-
-def is_workbook(job: Job) -> bool:
-    try:
-        with zipfile.ZipFile(job.path) as archive:
-            names = archive.namelist()
-    except (zipfile.BadZipFile, NotImplementedError, ValueError) as error:
-        raise DataError(f"{job.name}: truncated or corrupt .xlsx or zip file; obtain "
-                        "a complete copy") from error
-    return ("[Content_Types].xml" in names and "xl/workbook.bin" not in names
-            and any(name.startswith("xl/") for name in names))
-
 
 def detect_format(job: Job) -> str:
     if not os.path.exists(job.path):  # all rows are in a write-ahead log
@@ -114,11 +126,7 @@ def detect_format(job: Job) -> str:
             f"{job.name}: the file contains HTML or XML; save it as .xlsx in a "
             "spreadsheet program or with `soffice --convert-to xlsx "
             f"{shlex.quote(job.name)}`, and convert that file")
-    found = next((name for name, pattern in SIGNATURES.items()
-                  if re.match(pattern, first, re.DOTALL)), "table")
-    if found == "zip":
-        return "xlsx" if is_workbook(job) else "table"
-    return found
+    return file_format(job.path, job.name)
 
 
 def require_libraries(name: str, libraries: set[str]) -> None:
@@ -157,7 +165,9 @@ def open_stream(job: Job,
 def open_file(job: Job, path: str, hints: dict[str, Any]) -> File:
     options = {"threads": job.threads, "memory_max": MEMORY_MAX, **hints}
     as_text = options.pop("text", ())
-    file = File(path, None, None, options).look("converted")
+    file = File(path, None, None, options)
+    file.calls.aliases[path] = file.path = job.name
+    file.look("converted")
     if as_text and (file.is_typed or job.output_format in ("csv", "jsonl")):
         raise UsageError(f"{job.name}: text= does not apply here; omit it")
     if "column_types" in hints and job.output_format == "csv":
@@ -212,7 +222,7 @@ def atomic_output(job: Job) -> Iterator[Any]:
     temporary = os.path.join(directory, f".qres-{os.urandom(8).hex()}.tmp")
     mode = 0o666  # a private input gives a private output
     with contextlib.suppress(OSError):
-        mode = os.stat(job.name).st_mode & 0o666 | 0o600
+        mode = os.stat(job.origin or job.name).st_mode & 0o666 | 0o600
     try:
         with open(temporary, "xb",
                   opener=lambda path, flags: os.open(path, flags, mode)) as file:
@@ -253,13 +263,16 @@ def write_text(file: File, names: list[str], output: Any, form: int) -> Converte
                      not report_malformed(file, counts.odd_rows))
 
 
-def export_file(job: Job, file: File, columns: Optional[Sequence[str]]) -> Converted:
+def export_file(job: Job, file: Reader, columns: Optional[Sequence[str]]) -> Converted:
     rows = Table([file]).read(columns)
     if job.output_format in ("csv", "jsonl"):
+        assert isinstance(file, File)
         form = lib.QRES_CSV if job.output_format == "csv" else lib.QRES_JSONL
         with atomic_output(job) as output:
             return write_text(file, rows._names, output, form)
     stream = read_table(file, rows._names, job.name)
+    if job.common is not None:
+        stream = with_common_types(stream, job.common, file)
     if job.output_format == "qres":
         count = write_table(stream, job.target, job.level, job.replace, job.threads)
     else:
@@ -270,12 +283,15 @@ def export_file(job: Job, file: File, columns: Optional[Sequence[str]]) -> Conve
                 count = write_xlsx(stream, output, job.target)
             else:
                 count = write_arrow(stream, output, job.output_format == "stream")
-    return Converted(count, len(stream.schema), not has_omitted_rows(file, count))
+    omitted = [has_omitted_rows(one, 0) for one in file.files()
+               ] if count < file.row_count else []
+    return Converted(count, len(stream.schema), not any(omitted))
 
 
 def compress_text(job: Job) -> Converted:
     """As `qres compress`, so that the input can be restored byte for byte."""
     calls = Calls(os.path.basename(job.name))
+    calls.aliases[job.path] = job.name
     how = ffi.new("struct qres_compression *", {
         "level": calls.text(job.level, "level"), "replaces": job.replace})
     made = ffi.new("struct qres_compressed *")
@@ -286,8 +302,61 @@ def compress_text(job: Job) -> Converted:
 
 # ---- the conversion ---------------------------------------------------------
 
+def open_dataset(job: Job, inputs: list[Input]) -> Dataset:
+    for hint in sorted({"sheet", "text"} & set(job.hints)):
+        raise UsageError(f"{job.name}: {hint}= does not apply to a table of several "
+                         "files; omit it, or convert to a directory")
+    options = {"threads": job.threads, "memory_max": MEMORY_MAX, **job.hints}
+    try:
+        return Dataset(Recipe(inputs, options))
+    except (DataError, MissingFileError, UsageError):
+        staged = Stager(job.threads, job.columns).stage(inputs)
+        if staged == inputs:
+            raise
+    return Dataset(Recipe(staged, options))
+
+
+def join_files(job: Job, inputs: list[Input], scratch: str) -> Converted:
+    """Several files as one table."""
+    require_libraries(job.name, {"pyarrow", *LIBRARIES.get(job.output_format, ())})
+    dataset = open_dataset(job, inputs)
+    for path in dataset.paths:
+        check_target(path, job.target, job.replace)
+    if job.output_format in ("qres", "parquet"):
+        done = export_file(job, dataset, job.columns)
+    else:  # the library exports text, and merges dictionaries, for one file
+        staged = os.path.join(scratch, "table.qres")
+        done = export_file(dataclasses.replace(
+            job, target=staged, output_format="qres", level="quick"), dataset, job.columns)
+        export_file(job, open_file(job, staged, {}), None)
+    if job.output_format != "xlsx" and is_within(job.target, job.name):
+        notify(f"{job.target}: readers of {job.name} may now find these rows twice; "
+               "move the file out of that directory")
+    stored = (dataset.open_member(i) for i, path in enumerate(dataset.paths)
+              if path.lower().endswith(".qres"))
+    return Converted(done.rows, done.columns, done.is_complete and all(
+        lib.files_is_complete(one.file) for one in stored))
+
+
+def run_unpacked(job: Job, table: Unpacked, origin: str, scratch: str) -> Converted:
+    if table.path != origin and os.path.isfile(origin):
+        os.chmod(table.path, os.stat(origin).st_mode & 0o666 | 0o600)
+    try:
+        return run_job(dataclasses.replace(job, name=table.name, path=table.path,
+                                           origin=origin), scratch)
+    except QresError as error:
+        error.args = (str(error).replace(table.path, table.name),)
+        raise
+
+
 def run_job(job: Job, scratch: str) -> Converted:
     input_format = detect_format(job)
+    if input_format in PACKED:
+        with contextlib.closing(unpack(job.name, job.path)) as tables:
+            table = next(tables)
+            if table.is_alone:
+                return run_unpacked(job, table, job.name, scratch)
+        return join_files(job, [Input(job.path)], scratch)
     check_hints(job, input_format)
     if (input_format, job.output_format) == ("table", "qres") and (
             job.columns is None and "text" not in job.hints):
@@ -323,13 +392,80 @@ def regular_file(source: str, scratch: str) -> str:
         return source
     if not is_stdin and stat.S_ISREG(os.stat(source).st_mode):
         return source
-    if os.path.isdir(source):  # Windows would report a lack of permission
-        raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), source)
     path = os.path.join(scratch, "input")
     name = os.dup(0) if is_stdin else source
     with open(name, "rb") as pipe, open(path, "wb") as copy:
         shutil.copyfileobj(pipe, copy)
     return path
+
+
+def list_source(source: str, storage_options: StorageOptions) -> list[Input]:
+    """The inputs of a directory or pattern; none for a single file."""
+    if is_url(source):
+        remote = RemoteFile(source, storage_options)
+        if "http" in remote.protocols and not source.endswith("/"):
+            return []
+        with remote_errors(remote.name, "read"):
+            remote.system.invalidate_cache()
+            inputs = list_inputs(remote.path if "file" in remote.protocols else source,
+                                 storage_options)
+    else:
+        inputs = [Input(source)]
+    return inputs if is_place(inputs[0]) else []
+
+
+@contextlib.contextmanager
+def job_output(job: Job, target: str, storage_options: StorageOptions) -> Iterator[Job]:
+    """Yields the job with a local output."""
+    with local_output(target, storage_options, replace=job.replace) as local:
+        output_format = check_target(job.name, local, job.replace)
+        if job.level is not None and output_format != "qres":
+            raise UsageError(f"{local}: level= applies only to .qres output; omit it")
+        yield dataclasses.replace(job, target=local, output_format=output_format)
+
+
+def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Converted:
+    results = []
+
+    def convert_file(table: Unpacked, origin: str, output: str) -> None:
+        with job_output(job, output, storage_options) as own, scratch_directory() as tmp:
+            results.append(run_unpacked(own, table, origin, tmp))
+
+    if EXTENSIONS[f".{tree.to}"] in COLUMNAR:
+        require_libraries(tree.name, {"pyarrow"})
+        job.common = tree.common_schema({
+            "threads": job.threads,
+            **{hint: job.hints[hint] for hint in set(job.hints) - {"sheet", "text"}}})
+    tree.convert(job.target, storage_options, convert_file)
+    return Converted(sum(one.rows for one in results), max(one.columns for one in results),
+                     all(one.is_complete for one in results))
+
+
+def convert_source(job: Job, to: Optional[str],
+                   storage_options: StorageOptions) -> Converted:
+    inputs = list_source(job.name, storage_options)
+    extension = os.path.splitext(job.target)[1].lower()
+    if to is not None and f".{to}" not in EXTENSIONS:
+        raise UsageError(f"invalid format {to!r} in to=: expected one of "
+                         + ", ".join(one[1:] for one in EXTENSIONS))
+    if to and extension in EXTENSIONS:
+        raise UsageError(f"{display_name(job.target)}: to= applies only to an output "
+                         'directory; omit it, or end the name with "/"')
+    if to or (inputs or job.name.lower().endswith(".zip")) and (
+            not extension or extension not in EXTENSIONS and os.path.isdir(job.target)):
+        tree = Tree(inputs or list_inputs(job.name, storage_options), to)
+        return convert_tree(job, tree, storage_options)
+    with job_output(job, job.target, storage_options) as own, scratch_directory() as tmp:
+        if inputs:
+            own.name = display_name(job.name)
+            if any(one.path == display_name(job.target) for one in inputs):
+                raise UsageError(f"{display_name(job.target)}: the output is also the "
+                                 "input; choose another name")
+            return join_files(own, inputs, tmp)
+        with local_input(job.name, storage_options) as source:
+            check_target(source, own.target, own.replace)
+            own.name, own.path = source, regular_file(source, tmp)
+            return run_job(own, tmp)
 
 
 def convert(source: PathLike, target: PathLike, *,
@@ -340,8 +476,9 @@ def convert(source: PathLike, target: PathLike, *,
             encoding: Optional[str] = None, time: Optional[str] = None,
             time_format: Optional[str] = None,
             column_types: Optional[ColumnTypes] = None,
-            storage_options: StorageOptions = None) -> Converted:
-    """Converts a Parquet, Arrow, Excel or text file to or from .qres.
+            storage_options: StorageOptions = None,
+            to: Optional[str] = None) -> Converted:
+    """Converts Parquet, Arrow, Excel or text files to or from .qres.
 
     This is the function behind `python -m qres convert`. It processes the rows in
     batches, and the output appears only when it is complete. Values that change their
@@ -349,9 +486,11 @@ def convert(source: PathLike, target: PathLike, *,
 
     Args:
         source: The input file or fsspec URL, whose format is recognised by its content.
+            It may be packed, or be a directory or pattern, as for `open`.
         target: The output file or URL. Its extension selects the format: .qres,
             .parquet, .arrow, .feather, .arrows (an Arrow stream), .xlsx, .csv or
-            .jsonl.
+            .jsonl. Several files become one table, unless this is a directory. There,
+            each gets its own output, and an error is raised after all were tried.
         columns: The names of the columns to convert. The default is all columns.
         level: Compression level of a .qres output, as for `write`.
         replace: Whether to overwrite an existing file.
@@ -368,6 +507,8 @@ def convert(source: PathLike, target: PathLike, *,
         column_types: Types for columns of a text table, as for `open`. A .qres output
             keeps them.
         storage_options: Options of the fsspec file system of either URL.
+        to: The format in an output directory, such as `"csv"`. The default is
+            `"parquet"` if the source has .qres files, and otherwise `"qres"`.
 
     Returns:
         A `Converted` object with the size of the table.
@@ -389,16 +530,8 @@ def convert(source: PathLike, target: PathLike, *,
     hints = {"sheet": sheet, "text": [text] if isinstance(text, str) else text,
              "header": header, "skip": skip or None, "encoding": encoding, "time": time,
              "time_format": time_format, "column_types": format_types(column_types)}
-    with contextlib.ExitStack() as stack:
-        target = stack.enter_context(
-            local_output(target, storage_options, replace=replace))
-        source = stack.enter_context(local_input(source, storage_options))
-        output_format = check_target(source, target, replace)
-        if level is not None and output_format != "qres":
-            raise UsageError(f"{target}: level= applies only to .qres output; omit it")
-        scratch = stack.enter_context(scratch_directory())
-        return run_job(Job(
-            source, regular_file(source, scratch), target, output_format,
-            [columns] if isinstance(columns, str) else columns,
+    with file_errors(display_name(source)):
+        return convert_source(Job(
+            source, source, target, "", [columns] if isinstance(columns, str) else columns,
             {hint: value for hint, value in hints.items() if value is not None},
-            level, replace, threads), scratch)
+            level, replace, threads), to, storage_options)

@@ -4,10 +4,12 @@ Codes are those of docs/reference/errors.md. Each exception is also the one that
 Python itself would raise, so that `except FileNotFoundError` works.
 """
 
+import contextlib
 import errno
 import re
 import sys
 import warnings
+from collections.abc import Iterator
 
 
 class QresError(Exception):
@@ -48,6 +50,10 @@ class FileTakenError(FileError, FileExistsError):
     """The output file already exists."""
 
 
+class ForbiddenFileError(FileError, PermissionError):
+    """Internal: keeps `except PermissionError` working."""
+
+
 class SpaceError(QresError, MemoryError):
     """Memory could not be allocated."""
 
@@ -66,6 +72,23 @@ class SwarmTimeoutError(QresError, TimeoutError):
 
 class Notice(UserWarning):
     """A warning that a call succeeded with a caveat, such as skipped rows."""
+
+
+@contextlib.contextmanager
+def file_errors(name: str) -> Iterator[None]:
+    """Makes an OSError a FileError."""
+    try:
+        yield
+    except OSError as error:
+        if isinstance(error, QresError):
+            raise
+        kinds: dict[type, type[FileError]] = {
+            FileNotFoundError: MissingFileError, FileExistsError: FileTakenError,
+            PermissionError: ForbiddenFileError}
+        own = kinds.get(type(error), FileError)(
+            f"{error.filename or name}: {error.strerror or error}")
+        own.errno = error.errno
+        raise own from error
 
 
 def notify(text: str) -> None:
@@ -97,7 +120,7 @@ def own_words(text: str) -> str:
         lambda found: found[1].replace("-", "_") if found[1] else found[0], text)
 
 
-ARGUMENT = re.compile(r"(?<= )(?:(columns|header|level|sheet|skip|text|threads)=|"
+ARGUMENT = re.compile(r"(?<= )(?:(columns|header|level|sheet|skip|text|threads|to)=|"
                       r"(time_format|column_types)\b=?)")
 
 

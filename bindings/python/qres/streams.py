@@ -11,7 +11,7 @@ from .arrow import Producer, require
 from .arrow_writing import Source, batch_reader
 from .errors import ColumnError, DataError, QresError, notify
 from .row_times import take_time_metadata, time_for_copy, with_time_metadata
-from .table_files import Choice, File
+from .table_files import Choice, File, Reader
 from .tables import Table
 
 BATCH_CELLS = 1 << 19
@@ -71,7 +71,7 @@ def write_table(stream: Stream, path: str, level: Optional[str], replace: bool,
     return count
 
 
-def with_units(schema: Any, file: File, names: list[str]) -> Any:
+def with_units(schema: Any, file: Reader, names: list[str]) -> Any:
     """Units become the field metadata "unit", which the library reads back."""
     fields = []
     for field, name in zip(schema, names):
@@ -81,7 +81,7 @@ def with_units(schema: Any, file: File, names: list[str]) -> Any:
     return require("pyarrow").schema(fields, schema.metadata)
 
 
-def with_pandas_metadata(schema: Any, file: File, names: list[str]) -> Any:
+def with_pandas_metadata(schema: Any, file: Reader, names: list[str]) -> Any:
     """Describes the index and types of a frame from `qres.write` for pyarrow."""
     pyarrow, index = require("pyarrow"), file.note.index
     if not (file.note.is_python and find_spec("pandas")) or names[:index] != [
@@ -96,7 +96,7 @@ def with_pandas_metadata(schema: Any, file: File, names: list[str]) -> Any:
     return schema
 
 
-def read_table(file: File, names: list[str], name: str) -> Stream:
+def read_table(file: Reader, names: list[str], name: str) -> Stream:
     """A stream of some columns, which can be read more than once."""
     pyarrow, table = require("pyarrow"), Table([file])
     selection = table.read(names)._selection()

@@ -22,7 +22,7 @@ from .casting import concatenate
 from .column_types import ColumnTypes, format_types, read_timestamps
 from .columns import Column
 from .datasets import Dataset, Input, Recipe, combine_files
-from .errors import ColumnError, MissingFileError, UsageError
+from .errors import ColumnError, DataError, MissingFileError, UsageError
 from .fields import Field, from_field, with_dtype
 from .listing import PathLike, is_single, table_path
 from .names import stored_names
@@ -462,8 +462,11 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
     recursively. spec/inference.md describes which files are read and how their
     columns are matched.
 
+    Parquet and Arrow files, zip archives and .zst, .xz and .bz2 files are first copied
+    to a temporary file. Parquet, Arrow and .zst require pyarrow.
+
     Args:
-        path: A .qres, CSV or .npy file, a directory, a glob pattern, a list of paths,
+        path: A file with a table, a directory, a glob pattern, a list of paths,
             the contents of a file as bytes, a seekable binary file object, or a URL
             that fsspec supports. File objects and URLs are read on one thread.
         time: Name of the timestamp column. By default it is detected.
@@ -509,6 +512,19 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
         raise UsageError(f"invalid hive_partitioning {hive_partitioning!r}: expected "
                          "True, False or None")
     inputs = list_inputs(path, storage_options)
+    try:
+        return open_inputs(inputs, options, progress, filename, hive_partitioning)
+    except (DataError, MissingFileError, UsageError):
+        from .staging import stage_for_open  # which imports this module
+        staged = stage_for_open(inputs, threads)
+        if staged == inputs:
+            raise
+    return open_inputs(staged, options, progress, filename, hive_partitioning)
+
+
+def open_inputs(inputs: list[Input], options: dict[str, Any],
+                progress: Optional[Progress], filename: Union[bool, str],
+                hive_partitioning: Optional[bool]) -> Table:
     name, data, listed_in = inputs[0]
     if len(inputs) == 1 and hive_partitioning is None and not (filename or listed_in):
         if data is not None:

@@ -13,6 +13,7 @@ from .calls import Calls, name_of
 from .errors import ColumnError, UsageError, own_words, visible
 from .listing import PathLike, find_files, scratch_directory
 from .names import listed_names
+from .staging import is_staged
 from .table_files import File
 from .tables import Table
 from .writing import write
@@ -137,6 +138,8 @@ def is_empty(path: str) -> bool:
 def input_files(table: Any, given: dict[str, Any]
                 ) -> Iterator[tuple[list[str], dict[str, Any]]]:
     """The paths and reading hints of a table. A frame becomes a temporary file."""
+    if isinstance(table, Table) and is_staged(table._reader):
+        table = table.read()
     if isinstance(table, Table):  # with the hints that it was opened with
         opened = table._reader.options
         paths = table.paths

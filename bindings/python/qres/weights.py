@@ -18,7 +18,14 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from .errors import DataError, FileError, FileTakenError, MissingFileError, UsageError
+from .errors import (
+    DataError,
+    FileError,
+    FileTakenError,
+    MissingFileError,
+    UsageError,
+    notify,
+)
 
 Array = NDArray[Any]
 Vector = NDArray[np.float64]
@@ -218,6 +225,8 @@ def save_weights(path: str | os.PathLike[str], weights: Any, *,
     shared = SharedArrays(weights)
     if shared.size == 0:
         raise UsageError("got 0 weights: expected floating-point arrays")
+    if os.path.splitext(path)[1].lower() not in ("", ".npz", ".zip", ".tmp"):
+        notify(f"{path}: written in the .npz format, despite its extension")
     try:
         # numpy.savez() would mistake an array named "file" for its own parameter.
         with zipfile.ZipFile(path, "w" if replace else "x") as archive:

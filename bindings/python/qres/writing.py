@@ -27,8 +27,6 @@ from .targets import StorageOptions, Target, local_output
 from .time_warnings import check_appended
 
 BATCH = 1 << 16  # rows; a multiple of 8
-OTHERS = (".csv", ".tsv", ".txt", ".json", ".jsonl", ".npy", ".npz", ".parquet",
-          ".feather", ".arrow", ".xlsx", ".h5", ".pkl", ".gz", ".zip", ".zst")
 
 
 def plan_write(columns: list[Column], note: Note, max_error: Bound) -> Optional[str]:
@@ -233,14 +231,10 @@ def write(path: Target, frame: Any, *, max_error: Bound = None,
         FileError: The file cannot be written.
         DataError: A row exceeds the size limit.
     """
-    with local_output(path, storage_options, replace=replace) as local:
-        extension = os.path.splitext(local)[1]
-        if extension.lower() in OTHERS:
-            raise UsageError(f"{local}: cannot write the {extension} format; "
-                             "use a file name that ends in .qres")
-        with as_stream(frame) as rows:
-            put(local, rows, lib.QRES_REPLACE if replace else lib.QRES_NEW, level,
-                max_error, threads, progress, time=time)
+    with local_output(path, storage_options, replace=replace) as local, as_stream(
+            frame) as rows:
+        put(local, rows, lib.QRES_REPLACE if replace else lib.QRES_NEW, level,
+            max_error, threads, progress, time=time)
 
 
 def sink_polars(frame: Any, path: Target, **options: Any) -> None:

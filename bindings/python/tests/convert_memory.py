@@ -18,6 +18,7 @@ SHEET_ROWS = 40_000
 # The name, the rows of the smaller table, the input, and the files made in turn.
 CASES = [("parquet", ROWS, "in.parquet", ["a.qres", "out.parquet"]),
          ("arrow", ROWS, "in.arrow", ["a.qres", "out.arrow"]),
+         ("directory", ROWS // 2, "lake", ["archive", "back", "out.parquet"]),
          ("csv", ROWS // 2, "in.csv", ["out.parquet"]),
          ("xlsx", SHEET_ROWS, "in.parquet", ["a.xlsx", "out.qres"])]
 
@@ -37,6 +38,8 @@ def make_input(path, count):
                                                  ["north", "east", "west"])})
     if path.endswith(".parquet"):
         pyarrow.parquet.write_table(table, path, row_group_size=count)
+    elif path.endswith("lake"):
+        pyarrow.parquet.write_to_dataset(table, path, ["device"], use_threads=False)
     elif path.endswith(".csv"):
         pyarrow.csv.write_csv(table, path)
     else:

@@ -192,7 +192,7 @@ def test_refusals():
     fails(3, "use -f to overwrite", "a.parquet", "old.xlsx")
     fails(3, "No such file", "none", "a.qres")
     fails(3, "directory does not exist", "a.parquet", "none/a.qres")
-    fails(3, "Is a directory", ".", "a.qres")
+    fails(2, "also the input", ".", "a.parquet", "-f")
     fails(2, "unknown output format", "a.parquet", "a.xls")
     fails(2, "also the input", "a.parquet", "./a.parquet", "-f")
     fails(2, "--sheet applies only to .xlsx", "a.parquet", "a.qres", "--sheet", "1")
@@ -230,11 +230,7 @@ def test_the_printed_command_works():
     subprocess.run(advice.replace("python", join([sys.executable]), 1) + " -q",
                    shell=True, check=True)
     assert len(qres.open("it's a $file.qres")) == 10
-    try:
-        qres.open(name)
-        raise AssertionError("Parquet was opened")
-    except qres.UsageError as error:
-        assert advice in str(error)
+    assert len(qres.open(name)) == 10
 
 
 def test_standard_input():

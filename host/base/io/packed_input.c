@@ -18,7 +18,8 @@ static bool is_failed_copy(const char *name, size_t size) {
     struct platform_status status;
 
     return size < SIGNATURE_MIN && name != NULL &&
-           path_has_extension(name, ".qres") &&
+           path_has_extension(
+               name, ".qres .parquet .pq .arrow .feather .zip .zst .xz .bz2") &&
            (platform_stat(name, &status) != 0 || status.size == size);
 }
 

@@ -1,0 +1,138 @@
+"""converting_trees.py: converts each table of a directory into another directory."""
+
+import contextlib
+import os
+import re
+import warnings
+from collections.abc import Callable, Iterator
+from typing import Any, Optional
+
+from .datasets import Dataset, Input, Recipe
+from .errors import MissingFileError, Notice, QresError, UsageError, file_errors, notify
+from .listing import find_files, with_slashes
+from .sources import display_name, is_url
+from .staging import is_foreign, is_place, list_place, local_copy
+from .streams import MEMORY_MAX, read_table
+from .table_files import File
+from .targets import OBJECT_STORES, RemoteFile, StorageOptions, remote_errors, sync_path
+from .unpacking import (
+    COLUMNAR_NAME,
+    NATIVE_NAME,
+    Unpacked,
+    report_skipped,
+    stem_of,
+    unpack,
+)
+
+
+class Tree:
+    """The files of a directory, a pattern or one archive, and their output format."""
+
+    def __init__(self, inputs: list[Input], to: Optional[str]) -> None:
+        first = inputs[0]
+        self.name = with_slashes(first.listed_in or first.path)
+        self.root, files = (list_place(inputs) if is_place(first)
+                            else (self.name + "/", {self.name: first}))
+        self.files = list(files.values())
+        stored = [name for name in files if name.lower().endswith(".qres")]
+        if to is None and stored and any(map(COLUMNAR_NAME.search, files)):
+            raise UsageError(f"{self.name}: contains both .qres and Parquet or Arrow "
+                             "files; choose the output format with to=")
+        self.to = to or ("parquet" if stored else "qres")
+        if self.to == "qres":
+            report_skipped(self.name, stored, "already in the .qres format")
+            self.files = [files[name] for name in sorted(set(files) - set(stored))]
+        elif first.data is None and is_place(first) and (
+                not files or any(map(NATIVE_NAME.search, files))):
+            # The library omits copies, and includes write-ahead logs.
+            self.files = list(map(Input, find_files(first.path)))
+        if not self.files:
+            raise MissingFileError(f"{self.name}: no tables to convert; check the path")
+
+    def common_schema(self, options: dict[str, Any]) -> Any:
+        """Readers of Parquet apply the types of one file to all. None if unknown."""
+        options = {**options, "memory_max": MEMORY_MAX}
+
+        def readable() -> Iterator[Input]:
+            for one in self.files:
+                with contextlib.suppress(QresError, OSError):
+                    if not is_foreign(one):
+                        File(one.path, one.data, None, options).look()
+                        yield one
+
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", Notice)  # each conversion has its own
+            for files in (self.files, readable()):
+                with contextlib.suppress(QresError):
+                    if inputs := [Input(one.path, one.data) for one in files]:
+                        dataset = Dataset(Recipe(inputs, options, partitioning=False))
+                        return read_table(dataset, list(dataset.kinds), "").schema
+        return None
+
+    def output_name(self, name: str) -> str:
+        """The members of a.zip go to the directory a."""
+        relative = with_slashes(name)[len(self.root):] or os.path.basename(name)
+        relative = re.sub(r"(?i)(?<=[^/.])\.zip/", "/", relative)
+        if ".." in relative.split("/"):
+            raise UsageError(f'{name}: cannot convert a name that contains ".."')
+        return f"{stem_of(relative)}.{self.to}"
+
+    def convert(self, target: str, storage_options: StorageOptions,
+                convert_file: Callable[[Unpacked, str, str], None]) -> None:
+        """Calls convert_file(table, its input's path, output), also after a failure."""
+        if not is_url(target) and is_within(target, self.name):
+            raise UsageError(f"{target}: the output is inside the input; choose "
+                             "another directory")
+        inputs = {os.path.realpath(one.path) for one in self.files}
+        outputs: set[str] = set()
+        written: set[str] = set()  # in lower case, which a file system may ignore
+        failures: list[QresError] = []
+
+        @contextlib.contextmanager
+        def attempt(name: str) -> Iterator[None]:
+            try:
+                with file_errors(name):
+                    yield
+            except QresError as error:
+                failures.append(type(error)(str(error)))  # without its open files
+                notify(str(error))
+
+        def convert_table(table: Unpacked, origin: str) -> None:
+            output = f"{target.rstrip('/')}/{self.output_name(table.name)}"
+            if output.lower() in written and (output in outputs or os.path.exists(
+                    output)) or os.path.realpath(output) in inputs:
+                raise UsageError(f"{table.name}: {display_name(output)} is an input, or "
+                                 "the output of another one; convert it separately")
+            make_parent(output, storage_options)
+            convert_file(table, origin, output)
+            outputs.add(output)
+            written.add(output.lower())
+
+        for one in self.files:
+            with attempt(one.path), local_copy(one) as path:
+                for table in unpack(one.path, path, keeps_all=True):
+                    with attempt(table.name):
+                        convert_table(table, one.path)
+        if failures:
+            raise type(failures[0])(
+                f"{self.name}: {len(outputs)} file(s) converted and {len(failures)} "
+                f"failed, starting with {failures[0]}")
+
+
+def is_within(path: str, directory: str) -> bool:
+    return os.path.join(os.path.realpath(path), "").startswith(
+        os.path.join(os.path.realpath(directory), ""))
+
+
+def make_parent(path: str, storage_options: StorageOptions) -> None:
+    if is_url(path):
+        remote = RemoteFile(path, storage_options)
+        remote.check_writable()
+        if not remote.protocols & OBJECT_STORES:
+            with remote_errors(remote.name, "write"):
+                remote.system.makedirs(remote.path.rpartition("/")[0], exist_ok=True)
+    elif (parent := os.path.dirname(path)) not in ("", path) and not os.path.isdir(
+            parent):
+        make_parent(parent, None)
+        os.makedirs(parent, exist_ok=True)
+        sync_path(os.path.dirname(parent) or ".")

@@ -1,0 +1,213 @@
+#!/usr/bin/env python3
+"""test_convert_archives.py: `open` and `convert` with directories and packed files.
+
+Usage: test_convert_archives.py TREE QRES. Prints TAP.
+"""
+
+import bz2
+import contextlib
+import io
+import lzma
+import os
+import pickle
+import subprocess
+import sys
+import tempfile
+import warnings
+import zipfile
+from pathlib import Path
+
+import duckdb
+import numpy as np
+import pandas as pd
+import polars as pl
+import pyarrow as pa
+import pyarrow.parquet as pq
+import qres
+
+TREE, QRES = map(os.path.abspath, sys.argv[1:3])
+sys.path.insert(0, str(Path(TREE, "tests", "support")))
+from reader_inputs import run_tap  # noqa: E402
+
+TEXT = b"time;v\r\n2025-01-01 00:00;1,5\r\n2025-01-01 01:00;2,5\r\n"
+TABLE = pa.table({
+    "n": range(6), "time": pa.array(np.arange(6) * 3600_000_000, pa.timestamp("us")),
+    "v": [1.5, None, 2.5, 3, 4, 5], "site": ["a b", "x/y", None] * 2,
+    "year": [2024] * 3 + [2025] * 3})
+
+
+def fails(kind, text, function, *arguments, **options):
+    try:
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")
+            function(*arguments, **options)
+    except kind as error:
+        assert text in str(error), error
+    else:
+        raise AssertionError(f"{arguments} succeeded")
+
+
+@contextlib.contextmanager
+def warns(text):
+    with warnings.catch_warnings(record=True) as found:
+        warnings.simplefilter("always")
+        yield
+    assert any(text in str(one.message) for one in found), [*map(str, found)]
+
+
+def same(table):
+    assert table.sort_by("n").to_pylist() == TABLE.to_pylist(), table
+
+
+def names_in(root):
+    return sorted(path.relative_to(root).as_posix() for path in Path(root).rglob("*")
+                  if path.is_file())
+
+
+def make_zip(path, members):
+    with zipfile.ZipFile(path, "w") as archive:
+        for name, data in members.items():
+            archive.writestr(name, data)
+
+
+def test_parquet_file():
+    pq.write_table(TABLE, "a.parquet")
+    data = Path("a.parquet").read_bytes()
+    for source in ("a.parquet", "*.parquet", ".", data, io.BytesIO(data)):
+        table = qres.open(source)
+        same(table.to_arrow())
+        same(pickle.loads(pickle.dumps(table)).to_arrow())
+        assert list(table.read(start="1970-01-01 04:00")["n"]) == [4, 5]
+    assert len(qres.open(["a.parquet", "a.parquet"], time="time")) == 12
+    same(qres.scan_polars("a.parquet").collect().to_arrow())
+
+
+def test_partitions_of_three_writers():
+    pq.write_to_dataset(TABLE, "arrow", ["site", "year"])
+    pl.from_arrow(TABLE).write_parquet("polars", partition_by=["site", "year"])
+    duckdb.from_arrow(TABLE).to_parquet("duck", partition_by=["site", "year"])
+    for name in ("arrow", "polars", "duck"):
+        Path(name, "_SUCCESS").touch()
+        make_zip(f"{name}.zip", {one: Path(name, one).read_bytes() for one in names_in(name)})
+        for source in (name, f"{name}/**/*.parquet", f"{name}.zip"):
+            same(qres.open(source).to_arrow())
+            assert qres.convert(source, "one.qres", replace=True).rows == 6
+            same(qres.open("one.qres").to_arrow())
+        assert qres.convert(name, f"{name}-qres").rows == 6
+        same(qres.open(f"{name}-qres").to_arrow())
+        qres.convert(f"{name}-qres", f"{name}-back/")
+        assert names_in(f"{name}-back") == names_in(name)[1:]
+        same(pl.read_parquet(f"{name}-back").to_arrow())
+        qres.convert(f"{name}-qres", "one.parquet", replace=True)
+        same(pq.read_table("one.parquet"))
+    qres.convert("arrow", "a.csv", columns=["year", "n"])
+    assert pd.read_csv("a.csv").sum().to_dict() == {"year": 12147, "n": 15}
+    done = subprocess.run([QRES, "cat", "arrow"], capture_output=True, text=True)
+    assert "python -m qres convert" in done.stderr, done.stderr
+
+
+def test_remote_directories():
+    pq.write_to_dataset(TABLE, "lake", ["year"])
+    qres.convert("lake", "memory://archive/")
+    qres.convert("memory://archive", "memory://lake")
+    same(qres.open("memory://lake").to_arrow())
+    qres.convert("memory://lake", "a.parquet")
+    same(pq.read_table("a.parquet"))
+
+
+def test_frames_keep_their_index_and_categories():
+    frame = pd.DataFrame({"v": [1.5, 2, 3, 4], "state": list("abcd")},
+                         pd.date_range("2025", periods=4, tz="Asia/Tokyo", name="time"))
+    os.mkdir("d")
+    for i in (0, 2):
+        qres.write(f"d/{i}.qres", frame[i:i + 2].astype({"state": "category"}))
+    for target in ("a.parquet", "lake", "a.arrow"):
+        qres.convert("d", target)
+        read = pd.read_feather if target == "a.arrow" else pd.read_parquet
+        for found in (read(target), qres.open(target).to_pandas()):
+            assert found.to_dict() == frame.to_dict(), found
+
+
+def test_parquet_files_get_common_types():
+    os.mkdir("d")
+    for i, cell in enumerate(("", "1", "2.5")):
+        Path(f"d/{i}.csv").write_text(f"n,v\n{i},{cell}\n")
+    subprocess.run([QRES, "compress", "-qr", "d"], check=True)
+    Path("d/1b.qres").touch()
+    fails(qres.DataError, "3 file(s) converted and 1 failed", qres.convert, "d", "lake")
+    assert pq.read_table("lake")["v"].to_pylist() == [None, 1, 2.5]
+    os.remove("d/1b.qres")
+    os.remove("lake/2.parquet")
+    fails(qres.FileTakenError, "1 file(s) converted", qres.convert, "d", "lake")
+    fails(qres.UsageError, "inside the input", qres.convert, "d", "d/lake")
+    Path("d/3.csv").write_text("n,v\n" + "1,2\n" * 99 + "1,2,3,4,5\n" + "1,2\n" * 99)
+    with warns("malformed"):
+        assert not qres.convert("d", "a.parquet").is_complete
+
+
+def test_packed_text():
+    os.mkdir("d")
+    for end, pack in (("xz", lzma.compress), ("bz2", bz2.compress),
+                      ("zst", lambda data: pa.compress(data, "zstd", asbytes=True))):
+        first, second = pack(TEXT[:30]), pack(TEXT[30:])
+        Path(name := f"d/{end}.csv.{end}").write_bytes(first + second)
+        assert list(qres.open(name)["v"]) == [1.5, 2.5]
+        qres.convert(name, "a.qres", replace=True)
+        assert subprocess.check_output([QRES, "cat", "a.qres"]) == TEXT
+        for data in (first + second[:-5], first + b"?" + second[1:]):
+            Path("bad").write_bytes(data)
+            fails(qres.DataError, "bad: truncated or corrupt", qres.open, "bad")
+            fails(qres.DataError, "bad: truncated", qres.convert, "bad", "b.qres")
+    assert len(qres.open("d")) == qres.convert("d", "out").rows == 6
+    assert names_in("out") == ["bz2.qres", "xz.qres", "zst.qres"]
+    Path("d/xz.csv").write_bytes(TEXT)
+    fails(qres.UsageError, "another one", qres.convert, "d", "out", replace=True)
+
+
+def test_zip_archives():
+    make_zip("one.zip", {"log.dat": TEXT, "README.md": "Hi", "__MACOSX/._log.dat": "?"})
+    assert len(qres.open("one.zip")) == qres.convert("one.zip", "a.qres").rows == 2
+    assert subprocess.check_output([QRES, "cat", "a.qres"]) == TEXT
+    make_zip("a.zip", {"../1.csv": TEXT, "x/2.csv.xz": lzma.compress(TEXT), "3.txt": TEXT})
+    with warns("skipped 3.txt"):
+        assert qres.open("a.zip").paths == ["a.zip/1.csv", "a.zip/x/2.csv.xz"]
+    qres.convert("a.zip", "out/")
+    assert names_in("out") == ["1.qres", "3.txt.qres", "x/2.qres"]
+    Path("bad.zip").write_bytes(Path("one.zip").read_bytes().replace(b"2,5", b"2,6"))
+    fails(qres.DataError, "corrupt", qres.open, "bad.zip")
+    np.savez("a.npz", a=[1], b=[2])
+    fails(qres.UsageError, "unzip", qres.open, "a.npz")
+
+
+def test_empty_files():
+    for end, write in (("qres", qres.write), ("parquet", lambda a, b: pq.write_table(b, a))):
+        os.mkdir(end)
+        write(f"{end}/1.{end}", TABLE)
+        Path(f"{end}/2.{end}").touch()
+        for source in (end, f"{end}/*", f"{end}/2.{end}"):
+            fails(qres.DataError, f"2.{end}: the file is empty", qres.open, source)
+            fails(qres.DataError, f"2.{end}", qres.convert, source, "a.parquet")
+    fails(qres.DataError, "2.qres", qres.merge, "qres", output="m.qres")
+    fails(duckdb.Error, "2.qres", qres.connect_duckdb().execute, "from read_qres('qres')")
+
+
+def test_output_names():
+    qres.write("a.qres", TABLE)
+    for name in ("b.parquet", "b.pq", "b.CSV", "b.qres.xz"):
+        fails(qres.UsageError, "cannot write", qres.merge, "a.qres", output=name)
+        fails(qres.UsageError, "cannot write", qres.write, name, TABLE)
+        fails(qres.UsageError, "cannot write", qres.append, name, {"v": [1]})
+    fails(duckdb.Error, "cannot write", qres.connect_duckdb().execute,
+          "copy (select 1) to 'b.parquet' (format qres)")
+    assert os.listdir() == ["a.qres"]
+
+
+def in_scratch(test):
+    with tempfile.TemporaryDirectory() as scratch, contextlib.chdir(scratch):
+        test()
+
+
+if __name__ == "__main__":
+    warnings.simplefilter("error", qres.Notice)
+    sys.exit(run_tap((name, in_scratch, test) for name, test in list(globals().items())
+                     if name.startswith("test_")))
