@@ -53,7 +53,7 @@ def flatten(field: Any, array: Any) -> Iterator[tuple[Any, Any]]:
 
 def flat_stream(name: str, schema: Any, batches: Callable[[], Iterator[Any]],
                 columns: Optional[Sequence[str]], is_strict: bool) -> Stream:
-    """`columns` can name a nested column or its parts, and absent ones unless strict."""
+    """`columns` can name a nested column or its parts. If strict, all must exist."""
     pyarrow = require("pyarrow")
     flat = [(field.name, part) for field in schema
             for part, _ in flatten(field, pyarrow.nulls(0, field.type))]
@@ -190,10 +190,11 @@ def with_common_types(stream: Stream, common: Any, file: Reader) -> Stream:
     def widen(field: Any) -> Any:
         place = common.get_field_index(field.name)
         kind = common.field(place).type if place >= 0 else field.type
-        if kind == field.type or any(map(pyarrow.types.is_dictionary, (kind, field.type))):
+        if kind == field.type or any(
+                map(pyarrow.types.is_dictionary, (kind, field.type))):
             return field
-        if family(kind) == family(field.type) or (
-                field.name in file.places and not file.may_have(field.name, "not null")):
+        if family(kind) == family(field.type) or field.name in file.places and (
+                not file.may_have(field.name, "not null")):
             return field.with_type(kind)
         notify(f'{stream.name}: column "{field.name}" is {field.type} here, but {kind} '
                "across all files; for a uniform type, convert them to one file")

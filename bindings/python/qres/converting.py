@@ -327,7 +327,8 @@ def join_files(job: Job, inputs: list[Input], scratch: str) -> Converted:
     else:  # the library exports text, and merges dictionaries, for one file
         staged = os.path.join(scratch, "table.qres")
         done = export_file(dataclasses.replace(
-            job, target=staged, output_format="qres", level="quick"), dataset, job.columns)
+            job, target=staged, output_format="qres", level="quick"),
+            dataset, job.columns)
         export_file(job, open_file(job, staged, {}), None)
     if job.output_format != "xlsx" and is_within(job.target, job.name):
         notify(f"{job.target}: readers of {job.name} may now find these rows twice; "
@@ -428,7 +429,8 @@ def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Conve
     results = []
 
     def convert_file(table: Unpacked, origin: str, output: str) -> None:
-        with job_output(job, output, storage_options) as own, scratch_directory() as tmp:
+        with job_output(job, output, storage_options) as own, (
+                scratch_directory()) as tmp:
             results.append(run_unpacked(own, table, origin, tmp))
 
     if EXTENSIONS[f".{tree.to}"] in COLUMNAR:
@@ -437,7 +439,8 @@ def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Conve
             "threads": job.threads,
             **{hint: job.hints[hint] for hint in set(job.hints) - {"sheet", "text"}}})
     tree.convert(job.target, storage_options, convert_file)
-    return Converted(sum(one.rows for one in results), max(one.columns for one in results),
+    return Converted(sum(one.rows for one in results),
+                     max(one.columns for one in results),
                      all(one.is_complete for one in results))
 
 
@@ -455,7 +458,8 @@ def convert_source(job: Job, to: Optional[str],
             not extension or extension not in EXTENSIONS and os.path.isdir(job.target)):
         tree = Tree(inputs or list_inputs(job.name, storage_options), to)
         return convert_tree(job, tree, storage_options)
-    with job_output(job, job.target, storage_options) as own, scratch_directory() as tmp:
+    with job_output(job, job.target, storage_options) as own, (
+            scratch_directory()) as tmp:
         if inputs:
             own.name = display_name(job.name)
             if any(one.path == display_name(job.target) for one in inputs):
@@ -532,6 +536,7 @@ def convert(source: PathLike, target: PathLike, *,
              "time_format": time_format, "column_types": format_types(column_types)}
     with file_errors(display_name(source)):
         return convert_source(Job(
-            source, source, target, "", [columns] if isinstance(columns, str) else columns,
+            source, source, target, "",
+            [columns] if isinstance(columns, str) else columns,
             {hint: value for hint, value in hints.items() if value is not None},
             level, replace, threads), to, storage_options)

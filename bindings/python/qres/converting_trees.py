@@ -101,8 +101,8 @@ class Tree:
             output = f"{target.rstrip('/')}/{self.output_name(table.name)}"
             if output.lower() in written and (output in outputs or os.path.exists(
                     output)) or os.path.realpath(output) in inputs:
-                raise UsageError(f"{table.name}: {display_name(output)} is an input, or "
-                                 "the output of another one; convert it separately")
+                raise UsageError(f"{table.name}: {display_name(output)} is an input "
+                                 "or the output of another one; convert it separately")
             make_parent(output, storage_options)
             convert_file(table, origin, output)
             outputs.add(output)

@@ -73,7 +73,7 @@ def open_dataset(source: Any, options: dict[str, Any]) -> Dataset:
     if not all(isinstance(one.data, (UrlSource, type(None)))
                for one in dataset.recipe.inputs):
         raise UsageError("read_dask cannot send bytes or file objects to its workers; "
-                         "pass paths or URLs, and convert Parquet or packed files first")
+                         "pass paths or URLs, and convert Parquet or packed files")
     return dataset
 
 

@@ -94,7 +94,8 @@ def file_errors(name: str) -> Iterator[None]:
 def notify(text: str) -> None:
     """Issues a Notice at the line that called into this package or into DuckDB."""
     frame, level = sys._getframe(), 1
-    while frame.f_back and frame.f_globals.get("__package__") in (__package__, "duckdb"):
+    while frame.f_back and frame.f_globals.get("__package__") in (
+            __package__, "duckdb"):
         frame, level = frame.f_back, level + 1
     warnings.warn(visible(text), Notice, stacklevel=level)
 

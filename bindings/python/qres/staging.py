@@ -42,7 +42,8 @@ class Spool:
     """One nameless file for all copies, which lasts as long as any of them."""
 
     def __init__(self) -> None:
-        self.file, self.lock = tempfile.TemporaryFile(), threading.Lock()  # noqa: SIM115
+        self.lock = threading.Lock()
+        self.file = tempfile.TemporaryFile()  # noqa: SIM115
         weakref.finalize(self, self.file.close)
 
 
@@ -102,7 +103,8 @@ def walk_directory(root: str) -> Iterator[str]:
             path = os.path.join(directory, name)
             real = os.path.join(os.path.realpath(path), "")
             if name[0] == "." or name == "lost+found" or real in seen or (
-                    os.path.islink(path) and (top.startswith(real) or real.startswith(top))):
+                    os.path.islink(path)
+                    and (top.startswith(real) or real.startswith(top))):
                 below.remove(name)
             else:
                 seen.add(real)
@@ -170,7 +172,8 @@ class Stager:
         require("pyarrow")
         reader = (read_parquet(one.path, one.name, self.columns, is_strict=False)
                   if one.kind == "parquet" else
-                  read_arrow(one.path, one.name, self.columns, one.kind, is_strict=False))
+                  read_arrow(one.path, one.name, self.columns, one.kind,
+                             is_strict=False))
         with scratch_directory() as scratch, reader as stream:
             path = f"{scratch}/table.qres"
             write_table(stream, path, "quick", False, self.threads)
@@ -189,7 +192,7 @@ class Stager:
         if is_directory and any(map(NATIVE_NAME.search, names)) or not any(
                 map(is_foreign, files.values())):
             return inputs
-        staged = [one for name in choose_tables(place, names, keeps_all=not is_directory)
+        staged = [one for name in choose_tables(place, names, not is_directory)
                   for one in self.stage_file(files[name])]
         return as_listing(root, [
             self.stage_table(Unpacked(one.path, one.path, "table")) if one.data is None

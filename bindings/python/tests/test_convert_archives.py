@@ -88,7 +88,8 @@ def test_partitions_of_three_writers():
     duckdb.from_arrow(TABLE).to_parquet("duck", partition_by=["site", "year"])
     for name in ("arrow", "polars", "duck"):
         Path(name, "_SUCCESS").touch()
-        make_zip(f"{name}.zip", {one: Path(name, one).read_bytes() for one in names_in(name)})
+        make_zip(f"{name}.zip",
+                 {one: Path(name, one).read_bytes() for one in names_in(name)})
         for source in (name, f"{name}/**/*.parquet", f"{name}.zip"):
             same(qres.open(source).to_arrow())
             assert qres.convert(source, "one.qres", replace=True).rows == 6
@@ -168,7 +169,8 @@ def test_zip_archives():
     make_zip("one.zip", {"log.dat": TEXT, "README.md": "Hi", "__MACOSX/._log.dat": "?"})
     assert len(qres.open("one.zip")) == qres.convert("one.zip", "a.qres").rows == 2
     assert subprocess.check_output([QRES, "cat", "a.qres"]) == TEXT
-    make_zip("a.zip", {"../1.csv": TEXT, "x/2.csv.xz": lzma.compress(TEXT), "3.txt": TEXT})
+    make_zip("a.zip", {"../1.csv": TEXT, "x/2.csv.xz": lzma.compress(TEXT),
+                       "3.txt": TEXT})
     with warns("skipped 3.txt"):
         assert qres.open("a.zip").paths == ["a.zip/1.csv", "a.zip/x/2.csv.xz"]
     qres.convert("a.zip", "out/")
@@ -180,7 +182,8 @@ def test_zip_archives():
 
 
 def test_empty_files():
-    for end, write in (("qres", qres.write), ("parquet", lambda a, b: pq.write_table(b, a))):
+    for end, write in (("qres", qres.write),
+                       ("parquet", lambda a, b: pq.write_table(b, a))):
         os.mkdir(end)
         write(f"{end}/1.{end}", TABLE)
         Path(f"{end}/2.{end}").touch()
@@ -188,7 +191,8 @@ def test_empty_files():
             fails(qres.DataError, f"2.{end}: the file is empty", qres.open, source)
             fails(qres.DataError, f"2.{end}", qres.convert, source, "a.parquet")
     fails(qres.DataError, "2.qres", qres.merge, "qres", output="m.qres")
-    fails(duckdb.Error, "2.qres", qres.connect_duckdb().execute, "from read_qres('qres')")
+    fails(duckdb.Error, "2.qres", qres.connect_duckdb().execute,
+          "from read_qres('qres')")
 
 
 def test_output_names():
