@@ -306,6 +306,40 @@ static void exported_csv_can_be_appended(void **state) {
     (void)remove_path(state);
 }
 
+static void finer_decimals_rewrite_the_table(void **state) {
+    static const struct qres_field field = {.name = "price", .kind = QRES_F64};
+    static const double prices[] = {0.5, 0.125, 0.30000000000000004};
+    const char *names[] = {"price", "level", NULL};
+    const struct qres_selection selection = {.names = names};
+    struct qres_appender *appender;
+
+    (void)make_path(state);
+    write_logical_table();
+    appender = open_as(QRES_APPEND, &field, 1);
+    for (size_t i = 0; i < 3; i++) {
+        const struct qres_cells cells = {.values = &prices[i]};
+
+        assert_int_equal(qres_appender_push(appender, &cells, 1, &error),
+                         i < 2 ? QRES_OK : QRES_E_RANGE);
+        must(qres_appender_sync(appender, &error));
+    }
+    finish(appender);
+    must(append_text(",,,,0.0625,off\n"));
+    appender = open_as(QRES_APPEND, NULL, 0);
+    for (size_t i = 0; i < 2; i++) {
+        must(qres_appender_text(appender,
+                                i == 0 ? ",,,,1.00000,\n" : ",,,,1.00001,\n",
+                                13, &error));
+        must(qres_appender_sync(appender, &error));
+    }
+    qres_appender_close(appender); /* the last rows stay in the log */
+    expect_export(&selection, QRES_CSV,
+                  "price,level\n-0.05000,low\n37230.04000,high\n0.50000,\n0."
+                  "12500,\n0.06250,off\n1.00000,\n1.00001,\n");
+    finish(open_as(QRES_APPEND, NULL, 0));
+    (void)remove_path(state);
+}
+
 /* ---- appending other types ---------------------------------------------- */
 
 static const struct widening_case {
@@ -529,6 +563,7 @@ int main(void) {
     ROWS_TABLE(&rows, random_table_round_trips, random_cases);
     ROWS_TEST(&rows, logical_types_are_kept);
     ROWS_TEST(&rows, exported_csv_can_be_appended);
+    ROWS_TEST(&rows, finer_decimals_rewrite_the_table);
     ROWS_TABLE(&rows, append_widens_or_fails, widening_cases);
     ROWS_TEST(&rows, pushes_convert_units_and_widen);
     ROWS_TEST(&rows, units_row_is_not_copied_as_data);

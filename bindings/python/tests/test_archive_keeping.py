@@ -245,7 +245,7 @@ def test_failed_widening_keeps_the_file(directory):
     inode = os.stat("t.qres").st_ino
     qres.append("t.qres", prices("2.500"))
     assert os.stat("t.qres").st_ino == inode
-    for rows in prices("0.000000001"), {"price": [0.25]}:
+    for rows in prices("0.000000001"), {"price": [1e-9]}, {"price": [0.1 + 0.2]}:
         with rejected(directory, "cannot hold"):
             qres.append("t.qres", rows)
     with rejected(directory, "disk full"), mock.patch(

@@ -121,6 +121,10 @@ int appender_fold(struct qres_appender *appender, bool all,
     }
     result = fold_rows(appender->target, appends ? &appender->tail : NULL,
                        &rows, checked_wish(appender), fault);
+    if (appender_refine_for_text(appender, &rows, fault)) {
+        result = fold_rows(appender->target, &appender->tail, &rows,
+                           checked_wish(appender), fault);
+    }
     if (result == QRES_OK) {
         appender->fits = true;
         forget(appender, rows.size);
@@ -183,9 +187,11 @@ static int check_fit(struct qres_appender *appender, struct fault *fault) {
         result = grow_pack(&rows, &file, checked_wish(appender), &made, &offset,
                            fault);
     }
-    appender->fits = result == QRES_OK;
     output_close(&made);
     input_close(&file);
+    result =
+        appender_refine_for_text(appender, &rows, fault) ? QRES_OK : result;
+    appender->fits = result == QRES_OK;
     return result;
 }
 

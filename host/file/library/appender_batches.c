@@ -88,6 +88,7 @@ static int convert_widening(struct qres_appender *appender,
                             const struct qres_batch *batch,
                             struct fault *fault) {
     struct append_job job = {0};
+    struct typed_retry retry = {.is_for_decimals = true};
     struct input in = {.fd = -1};
     int result = appender_fold(appender, true, fault);
 
@@ -106,10 +107,30 @@ static int convert_widening(struct qres_appender *appender,
         result = append_job_open(&job, &in, NULL, 0, fault);
     }
     if (result == QRES_OK) {
+        job.retry = appender->mode == QRES_APPEND && !appender->is_revocable
+                        ? &retry
+                        : NULL;
         result = convert_batch(appender, &job, given, batch, fault);
     }
     append_job_close(&job);
     input_close(&in);
+    if (result == QRES_OK && retry.columns.count != 0) {
+        result = appender_refine(appender, &retry.columns, fault);
+    }
+    batch_schema_free(&retry.columns);
+    return result;
+}
+
+static int fit_batch(struct qres_appender *appender,
+                     const struct batch_schema *given,
+                     const struct qres_batch *batch, struct fault *fault) {
+    struct fault misfit = {0};
+    int result = convert_batch(appender, NULL, given, batch, &misfit);
+
+    if (result == QRES_E_RANGE) {
+        return convert_widening(appender, given, batch, fault);
+    }
+    *fault = result != QRES_OK ? misfit : *fault;
     return result;
 }
 
@@ -131,19 +152,13 @@ static int log_batch(struct qres_appender *appender,
                      const struct qres_batch *batch, struct fault *fault) {
     struct qres_buffer *lines = &appender->text;
     struct qres_batch converted = *batch;
-    struct fault misfit = {0};
     size_t before;
     int result = appender->found == TARGET_NONE && lines->size == 0
                      ? begin_table(appender, given, fault)
                      : QRES_OK;
 
     if (result == QRES_OK) {
-        result = convert_batch(appender, NULL, given, batch, &misfit);
-    }
-    if (misfit.result == QRES_E_RANGE) {
-        result = convert_widening(appender, given, batch, fault);
-    } else if (misfit.result != QRES_OK) {
-        *fault = misfit;
+        result = fit_batch(appender, given, batch, fault);
     }
     before = lines->size;
     if (result == QRES_OK && before == 0) {
@@ -211,9 +226,10 @@ int appender_put_batch(struct qres_appender *appender,
                                    TYPED_STRINGS_MAX, fault);
 
     QRES_ASSERT(appender->found != TARGET_OTHER);
-    if (result != QRES_OK || !appender_is_direct(appender)) {
-        return result == QRES_OK ? log_batch(appender, given, batch, fault)
-                                 : result;
+    RETURN_IF_ERROR(result);
+    if (!appender_is_direct(appender)) {
+        return (is_check ? fit_batch : log_batch)(appender, given, batch,
+                                                  fault);
     }
     if (given != &appender->plan) {
         result = convert_batch(appender, NULL, given, batch, fault);

@@ -6,8 +6,11 @@
  * otherwise they are column batches. Files with the same header row share row
  * groups.
  */
+#include <math.h>
 #include <string.h>
 
+#include "append_job.h"
+#include "appender_copy.h"
 #include "file_library_private.h"
 #include "files_row_time.h"
 #include "files_rows.h"
@@ -49,7 +52,7 @@ static int begin_long(struct arrival *arrival) {
     int result = appender_begin(appender, ROWS_BY_NAME,
                                 (uint8_t)arrival->head_lines, arrival->fault);
 
-    arrival->is_long = true;
+    arrival->is_long = appender->is_revocable = true;
     arrival->target_size = UINT64_MAX;
     if (result == QRES_OK && platform_exists(appender->target)) {
         result = input_open(&in, appender->target, arrival->fault);
@@ -146,6 +149,103 @@ static void take_back(const struct arrival *arrival) {
     }
 }
 
+/* ---- error bounds ------------------------------------------------------- */
+
+/* Each SCHEMA chunk has the bounds of its own row groups. */
+static int read_schema_bounds(const struct qres_file *file,
+                              const struct qres_schema *schema,
+                              const uint32_t *places, double *bounds) {
+    for (uint32_t i = 0; i < file->info.field_count && i < schema->column_count;
+         i++) {
+        const struct qres_column *column = &schema->columns[i];
+        uint32_t at = places != NULL ? places[i] : i;
+        struct typed_storage storage = {0};
+        struct qres_shape shape = {0};
+
+        if (at == COLUMN_NONE || column->note_size == 0) {
+            continue;
+        }
+        if (file->printer.source.kind < SOURCE_CSV) {
+            bounds[at] = fmax(bounds[at], bound_note_read(column));
+            continue;
+        }
+        RETURN_IF_ERROR(
+            file->printer.source.kind == SOURCE_TYPED
+                ? typed_field_unpack(column, &storage, NULL, 0)
+                : qres_shape_unpack(&shape, column->note, column->note_size));
+        bounds[at] = fmax(bounds[at], fmax(storage.bound, shape.bound));
+    }
+    return QRES_OK;
+}
+
+int files_raise_bounds(const struct qres_file *file, const uint32_t *places,
+                       double *bounds, struct fault *fault) {
+    const struct group_index *index = &file->printer.index;
+    struct input in = file->qres;
+    struct file_reader reader;
+    struct file_chunk chunk;
+    uint64_t offset = 0;
+    int result;
+
+    input_seek(&in, 0);
+    result = file_reader_open(&reader, &in, &file->prior.prior, fault);
+    for (size_t i = 0; result == QRES_OK && i < index->places.count; i++) {
+        if (offset == index->places.items[i].group.schema_offset) {
+            continue;
+        }
+        offset = index->places.items[i].group.schema_offset;
+        file_reader_seek(&reader, offset);
+        result = file_reader_next(&reader, &chunk, fault);
+        if (result == QRES_OK) {
+            result = read_schema_bounds(file, &reader.schema, places, bounds);
+        }
+    }
+    file_reader_close(&reader);
+    return fault_code(fault, result);
+}
+
+int files_read_bounds(const struct qres_file *file, double *bounds,
+                      struct qres_error *error) {
+    struct fault fault = {0};
+
+    (void)files_raise_bounds(file, NULL, bounds, &fault);
+    return files_fail_at(file, &fault, error);
+}
+
+void appender_keep_bound(struct qres_appender *appender, uint32_t column,
+                         double bound) {
+    if (column < QRES_COLUMNS_MAX && bound > appender->kept_bounds[column]) {
+        appender->kept_bounds[column] = bound;
+        appender->kept.bounds = appender->kept_bounds;
+        appender->wish.kept = &appender->kept;
+    }
+}
+
+static int keep_file_bounds(struct arrival *arrival,
+                            const struct qres_rows *rows) {
+    struct qres_appender *appender = arrival->appender;
+    const struct batch_schema *table =
+        appender_is_direct(appender) ? &appender->plan : &appender->table;
+    double bounds[QRES_COLUMNS_MAX] = {0};
+    uint32_t places[QRES_COLUMNS_MAX];
+    struct column_union names = {0};
+    int result;
+
+    RETURN_IF_ERROR(
+        files_raise_bounds(rows->file, NULL, bounds, arrival->fault));
+    result = typed_append_index(&names, table->fields, table->count);
+    if (result == QRES_OK) {
+        result = typed_append_match(&names, rows->fields, rows->columns.count,
+                                    places);
+    }
+    for (uint32_t i = 0; result == QRES_OK && i < rows->columns.count; i++) {
+        appender_keep_bound(appender, table->count != 0 ? places[i] : i,
+                            bounds[rows->printer.chosen[i]]);
+    }
+    column_union_free(&names);
+    return fault_code(arrival->fault, result);
+}
+
 /* ---- the two ways ------------------------------------------------------- */
 
 /* An export of all columns repeats the lines above the rows. */
@@ -202,6 +302,7 @@ static int pass_file(struct arrival *arrival, const struct qres_file *file,
         given.types = rows->types;
         given.count = rows->columns.count;
         given.note = rows->printer.is_whole ? file->info.note : NULL;
+        result = keep_file_bounds(arrival, rows);
     }
     /* Messages count the rows of the file. The last batch makes a new table. */
     appender->pushed = 0;
@@ -223,6 +324,15 @@ static int pass_file(struct arrival *arrival, const struct qres_file *file,
     return result;
 }
 
+static bool may_refine_target(const struct qres_appender *appender) {
+    for (uint32_t i = 0; i < appender->table.count; i++) {
+        if (appender->table.types[i].type == QRES_LOGICAL_DECIMAL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* All rows go in or none, so a large file is checked first or taken back. */
 static int copy_batches(struct arrival *arrival, const struct qres_file *file,
                         struct qres_selection selection,
@@ -232,6 +342,9 @@ static int copy_batches(struct arrival *arrival, const struct qres_file *file,
     int result = QRES_OK;
 
     selection.batch_rows = is_large ? 0 : UINT64_MAX;
+    if (is_large && may_refine_target(arrival->appender)) {
+        RETURN_IF_ERROR(pass_file(arrival, file, &selection, true, error));
+    }
     if (is_large && appender_is_direct(arrival->appender)) {
         result = pass_file(arrival, file, &selection, true, error);
     } else if (is_large) {
@@ -321,6 +434,7 @@ int qres_appender_file(struct qres_appender *appender,
     if (result != QRES_OK && arrival.is_long) {
         take_back(&arrival);
     }
+    appender->is_revocable = false;
     qres_buffer_free(&arrival.text);
     if (fault.result == QRES_OK && own.code != QRES_OK) {
         /* The other file is the reason, and has its name in the sentence. */

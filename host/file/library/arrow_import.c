@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "appender_copy.h"
 #include "arrow_data.h"
 #include "compress_job.h"
 #include "file_wal.h"
@@ -399,10 +400,10 @@ static int drain_arrow_stream(struct arrow_import *import,
     }
 }
 
-int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
-                     const struct qres_plan *plan,
-                     const struct qres_options *options,
-                     struct qres_error *error) {
+int arrow_import_copy(const char *path, struct ArrowArrayStream *stream,
+                      const struct qres_plan *plan,
+                      const struct qres_options *options, const double *bounds,
+                      struct qres_error *error) {
     struct ArrowSchema schema = {0};
     struct arrow_import *import = NULL;
     struct fault fault = {0};
@@ -422,10 +423,20 @@ int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
     }
     result = arrow_import_open(&import, path, &schema, plan, options, error);
     if (result == QRES_OK) {
+        for (uint32_t i = 0; bounds != NULL && i < import->plan.count; i++) {
+            appender_keep_bound(import->appender, i, bounds[i]);
+        }
         result =
             report_arrow_import(import, drain_arrow_stream(import, stream));
     }
     arrow_import_close(import);
     stream->release(stream);
     return result;
+}
+
+int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
+                     const struct qres_plan *plan,
+                     const struct qres_options *options,
+                     struct qres_error *error) {
+    return arrow_import_copy(path, stream, plan, options, NULL, error);
 }

@@ -111,7 +111,10 @@ struct qres_appender {
     uint64_t rows;           /* in it, about */
     bool fits;               /* it was held against the file */
     bool is_pushed;          /* it is in the layout of appender_align */
+    bool is_revocable; /* a failed copy truncates the file, so it must stay */
     bool is_finished;
+    struct pack_kept kept; /* see appender_keep_bound */
+    double kept_bounds[QRES_COLUMNS_MAX];
     struct c_locale locale;
 };
 
@@ -148,14 +151,21 @@ static inline bool appender_is_direct(const struct qres_appender *appender) {
 int appender_find_target(struct qres_appender *appender, struct fault *fault);
 /*
  * Adds rows of the schema `given` to a typed table, all or none. `found` must
- * be up to date and not TARGET_OTHER. A check adds nothing, and is for a direct
- * appender only.
+ * be up to date and not TARGET_OTHER. A check adds nothing, but gives decimals
+ * the digits that the rows require.
  */
 int appender_put_batch(struct qres_appender *appender,
                        const struct batch_schema *given,
                        const struct qres_batch *batch, bool is_check,
                        struct fault *fault);
 int appender_finish_direct(struct qres_appender *appender, struct fault *fault);
+
+/* appender_rewrite.c; `columns` is as in struct typed_retry. */
+int appender_refine(struct qres_appender *appender,
+                    const struct batch_schema *columns, struct fault *fault);
+/* Whether it has removed the cause of `fault`, so that the rows now fit. */
+bool appender_refine_for_text(struct qres_appender *appender,
+                              const struct row_text *rows, struct fault *fault);
 
 /* So many rows were added; on an error the caller takes them back. */
 int appender_settle(struct qres_appender *appender, uint64_t row_count,

@@ -97,7 +97,8 @@ struct typed_rows {
 struct typed_retry {
     struct batch_schema columns;
     struct qres_buffer
-        text; /* the input in UTF-8, which may have been a pipe */
+        text;             /* the input in UTF-8, which may have been a pipe */
+    bool is_for_decimals; /* the caller's: other columns keep their types */
 };
 
 /* Adds the names of stored fields. Returns 0 or QRES_E_MEMORY, as the next. */
@@ -116,12 +117,23 @@ size_t typed_append_wider_types(const struct batch_type *type,
                                 struct batch_type wider[WIDER_TYPES_MAX]);
 /*
  * Gives a decimal `type` at least 38 digits and the first scale, from its own
- * on, that holds the decimals or strings of `view`, and replaces `out` by them.
+ * on, that holds the numbers or strings of `view`, and replaces `out` by them.
  * Stored rows must then be rewritten. QRES_E_RANGE if there is no such type.
  */
 int typed_append_widen_decimal(struct qres_logical *type,
                                const struct batch_view *view,
                                struct batch_column *out);
+/* For a binding: 1 if it had to widen `type`, otherwise 0 or an error. */
+int typed_append_fit_decimal(struct qres_logical *type, uint64_t kind,
+                             const struct qres_logical *given,
+                             const struct qres_batch *column);
+/*
+ * Writes the job's table to next->out, with the decimal types of `columns`
+ * (see struct typed_retry). QRES_E_RANGE if a stored value does not fit.
+ */
+int typed_append_refine(const struct append_job *job,
+                        const struct batch_schema *columns,
+                        const struct pack_job *next, struct fault *fault);
 /* Returns QRES_E_RANGE with a message about a value that does not fit. */
 int typed_append_reject(const struct batch_schema *schema, uint32_t column,
                         const struct batch_view *view, size_t row,

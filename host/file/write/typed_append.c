@@ -115,6 +115,24 @@ struct stored_cursor {
     struct batch_column cast;
 };
 
+/* Close the cursor in any case. */
+static int open_stored_cursor(struct stored_cursor *cursor,
+                              const struct append_job *job,
+                              struct fault *fault) {
+    *cursor = (struct stored_cursor){.in = *job->reader.in};
+    cursor->in.size = job->index.end;
+    input_seek(&cursor->in, 0);
+    return file_reader_open(&cursor->reader, &cursor->in,
+                            &job->reader.own_prior, fault);
+}
+
+static void close_stored_cursor(struct stored_cursor *cursor) {
+    batch_column_free(&cursor->values);
+    batch_column_free(&cursor->cast);
+    typed_table_close(&cursor->table);
+    file_reader_close(&cursor->reader);
+}
+
 /* Returns false at the end, and after an error in `*result`. */
 static bool next_stored_group(struct stored_cursor *cursor, int *result,
                               struct fault *fault) {
@@ -166,20 +184,13 @@ static int check_stored_group(struct stored_cursor *cursor, uint32_t column,
 static int typed_stored_fit(const struct append_job *job, uint32_t column,
                             const struct batch_type *type,
                             struct fault *fault) {
-    struct stored_cursor cursor = {.in = *job->reader.in};
-    int result;
+    struct stored_cursor cursor;
+    int result = open_stored_cursor(&cursor, job, fault);
 
-    cursor.in.size = job->index.end;
-    input_seek(&cursor.in, 0);
-    result = file_reader_open(&cursor.reader, &cursor.in,
-                              &job->reader.own_prior, fault);
     while (next_stored_group(&cursor, &result, fault)) {
         result = check_stored_group(&cursor, column, type, fault);
     }
-    batch_column_free(&cursor.values);
-    batch_column_free(&cursor.cast);
-    typed_table_close(&cursor.table);
-    file_reader_close(&cursor.reader);
+    close_stored_cursor(&cursor);
     return result;
 }
 
@@ -219,7 +230,7 @@ size_t typed_append_wider_types(const struct batch_type *type,
 int typed_append_widen_decimal(struct qres_logical *type,
                                const struct batch_view *view,
                                struct batch_column *out) {
-    enum { WIDE_PRECISION = 38, SCALE_MAX = 18, TEXT_SCALE_MAX = 9 };
+    enum { WIDE_PRECISION = 38, SCALE_MAX = 18, FLOAT_SCALE_MAX = 9 };
     struct batch_type wider = {.kind = QRES_I64,
                                .logical = QRES_LOGICAL_DECIMAL,
                                .precision = type->precision > WIDE_PRECISION
@@ -228,10 +239,7 @@ int typed_append_widen_decimal(struct qres_logical *type,
                                .scale = (uint8_t)type->scale};
     int result = QRES_E_RANGE;
 
-    /* The rounding error of a float would use up the column's range. */
-    if (type->type != QRES_LOGICAL_DECIMAL ||
-        (view->type.logical != QRES_LOGICAL_DECIMAL &&
-         view->type.kind != QRES_TEXT)) {
+    if (type->type != QRES_LOGICAL_DECIMAL) {
         return QRES_E_RANGE;
     }
     for (; result == QRES_E_RANGE && wider.scale <= SCALE_MAX; wider.scale++) {
@@ -244,11 +252,33 @@ int typed_append_widen_decimal(struct qres_logical *type,
             type->scale = wider.scale;
             type->origin = NULL;
         }
-        /* So would a printed one, such as 0.30000000000000004. */
-        if (view->type.kind == QRES_TEXT && wider.scale >= TEXT_SCALE_MAX) {
+        /* A rounding error, as in 0.1 + 0.2, would use up the range. */
+        if (view->type.logical != QRES_LOGICAL_DECIMAL &&
+            wider.scale >= FLOAT_SCALE_MAX) {
             break;
         }
     }
+    return result;
+}
+
+int typed_append_fit_decimal(struct qres_logical *type, uint64_t kind,
+                             const struct qres_logical *given,
+                             const struct qres_batch *column) {
+    const struct qres_field fields[] = {{.kind = QRES_I64}, {.kind = kind}};
+    const struct batch_type stored = batch_type_of(&fields[0], type);
+    const struct batch_view view = {batch_type_of(&fields[1], given),
+                                    column->cells, (size_t)column->row_count};
+    struct batch_column cast = {0};
+    size_t row;
+    int result = batch_column_reset(&cast, QRES_I64);
+
+    result =
+        result == QRES_OK ? batch_cast(&view, &stored, &cast, &row) : result;
+    if (result == QRES_E_RANGE) {
+        result = typed_append_widen_decimal(type, &view, &cast);
+        result = result == QRES_OK ? 1 : result;
+    }
+    batch_column_free(&cast);
     return result;
 }
 
@@ -365,7 +395,7 @@ static int plan_column_rewrite(const struct append_job *job,
                                struct batch_column *out, struct fault *fault) {
     int result = typed_append_widen_decimal(&schema->types[column], view, out);
 
-    if (result == QRES_E_RANGE) {
+    if (result == QRES_E_RANGE && !job->retry->is_for_decimals) {
         result = retype_column(job, schema, column, view, out, fault);
     }
     return result == QRES_OK
@@ -451,4 +481,123 @@ int typed_append_conform(const struct append_job *job,
     free(sources);
     return fault_code(fault, result == QRES_OK ? batch_columns_lend(out, count)
                                                : result);
+}
+
+/* ---- finer decimals ----------------------------------------------------- */
+
+struct refined_table {
+    struct stored_cursor cursor;
+    struct batch_schema schema;
+    struct batch_columns columns;
+    struct typed_packer packer;
+};
+
+static int refine_decimal(struct refined_table *table, uint32_t column,
+                          const struct qres_logical *finer) {
+    struct batch_schema *schema = &table->schema;
+    struct qres_logical *own = &schema->types[column];
+    const struct batch_view listed = {batch_schema_type(schema, column),
+                                      own->categories,
+                                      (size_t)own->category_count};
+    const struct batch_type type =
+        batch_type_of(&schema->fields[column], finer);
+    struct batch_column *cast = &table->cursor.cast;
+    struct qres_cells cells;
+    size_t row;
+
+    if (own->type != QRES_LOGICAL_DECIMAL || own->scale > finer->scale) {
+        return QRES_OK; /* another column of the same name */
+    }
+    own->precision = finer->precision;
+    own->scale = finer->scale;
+    own->origin = NULL;
+    if (listed.count == 0) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(batch_column_reset(cast, QRES_I64));
+    RETURN_IF_ERROR(batch_cast(&listed, &type, cast, &row));
+    RETURN_IF_ERROR(batch_column_lend(cast, listed.count, &cells));
+    return batch_schema_categories(schema, column, &cells, listed.count);
+}
+
+static int open_refined_table(struct refined_table *table,
+                              const struct append_job *job,
+                              const struct batch_schema *columns,
+                              struct pack_job next, struct fault *fault) {
+    struct batch_schema *schema = &table->schema;
+
+    RETURN_IF_ERROR(open_stored_cursor(&table->cursor, job, fault));
+    RETURN_IF_ERROR(typed_append_schema(job, schema, fault));
+    for (uint32_t i = 0; i < schema->count; i++) {
+        for (uint32_t k = 0; k < columns->count; k++) {
+            if (strcmp(schema->fields[i].name, columns->fields[k].name) == 0) {
+                RETURN_IF_ERROR(refine_decimal(table, i, &columns->types[k]));
+            }
+        }
+    }
+    next.level = job->level;
+    RETURN_IF_ERROR(typed_packer_open(&table->packer, &next, schema, fault));
+    for (uint32_t i = 0; i < schema->count; i++) {
+        struct typed_storage last = {0};
+
+        RETURN_IF_ERROR(
+            typed_field_unpack(&job->reader.schema.columns[i], &last, NULL, 0));
+        table->packer.storage[i].bound = last.bound;
+    }
+    RETURN_IF_ERROR(
+        batch_columns_reset(&table->columns, schema->fields, schema->count));
+    table->packer.is_time_inferred =
+        time_note_is_inferred(job->reader.in, job->index.note_offset);
+    return time_note_read(&table->packer.time, job->reader.in,
+                          job->index.note_offset, fault);
+}
+
+static int write_refined_group(struct refined_table *table,
+                               struct fault *fault) {
+    const struct qres_batch batch = {.cells = table->columns.cells,
+                                     .row_count = table->cursor.table.rows};
+
+    for (uint32_t i = 0; i < table->schema.count; i++) {
+        const struct batch_type type = batch_schema_type(&table->schema, i);
+        int result = check_stored_group(&table->cursor, i, &type, fault);
+
+        if (result == QRES_E_RANGE) {
+            return fault_set(fault, result,
+                             "column %.40s cannot hold its stored values with "
+                             "%u decimal places; round the new values",
+                             table->schema.fields[i].name,
+                             (unsigned)type.scale);
+        }
+        RETURN_IF_ERROR(result);
+        batch_column_swap(&table->cursor.cast, &table->columns.of[i]);
+    }
+    RETURN_IF_ERROR(
+        batch_columns_lend(&table->columns, (size_t)batch.row_count));
+    return typed_packer_push(&table->packer, &batch, fault);
+}
+
+int typed_append_refine(const struct append_job *job,
+                        const struct batch_schema *columns,
+                        const struct pack_job *next, struct fault *fault) {
+    struct refined_table table = {0};
+    struct pack_counts counts = {0};
+    int result;
+
+    if (job->tail.source.kind != SOURCE_TYPED) {
+        return fault_set(
+            fault, QRES_E_IO,
+            "the file was replaced while it was being written; open it again");
+    }
+    result = open_refined_table(&table, job, columns, *next, fault);
+    while (next_stored_group(&table.cursor, &result, fault)) {
+        result = write_refined_group(&table, fault);
+    }
+    if (result == QRES_OK) {
+        result = typed_packer_finish(&table.packer, &counts, fault);
+    }
+    typed_packer_close(&table.packer);
+    batch_columns_free(&table.columns);
+    batch_schema_free(&table.schema);
+    close_stored_cursor(&table.cursor);
+    return fault_code(fault, result);
 }

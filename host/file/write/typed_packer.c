@@ -5,6 +5,7 @@
  */
 #include "file_write_private.h"
 
+#include <float.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -142,6 +143,15 @@ static bool is_spared(const struct typed_packer *packer, uint32_t column,
                                  packer->schema->count);
 }
 
+/* The error of rounding adds to that which copied values already have. */
+static void raise_stored_bound(struct typed_packer *packer, uint32_t column,
+                               double bound) {
+    bound += packer->job.kept != NULL ? packer->job.kept->bounds[column] : 0;
+    if (bound > packer->storage[column].bound) {
+        packer->storage[column].bound = bound < DBL_MAX ? bound : DBL_MAX;
+    }
+}
+
 /* The first row group decides the quantum; `cells` is scratch for it. */
 static int choose_quantum(struct typed_packer *packer, uint32_t column,
                           const struct typed_slice *slice, int64_t *cells) {
@@ -168,8 +178,7 @@ static int choose_quantum(struct typed_packer *packer, uint32_t column,
     }
     if (result == QRES_OK && quantum->front.step != 0) {
         packer->columns[column].front = quantum->front;
-        storage->bound =
-            goal.bound > storage->bound ? goal.bound : storage->bound;
+        raise_stored_bound(packer, column, goal.bound);
     }
     return result;
 }
@@ -194,6 +203,7 @@ static int choose_storage(struct typed_packer *packer,
                 typed_field_unpack(&tail->schema->columns[i], &before, NULL, 0);
             storage->bound = before.bound;
         }
+        raise_stored_bound(packer, i, 0);
         if (result == QRES_OK && batch_is_time(storage->type.kind)) {
             storage->phase = typed_page_phase(&storage->type, &slice);
         } else if (result == QRES_OK && storage->type.kind == QRES_TEXT &&

@@ -87,13 +87,18 @@ static bool cast_to_integer(const struct batch_type *from,
                             const struct batch_type *to) {
     unsigned bits = 8 * batch_width(to->kind);
     bool is_signed = to->kind <= QRES_I64;
+    unsigned scale = value->type == SERIES_FLOAT ? 0 : from->scale;
 
     if (value->type == SERIES_FLOAT) {
-        if (!make_integer(value, to->scale)) {
-            return false;
+        /* More places than required would expose the binary fraction. */
+        while (!make_integer(value, scale)) {
+            if (scale++ == to->scale) {
+                return false;
+            }
         }
-    } else if (value->type == SERIES_INTEGER &&
-               !rescale(&value->integer, from->scale, to->scale)) {
+    }
+    if (value->type == SERIES_INTEGER &&
+        !rescale(&value->integer, scale, to->scale)) {
         return false;
     }
     if (value->type == SERIES_UNSIGNED) {

@@ -1,0 +1,35 @@
+/*
+ * appender_copy.h: carries error bounds over to a copy of the rows.
+ *
+ * Module: file/library.
+ */
+#ifndef QRES_HOST_APPENDER_COPY_H
+#define QRES_HOST_APPENDER_COPY_H
+
+#include "qres-files.h"
+
+struct ArrowArrayStream;
+struct fault;
+
+/*
+ * Raises bounds[places[i]] to the largest error bound of each field i of a
+ * known file. Without `places`, it raises bounds[i].
+ */
+int files_raise_bounds(const struct qres_file *file, const uint32_t *places,
+                       double *bounds, struct fault *fault);
+/* The same for a binding; `bounds` has one item for each field. */
+int files_read_bounds(const struct qres_file *file, double *bounds,
+                      struct qres_error *error);
+/*
+ * Declares the error that the new values of a column of a typed table already
+ * have. In a new file whose plan has fields, it must precede the first row.
+ */
+void appender_keep_bound(struct qres_appender *appender, uint32_t column,
+                         double bound);
+/* qres_arrow_write of a new file, with such a bound per column; or NULL. */
+int arrow_import_copy(const char *path, struct ArrowArrayStream *stream,
+                      const struct qres_plan *plan,
+                      const struct qres_options *options, const double *bounds,
+                      struct qres_error *error);
+
+#endif
