@@ -53,13 +53,13 @@ static bool converts_logged_rows(const struct append_job *job) {
 }
 
 /*
- * Sets next->encoding, and makes next->in give text in that encoding. `first`
- * [PACK_DETECT_SIZE] is next->before, which is converted too, or NULL.
+ * Sets next->encoding, and makes next->in give text in that encoding. The bytes
+ * of `start` are next->before, which is converted too, or NULL.
  */
 static int append_encoding_follow(struct append_job *job, struct pack_job *next,
-                                  uint8_t *first, struct fault *fault) {
-    struct qres_cell text = {first, first != NULL ? next->before_size : 0};
-    struct input_start start = {next->in, first, text.size};
+                                  struct input_start start,
+                                  struct fault *fault) {
+    struct qres_cell text = {start.bytes, start.size};
     struct qres_cell last = {job->head.last.data, job->head.last.size};
     struct recoding how = {job->is_logged ? RECODING_LENIENT : RECODING_CONVERT,
                            job->input.text,
@@ -328,10 +328,11 @@ static int append_input(struct append_job *job, struct pack_job *next,
                         const struct input_choice *choice, uint8_t *first,
                         struct pack_counts *counts, struct fault *fault) {
     bool wants_text = choice->type == 0 && job->tail.source.kind >= SOURCE_CSV;
-    struct input_start start = {next->in, first, 0};
+    struct input_start start = {.in = next->in};
     struct input_survey survey;
     int result = QRES_OK;
 
+    start.bytes = first;
     RETURN_IF_ERROR(append_job_continue(job, next, fault));
     RETURN_IF_ERROR(input_survey_read(
         &survey, &start,
@@ -339,7 +340,7 @@ static int append_input(struct append_job *job, struct pack_job *next,
     next->before = first;
     next->before_size = start.size;
     if (wants_text && input_survey_is_text(survey)) {
-        RETURN_IF_ERROR(append_encoding_follow(job, next, first, fault));
+        RETURN_IF_ERROR(append_encoding_follow(job, next, start, fault));
     }
     RETURN_IF_ERROR(
         check_kind(job, next, choice->type, choice->channels, fault));
@@ -386,7 +387,8 @@ int append_job_rows(struct append_job *job, struct pack_job *next,
                                      job->tail.source.detail_size);
     }
     if (result == QRES_OK) {
-        result = append_encoding_follow(job, next, NULL, fault);
+        result = append_encoding_follow(
+            job, next, (struct input_start){.in = next->in}, fault);
     }
     if (result != QRES_OK) {
         return fault_code(fault, result);
