@@ -15,6 +15,7 @@
 #include "files_row_time.h"
 #include "files_rows.h"
 #include "open_file.h"
+#include "stored_kind.h"
 
 /* What is held back of a file at most. */
 #define HELD_MOST ((size_t)1 << 22)
@@ -159,21 +160,14 @@ static int read_schema_bounds(const struct qres_file *file,
          i++) {
         const struct qres_column *column = &schema->columns[i];
         uint32_t at = places != NULL ? places[i] : i;
-        struct typed_storage storage = {0};
-        struct qres_shape shape = {0};
+        double bound;
 
         if (at == COLUMN_NONE || column->note_size == 0) {
             continue;
         }
-        if (file->printer.source.kind < SOURCE_CSV) {
-            bounds[at] = fmax(bounds[at], bound_note_read(column));
-            continue;
-        }
-        RETURN_IF_ERROR(
-            file->printer.source.kind == SOURCE_TYPED
-                ? typed_field_unpack(column, &storage, NULL, 0)
-                : qres_shape_unpack(&shape, column->note, column->note_size));
-        bounds[at] = fmax(bounds[at], fmax(storage.bound, shape.bound));
+        RETURN_IF_ERROR(stored_kind_of(file->printer.source.kind)
+                            ->read_bound(column, &bound));
+        bounds[at] = fmax(bounds[at], bound);
     }
     return QRES_OK;
 }
