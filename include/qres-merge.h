@@ -28,6 +28,14 @@ enum qres_range_action {
     QRES_RANGE_REPLACE
 };
 
+/* The timestamps by which a merge deleted or replaced rows. */
+struct qres_deletion {
+    char time_name[128]; /* names of the timestamp columns, or "" */
+    char first[40];      /* of the earliest such row, in ISO 8601; or "" */
+    char last[40];       /* of the latest one */
+    uint64_t later[4];   /* reserved */
+};
+
 /* Settings for qres_merge. Zeroed: keep all rows in their order. */
 struct qres_merge_plan {
     const char *output; /* NULL: rewrite the first input */
@@ -41,7 +49,16 @@ struct qres_merge_plan {
     const char *stop;
     /* enum qres_partitioning: the directories KEY=VALUE that become columns. */
     uint64_t partitioning;
-    uint64_t later[7]; /* reserved */
+    /* With `updates`: names or indices of columns, "site,sensor"; or NULL. */
+    const char *key;
+    /*
+     * 1: each row of a further input replaces the row with the same timestamp
+     * and `key`, or is added if there is none. Excludes a `range_action`.
+     */
+    uint64_t updates;
+    struct qres_deletion *deletion; /* filled on success; or NULL */
+    uint64_t is_dry_run; /* 1: compute the result, but change no file */
+    uint64_t later[3];   /* reserved */
 };
 
 /* The result of qres_merge. */
@@ -49,7 +66,7 @@ struct qres_merged {
     uint64_t row_count; /* written, including malformed rows */
     uint64_t column_count;
     uint64_t added_columns; /* that the first input lacks */
-    uint64_t deleted_rows;  /* by the time range */
+    uint64_t deleted_rows;  /* by the time range, or by `updates` */
     uint64_t duplicate_rows;
     uint64_t input_size; /* bytes of all inputs */
     uint64_t size;       /* output bytes */
@@ -62,7 +79,7 @@ struct qres_merged {
  * Writes the rows of several tables to one .qres file, like `qres merge`.
  * Columns are matched by name. The first input determines the metadata, and
  * whether the result is a text table or a typed table. Lossy values are not
- * rounded again. For a typed result, text with decimals is read as float64.
+ * rounded again.
  *
  *   paths    in   NULL-terminated: .qres files, text tables, and directories
  *                 or patterns as for qres_dataset_open
@@ -77,8 +94,9 @@ struct qres_merged {
  * write-ahead log.
  *
  * Returns 0, QRES_E_EXISTS if `output` exists and `replaces` is 0, QRES_E_IO if
- * another writer has the file open, or QRES_E_DATA or QRES_E_RANGE if an input
- * does not fit the table.
+ * another writer has the file open, QRES_E_ARG if rows would be removed by a
+ * doubtful timestamp column, unit or time zone, or QRES_E_DATA or QRES_E_RANGE
+ * if an input does not fit the table.
  */
 int qres_merge(const char *const *paths, const struct qres_merge_plan *plan,
                const struct qres_options *options, struct qres_merged *merged,

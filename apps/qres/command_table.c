@@ -82,6 +82,9 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres merge weather.qres day2.csv --sort --unique -o all.qres\n"
          "# Replace the period that a corrected file covers\n"
          "qres merge weather.qres day2.csv --replace\n"
+         "# Correct single rows; check the effect first\n"
+         "qres merge weather.qres day2.csv --update --dry-run\n"
+         "# Delete one day\n"
          "qres merge weather.qres --delete --from 2016-02-01 --to "
          "2016-02-02\n"},
     [COMMAND_INFO] =

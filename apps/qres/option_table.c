@@ -101,6 +101,15 @@ static const struct cli_option option_table[] = {
      FIELD(from), KNOWN_BY(MERGE), 0, OPTION_TEXT},
     {"to", "TIME", NULL, "end of the time range, which is not included",
      FIELD(to), KNOWN_BY(MERGE), 0, OPTION_TEXT},
+    {"update", NULL, NULL,
+     "let each row of IN replace the row with the same timestamp and key, and "
+     "add the rows that match none",
+     FIELD(update), KNOWN_BY(MERGE), 0, OPTION_FLAG},
+    {"key", "A,B", NULL,
+     "columns that identify a row besides its timestamp; implies --update",
+     FIELD(key), KNOWN_BY(MERGE), 0, OPTION_TEXT},
+    {"dry-run", NULL, NULL, "report the result, but change no file",
+     FIELD(dry_run), KNOWN_BY(MERGE), 0, OPTION_FLAG},
 
     /* Compression */
     {"level", "LEVEL", LEVEL_CHOICES,

@@ -246,6 +246,111 @@ def likely_mistakes_delete_nothing(root):
                 "no new row")
 
 
+def a_deletion_is_named_and_can_be_tried(root):
+    store(root, "a", "v,at\n" + rows(range(9), "{h},{t}+02:00\n"))
+    line = f"a.qres --delete --from {stamp(2)} --to {stamp(5)}"
+    refused(root, f"merge {line} -q --dry-run", 0,
+            f'deleted 3 rows by "at", from {stamp(2)}+02:00 through {stamp(4)}+02:00')
+    refused(root, f"merge {line} --dry-run -o b.qres", 0, "dry run")
+    refused(root, f"merge {line} --dry-run -o a.qres", 3, "exists")
+    tried, done = merge(root, f"{line} --dry-run"), merge(root, line)
+    assert tried | {"dry_run": False, "said": done["said"]} == done, (tried, done)
+    assert (done["time_column"], done["last_deleted"]) == ("at", f"{stamp(4)}+02:00")
+    store(root, "a", HEAD + rows(range(3)))
+    write_log(root / "a.qres-tail", range(3, 9))
+    refused(root, f"merge {line} --dry-run", 0, "deleted 3 rows")
+
+
+def doubtful_zones_delete_nothing(root):
+    store(root, "a", HEAD + rows(range(10, 13), "{t}+02:00,{h}\n"))
+    store(root, "b", HEAD + rows([10], "{t},99\n"))
+    for line in ("a.qres b.csv --replace", "a.qres b.qres --update",
+                 "b.qres a.csv --replace", f"b.qres --delete --to {stamp(13)}+02:00"):
+        refused(root, f"merge {line}", 2, "UTC offset")
+    report = merge(root, f"a.qres b.csv --replace --to {stamp(11)}")
+    assert "count as UTC" in report["said"], report
+    assert {row["v"] for row in records(root)} == {11, 12, 99}
+
+
+def rows_keep_their_times_or_are_refused(root):
+    seconds, milliseconds = (
+        [f"{(1750000000 + 60 * i) * unit},{i}\n" for i in range(20)]
+        for unit in (1, 1000))
+    store(root, "d/s", HEAD + "".join(seconds))
+    store(root, "d/ms", HEAD + "".join(milliseconds))
+    for line in ("d -o m.qres", "d/s.qres d/ms.csv", "d/ms.qres d/s.csv --replace"):
+        refused(root, f"merge {line}", 4, "another unit")
+    store(root, "days", HEAD + "20250613,1\n20250614,2\n20250615,3\n")
+    for words in ("", "--delete --to 2020-01-01"):
+        refused(root, f"merge d/s.qres days.csv {words}", 4, "one format")
+    for lines in (seconds + milliseconds[:2], seconds + milliseconds):
+        store(root, "m", HEAD + "".join(lines), "--group 20" * (len(lines) < 40))
+        refused(root, "merge m.qres --delete --to 2020-01-01", 2, "mix units")
+    assert merge(root, "m.qres --delete --to 2020-01-01 --time-format %3s")["rows"] == 20
+    store(root, "a", HEAD + "06/11/2025 10:00,1\n06/13/2025 10:00,2\n")
+    merge(root, "a.qres --delete --from 2025-06-12")
+    assert merge(root, "a.qres --delete --to 2025-06-12")["rows"] == 0
+
+
+def doubtful_columns_delete_nothing(root):
+    content = "start,end,v\n" + "".join(
+        f"{stamp(hour)},{stamp(hour + 4)},1\n" for hour in range(9))
+    store(root, "a", content)
+    store(root, "b", content, "--time end")
+    store(root, "c", content, "--time start")
+    for inputs in ("a.qres", "c.qres b.qres"):
+        refused(root, f"merge {inputs} --delete --to {stamp(5)}", 2, "with --time")
+    assert 'instead of "end"' in merge(root, "c.qres b.qres")["said"]
+    assert merge(root, f"a.qres --delete --to {stamp(5)} --time end")["rows"] == 8
+
+
+def an_update_replaces_only_its_rows(root):
+    for head, form, encoding in FORMATS:
+        fixed = form.replace("5\r", "7\r").replace(".5", ".7")
+        store(root, "a", head + rows(range(96), form), "--group 40", encoding)
+        store(root, "b", head + rows([92, 96, 1] * 3, fixed), "", encoding)
+        report = merge(root, "a.qres b.qres --update" + " --key id" * ("id" in form))
+        assert report["deleted_rows"] == 2, report
+        assert text(root, "a", encoding) == head + "".join(
+            rows([hour], fixed if hour in (1, 92, 96) else form) for hour in range(97))
+    refused(root, "merge a.qres b.csv --replace", 2, "96 rows by only 9")
+
+
+def an_update_tells_sensors_apart(root):
+    store(root, "a", "time,site,n,v\n" + rows(
+        range(4), "{t},x,1,0\n{t},x,10,0\n{t},y,1,0\n{t},x,,0\n"))
+    store(root, "b", "n,site,time,v\n" + rows([1, 2], '1.0,"x",{t},5\n'))
+    store(root, "c", "time,site,n,v\n" + rows([2], "{t},x,1,6\n{t},x,NA,7\n{t},z,1,8\n"))
+    store(root, "d", HEAD + rows([1, 2]) + ",1\n")
+    for line, status, words in (
+            ("b.csv --replace", 2, "other sensors"),
+            ("b.csv --update", 2, "both row 5 and row 6"),
+            ("b.csv --key n", 2, "both row 5 and row 7"),
+            ("b.csv --key sight", 2, "unknown column"),
+            ("b.csv --key n --replace", 2, "cannot be combined"),
+            ("d.csv --key n", 4, "lacks the key"),
+            ("d.csv --update", 4, "no valid timestamp"),
+            ("--update", 2, "requires new rows")):
+        refused(root, f"merge a.qres {line}", status, words)
+    said = merge(root, "a.qres b.csv c.csv --key site,time,n --sort --unique")["said"]
+    assert "dropped 1 new row" in said and "added 1 row" in said, said
+    assert "".join(str(row["v"]) for row in records(root)) == "00005000600780000"
+
+
+def a_merge_removes_the_files_of_killed_ones(root):
+    store(root, "a", HEAD + rows(range(9)))
+    foreign = {".a.qres.backup", ".b.qres.qtmp-123456"}
+    for name in foreign:
+        (root / name).touch()
+    found = 0
+    for run in sweep(root, "merge", "a.qres", stride=STRIDE):
+        if {path.name for path in run.root.glob(".*")} != foreign:
+            found += 1
+            merge(run.root, "a.qres")
+            assert {path.name for path in run.root.glob(".*")} == foreign, run
+    assert found
+
+
 def the_only_copy_keeps_its_notes(root):
     day = "# gain=1\n" + HEAD + "s,degC\n" + rows(range(30))
     array = [{"time": stamp(i), "v": i} for i in range(30)]
@@ -423,6 +528,13 @@ CASES = (
     join_accepts_qres_files,
     errors_change_nothing,
     likely_mistakes_delete_nothing,
+    a_deletion_is_named_and_can_be_tried,
+    doubtful_zones_delete_nothing,
+    rows_keep_their_times_or_are_refused,
+    doubtful_columns_delete_nothing,
+    an_update_replaces_only_its_rows,
+    an_update_tells_sensors_apart,
+    a_merge_removes_the_files_of_killed_ones,
     the_only_copy_keeps_its_notes,
     join_tells_rows_from_headers_in_tiny_files,
     other_writers_are_excluded,

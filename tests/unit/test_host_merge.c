@@ -47,11 +47,10 @@ static void logged_rows_get_new_columns_and_are_sorted(void **state) {
 }
 
 static void invalid_arguments_are_refused(void **state) {
-    static const struct qres_merge_plan plans[] = {{.sorts = 2},
-                                                   {.range_action = 3},
-                                                   {.partitioning = 3},
-                                                   {.later = {1}},
-                                                   {.level = "zip"}};
+    static const struct qres_merge_plan plans[] = {
+        {.sorts = 2},   {.range_action = 3}, {.partitioning = 3},
+        {.updates = 1}, {.key = "t"},        {.is_dry_run = 2},
+        {.later = {1}}, {.level = "zip"}};
     const struct qres_field unnamed = {0};
 
     (void)make_path(state);

@@ -50,7 +50,11 @@ enum exit_code merging_open(struct merging *task, const struct options *options,
                                                           : QRES_RANGE_NONE,
                  .start = options->from,
                  .stop = options->to,
-                 .partitioning = options->partitions},
+                 .partitioning = options->partitions,
+                 .key = options->key,
+                 .updates = options->update || options->key != NULL,
+                 .deletion = &task->deletion,
+                 .is_dry_run = options->dry_run},
         .options = {.progress = on_merge_progress,
                     .notice = options->quiet ? NULL : on_merge_notice,
                     .failure = on_merge_failure,
@@ -82,8 +86,9 @@ enum exit_code merging_open(struct merging *task, const struct options *options,
     return task->code;
 }
 
-static void print_merge_json(const char *name,
-                             const struct qres_merged *merged) {
+static void print_merge_json(const char *name, const struct qres_merged *merged,
+                             const struct qres_deletion *deletion,
+                             bool is_dry_run) {
     struct json json = {0};
 
     json_open(&json, NULL, '{');
@@ -96,8 +101,16 @@ static void print_merge_json(const char *name,
     json_count(&json, "input_bytes", merged->input_size);
     json_count(&json, "bytes", merged->size);
     json_bool(&json, "keeps_text", merged->keeps_text != 0);
+    json_bool(&json, "dry_run", is_dry_run);
+    if (deletion->time_name[0] != '\0') {
+        json_text(&json, "time_column", deletion->time_name);
+    }
+    if (deletion->first[0] != '\0') {
+        json_text(&json, "first_deleted", deletion->first);
+        json_text(&json, "last_deleted", deletion->last);
+    }
     json_close(&json, '}');
-    if (say_report_is_lost()) {
+    if (!is_dry_run && say_report_is_lost()) {
         say("%s: the file was written, but the JSON report could not be; do "
             "not merge the same rows again",
             name);
@@ -111,17 +124,19 @@ static void print_merge_count(const char *lead, uint64_t count,
 }
 
 static void report_merge(const struct options *options,
-                         const struct qres_merged *merged) {
+                         const struct qres_merged *merged,
+                         const struct qres_deletion *deletion) {
     const char *name =
         options->output != NULL ? options->output : options->operands[0];
 
     if (options->json) {
-        print_merge_json(name, merged);
+        print_merge_json(name, merged, deletion, options->dry_run);
     }
-    if (options->json || options->quiet) {
+    if (options->json || (options->quiet && !options->dry_run)) {
         return;
     }
-    visible_print(stderr, "%s", name);
+    visible_print(stderr, "%s%s", name,
+                  options->dry_run ? " (dry run, nothing written)" : "");
     print_merge_count(":", merged->row_count, "row");
     print_merge_count(",", merged->column_count, "column");
     visible_print(stderr, ", %" PRIu64 " -> %" PRIu64 " bytes",
@@ -129,9 +144,17 @@ static void report_merge(const struct options *options,
     if (merged->added_columns != 0) {
         print_merge_count("; added", merged->added_columns, "column");
     }
-    if (options->delete_range || options->replace_range) {
+    if (options->delete_range || options->replace_range || options->update ||
+        options->key != NULL) {
         print_merge_count(options->delete_range ? "; deleted" : "; replaced",
                           merged->deleted_rows, "row");
+    }
+    if (deletion->time_name[0] != '\0') {
+        visible_print(stderr, " by \"%s\"", deletion->time_name);
+    }
+    if (deletion->first[0] != '\0') {
+        visible_print(stderr, ", from %s through %s", deletion->first,
+                      deletion->last);
     }
     if (options->unique) {
         print_merge_count("; removed", merged->duplicate_rows, "duplicate");
@@ -148,7 +171,7 @@ enum exit_code run_merge(const struct options *options) {
     if (merging_open(&task, options, options->operand_count, NULL) ==
             EXIT_CODE_DONE &&
         merge_commit(task.merge, NULL) == QRES_OK) {
-        report_merge(options, merge_result(task.merge));
+        report_merge(options, merge_result(task.merge), &task.deletion);
     }
     merge_close(task.merge);
     return task.code;

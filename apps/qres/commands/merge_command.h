@@ -14,6 +14,7 @@
 struct merging {
     struct merge_job *merge; /* to be closed; NULL after an error */
     struct progress_bar progress;
+    struct qres_deletion deletion;
     char level[2];       /* its number */
     enum exit_code code; /* of the error that was printed */
 };

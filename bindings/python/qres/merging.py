@@ -2,8 +2,8 @@
 
 import contextlib
 import os
-from collections.abc import Iterator
-from dataclasses import dataclass, fields
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, fields
 from typing import Any, Optional, Union
 
 from ._native import ffi, lib
@@ -25,11 +25,14 @@ class Merged:
         row_count: Rows written, including malformed rows.
         column_count: Columns written.
         added_columns: Columns that the first input lacked.
-        deleted_rows: Rows that `delete_range` or `replace_range` removed.
+        deleted_rows: Rows that `delete_range`, `replace_range` or `update` removed.
         duplicate_rows: Rows that `unique` removed.
         input_size: Bytes of all inputs.
         size: Bytes of the output.
         keeps_text: Whether the output restores the same text as the only input.
+        time_column: The timestamp columns that selected the rows to remove, or None.
+        first_deleted: The earliest timestamp of the removed rows in ISO 8601, or None.
+        last_deleted: Their latest timestamp.
     """
 
     row_count: int
@@ -40,6 +43,9 @@ class Merged:
     input_size: int
     size: int
     keeps_text: bool
+    time_column: Optional[str] = field(default=None, compare=False)
+    first_deleted: Optional[str] = field(default=None, compare=False)
+    last_deleted: Optional[str] = field(default=None, compare=False)
 
 
 def plan_range(calls: Calls, delete: Optional[TimeRange],
@@ -57,6 +63,25 @@ def plan_range(calls: Calls, delete: Optional[TimeRange],
         raise UsageError(f"invalid time range {bounds!r}: expected (start, stop)")
     start, stop = (calls.text(time_text(bound)) for bound in bounds)
     return {"range_action": action, "start": start, "stop": stop}
+
+
+def describe_merge(merged: Any, deletion: Any) -> Merged:
+    found: dict[str, Any] = {
+        one.name: getattr(merged, one.name, None) for one in fields(Merged)}
+    found["keeps_text"] = bool(merged.keeps_text)
+    for name, text in (("time_column", deletion.time_name),
+                       ("first_deleted", deletion.first),
+                       ("last_deleted", deletion.last)):
+        found[name] = ffi.string(text).decode(errors="replace") or None
+    return Merged(**found)
+
+
+def key_text(key: Union[str, Sequence[str], None]) -> Optional[str]:
+    if key is None or isinstance(key, str):
+        return key
+    if not isinstance(key, Sequence) or not all(isinstance(one, str) for one in key):
+        raise UsageError(f"invalid key {key!r}: expected column names")
+    return ",".join(key) if key else None
 
 
 class Mirror:
@@ -103,7 +128,8 @@ class Mirror:
         return self.locate(remote, remote.path, is_pattern=True)
 
     @contextlib.contextmanager
-    def upload(self, target: PathLike, replace: bool) -> Iterator[PathLike]:
+    def upload(self, target: PathLike, replace: bool,
+               dry_run: bool) -> Iterator[PathLike]:
         """Yields the path to write. Enter it before the target is downloaded."""
         remote = (RemoteFile(str(target), self.storage_options) if is_url(target)
                   else None)
@@ -117,14 +143,16 @@ class Mirror:
         local = self.locate(remote, remote.path)
         os.makedirs(os.path.dirname(local), exist_ok=True)
         yield local
-        remote.upload_if_unchanged(local, before)
+        if not dry_run:
+            remote.upload_if_unchanged(local, before)
 
 
 def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
           sort: bool = False, unique: bool = False,
           delete_range: Optional[TimeRange] = None,
           replace_range: Union[TimeRange, bool, None] = None,
-          level: Optional[str] = None, replace: bool = False,
+          update: bool = False, key: Union[str, Sequence[str], None] = None,
+          dry_run: bool = False, level: Optional[str] = None, replace: bool = False,
           time: Optional[str] = None, time_format: Optional[str] = None,
           header: Union[int, str, None] = None, skip: int = 0,
           encoding: Optional[str] = None, prior: Optional[PathLike] = None,
@@ -148,6 +176,10 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
         delete_range: `(start, stop)`, as for `Table.read`, of rows to delete.
         replace_range: `(start, stop)` of the rows of `path` that `inputs` replace, or
             True for the period that each of them covers. Implies `sort`.
+        update: Whether each row of `inputs` replaces the row with the same timestamp
+            and `key`. Rows that match none are added.
+        key: The columns that identify a row besides its timestamp. Implies `update`.
+        dry_run: Whether to compute the result without changing any file.
         level: Compression level, as for `write`. `"quick"` is kept by default.
         replace: Whether to overwrite an existing `output`.
         time: The timestamp column, as for `open`. The result stores it.
@@ -169,7 +201,7 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
 
     Raises:
         UsageError: An argument is invalid, timestamps are required but missing or
-            ambiguous, or a value does not fit the type of its column.
+            doubtful, or a value does not fit the type of its column.
         DataError: An input is corrupt or does not match the table.
         FileTakenError: `output` exists and `replace` is False.
         FileError: A file cannot be read or written, or is locked by another writer.
@@ -181,10 +213,13 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
                     lib.QRES_PARTITIONS_ALL if hive_partitioning else
                     lib.QRES_PARTITIONS_NONE)
     calls = Calls(os.path.basename(display_name(os.fspath(path))), progress)
+    deletion = ffi.new("struct qres_deletion *")
     plan = ffi.new("struct qres_merge_plan *", {
         "replaces": bool(replace), "partitioning": partitioning,
         "level": calls.text(level, "level"), "sorts": bool(sort),
-        "removes_duplicates": bool(unique),
+        "removes_duplicates": bool(unique), "key": calls.text(key_text(key)),
+        "updates": bool(update) or key is not None, "deletion": deletion,
+        "is_dry_run": bool(dry_run),
         **plan_range(calls, delete_range, replace_range)})
     options = calls.options(threads=threads, time=time, time_format=time_format,
                             header=header, skip=skip, encoding=encoding, prior=prior,
@@ -192,10 +227,8 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
     merged = ffi.new("struct qres_merged *")
     with contextlib.ExitStack() as stack:
         mirror = Mirror(stack, calls, storage_options)
-        with mirror.upload(target, replace or output is None) as local:
+        with mirror.upload(target, replace or output is None, dry_run) as local:
             plan.output = calls.text(None if output is None else local)
             paths = [calls.text(mirror.download(one)) for one in (path, *inputs)]
             calls.run(lib.qres_merge, [*paths, ffi.NULL], plan, options, merged)
-    counts = {one.name: getattr(merged, one.name) for one in fields(Merged)}
-    counts["keeps_text"] = bool(merged.keeps_text)
-    return Merged(**counts)
+    return describe_merge(merged, deletion)

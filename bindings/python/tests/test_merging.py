@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import sys
 import warnings
+from decimal import Decimal
 from pathlib import Path
 
 import numpy as np
@@ -82,7 +83,8 @@ def test_replacing_keeps_the_index_and_zone(directory):
     qres.write("b.qres", -days[1].iloc[[0, 5, 23]])
     with rejected(directory, "has no zone"):
         qres.merge("a.qres", delete_range=("2025-06-02", None))
-    assert qres.merge("a.qres", "b.qres", replace_range=True).deleted_rows == 24
+    with noticed("24 rows by only 3"):
+        assert qres.merge("a.qres", "b.qres", replace_range=True).deleted_rows == 24
     same(read("a.qres"), pd.concat([days[0], read("b.qres"), days[2]]))
     qres.merge("a.qres", delete_range=(days[1].index[0], None))
     same(read("a.qres"), days[0])
@@ -113,6 +115,36 @@ def test_no_value_is_lost(directory):
         qres.write("b.qres", frame)
         with rejected(directory, words):
             qres.merge("a.qres", "b.qres")
+
+
+def test_long_decimals_are_not_rounded_silently(directory):
+    os.chdir(directory)
+    exact = ["0.12345678", "1234567890.12345678", "1000000000.00000001"]
+    qres.write("a.qres", pd.DataFrame({"d": [Decimal(exact[0])], "f": 0.5}))
+    for cell in exact[1:]:
+        Path("b.csv").write_text(f"d,f\n{cell},{0.1 + 0.2}\n,{0.1:.18e}\n")
+        with noticed("not their text"):
+            qres.merge("a.qres", "b.csv")
+    assert read("a.qres").d.dropna().tolist() == list(map(Decimal, exact))
+    Path("b.csv").write_text("d,f\n1.5000000000000000000001,1.5\n")
+    with rejected(directory, "cannot hold"):
+        qres.merge("a.qres", "b.csv")
+    Path("b.csv").write_text(f"d,f\n1.5,{exact[2]}\n")
+    with noticed('row 1 and column "f"'):
+        warnings.filterwarnings("ignore", ".*not their text")
+        qres.merge("a.qres", "b.csv")
+
+
+def test_an_update_spills_to_disk(directory):
+    os.chdir(directory)
+    frame = stack(*(day(1, sensor=f"s{i}") for i in range(300)))
+    qres.write("a.qres", frame)
+    frame.loc[::3, "v"] = -1.0
+    qres.write("b.qres", stack(frame[::3][::-1]))
+    merged = qres.merge("a.qres", "b.qres", key="sensor", unique=True, memory_max=1)
+    same(read("a.qres"), frame)
+    assert (merged.deleted_rows, merged.time_column, merged.last_deleted) == (
+        2400, "time", "2025-06-01T21:00:00")
 
 
 def test_categories_are_united(directory):
@@ -248,6 +280,8 @@ def test_a_url_is_not_overwritten_by_accident(directory):
     qres.write(url, day(1))
     with rejected(directory, "already exists"):
         qres.merge(FROZEN, output=url)
+    assert qres.merge(url, delete_range=(None, "2026-01-01"), dry_run=True).deleted_rows
+    same(read(url), day(1))
     with rejected(directory, "another writer"):
         qres.merge(url, progress=lambda *_: qres.write(url, day(2)[:5]))
     same(read(url), day(2)[:5])

@@ -3,7 +3,7 @@
  *
  * Module: file/dataset.
  */
-#include "file_dataset.h"
+#include "file_dataset_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +20,7 @@ struct time_search {
     int64_t to_ns;
     struct time_span found;
     struct qres_counts counts;
+    struct fault fault;
 };
 
 /* Returns false if the table has no timestamps, and after an error. */
@@ -34,17 +35,17 @@ static bool search_times(const struct qres_file *file, uint64_t first_row,
                                              .first_row = first_row,
                                              .end_row = end_row};
     struct input in = file->qres;
-    struct fault ignored = {0};
+    struct fault *fault = &search->fault;
     struct printer printer;
     struct print_job job;
-    int result = files_select(file, &selection, &job, &ignored);
+    int result = files_select(file, &selection, &job, fault);
 
     if (result != QRES_OK) {
         free(job.chosen);
         return false;
     }
     job.in = &in;
-    result = printer_open(&printer, &job, &search->counts, &ignored);
+    result = printer_open(&printer, &job, &search->counts, fault);
     for (unsigned i = 0; i < printer.filter_count; i++) {
         printer.filters[i].from =
             (struct qres_moment){search->from_ns, 0, true};
@@ -56,7 +57,22 @@ static bool search_times(const struct qres_file *file, uint64_t first_row,
     }
     printer_close(&printer);
     free(job.chosen);
-    return result == QRES_OK;
+    return fault_code(fault, result) == QRES_OK;
+}
+
+int dataset_extend_span(const struct qres_file *file, struct time_span *span,
+                        struct fault *fault) {
+    struct time_search all = {.from_ns = -QRES_MOMENT_FAR + 1,
+                              .to_ns = QRES_MOMENT_FAR - 1,
+                              .found = *span};
+
+    RETURN_IF_ERROR(files_know(file, fault));
+    /* QRES_E_ARG: the table has no timestamps. */
+    if (!search_times(file, 0, 0, &all) && all.fault.result != QRES_E_ARG) {
+        *fault = all.fault;
+    }
+    *span = all.found;
+    return fault->result;
 }
 
 static void check_overlap(const struct qres_file *file, uint64_t first_row,

@@ -109,6 +109,12 @@ size_t dataset_stream_size(const char *remote_file);
 /* Whether a local directory is within a stream's, and may contain tables. */
 bool dataset_is_in_stream(const char *path);
 
+/* ==== Dataset times (dataset_times.c) ===================================== */
+
+/* Extends a span by the times of all rows, which `known` counts. */
+int dataset_extend_span(const struct qres_file *file, struct time_span *span,
+                        struct fault *fault);
+
 /* ==== Merge state ========================================================= */
 
 /*
@@ -116,6 +122,8 @@ bool dataset_is_in_stream(const char *path);
  * the rows of all inputs in common columns, and write the result. Between the
  * two, merge_rows.c selects and orders the rows as opaque bytes.
  */
+
+#define MERGE_PROBE_COUNT 16
 
 struct merge_input {
     const char *path;
@@ -127,10 +135,28 @@ struct merge_input {
     const char *
         *keys; /* [merge->keys.count] values as text, or NULL for none */
     uint64_t row_count;
-    bool has_span; /* it replaces the rows from first_key to last_key */
+    struct time_key time; /* its own, if the result has the same columns */
+    bool has_span;        /* it replaces the rows from first_key to last_key */
     int64_t first_key;
     int64_t last_key;
     int64_t surplus[2]; /* old minus new rows with each of these keys */
+    /* The same for its first distinct keys: */
+    int64_t probe_keys[MERGE_PROBE_COUNT];
+    int64_t probe_surplus[MERGE_PROBE_COUNT];
+    uint32_t probe_count;
+    uint32_t first_checksum; /* of an old row with first_key */
+    bool has_varied_rows;    /* those rows differ */
+};
+
+/* The timestamps of the first input that has any, and how the others compare. */
+struct merge_times {
+    struct time_key key; /* in columns of the result */
+    bool is_given;
+    bool is_converted; /* to a typed column, so formats do not matter */
+    bool has_other_formats;
+    bool has_ambiguous_input;
+    uint8_t date_order;
+    struct time_span kept; /* of the result, if merge_needs_times */
 };
 
 struct merge_job {
@@ -154,12 +180,15 @@ struct merge_job {
     struct row_queue rows; /* see merge_select_rows */
     bool is_reordered;
     bool ignores_clock; /* a column of times of day is not in the timestamp */
-    /* See merge_note_columns: */
+    /* See merge_note_input: */
+    struct merge_times times;
+    bool is_key[QRES_COLUMNS_MAX]; /* of an update, besides the timestamp */
     uint32_t first_places[QRES_COLUMNS_MAX];
     const char *partial_path; /* the first input that lacks columns; or NULL */
     const char *lacked_name;
     uint32_t lacked_count;
     struct qres_merged result;
+    struct qres_deletion deletion;
 };
 
 /* ---- merge_inputs.c ----------------------------------------------------- */
@@ -187,9 +216,18 @@ static inline bool merge_has_result(const struct merge_job *merge) {
            merge->request.retyped_count != 0 || merge->request.note != NULL;
 }
 
-static inline bool merge_needs_times(const struct merge_job *merge) {
-    return merge->request.plan.sorts != 0 ||
+static inline bool merge_corrects_rows(const struct merge_job *merge) {
+    return merge->request.plan.updates != 0 ||
+           merge->request.plan.range_action == QRES_RANGE_REPLACE;
+}
+
+static inline bool merge_removes_rows(const struct merge_job *merge) {
+    return merge->request.plan.updates != 0 ||
            merge->request.plan.range_action != QRES_RANGE_NONE;
+}
+
+static inline bool merge_needs_times(const struct merge_job *merge) {
+    return merge->request.plan.sorts != 0 || merge_removes_rows(merge);
 }
 
 static inline bool merge_edits_rows(const struct merge_job *merge) {
@@ -199,14 +237,27 @@ static inline bool merge_edits_rows(const struct merge_job *merge) {
 
 /* ---- merge_rows.c ------------------------------------------------------- */
 
+#define MERGE_PROGRESS_ROWS 65536
+/* Reads any Unix time as its plain number. */
+#define MERGE_COUNT_FORMAT "%9s"
+
 struct merge_row {
-    struct qres_cell bytes; /* equal for duplicates */
+    struct qres_cell bytes;     /* equal for duplicates */
+    size_t ignored_size;        /* final bytes that do not distinguish them */
+    struct qres_cell key_cells; /* equal if the columns of `is_key` are */
     size_t input;
     bool is_malformed;
+    bool is_replaced; /* by an update */
     bool has_time;
+    /* Without has_time: zeroed, or read by MERGE_COUNT_FORMAT. */
     struct qres_moment moment;
     int64_t key; /* orders instants; +-QRES_MOMENT_FAR if it cannot */
 };
+
+static inline bool merge_has_sort_key(const struct merge_row *row) {
+    return row->has_time && row->key != QRES_MOMENT_FAR &&
+           row->key != -QRES_MOMENT_FAR;
+}
 
 typedef int merge_visit(void *visitor, const struct merge_row *row);
 
@@ -218,17 +269,66 @@ struct merge_source {
     const struct time_columns *times; /* if merge_needs_times */
 };
 
-/* Refuses doubtful timestamps, which would delete or shuffle rows for good. */
-int merge_check_times(const struct time_columns *times, struct fault *fault);
 /*
- * Notes the columns that a replacement would make null. Call it for each input
- * in order, with the columns of its fields in the result.
+ * Checks the timestamps and the key of an input, and notes the columns that it
+ * would make null. Call it for each input in order, with the columns of its
+ * fields in the result.
  */
-void merge_note_columns(struct merge_job *merge, const struct qres_file *file,
-                        const uint32_t *places);
+int merge_note_input(struct merge_job *merge, size_t index,
+                     const struct qres_file *file, const uint32_t *places);
+/* Whether a row lies in the period that a further input covers. */
+bool merge_is_in_new_span(const struct merge_job *merge,
+                          const struct merge_row *row);
 /* Fills merge->rows with the rows of the result, and counts them. */
 int merge_select_rows(struct merge_job *merge,
                       const struct merge_source *source);
+
+/* ---- merge_times.c ------------------------------------------------------ */
+
+/* What the timestamps of all rows have shown. Zeroed: no rows. */
+struct merge_survey {
+    bool is_unix_time; /* set by the caller */
+    struct time_span span;
+    bool has_other_unit;
+    bool has_zone;
+    bool has_offset; /* other than 0 */
+    bool lacks_zone;
+};
+
+/* Refuses doubtful timestamps, which would delete or shuffle rows for good. */
+int merge_check_times(const struct time_columns *times, struct fault *fault);
+/* The part of merge_note_input that fills merge->times. */
+int merge_note_times(struct merge_job *merge, size_t index,
+                     const struct qres_file *file, const uint32_t *places);
+void merge_survey_row(struct merge_survey *survey, const struct merge_row *row);
+/* Refuses doubtful units and zones. An absent bound of `range` is zeroed. */
+int merge_check_survey(struct merge_job *merge,
+                       const struct merge_survey *survey,
+                       const struct qres_moment range[2]);
+/* Refuses a flushed result whose rows would be read with other times. */
+int merge_verify_times(struct merge_job *merge);
+
+/* ---- merge_update.c ----------------------------------------------------- */
+
+/* The rows of a source after the replacements by timestamp and key. */
+struct merge_update {
+    struct merge_job *merge;
+    const struct merge_source *source;
+    struct row_queue edits;   /* by row number */
+    struct row_queue applied; /* kept for the next walk */
+    struct qres_buffer row;
+    int64_t number; /* of the next row */
+    merge_visit *visit;
+    void *visitor;
+};
+
+/* Requires the spans of the inputs. Close the update in any case. */
+int merge_update_open(struct merge_update *update, struct merge_job *merge,
+                      const struct merge_source *source);
+/* Also visits the replaced rows of the first input, with `is_replaced`. */
+int merge_update_walk(struct merge_update *update, merge_visit *visit,
+                      void *visitor);
+void merge_update_close(struct merge_update *update);
 
 /* ---- merge_lines.c ------------------------------------------------------ */
 

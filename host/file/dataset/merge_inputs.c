@@ -342,7 +342,7 @@ static int check_listing(struct merge_job *merge, const char *path,
     merge->blamed = path;
     merge->has_listing = true;
     if (merge->request.adds_columns_only ||
-        (is_first && plan->range_action == QRES_RANGE_REPLACE)) {
+        (is_first && merge_corrects_rows(merge))) {
         return fault_set(
             &merge->fault, QRES_E_ARG,
             "is a directory or a pattern; name the one file to change");
@@ -378,7 +378,7 @@ static int list_merge_inputs(struct input_lister *lister,
                 : check_listing(merge, request->paths[i], i == 0));
     }
     find_target_home(lister);
-    if (request->plan.range_action == QRES_RANGE_REPLACE) {
+    if (merge_corrects_rows(merge)) {
         return add_corrections(lister, names);
     }
     return merge->has_listing ||

@@ -32,7 +32,8 @@ static const char *find_request_problem(const struct merge_request *request) {
             return "plan: the reserved field 'later' must be 0";
         }
     }
-    if ((plan->replaces | plan->sorts | plan->removes_duplicates) > 1 ||
+    if ((plan->replaces | plan->sorts | plan->removes_duplicates |
+         plan->updates | plan->is_dry_run) > 1 ||
         plan->range_action > QRES_RANGE_REPLACE) {
         return "plan: flags must be 0 or 1, and range_action a value of enum "
                "qres_range_action";
@@ -43,6 +44,14 @@ static const char *find_request_problem(const struct merge_request *request) {
     if (options->bytes != NULL || options->read != NULL) {
         return "options: bytes and read must be NULL when merging";
     }
+    if (plan->updates != 0 &&
+        (has_range || plan->range_action != QRES_RANGE_NONE)) {
+        return "an update by key cannot be combined with deleting or replacing "
+               "a time range; choose one";
+    }
+    if (plan->key != NULL && plan->updates == 0) {
+        return "plan: key requires updates";
+    }
     if (plan->range_action == QRES_RANGE_NONE && has_range) {
         return "--from and --to do not select rows here; specify whether to "
                "delete or to replace that time range";
@@ -50,7 +59,8 @@ static const char *find_request_problem(const struct merge_request *request) {
     if (plan->range_action == QRES_RANGE_DELETE && !has_range) {
         return "deleting requires a time range; specify --from, --to or both";
     }
-    if (plan->range_action == QRES_RANGE_REPLACE && request->path_count < 2) {
+    if ((plan->range_action == QRES_RANGE_REPLACE || plan->updates != 0) &&
+        request->path_count < 2) {
         return "replacing requires new rows; add the file that contains them";
     }
     return NULL;
@@ -258,6 +268,12 @@ static int open_merge_output(struct merge_job *merge) {
     const struct merge_request *request = &merge->request;
     bool replaces = request->plan.output == NULL || request->plan.replaces != 0;
 
+    /* Even locking would move the rows of a write-ahead log into the file. */
+    if (request->plan.is_dry_run != 0) {
+        return !replaces && platform_exists(merge->target)
+                   ? output_refuse(&merge->fault)
+                   : row_queue_scratch(&merge->out, &merge->fault);
+    }
     RETURN_IF_ERROR(lock_merge_target(merge));
     RETURN_IF_ERROR(output_open_marked(&merge->out, merge->target, replaces,
                                        &merge->fault));
@@ -340,7 +356,8 @@ static int write_merge_result(struct merge_job *merge) {
                         ? merge_typed_tables(merge)
                         : merge_text_tables(merge));
     merge->result.size = merge->out.size;
-    return output_reread(&merge->out, &flushed, &merge->fault);
+    RETURN_IF_ERROR(output_reread(&merge->out, &flushed, &merge->fault));
+    return merge_verify_times(merge);
 }
 
 static int report_merge_fault(const struct merge_job *merge,
@@ -353,12 +370,13 @@ static int report_merge_fault(const struct merge_job *merge,
 }
 
 int merge_notice(struct merge_job *merge, const char *format, ...) {
-    char text[400];
+    char text[400] = "dry run: ";
+    size_t used = merge->request.plan.is_dry_run != 0 ? strlen(text) : 0;
     va_list arguments;
 
     va_start(arguments, format);
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
-    (void)vsnprintf(text, sizeof text, format, arguments);
+    (void)vsnprintf(text + used, sizeof text - used, format, arguments);
     va_end(arguments);
     return string_array_add(&merge->notices, text);
 }
@@ -428,19 +446,25 @@ static void note_repeated_rows(struct merge_job *merge) {
 int merge_commit(struct merge_job *merge, struct qres_error *error) {
     const struct qres_file reporter = {.options = merge->request.options,
                                        .name = strdup(merge->target)};
+    const struct qres_merge_plan *plan = &merge->request.plan;
     struct files_locale locale;
     int result = reporter.name != NULL ? QRES_OK : fault_memory(&merge->fault);
 
     merge->blamed = merge->target;
     files_enter(&locale);
     if (result == QRES_OK && merge_has_result(merge)) {
-        result = commit_merge_output(merge);
-        if (result == QRES_OK && reporter.options.notice != NULL) {
+        result = plan->is_dry_run == 0 ? commit_merge_output(merge) : QRES_OK;
+        if (result == QRES_OK && plan->is_dry_run == 0 &&
+            reporter.options.notice != NULL) {
             note_repeated_rows(merge);
         }
         for (size_t i = 0; result == QRES_OK && i < merge->notices.count; i++) {
             files_notice(&reporter, merge->notices.items[i]);
         }
+    }
+    if (result == QRES_OK && plan->deletion != NULL) {
+        *plan->deletion = merge_removes_rows(merge) ? merge->deletion
+                                                    : (struct qres_deletion){0};
     }
     files_leave(&locale);
     free(reporter.name);

@@ -9,21 +9,26 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "column_list.h"
 #include "file_dataset_private.h"
 #include "qres/hash.h"
 
-#define MERGE_PROGRESS_ROWS 65536
 /* March 1973: beyond 20250601 as seconds, and today's seconds as ms. */
 #define MERGE_EARLY_NS INT64_C(100000000000000000)
-/* A replacement without a range may always delete so many rows. */
+/* Without a range, fewer than half as many new rows may replace so many. */
 #define MERGE_FEW_ROWS 100
+/* In place, each of them may replace so many. */
+#define MERGE_REPLACED_PER_ROW_MAX 10
 
 struct row_selector {
     struct merge_job *merge;
     const struct qres_merge_plan *plan;
     bool has_range;
-    struct qres_moment start;
-    struct qres_moment stop;
+    bool has_spans; /* the further inputs have been surveyed for them */
+    struct qres_moment range[2];
+    struct merge_survey survey;
+    struct merge_update update;
+    struct time_span deleted;
     struct row_queue candidates;
     struct row_queue duplicates; /* by their `number` */
     int64_t number;              /* rows so far that were not deleted */
@@ -36,28 +41,6 @@ struct row_selector {
 
 /* ---- time ranges -------------------------------------------------------- */
 
-int merge_check_times(const struct time_columns *times, struct fault *fault) {
-    if (times->key.count == 0) {
-        return fault_set(fault, QRES_E_ARG,
-                         "sorting and time ranges require a timestamp column, "
-                         "but none was found; specify --time and "
-                         "--time-format");
-    }
-    if (times->other.count != 0) {
-        return fault_set(fault, QRES_E_ARG,
-                         "the timestamps match both '%s' and '%s'; specify "
-                         "--time-format",
-                         times->key.format, times->other.format);
-    }
-    if (qres_moment_parts(times->key.format) == QRES_MOMENT_CLOCK &&
-        !times->is_given) {
-        return fault_set(fault, QRES_E_ARG,
-                         "the timestamps have no date, so different days would "
-                         "be mixed; to accept that, specify --time");
-    }
-    return QRES_OK;
-}
-
 static int parse_merge_range(struct row_selector *selector,
                              const char *format) {
     const struct qres_merge_plan *plan = selector->plan;
@@ -65,12 +48,12 @@ static int parse_merge_range(struct row_selector *selector,
 
     selector->has_range = plan->start != NULL || plan->stop != NULL;
     RETURN_IF_ERROR(selection_parse_bound("--from", plan->start, format,
-                                          &selector->start, fault));
+                                          &selector->range[0], fault));
     RETURN_IF_ERROR(selection_parse_bound("--to", plan->stop, format,
-                                          &selector->stop, fault));
+                                          &selector->range[1], fault));
     if (plan->start != NULL && plan->stop != NULL &&
-        selector->start.has_zone == selector->stop.has_zone &&
-        selection_compare_time(&selector->start, &selector->stop) >= 0) {
+        selector->range[0].has_zone == selector->range[1].has_zone &&
+        selection_compare_time(&selector->range[0], &selector->range[1]) >= 0) {
         return fault_set(fault, QRES_E_ARG,
                          "the time range is empty; --to is exclusive and must "
                          "be later than --from");
@@ -78,16 +61,22 @@ static int parse_merge_range(struct row_selector *selector,
     return QRES_OK;
 }
 
-static bool has_sort_key(const struct merge_row *row) {
-    return row->has_time && row->key != QRES_MOMENT_FAR &&
-           row->key != -QRES_MOMENT_FAR;
+/* Returns probe_count if the key is not among them. */
+static uint32_t find_probe(const struct merge_input *input, int64_t key) {
+    uint32_t at = 0;
+
+    while (at < input->probe_count && input->probe_keys[at] != key) {
+        at++;
+    }
+    return at;
 }
 
 static int extend_input_span(void *visitor, const struct merge_row *row) {
-    const struct row_selector *selector = visitor;
+    struct row_selector *selector = visitor;
     struct merge_input *input = &selector->merge->inputs[row->input];
 
-    if (!has_sort_key(row)) {
+    merge_survey_row(&selector->survey, row);
+    if (!merge_has_sort_key(row)) {
         return QRES_OK;
     }
     if (!input->has_span || row->key < input->first_key) {
@@ -96,20 +85,16 @@ static int extend_input_span(void *visitor, const struct merge_row *row) {
     if (!input->has_span || row->key > input->last_key) {
         input->last_key = row->key;
     }
+    if (input->probe_count < MERGE_PROBE_COUNT &&
+        find_probe(input, row->key) == input->probe_count) {
+        input->probe_keys[input->probe_count++] = row->key;
+    }
     input->has_span = true;
     return QRES_OK;
 }
 
-static bool is_in_merge_range(const struct row_selector *selector,
-                              const struct merge_row *row) {
-    const struct merge_job *merge = selector->merge;
-
-    if (selector->has_range) {
-        return (selector->plan->start == NULL ||
-                selection_compare_time(&row->moment, &selector->start) >= 0) &&
-               (selector->plan->stop == NULL ||
-                selection_compare_time(&row->moment, &selector->stop) < 0);
-    }
+bool merge_is_in_new_span(const struct merge_job *merge,
+                          const struct merge_row *row) {
     for (size_t i = 1; i < merge->input_count; i++) {
         const struct merge_input *input = &merge->inputs[i];
 
@@ -121,11 +106,25 @@ static bool is_in_merge_range(const struct row_selector *selector,
     return false;
 }
 
+static bool is_in_merge_range(const struct row_selector *selector,
+                              const struct merge_row *row) {
+    if (!selector->has_range) {
+        return merge_is_in_new_span(selector->merge, row);
+    }
+    return (selector->plan->start == NULL ||
+            selection_compare_time(&row->moment, &selector->range[0]) >= 0) &&
+           (selector->plan->stop == NULL ||
+            selection_compare_time(&row->moment, &selector->range[1]) < 0);
+}
+
 static bool is_row_deleted(const struct row_selector *selector,
                            const struct merge_row *row) {
     uint64_t action = selector->plan->range_action;
 
-    return has_sort_key(row) &&
+    if (row->is_replaced) {
+        return true;
+    }
+    return merge_has_sort_key(row) &&
            (action == QRES_RANGE_DELETE ||
             (action == QRES_RANGE_REPLACE && row->input == 0)) &&
            is_in_merge_range(selector, row);
@@ -136,11 +135,12 @@ static bool is_row_deleted(const struct row_selector *selector,
 /* The queue numbers the rows as they arrive, so malformed ones go in too. */
 static int queue_candidate(void *visitor, const struct merge_row *row) {
     struct row_selector *selector = visitor;
-    const struct queued_row queued = {
-        .time_ns = row->has_time ? row->key : 0,
-        .rank = qres_crc32c(0, row->bytes.text, row->bytes.size),
-        .origin = row->is_malformed,
-        .size = (uint32_t)row->bytes.size};
+    size_t size = row->bytes.size - row->ignored_size;
+    const struct queued_row queued = {.time_ns = row->has_time ? row->key : 0,
+                                      .rank =
+                                          qres_crc32c(0, row->bytes.text, size),
+                                      .origin = row->is_malformed,
+                                      .size = (uint32_t)size};
 
     return is_row_deleted(selector, row)
                ? QRES_OK
@@ -204,10 +204,25 @@ static void count_span_ends(struct merge_job *merge,
 
     for (size_t i = 1; i < merge->input_count; i++) {
         struct merge_input *input = &merge->inputs[i];
+        uint32_t probe;
 
-        if (input->has_span) {
-            input->surplus[0] += row->key == input->first_key ? step : 0;
-            input->surplus[1] += row->key == input->last_key ? step : 0;
+        if (!input->has_span || row->key < input->first_key ||
+            row->key > input->last_key) {
+            continue;
+        }
+        if (row->input == 0 && row->key == input->first_key) {
+            uint32_t checksum = qres_crc32c(
+                0, row->bytes.text, row->bytes.size - row->ignored_size);
+
+            input->has_varied_rows |=
+                input->surplus[0] != 0 && checksum != input->first_checksum;
+            input->first_checksum = checksum;
+        }
+        input->surplus[0] += row->key == input->first_key ? step : 0;
+        input->surplus[1] += row->key == input->last_key ? step : 0;
+        probe = find_probe(input, row->key);
+        if (probe < input->probe_count) {
+            input->probe_surplus[probe] += step;
         }
     }
 }
@@ -222,28 +237,35 @@ static int queue_result_row(void *visitor, const struct merge_row *row) {
         row_queue_peek(&selector->duplicates, &unused);
     int64_t number = selector->number;
 
-    if (replaces && !selector->has_range && has_sort_key(row)) {
+    if (row->input == 0 || !selector->has_spans) {
+        merge_survey_row(&selector->survey, row);
+    }
+    if (replaces && !selector->has_range && merge_has_sort_key(row)) {
         count_span_ends(merge, row);
     }
     if (is_row_deleted(selector, row)) {
         merge->result.deleted_rows++;
+        time_span_include(&selector->deleted, &row->moment);
         selector->deletes_recent |= row->moment.clock_ns >= MERGE_EARLY_NS;
         return QRES_OK;
     }
     selector->number++;
-    selector->new_rows += row->input != 0 && has_sort_key(row);
+    selector->new_rows += row->input != 0 && merge_has_sort_key(row);
     if (duplicate != NULL && duplicate->time_ns == number) {
         merge->result.duplicate_rows++;
         return row_queue_pop(&selector->duplicates, &merge->fault);
     }
-    selector->timeless_rows += !has_sort_key(row);
+    selector->timeless_rows += !merge_has_sort_key(row);
     selector->outside_rows += replaces && selector->has_range &&
                               row->input != 0 && row->has_time &&
                               !is_in_merge_range(selector, row);
     if (replaces || selector->plan->sorts != 0) {
-        queued.time_ns = has_sort_key(row) ? row->key : INT64_MAX;
+        queued.time_ns = merge_has_sort_key(row) ? row->key : INT64_MAX;
         merge->is_reordered |= queued.time_ns < selector->last.time_ns;
         selector->last = queued;
+    }
+    if (row->has_time) {
+        time_span_include(&merge->times.kept, &row->moment);
     }
     merge->result.row_count++;
     return row_queue_add(&merge->rows, queued, row->bytes.text, &merge->fault);
@@ -256,8 +278,8 @@ static int check_numeric_start(const struct row_selector *selector,
 
     if (start == NULL || start[strspn(start, "0123456789.")] != '\0' ||
         (qres_moment_parts(format) & QRES_MOMENT_EPOCH) == 0 ||
-        !selector->deletes_recent || selector->start.clock_ns == 0 ||
-        selector->start.clock_ns >= MERGE_EARLY_NS) {
+        !selector->deletes_recent || selector->range[0].clock_ns == 0 ||
+        selector->range[0].clock_ns >= MERGE_EARLY_NS) {
         return QRES_OK;
     }
     return fault_set(&selector->merge->fault, QRES_E_ARG,
@@ -266,65 +288,125 @@ static int check_numeric_start(const struct row_selector *selector,
                      start, format);
 }
 
-/* One row from a clock that was reset makes an input span decades. */
+/* Irregular events have a surplus at some timestamps, but not at nearly all. */
+static bool omits_sensors(const struct merge_input *input) {
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < input->probe_count; i++) {
+        count += input->probe_surplus[i] > 0;
+    }
+    return input->has_varied_rows && 4 * count > 3 * input->probe_count;
+}
+
+/* A timestamp may be only a date, or be shared by the rows of many sensors. */
+static int check_span_ends(const struct row_selector *selector,
+                           const struct merge_input *input) {
+    struct merge_job *merge = selector->merge;
+
+    if (input->surplus[0] <= 0 && input->surplus[1] <= 0) {
+        return QRES_OK;
+    }
+    if (merge->ignores_clock) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "would replace whole days by parts of them, "
+                         "because the time of day is a separate column; "
+                         "name both columns with --time, or supply all "
+                         "rows of these days");
+    }
+    if (merge->is_in_place && omits_sensors(input) &&
+        merge->result.deleted_rows > selector->new_rows) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "would also delete other rows with the timestamps of "
+                         "%.40s, such as those of other sensors; use --update "
+                         "with --key, or specify the time range",
+                         input->path);
+    }
+    return merge_notice(merge,
+                        "had more rows at the first or last timestamp of "
+                        "%.200s than that file, and all of them were replaced",
+                        input->path);
+}
+
+/* Scattered corrections, or a clock that was reset, span many other rows. */
 static int check_replacement(const struct row_selector *selector) {
     struct merge_job *merge = selector->merge;
     uint64_t deleted = merge->result.deleted_rows;
+    uint64_t added = selector->new_rows;
+    size_t notice_count = merge->notices.count;
 
     if (selector->plan->range_action != QRES_RANGE_REPLACE) {
         return QRES_OK;
     }
-    if (selector->new_rows == 0) {
+    if (added == 0) {
         return fault_set(&merge->fault, QRES_E_DATA,
                          "no new row has a valid timestamp; check the new "
                          "files, or delete the range instead of replacing it");
     }
-    if (selector->has_range || deleted <= MERGE_FEW_ROWS ||
-        deleted <= 2 * selector->new_rows) {
+    for (size_t i = 1; i < merge->input_count; i++) {
+        RETURN_IF_ERROR(check_span_ends(selector, &merge->inputs[i]));
+    }
+    if (selector->has_range || deleted <= 2 * added) {
         return QRES_OK;
     }
-    return fault_set(&merge->fault, QRES_E_ARG,
-                     "would replace %" PRIu64 " rows by only %" PRIu64
-                     "; check the new rows for a stray timestamp, or specify "
-                     "the time range",
-                     deleted, selector->new_rows);
+    if (deleted > MERGE_FEW_ROWS ||
+        (merge->is_in_place && deleted > MERGE_REPLACED_PER_ROW_MAX * added)) {
+        return fault_set(
+            &merge->fault, QRES_E_ARG,
+            "would replace %" PRIu64 " rows by only %" PRIu64
+            "; use --update to correct single rows, check the new rows for a "
+            "stray timestamp, or specify the time range",
+            deleted, added);
+    }
+    return merge->notices.count != notice_count
+               ? QRES_OK
+               : merge_notice(merge,
+                              "replaced %" PRIu64 " rows by only %" PRIu64
+                              "; --update corrects single rows and keeps those "
+                              "between them",
+                              deleted, added);
 }
 
-/* A timestamp may be only a date, or be shared by the rows of many sensors. */
-static int check_span_ends(struct merge_job *merge) {
-    for (size_t i = 1; i < merge->input_count; i++) {
-        const struct merge_input *input = &merge->inputs[i];
+static const char *name_key_field(const void *file, uint32_t field) {
+    return ((const struct qres_file *)file)->fields[field].name;
+}
 
-        if (input->surplus[0] <= 0 && input->surplus[1] <= 0) {
-            continue;
+static int choose_key_columns(struct merge_job *merge) {
+    const struct column_list list = {merge->request.plan.key,
+                                     (uint32_t)merge->first->info.field_count,
+                                     name_key_field, merge->first};
+    uint32_t fields[QRES_COLUMNS_MAX];
+    uint32_t count = 0;
+
+    RETURN_IF_ERROR(
+        column_list_parse(list, "--key", fields, &count, &merge->fault));
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t column = merge->first_places[fields[i]];
+
+        if (column >= QRES_COLUMNS_MAX) {
+            return fault_set(
+                &merge->fault, QRES_E_ARG,
+                "--key: column \"%.80s\" is not in the result; choose another",
+                name_key_field(merge->first, fields[i]));
         }
-        return merge->ignores_clock
-                   ? fault_set(&merge->fault, QRES_E_ARG,
-                               "would replace whole days by parts of them, "
-                               "because the time of day is a separate column; "
-                               "name both columns with --time, or supply all "
-                               "rows of these days")
-                   : merge_notice(
-                         merge,
-                         "had more rows at the first or last timestamp of "
-                         "%.200s than that file, and all of them were replaced",
-                         input->path);
+        merge->is_key[column] = !time_key_has(&merge->times.key, column);
     }
     return QRES_OK;
 }
 
-void merge_note_columns(struct merge_job *merge, const struct qres_file *file,
-                        const uint32_t *places) {
+int merge_note_input(struct merge_job *merge, size_t index,
+                     const struct qres_file *file, const uint32_t *places) {
     const struct qres_file *first = merge->first;
+    bool is_noted = merge->partial_path != NULL;
     bool is_given[QRES_COLUMNS_MAX] = {false};
 
-    if (file == first) {
+    RETURN_IF_ERROR(merge_note_times(merge, index, file, places));
+    if (index == 0) {
         memcpy(merge->first_places, places,
                (size_t)file->info.field_count * sizeof *places);
+        return choose_key_columns(merge);
     }
-    if (merge->request.plan.range_action != QRES_RANGE_REPLACE ||
-        merge->partial_path != NULL || file->info.row_count == 0) {
-        return;
+    if (!merge_corrects_rows(merge) || file->info.row_count == 0) {
+        return QRES_OK;
     }
     for (uint32_t i = 0; i < file->info.field_count; i++) {
         if (places[i] < QRES_COLUMNS_MAX) {
@@ -334,12 +416,20 @@ void merge_note_columns(struct merge_job *merge, const struct qres_file *file,
     for (uint32_t i = 0; i < first->info.field_count; i++) {
         uint32_t column = merge->first_places[i];
 
-        if (column < QRES_COLUMNS_MAX && !is_given[column] &&
-            merge->lacked_count++ == 0) {
+        if (column >= QRES_COLUMNS_MAX || is_given[column]) {
+            continue;
+        }
+        if (merge->is_key[column]) {
+            return fault_set(&merge->fault, QRES_E_DATA,
+                             "lacks the key column \"%.80s\"; add it",
+                             first->fields[i].name);
+        }
+        if (!is_noted && merge->lacked_count++ == 0) {
             merge->partial_path = merge->blamed;
             merge->lacked_name = first->fields[i].name;
         }
     }
+    return QRES_OK;
 }
 
 static int report_selection(const struct row_selector *selector) {
@@ -347,6 +437,12 @@ static int report_selection(const struct row_selector *selector) {
     uint64_t timeless = selector->timeless_rows;
     uint64_t outside = selector->outside_rows;
 
+    if (selector->deleted.known != 0 && selector->deleted.far == 0) {
+        (void)qres_moment_write_iso(&selector->deleted.first,
+                                    merge->deletion.first);
+        (void)qres_moment_write_iso(&selector->deleted.last,
+                                    merge->deletion.last);
+    }
     if (merge->partial_path != NULL && merge->result.deleted_rows != 0) {
         bool is_one = merge->lacked_count == 1;
 
@@ -371,9 +467,18 @@ static int report_selection(const struct row_selector *selector) {
                                        outside, outside == 1 ? "" : "s");
 }
 
+static int walk_merged_rows(struct row_selector *selector,
+                            const struct merge_source *source,
+                            merge_visit *visit) {
+    return selector->plan->updates != 0
+               ? merge_update_walk(&selector->update, visit, selector)
+               : source->walk(source->context, 0, visit, selector);
+}
+
 static int run_selection(struct row_selector *selector,
                          const struct merge_source *source) {
     struct merge_job *merge = selector->merge;
+    const struct time_key *key = &source->times->key;
     uint64_t row_count = 0;
 
     for (size_t i = 0; i < merge->input_count; i++) {
@@ -381,25 +486,35 @@ static int run_selection(struct row_selector *selector,
     }
     if (merge_needs_times(merge) && row_count != 0) {
         RETURN_IF_ERROR(merge_check_times(source->times, &merge->fault));
-        RETURN_IF_ERROR(parse_merge_range(selector, source->times->key.format));
+        RETURN_IF_ERROR(parse_merge_range(selector, key->format));
+        selector->survey.is_unix_time =
+            qres_moment_parts(key->format) == QRES_MOMENT_EPOCH;
+        if (!time_key_same_columns(key, &merge->times.key)) {
+            return fault_set(&merge->fault, QRES_E_ARG,
+                             "the merged rows suggest another timestamp column "
+                             "than the inputs; specify --time");
+        }
     }
-    if (selector->plan->range_action == QRES_RANGE_REPLACE &&
-        !selector->has_range) {
+    selector->has_spans = merge_corrects_rows(merge) && !selector->has_range;
+    if (selector->has_spans) {
         RETURN_IF_ERROR(
             source->walk(source->context, 1, extend_input_span, selector));
     }
+    if (selector->plan->updates != 0) {
+        RETURN_IF_ERROR(merge_update_open(&selector->update, merge, source));
+    }
     if (selector->plan->removes_duplicates != 0) {
-        RETURN_IF_ERROR(
-            source->walk(source->context, 0, queue_candidate, selector));
+        RETURN_IF_ERROR(walk_merged_rows(selector, source, queue_candidate));
         RETURN_IF_ERROR(list_duplicates(selector));
     }
-    RETURN_IF_ERROR(
-        source->walk(source->context, 0, queue_result_row, selector));
-    if (merge->result.deleted_rows != 0) {
+    RETURN_IF_ERROR(walk_merged_rows(selector, source, queue_result_row));
+    if (merge_needs_times(merge)) {
         RETURN_IF_ERROR(
-            check_numeric_start(selector, source->times->key.format));
+            merge_check_survey(merge, &selector->survey, selector->range));
+    }
+    if (merge->result.deleted_rows != 0) {
+        RETURN_IF_ERROR(check_numeric_start(selector, key->format));
         RETURN_IF_ERROR(check_replacement(selector));
-        RETURN_IF_ERROR(check_span_ends(merge));
     }
     return report_selection(selector);
 }
@@ -416,5 +531,6 @@ int merge_select_rows(struct merge_job *merge,
 
     row_queue_free(&selector.candidates);
     row_queue_free(&selector.duplicates);
+    merge_update_close(&selector.update);
     return result;
 }

@@ -26,10 +26,14 @@ struct text_merge {
     double *bounds;
     char *types;
     struct qres_buffer fields_note;
-    uint8_t date_order;
     /* A walk over the rows: */
     struct time_columns times;
     struct time_rows row_times;
+    struct time_rows counts;      /* by MERGE_COUNT_FORMAT */
+    bool has_counts;              /* for this row group */
+    struct qres_buffer key_cells; /* of the row group */
+    struct span_array key_spans;  /* in `key_cells`, by row */
+    struct qres_buffer unquoted;
     merge_visit *visit;
     void *visitor;
     size_t first_input;
@@ -186,35 +190,13 @@ static int keep_first_notes(struct text_merge *text, const uint32_t *places) {
     return result;
 }
 
-/* One column cannot hold both 02/01 and 01/02 for the same day. */
-static int check_date_order(struct text_merge *text,
-                            const struct time_columns *times) {
-    uint8_t order = times->key.count != 0 && times->other.count == 0
-                        ? qres_date_order(times->key.format)
-                        : (uint8_t)QRES_ORDER_NONE;
-
-    if (order == QRES_ORDER_NONE || order == text->date_order) {
-        return QRES_OK;
-    }
-    if (text->date_order != QRES_ORDER_NONE) {
-        return fault_set(&text->merge->fault, QRES_E_DATA,
-                         "its dates have the order %s, but earlier input has "
-                         "%s; convert them, or specify --time-format if they "
-                         "were misread",
-                         qres_date_order_name(order),
-                         qres_date_order_name(text->date_order));
-    }
-    text->date_order = order;
-    return QRES_OK;
-}
-
-static int keep_file_settings(struct text_merge *text,
+static int keep_file_settings(struct text_merge *text, size_t index,
                               const struct qres_file *file) {
     const struct printer *printer = &file->printer;
     uint32_t places[QRES_COLUMNS_MAX] = {0};
 
     locate_in_stage(text, file, places);
-    merge_note_columns(text->merge, file, places);
+    RETURN_IF_ERROR(merge_note_input(text->merge, index, file, places));
     for (uint32_t i = 0; printer->types != NULL && i < file->info.field_count;
          i++) {
         if (places[i] != COLUMN_NONE &&
@@ -233,7 +215,6 @@ static int keep_file_settings(struct text_merge *text,
             "input; to keep their types, list that file first",
             file->name));
     }
-    RETURN_IF_ERROR(check_date_order(text, &printer->times));
     return merge_raise_bounds(text->merge, file, places, text->bounds);
 }
 
@@ -263,7 +244,7 @@ static int keep_input_settings(struct text_merge *text) {
         if (i == 0 || !merge->request.adds_columns_only) {
             result = merge_open_input(merge, i, &file);
             result =
-                result == QRES_OK ? keep_file_settings(text, file) : result;
+                result == QRES_OK ? keep_file_settings(text, i, file) : result;
         }
         qres_file_close(file);
     }
@@ -273,6 +254,77 @@ static int keep_input_settings(struct text_merge *text) {
     return time_key_parse(&text->kept.time, &merge->first->time,
                           &text->groups.reader.schema,
                           text->groups.column_count, &merge->fault);
+}
+
+/* ---- keys of an update -------------------------------------------------- */
+
+/* One spelling for equal numbers or timestamps, such as 7 and 7.0. */
+static struct qres_cell spell_key_cell(const struct printer *first,
+                                       uint32_t field, struct qres_cell cell,
+                                       char out[QRES_SHAPE_CELL_MAX]) {
+    const struct qres_meaning *meaning =
+        file_meanings_of(&first->meanings, field);
+    const char *format = first->time_formats[field];
+    struct qres_moment moment;
+
+    if (meaning == NULL || meaning->kind == QRES_MEANING_TEXT) {
+        return cell;
+    }
+    if (format[0] != '\0' && qres_moment_read_cell(format, cell, &moment) &&
+        !qres_moment_is_far(&moment)) {
+        moment.clock_ns = qres_moment_utc(&moment);
+        moment.offset_s = 0;
+        qres_moment_write(&moment, out);
+        return qres_cell_of(out);
+    }
+    if (!qres_meaning_number(meaning, cell, out)) {
+        return qres_meaning_is_null_marker(cell) ? qres_cell_of("") : cell;
+    }
+    cell = qres_cell_of(out);
+    return strchr(out, '.') != NULL && strpbrk(out, "eE") == NULL
+               ? qres_cell_trim(qres_cell_trim(cell, "", "0"), "", ".")
+               : cell;
+}
+
+static int put_key_cell(void *context, uint32_t row, uint32_t column,
+                        struct qres_cell cell) {
+    struct text_merge *text = context;
+    const struct merge_job *merge = text->merge;
+    struct qres_span *span = &text->key_spans.items[row];
+    char spelled[QRES_SHAPE_CELL_MAX];
+    uint32_t field = 0;
+
+    if (column == QRES_TABLE_ODD || !merge->is_key[column]) {
+        return QRES_OK;
+    }
+    while (merge->first_places[field] != column) {
+        field++;
+    }
+    cell = qres_cell_trim(cell, " \t", " \t\r");
+    RETURN_IF_ERROR(cell_unquote_into(&cell, &text->unquoted));
+    cell = spell_key_cell(&merge->first->printer, field, cell, spelled);
+    span->from = span->size == 0 ? (uint32_t)text->key_cells.size : span->from;
+    RETURN_IF_ERROR(qres_buffer_varint(&text->key_cells, cell.size));
+    RETURN_IF_ERROR(qres_buffer_put(&text->key_cells, cell.text, cell.size));
+    span->size = (uint32_t)text->key_cells.size - span->from;
+    return QRES_OK;
+}
+
+static int read_key_cells(struct text_merge *text) {
+    const struct table_restorer *table = &text->groups.table;
+    struct qres_table_decoder *decoder = NULL;
+    int result;
+
+    text->key_cells.size = 0;
+    text->key_spans.count = 0;
+    RETURN_IF_ERROR(ARRAY_PAD(&text->key_spans, table->group.rows));
+    result = time_decoder_open(&decoder, &table->dialect, text->merge->is_key,
+                               put_key_cell, text);
+    if (result == QRES_OK) {
+        result = qres_table_decoder_group(decoder, &table->group);
+    }
+    qres_table_decoder_close(decoder);
+    return result;
 }
 
 /* ---- rows --------------------------------------------------------------- */
@@ -341,8 +393,30 @@ static int visit_stage_line(void *context, uint32_t index,
     if (row.has_time) {
         row.moment = text->row_times.moments[index];
         row.key = qres_moment_utc(&row.moment);
+    } else if (text->has_counts && text->counts.states[index] == TIME_KNOWN) {
+        row.moment = text->counts.moments[index];
+    }
+    if (text->key_cells.size != 0) {
+        const struct qres_span span = text->key_spans.items[index];
+
+        row.key_cells =
+            (struct qres_cell){text->key_cells.data + span.from, span.size};
     }
     return text->visit(text->visitor, &row);
+}
+
+static int read_stage_times(struct text_merge *text) {
+    const struct qres_table_group *group = &text->groups.table.group;
+
+    RETURN_IF_ERROR(time_rows_read(&text->row_times, group));
+    text->has_counts =
+        group->rows != 0 &&
+        memchr(text->row_times.states, TIME_OTHER, group->rows) != NULL;
+    if (text->has_counts) {
+        RETURN_IF_ERROR(time_rows_read(&text->counts, group));
+    }
+    return text->merge->request.plan.key != NULL ? read_key_cells(text)
+                                                 : QRES_OK;
 }
 
 static int walk_stage(void *context, size_t first_input, merge_visit *visit,
@@ -368,8 +442,7 @@ static int walk_stage(void *context, size_t first_input, merge_visit *visit,
                                       groups->index.rows, &merge->fault));
         RETURN_IF_ERROR(table_groups_read(groups, i, NULL, &merge->fault));
         if (text->times.key.count != 0) {
-            RETURN_IF_ERROR(
-                time_rows_read(&text->row_times, &groups->table.group));
+            RETURN_IF_ERROR(read_stage_times(text));
         }
         RETURN_IF_ERROR(merge_read_lines(groups, visit_stage_line, text));
     }
@@ -391,6 +464,11 @@ static int select_stage_rows(struct text_merge *text) {
             time_columns_settle(&text->times, &text->groups, fault));
     }
     if (text->times.key.count != 0) {
+        const struct time_key count = {
+            {text->times.key.columns[0]}, 1, MERGE_COUNT_FORMAT};
+
+        RETURN_IF_ERROR(
+            time_rows_open(&text->counts, &text->groups.table.dialect, &count));
         RETURN_IF_ERROR(time_rows_open(
             &text->row_times, &text->groups.table.dialect, &text->times.key));
     }
@@ -533,7 +611,8 @@ static int rewrite_stage(struct text_merge *text) {
         RETURN_IF_ERROR(select_stage_rows(text));
     }
     is_changed = merge->is_reordered || merge->result.deleted_rows != 0 ||
-                 merge->result.duplicate_rows != 0;
+                 merge->result.duplicate_rows != 0 ||
+                 merge->request.plan.updates != 0;
     RETURN_IF_ERROR(write_text_result(text, is_verbatim && !is_changed));
     return report_text_change(text, is_changed);
 }
@@ -547,6 +626,10 @@ int merge_text_tables(struct merge_job *merge) {
     }
     qres_table_decoder_close(text.decoder);
     time_rows_close(&text.row_times);
+    time_rows_close(&text.counts);
+    qres_buffer_free(&text.key_cells);
+    ARRAY_FREE(&text.key_spans);
+    qres_buffer_free(&text.unquoted);
     table_groups_close(&text.groups);
     rewritten_close(&text.syntax);
     column_union_free(&text.names);

@@ -4,7 +4,9 @@
  * Module: file/dataset. Spec: spec/table.md 10. A survey of all rows finds the
  * columns and widens their types as an append would. Every cast is exact.
  */
+#include <float.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,6 +29,7 @@ struct typed_merge {
     bool has_values[BATCH_COLUMNS_MAX];
     uint32_t requested[BATCH_COLUMNS_MAX]; /* the columns of merge->fields */
     bool is_retyped[BATCH_COLUMNS_MAX];
+    bool has_reported_rounding;
     struct name_table *categories; /* [schema.count] after the survey */
     bool lists_categories;         /* during that pass */
     bool has_text_input;
@@ -44,6 +47,7 @@ struct typed_merge {
     merge_visit *visit;
     void *visitor;
     struct qres_buffer record;
+    struct qres_buffer key_cells;
     struct typed_packer packer;
 };
 
@@ -159,6 +163,101 @@ static size_t find_lost_cell(const struct batch_view *values,
     return values->count;
 }
 
+/* Writes the significant digits of a number, and returns their count. */
+static size_t list_digits(struct qres_cell number,
+                          char out[QRES_SHAPE_CELL_MAX]) {
+    size_t count = 0;
+
+    for (size_t i = 0; i < number.size && count + 1 < QRES_SHAPE_CELL_MAX;
+         i++) {
+        uint8_t c = number.text[i];
+
+        if (count != 0 && c > '9') { /* an exponent or a unit */
+            break;
+        }
+        if (c >= (count == 0 ? '1' : '0') && c <= '9') {
+            out[count++] = (char)c;
+        }
+    }
+    while (count != 0 && out[count - 1] == '0') {
+        count--;
+    }
+    out[count] = '\0';
+    return count;
+}
+
+/* A float keeps the digits of 0.30000000000000004, which was printed from one. */
+static bool keeps_digits(struct qres_cell cell, const struct batch_type *type,
+                         const struct series_value *value) {
+    char digits[QRES_SHAPE_CELL_MAX];
+    char printed[2 * QRES_SHAPE_CELL_MAX];
+    char kept[QRES_SHAPE_CELL_MAX];
+    size_t count = list_digits(cell, digits);
+
+    if (count <= DBL_DIG) {
+        return true;
+    }
+    printed[batch_text_write(type, value, 0, printed)] = '\0';
+    (void)list_digits(qres_cell_of(printed), kept);
+    if (strcmp(kept, digits) != 0 && value->type == SERIES_FLOAT) {
+        (void)snprintf(printed, sizeof printed, "%.*e", (int)count - 1,
+                       value->real);
+        (void)list_digits(qres_cell_of(printed), kept);
+    }
+    return strcmp(kept, digits) == 0;
+}
+
+/* QRES_E_RANGE and its row if a text cell lost digits on its way to `out`. */
+static int check_digits(const struct typed_merge *typed, uint32_t field,
+                        const struct batch_type *type, struct batch_column *out,
+                        size_t *row) {
+    struct batch_view texts;
+    struct qres_cells cells;
+
+    if (typed->texts == NULL || typed->values->fields[field].kind != QRES_F64 ||
+        type->kind == QRES_TEXT) {
+        return QRES_OK;
+    }
+    texts = view_merged_field(typed->texts, field);
+    RETURN_IF_ERROR(batch_column_lend(out, texts.count, &cells));
+    for (size_t i = 0; i < texts.count; i++) {
+        const struct series_value cell =
+            batch_value_at(&texts.type, texts.cells, i);
+        const struct series_value value = batch_value_at(type, &cells, i);
+
+        if (cell.type == SERIES_STRING && cell.text.size > DBL_DIG &&
+            value.type != SERIES_NULL &&
+            !keeps_digits(cell.text, type, &value)) {
+            *row = i;
+            return QRES_E_RANGE;
+        }
+    }
+    return QRES_OK;
+}
+
+/* Decimals and integers are exact, but floats are expected to round. */
+static int report_rounding(struct typed_merge *typed, uint32_t field,
+                           const struct batch_type *type) {
+    size_t row = 0;
+    int result =
+        typed->has_reported_rounding || !batch_is_real(type->kind)
+            ? QRES_OK
+            : check_digits(typed, field, type,
+                           &typed->columns.of[typed->places[field]], &row);
+
+    if (result != QRES_E_RANGE) {
+        return result;
+    }
+    typed->has_reported_rounding = true;
+    return merge_notice(typed->merge,
+                        "rounded numbers with more digits than a float holds, "
+                        "first in row %" PRIu64
+                        " and column \"%.60s\" of %.160s; a text table or a "
+                        "decimal column keeps them",
+                        typed->first_row + row + 1,
+                        typed->file->fields[field].name, typed->file->name);
+}
+
 /* Replaces `out` by a field of the batch; otherwise as batch_cast. */
 static int cast_merged_field(const struct typed_merge *typed, uint32_t field,
                              const struct batch_type *type,
@@ -182,6 +281,9 @@ static int cast_merged_field(const struct typed_merge *typed, uint32_t field,
         *row = find_lost_cell(&values, &texts);
         result = *row == values.count ? batch_cast(&values, type, out, row)
                                       : QRES_E_RANGE;
+        if (result == QRES_OK && !batch_is_real(type->kind)) {
+            result = check_digits(typed, field, type, out, row);
+        }
         /* The cell 0.1 is a float32, although the float64 0.1 is not. */
         if (result != QRES_E_RANGE ||
             (values.type.kind == QRES_I64 && values.type.logical == 0)) {
@@ -189,7 +291,10 @@ static int cast_merged_field(const struct typed_merge *typed, uint32_t field,
         }
     }
     RETURN_IF_ERROR(batch_column_reset(out, type->kind));
-    return batch_cast(&texts, type, out, &unused);
+    RETURN_IF_ERROR(batch_cast(&texts, type, out, &unused));
+    return batch_is_real(type->kind)
+               ? QRES_OK
+               : check_digits(typed, field, type, out, row);
 }
 
 static int reject_merged_value(struct typed_merge *typed, uint32_t field,
@@ -298,6 +403,7 @@ static int conform_batch(struct typed_merge *typed) {
         RETURN_IF_ERROR(result == QRES_E_RANGE
                             ? reject_merged_value(typed, i, row)
                             : result);
+        RETURN_IF_ERROR(report_rounding(typed, i, &type));
     }
     for (uint32_t i = 0; i < typed->merge->keys.count; i++) {
         RETURN_IF_ERROR(put_key_value(typed, i, count));
@@ -479,7 +585,8 @@ static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
                          file->name, file->printer.ambiguous[0].format));
     }
     if (typed->categories == NULL) {
-        merge_note_columns(merge, file, typed->places);
+        RETURN_IF_ERROR(
+            merge_note_input(merge, typed->input, file, typed->places));
         RETURN_IF_ERROR(
             merge_raise_bounds(merge, file, typed->places, typed->bounds));
     } else if (merge->inputs[typed->input].row_count != file->info.row_count) {
@@ -526,15 +633,20 @@ static int read_typed_inputs(struct typed_merge *typed, size_t first_input,
 static int pack_merged_row(struct typed_merge *typed, size_t row) {
     struct qres_buffer *out = &typed->record;
 
-    out->size = 0;
+    out->size = typed->key_cells.size = 0;
     for (uint32_t i = 0; i < typed->columns.count; i++) {
         const struct batch_column *column = &typed->columns.of[i];
         const struct qres_cell value = bytes_of_value(column, row);
         bool is_null = column->marks.data[row] == 0;
+        size_t from = out->size;
 
         RETURN_IF_ERROR(qres_buffer_varint(out, is_null ? 0 : value.size + 1));
         RETURN_IF_ERROR(
             qres_buffer_put(out, value.text, is_null ? 0 : value.size));
+        if (typed->merge->is_key[i]) {
+            RETURN_IF_ERROR(qres_buffer_put(&typed->key_cells, out->data + from,
+                                            out->size - from));
+        }
     }
     return QRES_OK;
 }
@@ -557,6 +669,22 @@ static int unpack_merged_row(struct typed_merge *typed, const uint8_t *bytes,
     return QRES_OK;
 }
 
+/* As for `qres cat`, a range refers to the clock that the input shows. */
+static void restore_input_clock(const struct typed_merge *typed, size_t row,
+                                struct qres_moment *moment) {
+    const struct time_key *key = &typed->merge->inputs[typed->input].time;
+    const struct batch_view view = view_merged_field(
+        typed->texts != NULL ? typed->texts : typed->values, key->columns[0]);
+    struct qres_moment own;
+
+    if (key->count == 1 &&
+        typed_cells_time(key->format, &view.type, view.cells, 1, row, &own) ==
+            TIME_KNOWN &&
+        qres_moment_utc(&own) == qres_moment_utc(moment)) {
+        *moment = own;
+    }
+}
+
 static int visit_batch_rows(struct typed_merge *typed) {
     struct typed_times *times = &typed->row_times;
 
@@ -571,6 +699,7 @@ static int visit_batch_rows(struct typed_merge *typed) {
 
         RETURN_IF_ERROR(pack_merged_row(typed, i));
         row.bytes = (struct qres_cell){typed->record.data, typed->record.size};
+        row.key_cells = qres_buffer_view(&typed->key_cells);
         row.has_time =
             times->key.count != 0 &&
             typed_cells_time(times->key.format, times->types, times->cells,
@@ -579,6 +708,12 @@ static int visit_batch_rows(struct typed_merge *typed) {
             row.key = times->is_timestamp
                           ? ((const int64_t *)times->cells[0].values)[i]
                           : qres_moment_utc(&row.moment);
+        } else if (times->key.count == 1) {
+            (void)typed_cells_time(MERGE_COUNT_FORMAT, times->types,
+                                   times->cells, 1, i, &row.moment);
+        }
+        if (row.has_time && row.input != 0) {
+            restore_input_clock(typed, i, &row.moment);
         }
         RETURN_IF_ERROR(typed->visit(typed->visitor, &row));
     }
@@ -597,10 +732,8 @@ static int walk_typed_inputs(void *context, size_t first_input,
 /* The columns of the first input keep their positions, and so does its key. */
 static int find_merged_times(struct typed_merge *typed) {
     struct merge_job *merge = typed->merge;
-    const struct qres_merge_plan *plan = &merge->request.plan;
     const struct printer *first = &merge->first->printer;
     const struct qres_field *field;
-    char unused[DATASET_TIMES_TEXT_SIZE];
 
     typed->times = first->times;
     if (!first->typed_times.is_timestamp && merge->first->info.row_count != 0) {
@@ -615,14 +748,6 @@ static int find_merged_times(struct typed_merge *typed) {
         merge->ignores_clock |=
             typed->row_times.is_timestamp && !first->typed_times.is_given &&
             typed->schema.types[i].type == QRES_LOGICAL_CLOCK;
-    }
-    if (dataset_zone_warning(field->name, field->zone, plan->start, plan->stop,
-                             unused)) {
-        return fault_set(
-            &merge->fault, QRES_E_ARG,
-            "column \"%.40s\" is in %.40s, but the time range has "
-            "no zone; add its offset, as in 2025-06-01 00:00+02:00",
-            field->name, field->zone);
     }
     return QRES_OK;
 }
@@ -655,6 +780,11 @@ static int write_selected_rows(struct typed_merge *typed) {
     RETURN_IF_ERROR(merge_needs_times(merge) ? find_merged_times(typed)
                                              : QRES_OK);
     RETURN_IF_ERROR(merge_select_rows(merge, &source));
+    /* The remaining strings may no longer show the order of day and month. */
+    if (qres_date_order(typed->times.key.format) != QRES_ORDER_NONE) {
+        typed->packer.time = typed->times.key;
+        typed->packer.chooses_time = false;
+    }
     row = row_queue_peek(&merge->rows, &bytes);
     while (row != NULL) {
         size_t count = 0;
@@ -853,6 +983,7 @@ int merge_typed_tables(struct merge_job *merge) {
     batch_columns_free(&typed->columns);
     batch_column_free(&typed->scratch);
     qres_buffer_free(&typed->record);
+    qres_buffer_free(&typed->key_cells);
     column_union_free(&typed->names);
     batch_schema_free(&typed->schema);
     free(typed);

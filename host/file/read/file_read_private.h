@@ -198,10 +198,6 @@ bool time_span_place(struct time_span *span, const struct time_key *key,
                      const struct qres_shape *shape,
                      const struct group_place *place);
 
-/* Extends a span by the time of one row. */
-void time_span_include(struct time_span *span,
-                       const struct qres_moment *moment);
-
 /* ==== Schema record (schema_record.c) ===================================== */
 
 /* Fills in zeroed meanings. Returns 0 or QRES_E_MEMORY. */

@@ -205,6 +205,10 @@ int time_span_add(struct time_span *span, const struct time_key *key,
                   const struct qres_dialect *dialect,
                   const struct qres_table_group *group);
 
+/* Extends a span by the time of one row. */
+void time_span_include(struct time_span *span,
+                       const struct qres_moment *moment);
+
 #define TIME_SPAN_NO_ZONE INT32_MIN
 /* The UTC offset in minutes; 0 also if the first and last offset differ. */
 int32_t time_span_zone(const struct time_span *span);
