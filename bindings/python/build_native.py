@@ -82,11 +82,21 @@ int dataset_open_preset(struct qres_dataset **, const struct qres_dataset_plan *
                         const struct qres_options *, const struct dataset_preset *,
                         struct qres_error *);
 void dataset_schema_narrow(struct qres_dataset *);
+int category_order_find(const uint32_t *, size_t size, uint32_t count, uint32_t *order);
+#define FRAME_ROW_NUMBER_MAX ...
+int typed_append_fit_decimal(struct qres_logical *, uint64_t kind,
+                             const struct qres_logical *, const struct qres_batch *);
+int files_read_bounds(const struct qres_file *, double *bounds, struct qres_error *);
+void appender_keep_bound(struct qres_appender *, uint32_t column, double bound);
+int arrow_import_copy(const char *, struct ArrowArrayStream *, const struct qres_plan *,
+                      const struct qres_options *, const double *, struct qres_error *);
+struct dataset_stamp { uint64_t size; uint32_t checksum; };
 struct dataset_member {
     void *context;
     uint64_t row_count;
     uint64_t field_count;
     uint32_t names_checksum;
+    struct dataset_stamp stamp;
     uint32_t layout;
 };
 struct dataset_member dataset_member_at(const struct qres_dataset *, size_t index);
@@ -213,7 +223,10 @@ extern "Python" int on_write(void *, const void *, size_t);
 CODE = """
 #include <stdlib.h>
 #include "anomaly_scan.h"
+#include "append_job.h"
+#include "appender_copy.h"
 #include "arrow_data.h"
+#include "common_columns.h"
 #include "dataset_select.h"
 #include "file_dataset.h"
 #include "file_wal.h"

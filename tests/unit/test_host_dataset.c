@@ -419,7 +419,7 @@ static void pruned_files_are_not_opened_again(void **state) {
     must(open_pattern("", 0, &dataset));
     write_levels(member(0), 0, 10);
     assert_int_equal(count_matches(dataset, NULL), QRES_E_DATA);
-    assert_non_null(strstr(error.text, "000.qres: the file has fewer rows"));
+    assert_non_null(strstr(error.text, "000.qres: the file has changed"));
     assert_int_equal(unlink(member(0)), 0);
     assert_int_equal(count_matches(dataset, &late), ROW_COUNT - 5001);
     qres_dataset_close(dataset);

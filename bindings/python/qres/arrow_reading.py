@@ -12,6 +12,7 @@ import numpy as np
 
 from ._native import ffi, lib
 from .arrow import Producer, make_capsule, origin_item
+from .attributes import arrow_note
 from .casting import Array
 from .columns import Lent
 from .fields import Field
@@ -30,7 +31,8 @@ class Request:
 
 def export(reader: Reader, choice: Choice, requests: list[Request]) -> Any:
     """A capsule with the chosen rows."""
-    lent, note = Lent(), ffi.new("char[]", reader.note_text)
+    lent = Lent()
+    note = ffi.new("char[]", arrow_note(reader.note_text, reader.note.attrs))
     keep: list[Any] = [reader.calls, lent, note]
     structs = ffi.new("struct arrow_request[]", len(requests))
     for struct, name, request in zip(structs, choice.names, requests):

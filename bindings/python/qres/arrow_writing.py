@@ -3,7 +3,7 @@
 import contextlib
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any, Optional
 
 from ._native import ffi, lib
@@ -18,6 +18,7 @@ from .names import stored_names
 from .table_files import File, append_target
 from .tables import Rows, Table
 from .values import SCALE_MAX
+from .xarray_frames import is_xarray
 
 # Formats by the classes of appending.py.
 CLASSES = {"numbers": r"[bcCsSiIlLefg]|d:.*", "strings": r"v?[uU]",
@@ -27,9 +28,10 @@ ROUNDED = re.compile(r"[cCsSiIlLfg]")
 
 
 def is_arrow(frame: Any) -> bool:
-    """pandas frames and open tables offer a stream too, but it says less."""
+    """pandas, xarray and open tables offer a stream too, but it says less."""
     return hasattr(type(frame), "__arrow_c_stream__") and not (
-        hasattr(type(frame), "iloc") or isinstance(frame, (Table, Rows)))
+        hasattr(type(frame), "iloc") or is_xarray(frame)
+        or isinstance(frame, (Table, Rows)))
 
 
 def is_polars(frame: Any) -> bool:
@@ -69,7 +71,8 @@ def reject_objects(fields: list[ArrowField]) -> None:
 class Source:
     """The stream of a frame, which can be written once."""
 
-    def __init__(self, frame: Any) -> None:
+    def __init__(self, frame: Any, kept_bounds: Sequence[float] = ()) -> None:
+        self.kept_bounds = kept_bounds  # of the columns of a lossy source
         self.capsule = frame.__arrow_c_stream__(None)  # required by polars 1.3
         self.stream = stream_in(self.capsule)
         self.fields = list_fields(self.stream)
@@ -106,8 +109,9 @@ class Source:
         plan = ffi.new("struct qres_plan *", {
             "mode": mode, "level": calls.text(level, "level"),
             "max_error": calls.text(bounds)})
-        calls.run(lib.qres_arrow_write, calls.text(path), self.stream, plan,
-                  calls.options(threads=threads, memory_max=memory_max, time=time))
+        calls.run(lib.arrow_import_copy, calls.text(path), self.stream, plan,
+                  calls.options(threads=threads, memory_max=memory_max, time=time),
+                  self.kept_bounds or ffi.NULL)
 
 
 def is_rounded(file: File, place: int) -> bool:
@@ -126,6 +130,8 @@ def matches(name: str, field: ArrowField, file: File) -> bool:
     if field.format == "n":
         return True
     target = file.fields[place]
+    if target.logical.is_ordered and field.is_dictionary:
+        return False  # see with_new_categories
     may_change = (field.format != "b" if target.dtype.kind == "b" else is_untyped(
         file, place) and re.fullmatch(r"[belL]|d:.*|td.", field.format))
     if may_change and not file.has_values(target.name):

@@ -136,6 +136,7 @@ class Column:
     flavor: str = ""  # for the note, as the next; see notes.py
     traits: dict[str, Any] = field(default_factory=dict)
     is_exact: bool = False  # no error bound applies, whatever its type
+    bound: float = 0.0  # the error that the values have from a lossy file
 
     @property
     def kind(self) -> int:

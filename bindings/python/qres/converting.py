@@ -274,6 +274,8 @@ def export_file(job: Job, file: Reader, columns: Optional[Sequence[str]]) -> Con
     if job.common is not None:
         stream = with_common_types(stream, job.common, file)
     if job.output_format == "qres":
+        bounds = file.error_bounds()
+        stream.bounds = [bounds[file.places[name]] for name in rows._names]
         count = write_table(stream, job.target, job.level, job.replace, job.threads)
     else:
         with atomic_output(job) as output, writing(job.target):

@@ -18,7 +18,8 @@ from urllib.parse import quote
 
 from .bounds import Bound
 from .errors import ColumnError, FileTakenError, UsageError
-from .lazy_frames import has_row_numbers, is_dask
+from .frames import has_row_numbers
+from .lazy_frames import is_dask
 from .listing import IS_WINDOWS, PathLike, with_slashes
 from .sources import display_name, is_url, resolve_url
 from .targets import OBJECT_STORES, StorageOptions, protocols, remote_errors, sync_path

@@ -16,8 +16,10 @@ from typing import Any, NamedTuple, Optional
 import numpy as np
 
 from ._native import ffi, lib
+from .attributes import unite_attrs
 from .calls import Calls, Progress
 from .casting import Array, concatenate, masked_nulls
+from .categories import common_order
 from .columns import Column, Lent
 from .errors import DataError
 from .fields import Field, read_categories, with_dtype
@@ -93,7 +95,7 @@ class Dataset(Reader):
         self.recipe, self.lock = recipe, threading.Lock()
         self.schema: list[tuple[bytes, int, Logical]] = []  # as the library has it
         self.counts: list[int] = []  # the rows of each file
-        self.headers: list[tuple[int, int]] = []  # its column count and checksum
+        self.headers: list[tuple[Any, ...]] = []  # its column count and checksums
         self.handle = self.open()
         lib.dataset_schema_narrow(self.handle)
         self.describe(self.list_members())
@@ -181,7 +183,8 @@ class Dataset(Reader):
             inputs.append(Input(os.fsdecode(ffi.string(info.paths[i])),
                                 bytes(data) if isinstance(data, memoryview) else data))
             self.counts.append(member.row_count)
-            self.headers.append((member.field_count, member.names_checksum))
+            self.headers.append((member.field_count, member.names_checksum,
+                                 (member.stamp.size, member.stamp.checksum)))
             layouts.setdefault(member.layout, i)
         preset = lib.dataset_preset_of(self.handle)
         self.recipe = replace(
@@ -227,6 +230,8 @@ class Dataset(Reader):
                     categories={}, index=count * (places[:count] == [*range(count)]))
                 self.note_text, self.arrow_index = file.note_text, file.arrow_index
                 self.is_typed = True
+            self.note.attrs, differing = unite_attrs(self.note.attrs, file.note.attrs)
+            self.varying_attrs = self.varying_attrs or differing
             self.note.is_python |= file.note.is_python
             if not file.is_typed:  # for typed tables, the library warns of the zone
                 self.is_typed, self.zoned = False, self.zoned or file.zoned
@@ -241,6 +246,25 @@ class Dataset(Reader):
         for part in ("names", "labels", "traits", "categories") if columns else ():
             if columns[0].place in (items := getattr(columns[0].note, part)):
                 getattr(note, part)[place] = items[columns[0].place]
+        if (place >= note.index and note.names.get(place, "") is None
+                and columns[0].place < columns[0].note.index):
+            del note.names[place]  # the unnamed index of a later file
+
+    def unite_categories(self, field: Field,
+                         columns: list[FileColumn]) -> tuple[Field, FileColumn]:
+        """The field and its first column, with the ordered categories of all files."""
+        first = columns[0]
+        ordered: list[Any] = [one for one in columns if one.field.logical.is_ordered]
+        listed = [one.field.categories for one in ordered]
+        is_fixed = "labels" in first.note.traits.get(first.place, {})
+        order = common_order(f"{self.path}: column {field.name}",
+                             [one.tolist() for one in listed], is_fixed)
+        if is_fixed:
+            return field, first
+        stored = [one.categories for one in ordered]
+        if all(one is not None for one in stored):  # text tables have only the note
+            first = first._replace(categories=np.concatenate(stored)[order])
+        return replace(field, categories=np.concatenate(listed)[order]), first
 
     def declare(self, field: Field, columns: list[FileColumn]) -> Field:
         """Adds the categories and the origin, if all files have them."""
@@ -256,6 +280,8 @@ class Dataset(Reader):
         if len(known) == len(listed):
             logical = replace(logical, is_ordered=first.field.logical.is_ordered)
             field = replace(field, categories=listed[0])
+            if logical.is_ordered and any(one != known[0] for one in known):
+                field, first = self.unite_categories(field, columns)
         if logical.origin or field.categories is not None:
             self.declared[field.name] = Column(
                 field.name, np.empty(0), logical=logical,
@@ -301,6 +327,14 @@ class Dataset(Reader):
 
     def files(self) -> Iterator[File]:
         return map(self.open_member, range(len(self.paths)))
+
+    def error_bounds(self) -> list[float]:
+        bounds = [0.0] * len(self.fields)
+        for index, file in enumerate(self.files()):
+            own = [*file.error_bounds(), 0.0]  # an absent column has the place -1
+            bounds = [max(one, own[lib.qres_dataset_column(self.dataset, index, i)])
+                      for i, one in enumerate(bounds)]
+        return bounds
 
     def starts(self) -> list[int]:
         """The first row of each file."""

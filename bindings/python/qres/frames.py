@@ -3,6 +3,7 @@
 pandas is imported only if the program already uses it.
 """
 
+import contextlib
 import sys
 from dataclasses import replace
 from typing import Any
@@ -10,12 +11,14 @@ from typing import Any
 import numpy as np
 
 from .arrow_dtypes import from_arrow_dtype
+from .attributes import Attributes, pack_attrs
 from .columns import Column
 from .errors import UsageError
 from .labels import describe_index, index_traits, pack_index, pack_label, string_flavor
 from .names import stored_names
 from .notes import Note, make_note
 from .values import as_objects, from_array, from_objects, reject, to_array
+from .xarray_frames import flatten, is_xarray, units_of
 from .zones import zone_key, zone_library
 
 NULLS = {"NoneType": "", "NAType": ":NA", "NaTType": ":NaT"}
@@ -104,6 +107,13 @@ def from_index(name: str, index: Any) -> Column:
 
 # ---- whole frames -----------------------------------------------------------
 
+def from_levels(names: list[str], index: Any) -> list[Column]:
+    if hasattr(index, "levels"):
+        return [from_index(name, level).take(codes)
+                for name, level, codes in zip(names, index.levels, index.codes)]
+    return [from_index(name, index) for name in names]
+
+
 def from_pandas(frame: Any) -> tuple[list[Column], Note]:
     index, header = frame.index, frame.columns
     is_default = (type(index).__name__ == "RangeIndex" and index.name is None
@@ -111,15 +121,12 @@ def from_pandas(frame: Any) -> tuple[list[Column], Note]:
     count = 0 if is_default else index.nlevels
     labels = [*index.names[:count], *header]
     names = stored_names(labels, count)
-    if hasattr(index, "levels"):
-        columns = [from_index(name, level).take(codes)
-                   for name, level, codes in zip(names, index.levels, index.codes)]
-    else:
-        columns = [from_index(name, index) for name in names[:count]]
+    columns = from_levels(names[:count], index)
     columns += [from_series(name, series)
                 for name, (_, series) in zip(names[count:], frame.items())]
     note = make_note(columns, labels, count)
     note.is_multi = hasattr(index, "levels")
+    note.attrs = pack_attrs(frame.attrs)
     note.has_levels = hasattr(header, "levels")
     note.header = [describe_index(one) for one in getattr(header, "levels", [header])]
     if any(name is not None for name in header.names):
@@ -158,8 +165,67 @@ def from_old_polars(name: str, series: Any) -> Column:
     return column
 
 
+def has_row_numbers(frame: Any) -> bool:
+    """Whether the index of a pandas or Dask frame only numbers the rows."""
+    return frame.index.name is None and frame.index.dtype.kind == "i"
+
+
+def split_axis(mapping: Any) -> tuple[dict[Any, Any], Any, Attributes]:
+    """The columns of a dict, the index of its series or None, and their attributes."""
+    arrays, pairs = dict(mapping.items()), []
+    index: Any = None
+    for name, values in arrays.items():
+        if is_xarray(values) and getattr(values, "indexes", None):
+            arrays[name] = values.to_series()
+        if is_xarray(values) or is_pandas(values):
+            pairs += pack_attrs(getattr(values, "attrs", {}), str(name))
+        one = arrays[name]
+        if not (is_pandas(one) and hasattr(one, "iloc")) or has_row_numbers(one):
+            continue
+        if index is not None and not index.equals(one.index):
+            raise UsageError(f"column {name} has another index than earlier columns; "
+                             "align the series with pandas.DataFrame, or pass arrays")
+        index = one.index if index is None else index
+    if index is not None and all(  # the caller has made columns of it
+            level.name in arrays or any(is_same_axis(level, one)
+                                        for one in arrays.values())
+            for level in map(index.get_level_values, range(index.nlevels))):
+        index = None
+    return arrays, index, pairs
+
+
+def is_same_axis(level: Any, values: Any) -> bool:
+    with contextlib.suppress(TypeError, ValueError, NotImplementedError):
+        return bool(level.equals(sys.modules["pandas"].Index(values)))
+    return False
+
+
+def from_mapping(mapping: Any) -> tuple[list[Column], Note]:
+    arrays, index, pairs = split_axis(mapping)
+    levels = [] if index is None else index.names
+    labels, count = [*levels, *arrays], len(levels)
+    names = stored_names(labels, count)
+    columns = from_levels(names[:count], index) + [
+        from_sequence(*pair) for pair in zip(names[count:], arrays.values())]
+    return with_attrs(columns, make_note(columns, labels, count), pairs)
+
+
+def with_attrs(columns: list[Column], note: Note,
+               pairs: Attributes) -> tuple[list[Column], Note]:
+    units = units_of(pairs)
+    for column in columns:
+        column.unit = units.get(column.name)
+    return columns, replace(note, attrs=[*note.attrs, *pairs])
+
+
 def columns_of(frame: Any) -> tuple[list[Column], Note]:
-    """A pandas frame, a dict, or an array with named fields."""
+    """A pandas frame, an xarray object, a dict, or an array with named fields."""
+    if is_xarray(frame):
+        flat, pairs = flatten(frame)
+        columns, note = with_attrs(*from_pandas(flat), pairs)
+        for column in columns:
+            column.is_exact = column.name in (*frame.coords, *frame.dims)
+        return columns, note
     if is_pandas(frame):
         return from_pandas(frame.to_frame() if hasattr(frame, "to_frame") and
                            frame.ndim == 1 else frame)
@@ -172,7 +238,4 @@ def columns_of(frame: Any) -> tuple[list[Column], Note]:
     if not hasattr(frame, "items"):
         raise UsageError(f"invalid frame of type {type(frame).__name__}: expected a "
                          "data frame, an Arrow table or a dict of columns")
-    names, arrays = list(frame), list(frame.values())
-    columns = [from_sequence(name, array)
-               for name, array in zip(stored_names(names), arrays)]
-    return columns, make_note(columns, names, 0)
+    return from_mapping(frame)

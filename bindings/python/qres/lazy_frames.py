@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import sys
 from collections.abc import Iterable, Iterator
 from typing import Any, Optional
 
@@ -9,8 +10,10 @@ import numpy as np
 
 from .arrow import Producer, require
 from .arrow_writing import Source, batch_reader, is_arrow, is_polars
-from .errors import UsageError
-from .frames import is_pandas
+from .categories import common_order
+from .errors import UsageError, notify
+from .frames import has_row_numbers, is_pandas, split_axis
+from .xarray_frames import flatten, is_xarray, units_of
 
 DECIMAL_DIGITS = 18  # the most that always fit into 64 bits
 
@@ -19,13 +22,26 @@ def is_dask(frame: Any) -> bool:
     return hasattr(type(frame), "map_partitions") and hasattr(type(frame), "nlargest")
 
 
-def has_row_numbers(frame: Any) -> bool:
-    """Whether the index of a pandas or Dask frame only numbers the rows."""
-    return frame.index.name is None and frame.index.dtype.kind == "i"
+def with_units(table: Any, units: dict[str, str]) -> Any:
+    return table.cast(require("pyarrow").schema([
+        one.with_metadata({"unit": units[one.name]}) if one.name in units else one
+        for one in table.schema], table.schema.metadata))
 
 
 def to_table(frame: Any) -> Any:
     pyarrow = require("pyarrow")
+    if is_xarray(frame):
+        frame, pairs = flatten(frame)
+        if any(owner and key not in ("units", None) for (owner, key), _ in pairs):
+            notify("an iterator stores no attrs of variables except their units; to "
+                   "keep them, pass each dataset to qres.append")
+        return with_units(to_table(frame), units_of(pairs))
+    if isinstance(frame, dict):
+        arrays, index, pairs = split_axis(frame)
+        if index is not None:
+            frame = sys.modules["pandas"].DataFrame({
+                key: getattr(one, "array", one) for key, one in arrays.items()}, index)
+            return with_units(to_table(frame), units_of(pairs))
     if is_pandas(frame):
         return pyarrow.Table.from_pandas(frame.to_frame() if frame.ndim == 1 else frame,
                                          preserve_index=not has_row_numbers(frame))
@@ -89,6 +105,10 @@ def fit_table(table: Any, schema: Any) -> Any:
                          + ", ".join(table.column_names))
     if table.column_names != schema.names:
         table = table.select(schema.names)
+    for new, old in zip(table.schema, schema):
+        if len({(one.metadata or {}).get(b"unit") for one in (new, old)} - {None}) > 1:
+            raise ValueError(f'column "{new.name}" has another unit than in earlier '
+                             "frames; convert it")
     return require("pyarrow").table(list(map(fit_column, table.columns, schema)),
                                     schema=schema)
 
@@ -96,6 +116,7 @@ def fit_table(table: Any, schema: Any) -> Any:
 def uniform_tables(frames: Iterable[Any]) -> Iterator[Any]:
     """At least one Arrow table. The first frame with rows decides the schema."""
     schema = table = None
+    orders: dict[str, list[list[Any]]] = {}
     for number, frame in enumerate(frames, 1):
         try:
             table = to_table(frame)
@@ -105,7 +126,14 @@ def uniform_tables(frames: Iterable[Any]) -> Iterator[Any]:
             table = fit_table(table, schema)
         except (TypeError, ValueError, NotImplementedError) as error:
             raise UsageError(f"frame {number} of the stream: {error}") from error
+        for name, column in zip(table.column_names, table.columns):
+            if getattr(column.type, "ordered", False):
+                listed = column.chunk(0).dictionary.to_pylist()
+                if listed not in orders.setdefault(name, []):
+                    orders[name].append(listed)
         yield table
+    for name, lists in orders.items():
+        common_order(f"column {name}", lists, is_fixed=True)
     if table is None:
         raise UsageError("the iterator yielded no frame; a table requires columns")
     if schema is None:

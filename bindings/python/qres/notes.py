@@ -23,6 +23,7 @@ from typing import Any, Optional, Union
 
 import numpy as np
 
+from .attributes import Attributes, read_arrow_attrs
 from .casting import cast_exactly, null_array
 from .columns import Column
 from .labels import Traits, pack_label
@@ -44,6 +45,10 @@ class Note:
     is_python: bool = False  # this package wrote the file
     specs: list[str] = field(default_factory=list)  # version 1 only, as the next
     categories: dict[int, list[Any]] = field(default_factory=dict)  # values, ordered
+    attrs: Attributes = ()
+
+    def has_unnamed_index(self) -> bool:
+        return self.index == 1 and self.names.get(0, "") is None
 
     def pack(self) -> str:
         parts = {
@@ -52,7 +57,7 @@ class Note:
             "names": list(self.names.items()), "labels": list(self.labels.items()),
             "index": self.index, "multi": self.is_multi,
             "traits": list(self.traits.items()), "header": self.header,
-            "multi_header": self.has_levels, "levels": self.levels}
+            "multi_header": self.has_levels, "levels": self.levels, "attrs": self.attrs}
         return json.dumps(
             {"python": 2, **{key: value for key, value in parts.items() if value}},
             separators=(",", ":"))
@@ -79,6 +84,7 @@ def parse_note(found: Any, column_count: int) -> Note:
                 found.get("multi", False), dict(found.get("traits", ())),
                 found.get("header", []), found.get("multi_header", False),
                 found.get("levels", []), True, [""] * column_count)
+    note.attrs = [[[owner, key], one] for (owner, key), one in found.get("attrs", ())]
     if found["python"] == 1:
         note.flavors, note.specs = list(map(spec_flavor, each)), each
         note.categories = dict(found.get("categories", ()))
@@ -92,7 +98,8 @@ def read_note(text: str, column_count: int) -> Note:
     if '"python"' in text:
         with contextlib.suppress(ValueError, KeyError, TypeError):
             return parse_note(json.loads(text), column_count)
-    return Note([""] * column_count, specs=[""] * column_count)
+    return Note([""] * column_count, specs=[""] * column_count,
+                attrs=read_arrow_attrs(text))
 
 
 def make_note(columns: list[Column], labels: list[Any], index: int) -> Note:

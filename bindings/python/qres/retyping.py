@@ -11,15 +11,19 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import Any, Optional
 
+import numpy as np
+
 from ._native import ffi, lib
+from .attributes import Attributes, unite_attrs
 from .calls import Calls
+from .categories import common_order
 from .columns import Column, Lent
-from .errors import QresError
+from .errors import DataError, QresError
+from .fields import from_field
 from .listing import PathLike
 from .logical import Logical
 from .table_files import File
-
-DECIMAL_PRECISION = 38  # as in typed_append_widen_decimal
+from .xarray_frames import units_of
 
 
 @dataclass
@@ -29,21 +33,57 @@ class NewTypes:
     columns: list[Column] = field(default_factory=list)
     note: Optional[str] = None  # None keeps that of the file
     adds_columns: bool = False
+    warnings: list[str] = field(default_factory=list)  # for when the rows are stored
+    places: dict[str, int] = field(default_factory=dict)  # in a typed table, afterwards
 
 
 def wider_decimal(column: Column, stored: Logical) -> Optional[Logical]:
-    """The type that new decimals require, or None if the stored one suffices."""
-    if not column.logical.type == stored.type == "decimal":
+    """The type that the new values require, if the stored one is a smaller decimal."""
+    if stored.type != "decimal":
         return None
-    counts, scale = column.values[~column.nulls()], column.logical.scale
-    while scale > stored.scale and not (counts % 10).any():
-        counts, scale = counts // 10, scale - 1
-    largest = max(int(counts.max(initial=0)), -int(counts.min(initial=0)))
-    limit = 10 ** (stored.precision or DECIMAL_PRECISION)
-    if scale <= stored.scale and largest * 10 ** (stored.scale - scale) < limit:
+    lent, count = Lent(), len(column.values)
+    types = lent.types([Column("", column.values[:0], logical=stored), column])
+    batch = ffi.new("struct qres_batch *", (lent.rows([column], 0, count), count))
+    if lib.typed_append_fit_decimal(types, column.kind, types + 1, batch) != 1:
+        return None  # the appender reports values that no type holds
+    return Logical("decimal", precision=types[0].precision, scale=types[0].scale)
+
+
+def with_new_categories(column: Column, file: File, place: int,
+                        warnings: list[str]) -> Optional[Column]:
+    """An empty column, if ordered categories must be added to the stored ones."""
+    field = file.fields[place]
+    if not (field.logical.is_ordered and column.logical.is_ordered) or (
+            "labels" in file.note.traits.get(place, {})):
         return None
-    return Logical("decimal", precision=max(stored.precision, DECIMAL_PRECISION),
-                   scale=max(scale, stored.scale))
+    stored = from_field(column.name, np.empty(0, field.dtype), field)
+    old, new = stored.categories, column.categories
+    if old is None or new is None:
+        return None
+    if set(new.tolist()) <= set(old.tolist()):
+        common_order(f"{file.path}: column {field.name}", [old.tolist(), new.tolist()],
+                     warn=warnings.append)
+        return None
+    return replace(column, values=column.values[:0], missing=None)
+
+
+def add_attrs(file: File, new: Attributes, warnings: list[str]) -> Attributes:
+    """The attributes of the file after an append."""
+    units = units_of(file.note.attrs) | {
+        one.name: one.unit for one in file.fields if one.unit}
+    for name, unit in units_of(new).items():
+        if units.get(name, unit) != unit:
+            raise DataError(f"{file.path}: column {name} has the unit {units[name]}, "
+                            f"but the new rows use {unit}; convert them")
+    united, lost = unite_attrs(file.note.attrs, new)
+    if not (file.is_typed and file.note.is_python):
+        lost += [str(key) for (owner, key), _ in united[len(file.note.attrs):]
+                 if owner != "" and key is not None]  # see xarray_frames.py
+    if lost:
+        warnings.append(
+            f"{file.path}: the new rows have different attrs, such as {lost[0]}, "
+            "which are not stored; put values that vary in a column")
+    return united
 
 
 def decimal_flavor(flavor: str, logical: Logical) -> str:
@@ -52,13 +92,15 @@ def decimal_flavor(flavor: str, logical: Logical) -> str:
                   f"decimal{bits}({logical.precision}, {logical.scale})", flavor)
 
 
-def describe_types(file: File, columns: list[Column], retyped: dict[int, Column]
-                   ) -> NewTypes:
+def describe_types(file: File, columns: list[Column], retyped: dict[int, Column],
+                   attrs: Attributes) -> NewTypes:
     """`retyped` are those of the new columns that replace a type, by their place."""
+    warnings: list[str] = []
+    attrs = add_attrs(file, attrs, warnings)
     if not file.is_typed:
-        return NewTypes()
+        return NewTypes(warnings=warnings)
     flavors, changed = list(file.note.flavors), list(retyped.values())
-    note = replace(file.note, flavors=flavors, traits={
+    note = replace(file.note, flavors=flavors, attrs=attrs, traits={
         place: one for place, one in file.note.traits.items() if place not in retyped})
     for place, column in retyped.items():
         if column.flavor != "object" or not flavors[place].startswith("object:"):
@@ -71,14 +113,18 @@ def describe_types(file: File, columns: list[Column], retyped: dict[int, Column]
             continue
         stored = file.fields[place]
         if wider := wider_decimal(column, stored.logical):
-            changed.append(Column(column.name, column.values[:0], logical=wider))
+            changed.append(Column(column.name, np.empty(0, "i8"), logical=wider))
             flavors[place] = decimal_flavor(flavors[place], wider)
+        elif listed := with_new_categories(column, file, place, warnings):
+            changed.append(listed)
         # The first null of a column of objects decides how its nulls are restored.
         if (flavors[place] == "object" and column.flavor.startswith("object:")
                 and not file.may_have(stored.name, "null")):
             flavors[place] = column.flavor
-    is_changed = changed or flavors != file.note.flavors
-    return NewTypes(changed, note.pack() if note.is_python and is_changed else None)
+    is_changed = (changed or flavors != file.note.flavors
+                  or len(attrs) > len(file.note.attrs))
+    return NewTypes(changed, note.pack() if note.is_python and is_changed else None,
+                    warnings=warnings)
 
 
 @contextlib.contextmanager

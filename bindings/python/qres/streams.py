@@ -29,6 +29,7 @@ class Stream:
     schema: Any
     batches: Callable[[], Iterator[Any]]
     time: Optional[str] = None  # the option for a .qres output
+    bounds: Sequence[float] = ()  # of the error that each column already has
 
 
 def batch_rows(column_count: int) -> int:
@@ -59,9 +60,9 @@ def write_table(stream: Stream, path: str, level: Optional[str], replace: bool,
 
     with batch_reader(schema, counted_batches()) as reader:
         try:
-            Source(reader).write(path, lib.QRES_REPLACE if replace else lib.QRES_NEW,
-                                 level, None, threads, None, WRITE_MEMORY_MAX,
-                                 stream.time or listed_time)
+            Source(reader, stream.bounds).write(
+                path, lib.QRES_REPLACE if replace else lib.QRES_NEW, level, None,
+                threads, None, WRITE_MEMORY_MAX, stream.time or listed_time)
         except QresError as error:
             problem = str(error).partition(": ")[2].partition("; ")[0]
             if problem.startswith("column "):
@@ -88,8 +89,10 @@ def with_pandas_metadata(schema: Any, file: Reader, names: list[str]) -> Any:
             field.name for field in file.fields[:index]]:
         return schema
     frame = Table([file]).read(names, rows=slice(0, 1)).to_pandas()
+    frame.attrs = {}  # the schema has them as JSON
     with contextlib.suppress(ValueError, TypeError, NotImplementedError):
         found = pyarrow.Schema.from_pandas(frame, preserve_index=bool(index))
+        found = found.with_metadata({**(schema.metadata or {}), **found.metadata})
         count = len(found) - index  # pyarrow puts the index last
         return pyarrow.schema([field.with_name(name) for field, name in zip(
             schema, found.names[count:] + found.names[:count])], found.metadata)

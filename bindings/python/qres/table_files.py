@@ -59,7 +59,10 @@ class Reader(abc.ABC):
     Attributes:
         open_ended: Columns that may have values which their categories do not list.
         zoned: The column that a time range applies to, if it has a named zone.
+        varying_attrs: Keys of attributes whose values differ between the files.
     """
+
+    varying_attrs: Sequence[str] = ()
 
     def __init__(self, path: PathLike, progress: Optional[Progress],
                  options: dict[str, Any]) -> None:
@@ -88,6 +91,10 @@ class Reader(abc.ABC):
     @abc.abstractmethod
     def files(self) -> Iterator["File"]:
         """Each file, with its own columns and types."""
+
+    @abc.abstractmethod
+    def error_bounds(self) -> list[float]:
+        """The largest error bound of each column."""
 
     def has_noted_type(self, name: str) -> bool:
         """Whether the library returns the column in another type than its field's."""
@@ -313,6 +320,11 @@ class File(Reader):
 
     def files(self) -> Iterator["File"]:
         yield self
+
+    def error_bounds(self) -> list[float]:
+        bounds = ffi.new("double[]", len(self.fields))
+        self.calls.run(lib.files_read_bounds, self.file, bounds)
+        return list(bounds)
 
     def row_groups(self, choice: Choice) -> list[RowGroup]:
         keep: list[Any] = []

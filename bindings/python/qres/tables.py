@@ -1,6 +1,7 @@
 """tables.py: tables in files, of which only what is asked for is decoded."""
 
 import os
+import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from importlib.util import find_spec
@@ -17,12 +18,13 @@ import numpy as np
 
 from .arrow_pandas import restore_index
 from .arrow_reading import Selection
+from .attributes import unpack_attrs
 from .calls import Progress
 from .casting import concatenate
 from .column_types import ColumnTypes, format_types, read_timestamps
 from .columns import Column
 from .datasets import Dataset, Input, Recipe, combine_files
-from .errors import ColumnError, DataError, MissingFileError, UsageError
+from .errors import ColumnError, DataError, MissingFileError, UsageError, notify
 from .fields import Field, from_field, with_dtype
 from .listing import PathLike, is_single, table_path
 from .names import stored_names
@@ -34,6 +36,7 @@ from .sources import ObjectSource, find_urls, is_url
 from .table_files import Choice, File, Reader
 from .table_files import reopen as reopen  # named in pickles of earlier releases
 from .time_warnings import check_range
+from .xarray_frames import to_xarray
 
 if TYPE_CHECKING:
     import pandas
@@ -101,6 +104,9 @@ class Rows:
         def select(items: dict[int, Any]) -> dict[int, Any]:
             return {k: items[i] for k, i in enumerate(places) if i in items}
 
+        if varying := self._reader.varying_attrs:
+            notify(f"{self._reader.path}: the files have different attrs, such as "
+                   f"{varying[0]}; those of earlier files are used")
         has_index = places[:note.index] == list(range(note.index))
         fields = [with_dtype(self._reader.field(name), arrays[name].dtype)
                   for name in self._names]
@@ -123,16 +129,34 @@ class Rows:
             name: array.copy() for name, array in self._arrays.items()}
         frame: pandas.DataFrame = restore_index(
             to_pandas(arrays, *self._known(arrays)), self._reader.arrow_index)
+        if (frame.index.name is None and frame.index.dtype == "Int64"
+                and self._reader.note.flavors[0] != "masked"):
+            frame = frame.reset_index(drop=True)  # only some rows have row numbers
+        frame.attrs = unpack_attrs(sys.modules["pandas"], self._reader.note.attrs)
         return frame
+
+    def to_xarray(self) -> Any:
+        """Decodes the selection into an xarray dataset.
+
+        Returns:
+            An `xarray.Dataset` with attributes and units. Its dimensions are those that
+            were written, or the levels of the pandas index.
+
+        Raises:
+            ImportError: xarray is not installed.
+            UsageError: Column names repeat, or rows do in an index of several levels.
+        """
+        return to_xarray(self.to_pandas(), self._reader.fields, self._reader.note.attrs)
 
     def to_columns(self) -> tuple[list[Column], Note]:
         """Internal: converts the selection for writing, with types, units and zones."""
         arrays = self.to_numpy()
         fields, note = self._known(arrays)
-        columns = []
+        columns, bounds = [], self._reader.error_bounds()
         for i, (field, stored) in enumerate(zip(fields, stored_names(self._names))):
             columns.append(from_field(stored, arrays[field.name], field))
             note.flavors[i] = columns[i].flavor = columns[i].flavor or note.flavors[i]
+            columns[i].bound = bounds[self._reader.places[field.name]]
             if stored != field.name:
                 note.names.setdefault(i, field.name)
         return columns, note
@@ -379,6 +403,10 @@ class Table:
     def to_pandas(self) -> "pandas.DataFrame":
         """Returns a pandas data frame; short for `read().to_pandas()`."""
         return self.read().to_pandas()
+
+    def to_xarray(self) -> Any:
+        """Returns an xarray dataset; short for `read().to_xarray()`."""
+        return self.read().to_xarray()
 
     def to_arrow(self) -> "pyarrow.Table":
         """Returns a pyarrow table; short for `read().to_arrow()`."""

@@ -49,16 +49,22 @@ def plan_append(path: PathLike, columns: list[Column], note: Note,
         name_index(columns[:note.index], file.arrow_index)
         dtypes, retyped = fit_columns(columns, note, file)
         first = columns[0]
-        if (note.index == 1 and note.names.get(0, "") is None and len(columns) > 1
-                and first.name not in file.stored and first.kind == lib.QRES_I64
-                and np.array_equal(first.values - file.row_count,
-                                   np.arange(len(first.values)))):
-            del columns[0]  # row numbers that continue those of the file
+        if (note.has_unnamed_index() and len(columns) > 1
+                and first.name not in file.stored and first.dtype == "i8"
+                and first.categories is None
+                and (np.abs(first.values) <= lib.FRAME_ROW_NUMBER_MAX).all()):
+            del columns[0]  # row numbers
         added = {column.name: column.dtype for column in columns
                  if add_columns and column.name not in file.stored}
         places = {name: i for i, name in enumerate(added, len(file.stored))}
-        types = describe_types(file, columns, retyped)
+        types = describe_types(file, columns, retyped, note.attrs)
         types.adds_columns = bool(added)
+        if file.is_typed:
+            types.places = file.places | places
+        elif any(column.bound for column in columns):
+            types.warnings.append(
+                f"{file.path}: the new rows are from a lossy file, but this text "
+                "table does not record their error bound; use qres.merge to keep it")
         return bound_text(max_error, columns, [*file.stored, *added],
                           file.places | places, dtypes | added, file.is_typed), types
     finally:
@@ -75,6 +81,7 @@ class Plan:
             field.kind = column.kind
             field.zone = calls.text(column.zone)
             field.unit = calls.text(column.unit and column.unit.encode())
+        self.kept_bounds: dict[int, float] = {}  # by place in the file
         self.plan = ffi.new("struct qres_plan *",
                             {"fields": self.fields,
                              "field_count": len(columns)})
@@ -132,12 +139,17 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
     calls = Calls(os.path.basename(os.fspath(path)), progress)
     plan = Plan(calls, columns)
     plan.plan.mode = mode
+    plan.kept_bounds = {types.places.get(one.name, i): one.bound
+                        for i, one in enumerate(columns)
+                        if one.bound and (types.places or mode != lib.QRES_APPEND)}
     plan.plan.level = calls.text(level, "level")
     plan.plan.max_error = calls.text(bounds)
     if mode != lib.QRES_APPEND:
         plan.plan.note = calls.text(note.pack())
     push_with_types(path, calls, plan, columns, types,
                     calls.options(threads=threads, time=time))
+    for text in types.warnings:
+        notify(text)
 
 
 def push_with_types(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
@@ -186,6 +198,8 @@ def push(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
     batch = max(rows, 1) if plan.plan.mode == lib.QRES_APPEND else BATCH
     try:
         declare_types(calls, appender, columns)
+        for number, bound in plan.kept_bounds.items():
+            lib.appender_keep_bound(appender, number, bound)
         for begin in range(0, rows, batch):
             end = min(begin + batch, rows)
             lent = Lent()
@@ -207,9 +221,10 @@ def write(path: Target, frame: Any, *, max_error: Bound = None,
     Args:
         path: The output: a path, an fsspec URL, or a binary file object, which stays
             open.
-        frame: A pandas or polars data frame, an object with `__arrow_c_stream__`, a
-            dict of arrays or lists, a NumPy record array, a `Table` or `Rows`. A polars
-            lazy frame, a Dask frame or an iterator of frames is written in batches.
+        frame: A pandas or polars data frame, a pandas series, an xarray dataset or
+            array, an object with `__arrow_c_stream__`, a dict of arrays, lists or
+            series, a NumPy record array, a `Table` or `Rows`. A polars lazy frame, a
+            Dask frame or an iterator of frames is written in batches.
         max_error: Absolute error bound for lossy compression: a number for all columns,
             or a dict such as `{"temp_c": 0.05}`. Booleans, categories, timestamps,
             durations, strings and the index stay exact. The default is lossless.
@@ -279,9 +294,10 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
 
     Either all rows are appended or none. Columns are matched by name, and values are
     converted to the types of the existing columns. A column without values takes the
-    type of the new ones, a decimal column gains the digits that new decimals require,
+    type of the new ones, a decimal column gains the digits that new numbers require,
     and a column of objects records its first kind of null, such as `pandas.NA`. For
-    these changes, the file is rewritten atomically.
+    these changes, and for new ordered categories or new keys in `attrs`,
+    the file is rewritten atomically.
 
     If the new rows lack timestamps, or stored rows lie within their time range, they
     are appended, and a `Notice` follows.

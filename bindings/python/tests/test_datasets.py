@@ -85,11 +85,12 @@ def test_mixed_types_are_those_of_release_0_4(directory):
 def test_categories_of_all_files(directory):
     write_all(directory, *(pl.DataFrame({"x": words}, {"x": pl.Enum(words)})
                            for words in (["b", "a"], ["c", "a"])))
-    table = qres.open(directory)
-    assert list(table.to_pandas()["x"].cat.categories) == list("bac")
-    assert table.to_arrow()["x"].chunk(0).dictionary.to_pylist() == list("bac")
+    with noticed("do not determine one order"):
+        table = qres.open(directory)
+    assert list(table.to_pandas()["x"].cat.categories) == list("bca")
+    assert table.to_arrow()["x"].chunk(0).dictionary.to_pylist() == list("bca")
     for frame in table.to_polars(), qres.scan_polars(table).collect():
-        assert frame.dtypes == [pl.Enum(list("bac"))] and "".join(frame["x"]) == "baca"
+        assert frame.dtypes == [pl.Enum(list("bca"))] and "".join(frame["x"]) == "baca"
 
 
 def test_a_frame_of_an_early_release_among_typed_tables(directory):

@@ -138,7 +138,7 @@ static int reopen_dataset_file(const void *context, uint64_t index,
                          "open it again");
     }
     dataset_schema_apply(&dataset->schema, &own->columns, *file);
-    return QRES_OK;
+    return dataset_check_stamp(*file, own->stamp, fault);
 }
 
 int qres_dataset_file(const struct qres_dataset *dataset, uint64_t index,
@@ -330,6 +330,8 @@ static int restore_dataset_file(struct dataset_loader *loader, size_t index) {
                          "the file has changed since the table was opened; "
                          "open the table again");
     }
+    RETURN_IF_ERROR(
+        dataset_check_stamp(file->open, member->stamp, loader->fault));
     dataset->info.row_count -= count - member->row_count;
     for (count -= member->row_count; count != 0;) {
         uint64_t *last = &dataset->groups.items[file->end_group - 1].row_count;
@@ -440,6 +442,7 @@ static int examine_file(struct dataset_loader *loader, size_t index) {
     file->is_text = file->open->is_foreign;
     file->field_count = file->open->info.field_count;
     file->names_checksum = checksum_names(file->open, file->field_count);
+    file->stamp = dataset_stamp_of(file->open);
     file->layout = dataset_checksum_layout(file->open);
     return keep_or_close(loader, index);
 }

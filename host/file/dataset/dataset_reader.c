@@ -73,8 +73,9 @@ struct scan_source dataset_scan_source(const struct qres_dataset *dataset) {
 struct dataset_member dataset_member_at(const struct qres_dataset *dataset,
                                         size_t index) {
     const struct dataset_file *file = &dataset->files.items[index];
-    struct dataset_member member = {file->input.context, 0, file->field_count,
-                                    file->names_checksum, file->layout};
+    struct dataset_member member = {file->input.context, 0,
+                                    file->field_count,   file->names_checksum,
+                                    file->stamp,         file->layout};
 
     for (uint64_t i = file->first_group; i < file->end_group; i++) {
         member.row_count += dataset->groups.items[i].row_count;
@@ -111,6 +112,9 @@ static uint32_t checksum_layout_column(uint32_t sum,
         sum = qres_crc32c(sum, (const uint8_t *)listed->offsets,
                           count * sizeof *listed->offsets);
         sum = qres_crc32c(sum, listed->values, (size_t)listed->offsets[count]);
+    } else if (count != 0) {
+        sum =
+            qres_crc32c(sum, listed->values, count * batch_width(field->kind));
     }
     return checksum_layout_text(checksum_layout_text(sum, field->name),
                                 type->origin);
@@ -126,6 +130,86 @@ uint32_t dataset_checksum_layout(const struct qres_file *file) {
         sum = checksum_layout_column(sum, &file->fields[i], &file->types[i]);
     }
     return checksum_layout_text(sum, file->info.note);
+}
+
+/* ---- rewritten files ---------------------------------------------------- */
+
+static bool is_on_disk(const struct qres_file *file) {
+    return file->options.bytes == NULL && file->options.read == NULL;
+}
+
+/* Bytes that cannot be read make the checksum differ. */
+static uint32_t checksum_range(uint32_t sum, const struct input *in,
+                               uint64_t at, uint64_t end) {
+    struct fault ignored = {0};
+    uint8_t bytes[16384];
+
+    for (size_t got = 1; at < end && got != 0; at += got) {
+        size_t size =
+            end - at < sizeof bytes ? (size_t)(end - at) : sizeof bytes;
+
+        if (input_read_at(in, at, bytes, size, &got, &ignored) != QRES_OK) {
+            break;
+        }
+        sum = qres_crc32c(sum, bytes, got);
+    }
+    return sum;
+}
+
+/* A row group ends with its checksum, which would cost a URL a request. */
+static struct dataset_stamp stamp_prefix(const struct qres_file *file,
+                                         uint64_t size) {
+    const struct group_index *index = &file->printer.index;
+    struct dataset_stamp stamp = {0};
+    struct fault ignored = {0};
+    struct input text;
+
+    if (file->is_foreign) {
+        if (is_on_disk(file) && size != 0 &&
+            input_open(&text, file->name, &ignored) == QRES_OK) {
+            stamp =
+                (struct dataset_stamp){size, checksum_range(0, &text, 0, size)};
+            input_close(&text);
+        }
+        return stamp;
+    }
+    for (size_t i = 0; i < index->places.count; i++) {
+        const struct qres_index_group *group = &index->places.items[i].group;
+
+        if (group->offset + group->size > size) {
+            break;
+        }
+        stamp.size = group->offset + group->size;
+        stamp.checksum =
+            checksum_range(stamp.checksum + (uint32_t)stamp.size, &file->qres,
+                           stamp.size - (is_on_disk(file) ? 4 : 0), stamp.size);
+    }
+    return stamp;
+}
+
+/* The size on disk excludes the rows of a write-ahead log, which will move. */
+struct dataset_stamp dataset_stamp_of(const struct qres_file *file) {
+    struct platform_status status = {0};
+
+    if (!is_on_disk(file) || (!file->is_foreign && file->in.source == NULL)) {
+        return stamp_prefix(file, UINT64_MAX);
+    }
+    (void)platform_stat(file->name, &status);
+    return stamp_prefix(file,
+                        status.kind == PLATFORM_REGULAR ? status.size : 0);
+}
+
+int dataset_check_stamp(const struct qres_file *file,
+                        struct dataset_stamp stamp, struct fault *fault) {
+    struct dataset_stamp now = stamp_prefix(file, stamp.size);
+
+    /* A recorder recompresses its daily files without changing their rows. */
+    return (now.size == stamp.size && now.checksum == stamp.checksum) ||
+                   dataset_stream_size(file->name) != 0
+               ? QRES_OK
+               : fault_set(fault, QRES_E_DATA,
+                           "the file has changed since the table was opened; "
+                           "open the table again");
 }
 
 /* ---- row groups --------------------------------------------------------- */

@@ -47,12 +47,12 @@ static uint64_t find_wider_kind(uint64_t a, uint64_t b) {
     return (a < QRES_U8) == (b < QRES_U8) ? LARGER(a, b) : QRES_I64;
 }
 
-static void widen_column_type(struct merged_column column, uint64_t kind,
-                              const struct qres_logical *other) {
-    const struct qres_logical own = *column.type;
+static void widen_column_type(uint64_t *own_kind, struct qres_logical *type,
+                              uint64_t kind, const struct qres_logical *other) {
+    const struct qres_logical own = *type;
     struct qres_logical common = {0};
 
-    if (!scalar_kinds_compare(column.field->kind, kind) ||
+    if (!scalar_kinds_compare(*own_kind, kind) ||
         (own.type != other->type &&
          (counts_units(&own) || counts_units(other)))) {
         kind = QRES_TEXT;
@@ -61,7 +61,7 @@ static void widen_column_type(struct merged_column column, uint64_t kind,
                 other->type == QRES_LOGICAL_DECIMAL)) {
         kind = QRES_F64;
     } else {
-        kind = find_wider_kind(column.field->kind, kind);
+        kind = find_wider_kind(*own_kind, kind);
         common.type = own.type == other->type ? own.type : QRES_LOGICAL_PLAIN;
         common.scale = LARGER(own.scale, other->scale);
         common.precision =
@@ -76,8 +76,8 @@ static void widen_column_type(struct merged_column column, uint64_t kind,
         common.type = QRES_LOGICAL_BINARY;
     }
     common.has_nan = batch_is_real(kind) && (own.has_nan || other->has_nan);
-    column.field->kind = kind;
-    *column.type = common;
+    *own_kind = kind;
+    *type = common;
 }
 
 static void raise_need(uint8_t *need, uint64_t least) {
@@ -129,6 +129,17 @@ static void narrow_column_type(struct column_needs needs, uint64_t *kind,
     } else if (*kind == QRES_I64 && needs.is_signed && bits < 32) {
         *kind = bits < 8 ? QRES_I8 : bits < 16 ? QRES_I16 : QRES_I32;
     }
+}
+
+void dataset_common_type(uint64_t *kind, struct qres_logical *type,
+                         uint64_t other_kind,
+                         const struct qres_logical *other) {
+    struct column_needs needs = {0};
+
+    add_column_needs(&needs, *kind, type);
+    add_column_needs(&needs, other_kind, other);
+    widen_column_type(kind, type, other_kind, other);
+    narrow_column_type(needs, kind, type);
 }
 
 void dataset_schema_narrow(struct qres_dataset *dataset) {
@@ -386,7 +397,7 @@ static void merge_column_type(struct merged_column column,
                       "has a time zone in only some files; timestamps without "
                       "one are assumed to be UTC");
     }
-    widen_column_type(column, field->kind, type);
+    widen_column_type(&column.field->kind, column.type, field->kind, type);
     if (column.field->kind < QRES_TEXT) {
         compare_column_units(column, field->unit, meaning);
     }
@@ -572,6 +583,8 @@ int dataset_schema_add(struct dataset_schema *schema,
                        struct u32_array *columns, struct fault *fault) {
     bool is_null[QRES_COLUMNS_MAX] = {false};
     bool is_typed = file->printer.source.kind == SOURCE_TYPED;
+    uint32_t numbers =
+        schema->names.count != 0 ? frame_note_row_numbers(file) : COLUMN_NONE;
 
     schema->has_typed_table |= is_typed;
     if (is_typed && schema->finds_nulls && !schema->is_stale) {
@@ -583,6 +596,11 @@ int dataset_schema_add(struct dataset_schema *schema,
         struct merged_column column;
         uint32_t at;
 
+        if (i == numbers &&
+            column_union_find(&schema->names, qres_cell_of(name),
+                              NAMES_EXACT) == COLUMN_NONE) {
+            continue;
+        }
         RETURN_IF_ERROR(match_column(schema, name, is_alone, &at));
         if (at == COLUMN_NONE) {
             continue; /* it was added after the preset was made */

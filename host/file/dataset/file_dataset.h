@@ -28,11 +28,18 @@ struct joined;
 /* Of a selection, only the members that struct qres_query also has apply. */
 struct scan_source dataset_scan_source(const struct qres_dataset *dataset);
 
+/* A checksum of the rows in the first bytes of a file. Zeroed: unknown. */
+struct dataset_stamp {
+    uint64_t size;
+    uint32_t checksum;
+};
+
 struct dataset_member {
     void *context; /* of its qres_input */
     uint64_t row_count;
     uint64_t field_count;
     uint32_t names_checksum;
+    struct dataset_stamp stamp;
     uint32_t layout; /* see dataset_checksum_layout */
 };
 
@@ -83,6 +90,7 @@ struct dataset_file {
     /* By field of the dataset: 1 + its position in the file; 0: absent. */
     struct u32_array columns;
     struct column_summary *summaries; /* by position; NULL: unknown */
+    struct dataset_stamp stamp;
     uint64_t first_group;
     uint64_t end_group;
 };
@@ -362,7 +370,8 @@ struct merge_request {
     /*
      * So many fields, which come first, are new types for columns of a typed
      * table. QRES_E_RANGE if one of these columns has a value, unless it is a
-     * decimal that gains digits and still holds its values.
+     * decimal that gains digits and still holds its values, or it only gains
+     * ordered categories.
      */
     uint32_t retyped_count;
     const char *note; /* of a typed table; NULL keeps that of the file */

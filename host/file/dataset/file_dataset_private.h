@@ -6,6 +6,8 @@
 #ifndef QRES_HOST_FILE_DATASET_PRIVATE_H
 #define QRES_HOST_FILE_DATASET_PRIVATE_H
 
+#include "appender_copy.h"
+#include "common_columns.h"
 #include "file_dataset.h"
 #include "file_wal.h"
 #include "packer.h"
@@ -18,6 +20,12 @@
  * only one of many similar files.
  */
 uint32_t dataset_checksum_layout(const struct qres_file *file);
+
+/* Identifies the rows of a file, in a way that appends do not affect. */
+struct dataset_stamp dataset_stamp_of(const struct qres_file *file);
+/* QRES_E_DATA if the file has been rewritten since the stamp was taken. */
+int dataset_check_stamp(const struct qres_file *file,
+                        struct dataset_stamp stamp, struct fault *fault);
 
 /* ==== Dataset ============================================================= */
 
@@ -187,6 +195,7 @@ struct merge_job {
     const char *partial_path; /* the first input that lacks columns; or NULL */
     const char *lacked_name;
     uint32_t lacked_count;
+    bool is_respelled[QRES_COLUMNS_MAX];
     struct qres_merged result;
     struct qres_deletion deletion;
 };
@@ -203,9 +212,10 @@ const char *merge_find_target_listing(const struct merge_job *merge);
 /* Opens an intact table, and blames it for errors. Close *file in any case. */
 int merge_open_input(struct merge_job *merge, size_t index,
                      struct qres_file **file);
-/* Raises bounds[places[i]] to the error bound of each field i of the file. */
-int merge_raise_bounds(struct merge_job *merge, const struct qres_file *file,
-                       const uint32_t *places, double *bounds);
+/* Warns once if an input has the name of a column in another case. */
+int merge_note_spelling(struct merge_job *merge,
+                        const struct column_union *names, uint32_t column,
+                        const char *name);
 /* Keeps a warning until the commit. Returns 0 or QRES_E_MEMORY. */
 int merge_notice(struct merge_job *merge, const char *format, ...)
     PRINTF_LIKE(2, 3);

@@ -3,7 +3,6 @@
  *
  * Module: file/dataset; public header: qres-merge.h.
  */
-#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -207,46 +206,6 @@ int merge_open_input(struct merge_job *merge, size_t index,
                           "truncated file: no further complete chunk");
 }
 
-/* Each SCHEMA chunk has the bounds of its own row groups. */
-static int read_schema_bounds(const struct qres_file *file,
-                              const struct qres_schema *schema,
-                              const uint32_t *places, double *bounds) {
-    for (uint32_t i = 0; i < file->info.field_count && i < schema->column_count;
-         i++) {
-        const struct qres_column *column = &schema->columns[i];
-        double bound;
-
-        if (places[i] == COLUMN_NONE || column->note_size == 0) {
-            continue;
-        }
-        RETURN_IF_ERROR(stored_kind_of(file->printer.source.kind)
-                            ->read_bound(column, &bound));
-        bounds[places[i]] = fmax(bounds[places[i]], bound);
-    }
-    return QRES_OK;
-}
-
-int merge_raise_bounds(struct merge_job *merge, const struct qres_file *file,
-                       const uint32_t *places, double *bounds) {
-    const struct group_index *index = &file->printer.index;
-    struct input in = file->qres;
-    struct file_reader reader;
-    struct file_chunk chunk;
-    int result;
-
-    input_seek(&in, 0);
-    result = file_reader_open(&reader, &in, &file->prior.prior, &merge->fault);
-    for (size_t i = 0; result == QRES_OK && i < index->places.count; i++) {
-        file_reader_seek(&reader, index->places.items[i].group.schema_offset);
-        result = file_reader_next(&reader, &chunk, &merge->fault);
-        if (result == QRES_OK) {
-            result = read_schema_bounds(file, &reader.schema, places, bounds);
-        }
-    }
-    file_reader_close(&reader);
-    return result;
-}
-
 /* ---- the target --------------------------------------------------------- */
 
 static int lock_merge_target(struct merge_job *merge) {
@@ -379,6 +338,27 @@ int merge_notice(struct merge_job *merge, const char *format, ...) {
     (void)vsnprintf(text + used, sizeof text - used, format, arguments);
     va_end(arguments);
     return string_array_add(&merge->notices, text);
+}
+
+int merge_note_spelling(struct merge_job *merge,
+                        const struct column_union *names, uint32_t column,
+                        const char *name) {
+    struct qres_cell own;
+
+    if (column >= QRES_COLUMNS_MAX || merge->is_respelled[column]) {
+        return QRES_OK;
+    }
+    own = column_union_name(names, column);
+    merge->is_respelled[column] =
+        !qres_cell_same(own, qres_cell_of(name)) &&
+        column_names_match(own, qres_cell_of(name), NAMES_IGNORE_CASE);
+    return !merge->is_respelled[column]
+               ? QRES_OK
+               : merge_notice(
+                     merge,
+                     "column \"%.80s\" differs only in case from \"%.80s\" in "
+                     "earlier files, so both are stored as one column",
+                     name, (const char *)own.text);
 }
 
 int merge_open(struct merge_job **merge, const struct merge_request *request,

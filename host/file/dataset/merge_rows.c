@@ -424,7 +424,8 @@ int merge_note_input(struct merge_job *merge, size_t index,
                              "lacks the key column \"%.80s\"; add it",
                              first->fields[i].name);
         }
-        if (!is_noted && merge->lacked_count++ == 0) {
+        if (!is_noted && i != frame_note_row_numbers(first) &&
+            merge->lacked_count++ == 0) {
             merge->partial_path = merge->blamed;
             merge->lacked_name = first->fields[i].name;
         }

@@ -289,17 +289,40 @@ static int pack_joined(struct merge_stage *stage, struct merge_job *merge,
     return output_reread(&stage->scratch, &stage->table, fault);
 }
 
+/* Lists the names that some input has in two cases; QRES_E_STATE if any. */
+static int list_distinct_names(const struct column_union *names,
+                               struct column_union *distinct) {
+    for (uint32_t i = 0; i < names->count; i++) {
+        struct qres_cell name = column_union_name(names, i);
+
+        for (uint32_t k = 0; k < i; k++) {
+            if (column_names_match(name, column_union_name(names, k),
+                                   NAMES_IGNORE_CASE)) {
+                RETURN_IF_ERROR(column_union_add(distinct, name));
+                break;
+            }
+        }
+    }
+    return distinct->count != 0 ? QRES_E_STATE : QRES_OK;
+}
+
 static int join_all_inputs(struct merge_stage *stage, struct merge_job *merge,
-                           struct joined *joined) {
+                           struct joined *joined,
+                           struct column_union *distinct) {
     struct table_head head = {0};
     size_t first_count = 0;
 
     RETURN_IF_ERROR(choose_text_hints(merge, &head, &joined->encoding));
     joined->table.choice = head.choice;
+    joined->table.distinct = merge->request.adds_columns_only ? NULL : distinct;
     for (size_t i = 0; i < merge->input_count; i++) {
         RETURN_IF_ERROR(join_input(stage, merge, joined, i));
         first_count = i == 0 ? joined->table.columns.count : first_count;
     }
+    if (joined->table.has_ignored_case && distinct->count == 0) {
+        RETURN_IF_ERROR(list_distinct_names(&joined->table.names, distinct));
+    }
+    joined->table.distinct = NULL;
     merge->blamed = merge->inputs[0].path;
     if (merge->fields.count != 0 && joined->table.names.count == 0) {
         return fault_set(&merge->fault, QRES_E_DATA,
@@ -331,10 +354,27 @@ static bool has_movable_rows(const struct source_format *source) {
     return !source_has_layouts(source) && !source_is_json_array(source);
 }
 
+static void drop_later_notices(struct merge_job *merge, size_t count) {
+    while (merge->notices.count > count) {
+        free(merge->notices.items[--merge->notices.count]);
+    }
+}
+
+static int stage_by_name(struct merge_stage *stage, struct merge_job *merge,
+                         struct column_union *distinct) {
+    struct joined *joined = joined_make(merge->input_count + 1, NULL);
+    int result = joined != NULL
+                     ? join_all_inputs(stage, merge, joined, distinct)
+                     : QRES_E_MEMORY;
+
+    joined_close(joined);
+    return result;
+}
+
 int merge_stage_open(struct merge_stage *stage, struct merge_job *merge) {
     const struct qres_file *first = merge->first;
     size_t notice_count = merge->notices.count;
-    struct joined *joined;
+    struct column_union distinct = {0};
     int result;
 
     *stage = (struct merge_stage){.scratch = {.fd = -1}, .table = first->qres};
@@ -350,16 +390,18 @@ int merge_stage_open(struct merge_stage *stage, struct merge_job *merge) {
         }
         /* The join accepts more, and explains what it does not. */
         merge->fault = (struct fault){0};
-        while (merge->notices.count > notice_count) {
-            free(merge->notices.items[--merge->notices.count]);
-        }
+        drop_later_notices(merge, notice_count);
         output_close(&stage->scratch);
     }
     stage->is_joined = true;
-    joined = joined_make(merge->input_count + 1, NULL);
-    result =
-        joined != NULL ? join_all_inputs(stage, merge, joined) : QRES_E_MEMORY;
-    joined_close(joined);
+    result = stage_by_name(stage, merge, &distinct);
+    if (result == QRES_E_STATE && distinct.count != 0) {
+        drop_later_notices(merge, notice_count);
+        row_queue_free(&stage->bypass.rows);
+        stage->bypass = (struct merge_bypass){0};
+        result = stage_by_name(stage, merge, &distinct);
+    }
+    column_union_free(&distinct);
     return result;
 }
 

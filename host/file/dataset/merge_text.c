@@ -87,8 +87,8 @@ static int index_stage_names(struct text_merge *text) {
 }
 
 /* Fills `places` [field_count] with columns of the stage, or COLUMN_NONE. */
-static void locate_in_stage(struct text_merge *text,
-                            const struct qres_file *file, uint32_t *places) {
+static int locate_in_stage(struct text_merge *text,
+                           const struct qres_file *file, uint32_t *places) {
     const struct printer *printer = &file->printer;
     bool is_positional =
         (file == text->merge->first && !source_is_json(&printer->source)) ||
@@ -105,6 +105,17 @@ static void locate_in_stage(struct text_merge *text,
                                         &printer->reader.schema, i, name)),
                                     NAMES_IGNORE_BLANKS);
     }
+    for (uint32_t i = 0; i < file->info.field_count; i++) {
+        const char *own = column_name(&printer->reader.schema, i, name);
+
+        if (places[i] == COLUMN_NONE) {
+            places[i] = column_union_take(&text->names, qres_cell_of(own),
+                                          NAMES_IGNORE_CASE);
+            RETURN_IF_ERROR(
+                merge_note_spelling(text->merge, &text->names, places[i], own));
+        }
+    }
+    return QRES_OK;
 }
 
 /* A table that release 0.3 wrote from a frame declares every column. */
@@ -195,7 +206,7 @@ static int keep_file_settings(struct text_merge *text, size_t index,
     const struct printer *printer = &file->printer;
     uint32_t places[QRES_COLUMNS_MAX] = {0};
 
-    locate_in_stage(text, file, places);
+    RETURN_IF_ERROR(locate_in_stage(text, file, places));
     RETURN_IF_ERROR(merge_note_input(text->merge, index, file, places));
     for (uint32_t i = 0; printer->types != NULL && i < file->info.field_count;
          i++) {
@@ -215,7 +226,7 @@ static int keep_file_settings(struct text_merge *text, size_t index,
             "input; to keep their types, list that file first",
             file->name));
     }
-    return merge_raise_bounds(text->merge, file, places, text->bounds);
+    return files_raise_bounds(file, places, text->bounds, &text->merge->fault);
 }
 
 /* A key such as month=01 or region=NA is text for readers of the directory. */

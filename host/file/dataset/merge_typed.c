@@ -2,17 +2,15 @@
  * merge_typed.c: writes the result of a merge as a typed table.
  *
  * Module: file/dataset. Spec: spec/table.md 10. A survey of all rows finds the
- * columns and widens their types as an append would. Every cast is exact.
+ * columns and their types (spec/inference.md 9). Every cast is exact.
  */
-#include <float.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "append_job.h"
 #include "base_collections.h"
-#include "file_dataset_private.h"
+#include "merge_columns.h"
 #include "row_time_choice.h"
 #include "files_rows.h"
 #include "text_shape.h"
@@ -20,401 +18,7 @@
 /* Bytes of queued rows that are written as one batch. */
 #define MERGE_BATCH_SIZE ((size_t)1 << 20)
 
-struct typed_merge {
-    struct merge_job *merge;
-    struct batch_schema schema; /* with room for BATCH_COLUMNS_MAX */
-    struct column_union names;
-    double bounds[BATCH_COLUMNS_MAX];
-    uint64_t declared_categories[BATCH_COLUMNS_MAX];
-    bool has_values[BATCH_COLUMNS_MAX];
-    uint32_t requested[BATCH_COLUMNS_MAX]; /* the columns of merge->fields */
-    bool is_retyped[BATCH_COLUMNS_MAX];
-    bool has_reported_rounding;
-    struct name_table *categories; /* [schema.count] after the survey */
-    bool lists_categories;         /* during that pass */
-    bool has_text_input;
-    /* The input that is being read: */
-    size_t input;
-    struct qres_file *file;
-    struct qres_rows *values;
-    struct qres_rows *texts; /* the same cells of a text table; or NULL */
-    uint32_t places[BATCH_COLUMNS_MAX]; /* of its fields in `schema` */
-    uint64_t first_row;                 /* of the batch */
-    struct batch_column scratch;
-    struct batch_columns columns; /* a batch in the types of `schema` */
-    struct time_columns times;
-    struct typed_times row_times;
-    merge_visit *visit;
-    void *visitor;
-    struct qres_buffer record;
-    struct qres_buffer key_cells;
-    struct typed_packer packer;
-};
-
 typedef int typed_merge_step(struct typed_merge *typed);
-
-/* ---- columns ------------------------------------------------------------ */
-
-static const char *keep_merged_text(struct typed_merge *typed,
-                                    const char *text) {
-    return batch_schema_keep(&typed->schema, text,
-                             text != NULL ? strlen(text) : 0);
-}
-
-static void set_merged_type(struct typed_merge *typed, uint32_t column,
-                            const struct qres_field *field,
-                            const struct qres_logical *type) {
-    static const struct qres_cells unlisted;
-    struct qres_logical *own = &typed->schema.types[column];
-
-    typed->schema.fields[column].kind = field->kind;
-    typed->schema.fields[column].zone = keep_merged_text(typed, field->zone);
-    *own = *type;
-    own->origin = keep_merged_text(typed, type->origin);
-    own->categories = type->categories != NULL ? &unlisted : NULL;
-    own->category_count = 0;
-    typed->declared_categories[column] = type->category_count;
-}
-
-static int add_merged_column(struct typed_merge *typed,
-                             const struct qres_field *field,
-                             const struct qres_logical *type) {
-    struct batch_schema *schema = &typed->schema;
-
-    if (schema->count == BATCH_COLUMNS_MAX) {
-        return fault_set(&typed->merge->fault, QRES_E_LIMIT,
-                         "the table would exceed the limit of %d columns; "
-                         "merge fewer files",
-                         BATCH_COLUMNS_MAX);
-    }
-    schema->fields[schema->count] =
-        (struct qres_field){.name = keep_merged_text(typed, field->name),
-                            .unit = keep_merged_text(typed, field->unit),
-                            .missing = keep_merged_text(typed, field->missing)};
-    set_merged_type(typed, schema->count++, field, type);
-    return schema->lacks_memory
-               ? QRES_E_MEMORY
-               : column_union_add(&typed->names, qres_cell_of(field->name));
-}
-
-static int place_input_fields(struct typed_merge *typed) {
-    const struct qres_file *file = typed->file;
-    uint32_t count = (uint32_t)file->info.field_count;
-    struct fault *fault = &typed->merge->fault;
-    uint32_t new_count = 0;
-
-    RETURN_IF_ERROR(
-        typed_append_match(&typed->names, file->fields, count, typed->places));
-    for (uint32_t i = 0; i < count; i++) {
-        const struct qres_field *field = &file->fields[i];
-        struct qres_field *own;
-
-        if (typed->places[i] == COLUMN_NONE && typed->categories != NULL) {
-            return fault_set(fault, QRES_E_IO,
-                             "its columns changed during the merge; retry");
-        }
-        if (typed->places[i] == COLUMN_NONE) {
-            typed->places[i] = typed->schema.count;
-            new_count++;
-            RETURN_IF_ERROR(add_merged_column(typed, field, &file->types[i]));
-        }
-        own = &typed->schema.fields[typed->places[i]];
-        RETURN_IF_ERROR(typed_append_check_unit(own, field, fault));
-        if (own->unit == NULL) {
-            own->unit = keep_merged_text(typed, field->unit);
-        }
-    }
-    return typed->input == 0 || new_count == 0 || new_count != count
-               ? QRES_OK
-               : fault_set(fault, QRES_E_DATA,
-                           "no columns in common with earlier input; check its "
-                           "header row");
-}
-
-/* ---- casts -------------------------------------------------------------- */
-
-static struct batch_view view_merged_field(const struct qres_rows *rows,
-                                           uint32_t field) {
-    return (struct batch_view){
-        batch_type_of(&rows->fields[field], &rows->types[field]),
-        &rows->batch.cells[field], (size_t)rows->batch.row_count};
-}
-
-/* The first row with a value, or the number of rows. */
-static size_t find_first_value(const struct batch_view *view) {
-    size_t row = 0;
-
-    while (row < view->count && !batch_is_present(view->cells, row)) {
-        row++;
-    }
-    return row;
-}
-
-/* The same for a cell such as ERR, which its inferred type has made null. */
-static size_t find_lost_cell(const struct batch_view *values,
-                             const struct batch_view *texts) {
-    for (size_t row = 0; values->cells->present != NULL && row < values->count;
-         row++) {
-        if (!batch_is_present(values->cells, row) &&
-            batch_is_present(texts->cells, row)) {
-            return row;
-        }
-    }
-    return values->count;
-}
-
-/* Writes the significant digits of a number, and returns their count. */
-static size_t list_digits(struct qres_cell number,
-                          char out[QRES_SHAPE_CELL_MAX]) {
-    size_t count = 0;
-
-    for (size_t i = 0; i < number.size && count + 1 < QRES_SHAPE_CELL_MAX;
-         i++) {
-        uint8_t c = number.text[i];
-
-        if (count != 0 && c > '9') { /* an exponent or a unit */
-            break;
-        }
-        if (c >= (count == 0 ? '1' : '0') && c <= '9') {
-            out[count++] = (char)c;
-        }
-    }
-    while (count != 0 && out[count - 1] == '0') {
-        count--;
-    }
-    out[count] = '\0';
-    return count;
-}
-
-/* A float keeps the digits of 0.30000000000000004, which was printed from one. */
-static bool keeps_digits(struct qres_cell cell, const struct batch_type *type,
-                         const struct series_value *value) {
-    char digits[QRES_SHAPE_CELL_MAX];
-    char printed[2 * QRES_SHAPE_CELL_MAX];
-    char kept[QRES_SHAPE_CELL_MAX];
-    size_t count = list_digits(cell, digits);
-
-    if (count <= DBL_DIG) {
-        return true;
-    }
-    printed[batch_text_write(type, value, 0, printed)] = '\0';
-    (void)list_digits(qres_cell_of(printed), kept);
-    if (strcmp(kept, digits) != 0 && value->type == SERIES_FLOAT) {
-        (void)snprintf(printed, sizeof printed, "%.*e", (int)count - 1,
-                       value->real);
-        (void)list_digits(qres_cell_of(printed), kept);
-    }
-    return strcmp(kept, digits) == 0;
-}
-
-/* QRES_E_RANGE and its row if a text cell lost digits on its way to `out`. */
-static int check_digits(const struct typed_merge *typed, uint32_t field,
-                        const struct batch_type *type, struct batch_column *out,
-                        size_t *row) {
-    struct batch_view texts;
-    struct qres_cells cells;
-
-    if (typed->texts == NULL || typed->values->fields[field].kind != QRES_F64 ||
-        type->kind == QRES_TEXT) {
-        return QRES_OK;
-    }
-    texts = view_merged_field(typed->texts, field);
-    RETURN_IF_ERROR(batch_column_lend(out, texts.count, &cells));
-    for (size_t i = 0; i < texts.count; i++) {
-        const struct series_value cell =
-            batch_value_at(&texts.type, texts.cells, i);
-        const struct series_value value = batch_value_at(type, &cells, i);
-
-        if (cell.type == SERIES_STRING && cell.text.size > DBL_DIG &&
-            value.type != SERIES_NULL &&
-            !keeps_digits(cell.text, type, &value)) {
-            *row = i;
-            return QRES_E_RANGE;
-        }
-    }
-    return QRES_OK;
-}
-
-/* Decimals and integers are exact, but floats are expected to round. */
-static int report_rounding(struct typed_merge *typed, uint32_t field,
-                           const struct batch_type *type) {
-    size_t row = 0;
-    int result =
-        typed->has_reported_rounding || !batch_is_real(type->kind)
-            ? QRES_OK
-            : check_digits(typed, field, type,
-                           &typed->columns.of[typed->places[field]], &row);
-
-    if (result != QRES_E_RANGE) {
-        return result;
-    }
-    typed->has_reported_rounding = true;
-    return merge_notice(typed->merge,
-                        "rounded numbers with more digits than a float holds, "
-                        "first in row %" PRIu64
-                        " and column \"%.60s\" of %.160s; a text table or a "
-                        "decimal column keeps them",
-                        typed->first_row + row + 1,
-                        typed->file->fields[field].name, typed->file->name);
-}
-
-/* Replaces `out` by a field of the batch; otherwise as batch_cast. */
-static int cast_merged_field(const struct typed_merge *typed, uint32_t field,
-                             const struct batch_type *type,
-                             struct batch_column *out, size_t *row) {
-    const struct batch_view values = view_merged_field(typed->values, field);
-    struct batch_view texts;
-    size_t unused;
-    int result;
-
-    RETURN_IF_ERROR(batch_column_reset(out, type->kind));
-    *row = find_first_value(&values);
-    if (*row != values.count && batch_is_time(values.type.kind) &&
-        batch_is_time(type->kind) && values.type.has_zone != type->has_zone) {
-        return QRES_E_RANGE;
-    }
-    if (typed->texts == NULL) {
-        return batch_cast(&values, type, out, row);
-    }
-    texts = view_merged_field(typed->texts, field);
-    if (type->kind != QRES_TEXT) {
-        *row = find_lost_cell(&values, &texts);
-        result = *row == values.count ? batch_cast(&values, type, out, row)
-                                      : QRES_E_RANGE;
-        if (result == QRES_OK && !batch_is_real(type->kind)) {
-            result = check_digits(typed, field, type, out, row);
-        }
-        /* The cell 0.1 is a float32, although the float64 0.1 is not. */
-        if (result != QRES_E_RANGE ||
-            (values.type.kind == QRES_I64 && values.type.logical == 0)) {
-            return result;
-        }
-    }
-    RETURN_IF_ERROR(batch_column_reset(out, type->kind));
-    RETURN_IF_ERROR(batch_cast(&texts, type, out, &unused));
-    return batch_is_real(type->kind)
-               ? QRES_OK
-               : check_digits(typed, field, type, out, row);
-}
-
-static int reject_merged_value(struct typed_merge *typed, uint32_t field,
-                               size_t row) {
-    const struct batch_view view = view_merged_field(
-        typed->texts != NULL ? typed->texts : typed->values, field);
-
-    return typed_append_reject(&typed->schema, typed->places[field], &view, row,
-                               typed->first_row, &typed->merge->fault);
-}
-
-static int survey_field(struct typed_merge *typed, uint32_t field) {
-    uint32_t column = typed->places[field];
-    const struct batch_view view = view_merged_field(typed->values, field);
-    const struct batch_type type = batch_schema_type(&typed->schema, column);
-    struct qres_logical *logical = &typed->schema.types[column];
-    struct batch_type wider[WIDER_TYPES_MAX];
-    size_t count = typed_append_wider_types(&type, wider);
-    bool had_values = typed->has_values[column];
-    size_t row = 0;
-    int result = cast_merged_field(typed, field, &type, &typed->scratch, &row);
-
-    if (find_first_value(&view) == view.count) {
-        return result == QRES_E_RANGE ? QRES_OK : result;
-    }
-    typed->has_values[column] = true;
-    if (!had_values &&
-        (result == QRES_E_RANGE ||
-         (type.kind == QRES_TEXT) != (view.type.kind == QRES_TEXT)) &&
-        (typed->texts == NULL || type.kind != QRES_TEXT)) {
-        set_merged_type(typed, column, &typed->file->fields[field],
-                        &typed->file->types[field]);
-        return result == QRES_E_RANGE ? QRES_OK : result;
-    }
-    if (logical->origin != NULL && strstr(logical->origin, ";type=n") != NULL) {
-        logical->origin = NULL; /* Arrow's type of a column without values */
-    }
-    if (typed->texts == NULL && type.kind == QRES_TEXT &&
-        view.type.kind != QRES_TEXT) {
-        return reject_merged_value(typed, field, find_first_value(&view));
-    }
-    /* A text table is read as float64, which would round long decimals. */
-    if (result == QRES_E_RANGE && typed->texts == NULL) {
-        result = typed_append_widen_decimal(logical, &view, &typed->scratch);
-    }
-    for (size_t i = 0; i < count && result == QRES_E_RANGE; i++) {
-        result =
-            cast_merged_field(typed, field, &wider[i], &typed->scratch, &row);
-        if (result == QRES_OK) {
-            typed->schema.fields[column].kind = wider[i].kind;
-            logical->time_unit = wider[i].time_unit;
-            logical->origin = NULL;
-        }
-    }
-    return result == QRES_E_RANGE ? reject_merged_value(typed, field, row)
-                                  : result;
-}
-
-static int survey_batch(struct typed_merge *typed) {
-    for (uint32_t i = 0; i < typed->file->info.field_count; i++) {
-        RETURN_IF_ERROR(survey_field(typed, i));
-    }
-    return QRES_OK;
-}
-
-/* Fills the column of a partition key, unless the input stores it. */
-static int put_key_value(struct typed_merge *typed, uint32_t key,
-                         size_t count) {
-    struct merge_job *merge = typed->merge;
-    const char *value = merge->inputs[typed->input].keys[key];
-    const int64_t offsets[2] = {0, value != NULL ? (int64_t)strlen(value) : 0};
-    const struct qres_cells cells = {value, NULL, offsets};
-    const struct batch_view view = {{.kind = QRES_TEXT}, &cells, 1};
-    uint32_t column = column_union_find(
-        &typed->names, qres_cell_of(merge->keys.fields[key].name),
-        NAMES_IGNORE_PADDING);
-    const struct batch_type type = batch_schema_type(&typed->schema, column);
-    struct batch_column *out = &typed->columns.of[column];
-    size_t row;
-    int result;
-
-    if (value == NULL || batch_column_rows(out) == count) {
-        return QRES_OK;
-    }
-    result = batch_cast(&view, &type, out, &row);
-    RETURN_IF_ERROR(result == QRES_E_RANGE
-                        ? typed_append_reject(&typed->schema, column, &view, 0,
-                                              0, &merge->fault)
-                        : result);
-    return batch_column_repeat(out, count - 1);
-}
-
-static int conform_batch(struct typed_merge *typed) {
-    const struct series_value null = {.type = SERIES_NULL};
-    const struct batch_schema *schema = &typed->schema;
-    size_t count = (size_t)typed->values->batch.row_count;
-    struct batch_columns *out = &typed->columns;
-
-    RETURN_IF_ERROR(batch_columns_reset(out, schema->fields, schema->count));
-    for (uint32_t i = 0; i < typed->file->info.field_count; i++) {
-        uint32_t column = typed->places[i];
-        const struct batch_type type = batch_schema_type(schema, column);
-        size_t row = 0;
-        int result = cast_merged_field(typed, i, &type, &out->of[column], &row);
-
-        RETURN_IF_ERROR(result == QRES_E_RANGE
-                            ? reject_merged_value(typed, i, row)
-                            : result);
-        RETURN_IF_ERROR(report_rounding(typed, i, &type));
-    }
-    for (uint32_t i = 0; i < typed->merge->keys.count; i++) {
-        RETURN_IF_ERROR(put_key_value(typed, i, count));
-    }
-    for (uint32_t i = 0; i < schema->count; i++) {
-        while (batch_column_rows(&out->of[i]) < count) {
-            RETURN_IF_ERROR(batch_column_put(&out->of[i], &null));
-        }
-    }
-    return batch_columns_lend(out, count);
-}
 
 /* ---- categories --------------------------------------------------------- */
 
@@ -465,9 +69,49 @@ static int add_listed_categories(struct typed_merge *typed, uint32_t column,
     }
     RETURN_IF_ERROR(batch_column_reset(&typed->scratch, type.kind));
     /* A category that does not fit the column is in no row. */
-    return batch_cast(&list, &type, &typed->scratch, &row) == QRES_E_MEMORY
-               ? QRES_E_MEMORY
-               : add_categories(&typed->categories[column], &typed->scratch);
+    if (batch_cast(&list, &type, &typed->scratch, &row) == QRES_E_MEMORY) {
+        return QRES_E_MEMORY;
+    }
+    RETURN_IF_ERROR(
+        add_categories(&typed->categories[column], &typed->scratch));
+    if (logical->is_ordered == 0 ||
+        typed->schema.types[column].is_ordered == 0) {
+        return QRES_OK;
+    }
+    for (row = 0; row < batch_column_rows(&typed->scratch); row++) {
+        RETURN_IF_ERROR(
+            ARRAY_PUSH(&typed->orders[column],
+                       name_table_find(&typed->categories[column],
+                                       bytes_of_value(&typed->scratch, row))));
+    }
+    return ARRAY_PUSH(&typed->orders[column], NAME_NONE);
+}
+
+/* Fills `scratch`. Categories that no ordered list has come last. */
+static int put_ordered_categories(struct typed_merge *typed, uint32_t column) {
+    const struct name_table *list = &typed->categories[column];
+    const struct u32_array *lists = &typed->orders[column];
+    bool is_fixed = frame_note_has_labels(typed->schema.note, column);
+    uint32_t *order = calloc((size_t)list->count + 1, sizeof *order);
+    int result = order != NULL ? category_order_find(lists->items, lists->count,
+                                                     list->count, order)
+                               : QRES_E_MEMORY;
+    bool is_certain = result == 1;
+
+    for (uint32_t i = 0; i < list->count && result >= 0; i++) {
+        is_certain &= !is_fixed || order[i] == i;
+        result = put_value_bytes(&typed->scratch,
+                                 name_table_at(list, is_fixed ? i : order[i]));
+    }
+    free(order);
+    RETURN_IF_ERROR(result < 0 ? result : QRES_OK);
+    return is_certain
+               ? QRES_OK
+               : merge_notice(typed->merge,
+                              "the inputs do not determine one order for the "
+                              "categories of column \"%.80s\"; check the "
+                              "order, or give all inputs the same categories",
+                              typed->schema.fields[column].name);
 }
 
 static int store_categories(struct typed_merge *typed, uint32_t column) {
@@ -484,10 +128,7 @@ static int store_categories(struct typed_merge *typed, uint32_t column) {
     }
     RETURN_IF_ERROR(
         batch_column_reset(&typed->scratch, schema->fields[column].kind));
-    for (uint32_t i = 0; i < list->count; i++) {
-        RETURN_IF_ERROR(
-            put_value_bytes(&typed->scratch, name_table_at(list, i)));
-    }
+    RETURN_IF_ERROR(put_ordered_categories(typed, column));
     RETURN_IF_ERROR(batch_column_lend(&typed->scratch, list->count, &cells));
     RETURN_IF_ERROR(
         batch_schema_categories(schema, column, &cells, list->count));
@@ -569,7 +210,7 @@ static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
     struct merge_job *merge = typed->merge;
     const struct qres_file *file = typed->file;
 
-    RETURN_IF_ERROR(place_input_fields(typed));
+    RETURN_IF_ERROR(typed_merge_place_fields(typed));
     if (typed->input != 0 && merge->request.adds_columns_only) {
         return QRES_OK;
     }
@@ -587,8 +228,10 @@ static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
     if (typed->categories == NULL) {
         RETURN_IF_ERROR(
             merge_note_input(merge, typed->input, file, typed->places));
-        RETURN_IF_ERROR(
-            merge_raise_bounds(merge, file, typed->places, typed->bounds));
+        RETURN_IF_ERROR(files_raise_bounds(file, typed->places, typed->bounds,
+                                           &merge->fault));
+        RETURN_IF_ERROR(frame_note_unite(&typed->schema, file->info.note,
+                                         &typed->drops_attributes));
     } else if (merge->inputs[typed->input].row_count != file->info.row_count) {
         /* Duplicates are found in one pass, and removed in another. */
         return fault_set(&merge->fault, QRES_E_IO,
@@ -597,7 +240,8 @@ static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
     }
     for (uint32_t i = 0; typed->lists_categories && i < file->info.field_count;
          i++) {
-        if (!typed->is_retyped[typed->places[i]]) {
+        if (typed->places[i] != COLUMN_NONE &&
+            !typed->is_retyped[typed->places[i]]) {
             RETURN_IF_ERROR(add_listed_categories(
                 typed, typed->places[i], &file->fields[i], &file->types[i]));
         }
@@ -629,13 +273,33 @@ static int read_typed_inputs(struct typed_merge *typed, size_t first_input,
 
 /* ---- rows as bytes ------------------------------------------------------ */
 
+/* Row numbers are packed last, because duplicates may differ in them. */
+static struct batch_column *find_packed_column(const struct typed_merge *typed,
+                                               uint32_t position) {
+    uint32_t at = position < typed->row_numbers ? position : position + 1;
+
+    return &typed->columns
+                .of[at < typed->columns.count ? at : typed->row_numbers];
+}
+
+/* The packed size of a row number; 0 if the table has none. */
+static size_t measure_row_number(const struct typed_merge *typed, size_t row) {
+    const struct batch_column *last =
+        find_packed_column(typed, typed->columns.count - 1);
+
+    if (typed->row_numbers == COLUMN_NONE) {
+        return 0;
+    }
+    return last->marks.data[row] != 0 ? 1 + last->width : 1;
+}
+
 /* For each column a varint, 0 for null or else 1 + the size, and the value. */
 static int pack_merged_row(struct typed_merge *typed, size_t row) {
     struct qres_buffer *out = &typed->record;
 
     out->size = typed->key_cells.size = 0;
     for (uint32_t i = 0; i < typed->columns.count; i++) {
-        const struct batch_column *column = &typed->columns.of[i];
+        const struct batch_column *column = find_packed_column(typed, i);
         const struct qres_cell value = bytes_of_value(column, row);
         bool is_null = column->marks.data[row] == 0;
         size_t from = out->size;
@@ -643,7 +307,7 @@ static int pack_merged_row(struct typed_merge *typed, size_t row) {
         RETURN_IF_ERROR(qres_buffer_varint(out, is_null ? 0 : value.size + 1));
         RETURN_IF_ERROR(
             qres_buffer_put(out, value.text, is_null ? 0 : value.size));
-        if (typed->merge->is_key[i]) {
+        if (typed->merge->is_key[column - typed->columns.of]) {
             RETURN_IF_ERROR(qres_buffer_put(&typed->key_cells, out->data + from,
                                             out->size - from));
         }
@@ -658,7 +322,7 @@ static int unpack_merged_row(struct typed_merge *typed, const uint8_t *bytes,
 
     qres_reader_init(&in, bytes, size);
     for (uint32_t i = 0; i < typed->columns.count; i++) {
-        struct batch_column *column = &typed->columns.of[i];
+        struct batch_column *column = find_packed_column(typed, i);
         size_t tag = (size_t)qres_reader_varint(&in);
         const struct qres_cell value = {bytes + in.position, tag - (tag != 0)};
 
@@ -673,7 +337,7 @@ static int unpack_merged_row(struct typed_merge *typed, const uint8_t *bytes,
 static void restore_input_clock(const struct typed_merge *typed, size_t row,
                                 struct qres_moment *moment) {
     const struct time_key *key = &typed->merge->inputs[typed->input].time;
-    const struct batch_view view = view_merged_field(
+    const struct batch_view view = typed_merge_view(
         typed->texts != NULL ? typed->texts : typed->values, key->columns[0]);
     struct qres_moment own;
 
@@ -688,7 +352,7 @@ static void restore_input_clock(const struct typed_merge *typed, size_t row,
 static int visit_batch_rows(struct typed_merge *typed) {
     struct typed_times *times = &typed->row_times;
 
-    RETURN_IF_ERROR(conform_batch(typed));
+    RETURN_IF_ERROR(typed_merge_conform(typed));
     for (uint32_t i = 0; i < times->key.count; i++) {
         times->types[i] =
             batch_schema_type(&typed->schema, times->key.columns[i]);
@@ -699,6 +363,7 @@ static int visit_batch_rows(struct typed_merge *typed) {
 
         RETURN_IF_ERROR(pack_merged_row(typed, i));
         row.bytes = (struct qres_cell){typed->record.data, typed->record.size};
+        row.ignored_size = measure_row_number(typed, i);
         row.key_cells = qres_buffer_view(&typed->key_cells);
         row.has_time =
             times->key.count != 0 &&
@@ -766,7 +431,7 @@ static int write_merged_columns(struct typed_merge *typed) {
 }
 
 static int write_input_batch(struct typed_merge *typed) {
-    RETURN_IF_ERROR(conform_batch(typed));
+    RETURN_IF_ERROR(typed_merge_conform(typed));
     return write_merged_columns(typed);
 }
 
@@ -804,7 +469,7 @@ static int write_selected_rows(struct typed_merge *typed) {
 }
 
 static int add_batch_categories(struct typed_merge *typed) {
-    RETURN_IF_ERROR(conform_batch(typed));
+    RETURN_IF_ERROR(typed_merge_conform(typed));
     for (uint32_t i = 0; i < typed->schema.count; i++) {
         if (typed->categories[i].count != 0) {
             RETURN_IF_ERROR(
@@ -814,19 +479,29 @@ static int add_batch_categories(struct typed_merge *typed) {
     return QRES_OK;
 }
 
+static int add_requested_categories(struct typed_merge *typed,
+                                    bool has_values) {
+    const struct batch_schema *added = &typed->merge->fields;
+
+    for (uint32_t i = 0; i < added->count; i++) {
+        if (typed->has_values[typed->requested[i]] == has_values) {
+            RETURN_IF_ERROR(add_listed_categories(typed, typed->requested[i],
+                                                  &added->fields[i],
+                                                  &added->types[i]));
+        }
+    }
+    return QRES_OK;
+}
+
 /* Readers expect unlisted categories only in a file that was appended to. */
 static int unite_categories(struct typed_merge *typed) {
-    const struct batch_schema *added = &typed->merge->fields;
     uint32_t count = typed->schema.count;
 
     typed->categories = calloc((size_t)count + 1, sizeof *typed->categories);
     if (typed->categories == NULL || typed->schema.lacks_memory) {
         return QRES_E_MEMORY;
     }
-    for (uint32_t i = 0; i < added->count; i++) {
-        RETURN_IF_ERROR(add_listed_categories(
-            typed, typed->requested[i], &added->fields[i], &added->types[i]));
-    }
+    RETURN_IF_ERROR(add_requested_categories(typed, false));
     for (uint32_t i = 0; i < count; i++) {
         typed->lists_categories |= typed->schema.types[i].categories != NULL;
     }
@@ -834,8 +509,10 @@ static int unite_categories(struct typed_merge *typed) {
         RETURN_IF_ERROR(read_typed_inputs(typed, 0, add_batch_categories));
     }
     typed->lists_categories = false;
+    /* These come last, so that the stored order wins a conflict. */
+    RETURN_IF_ERROR(add_requested_categories(typed, true));
     for (uint32_t i = 0; i < count; i++) {
-        if (typed->categories[i].count != 0) {
+        if (typed->schema.types[i].categories != NULL) {
             RETURN_IF_ERROR(store_categories(typed, i));
         }
     }
@@ -891,6 +568,11 @@ static int write_typed_result(struct typed_merge *typed) {
     RETURN_IF_ERROR(
         typed_packer_finish(&typed->packer, &counts, &merge->fault));
     merge->result.row_count = counts.rows;
+    if (typed->drops_attributes) {
+        RETURN_IF_ERROR(merge_notice(
+            merge, "the inputs have different attrs, and those of earlier "
+                   "inputs were kept; store values that vary in a column"));
+    }
     return typed->has_text_input
                ? merge_notice(merge, "is a typed table, which keeps the values "
                                      "of text inputs but not their text")
@@ -915,7 +597,12 @@ static int apply_requested_field(struct typed_merge *typed, uint32_t index) {
         bool exists = column != COLUMN_NONE && merge->keys.count != 0;
 
         typed->requested[index] = exists ? column : typed->schema.count;
-        return exists ? QRES_OK : add_merged_column(typed, field, type);
+        return exists ? QRES_OK : typed_merge_add_column(typed, field, type);
+    }
+    if (column != COLUMN_NONE && typed->has_values[column] &&
+        type->is_ordered != 0 && typed->schema.types[column].is_ordered != 0) {
+        typed->requested[index] = column; /* it only gains categories */
+        return QRES_OK;
     }
     /* Skips namesakes whose type cannot change. */
     while (column != COLUMN_NONE && typed->has_values[column] &&
@@ -937,7 +624,7 @@ static int apply_requested_field(struct typed_merge *typed, uint32_t index) {
         return QRES_OK;
     }
     typed->is_retyped[column] = true;
-    set_merged_type(typed, column, field, type);
+    typed_merge_set_type(typed, column, field, type);
     if (typed->schema.fields[column].unit == NULL) {
         typed->schema.fields[column].unit = field->unit;
     }
@@ -951,7 +638,7 @@ static int survey_typed_inputs(struct typed_merge *typed) {
     typed->schema.count = 0;
     typed->schema.note = merge->request.note != NULL ? merge->request.note
                                                      : merge->first->info.note;
-    RETURN_IF_ERROR(read_typed_inputs(typed, 0, survey_batch));
+    RETURN_IF_ERROR(read_typed_inputs(typed, 0, typed_merge_survey));
     column_union_next_table(&typed->names);
     for (uint32_t i = 0; i < merge->fields.count; i++) {
         RETURN_IF_ERROR(apply_requested_field(typed, i));
@@ -970,6 +657,7 @@ int merge_typed_tables(struct merge_job *merge) {
         return QRES_E_MEMORY;
     }
     typed->merge = merge;
+    typed->row_numbers = frame_note_row_numbers(merge->first);
     result = survey_typed_inputs(typed);
     if (result == QRES_OK && merge_has_result(merge)) {
         result = write_typed_result(typed);
@@ -977,6 +665,7 @@ int merge_typed_tables(struct merge_job *merge) {
     for (uint32_t i = 0; typed->categories != NULL && i < typed->schema.count;
          i++) {
         name_table_free(&typed->categories[i]);
+        ARRAY_FREE(&typed->orders[i]);
     }
     free(typed->categories);
     typed_packer_close(&typed->packer);

@@ -39,6 +39,9 @@ struct qres_union_column {
 
 struct qres_union {
     struct qres_head_choice choice; /* set it before the first table */
+    /* The caller's: all names but these match in any case. NULL: none do. */
+    const struct column_union *distinct;
+    bool has_ignored_case;
     bool has_only_rows; /* below the next table's header, as in JSON */
     ARRAY(struct qres_union_column) columns; /* in order of appearance */
     struct column_union names; /* of these; empty without a header row */

@@ -26,6 +26,15 @@ static bool expects_names(const struct qres_union *table) {
 
 /* ---- the header row of a table ------------------------------------------- */
 
+static enum name_rule choose_case_rule(const struct qres_union *table,
+                                       struct qres_cell name) {
+    return table->distinct != NULL &&
+                   column_union_find(table->distinct, name,
+                                     NAMES_IGNORE_CASE) == COLUMN_NONE
+               ? NAMES_IGNORE_CASE
+               : NAMES_EXACT;
+}
+
 static uint32_t count_known(const struct qres_union *table,
                             const struct qres_dialect *dialect) {
     uint32_t known = 0;
@@ -33,9 +42,12 @@ static uint32_t count_known(const struct qres_union *table,
     for (uint32_t i = 0; i < dialect->columns; i++) {
         struct qres_cell name = qres_dialect_column(dialect, i);
 
-        known += name.size != 0 &&
-                 column_union_find(&table->names, name, NAMES_IGNORE_BLANKS) !=
-                     COLUMN_NONE;
+        known +=
+            name.size != 0 &&
+            (column_union_find(&table->names, name, NAMES_IGNORE_BLANKS) !=
+                 COLUMN_NONE ||
+             column_union_find(&table->names, name,
+                               choose_case_rule(table, name)) != COLUMN_NONE);
     }
     return known;
 }
@@ -338,6 +350,17 @@ static int match_own_names(struct qres_union *table,
     }
     added = column_union_match(&table->names, own->headings.items, count,
                                NAMES_IGNORE_BLANKS, own->columns.items);
+    for (uint32_t i = 0; i < count; i++) {
+        struct qres_cell name = own->headings.items[i];
+        uint32_t *column = &own->columns.items[i];
+
+        if (*column == COLUMN_NONE) {
+            *column = column_union_take(&table->names, name,
+                                        choose_case_rule(table, name));
+            added -= *column != COLUMN_NONE;
+            table->has_ignored_case |= *column != COLUMN_NONE;
+        }
+    }
     if (added != 0 && table->fixed) {
         struct qres_cell name =
             own->headings

@@ -1,0 +1,278 @@
+#!/usr/bin/env python3
+"""test_common_columns.py: types, axes and attributes across several writes and files.
+
+Usage: test_common_columns.py TREE QRES. One TAP row a test.
+"""
+
+import itertools
+import json
+import os
+import pickle
+import subprocess
+import sys
+import warnings
+from decimal import Decimal
+from pathlib import Path
+from unittest import TestCase
+
+import numpy as np
+import pandas as pd
+import polars as pl
+import pyarrow as pa
+import qres
+import xarray as xr
+from frame_checks import noticed, read, rejected, run_module, same
+
+
+def hours(count):
+    return pd.DataFrame({"time": pd.date_range("2025-06-13", periods=count, freq="h"),
+                         "v": np.arange(count) / 2})
+
+
+def write_parts(*parts):
+    for number, part in enumerate(parts):
+        qres.write(f"{number}.qres", part, level="quick")
+    return [f"{number}.qres" for number in range(len(parts))]
+
+
+def merged(paths, **options):
+    qres.merge(*paths, output="m.qres", replace=True, **options)
+    return qres.open("m.qres")
+
+
+def appended(first, second):
+    qres.write("a.qres", first)
+    qres.append("a.qres", second)
+    return qres.open("a.qres")
+
+
+def copied(*parts):
+    qres.write("c.qres", qres.open(write_parts(*parts)))
+    return qres.open("c.qres")
+
+
+WAYS = (lambda *parts: qres.open(write_parts(*parts)),
+        lambda *parts: merged(write_parts(*parts)), appended, copied)
+
+
+def command(*arguments):
+    return subprocess.check_output([sys.argv[2], *arguments], text=True)
+
+
+def test_row_numbers_are_not_data(directory):
+    os.chdir(directory)
+    frame = hours(10)
+    for later in frame[4:], pa.Table.from_pandas(frame[4:], preserve_index=True):
+        paths = write_parts(frame[:6], later)
+        same(read(paths), pd.concat([frame[:6], frame[4:]], ignore_index=True))
+        assert command("cat", *paths).startswith("time,v\n")
+        for order in paths, paths[::-1]:
+            same(merged(order, unique=True, sort=True).to_pandas(), frame)
+    same(appended(frame[:3], frame[7:]).to_pandas(),
+         pd.concat([frame[:3], frame[7:]], ignore_index=True))
+    same(read(write_parts(frame[2:5], frame[5:])), frame[2:])
+    table = frame.assign(site="a")[2:]
+    fix = table[3:4].assign(v=9.0)
+    found = merged(write_parts(table, fix.reset_index(drop=True)),
+                   update=True, key="site")
+    same(found.to_pandas(), pd.concat([table[:3], fix, table[4:]]))
+    for index in [1750000000, 1750000060], pd.Index([1, 2], name="id"), ["a", "b"]:
+        assert len(merged(write_parts(pd.DataFrame({"v": 1}, index)), unique=True)) == 2
+
+
+def levels(values):
+    return pd.DataFrame({"c": pd.Categorical(list(values), list(values), True)})
+
+
+def test_ordered_categories_fit_all_files(directory):
+    os.chdir(directory)
+    for way, convert in itertools.product(WAYS, (pd.DataFrame, pa.table)):
+        for order in ["lo", "mid", "hi"], [3, 1, 2]:
+            table = way(convert(levels(order[::2])), convert(levels(order)))
+            found = table.to_pandas().c
+            assert list(found.cat.categories) == order and found.max() == order[2]
+            assert list(found) == order[::2] + order
+            assert table.to_arrow()["c"].chunk(0).dictionary.to_pylist() == order
+        for other in "ba", "bac", "ac":
+            with noticed("do not determine one order"):
+                found = way(levels("ab"), levels(other)).to_pandas().c
+            assert "".join(found) == "ab" + other
+            assert "abc".startswith("".join(found.cat.categories))
+    for way in WAYS:
+        table = way(*(pl.DataFrame({"c": [*one]}, {"c": pl.Enum([*one])})
+                      for one in ("za", "zma")))
+        assert qres.scan_polars(table).collect().dtypes == [pl.Enum([*"zma"])]
+    with noticed("do not determine one order"):
+        qres.write("a.qres", map(levels, ("za", "zma")))
+    bins = pd.interval_range(0, 3)
+    for way in WAYS[:2]:
+        with noticed("do not determine one order"):
+            found = way(levels(bins[::2]), levels(bins)).to_pandas().c
+        assert list(map(str, found)) == list(map(str, [*bins[::2], *bins]))
+
+
+def test_a_merge_has_the_values_of_the_dataset(directory):
+    os.chdir(directory)
+    numbers = [np.array([True]), np.int8([-7]), np.uint8([200]), np.int32([1 << 30]),
+               np.float16([0.5]), np.float32([2049.25]), [Decimal("1.5")], [0.125]]
+    pairs = [pair for group in (
+        numbers, [np.array([1], f"m8[{unit}]") for unit in ("s", "ms", "ns")],
+        [np.array([1], f"M8[{unit}]") for unit in ("D", "s", "ns")])
+        for pair in itertools.permutations(group, 2)]
+    paths = write_parts(*({f"c{i}": one for i, one in enumerate(part)}
+                          | dict(hours(1)) for part in zip(*pairs)))
+    for table in qres.open(paths), merged(paths):
+        for found, pair in zip(table.to_numpy().values(), pairs):
+            assert (found == np.concatenate(pair)).all(), (found, pair)
+
+
+def test_names_that_differ_in_case(directory):
+    os.chdir(directory)
+    texts = {"a": "n,Temp\n1,1.5\n", "b": "temp,n\n2.5,2\n", "d": "N,TEMP\n4,5.5\n",
+             "c": "n,Temp,temp\n3,3.5,4.5\n"}
+    for name, text in texts.items():
+        Path(f"{name}.csv").write_text(text)
+        qres.write(f"{name}-typed.qres", qres.open(f"{name}.csv"))
+    for suffix in ".csv", "-typed.qres":
+        for names in "abc", "cab":
+            paths = [name + suffix for name in names]
+            with warnings.catch_warnings():
+                warnings.filterwarnings("ignore", ".*(resembles|no longer restores)")
+                same(merged(paths).to_pandas(), read(paths))
+        with warnings.catch_warnings(record=True, action="always") as caught:
+            found = merged([name + suffix for name in "abd"]).to_pandas()
+        assert any("only in case" in str(one.message) for one in caught)
+        same(found, pd.DataFrame({"n": [1, 2, 4], "Temp": [1.5, 2.5, 5.5]}))
+
+
+def test_floats_and_text_refine_decimals(directory):
+    os.chdir(directory)
+    first = pd.DataFrame({"n": 1, "d": [Decimal("1.5")]})
+    texts = ["123456789.1", "0.000000001"]
+    expected = [Decimal("1.5"), *map(Decimal, texts)]
+    for way, convert in itertools.product(WAYS[1:3], (dict, pa.table)):
+        table = way(first, convert({"d": list(map(float, texts))}))
+        assert list(table["d"]) == expected
+    paths = [*write_parts(first), "b.csv"]
+    for text in "1.25", "1,25", "123456789012.345678", "123456789012,345678":
+        Path("b.csv").write_text(f"n;d\n2;{text}\n")
+        with noticed("not their text"):
+            assert merged(paths)["d"][1] == Decimal(text.replace(",", "."))
+    Path("b.csv").write_text("n,d\n2,1.500000000000000001\n")
+    with rejected(directory, "cannot hold"):
+        merged(paths)
+    qres.write("a.qres", {"d": [Decimal(10 ** 12)]})
+    with rejected(directory, "cannot hold"):
+        qres.append("a.qres", pa.table({"d": [1e-9]}))
+
+
+def test_xarray_round_trip(directory):
+    os.chdir(directory)
+    data = xr.Dataset(
+        {"t": (("time", "site"), np.arange(8.0).reshape(4, 2),
+               {"units": "K", "valid_range": np.float32([0, 400])}),
+         "rain": ("time", np.arange(4), {"units": "mm"})},
+        {"time": ("time", hours(4).time.to_numpy(), {"axis": "T"}), "site": ["z", "a"],
+         "lat": ("site", [50.5, 48.0], {"units": "degrees_north"}), "height": 2},
+        {"title": 'a "test"; 100%'})
+    parts = data.isel(time=[0, 1]), data.isel(time=[2, 3])
+    for way in WAYS:
+        table = way(*parts)
+        xr.testing.assert_identical(table.to_xarray(), data)
+        assert table.fields[2].unit == "K"
+        assert len(table.read(start="2025-06-13 01:00")) == 6
+    qres.write("a.qres", data.t)
+    xr.testing.assert_identical(qres.open("a.qres").to_xarray().t, data.t)
+    with rejected(directory, "has the unit K"):
+        qres.append("a.qres", data.t.assign_attrs(units="degC"))
+    with noticed("except their units"):
+        qres.write("a.qres", iter(parts))
+    found = qres.open("a.qres").to_xarray().t
+    assert found.variable.equals(data.t.variable) and found.units == "K"
+    with rejected(directory, "at least one dimension"):
+        qres.write("a.qres", data.mean())
+
+
+def test_series_keep_their_axis(directory):
+    os.chdir(directory)
+    frame = hours(3).set_index("time")
+    array = frame.v.to_xarray()
+    for source in frame.v, {"v": frame.v}, {"v": array}, iter([dict(frame)]):
+        same(read(write_parts(source)), frame)
+    for source in dict(hours(3)), array, {"time": frame.index, "v": frame.v}:
+        same(read(write_parts(source)), hours(3))
+    with rejected(directory, "another index"):
+        qres.write("a.qres", {"a": frame.v[:2], "b": frame.v[1:]})
+
+
+def test_attrs(directory):
+    os.chdir(directory)
+    first, second = hours(4)[:2], hours(4)[2:]
+    second.attrs = {"site": "Mühle]", 7: {"at": pd.Timestamp("2025"), 1: (2, [None])}}
+    for way in WAYS:
+        for first.attrs in {}, {"site": "Mühle]", "gain": np.float32(0.1)}:
+            assert way(first, second).to_pandas().attrs == first.attrs | second.attrs
+        first.attrs = {"site": "other"}
+        with noticed("different attrs"):
+            assert way(first, second).to_pandas().attrs == second.attrs | first.attrs
+    qres.convert(write_parts(first)[0], "p.parquet")
+    qres.convert("p.parquet", "p.qres")
+    assert pd.read_parquet("p.parquet").attrs == read("p.qres").attrs == first.attrs
+    first.attrs["call"] = len
+    with noticed("'call'"):
+        assert read(write_parts(first)).attrs == {"site": "other"}
+
+
+def test_a_rewritten_file_is_not_mixed_with_its_statistics(directory):
+    os.chdir(directory)
+    paths = write_parts(*[{"v": [1.0, 2.0]}] * 2, {"v": [3.0]})
+    Path("t.csv").write_text("v\n1.5\n2.5\n")
+    for path in paths[0], "t.csv":
+        table = qres.open([path] + [paths[1]] * 20, memory_max=1 << 16)
+        expected, rows = table["v"].tolist(), pickle.dumps(table.read())
+        if path == "t.csv":
+            Path(path).write_text("v\n1.5\n2.5\n3.5\n")
+        else:
+            qres.append(path, {"v": [3.0]})
+        assert table["v"].tolist() == pickle.loads(rows)["v"].tolist() == expected
+        if path == "t.csv":
+            Path(path).write_text("v\n1.5\n9.5\n")
+        else:
+            write_parts({"v": [2.0, 3.0]})
+        for query in qres.scan_polars(table).collect, pickle.loads(rows).to_numpy:
+            with TestCase().assertRaisesRegex(Exception, "the file has changed"):
+                query()
+
+
+def test_repacking_keeps_empty_categories(directory):
+    os.chdir(directory)
+    frame = pl.DataFrame({"c": [None, None]}, {"c": pl.Categorical})
+    assert merged(write_parts(frame)).to_polars().dtypes == [pl.Categorical]
+
+
+def bounds(path):
+    (report,) = json.loads(command("info", "--json", path))
+    return [one["bound"] for one in report["columns"][:len(qres.open(path).names)]]
+
+
+def test_copies_keep_the_error_bound(directory):
+    os.chdir(directory)
+    frame = pd.DataFrame({"a": 1.5, "v": np.sin(np.arange(300))})
+    frame.to_csv("t.csv", index=False)
+    command("compress", "-q", "t.csv", "--max-error", "v=0.125")
+    qres.write("l.qres", frame, max_error={"v": 0.125})
+    for source in "l.qres", "t.qres", [*write_parts(frame), "l.qres"]:
+        qres.write("c.qres", qres.open(source))
+        same(read("c.qres"), read(source))
+        assert bounds("c.qres") == [0, 0.125]
+    qres.write("c.qres", qres.open("l.qres"), max_error={"v": 0.5})
+    assert bounds("c.qres") == [0, 0.625]
+    appended(frame.assign(a=Decimal(1)), qres.open("l.qres").read("v"))
+    qres.append("a.qres", pa.table({"a": [0.25]}))
+    assert bounds("a.qres") == [0, 0.125]
+    qres.convert("l.qres", "v.qres", columns=["v"])
+    assert bounds("v.qres") == [0.125]
+
+
+if __name__ == "__main__":
+    sys.exit(run_module(globals()))
