@@ -102,9 +102,9 @@ def replay_keeps_settings_that_became_rows(node):
 
 
 def post_all(node, *options):
+    words = [w.format(name) for name in TABLES for w in ("--post", "{}", *options)]
     for requests in ((0, 1), (1, 5)), ((5, 6), (6, 10)):
-        process = node.start("--http", "0", *(
-            word.format(name) for name in TABLES for word in ("--post", "{}", *options)))
+        process = node.start("--http", "0", *words)
         for name, table in TABLES.items():
             for start, end in requests:
                 answer = node.request("POST", f"/api/v1/streams/{name}/samples",
@@ -195,6 +195,16 @@ def doubtful_times_merge_no_rows(node):
         assert [row["temp"] for row in read(node, name)] == [1, 2]
 
 
+def unconverted_input_is_reported(node):
+    for data, words in ((b"a,b\n1,(2.5)\n", "send negative numbers"),
+                        (b"a;b\n1,5;1.200\n", "without thousands separators"),
+                        ("a,b\n1,2\n".encode("utf-16"), "UTF-16")):
+        process = node.start("--stdin", "x")
+        process.stdin.buffer.write(data)
+        node.end(process)
+        assert words in node.said, node.said
+
+
 CASES = (
     followed_files,
     followed_files_with_a_key,
@@ -210,6 +220,7 @@ CASES = (
     the_setting_names_several_columns,
     combined_times_are_in_the_zone_of_the_stream,
     doubtful_times_merge_no_rows,
+    unconverted_input_is_reported,
 )
 
 if __name__ == "__main__":

@@ -104,6 +104,8 @@ static const struct {
     {"blanks in cells between commas", "Unit 7,5\n2026-01-02 03:04,1\n1, 2\n",
      "time,c1,c2|NOW,Unit 7,5\ntime,c1,c2|NOW,2026-01-02 03:04,1\n"
      "time,c1,c2|NOW,1, 2\n"},
+    {"thousands with decimal commas", "-1.311,5;2 000 001,25;1.31,5;1.311\n",
+     "time,c1,c2,c3,c4|NOW,-1311.5,2000001.25,\"1.31,5\",1.311\n"},
     {"thousands between tabs", "1,234\t2\n", "time,c1,c2|NOW,\"1,234\",2\n"},
     {"blanks, two titles, names again",
      "procs --mem--\n r  b\n 1  2 \n r  b\n 3  4\n",

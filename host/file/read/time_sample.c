@@ -37,7 +37,9 @@ static int guess_in_group(struct time_columns *times,
     }
     if (result == QRES_OK) {
         table_groups_borrow(&groups, dialect, &names.schema, group);
-        result = time_columns_guess(times, &groups, &given, fault);
+        result = given.count != 0 || given.format[0] != '\0'
+                     ? time_columns_guess(times, &groups, &given, fault)
+                     : time_columns_guess_new(times, &groups, fault);
     }
     table_names_close(&names);
     return result;

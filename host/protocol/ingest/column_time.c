@@ -23,6 +23,7 @@ struct table_sample {
     struct qres_cell stored_time;  /* the name of the stream's first column */
     struct qres_cell stored;       /* and those of the others */
     bool was_combined;
+    bool has_other_dates; /* than those of the chosen columns */
 };
 
 /* ---- the sample ---------------------------------------------------------- */
@@ -87,9 +88,8 @@ static bool needs_search(const struct table_sample *sample, bool has_time) {
         numbers += form == QRES_CELL_NUMBER;
         nulls += form == QRES_CELL_EMPTY;
     }
-    return has_time ? times > 1
-                    : times != 0 || (lines->named.size != 0 &&
-                                     (numbers > 2 || nulls != 0));
+    return times > (has_time ? 1u : 0u) ||
+           (lines->named.size != 0 && (numbers > 2 || nulls != 0));
 }
 
 /* ---- columns that a stream cannot use ------------------------------------ */
@@ -242,6 +242,7 @@ static int search_sample(struct table_sample *sample, const char *setting,
     }
     if (result == QRES_OK && suits_stream(sample, &times)) {
         *key = times.key;
+        sample->has_other_dates = times.has_other_dates;
     }
     qres_buffer_free(&text);
     return result == QRES_E_MEMORY ? result : QRES_OK;
@@ -259,6 +260,10 @@ static int choose_columns(struct table_sample *sample, size_t evident,
     struct lines *lines = sample->lines;
     const char *setting = lines->options != NULL ? lines->options->time : NULL;
 
+    if (evident != SIZE_MAX &&
+        (setting != NULL || row_time_names_row(sample->names[evident]))) {
+        return QRES_OK;
+    }
     if (setting == NULL && !needs_search(sample, evident != SIZE_MAX)) {
         return QRES_OK;
     }
@@ -266,9 +271,8 @@ static int choose_columns(struct table_sample *sample, size_t evident,
     (void)qres_row_next_cell(&sample->stored, ',', &sample->stored_time);
     sample->was_combined =
         qres_cell_is(sample->stored_time, column_time_name(lines));
-    if (evident != SIZE_MAX &&
-        (setting != NULL || row_time_names_row(sample->names[evident]) ||
-         (!lines->is_part && was_row_time(sample, evident)))) {
+    if (evident != SIZE_MAX && !lines->is_part &&
+        was_row_time(sample, evident)) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(add_rows_ahead(sample));
@@ -303,6 +307,7 @@ int column_time_choose(struct lines *lines, struct qres_cell row,
     size_t first = !lines->leads_with_time;
     struct table_sample sample = {.lines = lines,
                                   .names = lines->order.cells.items + first};
+    bool is_evident;
     int result;
 
     key->count = 0;
@@ -314,12 +319,11 @@ int column_time_choose(struct lines *lines, struct qres_cell row,
     evident -= evident != SIZE_MAX ? first : 0;
     result = add_sample_row(&sample, row);
     result = result == QRES_OK ? choose_columns(&sample, evident, key) : result;
-    if (key->count != 0) {
+    is_evident = key->count == 1 && key->columns[0] == evident;
+    if (key->count != 0 && (!is_evident || sample.has_other_dates)) {
         report_columns(&sample, key);
     }
-    if (key->count == 1 && key->columns[0] == evident) {
-        key->count = 0;
-    }
+    key->count = is_evident ? 0 : key->count;
     for (uint32_t i = 0; i < key->count; i++) {
         key->columns[i] += (uint32_t)first;
     }

@@ -88,20 +88,44 @@ bool delimited_is_row(const struct lines *lines, struct qres_cell line) {
 
 /* ---- rows ---------------------------------------------------------------- */
 
+/* Warns of numbers that a query would misread. */
+static void check_number_form(struct lines *lines, struct qres_cell line,
+                              struct qres_cell cell) {
+    uint8_t last = cell.size > 1 ? cell.text[cell.size - 1] : 0;
+    size_t from = last == ')' && cell.text[0] == '(';
+
+    if ((from != 0 || last == '-') && lines->named.size != 0 &&
+        qres_cell_form_of((struct qres_cell){
+            cell.text + from, cell.size - 1 - from}) == QRES_CELL_NUMBER) {
+        lines_notify_once(lines, NOTICE_NEGATIVE_FORM,
+                          "warning: numbers such as (1.5) and 1.5- are stored "
+                          "as text; send negative numbers as -1.5");
+    } else if (lines->has_commas && cell.size > 4 &&
+               cell.text[cell.size - 4] == '.' &&
+               csv_output_has_thousands(cell) && qres_cell_has(line, ',')) {
+        lines_notify_once(lines, NOTICE_THOUSANDS,
+                          "warning: the point in numbers such as 1.234 is read "
+                          "as a decimal point, although the row has commas; "
+                          "send numbers without thousands separators");
+    }
+}
+
 /* Writes the row that matches lines->head to lines->row. */
 static int write_cells(struct lines *lines, struct qres_cell line,
                        const char *time) {
     struct qres_buffer *row = &lines->row;
     bool is_first = lines->leads_with_time;
+    struct qres_cell rest = line;
     struct qres_cell cell;
 
     lines->has_commas |= csv_output_has_decimal_commas(line, lines->separator);
     row->size = 0;
     RETURN_IF_ERROR(csv_output_plain(row, is_first ? "" : time));
-    for (; qres_row_next_cell(&line, lines->separator, &cell);
+    for (; qres_row_next_cell(&rest, lines->separator, &cell);
          is_first = false) {
         bool has_commas = lines->has_commas && !is_first; /* that is a time */
 
+        check_number_form(lines, line, cell);
         RETURN_IF_ERROR(csv_output_next(
             row, is_first, has_commas ? csv_output_number : csv_output_cell,
             cell));

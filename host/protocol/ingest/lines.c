@@ -126,6 +126,13 @@ int lines_parse(struct lines *lines, struct qres_cell line, const char *time) {
         lines->put_raw(lines->context, plain);
         return QRES_OK;
     }
+    if (plain.size > 2 && (memcmp(plain.text, "\xff\xfe", 2) == 0 ||
+                           memcmp(plain.text, "\xfe\xff", 2) == 0)) {
+        lines_notify_once(
+            lines, NOTICE_UTF16,
+            "warning: the input appears to be UTF-16, which the recorder "
+            "cannot read; convert it with `iconv -f UTF-16 -t UTF-8`");
+    }
     if (is_fragment || json_extent_is_fragment(plain)) {
         return take_text(lines, marked, time);
     }

@@ -207,7 +207,7 @@ static int offer_line(struct lines *lines, struct qres_cell line,
                                                 kind == QRES_LINE_LIKELY_ROW};
     bool is_last = ends_preamble(lines, plain, entry.may_be_row);
 
-    held->is_found = held->is_idle = false;
+    held->is_found = false;
     if (is_last && held->lines.count == 0) {
         held->is_open = false;
         return lines_parse(lines, line, time);
@@ -237,6 +237,7 @@ int lines_preamble_take(struct lines *lines, struct qres_cell line,
         lines->is_fragment = true;
         return lines_parse(lines, line, time);
     }
+    lines->preamble.is_idle = false;
     plain = qres_line_unmarked(qres_cell_trim(line, "\r", "\r \t"));
     return plain.size != 0 ? offer_line(lines, line, plain, time) : QRES_OK;
 }

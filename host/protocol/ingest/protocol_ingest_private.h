@@ -156,7 +156,9 @@ int csv_output_next(struct qres_buffer *out, bool is_first,
                     struct qres_cell cell);
 /* A cell with spaces for its line breaks, as the header is a single line. */
 int csv_output_name(struct qres_buffer *out, struct qres_cell name);
-/* A cell with a point for its decimal comma. */
+/* Whether a cell has the form 1.234,5, 1 234,5 or 1.234. */
+bool csv_output_has_thousands(struct qres_cell cell);
+/* A cell with a point for its decimal comma, and then without such marks. */
 int csv_output_number(struct qres_buffer *out, struct qres_cell cell);
 /* Whether commas in the numbers of a row are decimal marks. */
 bool csv_output_has_decimal_commas(struct qres_cell row, uint8_t separator);
@@ -269,7 +271,10 @@ enum lines_notice {
     NOTICE_DATES_GUESSED,
     NOTICE_DATES_CHANGED,
     NOTICE_TIME_COLUMNS,
-    NOTICE_FINER_CLOCK
+    NOTICE_FINER_CLOCK,
+    NOTICE_NEGATIVE_FORM,
+    NOTICE_THOUSANDS,
+    NOTICE_UTF16
 };
 
 void lines_notify_once(struct lines *lines, enum lines_notice notice,

@@ -203,7 +203,7 @@ void source_time_check_row(struct source *source, struct series_row *row,
 
 void source_time_note_arrival(struct source *source) {
     if (source->time.has_logged_arrival || source->options.uses_arrival ||
-        source->stream.config.is_test) {
+        source->stream.config.is_test || source->own_name != NULL) {
         return;
     }
     source->time.has_logged_arrival = true;
