@@ -128,6 +128,10 @@ static const struct {
      "taken,id|2025-06-13 10:15,1\n"},
     {"the time of another event", "v,bootTime\n1,2025-06-13 10:15\n",
      "time,v,bootTime|NOW,1,2025-06-13 10:15\n"},
+    {"a damaged first date",
+     "Date,Time,v\n2025-00-00,10:15,7\n2025-06-13,10:16,8\n",
+     "time,Date,Time,v|NOW,2025-00-00,10:15,7\n"
+     "timestamp,Date,Time,v|2025-06-13T10:16:00,2025-06-13,10:16,8\n"},
     {"daily rows", "date,rain\n2025-06-13,7\n", "date,rain|2025-06-13,7\n"},
     {"today's date", "date,v\n2026-01-02,7\n",
      "time,date,v|NOW,2026-01-02,7\n"},

@@ -11,6 +11,7 @@
 #include "base_collections.h"
 #include "protocol_ingest_private.h"
 
+#define SEARCHED_ROWS   4
 #define COMBINED_FORMAT "%Y-%m-%dT%H:%M:%S"
 
 /* Sets order->cells to the cells of a row. */
@@ -201,13 +202,23 @@ int column_order_plan(struct lines *lines, struct qres_cell row) {
     return QRES_OK;
 }
 
+/* The first rows may be damaged, and a null cell may become a timestamp. */
+static bool may_reveal_time(struct lines *lines, struct qres_cell row) {
+    struct column_order *order = &lines->order;
+
+    if (order->untimed_rows < SEARCHED_ROWS && order->untimed_rows++ != 0 &&
+        qres_cell_has(row, ':')) {
+        return true;
+    }
+    return order->searched_numbers < lines->columns &&
+           qres_line_numbers(row, lines->separator) > order->searched_numbers;
+}
+
 int column_order_update(struct lines *lines, struct qres_cell row) {
     struct column_order *order = &lines->order;
 
-    /* A cell that was null so far may be a timestamp. */
     if (!order->has_time && lines->named.size != 0 &&
-        order->searched_numbers < lines->columns &&
-        qres_line_numbers(row, lines->separator) > order->searched_numbers) {
+        may_reveal_time(lines, row)) {
         return column_order_plan(lines, row);
     }
     if (!order->awaits_time) {

@@ -188,7 +188,8 @@ struct column_order {
     bool has_time;
     bool awaits_time; /* a column has a timestamp name, but no timestamp yet */
     char time_format[QRES_MOMENT_FORMAT_SIZE];
-    size_t searched_numbers;  /* the most in a row that had no timestamp */
+    size_t searched_numbers; /* the most in a row that had no timestamp */
+    unsigned untimed_rows;
     struct time_key combined; /* positions that form the first column, if any */
     bool keeps_parts;         /* they are stored as columns too */
     bool lacks_time;          /* the current row got its time of arrival */

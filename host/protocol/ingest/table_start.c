@@ -44,6 +44,17 @@ static int put_names(struct lines *lines, struct qres_cell names,
     return QRES_OK;
 }
 
+/* Releases up to 0.5 stored a timestamp with tabs as an ordinary column. */
+static bool was_ordinary_column(const struct lines *lines,
+                                struct qres_cell name, struct qres_cell cell) {
+    struct qres_cell stored = qres_buffer_view(&lines->stored);
+    struct qres_cell time;
+
+    return qres_cell_has(cell, '\t') && name.size != 0 &&
+           qres_row_next_cell(&stored, ',', &time) &&
+           lines_names_include(stored, name);
+}
+
 static int apply_reading(struct lines *lines, struct table_reading reading) {
     struct qres_cell names = reading.names;
     struct qres_cell name = {NULL, 0};
@@ -54,7 +65,8 @@ static int apply_reading(struct lines *lines, struct table_reading reading) {
     (void)qres_row_next_cell(&reading.row, reading.separator, &first);
     (void)qres_row_next_cell(&names, reading.separator, &name);
     lines->leads_with_time =
-        !reading.ignores_time && lines_detect_time(lines, name, first) &&
+        !reading.ignores_time && !was_ordinary_column(lines, name, first) &&
+        lines_detect_time(lines, name, first) &&
         (name.size == 0 || lines_rank_time(lines, name, true) != 0);
     lines->head.size = 0;
     return put_names(lines, reading.names,
@@ -65,6 +77,7 @@ static int finish_start(struct lines *lines, const struct table_start *start) {
     int result;
 
     lines->has_commas = false;
+    lines->order.untimed_rows = 0;
     lines->sample.size = 0;
     lines->last_row.size = 0;
     result = qres_buffer_put(&lines->sample, start->row.text, start->row.size);
