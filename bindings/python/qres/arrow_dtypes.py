@@ -94,6 +94,9 @@ def to_arrow_dtype(pandas: Any, array: Array, text: str, categories: Any) -> Any
                              NotImplementedError):
         import pyarrow
         kind = parse_type(pyarrow, text)
+        if pyarrow.types.is_date(getattr(kind, "value_type", kind)) and (
+                array.dtype != "M8[D]"):
+            return None  # merged with timestamps, which a cast would truncate
         if pyarrow.types.is_dictionary(kind):
             import pyarrow.compute
             values = to_arrow_values(pyarrow, array, kind.value_type)

@@ -10,6 +10,7 @@ from typing import Any
 
 import numpy as np
 
+from ._native import lib
 from .arrow_dtypes import from_arrow_dtype
 from .attributes import Attributes, pack_attrs
 from .columns import Column
@@ -175,20 +176,24 @@ def split_axis(mapping: Any) -> tuple[dict[Any, Any], Any, Attributes]:
     arrays, pairs = dict(mapping.items()), []
     index: Any = None
     for name, values in arrays.items():
-        if is_xarray(values) and getattr(values, "indexes", None):
-            arrays[name] = values.to_series()
+        if is_xarray(values) and (
+                axes := [key for key, axis in values.coords.items() if axis.ndim]):
+            arrays[name] = (values if values.indexes or values.ndim > 1 else
+                            values.swap_dims({values.dims[0]: axes[0]})).to_series()
         if is_xarray(values) or is_pandas(values):
             pairs += pack_attrs(getattr(values, "attrs", {}), str(name))
         one = arrays[name]
-        if not (is_pandas(one) and hasattr(one, "iloc")) or has_row_numbers(one):
+        if not (is_pandas(one) and hasattr(one, "iloc")) or (
+                has_row_numbers(one)
+                and not (one.index > lib.FRAME_ROW_NUMBER_MAX).any()):
             continue
         if index is not None and not index.equals(one.index):
             raise UsageError(f"column {name} has another index than earlier columns; "
                              "align the series with pandas.DataFrame, or pass arrays")
         index = one.index if index is None else index
     if index is not None and all(  # the caller has made columns of it
-            level.name in arrays or any(is_same_axis(level, one)
-                                        for one in arrays.values())
+            level.name in arrays and not hasattr(arrays[level.name], "iloc")
+            or any(is_same_axis(level, one) for one in arrays.values())
             for level in map(index.get_level_values, range(index.nlevels))):
         index = None
     return arrays, index, pairs

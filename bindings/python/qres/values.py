@@ -220,7 +220,7 @@ def from_clocks(name: str, given: list[Any], missing: Array) -> Column:
 
 
 def find_nulls(values: Array) -> Array:
-    if "pandas" in sys.modules:  # much faster
+    if sys.modules.get("pandas"):  # much faster
         found: Array = sys.modules["pandas"].isna(values)
         return found
     return np.fromiter(map(is_null, values), bool, len(values))

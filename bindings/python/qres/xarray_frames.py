@@ -16,12 +16,13 @@ from .fields import Field
 
 
 def is_xarray(value: Any) -> bool:
-    return any(base.__module__.startswith("xarray.") for base in type(value).__mro__)
+    return hasattr(type(value), "to_dataframe") and any(
+        base.__module__.startswith("xarray.") for base in type(value).__mro__)
 
 
 def flatten(data: Any) -> tuple[Any, Attributes]:
     """A pandas frame, and the attributes of its columns."""
-    if not hasattr(type(data), "to_dataframe") or not data.dims:
+    if not data.dims:
         raise UsageError(f"cannot write this {type(data).__name__}: expected an xarray "
                          "Dataset or DataArray with at least one dimension")
     if is_array := not hasattr(type(data), "data_vars"):

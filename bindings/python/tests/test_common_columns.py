@@ -124,6 +124,9 @@ def test_a_merge_has_the_values_of_the_dataset(directory):
     for table in qres.open(paths), merged(paths):
         for found, pair in zip(table.to_numpy().values(), pairs):
             assert (found == np.concatenate(pair)).all(), (found, pair)
+    dates = hours(1).astype({"time": "date32[pyarrow]"})
+    found = merged(write_parts(dates, hours(2)[1:])).to_pandas()
+    assert list(found.time) == list(hours(2).time)
 
 
 def test_names_that_differ_in_case(directory):
@@ -201,6 +204,10 @@ def test_series_keep_their_axis(directory):
         same(read(write_parts(source)), frame)
     for source in dict(hours(3)), array, {"time": frame.index, "v": frame.v}:
         same(read(write_parts(source)), hours(3))
+    for source in array.to_dataset().data_vars, {"v": array.swap_dims(time="n")}:
+        same(read(write_parts(source)), frame)
+    for source in {"time": frame.v}, {"v": pd.Series([1.5], [1750000000])}:
+        same(read(write_parts(source)), pd.DataFrame(source))
     with rejected(directory, "another index"):
         qres.write("a.qres", {"a": frame.v[:2], "b": frame.v[1:]})
 
