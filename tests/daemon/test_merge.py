@@ -267,8 +267,8 @@ def doubtful_zones_delete_nothing(root):
     for line in ("a.qres b.csv --replace", "a.qres b.qres --update",
                  "b.qres a.csv --replace", f"b.qres --delete --to {stamp(13)}+02:00"):
         refused(root, f"merge {line}", 2, "UTC offset")
-    report = merge(root, f"a.qres b.csv --replace --to {stamp(11)}")
-    assert "count as UTC" in report["said"], report
+    merge(root, f"a.qres --delete --to {stamp(11)}")
+    assert "count as UTC" in merge(root, "a.qres b.csv --sort")["said"]
     assert {row["v"] for row in records(root)} == {11, 12, 99}
 
 
@@ -280,13 +280,17 @@ def rows_keep_their_times_or_are_refused(root):
     store(root, "d/ms", HEAD + "".join(milliseconds))
     for line in ("d -o m.qres", "d/s.qres d/ms.csv", "d/ms.qres d/s.csv --replace"):
         refused(root, f"merge {line}", 4, "another unit")
+    for line in ("compress --join d/s.csv d/ms.csv -o j.qres",
+                 "append d/ms.qres d/s.csv"):
+        assert b"mix units" in qres(root, line).stderr, line
     store(root, "days", HEAD + "20250613,1\n20250614,2\n20250615,3\n")
     for words in ("", "--delete --to 2020-01-01"):
         refused(root, f"merge d/s.qres days.csv {words}", 4, "one format")
     for lines in (seconds + milliseconds[:2], seconds + milliseconds):
         store(root, "m", HEAD + "".join(lines), "--group 20" * (len(lines) < 40))
         refused(root, "merge m.qres --delete --to 2020-01-01", 2, "mix units")
-    assert merge(root, "m.qres --delete --to 2020-01-01 --time-format %3s")["rows"] == 20
+    report = merge(root, "m.qres --delete --to 2020-01-01 --time-format %3s")
+    assert report["rows"] == 20
     store(root, "a", HEAD + "06/11/2025 10:00,1\n06/13/2025 10:00,2\n")
     merge(root, "a.qres --delete --from 2025-06-12")
     assert merge(root, "a.qres --delete --to 2025-06-12")["rows"] == 0
@@ -302,6 +306,15 @@ def doubtful_columns_delete_nothing(root):
         refused(root, f"merge {inputs} --delete --to {stamp(5)}", 2, "with --time")
     assert 'instead of "end"' in merge(root, "c.qres b.qres")["said"]
     assert merge(root, f"a.qres --delete --to {stamp(5)} --time end")["rows"] == 8
+    content = "sent,time,v\n" + "".join(
+        f"{stamp(99 + i)},{stamp(i * 7 % 12)},1\n" for i in range(12))
+    store(root, "b", content)
+    refused(root, f"merge b.qres --delete --to {stamp(5)}", 2, '"sent" or "time"')
+    store(root, "a", "sent,time,v\n" + rows(range(20), stamp(50) + ",{t},0\n"))
+    assert merge(root, "a.qres b.csv --update")["deleted_rows"] == 12
+    store(root, "a", "iso_time,timestamp\n" + "".join(
+        f"{stamp(i)}Z,{1748736000 + 3600 * i}\n" for i in range(9)))
+    assert merge(root, f"a.qres --delete --to {stamp(5)}")["rows"] == 4
 
 
 def an_update_replaces_only_its_rows(root):
@@ -320,7 +333,8 @@ def an_update_tells_sensors_apart(root):
     store(root, "a", "time,site,n,v\n" + rows(
         range(4), "{t},x,1,0\n{t},x,10,0\n{t},y,1,0\n{t},x,,0\n"))
     store(root, "b", "n,site,time,v\n" + rows([1, 2], '1.0,"x",{t},5\n'))
-    store(root, "c", "time,site,n,v\n" + rows([2], "{t},x,1,6\n{t},x,NA,7\n{t},z,1,8\n"))
+    store(root, "c", "time,site,n,v\n" + rows(
+        [2], "{t},x,1,6\n{t},x,NA,7\n{t},z,1,8\n"))
     store(root, "d", HEAD + rows([1, 2]) + ",1\n")
     for line, status, words in (
             ("b.csv --replace", 2, "other sensors"),
@@ -335,6 +349,11 @@ def an_update_tells_sensors_apart(root):
     said = merge(root, "a.qres b.csv c.csv --key site,time,n --sort --unique")["said"]
     assert "dropped 1 new row" in said and "added 1 row" in said, said
     assert "".join(str(row["v"]) for row in records(root)) == "00005000600780000"
+    pair = [{"time": stamp(1), "site": site, "v": 0} for site in ("Köln", "Bonn")]
+    store(root, "a", "".join(json.dumps(row) + "\n" for row in pair))
+    store(root, "b", json.dumps(pair[0] | {"v": 1}, ensure_ascii=False) + "\n")
+    merge(root, "a.qres b.qres --key site")
+    assert [row["v"] for row in records(root)] == [1, 0]
 
 
 def a_merge_removes_the_files_of_killed_ones(root):

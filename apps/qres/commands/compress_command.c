@@ -10,6 +10,7 @@
 
 #include "base_json.h"
 #include "choices.h"
+#include "file_dataset.h"
 #include "file_wal.h"
 #include "files_rows.h"
 #include "format_table.h"
@@ -416,6 +417,16 @@ static void report_all(const struct task *task, const struct pack_job *job,
     say_mended(task->out.name, counts);
     if (!task->options->quiet && task->out.is_named) {
         say_dates(task->out_name, &task->prior, counts);
+    }
+    if (!task->options->quiet && task->out.is_named && task->joined != NULL) {
+        struct append_warnings warnings;
+
+        /* Without earlier rows, only the unit of Unix times is checked. */
+        dataset_check_append(task->out_name, task->options->prior, 0,
+                             &warnings);
+        if (warnings.overlap[0] != '\0') {
+            say("%s: warning: %s", task->out_name, warnings.overlap);
+        }
     }
     if (!task->options->quiet && task->out.is_named &&
         job->column_types != NULL) {

@@ -230,13 +230,31 @@ def test_replacing_does_not_silently_take_whole_days(directory):
     frame = frame.assign(time=frame.time.dt.normalize(), clock=frame.time.dt.time)
     qres.write("a.qres", frame)
     qres.write("b.qres", stack(frame[18:30]))
-    with rejected(directory, "whole days"):
-        qres.merge("a.qres", "b.qres", replace_range=True)
+    assert qres.merge("a.qres", "b.qres", replace_range=True).deleted_rows == 12
     with noticed("had more rows"):
         qres.merge("a.qres", "b.qres", replace_range=True, time="time", output="c.qres")
     qres.write("b.qres", frame[:24])
     assert qres.merge("a.qres", "b.qres", replace_range=True).deleted_rows == 24
     same(read("a.qres"), frame)
+
+
+def test_the_row_time_of_release_0_5_is_not_trusted_blindly(directory):
+    os.chdir(directory)
+    shutil.copyfile(FROZEN.with_name("date-and-clock-0.5.qres"), "a.qres")
+    hour = (None, "2025-06-13 01:00")
+    for _ in range(2):  # repacking keeps the doubt
+        with rejected(directory, '"Date" or "Date, Time"'):
+            qres.merge("a.qres", delete_range=hour)
+        qres.merge("a.qres")
+    assert qres.merge("a.qres", delete_range=hour, time="Date,Time").row_count == 23
+
+
+def test_a_range_refers_to_the_clock_of_each_input(directory):
+    os.chdir(directory)
+    qres.write("a.qres", day(1, "+02:00"))
+    qres.write("b.qres", day(1, "-05:00"))
+    qres.merge("a.qres", "b.qres", delete_range=("2025-06-01 01:00", None))
+    assert read("a.qres").v.tolist() == [0.25, 0.25]
 
 
 def test_a_date_at_midnight_combines_with_a_clock(directory):

@@ -99,6 +99,14 @@ static void check_overlap(const struct qres_file *file, uint64_t first_row,
                    stored.found.known == 1 ? "" : "s", first, last);
 }
 
+bool dataset_scales_to_unix_time(int64_t time_ns) {
+    for (unsigned i = 0; i < 3 && time_ns > 0 && time_ns < UNIX_END_NS / 1000;
+         i++) {
+        time_ns *= 1000;
+    }
+    return time_ns >= UNIX_FIRST_NS && time_ns < UNIX_END_NS;
+}
+
 static void check_new_rows(const struct qres_file *file, uint64_t first_row,
                            struct append_warnings *warnings) {
     /* Years that nanoseconds cannot hold stand for "never" or "unknown". */
@@ -119,7 +127,15 @@ static void check_new_rows(const struct qres_file *file, uint64_t first_row,
                        timeless == 1 ? " has" : "s have",
                        added.counts.time_name, timeless == 1 ? "it" : "them");
     }
-    if (added.found.known != 0 && first_row != 0) {
+    if (qres_moment_parts(added.counts.time_format) == QRES_MOMENT_EPOCH &&
+        added.found.first.clock_ns < UNIX_FIRST_NS &&
+        dataset_scales_to_unix_time(added.found.first.clock_ns)) {
+        (void)snprintf(warnings->overlap, DATASET_TIMES_TEXT_SIZE,
+                       "some new Unix times in column \"%s\" are read as dates "
+                       "in 1970; check whether the rows mix units, such as "
+                       "seconds and milliseconds",
+                       added.counts.time_name);
+    } else if (added.found.known != 0 && first_row != 0) {
         check_overlap(file, first_row, &added, warnings->overlap);
     }
 }

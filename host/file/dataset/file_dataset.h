@@ -318,7 +318,8 @@ int dataset_select(const struct dataset_listing *listing, bool *is_read,
 /* Each is a complete warning, or "". */
 struct append_warnings {
     char timeless[DATASET_TIMES_TEXT_SIZE]; /* new rows lack a timestamp */
-    char overlap[DATASET_TIMES_TEXT_SIZE];  /* old rows lie in their range */
+    /* Old rows lie in their range, or Unix times seem to have another unit. */
+    char overlap[DATASET_TIMES_TEXT_SIZE];
 };
 
 /*

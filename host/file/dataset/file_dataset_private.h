@@ -119,6 +119,12 @@ bool dataset_is_in_stream(const char *path);
 
 /* ==== Dataset times (dataset_times.c) ===================================== */
 
+/* 1990 and 2100: the years in which numbers are detected as Unix times. */
+#define UNIX_FIRST_NS INT64_C(631152000000000000)
+#define UNIX_END_NS   INT64_C(4102444800000000000)
+
+/* Whether a time lies in these years, at least if its unit is larger. */
+bool dataset_scales_to_unix_time(int64_t time_ns);
 /* Extends a span by the times of all rows, which `known` counts. */
 int dataset_extend_span(const struct qres_file *file, struct time_span *span,
                         struct fault *fault);
@@ -143,7 +149,9 @@ struct merge_input {
     const char *
         *keys; /* [merge->keys.count] values as text, or NULL for none */
     uint64_t row_count;
-    struct time_key time; /* its own, if the result has the same columns */
+    struct time_key time; /* those of the result, as it reads them */
+    bool has_unix_times;
+    bool is_time_imposed; /* on its own, it uses other columns */
     bool has_span;        /* it replaces the rows from first_key to last_key */
     int64_t first_key;
     int64_t last_key;
@@ -295,9 +303,10 @@ int merge_select_rows(struct merge_job *merge,
 
 /* ---- merge_times.c ------------------------------------------------------ */
 
-/* What the timestamps of all rows have shown. Zeroed: no rows. */
+/* What the timestamps of all rows have shown. */
 struct merge_survey {
-    bool is_unix_time; /* set by the caller */
+    const struct merge_input *inputs; /* set by the caller, as the next */
+    bool is_unix_time;
     struct time_span span;
     bool has_other_unit;
     bool has_zone;

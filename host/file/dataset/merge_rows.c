@@ -525,6 +525,7 @@ int merge_select_rows(struct merge_job *merge,
     struct row_selector selector = {
         .merge = merge,
         .plan = &merge->request.plan,
+        .survey = {.inputs = merge->inputs},
         .candidates = {.budget = merge->rows.budget},
         .duplicates = {.budget = merge->rows.budget / 4},
         .last = {.time_ns = INT64_MIN}};

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "base_json.h"
 #include "fields_note.h"
 #include "file_dataset_private.h"
 #include "row_time_choice.h"
@@ -313,6 +314,10 @@ static int put_key_cell(void *context, uint32_t row, uint32_t column,
     }
     cell = qres_cell_trim(cell, " \t", " \t\r");
     RETURN_IF_ERROR(cell_unquote_into(&cell, &text->unquoted));
+    if (cell.size != 0 && cell.text == text->unquoted.data &&
+        text->syntax.how.kind == QRES_REWRITE_JSON) {
+        cell.size = json_token_unescape(cell, text->unquoted.data);
+    }
     cell = spell_key_cell(&merge->first->printer, field, cell, spelled);
     span->from = span->size == 0 ? (uint32_t)text->key_cells.size : span->from;
     RETURN_IF_ERROR(qres_buffer_varint(&text->key_cells, cell.size));

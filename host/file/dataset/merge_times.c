@@ -4,14 +4,12 @@
  * Module: file/dataset. Spec: spec/inference.md 10.1. Each input has its own
  * timestamp columns and format, but the result has only one of each.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "file_dataset_private.h"
 #include "files_row_time.h"
-
-/* 1990 and 2100: the years in which numbers are detected as Unix times. */
-#define UNIX_FIRST_NS INT64_C(631152000000000000)
-#define UNIX_END_NS   INT64_C(4102444800000000000)
+#include "row_time_choice.h"
 
 #define TIME_NAMES_SIZE 41
 
@@ -51,45 +49,166 @@ static struct time_key place_time_key(struct time_key key,
     return key;
 }
 
-static int refuse_rival(struct merge_job *merge, const struct qres_file *file,
-                        const struct time_columns *own) {
+/* Opens an input as if --time named these fields. Close it in any case. */
+static struct qres_file *open_by_time(const struct merge_job *merge,
+                                      size_t index, const struct time_key *key,
+                                      struct fault *fault) {
+    const struct qres_options *given = &merge->request.options;
+    char columns[TIME_COLUMNS_MAX * 12] = "";
+    const struct qres_options options = {
+        .time = columns + 1,
+        .time_format = given->time_format,
+        .prior = given->prior,
+        .hints = merge->inputs[index].is_stored ? NULL : given->hints};
+
+    for (uint32_t i = 0; i < key->count; i++) {
+        size_t used = strlen(columns);
+
+        (void)snprintf(columns + used, sizeof columns - used, ",%u",
+                       (unsigned)key->columns[i]);
+    }
+    return files_open(merge->inputs[index].path, &options, fault);
+}
+
+/* `times` gets no key if these fields do not contain timestamps. */
+static int read_as_time(struct merge_job *merge, size_t index,
+                        const struct time_key *key,
+                        struct time_columns *times) {
+    struct fault fault = {0};
+    struct qres_file *file = open_by_time(merge, index, key, &fault);
+
+    if (fault.result != QRES_OK ||
+        fault_code(&fault, files_row_time(file, times, &fault)) != QRES_OK) {
+        memset(times, 0, sizeof *times);
+    }
+    qres_file_close(file);
+    if (fault.result != QRES_E_ARG) {
+        merge->fault = fault;
+    }
+    return merge->fault.result;
+}
+
+/* Whether other fields repeat the row times, perhaps without fractions. */
+static bool has_same_span(struct merge_job *merge, size_t index,
+                          const struct qres_file *file,
+                          const struct time_key *key) {
+    const int64_t second_ns = 1000000000;
+    struct fault fault = {0}; /* the doubt then remains */
+    struct qres_file *other = open_by_time(merge, index, key, &fault);
+    struct time_span a = {0};
+    struct time_span b = {0};
+    bool is_read = fault.result == QRES_OK &&
+                   dataset_extend_span(file, &a, &fault) == QRES_OK &&
+                   dataset_extend_span(other, &b, &fault) == QRES_OK;
+
+    qres_file_close(other);
+    return is_read && a.known == b.known &&
+           qres_moment_utc(&a.first) / second_ns ==
+               qres_moment_utc(&b.first) / second_ns &&
+           qres_moment_utc(&a.last) / second_ns ==
+               qres_moment_utc(&b.last) / second_ns;
+}
+
+/* A column named "time" may have lost only because its cells are faulty. */
+static int find_named_rival(struct merge_job *merge, size_t index,
+                            const struct qres_file *file,
+                            struct time_columns *own) {
+    enum { BEST_NAME = 2 };
+    const struct batch_schema schema = {.fields = file->fields,
+                                        .count =
+                                            (uint32_t)file->info.field_count,
+                                        .note = file->info.note};
+    struct time_key indexed = {0};
+
+    RETURN_IF_ERROR(row_time_find_index(&schema, &indexed));
+    for (uint32_t i = 0; i < own->key.count; i++) {
+        if (time_key_has(&indexed, own->key.columns[i]) ||
+            time_name_rank(file->fields[own->key.columns[i]].name) ==
+                BEST_NAME) {
+            return QRES_OK;
+        }
+    }
+    for (uint32_t i = 0; i < file->info.field_count && own->rival.count == 0;
+         i++) {
+        const struct time_key key = {{i}, 1, ""};
+        struct time_columns named;
+
+        if (time_name_rank(file->fields[i].name) != BEST_NAME ||
+            file->types[i].type == QRES_LOGICAL_DATE) {
+            continue;
+        }
+        RETURN_IF_ERROR(read_as_time(merge, index, &key, &named));
+        if ((is_unix_time(&named.key) ||
+             qres_moment_parts(named.key.format) ==
+                 (QRES_MOMENT_DAY | QRES_MOMENT_CLOCK)) &&
+            !has_same_span(merge, index, file, &key)) {
+            own->rival = named.key;
+        }
+    }
+    return QRES_OK;
+}
+
+static int check_rivals(struct merge_job *merge, size_t index,
+                        const struct qres_file *file,
+                        struct time_columns *own) {
     const struct qres_schema *schema = &file->printer.reader.schema;
     char name[TIME_NAMES_SIZE];
     char rival[TIME_NAMES_SIZE];
 
+    RETURN_IF_ERROR(find_named_rival(merge, index, file, own));
     time_key_name(&own->key, schema, name, sizeof name);
     time_key_name(&own->rival, schema, rival, sizeof rival);
-    return fault_set(&merge->fault, QRES_E_ARG,
-                     "the timestamp of a row may be \"%s\" or \"%s\"; to "
-                     "remove rows, choose one with --time",
-                     name, rival);
+    return own->rival.count == 0
+               ? QRES_OK
+               : fault_set(&merge->fault, QRES_E_ARG,
+                           "the timestamp of a row may be \"%s\" or \"%s\"; to "
+                           "remove rows, choose one with --time",
+                           name, rival);
 }
 
-/* Rows that lack the column have no timestamp, so none of them is removed. */
-static int report_other_columns(struct merge_job *merge,
-                                const struct qres_file *file,
-                                const struct time_columns *own,
-                                const uint32_t *places) {
+/*
+ * Replaces `own` by the input's reading of the result's timestamp columns. The
+ * few scattered rows of a correction are no evidence against these.
+ */
+static int impose_time_columns(struct merge_job *merge, size_t index,
+                               const struct qres_file *file,
+                               const uint32_t *places,
+                               struct time_columns *own) {
     const struct merge_times *times = &merge->times;
+    struct time_key key = {0};
     char name[TIME_NAMES_SIZE];
-    uint32_t found = 0;
+    bool has_columns;
+    bool yields;
 
-    for (uint32_t i = 0; i < file->info.field_count; i++) {
-        found += time_key_has(&times->key, places[i]);
+    for (uint32_t k = 0; k < times->key.count; k++) {
+        for (uint32_t i = 0; i < file->info.field_count && key.count == k;
+             i++) {
+            key.columns[k] = i;
+            key.count += places[i] == times->key.columns[k];
+        }
     }
-    if (found == times->key.count && times->is_given && !own->is_given) {
-        return QRES_OK;
-    }
+    has_columns = key.count == times->key.count;
+    yields = own->key.count == 0 ||
+             (has_columns && !own->is_given &&
+              (times->is_given || merge_corrects_rows(merge) ||
+               time_key_same_columns(&own->rival, &key)));
     time_key_name(&own->key, &file->printer.reader.schema, name, sizeof name);
-    return found == times->key.count && merge_removes_rows(merge)
-               ? fault_set(&merge->fault, QRES_E_ARG,
-                           "its timestamp column is \"%s\", but that of "
-                           "earlier input is \"%.40s\"; choose one with --time",
-                           name, merge->deletion.time_name)
-               : merge_notice(merge,
-                              "the rows of %.160s now have the timestamp "
-                              "column \"%.80s\" instead of \"%s\"",
-                              file->name, merge->deletion.time_name, name);
+    if (!yields && has_columns && merge_removes_rows(merge)) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "its timestamp column is \"%s\", but that of earlier "
+                         "input is \"%.40s\"; choose one with --time",
+                         name, merge->deletion.time_name);
+    }
+    if (!yields) {
+        RETURN_IF_ERROR(
+            merge_notice(merge,
+                         "the rows of %.160s now have the timestamp column "
+                         "\"%.80s\" instead of \"%s\"",
+                         file->name, merge->deletion.time_name, name));
+    }
+    merge->inputs[index].is_time_imposed = true;
+    own->key.count = 0;
+    return has_columns ? read_as_time(merge, index, &key, own) : QRES_OK;
 }
 
 /* One column cannot hold both 02/01 and 01/02 for the same day. */
@@ -145,9 +264,7 @@ static int check_named_zone(struct merge_job *merge,
 
 int merge_note_times(struct merge_job *merge, size_t index,
                      const struct qres_file *file, const uint32_t *places) {
-    bool may_lose_rows =
-        index == 0 ? merge_removes_rows(merge)
-                   : merge->request.plan.range_action == QRES_RANGE_DELETE;
+    bool may_lose_rows = index == 0 || !merge_corrects_rows(merge);
     struct merge_input *input = &merge->inputs[index];
     struct merge_times *times = &merge->times;
     const struct qres_field *field;
@@ -159,14 +276,17 @@ int merge_note_times(struct merge_job *merge, size_t index,
         return QRES_OK;
     }
     RETURN_IF_ERROR(files_row_time(file, &own, &merge->fault));
+    placed = place_time_key(own.key, places);
+    if (times->key.count != 0 && !time_key_same_columns(&placed, &times->key)) {
+        RETURN_IF_ERROR(impose_time_columns(merge, index, file, places, &own));
+    }
     if (own.key.count == 0) {
         return QRES_OK;
     }
     field = &file->fields[own.key.columns[0]];
-    placed = place_time_key(own.key, places);
     if (times->key.count == 0) {
-        if (may_lose_rows && own.rival.count != 0) {
-            return refuse_rival(merge, file, &own);
+        if (merge_removes_rows(merge) && !own.is_given) {
+            RETURN_IF_ERROR(check_rivals(merge, index, file, &own));
         }
         times->key = placed;
         times->is_given = own.is_given;
@@ -178,12 +298,7 @@ int merge_note_times(struct merge_job *merge, size_t index,
                       sizeof merge->deletion.time_name);
     }
     RETURN_IF_ERROR(may_lose_rows ? check_named_zone(merge, field) : QRES_OK);
-    if (!time_key_same_columns(&placed, &times->key)) {
-        placed = place_time_key(own.rival, places);
-        return time_key_same_columns(&placed, &times->key)
-                   ? QRES_OK
-                   : report_other_columns(merge, file, &own, places);
-    }
+    input->has_unix_times = is_unix_time(&own.key);
     input->time = own.key;
     times->has_ambiguous_input |= own.other.count != 0;
     if (times->is_converted) {
@@ -221,7 +336,12 @@ static int compare_with_inputs(struct merge_job *merge,
         if (input->time.count == 0) {
             continue;
         }
-        result = merge_open_input(merge, i, &file);
+        if (input->is_time_imposed) {
+            file = open_by_time(merge, i, &input->time, &merge->fault);
+            result = merge->fault.result;
+        } else {
+            result = merge_open_input(merge, i, &file);
+        }
         result = result == QRES_OK
                      ? dataset_extend_span(file, &own, &merge->fault)
                      : result;
@@ -287,21 +407,13 @@ int merge_verify_times(struct merge_job *merge) {
 
 /* Whether a number is a usual Unix time only in another unit. */
 static bool suggests_other_unit(const struct merge_row *row) {
-    int64_t time_ns = row->moment.clock_ns;
-
-    if (row->has_time && time_ns >= UNIX_FIRST_NS) {
-        return false;
-    }
-    for (unsigned i = 0; i < 3 && time_ns > 0 && time_ns < UNIX_END_NS / 1000;
-         i++) {
-        time_ns *= 1000;
-    }
-    return time_ns >= UNIX_FIRST_NS && time_ns < UNIX_END_NS;
+    return (!row->has_time || row->moment.clock_ns < UNIX_FIRST_NS) &&
+           dataset_scales_to_unix_time(row->moment.clock_ns);
 }
 
 void merge_survey_row(struct merge_survey *survey,
                       const struct merge_row *row) {
-    if (survey->is_unix_time) {
+    if (survey->is_unix_time || survey->inputs[row->input].has_unix_times) {
         survey->has_other_unit |= suggests_other_unit(row);
     }
     if (row->has_time) {
@@ -316,10 +428,6 @@ void merge_survey_row(struct merge_survey *survey,
 static int check_zones(struct merge_job *merge,
                        const struct merge_survey *survey,
                        const struct qres_moment range[2]) {
-    const struct qres_merge_plan *plan = &merge->request.plan;
-    bool has_clock_range = (plan->start != NULL || plan->stop != NULL) &&
-                           !range[0].has_zone && !range[1].has_zone;
-
     if (!survey->lacks_zone) {
         return QRES_OK;
     }
@@ -330,14 +438,16 @@ static int check_zones(struct merge_job *merge,
                          "their clock shows it, without an offset",
                          merge->deletion.time_name);
     }
-    if (survey->has_offset && merge_removes_rows(merge) && !has_clock_range) {
+    if (survey->has_offset && (merge_corrects_rows(merge) ||
+                               range[0].has_zone || range[1].has_zone)) {
         return fault_set(
             &merge->fault, QRES_E_ARG,
             "only some timestamps in column \"%.40s\" have a UTC offset; add "
-            "the missing offsets, or specify a time range without one",
+            "the missing offsets, or delete a time range that has none",
             merge->deletion.time_name);
     }
-    return survey->has_zone
+    return survey->has_zone && (merge_corrects_rows(merge) ||
+                                merge->request.plan.sorts != 0)
                ? merge_notice(merge,
                               "only some timestamps in column \"%.80s\" have a "
                               "UTC offset, so the others count as UTC",

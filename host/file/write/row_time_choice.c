@@ -268,8 +268,8 @@ static bool lists_index_name(const char *list, const char *name) {
 }
 
 /* The note is that of the Python package, or has the metadata of pyarrow. */
-static int find_index_times(const struct batch_schema *schema,
-                            struct time_key *index) {
+int row_time_find_index(const struct batch_schema *schema,
+                        struct time_key *index) {
     const char *note = schema->note != NULL ? schema->note : "";
     long long leading =
         json_number(note, "python") != 0 ? json_number(note, "index") : 0;
@@ -349,7 +349,7 @@ int row_time_choose(const struct batch_schema *schema,
     if (first.count == 0) {
         return QRES_OK;
     }
-    RETURN_IF_ERROR(find_index_times(schema, &sample.index));
+    RETURN_IF_ERROR(row_time_find_index(schema, &sample.index));
     for (uint32_t i = 0; i < schema->count; i++) {
         count += batch_is_time(schema->fields[i].kind);
     }

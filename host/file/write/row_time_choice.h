@@ -36,6 +36,10 @@ int row_time_choose(const struct batch_schema *schema,
 int row_time_check(const struct batch_schema *schema,
                    const struct typed_slice *rows, const struct time_key *key);
 
+/* Adds the timestamp columns of a pandas index. Returns 0 or QRES_E_MEMORY. */
+int row_time_find_index(const struct batch_schema *schema,
+                        struct time_key *index);
+
 /* Clears the format unless readers need it to tell the parts of a date. */
 void row_time_drop_format(struct time_key *key);
 
