@@ -12,6 +12,7 @@
 
 #define HELD_LINES_MAX  1024
 #define HELD_TICKS_MAX  5
+#define ROW_COPY_COUNT  2
 #define BELOW_NAMES_MAX 3 /* lines such as units */
 
 static struct qres_cell held_text(const struct held_preamble *held,
@@ -128,13 +129,31 @@ static bool renames_stored(struct lines *lines,
     return count == dialect->columns || count == dialect->columns + 1;
 }
 
+/* Some rules need a run of rows, for which copies of the only row stand. */
+static int detect_held_dialect(const struct held_preamble *held,
+                               struct qres_dialect *dialect) {
+    struct qres_cell all = qres_buffer_view(&held->text);
+    struct qres_cell row =
+        qres_cell_after(all, held->lines.items[held->lines.count - 1].from);
+    struct qres_buffer text = {0};
+    int result = csv_output_raw(&text, all);
+
+    for (unsigned i = 0; i < ROW_COPY_COUNT && result == QRES_OK; i++) {
+        result = csv_output_raw(&text, row);
+    }
+    if (result == QRES_OK) {
+        result = qres_dialect_detect(dialect, text.data, text.size, true);
+    }
+    qres_buffer_free(&text);
+    return result;
+}
+
 /* Leaves `header` unchanged unless the lines certainly have one. */
 static int find_held_header(struct lines *lines,
                             struct qres_line_header *header) {
     struct held_preamble *held = &lines->preamble;
-    struct qres_dialect dialect;
-    int result =
-        qres_dialect_detect(&dialect, held->text.data, held->text.size, true);
+    struct qres_dialect dialect = {0};
+    int result = detect_held_dialect(held, &dialect);
     bool is_found = result == QRES_OK && dialect.header &&
                     dialect.columns > 1 && dialect.doubt == QRES_DOUBT_NONE &&
                     dialect.head.size < held->text.size &&
