@@ -3,7 +3,7 @@
  *
  * Module: file/dataset. Spec: spec/inference.md 9.
  */
-#include "merge_columns.h"
+#include "file_dataset_private.h"
 
 #include <float.h>
 #include <inttypes.h>
@@ -158,7 +158,7 @@ static size_t list_digits(struct qres_cell number,
     return count;
 }
 
-/* A float keeps the digits of 0.30000000000000004, which was printed from one. */
+/* A float keeps the digits that it prints, as in 0.30000000000000004. */
 static bool keeps_digits(struct qres_cell cell, const struct batch_type *type,
                          const struct series_value *value) {
     char digits[QRES_SHAPE_CELL_MAX];

@@ -10,7 +10,7 @@
 
 #include "append_job.h"
 #include "base_collections.h"
-#include "merge_columns.h"
+#include "file_dataset_private.h"
 #include "row_time_choice.h"
 #include "files_rows.h"
 #include "text_shape.h"
@@ -570,8 +570,9 @@ static int write_typed_result(struct typed_merge *typed) {
     merge->result.row_count = counts.rows;
     if (typed->drops_attributes) {
         RETURN_IF_ERROR(merge_notice(
-            merge, "the inputs have different attrs, and those of earlier "
-                   "inputs were kept; store values that vary in a column"));
+            merge, "some inputs have different attrs, or were written from "
+                   "Arrow, so only those of earlier inputs were kept; put "
+                   "values that vary in a column"));
     }
     return typed->has_text_input
                ? merge_notice(merge, "is a typed table, which keeps the values "
