@@ -294,14 +294,14 @@ static int list_distinct_names(const struct column_union *names,
                                struct column_union *distinct) {
     for (uint32_t i = 0; i < names->count; i++) {
         struct qres_cell name = column_union_name(names, i);
+        uint32_t first = 0;
 
-        for (uint32_t k = 0; k < i; k++) {
-            if (column_names_match(name, column_union_name(names, k),
+        while (!column_names_match(name, column_union_name(names, first),
                                    NAMES_IGNORE_CASE)) {
-                RETURN_IF_ERROR(column_union_add(distinct, name));
-                break;
-            }
+            first++;
         }
+        RETURN_IF_ERROR(first != i ? column_union_add(distinct, name)
+                                   : QRES_OK);
     }
     return distinct->count != 0 ? QRES_E_STATE : QRES_OK;
 }

@@ -530,9 +530,10 @@ static int open_refined_table(struct refined_table *table,
     RETURN_IF_ERROR(typed_append_schema(job, schema, fault));
     for (uint32_t i = 0; i < schema->count; i++) {
         for (uint32_t k = 0; k < columns->count; k++) {
-            if (strcmp(schema->fields[i].name, columns->fields[k].name) == 0) {
-                RETURN_IF_ERROR(refine_decimal(table, i, &columns->types[k]));
-            }
+            RETURN_IF_ERROR(
+                strcmp(schema->fields[i].name, columns->fields[k].name) == 0
+                    ? refine_decimal(table, i, &columns->types[k])
+                    : QRES_OK);
         }
     }
     next.level = job->level;
