@@ -164,7 +164,7 @@ struct merge_input {
     bool has_varied_rows;    /* those rows differ */
 };
 
-/* The timestamps of the first input that has any, and how the others compare. */
+/* The timestamps of the first input that has any, and how others compare. */
 struct merge_times {
     struct time_key key; /* in columns of the result */
     bool is_given;

@@ -37,7 +37,7 @@ int merge_check_times(const struct time_columns *times, struct fault *fault) {
     return QRES_OK;
 }
 
-static bool is_unix_time(const struct time_key *key) {
+static bool has_unix_format(const struct time_key *key) {
     return (qres_moment_parts(key->format) & QRES_MOMENT_EPOCH) != 0;
 }
 
@@ -138,7 +138,7 @@ static int find_named_rival(struct merge_job *merge, size_t index,
             continue;
         }
         RETURN_IF_ERROR(read_as_time(merge, index, &key, &named));
-        if ((is_unix_time(&named.key) ||
+        if ((has_unix_format(&named.key) ||
              qres_moment_parts(named.key.format) ==
                  (QRES_MOMENT_DAY | QRES_MOMENT_CLOCK)) &&
             !has_same_span(merge, index, file, &key)) {
@@ -239,7 +239,7 @@ static int compare_time_formats(struct merge_job *merge,
         return QRES_OK;
     }
     times->has_other_formats = true;
-    return is_unix_time(&own->key) && is_unix_time(&times->key)
+    return has_unix_format(&own->key) && has_unix_format(&times->key)
                ? fault_set(&merge->fault, QRES_E_DATA,
                            "its Unix times have another unit (%s) than those "
                            "of earlier input (%s); convert them to one unit",
@@ -298,7 +298,7 @@ int merge_note_times(struct merge_job *merge, size_t index,
                       sizeof merge->deletion.time_name);
     }
     RETURN_IF_ERROR(may_lose_rows ? check_named_zone(merge, field) : QRES_OK);
-    input->has_unix_times = is_unix_time(&own.key);
+    input->has_unix_times = has_unix_format(&own.key);
     input->time = own.key;
     times->has_ambiguous_input |= own.other.count != 0;
     if (times->is_converted) {
