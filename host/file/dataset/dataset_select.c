@@ -439,10 +439,12 @@ int dataset_select(const struct dataset_listing *listing, bool *is_read,
         describe_copies(listing, &copies, kept, omissions->copies);
     }
     if (skipped.count != 0 && needs_python) {
+        /* Only one name, so that the command fits into a fault's reason. */
         (void)snprintf(omissions->skipped, DATASET_WARNING_SIZE,
-                       "run `python -m qres convert DIRECTORY NEW/ --to qres` "
-                       "for Parquet, Arrow and packed files; skipped %s",
-                       finish_names(&skipped));
+                       "skipped %.*s%s, which must be converted; run `python "
+                       "-m qres convert DIRECTORY NEW/ --to qres`",
+                       (int)strcspn(skipped.text, ","), skipped.text,
+                       skipped.count > 1 ? " and others" : "");
     } else if (skipped.count != 0) {
         (void)snprintf(
             omissions->skipped, DATASET_WARNING_SIZE,
