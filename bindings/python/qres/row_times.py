@@ -21,12 +21,13 @@ METADATA_KEY = b"qres.time"
 
 def time_for_copy(reader: Reader, names: Sequence[str]) -> Optional[str]:
     """The time option that gives a copy of these columns the same row times."""
-    file = next((one for one in reader.files() if one.row_count or not reader.row_count),
-                None)
+    is_empty = not reader.row_count
+    file = next((one for one in reader.files() if one.row_count or is_empty), None)
     if file is None:
         return None
     stored = [reader.stored[reader.places[name]] for name in names]
-    texts = [ffi.new("char[]", one.encode("utf-8", "surrogateescape")) for one in stored]
+    texts = [ffi.new("char[]", one.encode("utf-8", "surrogateescape"))
+             for one in stored]
     fields = ffi.new("struct qres_field[]", [{"name": text} for text in texts])
     option = ffi.new("char[]", lib.TIME_NOTE_SIZE)
     lib.files_time_for_copy(file.file, fields, len(texts), option)

@@ -142,6 +142,7 @@ def test_wrong_choices_are_refused(tmp_path):
     assert "not contain timestamps" in refusal(qres.write, path, frame, time="site")
     assert not path.exists()
     qres.write(path, frame)
+    assert "not contain timestamps" in refusal(qres.merge, path, time="site")
     assert "not the timestamp column" in refusal(qres.append, path, frame, time="seen")
     check(path)
 

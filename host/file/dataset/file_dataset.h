@@ -161,7 +161,7 @@ struct qres_dataset {
     const char *zoned_column;
     const char *zone;
     atomic_bool has_reported_zone;
-    /* The timestamp columns of the first file that has any, and of one that differs. */
+    /* The timestamp columns of the first file, and of one that differs. */
     char time_names[2][128];
     char other_time_path[128];
     atomic_bool has_reported_times;

@@ -138,7 +138,7 @@ static int keep_fields_note(struct text_merge *text, const char *kinds,
     return QRES_OK;
 }
 
-/* With other rows or columns, inference might prefer another column of dates. */
+/* With other rows or columns, inference might prefer other dates. */
 static int pin_inferred_time(struct text_merge *text) {
     const struct time_columns *own = &text->merge->first->printer.times;
     struct pack_kept *kept = &text->kept;

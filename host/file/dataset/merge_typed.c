@@ -519,7 +519,7 @@ static int unite_categories(struct typed_merge *typed) {
     return QRES_OK;
 }
 
-/* The result keeps the row times of the first input, whatever columns it gains. */
+/* Added columns must not change the row times of the first input. */
 static int keep_first_time(struct typed_merge *typed) {
     const struct qres_file *first = typed->merge->first;
     const struct typed_times *own = &first->printer.typed_times;
@@ -537,7 +537,9 @@ static int keep_first_time(struct typed_merge *typed) {
     if (!own->is_given) {
         row_time_drop_format(&packer->time);
     }
-    packer->chooses_time = packer->time.count == 0;
+    packer->job.time.columns = first->time.columns;
+    packer->chooses_time =
+        packer->time.count == 0 || first->time.columns != NULL;
     return QRES_OK;
 }
 

@@ -100,7 +100,7 @@ static inline int64_t row_stamp_ns(const struct row_stamp *stamp) {
     return stamp->time_s * 1000000000 + stamp->fraction_ns;
 }
 
-/* For bindings: the times of the first `count` rows since 1970 UTC, or NO_TIME. */
+/* The times of the first `count` rows since 1970 UTC, or NO_TIME. */
 int number_table_row_times(const struct qres_file *file, int64_t *times_ns,
                            size_t count, struct qres_error *error);
 

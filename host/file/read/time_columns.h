@@ -108,7 +108,7 @@ struct time_columns {
 int time_columns_guess_new(struct time_columns *times,
                            struct table_groups *groups, struct fault *fault);
 bool time_has_year_column(const struct qres_schema *schema, uint32_t count);
-/* Sets `key` if a new file must store it, because readers would guess another. */
+/* Sets `key` if a new file must store it, because readers guess another. */
 int time_columns_to_store(struct time_key *key, struct table_groups *groups,
                           struct fault *fault);
 

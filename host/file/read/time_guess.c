@@ -581,7 +581,7 @@ static void try_formats(struct finder *finder, const struct time_key *key) {
     }
 }
 
-/* Compares a trial with the best one so far. A rank's last digit breaks ties. */
+/* Compares a trial with the best so far. A rank's last digit breaks ties. */
 static void note_rival(struct finder *finder, unsigned rank) {
     struct time_columns *times = finder->times;
     const struct time_trial *trial = best_trial(finder);

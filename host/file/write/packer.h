@@ -259,8 +259,7 @@ struct typed_packer {
     struct bounds bounds;
     struct time_key time;  /* to be noted; or zeroed */
     bool is_time_inferred; /* see time_note_pack */
-    bool
-        chooses_time; /* set by the caller: the first rows check or set `time` */
+    bool chooses_time;     /* the first rows check or set `time` */
     uint32_t group_rows;
     bool has_strings;
     struct batch_columns pending; /* rows that do not fill a row group yet */
