@@ -326,7 +326,8 @@ def an_update_replaces_only_its_rows(root):
         assert report["deleted_rows"] == 2, report
         assert text(root, "a", encoding) == head + "".join(
             rows([hour], fixed if hour in (1, 92, 96) else form) for hour in range(97))
-    refused(root, "merge a.qres b.csv --replace", 2, "96 rows by only 9")
+    said = merge(root, "a.qres b.csv --replace")["said"]
+    assert "96 rows by only 9; --update" in said, said
 
 
 def an_update_tells_sensors_apart(root):
@@ -337,7 +338,7 @@ def an_update_tells_sensors_apart(root):
         [2], "{t},x,1,6\n{t},x,NA,7\n{t},z,1,8\n"))
     store(root, "d", HEAD + rows([1, 2]) + ",1\n")
     for line, status, words in (
-            ("b.csv --replace", 2, "other sensors"),
+            ("b.csv --replace --dry-run", 0, "--key keeps those of other sensors"),
             ("b.csv --update", 2, "both row 5 and row 6"),
             ("b.csv --key n", 2, "both row 5 and row 7"),
             ("b.csv --key sight", 2, "unknown column"),

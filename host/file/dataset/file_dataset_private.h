@@ -137,8 +137,6 @@ int dataset_extend_span(const struct qres_file *file, struct time_span *span,
  * two, merge_rows.c selects and orders the rows as opaque bytes.
  */
 
-#define MERGE_PROBE_COUNT 16
-
 struct merge_input {
     const char *path;
     struct platform_status status; /* zeroed if it has only a write-ahead log */
@@ -156,12 +154,6 @@ struct merge_input {
     int64_t first_key;
     int64_t last_key;
     int64_t surplus[2]; /* old minus new rows with each of these keys */
-    /* The same for its first distinct keys: */
-    int64_t probe_keys[MERGE_PROBE_COUNT];
-    int64_t probe_surplus[MERGE_PROBE_COUNT];
-    uint32_t probe_count;
-    uint32_t first_checksum; /* of an old row with first_key */
-    bool has_varied_rows;    /* those rows differ */
 };
 
 /* The timestamps of the first input that has any, and how others compare. */

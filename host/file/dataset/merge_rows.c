@@ -17,8 +17,6 @@
 #define MERGE_EARLY_NS INT64_C(100000000000000000)
 /* Without a range, fewer than half as many new rows may replace so many. */
 #define MERGE_FEW_ROWS 100
-/* In place, each of them may replace so many. */
-#define MERGE_REPLACED_PER_ROW_MAX 10
 
 struct row_selector {
     struct merge_job *merge;
@@ -61,16 +59,6 @@ static int parse_merge_range(struct row_selector *selector,
     return QRES_OK;
 }
 
-/* Returns probe_count if the key is not among them. */
-static uint32_t find_probe(const struct merge_input *input, int64_t key) {
-    uint32_t at = 0;
-
-    while (at < input->probe_count && input->probe_keys[at] != key) {
-        at++;
-    }
-    return at;
-}
-
 static int extend_input_span(void *visitor, const struct merge_row *row) {
     struct row_selector *selector = visitor;
     struct merge_input *input = &selector->merge->inputs[row->input];
@@ -84,10 +72,6 @@ static int extend_input_span(void *visitor, const struct merge_row *row) {
     }
     if (!input->has_span || row->key > input->last_key) {
         input->last_key = row->key;
-    }
-    if (input->probe_count < MERGE_PROBE_COUNT &&
-        find_probe(input, row->key) == input->probe_count) {
-        input->probe_keys[input->probe_count++] = row->key;
     }
     input->has_span = true;
     return QRES_OK;
@@ -204,25 +188,10 @@ static void count_span_ends(struct merge_job *merge,
 
     for (size_t i = 1; i < merge->input_count; i++) {
         struct merge_input *input = &merge->inputs[i];
-        uint32_t probe;
 
-        if (!input->has_span || row->key < input->first_key ||
-            row->key > input->last_key) {
-            continue;
-        }
-        if (row->input == 0 && row->key == input->first_key) {
-            uint32_t checksum = qres_crc32c(
-                0, row->bytes.text, row->bytes.size - row->ignored_size);
-
-            input->has_varied_rows |=
-                input->surplus[0] != 0 && checksum != input->first_checksum;
-            input->first_checksum = checksum;
-        }
-        input->surplus[0] += row->key == input->first_key ? step : 0;
-        input->surplus[1] += row->key == input->last_key ? step : 0;
-        probe = find_probe(input, row->key);
-        if (probe < input->probe_count) {
-            input->probe_surplus[probe] += step;
+        if (input->has_span) {
+            input->surplus[0] += row->key == input->first_key ? step : 0;
+            input->surplus[1] += row->key == input->last_key ? step : 0;
         }
     }
 }
@@ -288,21 +257,9 @@ static int check_numeric_start(const struct row_selector *selector,
                      start, format);
 }
 
-/* Irregular events have a surplus at some timestamps, but not at nearly all. */
-static bool omits_sensors(const struct merge_input *input) {
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < input->probe_count; i++) {
-        count += input->probe_surplus[i] > 0;
-    }
-    return input->has_varied_rows && 4 * count > 3 * input->probe_count;
-}
-
 /* A timestamp may be only a date, or be shared by the rows of many sensors. */
-static int check_span_ends(const struct row_selector *selector,
+static int check_span_ends(struct merge_job *merge,
                            const struct merge_input *input) {
-    struct merge_job *merge = selector->merge;
-
     if (input->surplus[0] <= 0 && input->surplus[1] <= 0) {
         return QRES_OK;
     }
@@ -313,17 +270,10 @@ static int check_span_ends(const struct row_selector *selector,
                          "name both columns with --time, or supply all "
                          "rows of these days");
     }
-    if (merge->is_in_place && omits_sensors(input) &&
-        merge->result.deleted_rows > selector->new_rows) {
-        return fault_set(&merge->fault, QRES_E_ARG,
-                         "would also delete other rows with the timestamps of "
-                         "%.40s, such as those of other sensors; use --update "
-                         "with --key, or specify the time range",
-                         input->path);
-    }
     return merge_notice(merge,
                         "had more rows at the first or last timestamp of "
-                        "%.200s than that file, and all of them were replaced",
+                        "%.200s than that file, and all of them were replaced; "
+                        "--update with --key keeps those of other sensors",
                         input->path);
 }
 
@@ -343,13 +293,12 @@ static int check_replacement(const struct row_selector *selector) {
                          "files, or delete the range instead of replacing it");
     }
     for (size_t i = 1; i < merge->input_count; i++) {
-        RETURN_IF_ERROR(check_span_ends(selector, &merge->inputs[i]));
+        RETURN_IF_ERROR(check_span_ends(merge, &merge->inputs[i]));
     }
     if (selector->has_range || deleted <= 2 * added) {
         return QRES_OK;
     }
-    if (deleted > MERGE_FEW_ROWS ||
-        (merge->is_in_place && deleted > MERGE_REPLACED_PER_ROW_MAX * added)) {
+    if (deleted > MERGE_FEW_ROWS) {
         return fault_set(
             &merge->fault, QRES_E_ARG,
             "would replace %" PRIu64 " rows by only %" PRIu64
