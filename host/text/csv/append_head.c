@@ -623,7 +623,9 @@ int qres_dialect_append(const struct qres_dialect *dialect,
         follow->columns = count_columns(dialect, text, own.head.size);
         follow->strange = find_strange(head, head_of(dialect, 0), 0);
         /* A header row with the table's delimiter settles the question. */
-        if (!own.header || own.separator != dialect->separator) {
+        if (!own.header || own.separator != dialect->separator ||
+            qres_header_other_separator(&own) !=
+                qres_header_other_separator(dialect)) {
             follow->other_separator = find_other_separator(dialect, last, text);
         }
         follow->row =
