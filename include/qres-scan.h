@@ -264,7 +264,7 @@ void qres_scan_seek(struct qres_scan *scan, uint64_t first, uint64_t end);
  * the end, the `notice` callback reports omitted rows and unconverted cells.
  *
  * Returns 0, QRES_E_RANGE if a value does not fit the widened type of its
- * column, QRES_E_DATA if a file has since been rewritten or truncated, or
+ * column, QRES_E_DATA if a file has since changed or lost rows, or
  * an error of qres_rows_next.
  */
 int qres_scan_next(struct qres_scan *scan, const struct qres_batch **batch,

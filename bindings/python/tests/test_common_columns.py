@@ -23,6 +23,8 @@ import qres
 import xarray as xr
 from frame_checks import noticed, read, rejected, run_module, same
 
+NOISE = np.random.default_rng(1).random(24000)  # too large to stay in memory
+
 
 def hours(count):
     return pd.DataFrame({"time": pd.date_range("2025-06-13", periods=count, freq="h"),
@@ -232,10 +234,11 @@ def test_attrs(directory):
 
 def test_a_rewritten_file_is_not_mixed_with_its_statistics(directory):
     os.chdir(directory)
-    paths = write_parts(*[{"v": [1.0, 2.0]}] * 2, {"v": [3.0]})
+    paths = write_parts({"v": NOISE}, {"v": [1.0, 2.0]})
     Path("t.csv").write_text("v\n1.5\n2.5\n")
     for path in paths[0], "t.csv":
-        table = qres.open([path] + [paths[1]] * 20, memory_max=1 << 16)
+        table = qres.open([path] + [paths[1]] * 20,
+                          memory_max=1 << (16 if path == "t.csv" else 26))
         expected, rows = table["v"].tolist(), pickle.dumps(table.read())
         if path == "t.csv":
             Path(path).write_text("v\n1.5\n2.5\n3.5\n")
@@ -245,10 +248,34 @@ def test_a_rewritten_file_is_not_mixed_with_its_statistics(directory):
         if path == "t.csv":
             Path(path).write_text("v\n1.5\n9.5\n")
         else:
-            write_parts({"v": [2.0, 3.0]})
+            write_parts({"v": NOISE + 1})
         for query in qres.scan_polars(table).collect, pickle.loads(rows).to_numpy:
             with TestCase().assertRaisesRegex(Exception, "the file has changed"):
                 query()
+
+
+def test_an_open_directory_outlasts_rewrites_that_keep_its_rows(directory):
+    os.chdir(directory)
+    frame = hours(len(NOISE) + 2).assign(v=[*NOISE, 5, 6], s="a", d=Decimal("1.5"))
+    frame.loc[0, "v"] = np.nan
+    (other,) = write_parts(frame[:1])
+    for is_text in True, False:
+        if is_text:
+            frame[:-2].to_csv("a.csv", index=False)
+            command("compress", "-q", "a.csv", "--level", "quick")
+        else:
+            qres.write("a.qres", frame[:-2], level="quick")
+        table = qres.open(["a.qres"] + [other] * 8)
+        expected = table.to_arrow()
+        with warnings.catch_warnings(action="ignore"):
+            for new in frame[-2:-1].assign(w=1), frame[-1:].assign(d=Decimal("1.25")):
+                qres.append("a.qres", new, add_columns=True)
+                assert table.to_arrow().equals(expected)
+            qres.merge("a.qres", level="quick")
+            assert table.to_arrow().equals(expected)
+            qres.merge("a.qres", other, sort=True)
+        with rejected(directory, "has changed"):
+            table["v"]
 
 
 def test_repacking_keeps_empty_categories(directory):

@@ -137,8 +137,11 @@ static int reopen_dataset_file(const void *context, uint64_t index,
                          "the file has other columns than when it was opened; "
                          "open it again");
     }
+    RETURN_IF_ERROR(dataset_check_stamp(
+        *file, own->stamp, own,
+        dataset_member_at(dataset, (size_t)index).row_count, fault));
     dataset_schema_apply(&dataset->schema, &own->columns, *file);
-    return dataset_check_stamp(*file, own->stamp, fault);
+    return QRES_OK;
 }
 
 int qres_dataset_file(const struct qres_dataset *dataset, uint64_t index,
@@ -330,8 +333,9 @@ static int restore_dataset_file(struct dataset_loader *loader, size_t index) {
                          "the file has changed since the table was opened; "
                          "open the table again");
     }
+    /* Dask has planned its work by statistics that are not available here. */
     RETURN_IF_ERROR(
-        dataset_check_stamp(file->open, member->stamp, loader->fault));
+        dataset_check_stamp(file->open, member->stamp, NULL, 0, loader->fault));
     dataset->info.row_count -= count - member->row_count;
     for (count -= member->row_count; count != 0;) {
         uint64_t *last = &dataset->groups.items[file->end_group - 1].row_count;

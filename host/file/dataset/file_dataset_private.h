@@ -23,9 +23,14 @@ uint32_t dataset_checksum_layout(const struct qres_file *file);
 
 /* Identifies the rows of a file, in a way that appends do not affect. */
 struct dataset_stamp dataset_stamp_of(const struct qres_file *file);
-/* QRES_E_DATA if the file has been rewritten since the stamp was taken. */
+/*
+ * QRES_E_DATA if the file has been rewritten since the stamp was taken. With
+ * `known`, a rewrite passes if the old statistics hold for `row_count` rows.
+ */
 int dataset_check_stamp(const struct qres_file *file,
-                        struct dataset_stamp stamp, struct fault *fault);
+                        struct dataset_stamp stamp,
+                        const struct dataset_file *known, uint64_t row_count,
+                        struct fault *fault);
 
 /* ==== Dataset ============================================================= */
 
