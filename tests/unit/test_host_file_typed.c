@@ -7,6 +7,7 @@
 
 #include <math.h>
 
+#include "appender_copy.h"
 #include "table_batch.h"
 
 #define KIND_COUNT (QRES_TIME_US + 1)
@@ -459,6 +460,68 @@ static void units_row_is_not_copied_as_data(void **state) {
     (void)remove_path(state);
 }
 
+static struct qres_file *write_lossy_text(void) {
+    const struct qres_plan plan = {.mode = QRES_NEW, .max_error = "v=8"};
+    struct qres_appender *appender;
+    struct qres_file *file;
+    char row[16];
+
+    must(qres_appender_open(&appender, path, &plan, NULL, &error));
+    must(qres_appender_text(appender, "a,v\n", 4, &error));
+    for (unsigned i = 0; i < 300; i++) {
+        (void)snprintf(row, sizeof row, "1,%u\n", i * i * i % 997);
+        must(qres_appender_text(appender, row, strlen(row), &error));
+    }
+    finish(appender);
+    must(qres_open(&file, path, NULL, &error));
+    return file;
+}
+
+static void expect_bounds(double first, double second) {
+    const double wanted[2] = {first, second};
+    double bounds[2] = {0};
+    struct qres_file *file;
+
+    must(qres_open(&file, path, NULL, &error));
+    assert_int_equal(qres_file_info(file)->field_count, 2);
+    must(files_read_bounds(file, bounds, &error));
+    assert_memory_equal(bounds, wanted, sizeof bounds);
+    qres_file_close(file);
+}
+
+static void copy_keeps_error_bounds(void **state) {
+    static const struct qres_field fields[] = {{.name = "v", .kind = QRES_I64},
+                                               {.name = "a", .kind = QRES_I64}};
+    static const int64_t one = 1;
+    const struct qres_cells cells[] = {{.values = &one}, {.values = &one}};
+    struct qres_appender *appender;
+    struct qres_file *lossy;
+
+    (void)make_path(state);
+    lossy = write_lossy_text();
+    appender = open_as(QRES_REPLACE, NULL, 0);
+    must(qres_appender_file(appender, lossy, NULL, &error));
+    finish(appender);
+    expect_bounds(0, 8);
+
+    appender = open_as(QRES_REPLACE, fields, 2);
+    must(qres_appender_push(appender, cells, 1, &error));
+    must(qres_appender_file(appender, lossy, NULL, &error));
+    finish(appender);
+    expect_bounds(8, 0);
+
+    assert_int_equal(remove(path), 0);
+    appender = open_as(QRES_APPEND, NULL, 0);
+    must(qres_appender_text(appender, "v,a\n1,1\n", 8, &error));
+    must(qres_appender_file(appender, lossy, NULL, &error));
+    must(qres_appender_sync(appender, &error));
+    qres_appender_close(appender);
+    finish(open_as(QRES_APPEND, NULL, 0));
+    expect_bounds(8, 0);
+    qres_file_close(lossy);
+    (void)remove_path(state);
+}
+
 static void copy_keeps_logical_types(void **state) {
     struct qres_appender *appender;
     struct qres_file *file;
@@ -569,6 +632,7 @@ int main(void) {
     ROWS_TEST(&rows, units_row_is_not_copied_as_data);
     ROWS_TEST(&rows, strings_of_one_format_are_numbers);
     ROWS_TEST(&rows, numbers_inside_strings_are_series);
+    ROWS_TEST(&rows, copy_keeps_error_bounds);
     ROWS_TEST(&rows, copy_keeps_logical_types);
     ROWS_TEST(&rows, rows_are_selected_by_unix_time);
     return rows_run("host_file_typed", &rows);

@@ -34,7 +34,7 @@ class NewTypes:
     note: Optional[str] = None  # None keeps that of the file
     adds_columns: bool = False
     warnings: list[str] = field(default_factory=list)  # for when the rows are stored
-    places: dict[str, int] = field(default_factory=dict)  # in a typed table, afterwards
+    places: dict[str, int] = field(default_factory=dict)  # of the columns, afterwards
 
 
 def wider_decimal(column: Column, stored: Logical) -> Optional[Logical]:

@@ -59,12 +59,7 @@ def plan_append(path: PathLike, columns: list[Column], note: Note,
         places = {name: i for i, name in enumerate(added, len(file.stored))}
         types = describe_types(file, columns, retyped, note.attrs)
         types.adds_columns = bool(added)
-        if file.is_typed:
-            types.places = file.places | places
-        elif any(column.bound for column in columns):
-            types.warnings.append(
-                f"{file.path}: the new rows are from a lossy file, but this text "
-                "table does not record their error bound; use qres.merge to keep it")
+        types.places = file.places | places
         return bound_text(max_error, columns, [*file.stored, *added],
                           file.places | places, dtypes | added, file.is_typed), types
     finally:

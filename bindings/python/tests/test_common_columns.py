@@ -306,6 +306,17 @@ def test_copies_keep_the_error_bound(directory):
     assert bounds("a.qres") == [0, 0.125]
     qres.convert("l.qres", "v.qres", columns=["v"])
     assert bounds("v.qres") == [0.125]
+    command("compress", "-qf", "t.csv")
+    qres.append("t.qres", qres.open("v.qres"))
+    assert bounds("t.qres") == [0, 0.125]
+
+
+def test_text_beside_a_lossy_typed_copy_is_reported(directory):
+    frame = hours(300).assign(v=NOISE[:300])
+    frame.to_csv(directory / "a.csv", index=False)
+    qres.write(directory / "b.qres", frame, max_error=0.125)
+    with noticed("returned twice"):
+        qres.open(directory)
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "file_dataset_private.h"
-#include "stored_kind.h"
+#include "appender_copy.h"
 
 #define REPEAT_HEAD_ROWS 32 /* two sensors may well agree in fewer */
 
@@ -217,18 +217,16 @@ static void keep_constant_texts(struct repeat_search *search) {
 static bool is_lossy_member(const struct qres_dataset *dataset,
                             const struct dataset_file *member) {
     struct qres_file *file;
+    double bounds[QRES_COLUMNS_MAX] = {0};
     bool is_lossy = false;
 
     if (qres_dataset_file(dataset, (uint64_t)(member - dataset->files.items),
                           &file, NULL) != QRES_OK) {
         return false;
     }
-    for (uint32_t i = 0; i < file->printer.reader.schema.column_count; i++) {
-        const struct qres_column *column =
-            &file->printer.reader.schema.columns[i];
-        enum source_kind kind = file->printer.source.kind;
-
-        is_lossy |= kind != SOURCE_TYPED && stored_kind_bound(kind, column) > 0;
+    (void)files_read_bounds(file, bounds, NULL);
+    for (uint32_t i = 0; i < file->info.field_count; i++) {
+        is_lossy |= bounds[i] > 0;
     }
     qres_file_close(file);
     return is_lossy;

@@ -75,7 +75,6 @@ static int index_stage_names(struct text_merge *text) {
         return QRES_E_MEMORY;
     }
     memset(text->types, COLUMN_TYPE_INFERRED, count);
-    text->kept.bounds = text->bounds;
     for (uint32_t i = 0; i < count; i++) {
         const char *own = column_name(&text->groups.reader.schema, i, name);
 
@@ -569,6 +568,7 @@ static int write_text_result(struct text_merge *text, bool is_verbatim) {
     job.rewrite = text->syntax.is_open ? &text->syntax.how : NULL;
     job.encoding = text->encoding;
     job.kept = &text->kept;
+    job.kept_bounds = text->bounds;
     job.record_min = text->fields_note.size != 0 ? PACK_NO_RECORD : 0;
     job.convert = read_merged_text;
     job.converter = text;

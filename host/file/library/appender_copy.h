@@ -21,8 +21,8 @@ int files_raise_bounds(const struct qres_file *file, const uint32_t *places,
 int files_read_bounds(const struct qres_file *file, double *bounds,
                       struct qres_error *error);
 /*
- * Declares the error that the new values of a column of a typed table already
- * have. In a new file whose plan has fields, it must precede the first row.
+ * Declares the error that the new values of a column already have. In a new
+ * file whose plan has fields, it must precede the first row group.
  */
 void appender_keep_bound(struct qres_appender *appender, uint32_t column,
                          double bound);

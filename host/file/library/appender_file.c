@@ -29,6 +29,8 @@ struct arrival {
     uint32_t head_lines;     /* the header row, and a units row if any */
     uint32_t skipped_lines;  /* still to be dropped above them */
     size_t head_size;        /* 0: its line is not whole */
+    bool is_lossy;           /* a copied column has an error bound */
+    bool drops_bound;        /* the target can no longer record it */
     bool is_long;            /* some of it may be in the target already */
     uint64_t target_size;    /* before that; UINT64_MAX: there was none */
 };
@@ -210,16 +212,44 @@ void appender_keep_bound(struct qres_appender *appender, uint32_t column,
                          double bound) {
     if (column < QRES_COLUMNS_MAX && bound > appender->kept_bounds[column]) {
         appender->kept_bounds[column] = bound;
-        appender->kept.bounds = appender->kept_bounds;
-        appender->wish.kept = &appender->kept;
+        appender->wish.kept_bounds = appender->kept_bounds;
+        appender->packer.job.kept_bounds = appender->kept_bounds;
     }
+}
+
+/* Lists no names if the rows will define the columns. */
+static int index_target_names(struct arrival *arrival,
+                              struct column_union *names) {
+    static const struct qres_options defaults;
+    struct qres_appender *appender = arrival->appender;
+    struct fault *fault = arrival->fault;
+    struct qres_file *target;
+
+    if (appender_is_direct(appender)) {
+        return typed_append_index(names, appender->plan.fields,
+                                  appender->plan.count);
+    }
+    if (appender->found == TARGET_NONE) {
+        RETURN_IF_ERROR(appender_fold(appender, true, fault));
+        RETURN_IF_ERROR(appender_find_target(appender, fault));
+    }
+    if (appender->found != TARGET_OTHER) {
+        return typed_append_index(names, appender->table.fields,
+                                  appender->table.count);
+    }
+    target = files_open(appender->target, &defaults, fault);
+    if (fault->result == QRES_OK && files_know(target, fault) == QRES_OK) {
+        (void)fault_code(
+            fault, typed_append_index(names, target->fields,
+                                      (uint32_t)target->info.field_count));
+    }
+    qres_file_close(target);
+    return fault->result;
 }
 
 static int keep_file_bounds(struct arrival *arrival,
                             const struct qres_rows *rows) {
     struct qres_appender *appender = arrival->appender;
-    const struct batch_schema *table =
-        appender_is_direct(appender) ? &appender->plan : &appender->table;
     double bounds[QRES_COLUMNS_MAX] = {0};
     uint32_t places[QRES_COLUMNS_MAX];
     struct column_union names = {0};
@@ -227,17 +257,43 @@ static int keep_file_bounds(struct arrival *arrival,
 
     RETURN_IF_ERROR(
         files_raise_bounds(rows->file, NULL, bounds, arrival->fault));
-    result = typed_append_index(&names, table->fields, table->count);
+    for (uint32_t i = 0; i < rows->columns.count; i++) {
+        arrival->is_lossy |= bounds[rows->printer.chosen[i]] > 0;
+    }
+    if (!arrival->is_lossy) {
+        return QRES_OK;
+    }
+    result = index_target_names(arrival, &names);
     if (result == QRES_OK) {
         result = typed_append_match(&names, rows->fields, rows->columns.count,
                                     places);
     }
     for (uint32_t i = 0; result == QRES_OK && i < rows->columns.count; i++) {
-        appender_keep_bound(appender, table->count != 0 ? places[i] : i,
-                            bounds[rows->printer.chosen[i]]);
+        uint32_t at = names.count != 0 ? places[i] : i;
+        double bound = bounds[rows->printer.chosen[i]];
+
+        if (appender->packer.rows == 0) {
+            appender_keep_bound(appender, at, bound);
+        } else if (at != COLUMN_NONE) {
+            arrival->drops_bound |= bound > appender->kept_bounds[at];
+        }
     }
     column_union_free(&names);
     return fault_code(arrival->fault, result);
+}
+
+static void settle_file_bounds(const struct arrival *arrival,
+                               const struct qres_file *file) {
+    struct fault deferred = {0}; /* the rows then wait for the next attempt */
+
+    /* A write-ahead log has no place for bounds. */
+    if (arrival->is_lossy && arrival->appender->mode == QRES_APPEND) {
+        (void)appender_fold(arrival->appender, true, &deferred);
+    }
+    if (arrival->drops_bound) {
+        files_notice(file, "the copy does not record the error bound of these "
+                           "rows; add this file first, or use qres_merge");
+    }
 }
 
 /* ---- the two ways ------------------------------------------------------- */
@@ -296,7 +352,6 @@ static int pass_file(struct arrival *arrival, const struct qres_file *file,
         given.types = rows->types;
         given.count = rows->columns.count;
         given.note = rows->printer.is_whole ? file->info.note : NULL;
-        result = keep_file_bounds(arrival, rows);
     }
     /* Messages count the rows of the file. The last batch makes a new table. */
     appender->pushed = 0;
@@ -401,6 +456,7 @@ static int copy_file(struct arrival *arrival, const struct qres_file *file,
     }
     result =
         fault_code(arrival->fault, adopt_source_time(appender, rows, is_text));
+    result = result == QRES_OK ? keep_file_bounds(arrival, rows) : result;
     if (result == QRES_OK) {
         result = is_text ? copy_text_rows(arrival, rows, selection, error)
                          : copy_batches(arrival, file, *selection, error);
@@ -429,6 +485,9 @@ int qres_appender_file(struct qres_appender *appender,
         take_back(&arrival);
     }
     appender->is_revocable = false;
+    if (result == QRES_OK) {
+        settle_file_bounds(&arrival, file);
+    }
     qres_buffer_free(&arrival.text);
     if (fault.result == QRES_OK && own.code != QRES_OK) {
         /* The other file is the reason, and has its name in the sentence. */

@@ -113,8 +113,7 @@ struct qres_appender {
     bool is_pushed;          /* it is in the layout of appender_align */
     bool is_revocable; /* a failed copy truncates the file, so it must stay */
     bool is_finished;
-    struct pack_kept kept; /* see appender_keep_bound */
-    double kept_bounds[QRES_COLUMNS_MAX];
+    double kept_bounds[QRES_COLUMNS_MAX]; /* see appender_keep_bound */
     struct c_locale locale;
 };
 

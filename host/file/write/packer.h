@@ -87,7 +87,6 @@ struct pack_kept {
     bool is_time_inferred;        /* see time_note_pack */
     const char *types;            /* letters of column_types.c; or NULL */
     struct qres_cell fields_note; /* payload of that META chunk; or empty */
-    const double *bounds; /* [columns] to record; nothing is rounded again */
 };
 
 struct pack_job {
@@ -124,7 +123,8 @@ struct pack_job {
     struct pack_copy *copy; /* or NULL */
     pack_convert *convert;  /* or NULL */
     void *converter;
-    const struct pack_kept *kept;        /* or NULL */
+    const struct pack_kept *kept; /* or NULL */
+    const double *kept_bounds;    /* [columns] of copied values; or NULL */
     const struct format_entry *imported; /* reads the input; or NULL */
 };
 

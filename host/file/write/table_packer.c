@@ -203,12 +203,13 @@ static int describe_column(struct table_packer *table, uint32_t index,
     struct qres_table_column noted = group->column[index];
     int result = QRES_OK;
 
-    if (NATIVE_ONLY(table->job->kept != NULL)) {
-        noted.shape.bound = table->job->kept->bounds[index];
-    }
     if (table->bound.is_chosen) {
         result = bound_table_column(&table->bound, index, &group->column[index],
                                     group->rows, &column->front, &noted.shape);
+    }
+    if (NATIVE_ONLY(table->job->kept_bounds != NULL)) {
+        noted.shape.bound = table->job->kept_bounds[index] +
+                            (table->bound.is_chosen ? noted.shape.bound : 0);
     }
     return result == QRES_OK ? side_column(&noted, column, &table->note)
                              : result;

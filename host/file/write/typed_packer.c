@@ -146,7 +146,8 @@ static bool is_spared(const struct typed_packer *packer, uint32_t column,
 /* The error of rounding adds to that which copied values already have. */
 static void raise_stored_bound(struct typed_packer *packer, uint32_t column,
                                double bound) {
-    bound += packer->job.kept != NULL ? packer->job.kept->bounds[column] : 0;
+    bound +=
+        packer->job.kept_bounds != NULL ? packer->job.kept_bounds[column] : 0;
     if (bound > packer->storage[column].bound) {
         packer->storage[column].bound = bound < DBL_MAX ? bound : DBL_MAX;
     }
