@@ -17,6 +17,7 @@ from .labels import pack_value, unpack_label
 
 Attributes = Sequence[list[Any]]
 ARROW_KEY = "@PANDAS_ATTRS"  # as in the Parquet files of pandas
+PAIRS_KEY = "@qres.attrs"  # all pairs, if that key cannot express them
 
 
 def pack_nested(value: Any) -> Any:
@@ -74,6 +75,8 @@ def unite_attrs(known: Attributes, new: Attributes) -> tuple[Attributes, list[st
 def read_arrow_attrs(note: str) -> Attributes:
     """Those of a frame that was written as an Arrow table or from Parquet."""
     with contextlib.suppress(ValueError, KeyError, TypeError, AttributeError):
+        if text := origin_item(note, PAIRS_KEY):
+            return [[[owner, key], one] for (owner, key), one in json.loads(text)]
         if text := origin_item(note, ARROW_KEY):
             return pack_attrs(json.loads(text))
         if text := origin_item(note, "@pandas"):
@@ -98,6 +101,13 @@ def as_json(packed: Any) -> Any:
 def arrow_note(note: bytes, pairs: Attributes) -> bytes:
     """The note from which the library makes the metadata of an Arrow schema."""
     attrs = {str(key): as_json(value) for (owner, key), value in pairs if owner is None}
-    if not attrs or note.startswith(b"arrow;"):
+    items = note.split(b";") if note.startswith(b"arrow;") else [b"arrow"]
+    known = [item.partition(b"=")[0].decode("latin-1") for item in items]
+    if not pairs or len(items) > 1 and PAIRS_KEY not in known:
         return note
-    return f"arrow;{ARROW_KEY}={quote(json.dumps(attrs))}".encode()
+    added = {ARROW_KEY: json.dumps(attrs)}
+    if pack_attrs(attrs) != list(pairs):
+        added[PAIRS_KEY] = json.dumps(pairs, separators=(",", ":"))
+    return b";".join(
+        [item for item, key in zip(items, known) if key not in (ARROW_KEY, PAIRS_KEY)]
+        + [f"{key}={quote(text)}".encode() for key, text in added.items()])

@@ -186,6 +186,9 @@ def test_xarray_round_trip(directory):
         xr.testing.assert_identical(table.to_xarray(), data)
         assert table.fields[2].unit == "K"
         assert len(table.read(start="2025-06-13 01:00")) == 6
+    qres.convert(write_parts(data)[0], "p.parquet")
+    qres.convert("p.parquet", "p.qres")
+    xr.testing.assert_identical(qres.open("p.qres").to_xarray(), data)
     qres.write("a.qres", data.t)
     xr.testing.assert_identical(qres.open("a.qres").to_xarray().t, data.t)
     with rejected(directory, "has the unit K"):
@@ -230,6 +233,24 @@ def test_attrs(directory):
     first.attrs["call"] = len
     with noticed("'call'"):
         assert read(write_parts(first)).attrs == {"site": "other"}
+
+
+def test_merges_unite_the_attrs_of_arrow_tables(directory):
+    os.chdir(directory)
+    frames = [pd.DataFrame({"v": [1.5]}) for _ in range(3)]
+    shared = {"site": "Mühle; 5%", "deep": {"a": [1, {}, {"b": None}], "c": 0.5}}
+    for number, frame in enumerate(frames):
+        frame.attrs = shared | {f"k{number}": number}
+    expected = shared | {"k0": 0, "k1": 1, "k2": 2}
+    tables = list(map(pa.table, frames))
+    for parts in (tables, [frames[0], *tables[1:]], [tables[0], *frames[1:]],
+                  [pl.DataFrame({"v": [1.5]}), *tables]):
+        assert merged(write_parts(*parts)).to_pandas().attrs == expected
+        qres.convert("m.qres", "m.parquet", replace=True)
+        assert pd.read_parquet("m.parquet").attrs == expected
+    frames[1].attrs["site"] = "other"
+    with noticed("different attrs"):
+        merged(write_parts(tables[0], pa.table(frames[1])))
 
 
 def test_a_rewritten_file_is_not_mixed_with_its_statistics(directory):

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "arrow_data.h"
 #include "base_json.h"
 #include "common_columns.h"
 
@@ -60,6 +61,8 @@ bool frame_note_has_labels(const char *note, uint32_t column) {
 
 /* ---- attributes --------------------------------------------------------- */
 
+#define PAIRS_KEY "@qres.attrs" /* in the note of an Arrow table */
+
 static struct qres_cell span_frame_value(const char *value) {
     struct json_scanner scanner = {
         {(const uint8_t *)value, SIZE_MAX}, 0, JSON_STRICT};
@@ -105,41 +108,134 @@ static int insert_attributes(const char *note, const char *own,
     return QRES_OK;
 }
 
-/* Those of a frame that was written from Arrow or Parquet; or nothing. */
-static struct qres_cell find_arrow_attributes(const char *note) {
-    static const char *const keys[] = {";@PANDAS_ATTRS=", "\"attributes\": "};
+static int put_note_text(struct qres_buffer *out, const char *text) {
+    return qres_buffer_put(out, text, strlen(text));
+}
 
-    for (size_t i = 0; note != NULL && i < sizeof keys / sizeof *keys; i++) {
-        const char *at = strstr(note, keys[i]);
+/* Rewrites a JSON object as attributes.py packs the attributes of a table. */
+static int put_object_pairs(const char *object, struct qres_buffer *out) {
+    struct json_scanner scanner = {span_frame_value(object), 0, JSON_STRICT};
+    struct json_token token = json_token_next(&scanner);
+    enum json_token_kind last = JSON_TOKEN_END;
+    size_t depth = 0;
 
-        if (at != NULL) {
-            return span_frame_value(at + strlen(keys[i]));
+    while (token.kind != JSON_TOKEN_END) {
+        const struct json_token next = json_token_next(&scanner);
+        struct qres_cell text = token.span;
+
+        if (next.kind == JSON_TOKEN_COLON) {
+            out->size -= last == JSON_TOKEN_COMMA;
+            RETURN_IF_ERROR(
+                put_note_text(out, last == JSON_TOKEN_COMMA ? "],[" : "["));
+            RETURN_IF_ERROR(put_note_text(out, depth == 1 ? "[null," : ""));
+        } else if (token.kind == JSON_TOKEN_COLON) {
+            text = qres_cell_of(depth == 1 ? "]," : ",");
+        } else if (token.kind == JSON_TOKEN_OBJECT) {
+            text = qres_cell_of(depth++ == 0 ? "[" : "{\"dict\":[");
+        } else if (token.kind == JSON_TOKEN_OBJECT_END) {
+            text = qres_cell_after(qres_cell_of(--depth == 0 ? "]]" : "]]}"),
+                                   last == JSON_TOKEN_OBJECT);
         }
+        RETURN_IF_ERROR(qres_buffer_put(out, text.text, text.size));
+        last = token.kind;
+        token = next;
     }
-    return qres_cell_of("");
+    return qres_buffer_put(out, "", 1);
+}
+
+/* Leaves `out` empty, or fills it with the list of pairs and a NUL. */
+static int read_arrow_pairs(const char *note, struct qres_buffer *out) {
+    struct qres_buffer json = {0};
+    const char *object;
+    int result;
+
+    RETURN_IF_ERROR(arrow_origin_get(note, PAIRS_KEY, out));
+    if (out->size != 0) {
+        return QRES_OK;
+    }
+    result = arrow_origin_get(note, "@PANDAS_ATTRS", &json);
+    object = (const char *)json.data;
+    if (result == QRES_OK && object == NULL) {
+        result = arrow_origin_get(note, "@pandas", &json);
+        object = result == QRES_OK
+                     ? json_member((const char *)json.data, "attributes")
+                     : NULL;
+    }
+    if (result == QRES_OK && object != NULL && object[0] == '{') {
+        result = put_object_pairs(object, out);
+    }
+    qres_buffer_free(&json);
+    return result;
+}
+
+/* A copy of an Arrow note whose item PAIRS_KEY has `own` and `added`. */
+static int put_arrow_pairs(const char *note, const char *own,
+                           struct qres_cell added, struct qres_buffer *out) {
+    const char *old = strstr(note, ";" PAIRS_KEY "=");
+    const char *rest = old != NULL ? strchr(old + 1, ';') : NULL;
+    struct qres_buffer list = {0};
+    int result;
+
+    RETURN_IF_ERROR(qres_buffer_put(
+        out, note, old != NULL ? (size_t)(old - note) : strlen(note)));
+    RETURN_IF_ERROR(put_note_text(out, rest != NULL ? rest : ""));
+    if (json_next(own, NULL) == NULL || span_frame_value(own).size == 0) {
+        own = "[]";
+    }
+    result = insert_attributes(own, own, added, &list);
+    result = result == QRES_OK ? qres_buffer_put(&list, "", 1) : result;
+    if (result == QRES_OK) {
+        result = arrow_origin_put(out, PAIRS_KEY, (const char *)list.data);
+    }
+    qres_buffer_free(&list);
+    return result;
+}
+
+static int store_attributes(struct batch_schema *schema, const char *own,
+                            struct qres_cell added, bool *is_lossy) {
+    const char *note = schema->note != NULL ? schema->note : "";
+    struct qres_buffer united = {0};
+    int result;
+
+    if (note[0] == '\0' || strncmp(note, "arrow;", strlen("arrow;")) == 0) {
+        result = put_arrow_pairs(note, own, added, &united);
+    } else if (json_member(note, "python") != NULL &&
+               span_frame_value(note).size != 0) {
+        result = insert_attributes(note, own, added, &united);
+    } else {
+        *is_lossy = true; /* the note belongs to an application */
+        return QRES_OK;
+    }
+    if (result == QRES_OK) {
+        schema->note = batch_schema_keep(schema, united.data, united.size);
+    }
+    qres_buffer_free(&united);
+    return result;
 }
 
 int frame_note_unite(struct batch_schema *schema, const char *other,
                      bool *is_lossy) {
-    const char *note = schema->note;
-    const char *own = find_frame_member(note, "attrs");
-    const struct qres_cell foreign = find_arrow_attributes(other);
+    const char *const notes[2] = {schema->note, other};
+    const char *lists[2] = {NULL, NULL};
+    struct qres_buffer converted[2] = {{0}};
     struct qres_buffer added = {0};
-    struct qres_buffer united = {0};
-    int result = put_new_attributes(own, find_frame_member(other, "attrs"),
-                                    &added, is_lossy);
+    int result = QRES_OK;
 
-    *is_lossy |= foreign.size > strlen("{}") &&
-                 !qres_cell_same(foreign, find_arrow_attributes(note));
-    if (json_member(note, "python") == NULL ||
-        span_frame_value(note).size == 0) {
-        *is_lossy |= added.size != 0;
-    } else if (result == QRES_OK && added.size != 0) {
-        result = insert_attributes(
-            note, own, (struct qres_cell){added.data, added.size}, &united);
-        schema->note = batch_schema_keep(schema, united.data, united.size);
+    for (size_t i = 0; i < 2 && result == QRES_OK; i++) {
+        result = read_arrow_pairs(notes[i], &converted[i]);
+        lists[i] = converted[i].size != 0
+                       ? (const char *)converted[i].data
+                       : find_frame_member(notes[i], "attrs");
     }
+    if (result == QRES_OK) {
+        result = put_new_attributes(lists[0], lists[1], &added, is_lossy);
+    }
+    if (result == QRES_OK && added.size != 0) {
+        result = store_attributes(schema, lists[0], qres_buffer_view(&added),
+                                  is_lossy);
+    }
+    qres_buffer_free(&converted[0]);
+    qres_buffer_free(&converted[1]);
     qres_buffer_free(&added);
-    qres_buffer_free(&united);
     return schema->lacks_memory ? QRES_E_MEMORY : result;
 }

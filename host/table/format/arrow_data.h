@@ -142,6 +142,13 @@ void arrow_array_release(struct ArrowArray *array);
  */
 
 /*
+ * Appends an item to `origin`, which stays terminated by a NUL that its size
+ * does not count. Returns 0 or QRES_E_MEMORY.
+ */
+int arrow_origin_put(struct qres_buffer *origin, const char *key,
+                     const char *value);
+
+/*
  * These fill an empty buffer, and leave it empty if `origin` is NULL, is from
  * another library or has no such item. They return 0 or QRES_E_MEMORY.
  *

@@ -69,12 +69,9 @@ enum {
 };
 
 /*
- * These append items to `origin`, which stays terminated by a NUL that its size
- * does not count. `metadata` has Arrow's binary encoding and may be NULL.
- * They return 0, QRES_E_MEMORY, or QRES_E_DATA for a negative length.
+ * Like arrow_origin_put. `metadata` has Arrow's binary encoding and may be
+ * NULL. Also returns QRES_E_DATA for a negative length.
  */
-int arrow_origin_put(struct qres_buffer *origin, const char *key,
-                     const char *value);
 int arrow_origin_put_metadata(struct qres_buffer *origin, const char *metadata,
                               unsigned omitted);
 
