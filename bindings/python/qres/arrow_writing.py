@@ -130,8 +130,6 @@ def matches(name: str, field: ArrowField, file: File) -> bool:
     if field.format == "n":
         return True
     target = file.fields[place]
-    if target.logical.is_ordered and field.is_dictionary:
-        return False  # see with_new_categories
     may_change = (field.format != "b" if target.dtype.kind == "b" else is_untyped(
         file, place) and re.fullmatch(r"[belL]|d:.*|td.", field.format))
     if may_change and not file.has_values(target.name):
@@ -148,15 +146,33 @@ def matches(name: str, field: ArrowField, file: File) -> bool:
             and (target.dtype.kind != "m" or target.logical.time_unit is not None))
 
 
+def keeps_order(name: str, file: File, staged: Optional[File]) -> bool:
+    """Whether a dictionary is known to need no `with_new_categories`."""
+    stored = file.field(name)
+    if not stored.logical.is_ordered or stored.categories is None:
+        return True
+    if staged is None or name not in staged.places:
+        return False
+    new, rest = staged.field(name), iter(stored.categories.tolist())
+    return not new.logical.is_ordered or new.categories is None or all(
+        one in rest for one in new.categories.tolist())
+
+
 def append_directly(path: PathLike, source: Source, level: Optional[str],
                     max_error: Bound, threads: Optional[int],
-                    progress: Optional[Progress]) -> bool:
-    """Does nothing and returns False unless a typed table matches the stream."""
+                    progress: Optional[Progress],
+                    staged: Optional[File] = None) -> bool:
+    """Does nothing and returns False unless a typed table matches the stream.
+
+    `staged` is the file that the stream reads, and shows its categories in advance.
+    """
     with append_target(path) as file:
         if not (file and lib.files_is_typed(file.file)):
             return False
         file.look("kept")
-        if not all(matches(*pair, file) for pair in zip(source.names, source.fields)):
+        if not all(matches(name, field, file)
+                   and (not field.is_dictionary or keeps_order(name, file, staged))
+                   for name, field in zip(source.names, source.fields)):
             return False
         check_index(file, source.names)
         bounds = source.bounds(max_error, file)

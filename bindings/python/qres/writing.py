@@ -100,7 +100,11 @@ def put_arrow(path: PathLike, source: Source, mode: int, level: Optional[str],
         except QresError as error:
             error.args = (str(error).replace(staged, os.fspath(path)),)
             raise
-        rows = Table([File(staged, None, None, {"threads": threads})]).read()
+        file = File(staged, None, None, {"threads": threads})
+        rows = Table([file]).read()
+        if any(one.is_dictionary for one in source.fields) and append_directly(
+                path, Source(rows), level, max_error, threads, progress, file):
+            return
         put(path, rows.to_pandas() if source.index else rows, mode, level, max_error,
             threads, progress, add_columns)
 
