@@ -23,7 +23,7 @@ import qres
 import xarray as xr
 from frame_checks import noticed, read, rejected, run_module, same
 
-NOISE = np.random.default_rng(1).random(24000)  # too large to stay in memory
+NOISE = np.random.default_rng(1).random(40000)  # uncached, and with statistics
 
 
 def hours(count):
@@ -255,7 +255,7 @@ def test_merges_unite_the_attrs_of_arrow_tables(directory):
 
 def test_a_rewritten_file_is_not_mixed_with_its_statistics(directory):
     os.chdir(directory)
-    paths = write_parts({"v": NOISE}, {"v": [1.0, 2.0]})
+    paths = write_parts({"v": NOISE, "w": NOISE[::-1]}, {"v": [1.0, 2.0]})
     Path("t.csv").write_text("v\n1.5\n2.5\n")
     for path in paths[0], "t.csv":
         table = qres.open([path] + [paths[1]] * 20,
@@ -269,7 +269,7 @@ def test_a_rewritten_file_is_not_mixed_with_its_statistics(directory):
         if path == "t.csv":
             Path(path).write_text("v\n1.5\n9.5\n")
         else:
-            write_parts({"v": NOISE + 1})
+            write_parts({"v": NOISE + 1, "w": NOISE[::-1]})
         for query in qres.scan_polars(table).collect, pickle.loads(rows).to_numpy:
             with TestCase().assertRaisesRegex(Exception, "the file has changed"):
                 query()
@@ -290,7 +290,7 @@ def test_an_open_directory_outlasts_rewrites_that_keep_its_rows(directory):
         expected = table.to_arrow()
         with warnings.catch_warnings(action="ignore"):
             for new in frame[-2:-1].assign(w=1), frame[-1:].assign(d=Decimal("1.25")):
-                qres.append("a.qres", new, add_columns=True)
+                qres.append("a.qres", new.astype({"d": float}), add_columns=True)
                 assert table.to_arrow().equals(expected)
             qres.merge("a.qres", level="quick")
             assert table.to_arrow().equals(expected)

@@ -290,9 +290,9 @@ static bool reaches_known_end(struct qres_rows *rows,
                               const struct qres_row_group *part,
                               const struct dataset_file *known,
                               struct fault *fault) {
-    bool reaches = decode_part(rows, part, fault);
+    bool is_known = known->summaries != NULL && decode_part(rows, part, fault);
 
-    for (uint32_t i = 0; reaches && i < known->field_count; i++) {
+    for (uint32_t i = 0; is_known && i < known->field_count; i++) {
         const struct column_summary *old = &known->summaries[i];
 
         if (old->statistics.has_bounds &&
@@ -305,22 +305,19 @@ static bool reaches_known_end(struct qres_rows *rows,
                    scalar_compare(&now.max, &old->statistics.max) == 0;
         }
     }
-    return reaches;
+    return false;
 }
 
-/* Repacking, new columns and finer decimals rewrite a file but keep its rows. */
+/* Repacking, new columns and finer decimals all keep the rows. */
 static bool keeps_statistics(const struct qres_file *file,
                              const struct dataset_file *known,
                              uint64_t row_count, struct fault *fault) {
     const struct group_index *index = &file->printer.index;
     struct qres_rows *rows = NULL;
-    bool keeps = !file->is_foreign && file->info.row_count >= row_count;
+    bool keeps = !file->is_foreign && file->info.row_count >= row_count &&
+                 files_rows_open(file, NULL, false, &rows, fault) == QRES_OK &&
+                 files_directory(file, &rows->job.directory, fault) == QRES_OK;
 
-    if (!keeps || known->summaries == NULL) {
-        return keeps;
-    }
-    keeps = files_rows_open(file, NULL, false, &rows, fault) == QRES_OK &&
-            files_directory(file, &rows->job.directory, fault) == QRES_OK;
     for (size_t i = 0; keeps && i < index->places.count &&
                        index->places.items[i].first_row < row_count;
          i++) {
@@ -331,7 +328,7 @@ static bool keeps_statistics(const struct qres_file *file,
             part.row_count = row_count - part.first_row;
             keeps = reaches_known_end(rows, &part, known, fault);
         }
-        keeps = keeps && (part.row_count == 0 ||
+        keeps = keeps && (part.row_count == 0 || known->summaries == NULL ||
                           fits_summaries(rows, &part, known, fault));
     }
     qres_rows_close(rows);
