@@ -73,13 +73,9 @@ int output_guard_input(const char *output, const char *input,
 static bool guard_output(const struct options *options,
                          const struct output_rule *rule, const char *output,
                          const char *extensions) {
-    const char *const others[] = {
-        options->prior,
-        options->gene,
-        options->parent,
-        options->readings,
-        options->token_file,
-        rule->command == COMMAND_PACKETS ? options->link : NULL};
+    const char *const others[] = {options->prior, options->gene,
+                                  options->parent, options->readings,
+                                  options->token_file};
     struct fault fault = {0};
 
     if (output == NULL) {

@@ -11,6 +11,7 @@
 #include "file_dataset.h"
 #include "interrupt.h"
 #include "options.h"
+#include "files_rows.h"
 #include "reading.h"
 #include "say_counts.h"
 #include "visible.h"
@@ -76,6 +77,7 @@ struct cat {
     struct visible_rows visible;
     bool is_dataset;
     bool has_output;
+    bool has_tabs; /* a .tsv output keeps this delimiter of its input */
 };
 
 /* These extensions select no format, but the original text may have it. */
@@ -92,7 +94,8 @@ static int check_text_name(struct cat *cat, const char *text, size_t size) {
         !is_byte_in((uint8_t)text[at], "{[")) {
         return output_name_check(name, ".jsonl", &cat->from.fault);
     }
-    return path_has_extension(name, ".tsv") &&
+    /* A title, or a single column with decimal commas, has no tab. */
+    return path_has_extension(name, ".tsv") && !cat->has_tabs &&
                    memchr(text, '\t', size) == NULL &&
                    (memchr(text, ',', size) != NULL ||
                     memchr(text, ';', size) != NULL)
@@ -198,6 +201,12 @@ static int open_output(struct cat *cat, const struct options *options) {
     int result =
         interrupt_open(&cat->to, name, options->force, &cat->from.fault);
 
+    cat->has_tabs =
+        path_has_extension(name, ".tsv") && cat->from.file != NULL &&
+        cat->from.in.can_seek &&
+        choice_of_form_or(options, QRES_ORIGINAL) == QRES_ORIGINAL &&
+        qres_file_info(cat->from.file)->field_count != 0 &&
+        files_text_delimiter(cat->from.file) == '\t';
     output_like(&cat->to, &cat->from.in, false);
     if (result == QRES_OK && cat->dataset != NULL) {
         result = protect_inputs(cat, name);
