@@ -300,6 +300,9 @@ enum exit_code work_list_run(const struct options *options,
     }
     if (options->recursive && !options->quiet) {
         print_work_summary(&list, &totals);
+    } else if (list.skipped != 0 && options->output != NULL) {
+        say("%s: warning: skipped %zu of the inputs; omit -q to list them",
+            options->output, list.skipped);
     }
     ARRAY_FREE(&list.items);
     return list.worst;

@@ -3,6 +3,7 @@
  *
  * Program: qres.
  */
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,6 +52,7 @@ struct task {
     struct qres_prior prior;    /* --prior; or zeroed */
     struct joined *joined;      /* --join: instead of `path`; or NULL */
     struct name_table *written; /* the outputs of this run, by file_identity */
+    bool is_repeat;             /* compress: it would write the existing file */
     bool is_raw;                /* decompress: the original may be any file */
     bool is_text;               /* decompress: the original is a text table */
     bool is_json;               /* decompress: it is JSON, or may be */
@@ -79,6 +81,7 @@ static int choose_name(struct task *task, const char *old_suffix,
             task->item->mirror != NULL ? task->item->mirror : task->path,
             task->in.is_unpacked ? ".gz" : NULL, "");
 
+        free(task->made_name);
         task->made_name =
             bare != NULL ? name_with_suffix(bare, old_suffix, suffix) : NULL;
         task->out_name = task->made_name;
@@ -101,6 +104,13 @@ static struct qres_cell file_identity(const char *path, uint64_t numbers[2]) {
                               is_known ? 2 * sizeof *numbers : 0};
 }
 
+static bool is_output_written(const struct task *task) {
+    uint64_t numbers[2];
+
+    return name_table_find(task->written,
+                           file_identity(task->out_name, numbers)) != NAME_NONE;
+}
+
 static int note_output(struct task *task, struct fault *fault) {
     uint64_t numbers[2];
     struct qres_cell key = file_identity(task->out_name, numbers);
@@ -117,27 +127,6 @@ static int commit_output(struct task *task, struct fault *fault) {
     return note_output(task, fault);
 }
 
-/* A lossy file cannot be compared, but has the time of its input. */
-static bool has_lossy_output(const struct task *task) {
-    const struct qres_options how = {.prior = task->options->prior,
-                                     .only_qres = 1};
-    struct platform_status input;
-    struct platform_status output;
-    struct qres_checked checked;
-    uint64_t numbers[2];
-
-    return (task->options->max_error != NULL ||
-            task->options->max_error_rel != NULL) &&
-           name_table_find(task->written,
-                           file_identity(task->out_name, numbers)) ==
-               NAME_NONE &&
-           platform_stat(task->path, &input) == 0 &&
-           platform_stat(task->out_name, &output) == 0 &&
-           input.modified.seconds == output.modified.seconds &&
-           input.modified.nanoseconds == output.modified.nanoseconds &&
-           qres_verify(task->out_name, &how, &checked, NULL) == QRES_OK;
-}
-
 /* With -r, accepts and reports an output that an earlier run has finished. */
 static bool keep_current(struct task *task, const char *compressed,
                          const char *original, const struct fault *refusal) {
@@ -145,9 +134,9 @@ static bool keep_current(struct task *task, const char *compressed,
 
     if (refusal->result != QRES_E_EXISTS || !options->recursive ||
         strcmp(task->path, "-") == 0 ||
-        (dataset_match_source(compressed, original, options->prior) !=
-             DATASET_IDENTICAL &&
-         !has_lossy_output(task)) ||
+        (!task->is_repeat &&
+         dataset_match_source(compressed, original, options->prior) !=
+             DATASET_IDENTICAL) ||
         note_output(task, &(struct fault){0}) != QRES_OK) {
         return false;
     }
@@ -166,14 +155,12 @@ static bool keep_current(struct task *task, const char *compressed,
 }
 
 static int open_output(struct task *task, struct fault *fault) {
-    uint64_t numbers[2];
     int result;
 
     RETURN_IF_ERROR(output_guard_input(task->out_name, task->path, fault));
     RETURN_IF_ERROR(work_item_make_directories(task->item, fault));
     /* a.csv and a.npy both want a.qres. */
-    if (name_table_find(task->written,
-                        file_identity(task->out_name, numbers)) != NAME_NONE) {
+    if (is_output_written(task)) {
         fault->is_output = true;
         return fault_set(fault, QRES_E_EXISTS,
                          "already written from another input of this command; "
@@ -436,6 +423,81 @@ static void report_all(const struct task *task, const struct pack_job *job,
     }
 }
 
+/* Whether decompress -r only removes .qres, as from log.txt.qres. */
+static bool keeps_inner_name(const char *path) {
+    char *name = name_with_suffix(platform_base_name(path), SUFFIX, "");
+    const char *dot = name != NULL ? strrchr(name, '.') : NULL;
+    bool is_kept =
+        dot != NULL && path_has_extension(path, SUFFIX) &&
+        (dot[1] == '\0' || path_has_extension(name, TEXT_EXTENSIONS) ||
+         (isalnum((uint8_t)dot[1]) && isalnum((uint8_t)dot[2]) &&
+          isalnum((uint8_t)dot[3]) && dot[4] == '\0'));
+
+    free(name);
+    return is_kept;
+}
+
+/* Files do not store their names, so -r chooses one that leads back. */
+static int choose_reversible_name(struct task *task, const char *suffix,
+                                  struct fault *fault) {
+    const char *rest =
+        platform_base_name(task->path) +
+        (strlen(platform_base_name(task->out_name)) - strlen(SUFFIX));
+    /* A second copy under another name would double the rows of a directory. */
+    bool has_usual =
+        platform_exists(task->out_name) && !is_output_written(task);
+
+    if (strncmp(rest, suffix, strlen(suffix)) == 0 &&
+        !keeps_inner_name(task->out_name)) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(choose_name(task, NULL, SUFFIX, fault));
+    if (!keeps_inner_name(task->out_name)) {
+        RETURN_IF_ERROR(choose_name(task, NULL, "." SUFFIX, fault));
+    }
+    return has_usual && !platform_exists(task->out_name)
+               ? choose_name(task, suffix, SUFFIX, fault)
+               : QRES_OK;
+}
+
+static bool has_same_bytes(struct input *a, struct input *b) {
+    struct fault fault = {0};
+    uint8_t bytes[2][4096];
+    size_t got[2];
+
+    do {
+        if (input_read(a, bytes[0], sizeof *bytes, &got[0], &fault) !=
+                QRES_OK ||
+            input_read(b, bytes[1], sizeof *bytes, &got[1], &fault) !=
+                QRES_OK ||
+            got[0] != got[1] || memcmp(bytes[0], bytes[1], got[0]) != 0) {
+            return false;
+        }
+    } while (got[0] != 0);
+    return true;
+}
+
+/* A lossy file cannot be compared with its input, so it is made again. */
+static bool repeats_output(struct task *task, const struct pack_job *job) {
+    struct pack_counts counts = {0};
+    struct input old = {.fd = -1};
+    struct fault fault = {0};
+    struct input made;
+    bool is_same;
+
+    output_close(&task->out);
+    progress_bar_begin(&task->progress, task->path, task->in.size,
+                       !task->options->quiet);
+    is_same = input_open(&old, task->out_name, &fault) == QRES_OK &&
+              output_scratch(&task->out, &fault) == QRES_OK &&
+              pack(job, &counts, &fault) == QRES_OK &&
+              output_reread(&task->out, &made, &fault) == QRES_OK &&
+              has_same_bytes(&made, &old);
+    progress_bar_end(&task->progress);
+    input_close(&old);
+    return is_same;
+}
+
 static enum exit_code compress_one(struct task *task) {
     const struct options *options = task->options;
     const struct input_choice choice = choice_of_input(options);
@@ -453,8 +515,16 @@ static enum exit_code compress_one(struct task *task) {
     if (result == QRES_OK) {
         result = choose_name(task, pack_suffix(&job.pack), SUFFIX, &fault);
     }
+    if (result == QRES_OK && options->recursive && task->made_name != NULL &&
+        job.pack.imported == NULL) {
+        result = choose_reversible_name(task, pack_suffix(&job.pack), &fault);
+    }
     if (result == QRES_OK) {
         result = open_packed(task, &fault);
+        task->is_repeat =
+            result == QRES_E_EXISTS && options->recursive &&
+            (bound_is_chosen(&job.pack.choice) || job.pack.imported != NULL) &&
+            repeats_output(task, &job.pack);
     }
     if (result == QRES_OK) {
         progress_bar_begin(&task->progress, task->path, task->in.size,
@@ -528,18 +598,6 @@ static bool has_inner_suffix(const char *path) {
     return dot != NULL && dot != name && dot != strrchr(name, '.');
 }
 
-/* A tree gets its names back: log.txt.qres was log.txt, 1.2.qres 1.2.csv. */
-static bool keeps_inner_name(const struct task *task) {
-    char *name = name_with_suffix(task->path, SUFFIX, "");
-    bool is_kept =
-        name != NULL && path_has_extension(name, task->is_text ? TEXT_EXTENSIONS
-                                                 : task->is_raw ? ".bin .dat"
-                                                                : "");
-
-    free(name);
-    return is_kept;
-}
-
 static bool may_have_tabs(const struct source_format *source) {
     struct qres_dialect dialect = {0};
     bool is_other = qres_dialect_unpack(&dialect, source->detail,
@@ -576,7 +634,7 @@ static int look_at_origin(struct task *task, enum qres_form *form,
     file_reader_close(&reader);
     input_seek(&task->in, 0);
     if (task->options->recursive
-            ? keeps_inner_name(task)
+            ? source.kind != SOURCE_TYPED && keeps_inner_name(task->path)
             : source.rewrite != NULL && has_inner_suffix(task->path)) {
         *suffix = "";
     }
@@ -701,7 +759,12 @@ static enum exit_code decompress_one(struct task *task) {
         result = look_at_origin(task, &origin, &suffix, &fault);
     }
     if (result == QRES_OK) {
-        result = choose_name(task, SUFFIX, suffix, &fault);
+        bool is_marked =
+            task->options->recursive &&
+            path_has_extension(platform_base_name(task->path), "." SUFFIX);
+
+        result =
+            choose_name(task, is_marked ? "." SUFFIX : SUFFIX, suffix, &fault);
     }
     if (result == QRES_OK && task->item->output != NULL && !task->is_raw) {
         result = output_name_check(task->out_name,
