@@ -82,6 +82,15 @@ def test_duration_as_time_of_day(tmp_path):
     check(tmp_path / "a.qres")
 
 
+def test_offset_in_its_own_column(tmp_path):
+    path = tmp_path / "a.qres"
+    qres.write(path, frame_of(t=TIMES + pd.Timedelta(hours=2), offset="+02:00"))
+    command("merge", path, "--time", "t,offset", "--time-format",
+            "%Y-%m-%dT%H:%M:%S %z")
+    assert qres.open(path).read(stop="2025-06-13T03:00Z")["v"].tolist() == [0, 1, 2]
+    assert np.array_equal(qres.open(path).timestamps(), TIMES)
+
+
 def test_short_first_write(tmp_path):
     for name, count, columns in (
             ("empty", 0, LAYOUTS["second"]), ("one", 1, LAYOUTS["second"]),
@@ -109,6 +118,16 @@ def test_daily_rows_keep_their_first_column(tmp_path):
     days = pd.date_range("2025-06-01", periods=48)
     qres.write(tmp_path / "a.qres", frame_of(date=days, imported=LATER))
     assert np.array_equal(qres.open(tmp_path / "a.qres").timestamps(), days)
+
+
+def test_daily_rows_are_not_lost_to_a_second_column(tmp_path):
+    days, path = pd.date_range("2025-06-01", periods=48), tmp_path / "a.qres"
+    for second in ({"time_of_max": [*TIMES.time[:40], *[None] * 8]},
+                   {"time": pd.to_timedelta(np.arange(48) % 30, unit="h")}):
+        qres.write(path, frame_of(date=days, **second))
+        assert len(qres.open(path).read(start="2025-06-01")) == 48
+    qres.write(path, frame_of(date=days, time=TIMES.strftime("%H:%M")))
+    assert len(qres.open(path).read(stop="2025-06-02 00:30")) == 1
 
 
 def test_chosen_column_survives_every_writer(tmp_path):

@@ -129,10 +129,11 @@ static enum time_state add_time_of_day(const struct batch_type *type,
     return TIME_KNOWN;
 }
 
-enum time_state typed_cells_time(const char *format,
-                                 const struct batch_type *types,
-                                 const struct qres_cells *cells, uint32_t count,
-                                 size_t row, struct qres_moment *moment) {
+static enum time_state parse_typed_cells(const char *format,
+                                         const struct batch_type *types,
+                                         const struct qres_cells *cells,
+                                         uint32_t count, size_t row,
+                                         struct qres_moment *moment) {
     char printed[TIME_COLUMNS_MAX][BATCH_TEXT_SIZE];
     struct qres_cell texts[TIME_COLUMNS_MAX];
     uint64_t fallback_count = 0;
@@ -144,18 +145,6 @@ enum time_state typed_cells_time(const char *format,
         if (value.type == SERIES_NULL) {
             return TIME_MISSING;
         }
-        if (i == 0 && batch_is_time(types->kind)) {
-            *moment = moment_of(types, value.integer);
-            /* A supposed date may turn out to have its own time of day. */
-            if (count == 1 || !typed_is_midnight(types, value.integer)) {
-                return TIME_KNOWN;
-            }
-            if (count == 2 && is_date_and_clock(types)) {
-                return add_time_of_day(
-                    &types[1], batch_value_at(&types[1], &cells[1], row),
-                    moment);
-            }
-        }
         texts[i] = value.type == SERIES_STRING
                        ? time_cell_trim(value.text)
                        : (struct qres_cell){(const uint8_t *)printed[i],
@@ -164,6 +153,38 @@ enum time_state typed_cells_time(const char *format,
     } while (++i < count);
     return time_cells_read(format, texts, count, false, moment,
                            &fallback_count);
+}
+
+enum time_state typed_cells_time(const char *format,
+                                 const struct batch_type *types,
+                                 const struct qres_cells *cells, uint32_t count,
+                                 size_t row, struct qres_moment *moment) {
+    struct series_value first;
+    enum time_state state;
+
+    if (!batch_is_time(types->kind)) {
+        return parse_typed_cells(format, types, cells, count, row, moment);
+    }
+    first = batch_value_at(types, cells, row);
+    if (first.type == SERIES_NULL) {
+        return TIME_MISSING;
+    }
+    if (count == 1 || (count == 2 && is_date_and_clock(types))) {
+        *moment = moment_of(types, first.integer);
+        return count == 2 && typed_is_midnight(types, first.integer)
+                   ? add_time_of_day(&types[1],
+                                     batch_value_at(&types[1], &cells[1], row),
+                                     moment)
+                   : TIME_KNOWN;
+    }
+    state = parse_typed_cells(format, types, cells, count, row, moment);
+    if (state == TIME_KNOWN || typed_is_midnight(types, first.integer) ||
+        strstr(format, "%z") != NULL) {
+        return state;
+    }
+    /* A supposed date has turned out to have its own time of day. */
+    *moment = moment_of(types, first.integer);
+    return TIME_KNOWN;
 }
 
 uint8_t typed_times_at(const struct typed_times *times,

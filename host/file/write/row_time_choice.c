@@ -320,6 +320,33 @@ static bool keeps_first_column(const struct choice_sample *sample,
                : first->name == 2 && name < 2 && !first->is_date;
 }
 
+/*
+ * Whether the dates alone serve better than a key that adds a second column.
+ * In daily rows, that may be a measured duration, or the time of a rare event.
+ */
+static bool prefers_dates(const struct choice_sample *sample,
+                          const struct column_course *dates,
+                          const struct time_key *key) {
+    const struct typed_slice *rows = sample->rows;
+    const struct batch_type types[] = {
+        batch_schema_type(sample->schema, key->columns[0]),
+        batch_schema_type(sample->schema, key->columns[1])};
+    bool is_daily = dates->trend > 1 && dates->trend + 1 == rows->count;
+
+    for (uint32_t i = 0; is_daily && i < rows->count; i++) {
+        const struct qres_cells cells[] = {rows->cells[key->columns[0]],
+                                           rows->cells[key->columns[1]]};
+        struct qres_moment moment;
+
+        if (typed_cells_time(key->format, types, cells, 2, rows->first + i,
+                             &moment) != TIME_KNOWN ||
+            qres_moment_is_far(&moment)) {
+            return true;
+        }
+    }
+    return is_daily && types[1].logical == QRES_LOGICAL_DURATION;
+}
+
 /* Midnight in a named zone is unknown, so its dates cannot get their times. */
 static void doubt_local_dates(const struct choice_sample *sample,
                               struct time_columns *times) {
@@ -369,8 +396,9 @@ int row_time_choose(const struct batch_schema *schema,
          !time_key_has(&sample.index, key->columns[0]))) {
         times->rival.count = 0;
         *key = first;
-    } else if (key->columns[0] != first.columns[0] &&
-               keeps_first_column(&sample, &course, key)) {
+    } else if (key->columns[0] != first.columns[0]
+                   ? keeps_first_column(&sample, &course, key)
+                   : key->count == 2 && prefers_dates(&sample, &course, key)) {
         times->rival = *key;
         *key = first;
     }
