@@ -30,7 +30,7 @@ from .arrow_files import (
 )
 from .calls import Calls
 from .column_types import ColumnTypes, format_types
-from .converting_trees import Tree, is_within
+from .converting_trees import Tree, has_same_content, is_within
 from .datasets import Dataset, Input, Recipe
 from .errors import (
     DataError,
@@ -430,10 +430,22 @@ def job_output(job: Job, target: str, storage_options: StorageOptions) -> Iterat
 def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Converted:
     results = []
 
-    def convert_file(table: Unpacked, origin: str, output: str) -> None:
+    def write_file(table: Unpacked, origin: str, output: str) -> Converted:
         with job_output(job, output, storage_options) as own, (
                 scratch_directory()) as tmp:
-            results.append(run_unpacked(own, table, origin, tmp))
+            return run_unpacked(own, table, origin, tmp)
+
+    def convert_file(table: Unpacked, origin: str, output: str) -> None:
+        try:
+            done = write_file(table, origin, output)
+        except FileTakenError:  # an interrupted run may have finished this file
+            with scratch_directory() as tmp:
+                done = write_file(table, origin, again := f"{tmp}/table.{tree.to}")
+                with local_input(output, storage_options) as existing:
+                    is_current = has_same_content(again, existing)
+            if not is_current:
+                raise
+        results.append(done)
 
     if EXTENSIONS[f".{tree.to}"] in COLUMNAR:
         require_libraries(tree.name, {"pyarrow"})

@@ -1,9 +1,11 @@
 """converting_trees.py: converts each table of a directory into another directory."""
 
 import contextlib
+import filecmp
 import os
 import re
 import warnings
+import zipfile
 from collections.abc import Callable, Iterator
 from typing import Any, Optional
 
@@ -117,6 +119,21 @@ class Tree:
             raise type(failures[0])(
                 f"{self.name}: {len(outputs)} file(s) converted and {len(failures)} "
                 f"failed, starting with {failures[0]}")
+
+
+def has_same_content(new: str, old: str) -> bool:
+    if not new.endswith(".xlsx"):
+        return filecmp.cmp(new, old, shallow=False)
+
+    def members(path: str) -> set[tuple[str, int]]:
+        """Of a workbook, without the time of writing."""
+        with zipfile.ZipFile(path) as book:
+            return {(one.filename, one.CRC) for one in book.infolist()
+                    if not one.filename.startswith("docProps/")}
+
+    with contextlib.suppress(zipfile.BadZipFile):
+        return members(new) == members(old)
+    return False
 
 
 def is_within(path: str, directory: str) -> bool:

@@ -139,11 +139,28 @@ def test_parquet_files_get_common_types():
     assert pq.read_table("lake")["v"].to_pylist() == [None, 1, 2.5]
     os.remove("d/1b.qres")
     os.remove("lake/2.parquet")
-    fails(qres.FileTakenError, "1 file(s) converted", qres.convert, "d", "lake")
+    assert qres.convert("d", "lake").rows == 3
+    os.replace("lake/1.parquet", "lake/2.parquet")
+    fails(qres.FileTakenError, "2 file(s) converted", qres.convert, "d", "lake")
+    assert pq.read_table("lake")["v"].to_pylist() == [None, 1, 1]
     fails(qres.UsageError, "inside the input", qres.convert, "d", "d/lake")
     Path("d/3.csv").write_text("n,v\n" + "1,2\n" * 99 + "1,2,3,4,5\n" + "1,2\n" * 99)
     with warns("malformed"):
         assert not qres.convert("d", "a.parquet").is_complete
+
+
+def test_a_conversion_can_be_repeated():
+    pq.write_to_dataset(TABLE, "d", ["year"])
+    Path("d/a.csv.xz").write_bytes(lzma.compress(TEXT))
+    for to in ("qres", "parquet", "arrow", "csv", "xlsx"):
+        for target in (to, f"memory://repeated/{to}") * 2:
+            assert qres.convert("d", target, to=to).rows == 8
+
+
+def test_zip_members_stay_in_the_output():
+    make_zip("a.zip", {"x/../../1.csv": TEXT})
+    fails(qres.QresError, "1.csv", qres.convert, "a.zip", "out/")
+    assert names_in(".") == ["a.zip"]
 
 
 def test_packed_text():
