@@ -3,6 +3,7 @@
  *
  * Module: protocol/ingest.
  */
+#include "number_text.h"
 #include "protocol_ingest_private.h"
 
 #include <string.h>
@@ -93,62 +94,21 @@ int csv_output_name(struct qres_buffer *out, struct qres_cell name) {
     return result;
 }
 
-static struct qres_cell skip_digit_run(struct qres_cell text) {
-    return qres_cell_trim(text, "0123456789", "");
-}
+bool csv_output_ungroup(struct qres_cell cell, char out[QRES_SHAPE_CELL_MAX]) {
+    struct qres_number_text number;
 
-/* The size of a point or space, if exactly three digits follow it; else 0. */
-static size_t group_mark_size(struct qres_cell text) {
-    static const char *const marks[] = {".", " ", "\xa0", "\xc2\xa0",
-                                        "\xe2\x80\xaf"};
-
-    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++) {
-        size_t size = strlen(marks[i]);
-
-        if (text.size > size && memcmp(text.text, marks[i], size) == 0 &&
-            skip_digit_run(qres_cell_after(text, size)).size + size + 3 ==
-                text.size) {
-            return size;
-        }
-    }
-    return 0;
-}
-
-bool csv_output_has_thousands(struct qres_cell cell) {
-    struct qres_cell digits =
-        qres_cell_after(cell, qres_cell_byte(cell, 0) == '-');
-    struct qres_cell rest = skip_digit_run(digits);
-    size_t mark = group_mark_size(rest);
-
-    if (mark == 0 || rest.size == digits.size || digits.size - rest.size > 3 ||
-        digits.text[0] == '0') {
-        return false;
-    }
-    for (; mark != 0; mark = group_mark_size(rest)) {
-        rest = qres_cell_after(rest, mark + 3);
-    }
-    return rest.size == 0 ||
-           (rest.size > 1 && rest.text[0] == ',' &&
-            skip_digit_run(qres_cell_after(rest, 1)).size == 0);
-}
-
-static int put_ungrouped(struct qres_buffer *out, struct qres_cell cell) {
-    for (size_t i = 0; i < cell.size; i++) {
-        uint8_t byte = cell.text[i] == ',' ? '.' : cell.text[i];
-
-        if (is_byte_in(cell.text[i], "-,0123456789")) {
-            RETURN_IF_ERROR(qres_buffer_put(out, &byte, 1));
-        }
-    }
-    return QRES_OK;
+    return qres_number_text_read(&number, cell, true, out) && number.grouped &&
+           number.unit == 0 && !number.lead;
 }
 
 int csv_output_number(struct qres_buffer *out, struct qres_cell cell) {
     size_t comma = qres_cell_decimal_comma(cell);
 
     if (comma == 0) {
-        return qres_cell_has(cell, ',') && csv_output_has_thousands(cell)
-                   ? put_ungrouped(out, cell)
+        char plain[QRES_SHAPE_CELL_MAX];
+
+        return qres_cell_has(cell, ',') && csv_output_ungroup(cell, plain)
+                   ? csv_output_plain(out, plain)
                    : csv_output_cell(out, cell);
     }
     RETURN_IF_ERROR(qres_buffer_put(out, cell.text, cell.size));

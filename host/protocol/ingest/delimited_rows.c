@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "number_text.h"
 #include "protocol_ingest_private.h"
 #include "text_csv.h"
 
@@ -91,18 +92,18 @@ bool delimited_is_row(const struct lines *lines, struct qres_cell line) {
 /* Warns of numbers that a query would misread. */
 static void check_number_form(struct lines *lines, struct qres_cell line,
                               struct qres_cell cell) {
-    uint8_t last = cell.size > 1 ? cell.text[cell.size - 1] : 0;
-    size_t from = last == ')' && cell.text[0] == '(';
+    char room[QRES_SHAPE_CELL_MAX];
+    struct qres_cell negative =
+        qres_number_text_lead_sign(cell, (uint8_t *)room);
 
-    if ((from != 0 || last == '-') && lines->named.size != 0 &&
-        qres_cell_form_of((struct qres_cell){
-            cell.text + from, cell.size - 1 - from}) == QRES_CELL_NUMBER) {
+    if (negative.text != cell.text && lines->named.size != 0 &&
+        qres_cell_form_of(negative) == QRES_CELL_NUMBER) {
         lines_notify_once(lines, NOTICE_NEGATIVE_FORM,
                           "warning: numbers such as (1.5) and 1.5- are stored "
                           "as text; send negative numbers as -1.5");
     } else if (lines->has_commas && cell.size > 4 &&
                cell.text[cell.size - 4] == '.' &&
-               csv_output_has_thousands(cell) && qres_cell_has(line, ',')) {
+               csv_output_ungroup(cell, room) && qres_cell_has(line, ',')) {
         lines_notify_once(lines, NOTICE_THOUSANDS,
                           "warning: the point in numbers such as 1.234 is read "
                           "as a decimal point, although the row has commas; "

@@ -156,8 +156,8 @@ int csv_output_next(struct qres_buffer *out, bool is_first,
                     struct qres_cell cell);
 /* A cell with spaces for its line breaks, as the header is a single line. */
 int csv_output_name(struct qres_buffer *out, struct qres_cell name);
-/* Whether a cell has the form 1.234,5, 1 234,5 or 1.234. */
-bool csv_output_has_thousands(struct qres_cell cell);
+/* Writes 1.234,5 or 1 234,5 as 1234.5; false without such thousands. */
+bool csv_output_ungroup(struct qres_cell cell, char out[QRES_SHAPE_CELL_MAX]);
 /* A cell with a point for its decimal comma, and then without such marks. */
 int csv_output_number(struct qres_buffer *out, struct qres_cell cell);
 /* Whether commas in the numbers of a row are decimal marks. */
