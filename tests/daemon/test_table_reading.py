@@ -205,6 +205,20 @@ def unconverted_input_is_reported(node):
         assert words in node.said, node.said
 
 
+def another_table_does_not_change_the_time(node):
+    for text in COMBINED.text(0, 5), "a,b\n1,2\n":
+        assert node.record(text, "--arrival-time", "x") == 0
+    assert node.record(COMBINED.text(5)) == 0
+    assert len(read(node, "x", "--from", "2025-07-01")) == 11
+
+
+def stored_settings_do_not_hide_the_header(node):
+    for text in ("Range,0,50\n", TABLES["plain"].text(0, 5),
+                 TABLES["settings"].text(5)):
+        assert node.record(text) == 0
+    assert [row["temp"] for row in read(node, "x")] == [*TEMPS, None]
+
+
 CASES = (
     followed_files,
     followed_files_with_a_key,
@@ -221,6 +235,8 @@ CASES = (
     combined_times_are_in_the_zone_of_the_stream,
     doubtful_times_merge_no_rows,
     unconverted_input_is_reported,
+    another_table_does_not_change_the_time,
+    stored_settings_do_not_hide_the_header,
 )
 
 if __name__ == "__main__":

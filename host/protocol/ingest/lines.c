@@ -9,6 +9,8 @@
 #include "lines.h"
 #include "protocol_ingest_private.h"
 
+#define COMPARED_NAMES_MAX 32 /* enough to tell tables apart */
+
 int lines_keep_text(struct lines *lines, struct qres_cell line,
                     const char *time) {
     lines->texts += lines->by_name;
@@ -27,9 +29,39 @@ void lines_notify_once(struct lines *lines, enum lines_notice notice,
     }
 }
 
-struct qres_cell lines_stored_names(const struct lines *lines) {
+struct qres_cell lines_stored_heads(const struct lines *lines) {
     return lines->recall != NULL ? lines->recall(lines->context)
-                                 : qres_buffer_view(&lines->stored);
+                                 : qres_buffer_view(&lines->stored_heads);
+}
+
+/*
+ * The last file may have another table, or only rows with damaged timestamps,
+ * which are stored under their day of arrival.
+ */
+struct qres_cell lines_stored_names(const struct lines *lines) {
+    const struct cell_array *names = &lines->order.cells;
+    struct qres_cell heads = lines_stored_heads(lines);
+    struct qres_cell best = qres_cell_of("");
+    size_t best_score = 0;
+
+    for (size_t at = 0; at < heads.size;) {
+        struct qres_cell head = qres_line_next(heads, &at);
+        struct qres_cell rest = head;
+        struct qres_cell time = head;
+        size_t score;
+
+        (void)qres_row_next_cell(&rest, ',', &time);
+        score = time.size != 0 && !lines_is_time_column(time);
+        for (size_t i = !lines->leads_with_time;
+             i < names->count && i < COMPARED_NAMES_MAX; i++) {
+            score += lines_names_include(head, names->items[i]) ? 2 : 0;
+        }
+        if (score >= best_score) {
+            best = head;
+            best_score = score;
+        }
+    }
+    return best;
 }
 
 bool lines_names_include(struct qres_cell names, struct qres_cell name) {
@@ -227,6 +259,7 @@ void lines_free(struct lines *lines) {
     qres_buffer_free(&lines->named);
     qres_buffer_free(&lines->sample);
     qres_buffer_free(&lines->stored);
+    qres_buffer_free(&lines->stored_heads);
     qres_buffer_free(&lines->stored_numeric);
     qres_buffer_free(&lines->head);
     qres_buffer_free(&lines->row);

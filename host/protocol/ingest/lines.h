@@ -259,7 +259,8 @@ struct lines {
     /* The head of the stream's last file, if any; see table_start.c. */
     struct qres_buffer stored;
     struct qres_buffer stored_numeric; /* its names of numeric columns */
-    /* Unless NULL, it returns such a head for a stream of series rows. */
+    struct qres_buffer stored_heads;   /* of the latest files, one per line */
+    /* Unless NULL, it returns such heads, also for a stream of series rows. */
     struct qres_cell (*recall)(void *context);
     lines_notify *notify; /* may be NULL */
     bool is_part;         /* its names get a prefix */
@@ -318,12 +319,12 @@ static inline bool lines_quotes_strings(const struct lines *lines) {
 /* Bytes at the end that no row stands for yet. */
 uint64_t lines_waiting(const struct lines *lines);
 /*
- * Sets the head of the stream's last file and the names of its `numeric`
- * columns. If the input is a `part` of the stream (else NULL), its columns are
- * those that begin with "part.".
+ * Sets the heads of the stream's latest files, one per line and oldest first,
+ * and the names of their `numeric` columns. If the input is a `part` of the
+ * stream (else NULL), its columns are those that begin with "part.".
  */
 QRES_MUST_CHECK int lines_know_stored(struct lines *lines,
-                                      struct qres_cell head,
+                                      struct qres_cell heads,
                                       struct qres_cell numeric,
                                       const char *part);
 /* The size of "part." in the CSV name of its column, with any quote; else 0. */

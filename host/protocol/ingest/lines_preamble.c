@@ -118,15 +118,27 @@ static bool awaits_first_row(const struct lines *lines) {
 /* Whether an earlier release has stored this table under other names. */
 static bool renames_stored(struct lines *lines,
                            const struct qres_dialect *dialect) {
-    struct qres_cell stored = lines_stored_names(lines);
-    size_t count = stored.size != 0 ? qres_row_count_cells(stored, ',') : 0;
+    struct qres_cell heads = lines_stored_heads(lines);
+    bool has_width = false;
 
-    for (uint32_t i = 1; i < dialect->columns; i++) {
-        if (lines_names_include(stored, qres_dialect_column(dialect, i))) {
-            return false;
+    for (size_t at = 0; at < heads.size;) {
+        struct qres_cell head = qres_line_next(heads, &at);
+        size_t count = qres_row_count_cells(head, ',');
+
+        for (uint32_t i = 1; i < dialect->columns; i++) {
+            if (lines_names_include(head, qres_dialect_column(dialect, i))) {
+                return false;
+            }
         }
+        has_width |= count == dialect->columns || count == dialect->columns + 1;
     }
-    return count == dialect->columns || count == dialect->columns + 1;
+    if (has_width) {
+        lines_notify_once(lines, NOTICE_PREAMBLE,
+                          "the stream has as many columns under other names, "
+                          "so the preamble is read line by line; if the names "
+                          "are wrong, record to a new stream");
+    }
+    return has_width;
 }
 
 /* Some rules need a run of rows, for which copies of the only row stand. */

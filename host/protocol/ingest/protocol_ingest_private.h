@@ -270,6 +270,7 @@ enum lines_notice {
     NOTICE_NAMES_CHANGED,
     NOTICE_DATES_GUESSED,
     NOTICE_DATES_CHANGED,
+    NOTICE_PREAMBLE,
     NOTICE_TIME_COLUMNS,
     NOTICE_FINER_CLOCK,
     NOTICE_NEGATIVE_FORM,
@@ -279,7 +280,9 @@ enum lines_notice {
 
 void lines_notify_once(struct lines *lines, enum lines_notice notice,
                        const char *message);
-/* The stream's timestamp column and its other columns or fields, as CSV. */
+/* Lines of CSV, each with a timestamp column and other columns or fields. */
+struct qres_cell lines_stored_heads(const struct lines *lines);
+/* The one that best matches the names in order.cells. */
 struct qres_cell lines_stored_names(const struct lines *lines);
 /* Whether a line of CSV has the name, ignoring quotes and padding. */
 bool lines_names_include(struct qres_cell names, struct qres_cell name);

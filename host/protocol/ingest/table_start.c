@@ -152,13 +152,17 @@ static int keep_own_names(struct qres_buffer *stored, struct qres_cell head,
     return QRES_OK;
 }
 
-int lines_know_stored(struct lines *lines, struct qres_cell head,
+int lines_know_stored(struct lines *lines, struct qres_cell heads,
                       struct qres_cell numeric, const char *part) {
-    int result = keep_own_names(&lines->stored, head, part);
-
-    return result == QRES_OK
-               ? keep_own_names(&lines->stored_numeric, numeric, part)
-               : result;
+    lines->stored.size = lines->stored_heads.size = 0;
+    for (size_t at = 0; at < heads.size;) {
+        RETURN_IF_ERROR(
+            keep_own_names(&lines->stored, qres_line_next(heads, &at), part));
+        RETURN_IF_ERROR(csv_output_raw(&lines->stored_heads,
+                                       qres_buffer_view(&lines->stored)));
+        RETURN_IF_ERROR(csv_output_plain(&lines->stored_heads, "\n"));
+    }
+    return keep_own_names(&lines->stored_numeric, numeric, part);
 }
 
 static int shown_size(struct qres_cell names) {

@@ -103,8 +103,8 @@ void source_force_message(struct source *source, struct qres_cell message);
 /* Logs once that a row has got its time of arrival. */
 void source_time_note_arrival(struct source *source);
 /*
- * The stream's timestamp column and other columns, as CSV. With `key`, these
- * are "time" and the fields that were stored before the first call.
+ * The heads of the stream's latest files, one per line. With `key`, a single
+ * one has "time" and the fields that were stored before the first call.
  */
 struct qres_cell source_stored_names(struct source *source);
 /* Calls source_time_check_row(), and stores the row unless a replay has it. */

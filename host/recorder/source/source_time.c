@@ -237,7 +237,7 @@ struct qres_cell source_stored_names(struct source *source) {
     struct fault fault = {0};
 
     if (source->options.key == NULL) {
-        return qres_buffer_view(&source->lines.stored);
+        return qres_buffer_view(&source->lines.stored_heads);
     }
     if (names->size == 0 && config->state != NULL) {
         (void)series_snapshot_open(&snapshot, &request, &fault);

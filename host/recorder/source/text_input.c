@@ -231,7 +231,7 @@ static void recall_columns(struct source *source) {
     if (stream_last_columns(&source->stream, is_gathered ? 1 : RECALLED_FILES,
                             &last) &&
         (is_gathered ? tick_know(&lines->tick, qres_buffer_view(&last.head))
-                     : lines_know_stored(lines, qres_buffer_view(&last.head),
+                     : lines_know_stored(lines, qres_buffer_view(&last.heads),
                                          qres_buffer_view(&last.numeric),
                                          part)) != QRES_OK) {
         news("%s: out of memory: column names may change",

@@ -195,6 +195,12 @@ static int list_numeric(const struct qres_file *file,
     return result;
 }
 
+static int list_head(struct archive_columns *columns) {
+    RETURN_IF_ERROR(qres_buffer_put(&columns->heads, columns->head.data,
+                                    columns->head.size));
+    return qres_buffer_put(&columns->heads, "\n", 1);
+}
+
 int archive_columns_read(struct archive_columns *columns, const char *path,
                          struct fault *fault) {
     static const struct qres_selection first = {.end_row = 1};
@@ -215,6 +221,7 @@ int archive_columns_read(struct archive_columns *columns, const char *path,
         (void)qres_file_info(file); /* infers the types */
         columns->quotes_strings = file->printer.table.dialect.quotes_strings;
         result = list_numeric(file, columns);
+        result = result == QRES_OK ? list_head(columns) : result;
     }
     qres_file_close(file);
     return result == QRES_OK ? QRES_OK
@@ -223,6 +230,7 @@ int archive_columns_read(struct archive_columns *columns, const char *path,
 
 void archive_columns_free(struct archive_columns *columns) {
     qres_buffer_free(&columns->head);
+    qres_buffer_free(&columns->heads);
     qres_buffer_free(&columns->numeric);
 }
 

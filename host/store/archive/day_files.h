@@ -170,7 +170,8 @@ void archive_list_free(struct archive_list *list);
 /* Zeroed before the first file is read. */
 struct archive_columns {
     struct qres_buffer head;    /* the header row of the file read last */
-    bool quotes_strings;        /* of that file; see struct qres_dialect */
+    struct qres_buffer heads;   /* those of all files, each ending in LF */
+    bool quotes_strings;        /* of the last file; see struct qres_dialect */
     struct qres_buffer numeric; /* as CSV: names with numbers in any file */
 };
 
