@@ -219,6 +219,21 @@ def stored_settings_do_not_hide_the_header(node):
     assert [row["temp"] for row in read(node, "x")] == [*TEMPS, None]
 
 
+def a_damaged_date_does_not_change_the_time(node):
+    damaged = COMBINED.text(0, 5).replace("\n", "\n2025-00-00,10:00:00,a,1\n", 1)
+    for name, words in ("x", ()), ("y", ("--key", "y=id")):
+        for text in damaged, COMBINED.text(5):
+            assert node.end(node.start("--stdin", name, *words), text) == 0
+        assert [row["temp"] for row in read(node, name, "--to", "2025-07-01")] == TEMPS
+
+
+def daily_rows_ignore_other_times_of_day(node):
+    for day in 13, 14:
+        assert node.record(f"Date,sunrise,id,temp\n2025-06-{day},05:12,a,1\n",
+                           "--key", "x=id") == 0
+    assert [row["time"][8:16] for row in read(node, "x")] == ["13T00:00", "14T00:00"]
+
+
 CASES = (
     followed_files,
     followed_files_with_a_key,
@@ -237,6 +252,8 @@ CASES = (
     unconverted_input_is_reported,
     another_table_does_not_change_the_time,
     stored_settings_do_not_hide_the_header,
+    a_damaged_date_does_not_change_the_time,
+    daily_rows_ignore_other_times_of_day,
 )
 
 if __name__ == "__main__":

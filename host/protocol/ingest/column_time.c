@@ -134,6 +134,33 @@ static bool was_row_time(const struct table_sample *sample, size_t column) {
                            qres_cell_bare(sample->stored_time)));
 }
 
+/*
+ * Without a full timestamp, the rule of device messages takes the date alone,
+ * which merges the tagged rows of a day. A date that it could not read has
+ * become a field.
+ */
+static bool completes_date(const struct table_sample *sample, size_t column) {
+    struct qres_cell name = qres_cell_bare(sample->names[column]);
+    struct qres_cell cell = sample->cells.items[column];
+    char format[QRES_MOMENT_FORMAT_SIZE];
+
+    if (!lines_has_tags(sample->lines) ||
+        !(qres_cell_has(cell, ':')
+              ? row_time_names_row(name) || is_word_in(" uhrzeit ", name)
+              : is_word_in(" date datum ", name) &&
+                    is_ascii_digit(qres_cell_byte(cell, 0)) &&
+                    qres_cell_form_of(cell) != QRES_CELL_NUMBER)) {
+        return false;
+    }
+    for (size_t i = 0; i < sample->lines->columns; i++) {
+        if (row_time_parse(sample->cells.items[i], format) &&
+            !lines_names_include(sample->stored, sample->names[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool is_excluded(const struct table_sample *sample, size_t column) {
     const struct lines *lines = sample->lines;
     struct qres_cell name = sample->names[column];
@@ -144,11 +171,9 @@ static bool is_excluded(const struct table_sample *sample, size_t column) {
         lines_names_include(sample->stored, name) ||
         (lines_is_time_column(name) &&
          lines_names_include(sample->stored, qres_cell_of(SECOND_TIME_NAME)));
-    /* Releases up to 0.5 merged the tagged rows of a day by their date. */
-    bool is_refinement = lines_has_tags(lines) && qres_cell_has(cell, ':');
 
-    if (is_stored &&
-        (is_timestamp || !(sample->was_combined || is_refinement))) {
+    if (is_stored && (is_timestamp || !(sample->was_combined ||
+                                        completes_date(sample, column)))) {
         return true;
     }
     return is_tag_column(lines, name) ||
