@@ -234,6 +234,27 @@ def daily_rows_ignore_other_times_of_day(node):
     assert [row["time"][8:16] for row in read(node, "x")] == ["13T00:00", "14T00:00"]
 
 
+def acknowledged_rows_are_not_held(node):
+    process = node.start("--http", "0", "--post", "x")
+    answer = node.request("POST", "/api/v1/streams/x/samples",
+                          "room,temp\nkitchen,21\nroom,temp\n",
+                          {"Content-Type": "text/csv"})
+    assert answer.json().get("rows") == 1, answer.text
+    node.crash(process)
+    assert [row["temp"] for row in read(node, "x")] == [21]
+
+
+def a_slow_preamble_is_stored_as_text(node):
+    process = node.start("--stdin", "x")
+    for count, text in enumerate(("Logger ready\n", "Serial,12\ntime,id,temp\n"), 2):
+        process.stdin.write(text)
+        process.stdin.flush()
+        node.wait_for(lambda count=count: len(node.query("x.text")) == count)
+    assert node.end(process, "".join(TABLES["plain"].lines()[1:])) == 0
+    check(node, "x")
+    assert len(node.query("x.text")) == 3
+
+
 CASES = (
     followed_files,
     followed_files_with_a_key,
@@ -254,6 +275,8 @@ CASES = (
     stored_settings_do_not_hide_the_header,
     a_damaged_date_does_not_change_the_time,
     daily_rows_ignore_other_times_of_day,
+    acknowledged_rows_are_not_held,
+    a_slow_preamble_is_stored_as_text,
 )
 
 if __name__ == "__main__":

@@ -146,6 +146,7 @@ struct held_preamble {
     bool was_found;   /* and this was its `is_found` */
     bool is_idle;     /* no line has come since the last tick */
     unsigned ticks;
+    size_t kept; /* so many of the lines are already stored as text */
     struct qres_buffer text;
     ARRAY(struct preamble_line) lines;
 };
@@ -263,6 +264,7 @@ struct lines {
     /* Unless NULL, it returns such heads, also for a stream of series rows. */
     struct qres_cell (*recall)(void *context);
     lines_notify *notify; /* may be NULL */
+    bool is_acknowledged; /* no row may wait for the next message */
     bool is_part;         /* its names get a prefix */
     bool is_resumed;      /* the input begins in the middle of a file */
     unsigned notified;    /* a bit for each notice, which is given once */

@@ -94,16 +94,23 @@ static bool is_evident_header(struct qres_cell line, bool is_alone) {
            qres_line_count_if(line, separator, qres_cell_is_name) != 0;
 }
 
+/* The index after the last line that may be a row; 0 if there is none. */
+static size_t settings_end(const struct held_preamble *held) {
+    size_t end = held->lines.count;
+
+    while (end != 0 && !held->lines.items[end - 1].may_be_row) {
+        end--;
+    }
+    return end;
+}
+
 /* A logger may write its header long before the first row. */
 static bool awaits_first_row(const struct lines *lines) {
     const struct held_preamble *held = &lines->preamble;
     size_t count = held->lines.count;
-    size_t from = 0;
+    size_t from = settings_end(held);
     bool has_header = false;
 
-    for (size_t i = 0; i < count; i++) {
-        from = held->lines.items[i].may_be_row ? i + 1 : from;
-    }
     for (size_t i = from; i < count; i++) {
         has_header |= count - 1 - i <= BELOW_NAMES_MAX &&
                       is_evident_header(qres_line_unmarked(held_text(held, i)),
@@ -191,6 +198,10 @@ static int put_held_line(struct lines *lines, size_t index,
     const struct preamble_line *line = &lines->preamble.lines.items[index];
     struct qres_cell text = held_text(&lines->preamble, index);
 
+    if (index < lines->preamble.kept && index != header.names &&
+        (index < header.rows_from || !line->may_be_row)) {
+        return QRES_OK;
+    }
     lines->line_at = line->offset;
     if (index >= header.rows_from) {
         return lines_parse(lines, text, line->time);
@@ -280,22 +291,50 @@ int lines_preamble_release(struct lines *lines) {
 
 int lines_preamble_end_message(struct lines *lines) {
     return lines->preamble.lines.count != 0 && !lines->come_again &&
-                   awaits_first_row(lines)
+                   !lines->is_acknowledged && awaits_first_row(lines)
                ? QRES_OK
                : lines_preamble_release(lines);
 }
 
-int lines_preamble_tick(struct lines *lines) {
+/* Lines that may be readings must not wait in memory alone. */
+static int keep_settings(struct lines *lines) {
     struct held_preamble *held = &lines->preamble;
 
-    if (held->lines.count == 0 || awaits_first_row(lines)) {
+    for (size_t end = settings_end(held); held->kept < end; held->kept++) {
+        RETURN_IF_ERROR(lines_keep_text(
+            lines, qres_cell_trim(held_text(held, held->kept), "\r", "\r \t"),
+            held->lines.items[held->kept].time));
+    }
+    return QRES_OK;
+}
+
+/* Whether a live input has only sent titles, which settings may follow. */
+static bool holds_only_banner(const struct lines *lines) {
+    const struct held_preamble *held = &lines->preamble;
+
+    return !lines->come_again && lines->columns == 0 &&
+           lines->above.count == 0 && settings_end(held) == 0 &&
+           qres_line_guess_separator(held_text(held, held->lines.count - 1)) ==
+               QRES_BLANKS;
+}
+
+int lines_preamble_tick(struct lines *lines) {
+    struct held_preamble *held = &lines->preamble;
+    bool is_banner;
+
+    if (held->lines.count == 0) {
         return QRES_OK;
+    }
+    if (awaits_first_row(lines)) {
+        return lines->come_again ? QRES_OK : keep_settings(lines);
     }
     if (!held->is_idle && ++held->ticks < HELD_TICKS_MAX) {
         held->is_idle = true;
         return QRES_OK;
     }
+    is_banner = holds_only_banner(lines);
     RETURN_IF_ERROR(put_held_lines(lines, false));
+    held->is_open = is_banner;
     /* The lines have waited long enough. */
     lines->above.is_old = lines->above.is_held;
     return lines->come_again ? QRES_OK : odd_lines_tick(lines);
@@ -305,4 +344,5 @@ void lines_preamble_free(struct held_preamble *held) {
     qres_buffer_free(&held->text);
     ARRAY_FREE(&held->lines);
     held->ticks = 0;
+    held->kept = 0;
 }

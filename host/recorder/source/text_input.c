@@ -270,6 +270,7 @@ void text_input_init(struct source *source, bool by_name, bool is_part) {
     source->lines.options = &source->options;
     source->lines.by_name = by_name;
     source->lines.is_part = is_part;
+    source->lines.is_acknowledged = source->type->post != NULL;
     source->lines.protocol.tags_measurement =
         source->stream.config.is_test ||
         (source->type != &stdin_source && source->type != &udp_source);
