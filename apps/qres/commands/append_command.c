@@ -113,12 +113,29 @@ static int add_rows(struct appending *task, const char *path,
     return result;
 }
 
+/* Settings above the header row may change in each file without a warning. */
+static void warn_of_skipped_lines(const struct appending *task) {
+    const struct qres_head_choice *choice = &task->job.head.choice;
+    const struct qres_dialect *stored = &task->job.head.dialect;
+    const struct qres_append_head *follow = &task->job.head.follow;
+
+    if (follow->strange != 0 && choice->header == 0 && choice->skip == 0 &&
+        (follow->lines > qres_dialect_lines(stored) ||
+         (stored->header && follow->strange > qres_dialect_header(stored)))) {
+        say("%s: warning: the text above the first row was not stored, and "
+            "differs from the existing header from line %u on; keep the input "
+            "if you need it",
+            task->in.name, (unsigned)follow->strange);
+    }
+}
+
 static void report(const struct appending *task,
                    const struct pack_counts *counts) {
     struct json json = {0};
     char head[TABLE_HEAD_TEXT_SIZE];
 
     table_head_describe(&task->job.head, task->in.name, head);
+    warn_of_skipped_lines(task);
     if (task->job.head.json.notice[0] != '\0') {
         say("%s: warning: %s", task->in.name, task->job.head.json.notice);
     }
