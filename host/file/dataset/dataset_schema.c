@@ -578,6 +578,22 @@ static int mark_null_columns(const struct dataset_schema *schema,
     return fault->result;
 }
 
+/* Release 0.5 missed some header rows, or left delimiters in their names. */
+static void compare_first_names(struct merged_column column) {
+    const char *known = column.schema->fields.items[0].name;
+
+    if (strcmp(known, "c0") == 0 || strcmp(column.name, "c0") == 0 ||
+        qres_cell_same(qres_cell_trim(qres_cell_of(known), "", ";,"),
+                       qres_cell_trim(qres_cell_of(column.name), "", ";,"))) {
+        note_conflict(
+            column, &column.traits->format,
+            "is in the place of \"%.80s\" in earlier files, so reading the "
+            "files together gives separate columns; if the header row of some "
+            "was misread, decompress and compress those again",
+            known);
+    }
+}
+
 int dataset_schema_add(struct dataset_schema *schema,
                        const struct qres_file *file, bool is_alone,
                        struct u32_array *columns, struct fault *fault) {
@@ -618,6 +634,9 @@ int dataset_schema_add(struct dataset_schema *schema,
                 column, &column.traits->spelling,
                 "differs only in case from \"%.80s\" in earlier files",
                 column.field->name);
+        }
+        if (i == 0 && at == file->info.field_count && !is_typed) {
+            compare_first_names(column);
         }
         if (schema->is_fixed) {
             continue;
