@@ -154,6 +154,17 @@ def same(came: bytes, wholes: list[bytes], table: Table,
 # ---- the command ------------------------------------------------------------
 
 
+def omits_only_long_rows(printed: list[bytes], rows: list[bytes],
+                         separator: bytes) -> bool:
+    """Short rows are padded, and those with too many cells may be skipped."""
+    padding = separator + b"\r\n"
+    found = [row.rstrip(padding) for row in printed]
+    shortest = min((row.count(separator) for row in rows), default=0)
+    return bool(rows) and found == [
+        row.rstrip(padding) for row in rows
+        if row.rstrip(padding) in found or row.count(separator) == shortest]
+
+
 class Trial:
     """Some tables of a batch in a folder, and what was done to them."""
 
@@ -252,8 +263,14 @@ class Trial:
         lines = came.removeprefix(BOM_UTF8).splitlines(keepends=True)
         first, last = self.draw_rows(name, len(lines))
         code, some = self.run("cat", "--rows", f"{first}:{last}", name,
-                              is_ragged=table.is_ragged)
-        if code == 1:  # it reported the rows with too many cells
+                              is_ragged=table.is_ragged or table.is_odd)
+        if code == 1:
+            if not table.is_odd and not any(
+                    omits_only_long_rows(some.splitlines()[head:],
+                                         lines[first + head:last + head],
+                                         table.separator.encode())
+                    for head in range(HEAD_LINES)):
+                raise Loss(f"{self.script[-1]}: other rows")
             return
         if code != 0:
             raise Loss(f"{self.script[-1]}: exit code {code}")

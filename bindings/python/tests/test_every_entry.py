@@ -63,7 +63,8 @@ def plain(cell):
 def run(program, *words, **options):
     done = subprocess.run([program, *words], capture_output=True, text=True, **options)
     # fleet.csv has a comment between its rows, and INVALID_TIME.
-    assert done.returncode == 0 or "skipped 1 " in done.stderr, done.stderr
+    is_fleet = any("fleet" in Path(word).parts for word in words)
+    assert done.returncode == 0 or (is_fleet and "skipped 1 " in done.stderr), done
     return done.stdout
 
 
@@ -165,7 +166,7 @@ def recorder(case):
         assert list(found[0]) == list(dict.fromkeys([first, *case.names])), found[0]
         for row in found:
             row.update({name: case.value(name, str(row[name])) for name in DAILY_TYPES
-                        if row.get(name) is not None})
+                        if case.name == "fleet" and row.get(name) is not None})
         ordered = sorted(numbers, key=lambda i: case.times[i] or datetime.max)
         assert [plain(row[first]) for row in found] == [case.times[i] for i in ordered]
         case.compare(found, case.names, ordered)
