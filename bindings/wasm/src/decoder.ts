@@ -132,20 +132,19 @@ class OpenTable extends Opened<Exports> implements Table {
   /** In text, an earlier "other" column may be the times: column() throws. */
   times(): Float64Array | null {
     const stored = this.#memory.call.time_column(this.at);
-
-    if (stored !== 0) {
-      if (this.columns[stored - 1]?.kind !== "time") {
-        throw new Error(
-          `${this.#name}: the timestamps must be combined or parsed; use the full module, qres.wasm`,
-        );
-      }
-      return this.column(stored - 1);
-    }
     const index = this.columns.findIndex(({ kind }) =>
       this.#isTyped ? kind === "time" : kind !== "number",
     );
 
-    return index < 0 ? null : this.column(index);
+    if (index < 0) {
+      return null;
+    }
+    if (stored !== 0 && this.columns[stored - 1]?.kind !== "time") {
+      throw new Error(
+        `${this.#name}: the timestamps must be combined or parsed; use the full module, qres.wasm`,
+      );
+    }
+    return this.column(stored === 0 ? index : stored - 1);
   }
 
   column(index: number): Float64Array {
