@@ -40,7 +40,7 @@ before(async () => {
 });
 after(() => recorder.end());
 
-test("rules show their states, and a reader needs the writer's token once", () =>
+test("rules show their states, and a reader needs the full token once", () =>
   visit(
     "health?stream=kitchen",
     "read-token-file",

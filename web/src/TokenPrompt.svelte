@@ -1,4 +1,4 @@
-<!-- TokenPrompt.svelte: asks for the writer's token when a change requires it. -->
+<!-- TokenPrompt.svelte: asks for the full token when a change requires it. -->
 <script lang="ts">
   import { tokenPrompt } from "./writer.svelte";
 
@@ -17,7 +17,7 @@
 {#if prompt}
   <dialog class="status-page" bind:this={dialog} aria-labelledby="token-title" {onclose}>
     <form method="dialog">
-      <h2 id="token-title">This change requires the writer's token</h2>
+      <h2 id="token-title">This change requires the full token</h2>
       <p>Enter the content of the recorder's <code>token-file</code>. The page keeps it until you reload or close it.</p>
       <input
         class="field"

@@ -1,4 +1,4 @@
-/* writer.svelte.ts: requests that change the recorder. The writer's token is kept in memory only. */
+/* writer.svelte.ts: requests that change the recorder. The full token is kept in memory only. */
 interface Prompt {
   wasRejected: boolean;
   /** Without a token, the request is cancelled. */
@@ -45,7 +45,7 @@ async function sendAuthorised<Body>(path: string, body: object | undefined): Pro
 
 /**
  * Posts JSON or a form to `api/v1/PATH`, in the order of the calls, and asks for the
- * writer's token if required. Returns the response, or undefined if the user cancels.
+ * full token if required. Returns the response, or undefined if the user cancels.
  * Throws the recorder's error message.
  */
 export function write<Body = object>(path: string, body?: object): Promise<Body | undefined> {
