@@ -18,6 +18,8 @@ foreach(unit ${units})
   list(TRANSFORM sources PREPEND ${PROJECT_SOURCE_DIR}/)
   # files.cmake filters the former by name. The latter keep all their warnings.
   list(FILTER sources EXCLUDE REGEX "${not_exported}|_windows\\.c$")
+  # tests/cli links another object in place of this one.
+  list(FILTER sources EXCLUDE REGEX "/format_table\\.c$")
   set_property(SOURCE ${sources} DIRECTORY . core PROPERTY UNITY_GROUP ${name})
 endforeach()
 

@@ -17,7 +17,7 @@ target_link_options(qres_faulty PRIVATE
   LINKER:--wrap=mkstemp64)
 
 # qres with one more format: demo_format.c, and a row in a copy of the table.
-# With QRES_JOIN_SOURCES the original table is linked too, but after the copy.
+# The copy defines every symbol of the original, which stays in its archive.
 set(format_table ${PROJECT_SOURCE_DIR}/host/table/format/format_table.c)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${format_table})
 file(READ ${format_table} demo_table)
@@ -30,7 +30,6 @@ target_link_libraries(qres_demo PRIVATE ${host_libraries} libqres qres_peers
                       qres_flags)
 set_target_properties(qres_demo PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-target_link_options(qres_demo PRIVATE LINKER:--allow-multiple-definition)
 
 qres_test(cli GROUP main NEEDS qres_faulty qres_demo
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_cli.py
