@@ -17,7 +17,14 @@
 #include "rewrite.h"
 #include "native_only.h"
 
-static const char *const suffixes[] = {".raw", ".npy", ".csv"};
+/* What each kind is restored as. */
+static const struct {
+    const char *suffix;
+    enum qres_form form;
+} restored_as[] = {{".raw", QRES_ORIGINAL},
+                   {".npy", QRES_NPY},
+                   {".csv", QRES_CSV},
+                   [SOURCE_TYPED] = {".csv", QRES_CSV}};
 
 /* varint size, the rewrite; the dialect follows. */
 static int take_rewrite(struct source_format *source, struct fault *fault) {
@@ -79,12 +86,7 @@ bool source_is_delimited(const struct source_format *source) {
 }
 
 enum qres_form source_form(const struct source_format *source) {
-    if (source->kind != SOURCE_CSV) {
-        return source->kind == SOURCE_NPY     ? QRES_NPY
-               : source->kind == SOURCE_TYPED ? QRES_CSV
-                                              : QRES_ORIGINAL;
-    }
-    return source_is_delimited(source) ? QRES_CSV
+    return source_is_delimited(source) ? restored_as[source->kind].form
            : source_is_json(source) && !source_is_json_array(source)
                ? QRES_JSONL
                : QRES_ORIGINAL;
@@ -95,7 +97,7 @@ bool source_has_layouts(const struct source_format *source) {
 }
 
 const char *source_suffix(enum source_kind kind) {
-    return suffixes[kind == SOURCE_TYPED ? SOURCE_CSV : kind];
+    return restored_as[kind].suffix;
 }
 
 static bool ends_in(const char *path, const char *suffix) {
@@ -108,7 +110,7 @@ static bool ends_in(const char *path, const char *suffix) {
 
 enum source_kind source_by_name(const char *path) {
     for (unsigned i = 0; i < SOURCE_COUNT; i++) {
-        if (ends_in(path, suffixes[i])) {
+        if (ends_in(path, restored_as[i].suffix)) {
             return (enum source_kind)i;
         }
     }

@@ -21,11 +21,25 @@ static void record_layer(struct compress_job *job) {
     job->head.rewrite.layer = job->pack.encoding.layer;
 }
 
+static int refuse_text_options(const struct pack_job *job,
+                               const struct input_choice *choice,
+                               struct fault *fault) {
+    if (choice->encoding != NULL) {
+        return fault_set(
+            fault, QRES_E_ARG,
+            "--encoding applies only to text tables such as CSV; omit it");
+    }
+    if (job->imported == NULL &&
+        (job->time.columns != NULL || job->time.format != NULL)) {
+        return fault_set(fault, QRES_E_ARG,
+                         "--time and --time-format apply only to text tables "
+                         "such as CSV; omit them");
+    }
+    return job->column_types != NULL ? column_types_refuse(fault) : QRES_OK;
+}
+
 int compress_job_open(struct compress_job *job,
                       const struct input_choice *choice, struct fault *fault) {
-    const struct time_choice *time = &job->pack.time;
-    int result = QRES_OK;
-
     if (job->pack.start != NULL) {
         job->pack.kind = SOURCE_CSV;
         return QRES_OK;
@@ -35,39 +49,20 @@ int compress_job_open(struct compress_job *job,
     if (job->first == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
-    result = text_encoding_choose(&job->encoding.text, choice->encoding, fault);
-    if (result == QRES_OK) {
-        result = pack_detect(&job->pack, choice->type, choice->channels,
-                             job->first, &job->encoding, fault);
+    RETURN_IF_ERROR(
+        text_encoding_choose(&job->encoding.text, choice->encoding, fault));
+    RETURN_IF_ERROR(pack_detect(&job->pack, choice->type, choice->channels,
+                                job->first, &job->encoding, fault));
+    if (NATIVE_ONLY(job->pack.kind != SOURCE_CSV)) {
+        RETURN_IF_ERROR(refuse_text_options(&job->pack, choice, fault));
     }
-    if (result == QRES_OK && job->pack.kind != SOURCE_CSV &&
-        NATIVE_ONLY(choice->encoding != NULL)) {
-        result = fault_set(
-            fault, QRES_E_ARG,
-            "--encoding applies only to text tables such as CSV; omit it");
-    }
-    if (result == QRES_OK && job->pack.kind != SOURCE_CSV &&
-        job->pack.imported == NULL &&
-        NATIVE_ONLY(time->columns != NULL || time->format != NULL)) {
-        result = fault_set(fault, QRES_E_ARG,
-                           "--time and --time-format apply only to text tables "
-                           "such as CSV; omit them");
-    }
-    if (result == QRES_OK && job->pack.kind != SOURCE_CSV &&
-        NATIVE_ONLY(job->pack.column_types != NULL)) {
-        result = column_types_refuse(fault);
-    }
-    if (result == QRES_OK) {
-        result =
-            table_head_choose(&job->head, choice->header, choice->skip, fault);
-    }
-    if (result == QRES_OK) {
-        result = table_head_detect(&job->head, &job->pack, fault);
-    }
-    if (result == QRES_OK && job->pack.encoding.layer != 0) {
+    RETURN_IF_ERROR(
+        table_head_choose(&job->head, choice->header, choice->skip, fault));
+    RETURN_IF_ERROR(table_head_detect(&job->head, &job->pack, fault));
+    if (job->pack.encoding.layer != 0) {
         record_layer(job);
     }
-    return result;
+    return QRES_OK;
 }
 
 void compress_job_close(struct compress_job *job) {
