@@ -66,9 +66,7 @@ static int open_appended_text(struct staged_append *step,
     if (!merge->inputs[index].is_stored) {
         RETURN_IF_ERROR(
             choose_text_hints(merge, &step->job.head, &step->job.input.text));
-        RETURN_IF_ERROR(
-            input_open(&step->text, merge->inputs[index].path, fault));
-        return input_unpack(&step->text, fault);
+        return input_open_rows(&step->text, merge->inputs[index].path, fault);
     }
     step->job.head.choice = merge_head_of(step->file);
     step->job.input.text =

@@ -6,6 +6,7 @@
 #include "input_survey.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "base_platform.h"
 #include "fault.h"
@@ -13,11 +14,25 @@
 #include "qres/file.h"
 #include "text_csv.h"
 
+int input_open_rows(struct input *in, const char *path, struct fault *fault) {
+    int result;
+
+    RETURN_IF_ERROR(input_open(in, path, fault));
+    result = input_unpack(in, fault);
+    foreign_advise_csv(fault);
+    return result;
+}
+
 struct input_survey input_survey_bytes(struct qres_cell first) {
-    return (struct input_survey){.kind = source_detect(first.text, first.size),
-                                 .is_stored = first.size >= QRES_MAGIC_SIZE &&
-                                              qres_magic_check(first.text) !=
-                                                  QRES_E_DATA};
+    struct input_survey survey = {.kind =
+                                      source_detect(first.text, first.size)};
+
+    survey.is_stored = first.size >= QRES_MAGIC_SIZE &&
+                       qres_magic_check(first.text) != QRES_E_DATA;
+    if (survey.kind == SOURCE_TYPED) {
+        survey.imported = format_of_content(first.text, first.size);
+    }
+    return survey;
 }
 
 int input_survey_read(struct input_survey *survey, struct input_start *start,
@@ -29,7 +44,7 @@ int input_survey_read(struct input_survey *survey, struct input_start *start,
     start->size = first.size;
     *survey = input_survey_bytes(first);
     /* Small 16-bit numbers resemble UTF-16. */
-    if (encoding == NULL || survey->kind == SOURCE_TYPED) {
+    if (encoding == NULL || survey->imported != NULL) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(text_encoding_find_utf16(encoding, first, fault));
@@ -40,6 +55,11 @@ int input_survey_read(struct input_survey *survey, struct input_start *start,
 }
 
 struct input_survey input_survey_path(const char *path) {
+    const char *dot = strrchr(path, '.');
+    const struct format_entry *packed =
+        dot != NULL && strcasecmp(dot, ".gz") == 0
+            ? format_of_name(path, (size_t)(dot - path))
+            : NULL;
     uint8_t bytes[FORMAT_DETECT_SIZE];
     struct qres_cell first = {bytes, 0};
     struct input_survey survey = {0};
@@ -52,8 +72,11 @@ struct input_survey input_survey_path(const char *path) {
         input_open(&in, path, &ignored) != QRES_OK) {
         return survey;
     }
-    if (input_read(&in, bytes, sizeof bytes, &first.size, &ignored) ==
-        QRES_OK) {
+    if (packed != NULL && packed->read != NULL) {
+        survey =
+            (struct input_survey){.kind = SOURCE_TYPED, .imported = packed};
+    } else if (input_read(&in, bytes, sizeof bytes, &first.size, &ignored) ==
+               QRES_OK) {
         survey = input_survey_bytes(first);
     }
     input_close(&in);

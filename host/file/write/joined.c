@@ -36,13 +36,8 @@ static int convert_file(struct joined *joined, struct fault *fault) {
 
 int joined_open_file(struct joined *joined, const char *path,
                      struct fault *fault) {
-    int result = input_open(&joined->in, path, fault);
-
-    if (result == QRES_OK) {
-        result = input_unpack(&joined->in, fault);
-        foreign_advise_csv(fault);
-    }
-    return result == QRES_OK ? convert_file(joined, fault) : result;
+    RETURN_IF_ERROR(input_open_rows(&joined->in, path, fault));
+    return convert_file(joined, fault);
 }
 
 /* Opens the file again, or its copy; *offset is where it begins. */
