@@ -57,11 +57,18 @@ static int open_file(struct appending *task, const char *path,
                : result;
 }
 
+/* A typed table takes imported batches directly; a text table needs a join. */
+static bool joins_new_rows(const struct appending *task, const char *path) {
+    return task->options->source == NULL &&
+                   input_survey_path(path).imported != NULL
+               ? task->job.tail.source.kind == SOURCE_CSV
+               : task->options->join;
+}
+
 static int open_new_rows(struct appending *task, const char *path,
                          struct fault *fault) {
     const struct options *options = task->options;
     const struct qres_buffer *kept = &task->attempts->retry.text;
-    int result;
 
     if (kept->size != 0) {
         input_memory(&task->in, kept->data, kept->size);
@@ -72,19 +79,16 @@ static int open_new_rows(struct appending *task, const char *path,
         return QRES_OK;
     }
     task->job.retry = &task->attempts->retry;
-    result = options->join ? joining_follow(&task->joined, options, &task->job,
-                                            &task->in, fault)
-                           : input_open(&task->in, path, fault);
-    if (result == QRES_OK && !options->join && options->type == 0 &&
-        task->job.tail.source.kind != SOURCE_RAW) {
-        result = input_unpack(&task->in, fault);
-        foreign_advise_csv(fault);
+    if (joins_new_rows(task, path)) {
+        return joining_follow(&task->joined, options, &task->job, &task->in,
+                              fault);
     }
-    if (result == QRES_OK && !options->join) {
-        result = text_encoding_choose(&task->job.input.text, options->encoding,
-                                      fault);
-    }
-    return result;
+    RETURN_IF_ERROR(options->type != 0 ||
+                            task->job.tail.source.kind == SOURCE_RAW
+                        ? input_open(&task->in, path, fault)
+                        : input_open_rows(&task->in, path, fault));
+    return text_encoding_choose(&task->job.input.text, options->encoding,
+                                fault);
 }
 
 static int add_rows(struct appending *task, const char *path,
@@ -93,7 +97,7 @@ static int add_rows(struct appending *task, const char *path,
     struct pack_job next = {0};
     int result = open_new_rows(task, path, fault);
 
-    task->job.by_name = options->join;
+    task->job.by_name = options->join || task->joined != NULL;
     next.in = &task->in;
     next.out = &task->out;
     next.progress = progress_bar_hook(&task->progress);

@@ -271,6 +271,8 @@ enum exit_code joining_open(struct joined **joined,
 int joining_follow(struct joined **joined, const struct options *options,
                    struct append_job *job, struct input *input,
                    struct fault *fault) {
+    const struct qres_options reading = {0};
+    const char *path = options->operands[1];
     struct fault problem = {0};
     int result = make(joined, options, fault);
 
@@ -280,7 +282,9 @@ int joining_follow(struct joined **joined, const struct options *options,
                                &job->head.choice, fault);
     }
     if (result == QRES_OK) {
-        result = joined_add(*joined, options->operands[1], NULL, fault);
+        result = input_survey_path(path).imported != NULL
+                     ? merge_join_stored(*joined, path, &reading, fault)
+                     : joined_add(*joined, path, NULL, fault);
     }
     if (result == QRES_OK &&
         joined_settle(*joined, options->source, &problem) != QRES_OK) {
@@ -291,7 +295,7 @@ int joining_follow(struct joined **joined, const struct options *options,
     if (result == QRES_OK) {
         warn_dropped_lines(*joined);
         result = joined_input(*joined, input);
-        input->name = options->operands[1];
+        input->name = path;
     }
     return result;
 }

@@ -62,24 +62,11 @@ static int convert_batch(struct qres_appender *appender,
                          const struct append_job *job,
                          const struct batch_schema *given,
                          const struct qres_batch *batch, struct fault *fault) {
-    struct batch_view *views = calloc(given->count, sizeof *views);
-    const struct typed_rows rows = {given->fields, views, given->count,
-                                    appender->pushed};
-    int result;
+    const struct typed_batch rows = {given, batch, appender->pushed};
 
-    if (views == NULL) {
-        return fault_code(fault, QRES_E_MEMORY);
-    }
-    for (uint32_t i = 0; i < given->count; i++) {
-        views[i] =
-            (struct batch_view){batch_schema_type(given, i), &batch->cells[i],
-                                (size_t)batch->row_count};
-    }
-    result = typed_append_conform(
+    return typed_append_batch(
         job, appender_is_direct(appender) ? &appender->plan : &appender->table,
         &rows, &appender->converted, fault);
-    free(views);
-    return result;
 }
 
 /* Rows that wait have the old types, so they go into the file first. */

@@ -265,10 +265,6 @@ static int check_kind(const struct append_job *job, struct pack_job *next,
         type != 0 || (stored == SOURCE_RAW && input_survey_is_text(survey))
             ? SOURCE_RAW
             : survey.kind;
-    if (next->kind == SOURCE_TYPED) {
-        return fault_set(fault, QRES_E_ARG,
-                         "cannot append a binary table; use `qres merge`");
-    }
     if (stored == SOURCE_TYPED) {
         return next->kind == SOURCE_CSV
                    ? QRES_OK
@@ -327,7 +323,9 @@ int append_job_continue(struct append_job *job, struct pack_job *next,
 static int append_input(struct append_job *job, struct pack_job *next,
                         const struct input_choice *choice, uint8_t *first,
                         struct pack_counts *counts, struct fault *fault) {
-    bool wants_text = choice->type == 0 && job->tail.source.kind >= SOURCE_CSV;
+    bool is_typed = job->tail.source.kind == SOURCE_TYPED;
+    bool wants_text =
+        choice->type == 0 && (is_typed || job->tail.source.kind == SOURCE_CSV);
     struct input_start start = {.in = next->in};
     struct input_survey survey;
     int result = QRES_OK;
@@ -339,12 +337,17 @@ static int append_input(struct append_job *job, struct pack_job *next,
         wants_text && !job->is_logged ? &job->input.text : NULL, fault));
     next->before = first;
     next->before_size = start.size;
+    if (is_typed && survey.imported != NULL && choice->type == 0 &&
+        !job->is_logged) {
+        next->imported = survey.imported;
+        return typed_import_format(job, next, counts, fault);
+    }
     if (wants_text && input_survey_is_text(survey)) {
         RETURN_IF_ERROR(append_encoding_follow(job, next, start, fault));
     }
     RETURN_IF_ERROR(
         check_kind(job, next, choice->type, choice->channels, fault));
-    if (job->tail.source.kind == SOURCE_TYPED) {
+    if (is_typed) {
         return typed_import(job, next, counts, fault);
     }
     if (wants_text) {

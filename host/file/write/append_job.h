@@ -157,4 +157,15 @@ int typed_append_conform(const struct append_job *job,
                          const struct typed_rows *rows,
                          struct batch_columns *out, struct fault *fault);
 
+/* The same for a batch. */
+struct typed_batch {
+    const struct batch_schema *schema;
+    const struct qres_batch *batch;
+    uint64_t first_row; /* for messages */
+};
+int typed_append_batch(const struct append_job *job,
+                       struct batch_schema *schema,
+                       const struct typed_batch *given,
+                       struct batch_columns *out, struct fault *fault);
+
 #endif

@@ -51,8 +51,21 @@ struct pack_copy {
 };
 
 /* The parts of pack() by kind of input. */
-int pack_imported_format(const struct pack_job *job, struct pack_counts *counts,
-                         struct fault *fault);
+
+/* The typed table that an import is appended to. */
+struct import_target {
+    const struct batch_schema *schema;
+    bool is_trial; /* a first pass stores nothing, and may widen `schema` */
+    /* Replaces the cells of `batch` by cells in the types of `schema`. */
+    int (*convert)(struct import_target *target,
+                   const struct batch_schema *given, struct qres_batch *batch,
+                   uint64_t first_row, struct fault *fault);
+};
+
+/* `target` is NULL for a new file. */
+int pack_imported_format(const struct pack_job *job,
+                         struct import_target *target,
+                         struct pack_counts *counts, struct fault *fault);
 int pack_samples(const struct pack_job *job, struct pack_counts *counts,
                  struct fault *fault);
 
@@ -449,5 +462,8 @@ void joined_begin(struct joined *joined, const struct joined_part *part);
  */
 int typed_import(struct append_job *job, const struct pack_job *next,
                  struct pack_counts *counts, struct fault *fault);
+/* The same for the batches of next->imported, matched by name. */
+int typed_import_format(struct append_job *job, const struct pack_job *next,
+                        struct pack_counts *counts, struct fault *fault);
 
 #endif

@@ -15,6 +15,7 @@ struct format_import {
     struct batch_schema schema;
     struct typed_packer packer;
     uint64_t row_count;
+    struct import_target *target; /* or NULL */
 };
 
 static int begin_imported_table(struct format_reader *reader,
@@ -25,24 +26,40 @@ static int begin_imported_table(struct format_reader *reader,
     struct pack_job job = *import->job;
 
     QRES_ASSERT(import->packer.schema == NULL);
-    import->packer.chooses_time = true;
+    import->packer.chooses_time = import->target == NULL;
     job.progress.call = NULL; /* the packer would report rows, not bytes */
+    import->row_count = 0;
+    batch_schema_free(&import->schema);
     RETURN_IF_ERROR(batch_schema_copy(&import->schema, fields, types, count,
                                       NULL, reader->fault));
     RETURN_IF_ERROR(typed_schema_check(&import->schema, reader->fault));
-    return typed_packer_open(&import->packer, &job, &import->schema,
+    if (import->target != NULL && import->target->is_trial) {
+        return QRES_OK;
+    }
+    return typed_packer_open(&import->packer, &job,
+                             import->target != NULL ? import->target->schema
+                                                    : &import->schema,
                              reader->fault);
 }
 
 static int take_imported_batch(struct format_reader *reader,
                                const struct qres_batch *batch) {
     struct format_import *import = (struct format_import *)reader;
+    struct qres_batch rows = *batch;
 
-    QRES_ASSERT(import->packer.schema != NULL);
+    QRES_ASSERT(import->schema.fields != NULL);
     RETURN_IF_ERROR(batch_check_cells(&import->schema, batch, import->row_count,
                                       TYPED_STRINGS_MAX, reader->fault));
+    if (import->target != NULL) {
+        RETURN_IF_ERROR(import->target->convert(import->target, &import->schema,
+                                                &rows, import->row_count,
+                                                reader->fault));
+    }
     import->row_count += batch->row_count;
-    RETURN_IF_ERROR(typed_packer_push(&import->packer, batch, reader->fault));
+    if (import->target == NULL || !import->target->is_trial) {
+        RETURN_IF_ERROR(
+            typed_packer_push(&import->packer, &rows, reader->fault));
+    }
     return progress_tell(&import->job->progress, reader->in->offset,
                          reader->in->size, reader->fault);
 }
@@ -58,7 +75,8 @@ static int import_batches(struct format_import *import, struct output *spool,
             "--max-error-rel does not apply to %s input; use --max-error",
             job->imported->name);
     }
-    if (job->format != 0 && job->format < QRES_FORMAT_TRANSFORMS) {
+    if (import->target == NULL && job->format != 0 &&
+        job->format < QRES_FORMAT_TRANSFORMS) {
         return fault_set(reader->fault, QRES_E_ARG,
                          "format %u.%u cannot store %s input; use format 1.3",
                          job->format >> 8, job->format & 255u,
@@ -69,20 +87,28 @@ static int import_batches(struct format_import *import, struct output *spool,
         job->in->offset != job->before_size) {
         RETURN_IF_ERROR(pack_spool(job, spool, reader->in, reader->fault));
     }
+    if (import->target != NULL) {
+        input_seek(reader->in, 0);
+        import->target->is_trial = true;
+        RETURN_IF_ERROR(job->imported->read(reader));
+        import->target->is_trial = false;
+    }
     input_seek(reader->in, 0);
-    counts->bytes = reader->in->size;
+    *counts = (struct pack_counts){.bytes = reader->in->size};
     RETURN_IF_ERROR(job->imported->read(reader));
     QRES_ASSERT(import->packer.schema != NULL);
     return typed_packer_finish(&import->packer, counts, reader->fault);
 }
 
-int pack_imported_format(const struct pack_job *job, struct pack_counts *counts,
-                         struct fault *fault) {
+int pack_imported_format(const struct pack_job *job,
+                         struct import_target *target,
+                         struct pack_counts *counts, struct fault *fault) {
     struct input in = *job->in;
     struct output spool = {.fd = -1};
     struct format_import import = {
         .reader = {&in, fault, begin_imported_table, take_imported_batch},
-        .job = job};
+        .job = job,
+        .target = target};
     int result = import_batches(&import, &spool, counts);
 
     typed_packer_close(&import.packer);

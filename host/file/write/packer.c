@@ -520,9 +520,7 @@ int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
     job->before_size = start.size;
     job->encoding = encoding->text;
     job->kind = survey.kind;
-    job->imported = survey.kind == SOURCE_TYPED
-                        ? format_of_content(first, start.size)
-                        : NULL;
+    job->imported = survey.imported;
     if (survey.is_stored) {
         return fault_set(fault, QRES_E_DATA,
                          "input is already a .qres file; to compress it with "
@@ -587,7 +585,7 @@ int pack(const struct pack_job *job, struct pack_counts *counts,
 
     memset(counts, 0, sizeof *counts);
     if (NATIVE_ONLY(job->imported != NULL)) {
-        return pack_imported_format(job, counts, fault);
+        return pack_imported_format(job, NULL, counts, fault);
     }
     if (job->kind == SOURCE_NPY) {
         result = parse_npy_header(job, &array, fault);

@@ -483,6 +483,29 @@ int typed_append_conform(const struct append_job *job,
                                                : result);
 }
 
+int typed_append_batch(const struct append_job *job,
+                       struct batch_schema *schema,
+                       const struct typed_batch *given,
+                       struct batch_columns *out, struct fault *fault) {
+    uint32_t count = given->schema->count;
+    struct batch_view *views = calloc(count, sizeof *views);
+    const struct typed_rows rows = {given->schema->fields, views, count,
+                                    given->first_row};
+    int result;
+
+    if (views == NULL) {
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        views[i] = (struct batch_view){batch_schema_type(given->schema, i),
+                                       &given->batch->cells[i],
+                                       (size_t)given->batch->row_count};
+    }
+    result = typed_append_conform(job, schema, &rows, out, fault);
+    free(views);
+    return result;
+}
+
 /* ---- finer decimals ----------------------------------------------------- */
 
 struct refined_table {

@@ -1,5 +1,5 @@
 /*
- * typed_import.c: appends CSV text to a typed table.
+ * typed_import.c: appends CSV text or an imported format to a typed table.
  *
  * Module: file/write. Spec: spec/table.md 10.3.
  */
@@ -267,4 +267,43 @@ int typed_import(struct append_job *job, const struct pack_job *next,
     batch_schema_free(&import.schema);
     free(import.views);
     return fault_code(fault, result);
+}
+
+/* ---- binary formats ----------------------------------------------------- */
+
+struct appended_format {
+    struct import_target target; /* first, so that `convert` can cast it */
+    const struct append_job *job;
+    struct batch_schema schema;
+    struct batch_columns converted;
+};
+
+static int convert_appended_batch(struct import_target *target,
+                                  const struct batch_schema *given,
+                                  struct qres_batch *batch, uint64_t first_row,
+                                  struct fault *fault) {
+    struct appended_format *own = (struct appended_format *)target;
+    const struct typed_batch rows = {given, batch, first_row};
+
+    RETURN_IF_ERROR(typed_append_batch(target->is_trial ? own->job : NULL,
+                                       &own->schema, &rows, &own->converted,
+                                       fault));
+    batch->cells = own->converted.cells;
+    return QRES_OK;
+}
+
+int typed_import_format(struct append_job *job, const struct pack_job *next,
+                        struct pack_counts *counts, struct fault *fault) {
+    struct appended_format own = {.target.convert = convert_appended_batch,
+                                  .job = job};
+    int result = typed_append_schema(job, &own.schema, fault);
+
+    own.target.schema = &own.schema;
+    job->retry = NULL; /* it repeats only text */
+    if (result == QRES_OK) {
+        result = pack_imported_format(next, &own.target, counts, fault);
+    }
+    batch_columns_free(&own.converted);
+    batch_schema_free(&own.schema);
+    return result;
 }
