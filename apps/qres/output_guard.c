@@ -9,6 +9,7 @@
 
 #include "base_platform.h"
 #include "choices.h"
+#include "files_rows.h"
 #include "format_table.h"
 #include "output_name.h"
 
@@ -54,6 +55,11 @@ static bool stat_regular(const char *path, int stream,
     return (strcmp(path, "-") == 0 ? platform_fstat(stream, status)
                                    : platform_stat(path, status)) == 0 &&
            status->kind == PLATFORM_REGULAR;
+}
+
+bool output_guard_is_tsv(struct qres_file *file) {
+    return qres_file_info(file)->field_count != 0 &&
+           files_text_delimiter(file) == '\t';
 }
 
 int output_guard_input(const char *output, const char *input,

@@ -19,4 +19,9 @@ enum exit_code output_guard_command(const struct options *options,
 int output_guard_input(const char *output, const char *input,
                        struct fault *fault);
 
+struct qres_file;
+
+/* Whether the original text of the file may be named .tsv. */
+bool output_guard_is_tsv(struct qres_file *file);
+
 #endif

@@ -11,12 +11,11 @@
 #include "file_dataset.h"
 #include "interrupt.h"
 #include "options.h"
-#include "files_rows.h"
+#include "output_guard.h"
+#include "output_name.h"
 #include "reading.h"
 #include "say_counts.h"
 #include "visible.h"
-#include "output_guard.h"
-#include "output_name.h"
 
 static const char *plural(uint64_t count) {
     return count == 1 ? "" : "s";
@@ -205,8 +204,7 @@ static int open_output(struct cat *cat, const struct options *options) {
         path_has_extension(name, ".tsv") && cat->from.file != NULL &&
         cat->from.in.can_seek &&
         choice_of_form_or(options, QRES_ORIGINAL) == QRES_ORIGINAL &&
-        qres_file_info(cat->from.file)->field_count != 0 &&
-        files_text_delimiter(cat->from.file) == '\t';
+        output_guard_is_tsv(cat->from.file);
     output_like(&cat->to, &cat->from.in, false);
     if (result == QRES_OK && cat->dataset != NULL) {
         result = protect_inputs(cat, name);
