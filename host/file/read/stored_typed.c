@@ -6,6 +6,7 @@
 #include "file_read_private.h"
 
 #include "fault.h"
+#include "native_only.h"
 #include "stored_kind.h"
 #include "unpacker.h"
 
@@ -89,7 +90,7 @@ const struct stored_kind stored_typed = {
     .read_bound = read_typed_bound,
     .adopt_schema = stored_typed_adopt,
     .load_group = stored_typed_load,
-    .verify_group = verify_typed_group,
+    .verify_group = NATIVE_FUNCTION(verify_typed_group),
     .restore_begin = open_typed,
     .restore_group = restore_typed,
 };
