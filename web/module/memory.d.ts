@@ -28,6 +28,8 @@ export interface Exports extends Basics {
     text(table: number): number;
     text_size(table: number): number;
     numbers(table: number, column: number): number;
+    time_column(table: number, index: number): number;
+    times(table: number): number;
     replay(table: number, column: number, allowed: number): number;
     replay_free(replay: number): void;
     guesses(table: number, column: number): number;

@@ -148,8 +148,8 @@ export interface Table {
     /** The size as text, in bytes. */
     readonly textSize: number;
     /**
-     * Returns the first timestamp column in milliseconds since 1970 UTC, or null
-     * if the table has none.
+     * Returns the time of each row in milliseconds since 1970 UTC, also from
+     * separate date and time columns, or null if the table has none.
      */
     times(): Float64Array | null;
     /**

@@ -87,12 +87,21 @@ class OpenTable extends Opened {
         return size;
     }
     times() {
-        const index = this.columns.findIndex(({ kind }) => kind === "time");
-        return index < 0 ? null : this.column(index);
+        const call = this.#memory.call;
+        const index = call.time_column(this.at, 0);
+        if (index < 0) {
+            return null;
+        }
+        const isAlone = call.time_column(this.at, 1) < 0;
+        return isAlone && this.columns[index]?.kind === "time"
+            ? this.column(index)
+            : this.#takeNumbers(call.times(this.at));
     }
     column(index) {
+        return this.#takeNumbers(this.#memory.call.numbers(this.at, columnOf(this.columns, index)));
+    }
+    #takeNumbers(at) {
         const memory = this.#memory;
-        const at = memory.call.numbers(this.at, columnOf(this.columns, index));
         if (at === 0) {
             throw memory.error();
         }

@@ -1,0 +1,1 @@
+import{$t as e}from"./index-Bmk-5urB.js";e();
