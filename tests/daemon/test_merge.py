@@ -463,6 +463,19 @@ def a_partial_correction_is_reported(root):
     assert "lacks" not in merge(root, "a.qres a.csv --replace")["said"]
 
 
+def a_partial_update_erases_nothing(root):
+    store(root, "a", "time,w,v\n" + rows(range(9), "{t},1,2\n"))
+    store(root, "b", HEAD + rows([3]))
+    store(root, "misspelt", "time,ww,v\n" + rows([3], "{t},5,2\n"))
+    for name in ("b.csv", "misspelt.csv"):
+        refused(root, f"merge -q a.qres {name} --update", 4,
+                f'{name}: lacks the column "w"')
+    assert "now null" in merge(root, "a.qres b.csv --update -o c.qres")["said"]
+    store(root, "later", HEAD + rows([9]))
+    merge(root, "a.qres later.csv --update")
+    assert [row.get("w") for row in records(root)] == [1] * 9 + [None]
+
+
 def an_append_refuses_another_delimiter(root):
     store(root, "a", HEAD + rows(range(9)))
     for head, form in (("time;v\n", "{t};{h},5\n"), ("", '"{t}";{h},5\n'),
@@ -562,6 +575,7 @@ CASES = (
     an_output_among_its_inputs_is_not_merged_by_accident,
     a_stream_gives_its_daily_files_and_logs,
     a_partial_correction_is_reported,
+    a_partial_update_erases_nothing,
     an_append_refuses_another_delimiter,
     a_rewriting_append_continues_an_interrupted_one,
     faults_leave_the_old_or_the_new_typed_file,

@@ -396,6 +396,14 @@ static int report_selection(const struct row_selector *selector) {
     if (merge->partial_path != NULL && merge->result.deleted_rows != 0) {
         bool is_one = merge->lacked_count == 1;
 
+        if (merge->request.plan.updates != 0 && merge->is_in_place) {
+            merge->blamed = merge->partial_path;
+            return fault_set(&merge->fault, QRES_E_DATA,
+                             "lacks the column \"%.80s\", which the update "
+                             "would erase in the matching rows; supply whole "
+                             "rows, or write to another file",
+                             merge->lacked_name);
+        }
         RETURN_IF_ERROR(merge_notice(
             merge,
             "%.160s lacks %" PRIu32 " column%s \"%.80s\", which %s now null in "
