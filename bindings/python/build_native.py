@@ -132,6 +132,7 @@ void merge_close(struct merge_job *);
 #define TIME_NOTE_SIZE ...
 _Bool files_time_for_copy(const struct qres_file *, const struct qres_field *,
                           uint32_t count, char *out);
+_Bool files_has_mixed_offsets(const struct qres_file *);
 _Bool files_has_other_time(const char *path, const char *time);
 int number_table_row_times(const struct qres_file *, int64_t *times_ns, size_t count,
                            struct qres_error *);

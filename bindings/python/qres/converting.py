@@ -112,6 +112,7 @@ class Job:
     threads: Optional[int]
     origin: str = ""  # the file whose permissions an unpacked input has
     common: Any = None  # the Arrow schema of all files of a directory
+    date_order: int = 0  # of day and month in those files
 
 
 # ---- the input --------------------------------------------------------------
@@ -368,7 +369,7 @@ def run_job(job: Job, scratch: str) -> Converted:
         *LIBRARIES.get(input_format, ()), *LIBRARIES.get(job.output_format, ()),
         *(["pyarrow"] if job.output_format == "qres" else [])})
     if input_format == "table":
-        file = open_file(job, job.path, job.hints)
+        file = open_file(job, job.path, {**job.hints, "date_order": job.date_order})
         done = export_file(job, file, job.columns)
         return Converted(done.rows, done.columns,
                          done.is_complete and file.look_behind() is None)
@@ -433,6 +434,7 @@ def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Conve
     def write_file(table: Unpacked, origin: str, output: str) -> Converted:
         with job_output(job, output, storage_options) as own, (
                 scratch_directory()) as tmp:
+            own.date_order = tree.date_orders.get(origin, 0)
             return run_unpacked(own, table, origin, tmp)
 
     def convert_file(table: Unpacked, origin: str, output: str) -> None:
@@ -449,7 +451,7 @@ def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Conve
 
     if EXTENSIONS[f".{tree.to}"] in COLUMNAR:
         require_libraries(tree.name, {"pyarrow"})
-        job.common = tree.common_schema({
+        job.common = tree.survey({
             "threads": job.threads,
             **{hint: job.hints[hint] for hint in set(job.hints) - {"sheet", "text"}}})
     tree.convert(job.target, storage_options, convert_file)

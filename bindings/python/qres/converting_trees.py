@@ -36,6 +36,7 @@ class Tree:
         self.root, files = (list_place(inputs) if is_place(first)
                             else (self.name + "/", {self.name: first}))
         self.files = list(files.values())
+        self.date_orders: dict[str, int] = {}  # by path; see `survey`
         stored = [name for name in files if name.lower().endswith(".qres")]
         if to is None and stored and any(map(COLUMNAR_NAME.search, files)):
             raise UsageError(f"{self.name}: contains both .qres and Parquet or Arrow "
@@ -51,8 +52,12 @@ class Tree:
         if not self.files:
             raise MissingFileError(f"{self.name}: no tables to convert; check the path")
 
-    def common_schema(self, options: dict[str, Any]) -> Any:
-        """Readers of Parquet apply the types of one file to all. None if unknown."""
+    def survey(self, options: dict[str, Any]) -> Any:
+        """Sets `date_orders`, and returns the Arrow schema of all files, or None.
+
+        Readers of Parquet apply the types of one file to all. Files with the same
+        columns share their order of day and month, unless it remains ambiguous.
+        """
         options = {**options, "memory_max": MEMORY_MAX}
 
         def readable() -> Iterator[Input]:
@@ -62,12 +67,15 @@ class Tree:
                         File(one.path, one.data, None, options).look()
                         yield one
 
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore", Notice)  # each conversion has its own
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always", Notice)  # each conversion has its own
             for files in (self.files, readable()):
                 with contextlib.suppress(QresError):
                     if inputs := [Input(one.path, one.data) for one in files]:
+                        caught.clear()
                         dataset = Dataset(Recipe(inputs, options, partitioning=False))
+                        if not any("ambiguous" in str(one.message) for one in caught):
+                            self.date_orders = shared_date_orders(dataset)
                         return read_table(dataset, list(dataset.kinds), "").schema
         return None
 
@@ -119,6 +127,13 @@ class Tree:
             raise type(failures[0])(
                 f"{self.name}: {len(outputs)} file(s) converted and {len(failures)} "
                 f"failed, starting with {failures[0]}")
+
+
+def shared_date_orders(dataset: Dataset) -> dict[str, int]:
+    """Empty if the files differ in their columns, and so may be unrelated."""
+    names = {one[:2] for one, rows in zip(dataset.headers, dataset.counts) if rows}
+    return dict.fromkeys(dataset.paths if len(names) == 1 else (),
+                         dataset.recipe.date_order)
 
 
 def has_same_content(new: str, old: str) -> bool:

@@ -12,11 +12,24 @@ from typing import Any, Optional
 
 from ._native import ffi, lib
 from .calls import Calls, text_of
-from .errors import UsageError
+from .errors import UsageError, notify
 from .listing import PathLike
 from .table_files import Reader
 
 METADATA_KEY = b"qres.time"
+
+
+def report_lost_offsets(reader: Reader, name: str) -> None:
+    """A typed column has one zone, so a copy can change the clock time of rows."""
+    zone = reader.field(name).zone
+    for file in reader.files() if zone else ():
+        own = (file.field(name).zone if name in file.places else None) or ""
+        if (own.startswith(("+", "-")) and own != zone
+                or lib.files_has_mixed_offsets(file.file)):
+            notify(f'{reader.path}: column "{name}" has several UTC offsets, but its '
+                   f"copy is in {zone}, so a time range without an offset may select "
+                   "other rows; add offsets to ranges, or keep the original")
+            return
 
 
 def time_for_copy(reader: Reader, names: Sequence[str]) -> Optional[str]:
@@ -31,6 +44,8 @@ def time_for_copy(reader: Reader, names: Sequence[str]) -> Optional[str]:
     fields = ffi.new("struct qres_field[]", [{"name": text} for text in texts])
     option = ffi.new("char[]", lib.TIME_NOTE_SIZE)
     lib.files_time_for_copy(file.file, fields, len(texts), option)
+    if found := re.search(r"^time=(\d+)", text_of(option), re.MULTILINE):
+        report_lost_offsets(reader, names[int(found[1])])
     return text_of(option) or None
 
 

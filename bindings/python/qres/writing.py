@@ -119,8 +119,9 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
         return
     if isinstance(frame, Table):
         frame = frame.read()
-    if isinstance(frame, Rows) and time is None and mode != lib.QRES_APPEND:
-        time = time_for_copy(frame._reader, frame._names)
+    if isinstance(frame, Rows) and mode != lib.QRES_APPEND:
+        inherited = time_for_copy(frame._reader, frame._names)
+        time = inherited if time is None else time
     columns, note = (frame.to_columns() if isinstance(frame, Rows) else
                      columns_of(frame))
     if not columns:

@@ -223,6 +223,42 @@ def test_output_names():
     assert os.listdir() == ["a.qres"]
 
 
+def notices(function, *arguments, **options):
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        function(*arguments, **options)
+    return " ".join(str(one.message) for one in caught)
+
+
+def test_an_export_keeps_the_date_order_of_its_directory():
+    os.mkdir("text")
+    Path("text/a.csv").write_text("time,v\n01/02/2025 10:00,1\n")
+    assert "ambiguous" in notices(qres.convert, "text", "alone", to="parquet")
+    Path("text/b.csv").write_text("time,other\n01/13/2025 10:00,2\n")
+    assert "ambiguous" in notices(qres.convert, "text", "unrelated", to="parquet")
+    Path("text/b.csv").write_text("time,v\n01/13/2025 10:00,2\n")
+    notices(qres.convert, "text", "stored")
+    for source in ("text", "stored"):
+        qres.convert(source, f"{source}-out", to="parquet")
+        assert list(pd.read_parquet(f"{source}-out").time.dt.day_of_year) == [2, 13]
+
+
+def test_a_copy_reports_lost_offsets():
+    rows = [f"2025-{month:02}-15T10:00:00+0{offset}:00,1\n"
+            for month, offset in ((1, 1), (7, 2), (12, 1))]
+    os.mkdir("months")
+    for i, row in enumerate(rows):
+        Path(f"months/{i}.csv").write_text("time,v\n" + row)
+    Path("year.csv").write_text("time,v\n" + "".join(rows))
+    subprocess.run([QRES, "compress", "-q", "--group", "1", "year.csv"], check=True)
+    for source in ("year.csv", "year.qres", "months"):
+        for time in (None, "time"):
+            assert "several UTC offsets" in notices(
+                qres.write, "copy.qres", qres.open(source), time=time)
+        assert "several UTC" in notices(qres.convert, source, f"{source}.parquet")
+    qres.write("winter.qres", qres.open(["months/0.csv", "months/2.csv"]))
+
+
 def in_scratch(test):
     with tempfile.TemporaryDirectory() as scratch, contextlib.chdir(scratch):
         test()

@@ -142,6 +142,24 @@ bool files_time_for_copy(const struct qres_file *file,
     return is_given;
 }
 
+bool files_has_mixed_offsets(const struct qres_file *file) {
+    const struct time_key *key = &file->printer.times.key;
+    struct time_span span = {0};
+    struct table_groups groups;
+    struct fault ignored = {0}; /* reading the rows reports it */
+
+    if (qres_file_info(file)->field_count == 0 ||
+        file->printer.source.kind != SOURCE_CSV || key->count == 0) {
+        return false;
+    }
+    if (table_groups_open(&groups, &file->qres, &file->prior.prior, &ignored) ==
+        QRES_OK) {
+        (void)time_span_find(&span, key, &groups, &ignored);
+    }
+    table_groups_close(&groups);
+    return span.has_mixed_offsets;
+}
+
 bool files_has_other_time(const char *path, const char *time) {
     const struct qres_options options = {.only_qres = 1};
     const struct time_choice choice = {.columns = time};

@@ -26,6 +26,9 @@ bool files_time_for_copy(const struct qres_file *file,
                          const struct qres_field *fields, uint32_t count,
                          char out[TIME_NOTE_SIZE]);
 
+/* Whether the row times of a text table differ in their UTC offset. */
+bool files_has_mixed_offsets(const struct qres_file *file);
+
 /* Whether a file exists, and `time` does not name its timestamp columns. */
 bool files_has_other_time(const char *path, const char *time);
 

@@ -192,6 +192,7 @@ struct time_span {
     uint64_t known;   /* groups with times; 0: first and last say nothing */
     uint64_t far;     /* cells outside the years 1678 to 2261, left out */
     uint64_t invalid; /* cells that are neither null nor timestamps */
+    bool has_mixed_offsets;
 };
 
 /* Of all rows. What cannot be decoded is left out. */

@@ -46,6 +46,9 @@ bool time_span_place(struct time_span *span, const struct time_key *key,
 
 static void widen(struct time_span *span, const struct qres_moment *first,
                   const struct qres_moment *last) {
+    if (span->known != 0 && first->offset_s != span->first.offset_s) {
+        span->has_mixed_offsets = true;
+    }
     if (span->known == 0 ||
         qres_moment_utc(first) < qres_moment_utc(&span->first)) {
         span->first = *first;
