@@ -106,7 +106,7 @@ static enum exit_code check_options(const struct options *options) {
 static int add_joined(struct joined *joined, const char *path,
                       const struct options *options, struct fault *fault) {
     const struct qres_options reading = {
-        .notice = options->quiet ? NULL : say_unconverted,
+        .notice = options->quiet ? NULL : say_any_notice,
         .prior = options->prior};
 
     return input_survey_needs_reader(merge_survey(path))
@@ -291,6 +291,13 @@ int joining_follow(struct joined **joined, const struct options *options,
         result = fault_set(fault, problem.result, "%s%s",
                            problem.result == QRES_E_ARG ? "--source: " : "",
                            problem.reason);
+    }
+    /* Without its delimiter, a text must have rows below the skipped lines. */
+    if (result == QRES_OK && (*joined)->parts[0].table.rows == 0 &&
+        job->head.choice.skip != 0) {
+        uint8_t separator = (*joined)->table.layouts.items[0].dialect.separator;
+
+        job->head.choice.separator = separator != 0 ? separator : ',';
     }
     if (result == QRES_OK) {
         warn_dropped_lines(*joined);

@@ -230,10 +230,24 @@ static int spool_text_table(struct text_spool *spool,
                           "truncated file: no further complete chunk");
 }
 
+/* Without its delimiter, a text must have rows below the skipped lines. */
+static struct qres_head_choice joined_head_of(const struct qres_file *file) {
+    const struct printer *printer = &file->printer;
+    struct qres_head_choice choice = merge_head_of(file);
+
+    if (file->info.row_count == 0 && choice.skip != 0) {
+        choice.separator = printer->source.kind == SOURCE_CSV &&
+                                   printer->table.dialect.separator != 0
+                               ? printer->table.dialect.separator
+                               : ',';
+    }
+    return choice;
+}
+
 int merge_join_file(struct joined *joined, const char *path,
                     const struct qres_file *file, struct merge_bypass *bypass,
                     struct fault *fault) {
-    const struct qres_head_choice choice = merge_head_of(file);
+    const struct qres_head_choice choice = joined_head_of(file);
     struct output scratch = {.fd = -1};
     struct text_spool spool = {
         .scratch = &scratch, .fault = fault, .bypass = bypass};
