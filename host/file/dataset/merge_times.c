@@ -262,6 +262,34 @@ static int check_named_zone(struct merge_job *merge,
                : QRES_OK;
 }
 
+/* Readers of a typed table ignore a stored column that does not exist. */
+static int check_time_note(struct merge_job *merge,
+                           const struct qres_file *file) {
+    struct time_key noted;
+    bool is_valid = true;
+
+    if (file->printer.source.kind != SOURCE_TYPED ||
+        merge->request.options.time != NULL) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(time_note_read(
+        &noted, &file->qres, file->printer.index.note_offset, &merge->fault));
+    for (uint32_t i = 0; i < noted.count; i++) {
+        is_valid &= noted.columns[i] < file->info.field_count;
+    }
+    if (is_valid) {
+        return QRES_OK;
+    }
+    return merge_removes_rows(merge)
+               ? fault_set(&merge->fault, QRES_E_ARG,
+                           "its stored timestamp column does not exist; to "
+                           "remove rows, choose one with --time")
+               : merge_notice(merge,
+                              "the stored timestamp column of %.160s does not "
+                              "exist, and was ignored",
+                              file->name);
+}
+
 int merge_note_times(struct merge_job *merge, size_t index,
                      const struct qres_file *file, const uint32_t *places) {
     bool may_lose_rows = index == 0 || !merge_corrects_rows(merge);
@@ -271,6 +299,7 @@ int merge_note_times(struct merge_job *merge, size_t index,
     struct time_columns own;
     struct time_key placed;
 
+    RETURN_IF_ERROR(check_time_note(merge, file));
     if (merge->request.adds_columns_only || file->info.row_count == 0 ||
         (merge->input_count == 1 && !merge_needs_times(merge))) {
         return QRES_OK;
