@@ -228,6 +228,16 @@ static void tell(const struct making *making, struct qres_compressed *made) {
     }
 }
 
+static void warn_of_written_dates(const struct qres_file *from,
+                                  const char *to) {
+    char text[TIME_WARNING_SIZE];
+
+    if (from->options.notice != NULL &&
+        time_warning_of_file(to, &from->prior.prior, "time_format", text)) {
+        files_notice(from, text);
+    }
+}
+
 int qres_compress_file(const char *from, const char *to,
                        const struct qres_compression *how,
                        const struct qres_options *options,
@@ -244,6 +254,9 @@ int qres_compress_file(const char *from, const char *to,
         open_output(&making, to, how, &fault) == QRES_OK &&
         write_all(&making, &fault) == QRES_OK) {
         tell(&making, made);
+        if (NATIVE_ONLY(to != NULL && making.counts.has_short_dates)) {
+            warn_of_written_dates(making.from, to);
+        }
         if (to != NULL && making.job.pack.column_types != NULL) {
             files_types_check(to, &making.from->options);
         }
