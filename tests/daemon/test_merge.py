@@ -476,6 +476,27 @@ def a_partial_update_erases_nothing(root):
     assert [row.get("w") for row in records(root)] == [1] * 9 + [None]
 
 
+def inputs_without_rows_are_joined(root):
+    for head, form in ((HEAD, "{t},1\n"), ("time\n", "{t}\n"),
+                       ("time;v\nUTC;m/s\n", "{t};1,5\n")):
+        store(root, "a", content := head + rows(range(9), form))
+        qres(root, "merge a.qres --delete --from 2025-01-01 -f -o none.qres")
+        qres(root, "compress --join none.qres a.csv -f -o b.qres")
+        for empty in (head.splitlines(True)[0], ""):
+            qres(root, "append --join a.qres -", input=empty.encode())
+        assert text(root) == text(root, "b") == content
+
+
+def an_append_reports_new_row_times(root):
+    store(root, "a", "time,seen\n" + rows(range(9), "{t},01/02/2026 0{h}:00\n"))
+    for option, changes in (("time", False), ("seen", True), ("seen", False)):
+        said = qres(root, f"append -q a.qres a.csv --time {option}").stderr.decode()
+        assert ('take their time from "seen"' in said) == bool(said) == changes, said
+    store(root, "a", HEAD + "01/02/2026,1\n")
+    done = qres(root, "append -q a.qres a.csv --time-format %m/%d/%Y")
+    assert b'instead of "time" (%d/%m/%Y)' in done.stderr, done
+
+
 def an_append_refuses_another_delimiter(root):
     store(root, "a", HEAD + rows(range(9)))
     for head, form in (("time;v\n", "{t};{h},5\n"), ("", '"{t}";{h},5\n'),
@@ -576,6 +597,8 @@ CASES = (
     a_stream_gives_its_daily_files_and_logs,
     a_partial_correction_is_reported,
     a_partial_update_erases_nothing,
+    inputs_without_rows_are_joined,
+    an_append_reports_new_row_times,
     an_append_refuses_another_delimiter,
     a_rewriting_append_continues_an_interrupted_one,
     faults_leave_the_old_or_the_new_typed_file,

@@ -522,6 +522,36 @@ static void copy_keeps_error_bounds(void **state) {
     (void)remove_path(state);
 }
 
+static void count_lost_offsets(void *context, const struct qres_error *notice) {
+    *(int *)context += strstr(notice->text, "several UTC offsets") != NULL;
+}
+
+static void copy_reports_lost_offsets(void **state) {
+    static const char text[] = "time,v\n2025-01-15T10:00:00+01:00,1\n"
+                               "2025-07-15T10:00:00+02:00,2\n";
+    int count = 0;
+    const struct qres_options options = {.bytes = text,
+                                         .size = sizeof text - 1,
+                                         .notice = count_lost_offsets,
+                                         .context = &count};
+    struct qres_file *file;
+
+    (void)make_path(state);
+    must(qres_open(&file, "year.csv", &options, &error));
+    /* A text copy, a typed one, and an append to that. */
+    for (int i = 0; i < 3; i++) {
+        struct qres_appender *appender =
+            i == 1 ? open_as(QRES_REPLACE, qres_file_info(file)->fields, 2)
+                   : open_as(QRES_APPEND, NULL, 0);
+
+        must(qres_appender_file(appender, file, NULL, &error));
+        finish(appender);
+        assert_int_equal(count, i);
+    }
+    qres_file_close(file);
+    (void)remove_path(state);
+}
+
 static void copy_keeps_logical_types(void **state) {
     struct qres_appender *appender;
     struct qres_file *file;
@@ -633,6 +663,7 @@ int main(void) {
     ROWS_TEST(&rows, strings_of_one_format_are_numbers);
     ROWS_TEST(&rows, numbers_inside_strings_are_series);
     ROWS_TEST(&rows, copy_keeps_error_bounds);
+    ROWS_TEST(&rows, copy_reports_lost_offsets);
     ROWS_TEST(&rows, copy_keeps_logical_types);
     ROWS_TEST(&rows, rows_are_selected_by_unix_time);
     return rows_run("host_file_typed", &rows);

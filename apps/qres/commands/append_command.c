@@ -11,6 +11,7 @@
 #include "choices.h"
 #include "file_dataset.h"
 #include "file_wal.h"
+#include "files_row_time.h"
 #include "joining.h"
 #include "merge_command.h"
 #include "progress_bar.h"
@@ -200,6 +201,19 @@ static void warn_of_rows(const struct appending *task, const char *path,
     }
 }
 
+/* This reads the input again, which a pipe does not allow. */
+static void warn_of_offsets(const struct appending *task, const char *path) {
+    const struct qres_options reading = {.notice = say_any_notice,
+                                         .prior = task->options->prior};
+    const char *input = task->options->operands[1];
+    struct platform_status status;
+
+    if (task->job.tail.source.kind == SOURCE_TYPED && strcmp(input, "-") != 0 &&
+        platform_stat(input, &status) == 0 && status.kind == PLATFORM_REGULAR) {
+        files_check_appended_offsets(path, input, &reading);
+    }
+}
+
 static int append_and_report(struct appending *task, struct fault *fault) {
     const struct options *options = task->options;
     const char *path = options->operands[0];
@@ -234,6 +248,7 @@ static int append_and_report(struct appending *task, struct fault *fault) {
     report(task, &counts);
     if (!options->quiet) {
         warn_of_rows(task, path, &counts);
+        warn_of_offsets(task, path);
         say_unsplit(task->blamed, &counts);
     }
     say_mended(path, &counts);
@@ -273,7 +288,7 @@ static const char *try_append(const struct options *options,
     return task.blamed;
 }
 
-enum exit_code run_append(const struct options *options) {
+static enum exit_code append_with_retries(const struct options *options) {
     struct merging merging = {0};
     struct append_attempts attempts = {0};
     struct typed_retry *retry = &attempts.retry;
@@ -318,4 +333,23 @@ enum exit_code run_append(const struct options *options) {
     return merging.code != EXIT_CODE_DONE || fault.result == QRES_OK
                ? merging.code
                : fault_say(&fault, blamed);
+}
+
+/* --time and --time-format are stored, so they also apply to earlier rows. */
+enum exit_code run_append(const struct options *options) {
+    const char *path = options->operands[0];
+    char before[FILES_TIME_TEXT_SIZE];
+    char after[FILES_TIME_TEXT_SIZE];
+    bool may_change = (options->time != NULL || options->time_format != NULL) &&
+                      files_describe_time(path, options->prior, before);
+    enum exit_code code = append_with_retries(options);
+
+    if (may_change && files_describe_time(path, options->prior, after) &&
+        strcmp(before, after) != 0) {
+        say("%s: warning: the stored rows now take their time from %s instead "
+            "of %s; to change that, use `qres merge` with --time or "
+            "--time-format",
+            path, after, before);
+    }
+    return code;
 }

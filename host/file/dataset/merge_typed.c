@@ -12,6 +12,7 @@
 #include "base_collections.h"
 #include "file_dataset_private.h"
 #include "row_time_choice.h"
+#include "files_row_time.h"
 #include "files_rows.h"
 #include "text_shape.h"
 
@@ -218,6 +219,7 @@ static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
         file->printer.times.other.count != 0) {
         return merge_check_times(&file->printer.times, &merge->fault);
     }
+    files_notify_lost_offsets(file, &merge->first->printer.typed.schema);
     /* A cell that a reader would report as null is kept here, or an error. */
     typed->file->options.notice = NULL;
     if (typed->categories == NULL && file->printer.ambiguous[0].count != 0) {

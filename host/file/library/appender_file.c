@@ -14,6 +14,7 @@
 #include "file_library_private.h"
 #include "files_row_time.h"
 #include "files_rows.h"
+#include "native_only.h"
 #include "open_file.h"
 #include "stored_kind.h"
 
@@ -460,6 +461,11 @@ static int copy_file(struct arrival *arrival, const struct qres_file *file,
     if (result == QRES_OK) {
         result = is_text ? copy_text_rows(arrival, rows, selection, error)
                          : copy_batches(arrival, file, *selection, error);
+    }
+    if (NATIVE_ONLY(result == QRES_OK && !is_text)) {
+        files_notify_lost_offsets(file, appender_is_direct(appender)
+                                            ? &appender->plan
+                                            : &appender->table);
     }
     qres_rows_close(rows);
     return result;

@@ -5,6 +5,7 @@
  */
 #include "files_row_time.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "file_library_private.h"
@@ -158,6 +159,82 @@ bool files_has_mixed_offsets(const struct qres_file *file) {
     }
     table_groups_close(&groups);
     return span.has_mixed_offsets;
+}
+
+void files_notify_lost_offsets(const struct qres_file *file,
+                               const struct batch_schema *target) {
+    const struct time_key *key = &file->printer.times.key;
+    const struct qres_field *field;
+    struct batch_type type;
+    char text[TIME_WARNING_SIZE];
+    uint32_t place;
+
+    if (file->options.notice == NULL || key->count == 0 ||
+        file->printer.source.kind != SOURCE_CSV) {
+        return;
+    }
+    field = &file->fields[key->columns[0]];
+    place = scan_find_field(target->fields, target->count, field->name, 0);
+    if (field->zone == NULL || place == target->count) {
+        return;
+    }
+    type = batch_schema_type(target, place);
+    if (batch_is_time(type.kind) &&
+        ((type.offset_s != 0 &&
+          strcmp(field->zone, target->fields[place].zone) != 0) ||
+         files_has_mixed_offsets(file))) {
+        (void)snprintf(text, sizeof text,
+                       "column \"%.60s\" has several UTC offsets, but its copy "
+                       "has one zone, so a time range without an offset may "
+                       "select other rows; add offsets to ranges",
+                       field->name);
+        files_notice(file, text);
+    }
+}
+
+void files_check_appended_offsets(const char *path, const char *input,
+                                  const struct qres_options *options) {
+    const struct qres_options silent = {.prior = options->prior};
+    struct fault fault = {0}; /* the rows are stored in any case */
+    struct qres_file *target = files_open(path, &silent, &fault);
+    struct qres_file *file = NULL;
+
+    if (fault.result == QRES_OK && files_know(target, &fault) == QRES_OK &&
+        target->printer.typed_times.is_timestamp &&
+        batch_schema_type(&target->printer.typed.schema,
+                          target->printer.typed_times.key.columns[0])
+            .has_zone) {
+        file = files_open(input, &silent, &fault);
+        if (fault.result == QRES_OK && files_know(file, &fault) == QRES_OK) {
+            file->options.notice = options->notice;
+            file->options.context = options->context;
+            files_notify_lost_offsets(file, &target->printer.typed.schema);
+        }
+    }
+    qres_file_close(file);
+    qres_file_close(target);
+}
+
+bool files_describe_time(const char *path, const char *prior,
+                         char out[FILES_TIME_TEXT_SIZE]) {
+    const struct qres_options options = {.prior = prior, .only_qres = 1};
+    char name[FILES_TIME_TEXT_SIZE / 2];
+    struct time_columns times = {0};
+    struct fault fault = {0};
+    struct qres_file *file = files_open(path, &options, &fault);
+    bool has_rows =
+        fault.result == QRES_OK && qres_file_info(file)->row_count != 0;
+
+    (void)snprintf(out, FILES_TIME_TEXT_SIZE, "no column");
+    if (has_rows && find_current_times(file, &times, &fault) == QRES_OK &&
+        times.key.count != 0) {
+        time_key_name(&times.key, &file->printer.reader.schema, name,
+                      sizeof name);
+        (void)snprintf(out, FILES_TIME_TEXT_SIZE, "\"%s\" (%.100s)", name,
+                       times.key.format);
+    }
+    qres_file_close(file);
+    return has_rows;
 }
 
 bool files_has_other_time(const char *path, const char *time) {

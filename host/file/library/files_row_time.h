@@ -9,6 +9,8 @@
 #include "qres-files.h"
 #include "time_columns.h"
 
+struct batch_schema;
+
 /*
  * Finds the columns that time ranges apply to. `is_given` is set only if a user
  * chose them. Otherwise `rival` has any other columns that fit as well, or that
@@ -28,6 +30,23 @@ bool files_time_for_copy(const struct qres_file *file,
 
 /* Whether the row times of a text table differ in their UTC offset. */
 bool files_has_mixed_offsets(const struct qres_file *file);
+
+/*
+ * Passes a notice if the typed columns `target` give the rows of a text table
+ * other clock times.
+ */
+void files_notify_lost_offsets(const struct qres_file *file,
+                               const struct batch_schema *target);
+
+/* The same after an append, if the row times of `path` have a zone. */
+void files_check_appended_offsets(const char *path, const char *input,
+                                  const struct qres_options *options);
+
+#define FILES_TIME_TEXT_SIZE 320
+
+/* Names the timestamp columns and their format; false if there are no rows. */
+bool files_describe_time(const char *path, const char *prior,
+                         char out[FILES_TIME_TEXT_SIZE]);
 
 /* Whether a file exists, and `time` does not name its timestamp columns. */
 bool files_has_other_time(const char *path, const char *time);
