@@ -10,11 +10,12 @@ from ._native import ffi, lib
 from .appending import check_index, class_of, is_untyped
 from .arrow import ArrowField, list_fields, require, stream_in
 from .arrow_pandas import index_names
-from .bounds import Bound, bound_sizes, general_bound, join_bounds
+from .bounds import Bound, bound_sizes, general_bound, join_bounds, take_bound_metadata
 from .calls import Calls, Progress
 from .errors import QresError, UsageError
 from .listing import PathLike
 from .names import stored_names
+from .row_times import take_time_metadata
 from .table_files import File, append_target
 from .tables import Rows, Table
 from .values import SCALE_MAX
@@ -112,6 +113,19 @@ class Source:
         calls.run(lib.arrow_import_copy, calls.text(path), self.stream, plan,
                   calls.options(threads=threads, memory_max=memory_max, time=time),
                   self.kept_bounds or ffi.NULL)
+
+
+def source_for_copy(frame: Any) -> tuple[Source, Optional[str]]:
+    """For a new file, with the bounds and the time option that its metadata lists."""
+    schema = getattr(frame, "schema", None)
+    if not hasattr(schema, "with_metadata"):
+        return Source(frame), None
+    rest, time = take_time_metadata(schema)
+    rest, bounds = take_bound_metadata(rest)
+    if rest is not schema:  # in the file's note, these keys would become outdated
+        readers = require("pyarrow").RecordBatchReader
+        frame = readers.from_batches(rest, readers.from_stream(frame))
+    return Source(frame, bounds), time
 
 
 def is_rounded(file: File, place: int) -> bool:

@@ -4,8 +4,11 @@ The library does not know the index of a frame or round float16, and a text tabl
 stores Booleans, categories and durations as integers and float32 as decimal text.
 """
 
+import contextlib
+import json
 import math
-from collections.abc import Container
+import re
+from collections.abc import Container, Sequence
 from typing import Any, Optional, Union
 
 import numpy as np
@@ -16,6 +19,7 @@ from .errors import ColumnError, UsageError
 from .names import stored_names
 
 Bound = Union[float, str, dict[str, float], None]
+METADATA_KEY = b"qres.max_error"
 
 
 def read_size(size: Any) -> float:
@@ -27,6 +31,27 @@ def read_size(size: Any) -> float:
         raise UsageError(f"invalid max_error {size!r}: expected a non-negative "
                          "number, such as 0.05")
     return value
+
+
+def with_bound_metadata(schema: Any, bounds: Sequence[float]) -> Any:
+    """Records the error that the columns already have in an Arrow schema."""
+    named = {name: size for size, name in sorted(zip(bounds, schema.names)) if size}
+    return schema.with_metadata({**(schema.metadata or {}),
+                                 METADATA_KEY: json.dumps(named)}) if named else schema
+
+
+def take_bound_metadata(schema: Any) -> tuple[Any, list[float]]:
+    """The inverse. Another program may have dropped or converted the columns."""
+    metadata = dict(schema.metadata or {})
+    if METADATA_KEY not in metadata:
+        return schema, []
+    bounds = []
+    with contextlib.suppress(ValueError, TypeError, UsageError):
+        named = dict(json.loads(metadata.pop(METADATA_KEY)))
+        bounds = [read_size(named.get(one.name, 0))
+                  if re.match("u?int|(half)?float|double|decimal", str(one.type)) else 0
+                  for one in schema]
+    return schema.with_metadata(metadata), bounds
 
 
 def read_items(bound: Bound) -> list[tuple[Optional[str], float]]:

@@ -28,9 +28,10 @@ from .arrow_files import (
     write_parquet,
     writing,
 )
+from .bounds import with_bound_metadata
 from .calls import Calls
 from .column_types import ColumnTypes, format_types
-from .converting_trees import Tree, has_same_content, is_within
+from .converting_trees import Tree, has_same_content, is_within, omits_tables
 from .datasets import Dataset, Input, Recipe
 from .errors import (
     DataError,
@@ -43,8 +44,9 @@ from .errors import (
     notify,
 )
 from .listing import IS_WINDOWS, PathLike, is_absent, scratch_directory
+from .row_times import report_lost_offsets
 from .sources import display_name, is_url
-from .staging import Stager, is_place
+from .staging import Stager, is_place, list_place
 from .streams import (
     MEMORY_MAX,
     Stream,
@@ -89,7 +91,8 @@ class Converted:
         rows: The number of rows in the output.
         columns: The number of columns in the output, or in its widest file.
         is_complete: False if rows of the input were omitted because they are malformed
-            or damaged. A `Notice` gives the details.
+            or damaged, or if a Parquet, Arrow, Excel or packed file of a directory was
+            skipped. A `Notice` gives the details.
     """
 
     rows: int
@@ -274,9 +277,11 @@ def export_file(job: Job, file: Reader, columns: Optional[Sequence[str]]) -> Con
     stream = read_table(file, rows._names, job.name)
     if job.common is not None:
         stream = with_common_types(stream, job.common, file)
+    report_lost_offsets(file, rows._names)
+    bounds = file.error_bounds()
+    stream.schema = with_bound_metadata(
+        stream.schema, [bounds[file.places[name]] for name in rows._names])
     if job.output_format == "qres":
-        bounds = file.error_bounds()
-        stream.bounds = [bounds[file.places[name]] for name in rows._names]
         count = write_table(stream, job.target, job.level, job.replace, job.threads)
     else:
         with atomic_output(job) as output, writing(job.target):
@@ -338,8 +343,10 @@ def join_files(job: Job, inputs: list[Input], scratch: str) -> Converted:
                "move the file out of that directory")
     stored = (dataset.open_member(i) for i, path in enumerate(dataset.paths)
               if path.lower().endswith(".qres"))
-    return Converted(done.rows, done.columns, done.is_complete and all(
-        lib.files_is_complete(one.file) for one in stored))
+    is_partial = is_place(inputs[0]) and omits_tables(
+        list_place(inputs)[1].values(), [*dataset.paths, job.target])
+    return Converted(done.rows, done.columns, done.is_complete and not is_partial
+                     and all(lib.files_is_complete(one.file) for one in stored))
 
 
 def run_unpacked(job: Job, table: Unpacked, origin: str, scratch: str) -> Converted:
@@ -457,7 +464,7 @@ def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Conve
     tree.convert(job.target, storage_options, convert_file)
     return Converted(sum(one.rows for one in results),
                      max(one.columns for one in results),
-                     all(one.is_complete for one in results))
+                     not tree.is_partial and all(one.is_complete for one in results))
 
 
 def convert_source(job: Job, to: Optional[str],

@@ -6,7 +6,7 @@ import os
 import re
 import warnings
 import zipfile
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Optional
 
 from .datasets import Dataset, Input, Recipe
@@ -20,11 +20,15 @@ from .targets import OBJECT_STORES, RemoteFile, StorageOptions, remote_errors, s
 from .unpacking import (
     COLUMNAR_NAME,
     NATIVE_NAME,
+    PACKED_NAME,
     Unpacked,
     report_skipped,
     stem_of,
     unpack,
 )
+
+# As keeps_inner_name in apps/qres/commands/compress_command.c.
+RESTORED_NAME = re.compile(r"\.([a-z0-9]{3}|jsonl?|ndjson|data|nmea)$", re.IGNORECASE)
 
 
 class Tree:
@@ -51,6 +55,7 @@ class Tree:
             self.files = list(map(Input, find_files(first.path)))
         if not self.files:
             raise MissingFileError(f"{self.name}: no tables to convert; check the path")
+        self.is_partial = omits_tables(files.values(), [one.path for one in self.files])
 
     def survey(self, options: dict[str, Any]) -> Any:
         """Sets `date_orders`, and returns the Arrow schema of all files, or None.
@@ -74,17 +79,21 @@ class Tree:
                     if inputs := [Input(one.path, one.data) for one in files]:
                         caught.clear()
                         dataset = Dataset(Recipe(inputs, options, partitioning=False))
-                        if not any("ambiguous" in str(one.message) for one in caught):
+                        if not any("ambiguous timestamps in" in str(one.message)
+                                   for one in caught):
                             self.date_orders = shared_date_orders(dataset)
                         return read_table(dataset, list(dataset.kinds), "").schema
         return None
 
-    def output_name(self, name: str) -> str:
+    def output_name(self, table: Unpacked) -> str:
         """The members of a.zip go to the directory a."""
+        name = table.name
         relative = with_slashes(name)[len(self.root):] or os.path.basename(name)
         relative = re.sub(r"(?i)(?<=[^/.])\.zip/", "/", relative)
         if ".." in relative.split("/"):
             raise UsageError(f'{name}: cannot convert a name that contains ".."')
+        if (table.kind, self.to) == ("table", "qres"):
+            return f"{reversible_stem(relative)}.qres"
         return f"{stem_of(relative)}.{self.to}"
 
     def convert(self, target: str, storage_options: StorageOptions,
@@ -108,7 +117,7 @@ class Tree:
                 notify(str(error))
 
         def convert_table(table: Unpacked, origin: str) -> None:
-            output = f"{target.rstrip('/')}/{self.output_name(table.name)}"
+            output = f"{target.rstrip('/')}/{self.output_name(table)}"
             if output.lower() in written and (output in outputs or os.path.exists(
                     output)) or os.path.realpath(output) in inputs:
                 raise UsageError(f"{table.name}: {display_name(output)} is an input "
@@ -127,6 +136,25 @@ class Tree:
             raise type(failures[0])(
                 f"{self.name}: {len(outputs)} file(s) converted and {len(failures)} "
                 f"failed, starting with {failures[0]}")
+
+
+def reversible_stem(name: str) -> str:
+    """The stem from which `qres decompress -r` restores the unpacked name."""
+    name = re.sub(r"(?i)\.(gz|zst|xz|bz2)$", "", name)
+    stem, extension = os.path.splitext(name)
+    if extension.lower() in ("", ".qres") or (
+            extension in (".csv", ".npy") and not RESTORED_NAME.search(stem)):
+        return stem
+    return name if RESTORED_NAME.search(name) else f"{name}."
+
+
+def omits_tables(listed: Iterable[Input], read: list[str]) -> bool:
+    """Whether a file that only Python reads is neither in `read` nor their archive."""
+    paths = {os.path.abspath(re.sub(r"(?i)(\.zip)/.*", r"\1", one)) for one in read}
+    paths.update(map(os.path.abspath, read))
+    return any(os.path.abspath(one.path) not in paths for one in listed
+               if COLUMNAR_NAME.search(one.path) or PACKED_NAME.search(one.path)
+               or one.path.lower().endswith((".zip", ".xlsx")))
 
 
 def shared_date_orders(dataset: Dataset) -> dict[str, int]:

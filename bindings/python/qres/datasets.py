@@ -89,6 +89,8 @@ class Dataset(Reader):
             only in their notes.
     """
 
+    is_time_chosen = False  # in any file of `survey`
+
     def __init__(self, recipe: Recipe, progress: Optional[Progress] = None) -> None:
         first = recipe.inputs[0]
         super().__init__(first.listed_in or first.path, progress, recipe.options)
@@ -213,6 +215,7 @@ class Dataset(Reader):
         found: list[list[FileColumn]] = [[] for _ in self.schema]
         for index in members:
             file = self.open_member(index)
+            self.is_time_chosen |= file.has_chosen_time()
             types = lib.qres_file_logical(file.file)
             places = [lib.qres_dataset_column(self.handle, index, i)
                       for i in range(len(found))]
@@ -327,6 +330,9 @@ class Dataset(Reader):
 
     def files(self) -> Iterator[File]:
         return map(self.open_member, range(len(self.paths)))
+
+    def has_chosen_time(self) -> bool:
+        return self.is_time_chosen
 
     def error_bounds(self) -> list[float]:
         bounds = [0.0] * len(self.fields)

@@ -8,6 +8,7 @@ from .arrow import require
 from .arrow_reading import Request, Selection, as_strings, in_units, written_name
 from .casting import Array
 from .fields import Field
+from .row_times import time_for_copy, with_time_metadata
 
 
 def from_numpy(pyarrow: Any, array: Array, field: Field) -> Any:
@@ -51,4 +52,8 @@ def to_arrow(selection: Selection) -> Any:
             written_name(field)))
         columns.append(column)
     metadata = None if table is None else table.schema.metadata
-    return pyarrow.Table.from_arrays(columns, schema=pyarrow.schema(fields, metadata))
+    schema = pyarrow.schema(fields, metadata)
+    if selection.reader.has_chosen_time():
+        schema = with_time_metadata(
+            schema, time_for_copy(selection.reader, selection.choice.names))
+    return pyarrow.Table.from_arrays(columns, schema=schema)

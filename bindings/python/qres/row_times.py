@@ -19,12 +19,22 @@ from .table_files import Reader
 METADATA_KEY = b"qres.time"
 
 
-def report_lost_offsets(reader: Reader, name: str) -> None:
+def report_lost_offsets(reader: Reader, names: Sequence[str],
+                        target: Optional[Reader] = None) -> None:
     """A typed column has one zone, so a copy can change the clock time of rows."""
-    zone = reader.field(name).zone
+    found = any(reader.field(name).zone for name in names) and re.search(
+        r"^time=(\d+)", time_for_copy(reader, names) or "", re.MULTILINE)
+    if not found:
+        return
+    name = names[int(found[1])]
+    zone = common = reader.field(name).zone or ""
+    if target is not None and name in target.places:
+        zone = target.field(name).zone or ""
+    is_moved = zone.startswith(("+", "-")) and zone != common
     for file in reader.files() if zone else ():
         own = (file.field(name).zone if name in file.places else None) or ""
-        if (own.startswith(("+", "-")) and own != zone
+        if (is_moved and not file.is_typed
+                or own.startswith(("+", "-")) and own != common
                 or lib.files_has_mixed_offsets(file.file)):
             notify(f'{reader.path}: column "{name}" has several UTC offsets, but its '
                    f"copy is in {zone}, so a time range without an offset may select "
@@ -44,8 +54,6 @@ def time_for_copy(reader: Reader, names: Sequence[str]) -> Optional[str]:
     fields = ffi.new("struct qres_field[]", [{"name": text} for text in texts])
     option = ffi.new("char[]", lib.TIME_NOTE_SIZE)
     lib.files_time_for_copy(file.file, fields, len(texts), option)
-    if found := re.search(r"^time=(\d+)", text_of(option), re.MULTILINE):
-        report_lost_offsets(reader, names[int(found[1])])
     return text_of(option) or None
 
 
@@ -66,9 +74,9 @@ def take_time_metadata(schema: Any) -> tuple[Any, Optional[str]]:
         return schema, None
     option = None
     with contextlib.suppress(ValueError, TypeError):
-        places = map(schema.names.index, json.loads(metadata.pop(METADATA_KEY)))
-        if listed := ",".join(map(str, places)):
-            option = f"qres\ntime={listed}\n"
+        places = [*map(schema.get_field_index, json.loads(metadata.pop(METADATA_KEY)))]
+        if min(places) >= 0:
+            option = f"qres\ntime={','.join(map(str, places))}\n"
     return schema.with_metadata(metadata), option
 
 

@@ -8,9 +8,9 @@ from typing import Any, Optional
 
 from ._native import ffi, lib
 from .arrow import Producer, require
-from .arrow_writing import Source, batch_reader
+from .arrow_writing import batch_reader, source_for_copy
 from .errors import ColumnError, DataError, QresError, notify
-from .row_times import take_time_metadata, time_for_copy, with_time_metadata
+from .row_times import time_for_copy, with_time_metadata
 from .table_files import Choice, File, Reader
 from .tables import Table
 
@@ -29,7 +29,6 @@ class Stream:
     schema: Any
     batches: Callable[[], Iterator[Any]]
     time: Optional[str] = None  # the option for a .qres output
-    bounds: Sequence[float] = ()  # of the error that each column already has
 
 
 def batch_rows(column_count: int) -> int:
@@ -50,7 +49,6 @@ def write_table(stream: Stream, path: str, level: Optional[str], replace: bool,
                 threads: Optional[int]) -> int:
     """Writes a .qres file and returns the number of rows."""
     count = 0
-    schema, listed_time = take_time_metadata(stream.schema)
 
     def counted_batches() -> Iterator[Any]:
         nonlocal count
@@ -58,9 +56,10 @@ def write_table(stream: Stream, path: str, level: Optional[str], replace: bool,
             count += batch.num_rows
             yield batch
 
-    with batch_reader(schema, counted_batches()) as reader:
+    with batch_reader(stream.schema, counted_batches()) as reader:
         try:
-            Source(reader, stream.bounds).write(
+            source, listed_time = source_for_copy(reader)
+            source.write(
                 path, lib.QRES_REPLACE if replace else lib.QRES_NEW, level, None,
                 threads, None, WRITE_MEMORY_MAX, stream.time or listed_time)
         except QresError as error:

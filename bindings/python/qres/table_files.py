@@ -93,6 +93,10 @@ class Reader(abc.ABC):
         """Each file, with its own columns and types."""
 
     @abc.abstractmethod
+    def has_chosen_time(self) -> bool:
+        """Whether a user chose the timestamp columns. Opens no further file."""
+
+    @abc.abstractmethod
     def error_bounds(self) -> list[float]:
         """The largest error bound of each column."""
 
@@ -320,6 +324,12 @@ class File(Reader):
 
     def files(self) -> Iterator["File"]:
         yield self
+
+    def has_chosen_time(self) -> bool:
+        info = lib.qres_file_info(self.file)
+        option = ffi.new("char[]", lib.TIME_NOTE_SIZE)
+        return bool(lib.files_time_for_copy(self.file, info.fields, info.field_count,
+                                            option))
 
     def error_bounds(self) -> list[float]:
         bounds = ffi.new("double[]", len(self.fields))

@@ -8,7 +8,7 @@ import numpy as np
 from ._native import ffi, lib
 from .appending import fit_columns
 from .arrow_pandas import name_index
-from .arrow_writing import Source, append_directly, is_arrow
+from .arrow_writing import Source, append_directly, is_arrow, source_for_copy
 from .bounds import Bound, bound_text
 from .calls import Calls, Progress
 from .columns import Column, Lent
@@ -19,7 +19,7 @@ from .listing import PathLike, is_absent, scratch_directory
 from .names import listed_names
 from .notes import Note
 from .retyping import NewTypes, changed_copy, describe_types
-from .row_times import check_same_time, time_for_copy
+from .row_times import check_same_time, report_lost_offsets, time_for_copy
 from .sources import display_name
 from .table_files import File, append_target
 from .tables import Rows, Table
@@ -82,15 +82,17 @@ class Plan:
                              "field_count": len(columns)})
 
 
-def put_arrow(path: PathLike, source: Source, mode: int, level: Optional[str],
+def put_arrow(path: PathLike, frame: Any, mode: int, level: Optional[str],
               max_error: Bound, threads: Optional[int],
               progress: Optional[Progress], add_columns: bool,
               time: Optional[str]) -> None:
     """Rows that appending.py must convert or check pass through a temporary file."""
     if mode != lib.QRES_APPEND:
+        source, listed_time = source_for_copy(frame)
         source.write(path, mode, level, source.bounds(max_error), threads, progress,
-                     time=time)
+                     time=listed_time if time is None else time)
         return
+    source = Source(frame)
     if append_directly(path, source, level, max_error, threads, progress):
         return
     with scratch_directory() as directory:
@@ -114,14 +116,13 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
         progress: Optional[Progress], add_columns: bool = False,
         time: Optional[str] = None) -> None:
     if is_arrow(frame):
-        put_arrow(path, Source(frame), mode, level, max_error, threads, progress,
-                  add_columns, time)
+        put_arrow(path, frame, mode, level, max_error, threads, progress, add_columns,
+                  time)
         return
     if isinstance(frame, Table):
         frame = frame.read()
-    if isinstance(frame, Rows) and mode != lib.QRES_APPEND:
-        inherited = time_for_copy(frame._reader, frame._names)
-        time = inherited if time is None else time
+    if isinstance(frame, Rows) and time is None and mode != lib.QRES_APPEND:
+        time = time_for_copy(frame._reader, frame._names)
     columns, note = (frame.to_columns() if isinstance(frame, Rows) else
                      columns_of(frame))
     if not columns:
@@ -150,6 +151,12 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
                     calls.options(threads=threads, time=time))
     for text in types.warnings:
         notify(text)
+    if isinstance(frame, Rows) and mode != lib.QRES_APPEND:
+        report_lost_offsets(frame._reader, frame._names)
+    elif isinstance(frame, Rows) and max(rows) and any(one.zone for one in columns):
+        with append_target(path) as file:
+            if file and lib.files_is_typed(file.file):
+                report_lost_offsets(frame._reader, frame._names, file.look("kept"))
 
 
 def push_with_types(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],

@@ -257,6 +257,65 @@ def test_a_copy_reports_lost_offsets():
                 qres.write, "copy.qres", qres.open(source), time=time)
         assert "several UTC" in notices(qres.convert, source, f"{source}.parquet")
     qres.write("winter.qres", qres.open(["months/0.csv", "months/2.csv"]))
+    for name, differs in (("months/0.csv", False), ("months/1.csv", True),
+                          ("year.csv", True)):
+        said = subprocess.check_output([QRES, "append", "winter.qres", name],
+                                       stderr=subprocess.STDOUT, text=True)
+        for text in (said, notices(qres.append, "winter.qres", qres.open(name)),
+                     notices(qres.merge, "winter.qres", name)):
+            assert ("several UTC" in text) == differs, (name, text)
+    with contextlib.suppress(qres.Notice):
+        qres.append("new.qres", qres.open("year.csv"))
+    assert len(qres.open("new.qres")) == 3
+
+
+def test_error_bounds_survive_a_round_trip():
+    def bounds(path):
+        return qres.open(path)._reader.look().error_bounds()
+
+    values = np.random.default_rng(1).normal(size=(2, 500))
+    qres.write("a.qres", dict(zip("uv", values)), max_error={"v": 0.05})
+    for middle in ("a.parquet", "a.arrow"):
+        qres.convert("a.qres", middle)
+        qres.convert(middle, "b.qres", replace=True)
+        assert bounds("b.qres") == [0, 0.05]
+        assert qres.open("b.qres").to_arrow().equals(qres.open("a.qres").to_arrow())
+    table = pq.read_table("a.parquet", columns=["v"])
+    qres.write("b.qres", table)
+    assert bounds("b.qres") == [0.05]
+    for text in ("?", "3", '{"v": -1}'):
+        qres.write("b.qres", table.replace_schema_metadata({"qres.max_error": text}))
+        assert bounds("b.qres") == [0]
+
+
+def test_a_skipped_table_makes_a_conversion_incomplete():
+    os.mkdir("d")
+    pq.write_table(TABLE, "d/b.parquet")
+    targets = (("out", "csv"), ("out.csv", None))
+    for target, to in targets:
+        assert qres.convert("d", target, to=to).is_complete
+    qres.write("d/a.qres", TABLE)
+    for target, to in targets:
+        with warns("skipped b.parquet"):
+            assert not qres.convert("d", target, to=to, replace=True).is_complete
+
+
+def test_imported_text_keeps_its_name():
+    names = ["A.CSV", "b.csv", "c.001.csv", "d.log.1", "e.txt"]
+    make_zip("a.zip", dict.fromkeys(names, b"time,v\n01/02/2025 10:00,1\n"))
+    with warns("a.zip/A.CSV: ambiguous timestamps"):
+        assert qres.convert("a.zip", "stored/").is_complete
+    subprocess.run([QRES, "decompress", "-qr", "stored", "-o", "back"], check=True)
+    assert names_in("back") == names
+
+
+def test_an_empty_typed_table_is_joined():
+    qres.write("none.qres", TABLE[:0])
+    qres.write("a.qres", TABLE)
+    done = subprocess.run([QRES, "compress", "--join", "none.qres", "a.qres", "-o",
+                           "b.qres"], check=True, capture_output=True)
+    assert b"a.qres: joined as text" in done.stderr, done
+    assert len(qres.open("b.qres")) == 6
 
 
 def in_scratch(test):

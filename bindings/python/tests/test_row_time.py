@@ -155,6 +155,35 @@ def test_chosen_column_survives_every_writer(tmp_path):
     assert np.array_equal(qres.open(paths[1]).timestamps(), LATER)
 
 
+def test_chosen_column_survives_arrow(tmp_path):
+    path, copy = tmp_path / "a.qres", tmp_path / "b.qres"
+    qres.write(path, frame_of(time=LATER, seen=TIMES), time="seen")
+    for table in (qres.open(tmp_path).to_arrow(), qres.open(path).to_arrow()):
+        for rows in (table, table.select(["seen", "v", "time"]), iter([table]),
+                     table.to_reader(), table.to_batches()[0]):
+            qres.write(copy, rows)
+            check(copy)
+    for rows, time in ((table, "time"), (table.select(["time", "v"]), None)):
+        qres.write(copy, rows, time=time)
+        assert np.array_equal(qres.open(copy).timestamps(), LATER)
+    assert not qres.open(copy).to_arrow().schema.metadata
+
+
+def test_invalid_stored_column_prevents_deletion(tmp_path):
+    sys.path.insert(0, f"{sys.argv[1]}/spec/reference")
+    from qres_reference import crc32c
+    path, note = tmp_path / "a.qres", b"qres\ntime=1\n"
+    qres.write(path, frame_of(time=LATER, seen=TIMES), time="seen")
+    before, after = path.read_bytes().split(note)
+    chunk = before[-2:] + note.replace(b"1", b"7")
+    path.write_bytes(before[:-2] + chunk + crc32c(chunk).to_bytes(4, "little")
+                     + after[4:])
+    deletion = {"delete_range": (None, "2025-06-13 01:00")}
+    assert "does not exist" in refusal(qres.merge, path, **deletion)
+    qres.merge(path, time="seen", **deletion)
+    check(path, 1)
+
+
 def test_wrong_choices_are_refused(tmp_path):
     frame, path = frame_of(time=TIMES, seen=LATER, site="a"), tmp_path / "a.qres"
     assert "unknown column" in refusal(qres.write, path, frame, time="nope")
