@@ -44,7 +44,7 @@ static bool is_bracketed_null(const struct qres_meaning *meaning,
            qres_meaning_is_null(meaning, inner);
 }
 
-enum stored_kind query_cell_classify(const struct stored_format *format,
+enum stored_type query_cell_classify(const struct stored_format *format,
                                      struct qres_cell text,
                                      char literal[QRES_SHAPE_CELL_MAX]) {
     const struct qres_meaning *meaning = &format->meaning;
@@ -75,7 +75,7 @@ enum stored_kind query_cell_classify(const struct stored_format *format,
 int query_cell_value(const struct stored_format *format, struct qres_cell cell,
                      struct qres_buffer *room, struct series_value *value) {
     char literal[QRES_SHAPE_CELL_MAX];
-    enum stored_kind kind = query_cell_classify(format, cell, literal);
+    enum stored_type kind = query_cell_classify(format, cell, literal);
     struct qres_cell text = qres_cell_trim(cell, " ", " ");
 
     *value = (struct series_value){.type = SERIES_NULL};

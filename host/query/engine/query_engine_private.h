@@ -91,10 +91,10 @@ static inline size_t query_cell_print(const struct query_cell *cell,
                : query_print_value(&cell->value, out);
 }
 
-enum stored_kind { STORED_NULL, STORED_LITERAL, STORED_STRING };
+enum stored_type { STORED_NULL, STORED_LITERAL, STORED_STRING };
 
 /* What a stored cell is in JSON. `literal` receives a number or Boolean. */
-enum stored_kind query_cell_classify(const struct stored_format *format,
+enum stored_type query_cell_classify(const struct stored_format *format,
                                      struct qres_cell text,
                                      char literal[QRES_SHAPE_CELL_MAX]);
 /*
