@@ -87,7 +87,7 @@ const char *qres_header_doubt(const struct qres_dialect *dialect,
                    "be misplaced; remove the spaces within the names";
         }
         if (lacks_names && is_channel_entry(line) && ++entries == 2) {
-            return "describes a column, but there is no header row, so the "
+            return "describes a column, but no header row was found, so the "
                    "columns are named c0, c1 and so on; add a header row, or "
                    "confirm this with --skip LINES";
         }
