@@ -2,14 +2,13 @@
 # check_coverage.sh: the tests execute 95 % of core's lines, 85 % of branches.
 # Usage: check_coverage.sh BUILD; after the tests of the coverage preset ran.
 # The branches of an assert are not counted: one of them must never be taken.
-# test_model_words, test_lanes_curve and test_*_vectors build a room a second
-# time, for another CPU.
+# The excluded tests build a module a second time, for another CPU.
 set -eu
 command -v gcovr >/dev/null || exit 77
 root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$1" # gcov writes into the working folder
 gcovr --root "$root" --filter "$root/core/" --filter "$root/include/(qres|internal)/" \
-    --exclude-directories '.*/test_(model_words|lanes_curve|[a-z]+_vectors)\.dir' \
+    --exclude-directories '.*/test_(model_words|lanes_curve|front_cells|[a-z]+_vectors)\.dir' \
     --exclude-branches-by-pattern '.*QRES_ASSERT.*' \
     --gcov-ignore-parse-errors --txt coverage.txt --print-summary \
     --fail-under-line 95 --fail-under-branch 85 .
