@@ -64,6 +64,7 @@ static int add_work_item(struct work_list *list, const char *path) {
         free(item.mirror);
         return QRES_E_MEMORY;
     }
+    /* cppcheck-suppress memleak ; the list owns the item now */
     return QRES_OK;
 }
 
