@@ -1,6 +1,8 @@
 """dask_parts.py: the partitions of files, which any process can read."""
 
+import contextlib
 import functools
+import os
 import uuid
 from dataclasses import dataclass, replace
 from dataclasses import field as attribute
@@ -82,8 +84,18 @@ class FilePart:
 
 
 @functools.lru_cache(maxsize=4)  # neighbouring partitions share a file
-def open_part(part: FilePart) -> Dataset:
+def open_version(part: FilePart, version: tuple[int, ...]) -> Dataset:
     return part.files.subset(0, len(part.files.paths))
+
+
+def open_part(part: FilePart) -> Dataset:
+    """Reopens changed files, so that all workers see the same rows and statistics."""
+    recipe, version = part.files.recipe, list[int]()
+    for path in (one.path for one in recipe.inputs if one.data is None):
+        with contextlib.suppress(OSError):
+            status = os.stat(os.path.join(os.fsdecode(recipe.directory), path))
+            version += status.st_ino, status.st_mtime_ns
+    return open_version(part, tuple(version))
 
 
 def split_dataset(dataset: Dataset, choice: Choice, rows_min: int) -> list[FilePart]:
@@ -97,6 +109,15 @@ def split_dataset(dataset: Dataset, choice: Choice, rows_min: int) -> list[FileP
     starts = dataset.starts()
     shared = {files: FilePart.of(dataset.subset(*files), starts[files[0]])
               for files in {run[2:] for run in runs}}
-    return [replace(shared[file, end_file], choice=replace(
-        choice, first=first - starts[file], end=end - starts[file]))
-        for first, end, file, end_file in runs]
+    # The partitions also cover the skipped rows of their files, which may match after
+    # a rewrite. Otherwise the statistics exclude these rows again.
+    parts, covered = [], 0
+    for i, (first, end, file, end_file) in enumerate(runs):
+        if dataset.separate:  # such columns are read without statistics
+            covered = first
+        elif i + 1 == len(runs) or runs[i + 1][2] >= end_file:
+            end = starts[end_file]
+        parts.append(replace(shared[file, end_file], choice=replace(
+            choice, first=max(covered - starts[file], 0), end=end - starts[file])))
+        covered = end
+    return parts

@@ -270,9 +270,10 @@ def test_a_rewritten_file_is_not_mixed_with_its_statistics(directory):
             Path(path).write_text("v\n1.5\n9.5\n")
         else:
             write_parts({"v": NOISE + 1, "w": NOISE[::-1]})
-        for query in qres.scan_polars(table).collect, pickle.loads(rows).to_numpy:
-            with TestCase().assertRaisesRegex(Exception, "the file has changed"):
-                query()
+        with TestCase().assertRaisesRegex(Exception, "the file has changed"):
+            qres.scan_polars(table).collect()
+        current = qres.open(path)["v"].tolist() + [1.0, 2.0] * 20
+        assert pickle.loads(rows)["v"].tolist() == current != expected
 
 
 def test_an_open_directory_outlasts_rewrites_that_keep_its_rows(directory):

@@ -230,6 +230,24 @@ def test_errors(directory):
         frame.compute()
 
 
+def test_a_frame_outlasts_rewrites(directory):
+    path, values = directory / "a.qres", np.arange(200_000.0)
+    qres.write(path, {"a": values}, level="quick")
+    whole = qres.read_dask(path)
+    middle = qres.read_dask(path, filters=[("a", "==", 100_000)])
+    assert whole.npartitions > 2 and middle.npartitions == 1
+    for _ in range(2):
+        assert whole.a.max().compute() == values[-1] and len(middle.compute()) == 1
+        qres.merge(path)
+    values[[0, 1, -1]] = 100_000, 1e6, 100_000
+    qres.write(path, {"a": values})
+    assert whole.a.max().compute() == 1e6 and len(middle.compute()) == 3
+    qres.append(path, {"a": [1e7]})
+    qres.merge(path)
+    with unittest.TestCase().assertWarnsRegex(qres.Notice, "only the first 200000"):
+        assert np.array_equal(whole.a.compute(scheduler="sync"), values)
+
+
 if __name__ == "__main__":
     dask.config.set(CLUSTER_SETTINGS)
     with Client(n_workers=3, threads_per_worker=1, host="127.0.0.1", silence_logs=60,

@@ -333,9 +333,15 @@ static int restore_dataset_file(struct dataset_loader *loader, size_t index) {
                          "the file has changed since the table was opened; "
                          "open the table again");
     }
-    /* Dask has planned its work by statistics that are not available here. */
-    RETURN_IF_ERROR(
-        dataset_check_stamp(file->open, member->stamp, NULL, 0, loader->fault));
+    /* Nothing shows whether a rewrite has appended or inserted the rows. */
+    if (count > member->row_count &&
+        dataset_check_stamp(file->open, member->stamp, NULL, 0,
+                            &(struct fault){0}) != QRES_OK) {
+        dataset_warn(dataset, file->path,
+                     "the file has been rewritten with more rows; only the "
+                     "first %llu are read until you open the table again",
+                     (unsigned long long)member->row_count);
+    }
     dataset->info.row_count -= count - member->row_count;
     for (count -= member->row_count; count != 0;) {
         uint64_t *last = &dataset->groups.items[file->end_group - 1].row_count;
