@@ -193,6 +193,9 @@ static int choose_storage(struct typed_packer *packer,
 
     forms->allows_series =
         pack_text_format(&packer->job) >= QRES_FORMAT_TRANSFORMS;
+    forms->is_quick = packer->job.level == QRES_LEVEL_QUICK;
+    /* Quick pages require a format that has series, so no trial is needed. */
+    forms->has_series = forms->is_quick && forms->allows_series;
     for (uint32_t i = 0; i < packer->schema->count && result == QRES_OK; i++) {
         struct typed_slice slice = {&rows->cells[i], rows->first, rows->count};
         struct typed_storage *storage = &packer->storage[i];
