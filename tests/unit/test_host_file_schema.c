@@ -190,7 +190,7 @@ static void test_open_of_typed_table_and_array(void **state) {
     expect_short_open(rows);
 }
 
-/* Below SCHEMA_RECORD_TEXT_MIN, the compressed size decides. */
+/* Below SCHEMA_RECORD_TEXT_MIN at level fast, the compressed size decides. */
 static void test_small_table_has_no_record(void **state) {
     const size_t sizes[] = {text.size / 6, text.size / 3,
                             text.size - last_row_size};
@@ -200,10 +200,33 @@ static void test_small_table_has_no_record(void **state) {
         struct qres_buffer file = compress_text(
             &(struct qres_options){.bytes = text.data, .size = sizes[i]});
 
-        assert_int_equal(file.size >= SCHEMA_RECORD_FILE_MIN, i != 0);
+        assert_int_equal(file.size >= SCHEMA_RECORD_SIZE_MIN, i != 0);
         assert_int_equal(has_record(), i != 0);
         assert_int_equal(verify_file(NULL), QRES_OK);
         qres_buffer_free(&file);
+    }
+}
+
+static void test_text_size_decides_at_file_levels(void **state) {
+    static const char *const levels[] = {NULL, "quick", "best"};
+
+    (void)state;
+    for (unsigned i = 0; i < 12; i++) {
+        const struct qres_compression how = {.level = levels[i / 4],
+                                             .replaces = 1};
+        struct qres_buffer part = {text.data, SCHEMA_RECORD_SIZE_MIN - i % 2,
+                                   0};
+        struct counted counted = {&part, 0, 0};
+        const struct qres_options inputs[] = {
+            {.bytes = part.data, .size = part.size},
+            {.read = read_counted, .context = &counted, .in_order = 1}};
+        struct qres_compressed made;
+
+        assert_int_equal(qres_compress_file(NULL, path, &how,
+                                            &inputs[i / 2 % 2], &made, NULL),
+                         QRES_OK);
+        assert_int_equal(has_record(), i % 2 == 0);
+        assert_int_equal(verify_file(NULL), QRES_OK);
     }
 }
 
@@ -385,6 +408,7 @@ int main(void) {
     ROWS_TEST(&rows, test_open_reads_head_and_tail);
     ROWS_TEST(&rows, test_open_of_typed_table_and_array);
     ROWS_TEST(&rows, test_small_table_has_no_record);
+    ROWS_TEST(&rows, test_text_size_decides_at_file_levels);
     ROWS_TEST(&rows, test_pipe_gives_the_same_bytes);
     ROWS_TEST(&rows, test_append_continues_the_record);
     ROWS_TEST(&rows, test_stale_record_is_ignored);

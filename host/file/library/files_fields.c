@@ -345,7 +345,7 @@ static int look_at_record(struct qres_file *file) {
 static bool lacks_spans(const struct printer *printer) {
     for (uint32_t i = 0; i < printer->column_count; i++) {
         if (selection_is_combined(printer, i) ||
-            (!printer->record.has_state &&
+            (!printer->record.has_counts &&
              qres_moment_parts(printer->time_formats[i]) ==
                  QRES_MOMENT_CLOCK)) {
             return true;

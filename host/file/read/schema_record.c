@@ -225,7 +225,11 @@ static void transfer_record(struct record_stream *stream,
     }
     record->has_state =
         record->has_state && record->revision <= SCHEMA_RECORD_REVISION;
-    for (uint32_t i = 0; record->has_state && i < count; i++) {
+    record->has_counts =
+        record->has_state || (record->revision == SCHEMA_RECORD_REVISION &&
+                              (stream->writer != NULL ||
+                               stream->reader.position < stream->reader.size));
+    for (uint32_t i = 0; record->has_counts && i < count; i++) {
         transfer_state(stream, &record->columns[i]);
     }
 }
@@ -391,7 +395,7 @@ int schema_record_meanings(const struct schema_record *record,
     meanings->count = result == QRES_OK ? record->column_count : 0;
     for (uint32_t i = 0; i < meanings->count; i++) {
         meanings->known.of[i] = record->columns[i].meaning;
-        if (NATIVE_ONLY(record->has_state)) {
+        if (NATIVE_ONLY(record->has_counts)) {
             meanings->known.counts[i] = record->columns[i].counts;
         }
         meanings->known.counts[i].count[COUNT_STRING] =

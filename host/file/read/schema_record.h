@@ -15,9 +15,11 @@
 
 /* Bytes of text from which a new file gets a record. */
 #define SCHEMA_RECORD_TEXT_MIN ((uint64_t)4 << 20)
-/* So does one of at least this compressed size, in all and per column. */
-#define SCHEMA_RECORD_FILE_MIN   65536
-#define SCHEMA_RECORD_COLUMN_MIN 8192
+/* So does one from this much text, in all and per column. */
+#define SCHEMA_RECORD_SIZE_MIN   65536
+#define SCHEMA_RECORD_COLUMN_MIN 512
+/* At levels fast and edge, the compressed size counts instead of the text. */
+#define SCHEMA_RECORD_DEVICE_COLUMN_MIN 8192
 
 /*
  * Raise it when inference gives other results or keeps other counts. Records
@@ -33,7 +35,7 @@ struct recorded_column {
     int32_t zone;                              /* as of time_span_zone */
     bool is_far; /* a timestamp is outside the range of nanoseconds */
     bool has_digit_strings; /* JSON strings that look like numbers */
-    /* With has_state: */
+    /* With has_counts: */
     struct qres_meaning_counts counts;
     struct time_span span;
 };
@@ -45,8 +47,9 @@ struct schema_record {
     uint64_t offset; /* of its chunk, if it was read */
     struct time_columns times;
     uint8_t revision;
-    bool has_types; /* the file has a chunk of column_types.c */
-    bool has_state; /* inference can continue with further rows */
+    bool has_types;  /* the file has a chunk of column_types.c */
+    bool has_state;  /* inference can continue with further rows */
+    bool has_counts; /* release 0.5 stored them only with has_state */
 };
 
 /* An empty record of this revision. Returns 0 or QRES_E_MEMORY. */

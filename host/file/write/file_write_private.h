@@ -399,13 +399,11 @@ void schema_builder_resume(struct schema_builder *builder,
 /* Adds each row group as it is stored, the first one included. */
 void schema_builder_add(struct schema_builder *builder,
                         const struct qres_table_group *group);
-/* Whether a record would be a negligible part of a file of this size. */
-bool schema_builder_fits(uint64_t stored_size, uint32_t column_count);
-/* Whether a table below SCHEMA_RECORD_TEXT_MIN still gets a record. */
-bool schema_builder_is_worthwhile(const struct schema_builder *builder,
-                                  uint64_t text_size, uint64_t stored_size);
-/* Puts the META chunk, or nothing, into an empty buffer. */
-void schema_builder_finish(struct schema_builder *builder,
+/*
+ * Puts the META chunk, or nothing, into an empty buffer. Unless the record
+ * `is_required`, it is omitted where it would suppress a warning.
+ */
+void schema_builder_finish(struct schema_builder *builder, bool is_required,
                            struct qres_buffer *out);
 void schema_builder_close(struct schema_builder *builder);
 

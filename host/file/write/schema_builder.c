@@ -199,27 +199,23 @@ void schema_builder_add(struct schema_builder *builder,
     close_on_error(builder, result);
 }
 
-bool schema_builder_fits(uint64_t stored_size, uint32_t column_count) {
-    return stored_size >= SCHEMA_RECORD_FILE_MIN &&
-           stored_size / SCHEMA_RECORD_COLUMN_MIN > column_count;
+/* A record tells only of the key that its dates are ambiguous. */
+static bool has_ambiguous_column(const struct schema_builder *builder) {
+    for (uint32_t i = 0; i < builder->record.column_count; i++) {
+        if (builder->guesses[i].times.other.count != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
-/*
- * Without a record, a query of one column would read all of them to infer the
- * types. Ambiguous dates are left to inference, which warns of each column.
- */
-bool schema_builder_is_worthwhile(const struct schema_builder *builder,
-                                  uint64_t text_size, uint64_t stored_size) {
-    return builder->record.has_state && text_size >= SCHEMA_RECORD_FILE_MIN &&
-           schema_builder_fits(stored_size, builder->record.column_count);
-}
-
-void schema_builder_finish(struct schema_builder *builder,
+void schema_builder_finish(struct schema_builder *builder, bool is_required,
                            struct qres_buffer *out) {
     struct schema_record *record = &builder->record;
 
     if (record->columns == NULL ||
-        (!record->has_state && settle_times(builder) != QRES_OK)) {
+        (!record->has_state && settle_times(builder) != QRES_OK) ||
+        (!is_required && has_ambiguous_column(builder))) {
         return;
     }
     qres_meanings_decide(&builder->meanings);

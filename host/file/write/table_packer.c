@@ -23,8 +23,6 @@
  * memory of a large one would take longer than encoding it.
  */
 #define QUICK_TEXT_ROWS 4096
-/* Bytes of text below which inferring a schema record would dominate there. */
-#define QUICK_RECORD_TEXT_MIN ((uint64_t)1 << 20)
 
 struct table_packer {
     const struct pack_job *job;
@@ -458,39 +456,33 @@ static uint64_t record_text_min(const struct pack_job *job) {
     return job->record_min != 0 ? job->record_min : SCHEMA_RECORD_TEXT_MIN;
 }
 
-/* From this size on, the compressed size decides whether a record pays. */
-static uint64_t record_text_floor(const struct pack_job *job) {
-    return job->level == QRES_LEVEL_QUICK ? QUICK_RECORD_TEXT_MIN
-                                          : SCHEMA_RECORD_FILE_MIN;
-}
-
-/* Whether the first row group is known to be the only one. */
-static bool is_only_group(const struct table_packer *table,
-                          const struct qres_table_group *first) {
-    const struct pack_job *job = table->job;
-
-    return job->in->can_seek && job->rewrite == NULL && job->tail == NULL &&
-           table->counts->bytes == job->in->size &&
-           table->counts->bytes == table->dialect->head.size + first->text_size;
-}
-
 /* False if the input is already known to be too small for a record. */
 static bool may_need_record(const struct table_packer *table,
                             const struct qres_table_group *first) {
     const struct pack_job *job = table->job;
-    uint64_t stored = table->packer.directory.group_bytes;
     uint64_t least =
-        job->record_min != 0 ? job->record_min : record_text_floor(job);
+        job->record_min != 0 ? job->record_min : SCHEMA_RECORD_SIZE_MIN;
 
-    /* With threads, the group may still be waiting to be encoded. */
-    if (stored != 0 && is_only_group(table, first) &&
-        table->counts->bytes < record_text_min(job) &&
-        !schema_builder_fits(stored, first->columns)) {
-        return false;
-    }
     return table->counts->bytes >= least ||
            (first->rows == group_rows(table) &&
             (!job->in->can_seek || job->in->size >= least));
+}
+
+/*
+ * Without a record, a query of one column would read all of them to infer the
+ * types. The levels for devices write one only if its size is negligible.
+ */
+static bool needs_record(const struct table_packer *table) {
+    const struct pack_job *job = table->job;
+    bool is_for_device = job->level < QRES_LEVEL_BEST;
+    uint64_t size = is_for_device ? table->packer.directory.group_bytes
+                                  : table->counts->bytes;
+    unsigned column_min = is_for_device ? SCHEMA_RECORD_DEVICE_COLUMN_MIN
+                                        : SCHEMA_RECORD_COLUMN_MIN;
+
+    return size >= SCHEMA_RECORD_SIZE_MIN &&
+           size / column_min > table->dialect->columns &&
+           (!is_for_device || table->schema.record.has_state);
 }
 
 static void begin_record(struct table_packer *table,
@@ -520,6 +512,8 @@ static void begin_record(struct table_packer *table,
 }
 
 static int finish_table(struct table_packer *table) {
+    bool is_required = table->job->tail != NULL ||
+                       table->counts->bytes >= record_text_min(table->job);
     int result = packer_flush(&table->packer, table->fault);
 
     if (result != QRES_OK) {
@@ -527,12 +521,9 @@ static int finish_table(struct table_packer *table) {
     }
     table->counts->unsplit = qres_table_encoder_unsplit(table->source);
     bound_table_list(&table->bound, table->counts);
-    if (table->job->tail != NULL ||
-        (table->counts->bytes >= record_text_floor(table->job) &&
-         schema_builder_is_worthwhile(&table->schema, table->counts->bytes,
-                                      table->packer.directory.group_bytes)) ||
-        table->counts->bytes >= record_text_min(table->job)) {
-        schema_builder_finish(&table->schema, &table->packer.trailer);
+    if (is_required || needs_record(table)) {
+        schema_builder_finish(&table->schema, is_required,
+                              &table->packer.trailer);
     }
     return packer_finish(&table->packer, table->counts, table->fault);
 }
