@@ -9,6 +9,8 @@
 
 #include <string.h>
 
+#define QUICK_SIZE_SMALL 100 /* bytes: the tables of lanes would not pay */
+
 /* Carves the caller's memory; layout is nobody else's business. */
 int qres_page_init(struct page *page, const struct qres_column *column,
                    size_t count, void *work) {
@@ -181,14 +183,47 @@ static int encode_raw(const struct page *page, const int64_t *cells,
     return encode_plain(page, cells, page->count, QRES_METHOD_RAW, out);
 }
 
-static int encode_coded(struct page *page, const struct qres_page_input *input,
-                        struct qres_writer *out, uint8_t *method) {
-    return input->level == QRES_LEVEL_QUICK
-               ? qres_page_quick_encode(page, input->cells, out, method)
-               : qres_page_smallest_encode(page, input, out, method);
+/* Replaces the quick page in `out` if a slower coder saves enough. */
+static void improve_quick(struct page *page,
+                          const struct qres_page_input *input,
+                          const struct effort *effort, struct qres_writer *out,
+                          uint8_t *method) {
+    struct qres_writer slower;
+
+    qres_writer_init(&slower, out->data,
+                     out->position - out->position / effort->quick_share);
+    page->missing = 0;
+    (void)qres_page_smallest_encode(page, input, effort, &slower, method);
+    if (slower.position != 0) {
+        out->position = slower.position;
+    }
 }
 
-static int encode(const struct qres_page_input *input, int is_plain, void *work,
+static int encode_coded(struct page *page, const struct qres_page_input *input,
+                        const struct effort *effort, struct qres_writer *out,
+                        uint8_t *method) {
+    if (input->level == QRES_LEVEL_QUICK) {
+        return qres_page_quick_encode(page, input->cells, out, method);
+    }
+    /* A quick page has no signal for other columns. */
+    if (input->level == QRES_LEVEL_ARCHIVE && effort->quick_share != 0 &&
+        input->links.signal == NULL && input->count >= effort->lanes_rows_min) {
+        if (qres_page_quick_encode(page, input->cells, out, method) ==
+            QRES_OK) {
+            if (out->position > QUICK_SIZE_SMALL) {
+                improve_quick(page, input, effort, out, method);
+            }
+            return QRES_OK;
+        }
+        qres_writer_init(out, out->data, out->size);
+        page->missing = 0;
+    }
+    return qres_page_smallest_encode(page, input, effort, out, method);
+}
+
+/* Without an effort, the page is raw or constant. */
+static int encode(const struct qres_page_input *input,
+                  const struct effort *effort, void *work,
                   struct qres_writer *out, struct qres_page_summary *summary) {
     struct page state;
     int error;
@@ -212,8 +247,8 @@ static int encode(const struct qres_page_input *input, int is_plain, void *work,
                 : 0;
         error =
             encode_plain(&state, input->cells, 1, QRES_METHOD_CONSTANT, out);
-    } else if (is_plain ||
-               encode_coded(&state, input, out, &summary->method) != QRES_OK) {
+    } else if (effort == NULL || encode_coded(&state, input, effort, out,
+                                              &summary->method) != QRES_OK) {
         error = encode_raw(&state, input->cells, out, &summary->method);
     } else {
         error = QRES_OK;
@@ -232,22 +267,30 @@ static int encode(const struct qres_page_input *input, int is_plain, void *work,
     return error;
 }
 
+int qres_page_encode_with(const struct qres_page_input *input,
+                          const struct effort *effort, void *work,
+                          uint8_t *page, size_t size,
+                          struct qres_page_summary *summary) {
+    struct qres_writer out;
+
+    qres_writer_init(&out, page, size);
+    return encode(input, effort, work, &out, summary);
+}
+
 int qres_page_encode(const struct qres_page_input *input, void *work,
                      uint8_t *page, size_t size,
                      struct qres_page_summary *summary) {
     struct qres_writer out;
 
     qres_writer_init(&out, page, size);
-    return encode(input, 0, work, &out, summary);
+    return encode(input, effort_from_flags(0, input->is_brief), work, &out,
+                  summary);
 }
 
 int qres_page_encode_plain(const struct qres_page_input *input, void *work,
                            uint8_t *page, size_t size,
                            struct qres_page_summary *summary) {
-    struct qres_writer out;
-
-    qres_writer_init(&out, page, size);
-    return encode(input, 1, work, &out, summary);
+    return qres_page_encode_with(input, NULL, work, page, size, summary);
 }
 
 int qres_page_observe(const struct qres_page_input *input, void *work,

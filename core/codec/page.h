@@ -6,6 +6,7 @@
 #ifndef QRES_PAGE_H
 #define QRES_PAGE_H
 
+#include "internal/effort.h"
 #include "qres/residual.h"
 
 #include "qres/codec.h"
@@ -286,6 +287,7 @@ void qres_page_samples_put(const struct page *page, const int64_t *cells,
  */
 int qres_page_smallest_encode(struct page *page,
                               const struct qres_page_input *input,
+                              const struct effort *effort,
                               struct qres_writer *out, uint8_t *method);
 
 /* The coded forms; the method byte is already written or read. */

@@ -203,6 +203,7 @@ static int try_forms(struct page *page, const struct qres_page_input *input,
 
 int qres_page_smallest_encode(struct page *page,
                               const struct qres_page_input *input,
+                              const struct effort *effort,
                               struct qres_writer *out, uint8_t *method) {
     size_t limit = page->count * page->width;
     size_t room = out->size < limit ? out->size : limit;
@@ -214,7 +215,7 @@ int qres_page_smallest_encode(struct page *page,
     qres_page_take(page, input->cells);
     /* Lanes begin anew too often in short pages. */
     if (level == QRES_LEVEL_ARCHIVE &&
-        page->value_count < QRES_LANES_ROWS_MIN) {
+        page->value_count < effort->lanes_rows_min) {
         level = QRES_LEVEL_EDGE;
     }
     if (level == QRES_LEVEL_ARCHIVE &&

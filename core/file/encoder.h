@@ -13,7 +13,7 @@
 #include "tasks.h"
 #include "index.h"
 
-#define READER_COUNT_MAX 4
+#include "internal/transform_search.h"
 
 /* A column and what the encoder knows of it. */
 struct stream_column {
@@ -25,12 +25,11 @@ struct stream_column {
     uint8_t known;        /* there is a front end */
     uint8_t given;        /* by the caller: it stays */
     uint8_t fresh;        /* in the group that is coded now */
-    uint8_t reader_count; /* columns that refer to it, up to READER_COUNT_MAX */
+    uint8_t is_source;    /* another column refers to it */
     /* From the row group that made the plans; zeroed: search afresh. */
-    uint16_t steps;      /* of its transformed page, as bits */
-    uint16_t share_q8;   /* size of that page / size of the ordinary page */
-    uint32_t size_min;   /* of a page that is worth a search */
-    uint16_t slow_steps; /* that saved too little, and are not tried again */
+    uint16_t steps;    /* of its transformed page, as bits */
+    uint16_t share_q8; /* size of that page / size of the ordinary page */
+    uint32_t size_min; /* of a page that is worth a search */
 };
 
 /* A column in one group of the ring. */
@@ -42,11 +41,9 @@ struct slot {
     const uint8_t *page; /* in `memory`, or a blob */
     size_t size;
     size_t saving;           /* bytes, by a transformed page */
-    uint64_t cost;           /* of a transformed page alone */
     struct qres_front front; /* of the page */
     struct qres_index_column measured;
     uint32_t escapes;
-    uint16_t slow_steps; /* that the page gave up */
     int error;
     uint8_t coded;   /* with the front end in force */
     uint8_t changed; /* a front end was found here */
@@ -59,13 +56,6 @@ struct gathered {
     uint8_t *blobs;     /* [blob_max] */
     uint32_t row_count;
     uint8_t schema_due; /* SCHEMA must precede it */
-};
-
-/* In the units of qres_transform_cost, for a page and all that it reads. */
-struct read_rules {
-    uint32_t limit; /* never exceeded */
-    uint32_t scale; /* the cost that is worth as much as the page's bytes */
-    uint32_t slow;  /* a higher cost is worth a search for a faster page */
 };
 
 #define PAGE_TRIAL_SIZE 512
@@ -83,6 +73,7 @@ struct workbench {
 struct qres_encoder {
     struct stream_column *streams;
     struct qres_transform_plan *plans; /* [column_count]; NULL: no transforms */
+    struct effort *effort;
     struct gathered *ring;
     struct workbench *benches; /* [crew_size] */
     struct qres_schema schema; /* columns gathered for packing */
@@ -118,7 +109,6 @@ struct qres_encoder {
     uint8_t level;
     uint8_t schema_due; /* columns were changed */
     uint8_t finished;   /* enum encoder_end */
-    uint8_t transforms; /* enum qres_transforms */
     uint8_t ring_size;  /* at most 2 * QRES_WORKERS_MAX */
     /* Bits, because qres_encoder_size has this struct on the stack. */
     _Bool no_cross : 1; /* no column refers to another */
@@ -141,39 +131,15 @@ int qres_encoder_code(struct qres_encoder *encoder);
 /* Finds what columns refer to, by a group whose front ends are known. */
 int qres_encoder_link(struct qres_encoder *encoder,
                       const struct gathered *group);
-/* Drops the linear predictors that save too little for the pages that they make
- * a reader decode. Returns 1 if the column's page must be encoded again. */
-int qres_encoder_unlink(const struct qres_encoder *encoder,
-                        const struct gathered *group, uint32_t index,
-                        struct qres_page_input *input,
-                        const struct workbench *bench);
-/* Whether a late, varying stretch occurs earlier too, which no sample shows. */
-int qres_encoder_repeats(const int64_t *cells, size_t count);
 /* Adds keys and formulas to the references in encoder->schema. */
 void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group);
 /* Replaces a column's page and signal, and returns 1, if another page is
- * better. It may be larger by the bytes that are `saved` in the schema.
- * slot->cost must hold qres_encoder_ordinary_cost. */
+ * better. It may be larger by the bytes that are `saved` in the schema. */
 int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct gathered *group, uint32_t index,
                            const struct qres_page_input *page, size_t saved,
                            const struct workbench *bench);
-/* Whether a row group is small enough for the slow search. */
-uint8_t qres_encoder_is_thorough(const struct qres_encoder *encoder,
-                                 const struct gathered *group);
-/* The rules for a column's page; zeroed unless columns are read singly. */
-struct read_rules qres_encoder_read_rules(const struct qres_encoder *encoder,
-                                          const struct gathered *group,
-                                          uint32_t index);
-/* The cost of the other pages that a reader decodes for a column's `page`. */
-uint64_t qres_encoder_sources_cost(const struct qres_encoder *encoder,
-                                   const struct gathered *group, uint32_t index,
-                                   const uint8_t *page, size_t size);
-/* The cost of reading a column whose slot holds an ordinary page. */
-uint64_t qres_encoder_ordinary_cost(const struct qres_encoder *encoder,
-                                    const struct gathered *group,
-                                    uint32_t index);
 /* After the row group that made the plans, drops those that saved little. */
 void qres_encoder_prune(struct qres_encoder *encoder,
                         const struct gathered *group);

@@ -13,8 +13,7 @@
 
 #include <string.h>
 
-#define REFERENCE_ROWS_MAX  1024 /* of a page whose references are doubted */
-#define SCREENED_PLACES_MAX 3    /* longer decimals often hide a grid */
+#define REFERENCE_ROWS_MAX 1024 /* of a page whose references are doubted */
 
 /* Tasks over columns of a group, or over all pages from it on. */
 struct coding {
@@ -79,8 +78,9 @@ static void code_slot(const struct qres_encoder *encoder, struct slot *slot,
     struct qres_page_summary summary;
 
     QRES_ASSERT(input->count >= 1 && input->count <= encoder->rows);
-    slot->error = qres_page_encode(input, bench->work, slot->memory,
-                                   encoder->page_max, &summary);
+    slot->error =
+        qres_page_encode_with(input, encoder->effort, bench->work, slot->memory,
+                              encoder->page_max, &summary);
     slot->size = summary.size;
     slot->escapes = summary.escapes;
     slot->coded = 1;
@@ -117,8 +117,9 @@ static void reconsider(const struct qres_encoder *encoder,
     }
     input->column = &column;
     input->links.signal = NULL;
-    slot->error = qres_page_encode(input, bench->work, bench->trial,
-                                   encoder->page_max, &tried);
+    slot->error =
+        qres_page_encode_with(input, encoder->effort, bench->work, bench->trial,
+                              encoder->page_max, &tried);
     input->column = &stream->column;
     input->links.signal = signal;
     if (slot->error != QRES_OK) {
@@ -167,7 +168,7 @@ static void fill_input(const struct qres_encoder *encoder,
     for (unsigned i = 0; i < column->reference_count; i++) {
         input->links.references[i] = group->slots[column->references[i]].signal;
     }
-    if (encoder->streams[index].reader_count != 0) {
+    if (encoder->streams[index].is_source) {
         input->links.signal = group->slots[index].signal;
     }
 }
@@ -196,8 +197,6 @@ static void foresee(void *context, uint32_t index, uint32_t worker) {
         code_slot(encoder, &group->slots[index], &input,
                   &encoder->benches[worker]);
         if (encoder->plans != NULL) {
-            group->slots[index].cost =
-                qres_encoder_ordinary_cost(encoder, group, index);
             (void)qres_encoder_transform(encoder, group, index, &input, 0,
                                          &encoder->benches[worker]);
         }
@@ -254,8 +253,9 @@ static void drop_references(const struct qres_encoder *encoder,
     }
     stream->column.reference_count = 0;
     input->links.signal = NULL;
-    slot->error = qres_page_encode(input, bench->work, bench->trial,
-                                   encoder->page_max, &tried);
+    slot->error =
+        qres_page_encode_with(input, encoder->effort, bench->work, bench->trial,
+                              encoder->page_max, &tried);
     input->links.signal = signal;
     if (slot->error != QRES_OK || tried.size > slot->size + 2u + count) {
         stream->column.reference_count = count;
@@ -267,18 +267,9 @@ static void drop_references(const struct qres_encoder *encoder,
     give_signal(encoder, slot, input, bench);
 }
 
-/*
- * Tables, which have side data, and rounded arrays often have structure. Other
- * arrays are screened on a sample at the level that is meant to be fast, and so
- * are floats with few decimals in a table too large for its thorough search.
- */
-static int skips_screening(const struct qres_encoder *encoder,
-                           const struct qres_column *column) {
-    int is_like_array = encoder->blob_max == 0 ||
-                        (encoder->transforms == QRES_TRANSFORMS_THOROUGH &&
-                         column->front.base == QRES_BASE_DECIMAL &&
-                         column->front.places <= SCREENED_PLACES_MAX);
-    int skips = !is_like_array || encoder->level != QRES_LEVEL_ARCHIVE;
+/* Tables and rounded arrays often have structure that no sample shows. */
+static int skips_screening(const struct qres_encoder *encoder) {
+    int skips = !encoder->effort->screens;
 
     for (uint32_t i = 0; !skips && i < encoder->schema.column_count; i++) {
         skips = encoder->streams[i].given;
@@ -307,16 +298,12 @@ static void transform_slot(const struct coding *coding, uint32_t index,
         qres_alphabet_pack(column->front.alphabet, column->front.alphabet_count,
                            &dictionary);
     }
-    slot->cost = qres_encoder_ordinary_cost(encoder, group, index);
     if (encoder->is_relinked) {
         plan->signal_count = column->reference_count;
         column->reference_count =
             encoder->schema.columns[index].reference_count;
     }
-    plan->is_promising |=
-        is_first && (skips_screening(encoder, column) ||
-                     (encoder->blob_max != 0 &&
-                      qres_encoder_repeats(slot->cells, group->row_count)));
+    plan->is_promising |= is_first && skips_screening(encoder);
     if (qres_encoder_transform(encoder, group, index, input,
                                dictionary.position, bench) &&
         slot->changed) {
@@ -376,10 +363,6 @@ static void settle(void *context, uint32_t index, uint32_t worker) {
     }
     if (fresh && slot->error == QRES_OK) {
         drop_references(encoder, stream, slot, &input, bench);
-    }
-    if (encoder->is_relinked && slot->error == QRES_OK &&
-        qres_encoder_unlink(encoder, group, index, &input, bench)) {
-        code_slot(encoder, slot, &input, bench);
     }
     if (!fresh && !stream->given && slot->error == QRES_OK &&
         escape_share(slot, group->row_count) >
@@ -484,20 +467,30 @@ static int has_method(const struct qres_encoder *encoder, unsigned method) {
  * later ones use no method that requires a higher one.
  */
 static void settle_format(struct qres_encoder *encoder) {
-    int is_restricted = encoder->plans != NULL;
+    int is_transformed = has_method(encoder, QRES_METHOD_TRANSFORMED);
+    int is_restricted = 0;
 
-    if (has_method(encoder, QRES_METHOD_TRANSFORMED)) {
+    if (is_transformed && encoder->format < QRES_FORMAT_TRANSFORMS) {
         encoder->format = QRES_FORMAT_TRANSFORMS;
     }
-    if (encoder->format >= QRES_FORMAT_TRANSFORMS) {
-        return;
+    if (encoder->format < QRES_FORMAT_TRANSFORMS) {
+        is_restricted = encoder->plans != NULL;
+        encoder->plans = NULL;
+        if (!has_method(encoder, QRES_METHOD_SWIFT)) {
+            is_restricted |= encoder->is_swift;
+            encoder->is_swift = 0;
+        } else if (encoder->format < QRES_FORMAT_SWIFT) {
+            encoder->format = QRES_FORMAT_SWIFT;
+        }
     }
-    encoder->plans = NULL;
-    if (!has_method(encoder, QRES_METHOD_SWIFT)) {
-        is_restricted |= encoder->is_swift;
-        encoder->is_swift = 0;
-    } else if (encoder->format < QRES_FORMAT_SWIFT) {
-        encoder->format = QRES_FORMAT_SWIFT;
+    if (encoder->effort->quick_share != 0) {
+        /* Leaves may be quick pages too. */
+        if (is_transformed || has_method(encoder, QRES_METHOD_QUICK)) {
+            encoder->format = QRES_FORMAT_QUICK;
+        } else if (encoder->format < QRES_FORMAT_QUICK) {
+            encoder->effort->quick_share = 0;
+            is_restricted = 1;
+        }
     }
     for (uint32_t g = 1; is_restricted && g < encoder->gathered; g++) {
         for (uint32_t i = 0; i < encoder->schema.column_count; i++) {

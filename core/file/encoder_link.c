@@ -7,24 +7,16 @@
 
 #include <string.h>
 
-/* In a large table, each further page to decode must save this share. */
-#define REFERENCE_SHARE 24
-
 void qres_encoder_gather(struct qres_encoder *encoder) {
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
         encoder->schema.columns[i] = encoder->streams[i].column;
-        encoder->streams[i].reader_count = 0;
+        encoder->streams[i].is_source = 0;
     }
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
         const struct qres_column *column = &encoder->streams[i].column;
 
         for (unsigned r = 0; r < column->reference_count; r++) {
-            struct stream_column *source =
-                &encoder->streams[column->references[r]];
-
-            if (source->reader_count < READER_COUNT_MAX) {
-                source->reader_count++;
-            }
+            encoder->streams[column->references[r]].is_source = 1;
         }
     }
 }
@@ -95,61 +87,4 @@ int qres_encoder_link(struct qres_encoder *encoder,
         encoder->streams[i].column = encoder->schema.columns[i];
     }
     return QRES_OK;
-}
-
-/* The pages that a reader decodes only for the last reference of a column. */
-static unsigned count_last_pages(const struct qres_encoder *encoder,
-                                 const struct qres_column *column) {
-    const struct qres_column *last =
-        &encoder->streams[column->references[column->reference_count - 1]]
-             .column;
-    unsigned pages = 1u + last->reference_count;
-
-    for (unsigned i = 0; i < last->reference_count; i++) {
-        for (unsigned j = 0; j < column->reference_count; j++) {
-            pages -= last->references[i] == column->references[j];
-        }
-    }
-    return pages;
-}
-
-/* The weakest predictor is last. Shares add up to two at most. */
-int qres_encoder_unlink(const struct qres_encoder *encoder,
-                        const struct gathered *group, uint32_t index,
-                        struct qres_page_input *input,
-                        const struct workbench *bench) {
-    struct qres_column *column = &encoder->streams[index].column;
-    const struct slot *slot = &group->slots[index];
-    struct read_rules rules = qres_encoder_read_rules(encoder, group, index);
-    int is_small = qres_encoder_is_thorough(encoder, group);
-    size_t price = 1 + (is_small ? 0 : slot->size / REFERENCE_SHARE);
-    size_t size_max = slot->size + 2 * price;
-    struct qres_page_summary tried = {.size = slot->size};
-    uint8_t count = column->reference_count;
-    int16_t *signal = input->links.signal;
-
-    input->links.signal = NULL;
-    while (rules.limit != 0 && column->reference_count != 0) {
-        size_t limit = tried.size + price * count_last_pages(encoder, column);
-        uint64_t cost = qres_encoder_ordinary_cost(encoder, group, index);
-        uint64_t score = tried.size * (rules.scale + cost);
-
-        /* A transformed page may gain where the ordinary one does not. */
-        if (is_small && cost <= rules.slow) {
-            break;
-        }
-        column->reference_count--;
-        if (qres_page_encode(input, bench->work, bench->trial,
-                             encoder->page_max, &tried) != QRES_OK ||
-            ((tried.size > limit || tried.size > size_max) &&
-             cost <= rules.limit &&
-             tried.size * (rules.scale +
-                           qres_encoder_ordinary_cost(encoder, group, index)) >
-                 score)) {
-            column->reference_count++;
-            break;
-        }
-    }
-    input->links.signal = signal;
-    return column->reference_count != count;
 }

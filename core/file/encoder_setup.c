@@ -208,7 +208,6 @@ static void place_transforms(struct qres_encoder *encoder,
         encoder->rows < QRES_TRANSFORM_ROWS_MIN) {
         return;
     }
-    encoder->transforms = config->transforms;
     encoder->plans =
         carve(carver, config->column_count, sizeof *encoder->plans);
     if (carver->base != NULL) {
@@ -247,6 +246,7 @@ static int place(struct qres_encoder *encoder,
     encoder->page_max = QRES_PAGE_BOUND((size_t)encoder->rows, 8);
     encoder->trial_max =
         encoder->page_max + encoder->text_max + 64 + alphabet * 12;
+    encoder->effort = carve(carver, 1, sizeof *encoder->effort);
     encoder->streams = carve(carver, count, sizeof *encoder->streams);
     encoder->schema.columns =
         carve(carver, count, sizeof *encoder->schema.columns);
@@ -329,6 +329,24 @@ static void take_front(struct stream_column *stream, unsigned level) {
     }
 }
 
+static void choose_effort(const struct qres_encoder_config *config,
+                          struct effort *effort) {
+    enum effort_kind kind =
+        config->level == QRES_LEVEL_BEST ? EFFORT_BEST : EFFORT_EDGE;
+
+    if (config->level == QRES_LEVEL_ARCHIVE) {
+        kind = config->transforms == QRES_TRANSFORMS_THOROUGH ? EFFORT_TABLE
+               : config->blob_max != 0                        ? EFFORT_RECORDER
+                                                              : EFFORT_ARRAY;
+    } else if (config->transforms == QRES_TRANSFORMS_THOROUGH) {
+        kind = EFFORT_BEST;
+    }
+    *effort = qres_efforts[kind];
+    if (config->format < QRES_FORMAT_QUICK) {
+        effort->quick_share = 0;
+    }
+}
+
 int qres_encoder_init(struct qres_encoder **encoder_out,
                       const struct qres_encoder_config *config, void *memory,
                       size_t size) {
@@ -358,6 +376,7 @@ int qres_encoder_init(struct qres_encoder **encoder_out,
         encoder->row_size +=
             qres_type_width((enum qres_type)config->columns[i].type);
     }
+    choose_effort(config, encoder->effort);
     encoder->crew = config->crew;
     encoder->page = (uint16_t)config->column_count;
     encoder->no_cross = config->no_cross || is_columnwise(config);

@@ -248,9 +248,11 @@ void qres_relate_formulas(struct column_block *block) {
     struct formula_search *search =
         SCRATCH_ARRAY(&scratch, struct formula_search, 1);
     /* The screening costs the same for any number of rows. */
-    uint32_t reach =
-        block->is_brief ? 2 + block->row_count / 4096 : PAIR_DISTANCE;
-    int32_t score_min = block->is_brief ? SCORE_MIN : 1;
+    uint32_t rows = block->effort->reach_rows;
+    uint32_t reach = rows != 0 && 2 + block->row_count / rows < PAIR_DISTANCE
+                         ? 2 + block->row_count / rows
+                         : PAIR_DISTANCE;
+    int32_t score_min = rows != 0 ? SCORE_MIN : 1;
 
     search->block = block;
     search->columns =

@@ -191,8 +191,8 @@ static void compare_changes(struct key_search *search, unsigned a, unsigned b) {
 void qres_relate_keys(struct column_block *block) {
     struct scratch scratch = block->scratch;
     struct key_search *search = SCRATCH_ARRAY(&scratch, struct key_search, 1);
-    uint32_t count = block->row_count / (block->is_thorough ? 4 : 32) /
-                     KEY_WINDOWS * KEY_WINDOWS;
+    uint32_t count =
+        block->row_count / block->effort->key_share / KEY_WINDOWS * KEY_WINDOWS;
 
     memset(search, 0, sizeof *search);
     search->block = block;

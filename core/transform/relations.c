@@ -202,6 +202,12 @@ static void gather_block(struct linker *linker,
 
 void qres_transform_relate(const struct qres_transform_table *table,
                            void *work) {
+    qres_transform_relate_with(
+        table, effort_from_flags(table->is_thorough, table->is_brief), work);
+}
+
+void qres_transform_relate_with(const struct qres_transform_table *table,
+                                const struct effort *effort, void *work) {
     struct scratch scratch = {
         work, (uint8_t *)work + QRES_TRANSFORM_ENCODE_SIZE(table->row_count)};
     struct linker *linker = SCRATCH_ARRAY(&scratch, struct linker, 1);
@@ -212,9 +218,7 @@ void qres_transform_relate(const struct qres_transform_table *table,
     linker->schema.columns = table->columns;
     linker->schema.column_count = table->column_count;
     block->scratch = scratch;
-    block->is_thorough = table->is_thorough;
-    block->is_brief =
-        table->is_brief && !table->is_thorough && table->keeps_predictors;
+    block->effort = effort;
     block->row_count = table->row_count;
     for (uint32_t first = 0; first < table->column_count;
          first += BLOCK_COLUMNS) {
@@ -224,11 +228,11 @@ void qres_transform_relate(const struct qres_transform_table *table,
             qres_relate_formulas(block);
         }
         if (table->is_thorough || !table->keeps_predictors) {
-            grant_relations(linker, table->is_thorough ? 4 : 2, 0);
+            grant_relations(linker, effort->strong_share, 0);
         }
         for (unsigned i = 0; i < block->count; i++) {
             grant_predictors(linker, &block->columns[i]);
         }
-        grant_relations(linker, table->is_thorough ? 64 : 2, 1);
+        grant_relations(linker, effort->relation_share, 1);
     }
 }

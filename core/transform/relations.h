@@ -48,8 +48,7 @@ struct column_block {
     struct scratch scratch;
     uint32_t row_count;
     unsigned count;
-    uint8_t is_thorough;
-    uint8_t is_brief; /* screen only nearby columns for formulas */
+    const struct effort *effort;
 };
 
 /* Also sets the costs of the columns, which the search for formulas uses. */

@@ -152,9 +152,10 @@ int qres_detect_digits(struct step_search *search,
         if (weigh_format(candidate->sample, digits, formula->coefficients) >
             2) {
             /* Its own gain may be small, but it makes later steps exact. */
-            candidate->flags = !search->input->is_thorough ? 0
-                               : is_brief(search)          ? TRANSFORM_ENABLER
-                                                           : TRANSFORM_ALWAYS;
+            candidate->flags = search->input->is_thorough ? TRANSFORM_ALWAYS
+                               : search->effort->reserve_share != 0
+                                   ? TRANSFORM_ENABLER
+                                   : 0;
             candidate->step.parameters[0] = digits;
             return 1;
         }
@@ -302,7 +303,7 @@ int qres_detect_grid(struct step_search *search,
     int64_t step;
 
     (void)sequence;
-    if ((is_hasty(search) && has_unit_steps(candidate->sample)) ||
+    if ((is_brief(search) && has_unit_steps(candidate->sample)) ||
         !take_points(search, candidate->sample, points)) {
         return 0;
     }

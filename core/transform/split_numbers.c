@@ -235,7 +235,7 @@ static int find_wraps(const struct sequence *sequence, size_t ignored,
 int qres_detect_wrap(struct step_search *search,
                      const struct sequence *sequence,
                      struct candidate *candidate) {
-    if (is_hasty(search) && sequence != candidate->sample &&
+    if (is_brief(search) && sequence != candidate->sample &&
         !find_wraps(candidate->sample, 0, candidate)) {
         return 0;
     }

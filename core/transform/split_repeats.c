@@ -246,7 +246,7 @@ int qres_detect_matches(struct step_search *search,
         hash = next;
     }
     candidate->hints[0] = shift;
-    return repeats > sequence->count / 256;
+    return repeats > sequence->count / search->effort->match_share;
 }
 
 enum { LITERAL_COUNTS, LENGTHS, DISTANCES, LITERALS };

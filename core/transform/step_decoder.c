@@ -161,7 +161,8 @@ unsigned qres_transform_steps(const uint8_t *page, size_t size) {
 unsigned qres_transform_signals(const uint8_t *page, size_t size) {
     uint64_t signals = 0;
 
-    if (size != 0 && page[0] <= QRES_METHOD_CONSTANT) {
+    if (size != 0 &&
+        (page[0] <= QRES_METHOD_CONSTANT || page[0] == QRES_METHOD_QUICK)) {
         return 0;
     }
     if (list_steps(page, size, &signals) == 0 ||

@@ -13,21 +13,10 @@
 #define PRECISION       8    /* SYMBOL_PRECISION where differences recur */
 #define NOISE_PRECISION 3
 
-/* At the default level, a decision per row must save this share of a leaf. */
+/* At level archive, a decision per row must save this share of a leaf. */
 #define DECISION_SHARE 512
 
-/* Limits of a brief search. */
-#define LANES_OVERHEAD 64   /* bytes of tables and states, roughly */
-#define SHORT_SIZE     1024 /* bytes: above, that overhead is accepted */
-#define PART_SIZE_MIN  64   /* bytes from which a size is projected */
-#define NOISE_SHARE    240  /* Q8, from qres_estimate_symbols */
-
-/* How much a symbol leaf may still improve after half of it, in Q8. */
-enum learning {
-    LEARNING_UNLIMITED,
-    LEARNING_NOISE = 4,
-    LEARNING_STRUCTURE = 16
-};
+#define QUICK_COUNT_MIN 64 /* values: fewer do not pay for its header */
 
 int qres_trial_begin(const struct step_search *search,
                      const struct encoding *best, const struct tree_step *step,
@@ -67,7 +56,7 @@ struct leaf {
     struct step_search *search;
     const struct sequence *sequence;
     struct encoding *best;
-    uint8_t *payload; /* [best->cost], or more for try_short */
+    uint8_t *payload; /* [best->cost] */
     unsigned operands;
 };
 
@@ -85,8 +74,7 @@ static void offer_leaf(struct leaf *leaf, size_t size, size_t price) {
     }
 }
 
-/* Returns the size of the page, or SIZE_MAX if it exceeds `room`. */
-static size_t try_page_within(struct leaf *leaf, unsigned level, size_t room) {
+static void try_page(struct leaf *leaf, unsigned level) {
     struct page_frame *frame = &leaf->search->frame;
     const struct sequence *sequence = leaf->sequence;
     struct scratch saved = frame->scratch;
@@ -107,27 +95,19 @@ static size_t try_page_within(struct leaf *leaf, unsigned level, size_t room) {
     leaf->step.parameters[1] = signals;
     qres_frame_leaf(frame, sequence, signals, &input.links);
     qres_sequence_to_cells(sequence);
-    if (qres_page_encode(&input, frame->page_work, leaf->payload, room,
-                         &summary) == QRES_OK) {
+    if (qres_page_encode_with(&input, leaf->search->effort, frame->page_work,
+                              leaf->payload, leaf->best->cost,
+                              &summary) == QRES_OK) {
+        if (summary.method == QRES_METHOD_QUICK) {
+            leaf->step.parameters[1] = 0;
+        }
         offer_leaf(leaf, summary.size,
                    price_cost(leaf->search,
                               qres_transform_leaf_cost(
                                   leaf->payload, sequence->count, signals)));
-    } else {
-        summary.size = SIZE_MAX;
     }
     qres_sequence_from_cells(sequence);
     frame->scratch = saved;
-    return summary.size;
-}
-
-static void try_page(struct leaf *leaf, unsigned level) {
-    (void)try_page_within(leaf, level, leaf->best->cost);
-}
-
-/* The largest lane page whose values a range page may encode within `size`. */
-static size_t lanes_size_max(size_t size) {
-    return size + size / 8 + LANES_OVERHEAD;
 }
 
 /* The bytes that so many slow decisions in a leaf of `size` must save. */
@@ -153,54 +133,17 @@ static size_t price_of(const struct leaf *leaf, size_t decisions, size_t size) {
                     DECISION_SHARE / input->page.count);
 }
 
-/* The share of a part in the size of a sequence, in arbitrary units. */
-static uint32_t weigh_part(const int64_t *values, size_t start, size_t end) {
-    uint32_t weight = 1;
-
-    for (size_t i = start + 1; i < end; i++) {
-        weight += 1 + 2 * difference_bits(values[i], values[i - 1]);
-    }
-    return weight;
-}
-
-/*
- * Encodes in parts of growing length, and gives up if the rate of the latest
- * part would lose, after an allowance for further learning. Returns the size,
- * which is then a projection.
- */
-static size_t try_symbols(struct leaf *leaf, unsigned learning) {
-    const struct sequence *sequence = leaf->sequence;
+static void try_symbols(struct leaf *leaf) {
     void *work = leaf->search->frame.page_work;
-    uint32_t rest = weigh_part(sequence->values, 0, sequence->count);
     struct qres_range_encoder out;
     size_t decisions;
-    size_t start = 0;
 
     qres_range_encoder_init(&out, leaf->payload, leaf->best->cost);
-    qres_symbols_begin(sequence, &leaf->step, work, &out, NULL);
-    for (unsigned parts = 16; learning != LEARNING_UNLIMITED && parts > 1;
-         parts /= 2) {
-        size_t end = sequence->count / parts;
-        uint32_t weight = weigh_part(sequence->values, start, end);
-        size_t before = out.position;
-        uint64_t projected;
-
-        decisions = qres_symbols_code(work, start, end);
-        rest -= weight;
-        projected = (uint64_t)(out.position - before) * rest / weight;
-        projected += out.position - projected * (parts / 2) * learning / 256;
-        if (start != 0 && out.position - before >= PART_SIZE_MIN &&
-            projected + price_of(leaf, decisions * parts, (size_t)projected) >
-                leaf->best->cost) {
-            return (size_t)projected;
-        }
-        start = end;
-    }
-    decisions = qres_symbols_code(work, start, sequence->count);
+    qres_symbols_begin(leaf->sequence, &leaf->step, work, &out, NULL);
+    decisions = qres_symbols_code(work, 0, leaf->sequence->count);
     if (qres_range_encoder_finish(&out) == QRES_OK) {
         offer_leaf(leaf, out.position, price_of(leaf, decisions, out.position));
     }
-    return out.position;
 }
 
 static void choose_contexts(struct leaf *leaf) {
@@ -248,29 +191,6 @@ static size_t hoped_gain(const struct leaf *leaf, size_t size) {
     return leaf->search->input->is_thorough ? size / 5 : 0;
 }
 
-/*
- * Sequences in which the estimate finds little are the slowest to encode and
- * rarely win. One trial on a page's main values corrects the later estimates.
- */
-static void consider_noise(struct leaf *leaf, size_t size, size_t price) {
-    struct step_search *search = leaf->search;
-    int is_typical = leaf->sequence->is_main &&
-                     leaf->sequence->count > search->frame.root.count / 2;
-    size_t expected = is_typical && search->noise_ratio != 0
-                          ? size * search->noise_ratio / 256
-                          : size - hoped_gain(leaf, size) * 3 / 4;
-
-    QRES_ASSERT(size != 0);
-    if (expected + price < leaf->best->cost) {
-        size_t actual = try_symbols(leaf, LEARNING_NOISE);
-
-        if (is_typical) {
-            search->noise_ratio =
-                actual < size ? (uint32_t)(256 * actual / size) : 256;
-        }
-    }
-}
-
 /* Codes values or differences, whichever looks smaller, if that may win. */
 static void consider_symbols(struct leaf *leaf) {
     const struct sequence *sequence = leaf->sequence;
@@ -278,8 +198,6 @@ static void consider_symbols(struct leaf *leaf) {
     int64_t *parameters = leaf->step.parameters;
     size_t decisions = measure_symbols(sequence, parameters);
     int64_t width = parameters[SYMBOL_WIDTH];
-    enum symbol_effort effort =
-        is_hasty(leaf->search) ? SYMBOL_EFFORT_BRIEF : SYMBOL_EFFORT_FULL;
     uint32_t of_values = UINT32_MAX;
     uint32_t share;
     size_t price;
@@ -288,11 +206,10 @@ static void consider_symbols(struct leaf *leaf) {
     leaf->step.kind = QRES_TRANSFORM_SYMBOLS;
     choose_contexts(leaf);
     if (width <= SYMBOL_WIDTH_MAX) {
-        of_values =
-            qres_estimate_symbols(scratch, sequence, &leaf->step, effort);
+        of_values = qres_estimate_symbols(scratch, sequence, &leaf->step);
     }
     parameters[SYMBOL_WIDTH] = 0;
-    share = qres_estimate_symbols(scratch, sequence, &leaf->step, effort);
+    share = qres_estimate_symbols(scratch, sequence, &leaf->step);
     if (of_values < share) {
         share = of_values;
         parameters[SYMBOL_WIDTH] = width;
@@ -306,38 +223,18 @@ static void consider_symbols(struct leaf *leaf) {
     size =
         (size_t)(qres_estimate_step_bits(scratch, sequence) / 8) * share / 256;
     price = price_of(leaf, sequence->count + decisions * share / 256, size);
-    if (is_hasty(leaf->search)) {
-        price += (size + price) / 8; /* the estimate must win clearly */
-    }
-    if (is_brief(leaf->search) && share >= NOISE_SHARE &&
-        size >= sequence->count / 4) {
-        consider_noise(leaf, size, price);
-    } else if (size - hoped_gain(leaf, size) + price < leaf->best->cost) {
-        (void)try_symbols(leaf, is_brief(leaf->search) ? LEARNING_STRUCTURE
-                                                       : LEARNING_UNLIMITED);
+    if (size - hoped_gain(leaf, size) + price < leaf->best->cost) {
+        try_symbols(leaf);
     }
 }
 
 static void offer_symbols(struct leaf *leaf) {
     size_t count = leaf->sequence->count;
 
-    if (count >= SYMBOL_COUNT_MIN &&
+    if (count >= SYMBOL_COUNT_MIN && !is_brief(leaf->search) &&
         !is_skipped(leaf->search, QRES_TRANSFORM_SYMBOLS) &&
         price_of(leaf, count, 0) < leaf->best->cost) {
         consider_symbols(leaf);
-    }
-}
-
-/* Tries the slow range page last, and only if the lane page came close. */
-static void try_short(struct leaf *leaf) {
-    size_t room = lanes_size_max(leaf->best->cost);
-    size_t size;
-
-    leaf->payload = scratch_take(&leaf->search->frame.scratch, room);
-    size = try_page_within(leaf, QRES_LEVEL_ARCHIVE, room);
-    offer_symbols(leaf);
-    if (size <= lanes_size_max(leaf->best->cost)) {
-        try_page(leaf, QRES_LEVEL_EDGE);
     }
 }
 
@@ -351,19 +248,21 @@ void qres_leaves_try(struct step_search *search,
         256;
     int is_short = search->input->is_thorough && level == QRES_LEVEL_ARCHIVE &&
                    sequence->count >= QRES_LANES_ROWS_MIN &&
-                   sequence->count < SHORT_PAGE &&
-                   (!is_brief(search) || expected < SHORT_SIZE);
+                   sequence->count < SHORT_PAGE;
 
     memset(leaf, 0, sizeof *leaf);
     leaf->search = search;
     leaf->sequence = sequence;
     leaf->best = best;
-    if (is_short && is_brief(search) && expected - expected / 8 < best->cost) {
-        try_short(leaf);
-        return;
-    }
     leaf->payload = scratch_take(&search->frame.scratch, best->cost);
-    if (expected < best->cost) {
+    if (expected < best->cost &&
+        sequence->count < search->effort->leaf_rows_min) {
+        try_page(leaf, QRES_LEVEL_FAST);
+        if (search->effort->quick_share != 0 &&
+            sequence->count >= QUICK_COUNT_MIN) {
+            try_page(leaf, QRES_LEVEL_QUICK);
+        }
+    } else if (expected < best->cost) {
         try_page(leaf, level);
     }
     /* Level 2 must not lose to the methods of the other levels. */

@@ -14,8 +14,7 @@
 #define SPLIT_COUNT_MIN 24 /* values: fewer do not pay for a step's header */
 #define DERIVATIONS_MAX 2  /* nested side streams that are searched */
 #define PAGE_RATIO_HIGH 320
-#define LONG_PAGE       16384 /* rows: screening is a small part of the work */
-#define CHILD_OVERHEAD  4     /* bytes */
+#define CHILD_OVERHEAD  4 /* bytes */
 
 struct transform {
     transform_detect *detect;
@@ -104,7 +103,7 @@ static int is_promising(const struct step_search *search,
         return size <= node->estimate + 2 * CHILD_OVERHEAD;
     }
     /* A formula is slow, and its corrections rarely hide a further gain. */
-    if (is_hasty(search) && candidate->step.kind == QRES_TRANSFORM_FORMULA &&
+    if (is_brief(search) && candidate->step.kind == QRES_TRANSFORM_FORMULA &&
         size - size / 8 > node->best->cost) {
         return 0;
     }
@@ -112,8 +111,7 @@ static int is_promising(const struct step_search *search,
         return size + size / 16 < node->best->cost &&
                size + size / 8 < node->estimate;
     }
-    return size + size / (search->input->is_thorough ? 40 : 12) <
-               node->estimate &&
+    return size + size / search->effort->step_share < node->estimate &&
            (node->best->size == 0 ||
             (size - size / 8) *
                     (node->sequence.is_main && search->page_ratio < 256
@@ -178,9 +176,9 @@ static int detect(struct step_search *search, struct node *node,
 /* A poor first choice must leave some of the budget to its alternatives. */
 static int64_t reserved_budget(const struct step_search *search,
                                const struct candidate *candidate) {
-    return search->input->is_thorough && search->budget > 0 &&
+    return search->effort->reserve_share != 0 && search->budget > 0 &&
                    !(candidate->flags & TRANSFORM_CERTAIN)
-               ? search->budget / 4
+               ? search->budget / search->effort->reserve_share
                : 0;
 }
 
@@ -195,9 +193,9 @@ static int try_transform(struct step_search *search, struct node *node,
     const struct sequence *source = NULL;
     int64_t reserve;
 
-    /* After a screening, a hasty search settles for the first gain of a
+    /* After a screening, a brief search settles for the first gain of a
      * sequence. */
-    if (is_hasty(search) && !search->input->plan.is_promising &&
+    if (is_brief(search) && !search->input->plan.is_promising &&
         node->best->size != 0) {
         return 0;
     }
@@ -296,20 +294,11 @@ static void encode_sequence(struct step_search *search,
 static int favours_symbols(const struct step_search *search,
                            struct node *node) {
     struct scratch scratch = search->frame.scratch;
-    size_t rows = is_brief(search) ? search->frame.root.count : QRES_ROWS_MAX;
-    /* For about three decisions per value. */
-    size_t price = is_brief(search) ? node->sample->count / 12 : 0;
     uint64_t share;
 
     memset(&node->candidate.step, 0, sizeof node->candidate.step);
-    share = qres_estimate_symbols(scratch, node->sample, &node->candidate.step,
-                                  rows < LONG_PAGE ? SYMBOL_EFFORT_SCREEN
-                                                   : SYMBOL_EFFORT_FULL);
-    if (is_brief(search) && share > 256 * 3 / 4) {
-        return 0;
-    }
-    return qres_estimate_step_bits(scratch, node->sample) / 8 * share / 256 +
-               price <
+    share = qres_estimate_symbols(scratch, node->sample, &node->candidate.step);
+    return qres_estimate_step_bits(scratch, node->sample) / 8 * share / 256 <
            node->estimate * 3 / 4;
 }
 
@@ -340,7 +329,7 @@ static int shows_structure(struct step_search *search,
         }
     }
     search->frame.scratch = saved;
-    return favours_symbols(search, node);
+    return !is_brief(search) && favours_symbols(search, node);
 }
 
 /* Copies the cells that are not null, or at least their sample. Returns the
@@ -419,13 +408,15 @@ static int survey(struct step_search *search, size_t limit) {
 }
 
 static int begin_search(struct step_search *search,
-                        const struct qres_transform_input *input) {
+                        const struct qres_transform_input *input,
+                        const struct effort *effort) {
     struct page_frame *frame = &search->frame;
     size_t count = input->page.count;
 
     memset(search, 0, sizeof *search);
     search->input = input;
-    search->budget = (int64_t)count * (input->is_thorough ? 48 : 7);
+    search->budget = (int64_t)count * effort->budget;
+    search->effort = effort;
     frame->scratch.next = input->context.work;
     frame->scratch.end =
         frame->scratch.next + QRES_TRANSFORM_ENCODE_SIZE(count);
@@ -449,6 +440,14 @@ int qres_transform_encode(const struct qres_transform_input *input,
 int qres_transform_encode_priced(const struct qres_transform_input *input,
                                  uint32_t price, uint8_t *page, size_t size,
                                  size_t *written) {
+    return qres_transform_encode_with(
+        input, effort_from_flags(input->is_thorough, input->page.is_brief),
+        price, page, size, written);
+}
+
+int qres_transform_encode_with(const struct qres_transform_input *input,
+                               const struct effort *effort, uint32_t price,
+                               uint8_t *page, size_t size, size_t *written) {
     struct step_search *search = input->context.work;
     size_t bound = QRES_PAGE_BOUND(input->page.count, 8);
     struct encoding best = {0};
@@ -458,7 +457,7 @@ int qres_transform_encode_priced(const struct qres_transform_input *input,
         input->page.level > QRES_LEVEL_ARCHIVE ||
         input->page.column->type >= QRES_TYPE_BYTES ||
         input->plan.signal_count > input->page.column->reference_count ||
-        begin_search(search, input) != QRES_OK) {
+        begin_search(search, input, effort) != QRES_OK) {
         return QRES_E_ARG;
     }
     search->price = price;

@@ -8,6 +8,8 @@
 
 #include "sequence.h"
 
+#include "internal/transform_search.h"
+
 #define CHILDREN_MAX 24
 #define WINDOW_SIZE  64   /* consecutive values in a sample */
 #define SAMPLE_MAX   1024 /* values */
@@ -21,12 +23,11 @@
 struct step_search {
     struct page_frame frame;
     const struct qres_transform_input *input;
+    const struct effort *effort;
     uint8_t *end;        /* of the output buffer */
     int64_t budget;      /* values that may still be split */
     uint32_t price;      /* bytes per 2^20 units of decoding cost */
     uint32_t page_ratio; /* Q8: actual size of the rival page / its estimate */
-    uint32_t
-        noise_ratio; /* Q8: likewise of a symbol leaf of noise; 0: unknown */
 };
 
 /* A step that is being considered, and the sequences that it would store. */
@@ -95,13 +96,9 @@ struct sequence *qres_child_add(struct step_search *search,
                                 const struct sequence *parent, size_t count,
                                 int is_main);
 
+/* Whether this is the default level's search, which has no symbol leaves. */
 static inline int is_brief(const struct step_search *search) {
-    return search->input->page.is_brief;
-}
-
-/* Whether the search is for large gains only, at the default level. */
-static inline int is_hasty(const struct step_search *search) {
-    return is_brief(search) && !search->input->is_thorough;
+    return search->input->page.is_brief && !search->input->is_thorough;
 }
 
 /* The bytes that a decoding cost counts as; at most more than any page has. */
@@ -190,18 +187,11 @@ uint32_t qres_estimate_integers(const struct qres_column *column,
 
 #define SYMBOL_COUNT_MIN 32
 
-enum symbol_effort {
-    SYMBOL_EFFORT_SCREEN, /* a shorter stretch, and one context */
-    SYMBOL_EFFORT_BRIEF,  /* a shorter stretch */
-    SYMBOL_EFFORT_FULL
-};
-
 /* Estimates the size of a symbol leaf with the width and contexts of `step`,
  * relative to qres_estimate_step_bits, in Q8. */
 uint32_t qres_estimate_symbols(struct scratch scratch,
                                const struct sequence *sequence,
-                               const struct tree_step *step,
-                               enum symbol_effort effort);
+                               const struct tree_step *step);
 
 /* ---- formula_fit.c ------------------------------------------------------- */
 

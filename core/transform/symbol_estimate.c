@@ -134,11 +134,10 @@ static uint32_t weigh_operands(const struct stretch *stretch,
 
 uint32_t qres_estimate_symbols(struct scratch scratch,
                                const struct sequence *sequence,
-                               const struct tree_step *step,
-                               enum symbol_effort effort) {
+                               const struct tree_step *step) {
     int is_difference = step->parameters[SYMBOL_WIDTH] == 0;
     uint32_t available = sequence->count - HISTORY - 1;
-    uint32_t count = available / (effort == SYMBOL_EFFORT_FULL ? 8 : 32);
+    uint32_t count = available / 8;
     struct stretch stretch;
     uint32_t plain;
     uint32_t least;
@@ -167,9 +166,7 @@ uint32_t qres_estimate_symbols(struct scratch scratch,
     plain = weigh_fallback(&stretch);
     least = UINT32_MAX;
     for (size_t order = 0; order <= HISTORY; order += 1 + order) {
-        uint32_t bits = effort != SYMBOL_EFFORT_SCREEN || order == 1
-                            ? weigh_history(&stretch, order)
-                            : least;
+        uint32_t bits = weigh_history(&stretch, order);
 
         least = bits < least ? bits : least;
     }

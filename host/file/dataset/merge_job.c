@@ -137,14 +137,17 @@ static int configure_writer(struct merge_job *merge) {
     merge->pack = (struct pack_job){
         .out = &merge->out,
         .progress = {request->options.progress, request->options.context},
-        .level = format == QRES_FORMAT_QUICK && !merge->first->is_converted
-                     ? QRES_LEVEL_QUICK
-                     : QRES_LEVEL_ARCHIVE,
+        .level = QRES_LEVEL_ARCHIVE,
         .group = request->group_rows,
         .crew = qres_threads_crew(merge->threads),
         .format = QRES_FORMAT_NEWEST};
     if (request->retyped_count != 0 || request->note != NULL) {
         RETURN_IF_ERROR(keep_append_level(merge));
+    } else if (format == QRES_FORMAT_QUICK && !merge->first->is_converted) {
+        RETURN_IF_ERROR(keep_append_level(merge));
+        if (merge->pack.level != QRES_LEVEL_QUICK) {
+            merge->pack.level = QRES_LEVEL_ARCHIVE;
+        }
     }
     return request->plan.level == NULL
                ? QRES_OK

@@ -139,14 +139,24 @@ static int read_schema(struct append_job *job, uint64_t offset,
     return source_format_read(&job->reader.schema, &job->tail.source, fault);
 }
 
-static uint8_t level_of_page(const struct file_page *page) {
+/* Level archive writes quick pages too, but it also analyses the columns. */
+static bool is_analysed(const struct qres_column *column) {
+    return column->reference_count != 0 || column->front.alphabet_count != 0 ||
+           (column->front.base == QRES_BASE_DECIMAL && column->front.step == 0);
+}
+
+static uint8_t level_of_page(const struct qres_column *column,
+                             const struct file_page *page) {
     unsigned method = page->bytes[0] & 15;
 
-    if (method == QRES_METHOD_LANES || method == QRES_METHOD_LISTED ||
-        qres_transform_level(page->bytes, page->size) == QRES_LEVEL_ARCHIVE) {
-        return QRES_LEVEL_ARCHIVE;
+    if (method == QRES_METHOD_QUICK) {
+        return is_analysed(column) ? QRES_LEVEL_ARCHIVE : QRES_LEVEL_QUICK;
     }
-    return method == QRES_METHOD_QUICK ? QRES_LEVEL_QUICK : QRES_LEVEL_DEFAULT;
+    return method == QRES_METHOD_LANES || method == QRES_METHOD_LISTED ||
+                   qres_transform_level(page->bytes, page->size) ==
+                       QRES_LEVEL_ARCHIVE
+               ? QRES_LEVEL_ARCHIVE
+               : QRES_LEVEL_DEFAULT;
 }
 
 /* A cut may leave a SCHEMA behind the last group. */
@@ -170,7 +180,7 @@ static int find_last_level(struct append_job *job, struct fault *fault) {
         if (job->reader.schema.columns[i].type != QRES_TYPE_BYTES &&
             page.size != 0 && page.bytes[0] > QRES_METHOD_CONSTANT &&
             job->level != QRES_LEVEL_ARCHIVE) {
-            job->level = level_of_page(&page);
+            job->level = level_of_page(&job->reader.schema.columns[i], &page);
         }
     }
     return result;
@@ -193,8 +203,7 @@ static int look_at_end(struct append_job *job, struct input *file,
             &job->head, &job->reader,
             &job->index.places.items[job->index.places.count - 1], fault);
     }
-    /* Raw and constant pages reveal no level, but only quick needs format
-     * 1.4. */
+    /* Raw and constant pages reveal no level. Only quick gives a file of them format 1.4. */
     job->level = job->format == QRES_FORMAT_QUICK ? QRES_LEVEL_QUICK
                                                   : QRES_LEVEL_DEFAULT;
     if (result == QRES_OK && job->format >= QRES_FORMAT_LANES &&
