@@ -323,6 +323,21 @@ static void send_early(struct output *output) {
     }
 }
 
+/* The page cache accepts aligned blocks much faster than other writes. */
+static int write_blocks(struct output *output, const uint8_t *bytes,
+                        size_t size, struct fault *fault) {
+    size_t head = (HELD_SIZE - output->held_size) % HELD_SIZE;
+    size_t tail = (size - head) % HELD_SIZE;
+
+    memcpy(output->held + output->held_size, bytes, head);
+    output->held_size += head;
+    RETURN_IF_ERROR(output_flush(output, fault));
+    RETURN_IF_ERROR(write_all(output, bytes + head, size - head - tail, fault));
+    memcpy(output->held, bytes + size - tail, tail);
+    output->held_size = tail;
+    return QRES_OK;
+}
+
 int output_write(struct output *output, const void *bytes, size_t size,
                  struct fault *fault) {
     int result = QRES_OK;
@@ -338,6 +353,9 @@ int output_write(struct output *output, const void *bytes, size_t size,
     send_early(output);
     output->size += size;
     if (size > HELD_SIZE - output->held_size) {
+        if (NATIVE_ONLY(output->temporary != NULL)) {
+            return write_blocks(output, bytes, size, fault);
+        }
         result = output_flush(output, fault);
     }
     if (result == QRES_OK && size > HELD_SIZE) {
