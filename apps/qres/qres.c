@@ -14,6 +14,9 @@
 #include "wall_clock.h"
 #include "wildcards.h"
 #include "output_guard.h"
+#ifndef QRES_PORTABLE_ONLY
+#include "base_os.h"
+#endif
 
 static bool is_one_of(const char *word, const char *a, const char *b) {
     return strcmp(word, a) == 0 || strcmp(word, b) == 0;
@@ -88,6 +91,12 @@ int main(int argc, const char **argv) {
     if (line.command == COMMAND_SWARM || line.command == COMMAND_CERT ||
         line.command == COMMAND_PROOF) {
         full_command_run(argv);
+    }
+#endif
+#ifndef QRES_PORTABLE_ONLY
+    if (line.command == COMMAND_COMPRESS ||
+        line.command == COMMAND_DECOMPRESS) {
+        heap_use_huge_pages();
     }
 #endif
     return (int)close_output(

@@ -162,6 +162,11 @@ void heap_share(void);
  * For a short-lived process: freed memory is reused, which saves page faults.
  */
 void heap_retain(void);
+/*
+ * As heap_retain, and requests huge pages for the next 14 MiB or so. One of them
+ * costs less than the faults of a hundred small pages. Call it once, early.
+ */
+void heap_use_huge_pages(void);
 /* Returns the free pages inside the heap to the system; free() keeps them. */
 void heap_release(void);
 

@@ -10,8 +10,12 @@
 #ifdef __GLIBC__
 #include <malloc.h>
 
-#define LARGE    16384 /* bytes that come from the system, and go there again */
-#define RETAINED (32 << 20)
+#include "base_platform.h"
+
+#define LARGE     16384 /* bytes that come from the system, and go there again */
+#define RETAINED  (32 << 20)
+#define HUGE_PAGE ((size_t)2 << 20)
+#define HUGE_HEAP ((size_t)15 << 20) /* below the threshold of heap_retain */
 
 void heap_share(void) {
     (void)mallopt(M_ARENA_MAX, 1);
@@ -24,10 +28,29 @@ void heap_retain(void) {
     (void)mallopt(M_TRIM_THRESHOLD, RETAINED);
 }
 
+void heap_use_huge_pages(void) {
+    static void *volatile padding;
+    uint8_t *block;
+
+    /* 32-bit systems may reject the threshold. */
+    if (mallopt(M_MMAP_THRESHOLD, RETAINED / 2) == 0) {
+        return;
+    }
+    heap_retain();
+    block = malloc(HUGE_HEAP);
+    platform_hint_huge_pages(block, HUGE_HEAP);
+    /* Later allocations begin at the first huge page. */
+    padding = realloc(block, HUGE_PAGE - (uintptr_t)block % HUGE_PAGE);
+    (void)padding;
+}
+
 void heap_release(void) {
     (void)malloc_trim(0);
 }
 #else
+void heap_use_huge_pages(void) {
+}
+
 void heap_release(void) {
 }
 
