@@ -85,6 +85,34 @@ foreach(program ${programs})
   endif()
 endforeach()
 
+# The libraries of apps/qres/lazy_libraries.c, each with the prefix of its
+# header's variable and its Debian package. Static libraries have no SONAME.
+option(QRES_LAZY_LIBRARIES "Load the optional libraries of qres on demand" ON)
+set(lazy_packages)
+if(QRES_LAZY_LIBRARIES AND TARGET qres_host_os
+   AND CMAKE_SYSTEM_NAME STREQUAL Linux AND CMAKE_OBJDUMP)
+  foreach(row "zstd ZSTD libzstd" "lzma XZ liblzma" "lz4 LZ4 liblz4-"
+              "brotlienc BROTLI libbrotli" "brotlidec BROTLI libbrotli"
+              "bz2 BZIP2 libbz2-" "PCRE2 PCRE2 libpcre2-8-"
+              "SODIUM SODIUM libsodium")
+    separate_arguments(row)
+    list(POP_FRONT row library header package)
+    execute_process(COMMAND ${CMAKE_OBJDUMP} -p "${${library}_LIBRARY}"
+                    OUTPUT_VARIABLE dump ERROR_QUIET)
+    if(${header}_INCLUDE_DIR AND
+       dump MATCHES "SONAME +([^\n]+\\.so\\.([0-9.]+))")
+      string(TOUPPER ${library} library)
+      set_property(SOURCE apps/qres/lazy_libraries.c APPEND PROPERTY
+        COMPILE_DEFINITIONS QRES_LAZY_LIBRARIES
+        QRES_SONAME_${library}="${CMAKE_MATCH_1}")
+      target_include_directories(qres SYSTEM PRIVATE ${${header}_INCLUDE_DIR})
+      list(APPEND lazy_packages ${package}${CMAKE_MATCH_2})
+    endif()
+  endforeach()
+  list(REMOVE_DUPLICATES lazy_packages)
+  target_link_libraries(qres PRIVATE ${CMAKE_DL_LIBS})
+endif()
+
 if(TARGET qresd)
   include(cmake/dashboard.cmake)
 endif()

@@ -1,0 +1,192 @@
+/*
+ * lazy_libraries.c: loads shared libraries at their first call.
+ *
+ * Program: qres. Loading these libraries takes as long as decompressing a small
+ * table, and few commands use them. This file defines the functions that the
+ * program calls, so the linker omits their libraries. A call to a function that
+ * is not listed here still works, but links its library again.
+ */
+#include "qres/base.h"
+
+#ifdef QRES_LAZY_LIBRARIES
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#include "base_os.h"
+#include "options.h"
+
+/* Without the library the program ends, as it would in the dynamic loader. */
+static void find_lazily(const char *library, const char *name, void *out) {
+    void *handle = dlopen(library, RTLD_NOW);
+
+    if (handle == NULL || !shared_library_find(handle, name, out)) {
+        say("%s; install the package that contains %s", dlerror(), library);
+        say_flush();
+        exit(EXIT_CODE_INTERNAL);
+    }
+}
+
+/* Turns a list of types into parameters or arguments. */
+#define AS_PARAMETER(type, name) type name
+#define AS_ARGUMENT(type, name)  name
+#define LIST_1(as, type)         as(type, a)
+#define LIST_2(as, type, ...)    as(type, b), LIST_1(as, __VA_ARGS__)
+#define LIST_3(as, type, ...)    as(type, c), LIST_2(as, __VA_ARGS__)
+#define LIST_4(as, type, ...)    as(type, d), LIST_3(as, __VA_ARGS__)
+#define LIST_5(as, type, ...)    as(type, e), LIST_4(as, __VA_ARGS__)
+#define LIST_6(as, type, ...)    as(type, f), LIST_5(as, __VA_ARGS__)
+#define LIST_7(as, type, ...)    as(type, g), LIST_6(as, __VA_ARGS__)
+#define LIST_8(as, type, ...)    as(type, h), LIST_7(as, __VA_ARGS__)
+#define LIST_9(as, type, ...)    as(type, i), LIST_8(as, __VA_ARGS__)
+
+#define FORWARD(library, action, result, name, parameters, arguments)          \
+    result name parameters {                                                   \
+        static __typeof__(name) *_Atomic known;                                \
+        __typeof__(name) *function = atomic_load(&known);                      \
+        if (function == NULL) {                                                \
+            find_lazily(QRES_SONAME_##library, #name, (void *)&function);      \
+            atomic_store(&known, function);                                    \
+        }                                                                      \
+        action function arguments;                                             \
+    }
+#define LAZY(library, result, name, count, ...)                                \
+    FORWARD(library, return, result, name,                                     \
+            (LIST_##count(AS_PARAMETER, __VA_ARGS__)),                         \
+            (LIST_##count(AS_ARGUMENT, __VA_ARGS__)))
+#define LAZY_VOID(library, name, count, ...)                                   \
+    FORWARD(library, , void, name, (LIST_##count(AS_PARAMETER, __VA_ARGS__)),  \
+            (LIST_##count(AS_ARGUMENT, __VA_ARGS__)))
+
+/* Brotli declares some of its pointers as arrays of variable length. */
+#if !defined(__clang__) && __GNUC__ >= 11
+#pragma GCC diagnostic ignored "-Wvla-parameter"
+#endif
+
+typedef const unsigned char *bytes_in;
+typedef unsigned char *bytes_out;
+typedef unsigned long long wide_size;
+
+#ifdef QRES_SONAME_ZSTD
+#include <zstd.h>
+LAZY(ZSTD, size_t, ZSTD_compress, 5, void *, size_t, const void *, size_t, int)
+LAZY(ZSTD, size_t, ZSTD_compressBound, 1, size_t)
+LAZY(ZSTD, size_t, ZSTD_decompress, 4, void *, size_t, const void *, size_t)
+LAZY(ZSTD, unsigned, ZSTD_isError, 1, size_t)
+#endif
+
+#ifdef QRES_SONAME_LZMA
+#include <lzma.h>
+LAZY(LZMA, lzma_ret, lzma_easy_buffer_encode, 8, uint32_t, lzma_check,
+     const lzma_allocator *, bytes_in, size_t, bytes_out, size_t *, size_t)
+LAZY(LZMA, size_t, lzma_stream_buffer_bound, 1, size_t)
+LAZY(LZMA, lzma_ret, lzma_stream_buffer_decode, 9, uint64_t *, uint32_t,
+     const lzma_allocator *, bytes_in, size_t *, size_t, bytes_out, size_t *,
+     size_t)
+#endif
+
+#ifdef QRES_SONAME_LZ4
+#include <lz4hc.h>
+LAZY(LZ4, int, LZ4_compressBound, 1, int)
+LAZY(LZ4, int, LZ4_compress_HC, 5, const char *, char *, int, int, int)
+LAZY(LZ4, int, LZ4_decompress_safe, 4, const char *, char *, int, int)
+#endif
+
+#ifdef QRES_SONAME_BROTLIENC
+#include <brotli/encode.h>
+LAZY(BROTLIENC, int, BrotliEncoderCompress, 7, int, int, BrotliEncoderMode,
+     size_t, bytes_in, size_t *, bytes_out)
+LAZY(BROTLIENC, size_t, BrotliEncoderMaxCompressedSize, 1, size_t)
+#endif
+
+#ifdef QRES_SONAME_BROTLIDEC
+#include <brotli/decode.h>
+LAZY(BROTLIDEC, BrotliDecoderResult, BrotliDecoderDecompress, 4, size_t,
+     bytes_in, size_t *, bytes_out)
+#endif
+
+#ifdef QRES_SONAME_BZ2
+#include <bzlib.h>
+LAZY(BZ2, int, BZ2_bzBuffToBuffCompress, 7, char *, unsigned *, char *,
+     unsigned, int, int, int)
+LAZY(BZ2, int, BZ2_bzBuffToBuffDecompress, 6, char *, unsigned *, char *,
+     unsigned, int, int)
+#endif
+
+#ifdef QRES_SONAME_PCRE2
+#define PCRE2_CODE_UNIT_WIDTH 8
+#include <pcre2.h>
+LAZY_VOID(PCRE2, pcre2_code_free, 1, pcre2_code *)
+LAZY(PCRE2, pcre2_code *, pcre2_compile, 6, bytes_in, size_t, uint32_t, int *,
+     size_t *, pcre2_compile_context *)
+LAZY(PCRE2, int, pcre2_get_error_message, 3, int, bytes_out, size_t)
+LAZY(PCRE2, int, pcre2_match, 7, const pcre2_code *, bytes_in, size_t, size_t,
+     uint32_t, pcre2_match_data *, pcre2_match_context *)
+LAZY(PCRE2, pcre2_match_context *, pcre2_match_context_create, 1,
+     pcre2_general_context *)
+LAZY_VOID(PCRE2, pcre2_match_context_free, 1, pcre2_match_context *)
+LAZY(PCRE2, pcre2_match_data *, pcre2_match_data_create, 2, uint32_t,
+     pcre2_general_context *)
+LAZY_VOID(PCRE2, pcre2_match_data_free, 1, pcre2_match_data *)
+LAZY(PCRE2, int, pcre2_set_heap_limit, 2, pcre2_match_context *, uint32_t)
+LAZY(PCRE2, int, pcre2_set_match_limit, 2, pcre2_match_context *, uint32_t)
+#endif
+
+#ifdef QRES_SONAME_SODIUM
+#include <sodium.h>
+FORWARD(SODIUM, return, int, sodium_init, (void), ())
+LAZY(SODIUM, int, sodium_is_zero, 2, bytes_in, size_t)
+LAZY(SODIUM, int, sodium_memcmp, 3, const void *, const void *, size_t)
+LAZY_VOID(SODIUM, sodium_memzero, 2, void *, size_t)
+LAZY_VOID(SODIUM, randombytes_buf, 2, void *, size_t)
+LAZY(SODIUM, int, crypto_aead_chacha20poly1305_ietf_decrypt_detached, 9,
+     bytes_out, bytes_out, bytes_in, wide_size, bytes_in, bytes_in, wide_size,
+     bytes_in, bytes_in)
+LAZY(SODIUM, int, crypto_aead_chacha20poly1305_ietf_encrypt, 9, bytes_out,
+     wide_size *, bytes_in, wide_size, bytes_in, wide_size, bytes_in, bytes_in,
+     bytes_in)
+LAZY(SODIUM, int, crypto_core_ristretto255_add, 3, bytes_out, bytes_in,
+     bytes_in)
+LAZY(SODIUM, int, crypto_core_ristretto255_sub, 3, bytes_out, bytes_in,
+     bytes_in)
+LAZY(SODIUM, int, crypto_core_ristretto255_from_hash, 2, bytes_out, bytes_in)
+LAZY(SODIUM, int, crypto_core_ristretto255_is_valid_point, 1, bytes_in)
+LAZY(SODIUM, int, crypto_core_ristretto255_scalar_invert, 2, bytes_out,
+     bytes_in)
+LAZY_VOID(SODIUM, crypto_core_ristretto255_scalar_add, 3, bytes_out, bytes_in,
+          bytes_in)
+LAZY_VOID(SODIUM, crypto_core_ristretto255_scalar_sub, 3, bytes_out, bytes_in,
+          bytes_in)
+LAZY_VOID(SODIUM, crypto_core_ristretto255_scalar_mul, 3, bytes_out, bytes_in,
+          bytes_in)
+LAZY_VOID(SODIUM, crypto_core_ristretto255_scalar_negate, 2, bytes_out,
+          bytes_in)
+LAZY_VOID(SODIUM, crypto_core_ristretto255_scalar_reduce, 2, bytes_out,
+          bytes_in)
+LAZY(SODIUM, int, crypto_generichash_blake2b_init, 4,
+     crypto_generichash_blake2b_state *, bytes_in, size_t, size_t)
+LAZY(SODIUM, int, crypto_generichash_blake2b_update, 3,
+     crypto_generichash_blake2b_state *, bytes_in, wide_size)
+LAZY(SODIUM, int, crypto_generichash_blake2b_final, 3,
+     crypto_generichash_blake2b_state *, bytes_out, size_t)
+LAZY(SODIUM, int, crypto_hash_sha256_init, 1, crypto_hash_sha256_state *)
+LAZY(SODIUM, int, crypto_hash_sha256_update, 3, crypto_hash_sha256_state *,
+     bytes_in, wide_size)
+LAZY(SODIUM, int, crypto_hash_sha256_final, 2, crypto_hash_sha256_state *,
+     bytes_out)
+LAZY(SODIUM, int, crypto_scalarmult, 3, bytes_out, bytes_in, bytes_in)
+LAZY(SODIUM, int, crypto_scalarmult_base, 2, bytes_out, bytes_in)
+LAZY(SODIUM, int, crypto_scalarmult_curve25519, 3, bytes_out, bytes_in,
+     bytes_in)
+LAZY(SODIUM, int, crypto_scalarmult_ristretto255, 3, bytes_out, bytes_in,
+     bytes_in)
+LAZY(SODIUM, int, crypto_shorthash_siphash24, 4, bytes_out, bytes_in, wide_size,
+     bytes_in)
+LAZY(SODIUM, int, crypto_sign_ed25519_detached, 5, bytes_out, wide_size *,
+     bytes_in, wide_size, bytes_in)
+LAZY(SODIUM, int, crypto_sign_ed25519_seed_keypair, 3, bytes_out, bytes_out,
+     bytes_in)
+LAZY(SODIUM, int, crypto_sign_ed25519_verify_detached, 4, bytes_in, bytes_in,
+     wide_size, bytes_in)
+#endif
+
+#endif
