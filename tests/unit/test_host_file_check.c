@@ -47,7 +47,7 @@ static int check_damaged(const struct damage *damage, bool is_quick) {
     struct qres_table_encoder *encoder = NULL;
     const struct qres_table_group *group = NULL;
     struct qres_table_column *column;
-    struct table_check check = {0};
+    struct table_check check = {.trusts_parser = is_quick};
     struct qres_buffer side = {0};
     unsigned next = 0;
     int result;

@@ -422,6 +422,7 @@ struct table_check {
     struct qres_buffer note;
     const uint8_t *expected; /* NULL: any text will do */
     size_t left;             /* of it */
+    bool trusts_parser;      /* cells of qres_cell_run_read are not printed */
     bool is_off;             /* bench: table_check_side does not look */
 };
 

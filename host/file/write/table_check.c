@@ -165,7 +165,7 @@ static int table_check_group(struct table_check *check,
     if (result == QRES_OK) {
         result = side_unpack(&check->group, side->data, side->size);
     }
-    if (result == QRES_OK && group->forms.is_quick && !is_rounded &&
+    if (result == QRES_OK && check->trusts_parser && !is_rounded &&
         check->group.odd.size == group->is_open) {
         return check_general_cells(check, group);
     }

@@ -242,6 +242,11 @@ static int note_columns(struct table_packer *table,
     return result;
 }
 
+/* Whether shapes are detected on samples, and the strict parser is trusted. */
+static bool favours_speed(const struct pack_job *job) {
+    return job->level == QRES_LEVEL_QUICK || job->level == QRES_LEVEL_ARCHIVE;
+}
+
 static uint32_t chosen_rows(const struct pack_job *job) {
     return job->group != 0                  ? job->group
            : job->level == QRES_LEVEL_QUICK ? QUICK_TEXT_ROWS
@@ -348,6 +353,7 @@ static int begin(struct table_packer *table,
     }
     if (result == QRES_OK) {
         table->check.is_off = job.no_check;
+        table->check.trusts_parser = favours_speed(&job);
         result = table_check_open(&table->check, table->dialect);
     }
     qres_buffer_free(&notes);
@@ -758,6 +764,9 @@ static int open_source(struct table_packer *table) {
     }
     if (result == QRES_OK) {
         qres_table_encoder_format(table->source, pack_text_format(job));
+    }
+    if (result == QRES_OK && favours_speed(job)) {
+        qres_table_encoder_sample(table->source);
     }
     if (result == QRES_OK && job->level == QRES_LEVEL_QUICK) {
         qres_table_encoder_quick(table->source);

@@ -127,6 +127,7 @@ struct qres_table_encoder {
     struct cell_array cells;       /* [rows] of one column */
     unsigned format;               /* whose readers know the shapes */
     bool shaped;                   /* the columns have shapes */
+    bool takes_samples;
     bool is_quick;
 };
 
@@ -352,7 +353,7 @@ static bool shape_holds(const struct qres_table_column *column, uint32_t rows,
 }
 
 static bool detects_on_samples(const struct qres_table_encoder *encoder) {
-    return encoder->is_quick &&
+    return encoder->takes_samples &&
            encoder->group.rows > 2 * SAMPLED_RUNS * SAMPLED_RUN_ROWS;
 }
 
@@ -695,7 +696,12 @@ void qres_table_encoder_format(struct qres_table_encoder *encoder,
     encoder->format = format;
 }
 
+void qres_table_encoder_sample(struct qres_table_encoder *encoder) {
+    encoder->takes_samples = true;
+}
+
 void qres_table_encoder_quick(struct qres_table_encoder *encoder) {
+    encoder->takes_samples = true;
     encoder->is_quick = true;
 }
 

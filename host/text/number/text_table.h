@@ -386,7 +386,9 @@ void qres_table_encoder_limit(struct qres_table_encoder *encoder,
  */
 void qres_table_encoder_format(struct qres_table_encoder *encoder,
                                unsigned format);
-/* From here on, detects shapes on samples and does not search for forms. */
+/* From here on, detects shapes on samples. */
+void qres_table_encoder_sample(struct qres_table_encoder *encoder);
+/* The same, and does not search for forms. */
 void qres_table_encoder_quick(struct qres_table_encoder *encoder);
 const struct qres_dialect *
 qres_table_encoder_dialect(const struct qres_table_encoder *encoder);
