@@ -15,7 +15,7 @@ ROOT = Path(__file__).resolve().parent.parent
 PAGE = ROOT / "docs/reference/claims.md"
 SUMMARY = ROOT / "bench/results/summary.md"
 BLOCK = re.compile(r"(?s)(<!-- make_claims_table.py -->\n).*?(<!-- end -->)")
-DEFAULT_LEVEL = "qres level 3"  # columns of the summary
+DEFAULT_LEVEL = "qres archive"  # columns of the summary
 ZSTD = "zstd -19"
 # For each dataset, the published ratio and the published gain over zstd.
 PUBLISHED = {

@@ -187,8 +187,9 @@ const struct cli_command command_table[COMMAND_COUNT] = {
         {"train", "FILE...",
          "train a prior that improves compression of short row groups",
          "A prior is the set of initial probabilities for the entropy coder of "
-         "levels 1 and 2. The built-in prior covers many kinds of sensor; one "
-         "trained on your own data makes short row groups smaller.\n"
+         "levels edge and best. The built-in prior covers many kinds of "
+         "sensor; one trained on your own data makes short row groups "
+         "smaller.\n"
          "FILE may be a .qres file or any file that compress accepts. Training "
          "requires at least 4096 samples. Pass the result to other commands "
          "with --prior.",
@@ -199,8 +200,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
         {"neuron", "FILE", "show predictions, anomaly scores and regimes",
          "Runs the NLMS predictor over each numeric column. Reports the "
          "anomaly score (the cost of a sample in bits under the model), the "
-         "bits per sample at level 1, spikes, the final weights as a gene, and "
-         "a timeline of regimes:\n"
+         "bits per sample at level edge, spikes, the final weights as a gene, "
+         "and a timeline of regimes:\n"
          ".\tcalm: the signal behaves normally\n"
          "p\tprestorm: an anomaly may be starting\n"
          "S\tstorm: a sustained anomaly\n"

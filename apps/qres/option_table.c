@@ -33,15 +33,14 @@
 #define ALL ((1u << COMMAND_COUNT) - 1)
 
 #define LEVEL_CHOICES                                                          \
-    "0=0 1=1 2=2 3=3 4=4 fast=0 edge=1 best=2 archive=3 quick=4"
+    "quick=4 archive=3 best=2 edge=1 fast=0 0=0 1=1 2=2 3=3 4=4"
 #define VIEW_CHOICES    "f32=0 f64=1 text=2"
 #define STREAM_ROWS_MAX "1048576" /* the limit of struct qres_stream_link */
 
 #define LEVEL_HELP                                                             \
-    "compression level: quick or 4 (the fastest to write and to read), "       \
-    "archive or 3 (small, and fast to read), best or 2 (the smallest; very "   \
-    "slow), edge or 1 (for gateways with little memory), fast or 0 (for "      \
-    "microcontrollers; not fast on a computer). "
+    "compression level: quick (the fastest), archive (small and fast) or "     \
+    "best (the smallest; very slow). For devices: edge (gateways) or fast "    \
+    "(microcontrollers). "
 
 #define TYPE_CHOICES                                                           \
     "i8=1 i16=2 i32=3 i64=4 u8=5 u16=6 u32=7 u64=8 f32le=9 f64le=10 "          \
@@ -126,12 +125,12 @@ static const struct cli_option option_table[] = {
      FIELD(level), KNOWN_BY(APPEND), 0, OPTION_CHOICE},
     {"level", "LEVEL", LEVEL_CHOICES, LEVEL_HELP "The default is archive",
      FIELD(level), KNOWN_BY(BENCH), 0, OPTION_CHOICE},
-    {"level", "LEVEL", "0=0 1=1 fast=0 edge=1",
-     "compression level: 0 or fast (needs less memory), 1 or edge (default)",
+    {"level", "LEVEL", "edge=1 fast=0 0=0 1=1",
+     "compression level: edge (default) or fast (needs less memory)",
      FIELD(level), KNOWN_BY(PACKETS), 0, OPTION_CHOICE},
     {"group", "ROWS", "65536",
-     "rows per row group, at most 65536 (default: 65536 at levels 2 to 4, "
-     "otherwise 16384; 4096 for text at level 4; fewer for wide tables)",
+     "rows per row group, at most 65536 (default: 65536; 16384 at levels edge "
+     "and fast; 4096 for text at level quick; fewer for wide tables)",
      FIELD(group), CODERS | KNOWN_BY(MERGE), 0, OPTION_COUNT},
     {"threads", "N", NULL,
      "number of threads, or 0 for one per processor (default: 1)",
@@ -148,8 +147,9 @@ static const struct cli_option option_table[] = {
      "like --max-error, but as a fraction of the range that contains 99 % of a "
      "column's values",
      FIELD(max_error_rel), KNOWN_BY(COMPRESS), 0, OPTION_TEXT},
-    {"prior", "FILE", NULL, "use a prior from qres train (not at level 0)",
-     FIELD(prior), KNOWN_BY(COMPRESS), 0, OPTION_TEXT},
+    {"prior", "FILE", NULL,
+     "use a prior from qres train (not at levels quick and fast)", FIELD(prior),
+     KNOWN_BY(COMPRESS), 0, OPTION_TEXT},
     {"prior", "FILE", NULL,
      "prior for .qres files that were compressed with --prior-by-digest",
      FIELD(prior), PRIOR_READERS, 0, OPTION_TEXT},

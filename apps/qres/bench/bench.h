@@ -9,10 +9,11 @@
 #include "options.h"
 #include "sample_set.h"
 
-/* The levels of this codec, from the fastest to the smallest. */
+/* The levels of this codec, indexed by enum qres_level. */
 struct bench_level {
-    uint8_t level; /* enum qres_level */
-    const char *name;
+    uint8_t level;     /* enum qres_level */
+    const char *name;  /* in JSON */
+    const char *label; /* in tables and charts */
 };
 extern const struct bench_level bench_levels[];
 extern const size_t bench_level_count;

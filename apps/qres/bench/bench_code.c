@@ -16,9 +16,11 @@
 #define CLOCK_LEAST 1e-4 /* s, as a look at the clock takes up to 1e-6 */
 
 const struct bench_level bench_levels[] = {
-    {QRES_LEVEL_FAST, "qres level 0"},  {QRES_LEVEL_EDGE, "qres level 1"},
-    {QRES_LEVEL_BEST, "qres level 2"},  {QRES_LEVEL_ARCHIVE, "qres level 3"},
-    {QRES_LEVEL_QUICK, "qres level 4"},
+    {QRES_LEVEL_FAST, "qres level 0", "qres fast"},
+    {QRES_LEVEL_EDGE, "qres level 1", "qres edge"},
+    {QRES_LEVEL_BEST, "qres level 2", "qres best"},
+    {QRES_LEVEL_ARCHIVE, "qres level 3", "qres archive"},
+    {QRES_LEVEL_QUICK, "qres level 4", "qres quick"},
 };
 const size_t bench_level_count = sizeof bench_levels / sizeof bench_levels[0];
 

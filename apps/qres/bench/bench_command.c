@@ -11,6 +11,7 @@
 #include "base_json.h"
 #include "bench.h"
 #include "choices.h"
+#include "compress_job.h"
 #include "sample_input.h"
 
 #define CODERS_MAX 16
@@ -49,11 +50,7 @@ static uint8_t asked_level(const struct bench *bench) {
 static void add_level(struct bench *bench, uint8_t level) {
     struct line *line = &bench->lines[bench->line_count++];
 
-    for (size_t i = 0; i < bench_level_count; i++) {
-        if (bench_levels[i].level == level) {
-            line->label = bench_levels[i].name;
-        }
-    }
+    line->label = bench_levels[level].label;
     line->level = level;
 }
 
@@ -156,9 +153,9 @@ static void print_json_series(struct json *json, const struct sample_set *set) {
 
 static void print_head(const struct bench *bench,
                        const struct sample_set *set) {
-    print_visible("%s: %" PRIu64 " rows, %u series as %s, level %u", set->path,
+    print_visible("%s: %" PRIu64 " rows, %u series as %s, level %s", set->path,
                   set->rows, (unsigned)set->series_count, type_name(set->type),
-                  (unsigned)asked_level(bench));
+                  level_name(asked_level(bench)));
     if (bench->options->group != 0) {
         (void)printf(", %u rows per row group",
                      (unsigned)bench->options->group);
@@ -247,6 +244,26 @@ static double own_total(const struct bench *bench,
                : 0;
 }
 
+/* Prints either the levels for devices or all other lines. */
+static void print_lines(const struct bench *bench, bool for_devices) {
+    for (size_t i = 0; i < bench->line_count; i++) {
+        const struct line *line = &bench->lines[i];
+        const struct figures *figures = &line->figures;
+
+        if (for_devices !=
+            (line->peer == NULL && line->level <= QRES_LEVEL_EDGE)) {
+            continue;
+        }
+        (void)printf("%-14s  %10" PRIu64 "  %7.2f  ", line->label,
+                     figures->coded, figures_ratio(figures));
+        if (bench->options->view != VIEW_TEXT) {
+            (void)printf("%13.2f  ", own_total(bench, figures));
+        }
+        (void)printf("%8.1f  %8.1f\n", figures_encode_rate(figures),
+                     figures_decode_rate(figures));
+    }
+}
+
 static void print_totals(const struct bench *bench) {
     bool is_text = bench->options->view == VIEW_TEXT;
 
@@ -261,17 +278,11 @@ static void print_totals(const struct bench *bench) {
                  "%8s\n",
                  "codec", "bytes", "ratio", is_text ? "" : "integer ratio  ",
                  "enc MB/s", "dec MB/s");
-    for (size_t i = 0; i < bench->line_count; i++) {
-        const struct figures *figures = &bench->lines[i].figures;
-
-        (void)printf("%-14s  %10" PRIu64 "  %7.2f  ", bench->lines[i].label,
-                     figures->coded, figures_ratio(figures));
-        if (!is_text) {
-            (void)printf("%13.2f  ", own_total(bench, figures));
-        }
-        (void)printf("%8.1f  %8.1f\n", figures_encode_rate(figures),
-                     figures_decode_rate(figures));
+    print_lines(bench, false);
+    if (bench->options->peers != NULL) {
+        (void)printf("\nLevels for devices:\n");
     }
+    print_lines(bench, true);
 }
 
 static void print_json_totals(struct bench *bench) {
@@ -285,10 +296,13 @@ static void print_json_totals(struct bench *bench) {
     json_bool(json, "verified", 1);
     json_open(json, "coders", '[');
     for (size_t i = 0; i < bench->line_count; i++) {
-        const struct figures *figures = &bench->lines[i].figures;
+        const struct line *line = &bench->lines[i];
+        const struct figures *figures = &line->figures;
 
         json_open(json, NULL, '{');
-        json_text(json, "name", bench->lines[i].label);
+        json_text(json, "name",
+                  line->peer != NULL ? line->label
+                                     : bench_levels[line->level].name);
         json_count(json, "coded_bytes", figures->coded);
         json_real(json, "ratio", figures_ratio(figures), 3);
         json_real(json, "encode_mb_s", figures_encode_rate(figures), 3);

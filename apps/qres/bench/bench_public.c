@@ -150,7 +150,7 @@ static void print_head(const struct summary *summary) {
                  "excluding context mixers below 1 MB/s).\n\n%-18s%-22s",
                  view, "", "best other codec");
     for (size_t i = 0; i < bench_level_count; i++) {
-        (void)printf("  %14s", bench_levels[i].name);
+        (void)printf("  %14s", bench_levels[i].label);
     }
     (void)printf("\n");
 }
@@ -226,7 +226,7 @@ static void print_speeds(const struct summary *summary) {
                  "time, one core)\n\n%-18s",
                  "");
     for (size_t i = 0; i < bench_level_count; i++) {
-        (void)printf("  %14s", bench_levels[i].name);
+        (void)printf("  %14s", bench_levels[i].label);
     }
     for (size_t i = 0; i < PUBLIC_SETS; i++) {
         const struct row *row = &summary->rows[i];

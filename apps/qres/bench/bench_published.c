@@ -243,7 +243,7 @@ static void print_head(const struct figure *figure) {
     (void)printf("\n%s\n\n%-18s  %6s", figure->heading, "",
                  figure->of_own_width ? "bytes" : "");
     for (size_t i = 0; i < bench_level_count; i++) {
-        (void)printf("  %12s", bench_levels[i].name);
+        (void)printf("  %12s", bench_levels[i].label);
     }
     for (size_t i = 0; i < PEERS; i++) {
         (void)printf("  %8s", peer_label(i));

@@ -64,8 +64,10 @@ def make_parser() -> argparse.ArgumentParser:
     add("-q", "--quiet", action="store_true", help="print only warnings and errors")
     add("--columns", metavar="A,B", type=split_names,
         help="convert only these columns (default: all)")
-    add("--level", choices=("fast", "edge", "best", "archive", "quick"),
-        help="compression level of a .qres output (default: archive)")
+    add("--level", choices=("quick", "archive", "best", "edge", "fast"),
+        metavar="LEVEL",
+        help="compression level of a .qres output: quick, archive (default) or best; "
+             "for devices, edge or fast")
     add("--threads", metavar="N", type=int,
         help="number of threads (default: all processors)")
     add("--sheet", metavar="NAME",

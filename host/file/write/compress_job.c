@@ -98,9 +98,10 @@ int level_choose(const char *name, uint8_t *level, struct fault *fault) {
             return QRES_OK;
         }
     }
-    return name == NULL ? QRES_OK
-                        : fault_set(fault, QRES_E_ARG,
-                                    "invalid level '%.40s': expected fast, "
-                                    "edge, best, archive or quick",
-                                    name);
+    return name == NULL
+               ? QRES_OK
+               : fault_set(fault, QRES_E_ARG,
+                           "invalid level '%.40s': expected quick, "
+                           "archive or best, or edge or fast for devices",
+                           name);
 }
