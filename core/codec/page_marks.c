@@ -36,6 +36,12 @@ static void put_runs(const struct page *page, struct qres_bit_writer *out,
             run = 0;
         }
         run++;
+        if (!NARROW_LEFT_OUT && mark == MARK_NORMAL) {
+            size_t more = qres_page_next_mark(page, i) - i - 1;
+
+            run += more;
+            i += more;
+        }
     }
     qres_exponent_put(out, run);
 }
@@ -100,7 +106,8 @@ void qres_page_marks_put(const struct page *page, const int64_t *cells,
         return;
     }
     put_runs(page, out, 0);
-    for (size_t i = 0; i < page->count; i++) {
+    for (size_t i = qres_page_next_mark(page, 0); i < page->count;
+         i = qres_page_next_mark(page, i + 1)) {
         if (page->marks[i] == MARK_ESCAPE) {
             qres_bit_writer_put64(out, narrow(page, cells[i]), 8 * page->width);
         }

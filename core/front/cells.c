@@ -54,7 +54,16 @@ static size_t map_quickly32(const struct qres_front_map *map, uint32_t *cells,
     return can_divide(map) ? wide_round_narrow(map->decimal, cells, count) : 0;
 }
 
+static size_t scale_quickly32(const struct qres_front_map *map, uint32_t *cells,
+                              size_t count) {
+    return CELLS_SHORTCUTS && simd_is_available()
+               ? wide_scale32(map, cells, count)
+               : 0;
+}
+
 #else
+
+#define scale_quickly32 map_quickly32
 
 static size_t map_quickly32(const struct qres_front_map *map,
                             const uint32_t *cells, size_t count) {
@@ -263,12 +272,13 @@ void qres_cells_map32(const struct qres_front_map *map, uint32_t *cells,
     QRES_ASSERT(map->base == QRES_BASE_ORDERED ||
                 map->base == QRES_BASE_DECIMAL);
     if (map->base == QRES_BASE_ORDERED) {
-        for (; i < count; i++) {
+        for (i = scale_quickly32(map, cells, count); i < count; i++) {
             cells[i] ^= (0 - (cells[i] >> 31)) >> 1;
         }
         return;
     }
-    for (size_t k = 0; map->step != 1 && k < count; k++) {
+    for (size_t k = map->step != 1 ? scale_quickly32(map, cells, count) : count;
+         k < count; k++) {
         cells[k] *= (uint32_t)map->step;
     }
     while (i < count) {

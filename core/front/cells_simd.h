@@ -74,6 +74,21 @@ QRES_SIMD static size_t wide_round_narrow(const struct qres_decimal *decimal,
     return i;
 }
 
+/* Multiplies decimals by their step, or turns ordered integers into floats. */
+QRES_SIMD static size_t wide_scale32(const struct qres_front_map *map,
+                                     uint32_t *cells, size_t count) {
+    uint32_t flipped = map->base == QRES_BASE_ORDERED ? INT32_MAX : 0;
+    uint32_t step = flipped != 0 ? 1 : (uint32_t)map->step;
+    size_t i = 0;
+
+    for (; i + SIMD_LANES <= count; i += SIMD_LANES) {
+        simd_u32 k = simd_load(cells + i) * step;
+
+        simd_store(cells + i, k ^ (simd_asr(k, 31) & flipped));
+    }
+    return i;
+}
+
 QRES_SIMD static size_t wide_round32(const struct qres_decimal *decimal,
                                      int64_t *cells, size_t count) {
     const struct wide_divisors divisors = wide_divisors_of(decimal);

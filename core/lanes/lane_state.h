@@ -128,6 +128,7 @@ struct lanes {
     uint8_t rests[LANES_CONTEXTS]; /* the token that takes what is left */
     uint8_t is_brief;              /* search less */
     unsigned token_end;            /* no token from here on occurs */
+    size_t estimate;               /* bytes of the tables and the residuals */
 };
 _Static_assert(sizeof(struct lanes) / 8 <= QRES_LANES_SIZE / 8, "work size");
 

@@ -87,25 +87,20 @@ void qres_lanes_arrange_references(struct lanes *lanes,
     }
 }
 
-/* Four lanes at a time: more would evict each other from the cache. */
 static void arrange(struct lanes *lanes, const struct qres_lanes_run *run,
                     const int64_t *values) {
     size_t width = lanes->width;
     size_t steps = lanes->steps;
-    size_t common = lanes_common_steps(lanes, width - LANES_GROUP, run->count);
+    size_t t = 0;
 
-    for (size_t first = 0; first < width; first += 4) {
-        for (size_t t = 0; t < common; t++) {
-            const int64_t *from = values + first * steps + t;
-            uint32_t *to = lanes->cells + t * width + first;
-
-            to[0] = (uint32_t)from[0];
-            to[1] = (uint32_t)from[steps];
-            to[2] = (uint32_t)from[2 * steps];
-            to[3] = (uint32_t)from[3 * steps];
-        }
+#if LANES_VECTORS && defined(QRES_SIMD)
+    if (simd_is_available()) {
+        t = wide_arrange(
+            lanes, lanes_common_steps(lanes, width - LANES_GROUP, run->count),
+            values);
     }
-    for (size_t t = common; t < steps; t++) {
+#endif
+    for (; t < steps; t++) {
         for (size_t l = 0; l < width; l++) {
             size_t i = l * steps + t;
 
@@ -118,12 +113,17 @@ static void arrange(struct lanes *lanes, const struct qres_lanes_run *run,
 /* Whether 32 bits hold all; else the leaps, or QRES_E_RANGE for too many. */
 static int find_leaps(struct lanes *lanes, const int64_t *values,
                       size_t count) {
-    uint64_t any = 0;
+    size_t narrow = 0;
 
-    for (size_t i = 0; i < count; i++) {
-        any |= (uint64_t)values[i] + ((uint64_t)1 << 31);
+#if LANES_VECTORS && defined(QRES_SIMD)
+    if (WIDE_SPECIALISES && simd_is_available()) {
+        narrow = wide_count_narrow(values, count);
     }
-    lanes->plan.is_wide = any >> 32 != 0;
+#endif
+    while (narrow < count && values[narrow] == lanes_low_part(values[narrow])) {
+        narrow++;
+    }
+    lanes->plan.is_wide = narrow != count;
     lanes->leap_count = 0;
     for (size_t i = 1; lanes->plan.is_wide && i < count; i++) {
         int64_t step = qres_sub64_wrap(values[i], values[i - 1]);
@@ -221,6 +221,9 @@ static int encode(const struct qres_lanes_run *run, const int64_t *values,
         }
     } else {
         qres_lanes_choose(lanes, run, values);
+    }
+    if (lanes->is_brief && lanes->estimate > bits->size - bits->position) {
+        return QRES_E_SPACE;
     }
     qres_lanes_plan_put(&lanes->plan, bits);
     if (is_curve) {

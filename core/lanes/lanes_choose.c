@@ -292,7 +292,8 @@ static void find_spread(struct lanes *lanes) {
 
 /* The low bits below which a sixteenth of the errors lie; looks at some. */
 static uint8_t find_cut(const struct lanes *lanes) {
-    size_t stride = (lanes->steps - 1) / CUT_STEPS + 1;
+    size_t stride =
+        (lanes->steps - 1) / (lanes->is_brief ? CUT_STEPS / 4 : CUT_STEPS) + 1;
     size_t lengths[33] = {0};
     size_t count = 0;
     size_t below = 0;
@@ -332,7 +333,7 @@ void qres_lanes_choose(struct lanes *lanes, const struct qres_lanes_run *run,
     struct lanes_plan best;
     struct lanes_plan last; /* what favourites are for */
     unsigned favourite_count;
-    uint64_t bits = UINT64_MAX;
+    uint64_t bits;
 
     lanes->plan.mantissa = 2;
     last = lanes->plan;
@@ -340,12 +341,11 @@ void qres_lanes_choose(struct lanes *lanes, const struct qres_lanes_run *run,
     choose_predictor(lanes, run, values);
     best = lanes->plan;
     favourite_count = lanes->favourite_count;
-    if (favourite_count != 0) {
-        bits = code_with(lanes, &last);
+    lanes->favourite_count = 0;
+    bits = code_with(lanes, &best);
+    lanes->favourite_count = favourite_count;
+    if (favourite_count != 0 && code_with(lanes, &last) >= bits) {
         lanes->favourite_count = 0;
-    }
-    if (code_with(lanes, &best) > bits) {
-        lanes->favourite_count = favourite_count;
-        (void)code_with(lanes, &last);
+        (void)code_with(lanes, &best);
     }
 }

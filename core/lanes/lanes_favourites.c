@@ -21,27 +21,45 @@ struct tally {
     uint32_t count;
 };
 
-static void tally_values(const struct lanes *lanes, size_t steps, unsigned bits,
-                         struct tally *tally) {
-    size_t end = steps * lanes->width;
+/* Whether a sixteenth of the residuals are larger than 8. */
+static int has_large_values(const struct lanes *lanes, size_t end) {
+    uint32_t counts[4] = {0};
 
+    for (size_t i = lanes->width; i < end; i += 4) {
+        for (size_t l = 0; l < 4; l++) {
+            counts[l] += lanes->residuals[i + l] > 8;
+        }
+    }
+    return counts[0] + counts[1] + counts[2] + counts[3] > end / 16;
+}
+
+static void tally_values(const struct lanes *lanes, size_t end, unsigned bits,
+                         struct tally *tally) {
     memset(tally, 0, sizeof *tally << bits);
+    /* Backwards, so that no store waits for a load. */
+    for (size_t i = end, first = lanes->width; i-- > first;) {
+        tally[lanes_hash(lanes->residuals[i], bits)].value =
+            lanes->residuals[i];
+    }
     for (size_t i = lanes->width; i < end; i++) {
         uint32_t value = lanes->residuals[i];
         struct tally *place = &tally[lanes_hash(value, bits)];
 
-        place->value |= value & (0u - (place->count == 0));
         place->count += place->value == value;
     }
 }
 
 /* Whether a sixteenth of the residuals are larger than 8 and came before. */
 static int may_pay(const struct tally *tally, unsigned bits, size_t count) {
-    size_t sum = 0;
+    uint32_t sum = 0;
 
-    for (size_t i = 0; i < (size_t)1 << bits; i++) {
-        sum += tally[i].count &
-               (0u - (uint32_t)((tally[i].value > 8) & (tally[i].count > 2)));
+    for (const struct tally *end = tally + ((size_t)1 << bits); tally < end;
+         tally += 256) {
+        for (size_t i = 0; i < 256; i++) { /* a fixed count is vectorised */
+            sum +=
+                tally[i].count &
+                (0u - (uint32_t)((tally[i].value > 8) & (tally[i].count > 2)));
+        }
     }
     return sum > count / 16;
 }
@@ -68,7 +86,10 @@ uint64_t qres_lanes_favourites_choose(struct lanes *lanes, size_t steps) {
 
     _Static_assert(sizeof *tally << TALLY_BITS <= sizeof lanes->slots, "room");
     lanes->favourite_count = 0;
-    tally_values(lanes, steps, bits, tally);
+    if (!has_large_values(lanes, end)) {
+        return 0;
+    }
+    tally_values(lanes, end, bits, tally);
     if (!may_pay(tally, bits, end)) {
         return 0;
     }

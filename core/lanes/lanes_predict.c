@@ -355,6 +355,12 @@ void qres_lanes_predict(struct lanes *lanes, size_t steps, uint32_t *out) {
         predict_adaptive(lanes, steps, out);
         return;
     }
+#if LANES_VECTORS && defined(QRES_SIMD)
+    if (simd_is_available()) {
+        wide_subtract(lanes, flat, steps * width, out);
+        return;
+    }
+#endif
     for (size_t i = width; i < flat; i++) {
         out[i] = lanes_zigzag(cells[i] - center - (cells[i - width] & mask));
     }

@@ -87,9 +87,13 @@ struct span {
     int64_t gain; /* of joining the next */
 };
 
-static void add_counts(uint32_t *into, const uint32_t *from) {
-    for (unsigned i = 0; i < LANES_TOKENS; i++) {
-        into[i] += from[i];
+static void add_counts(const struct lanes *lanes, const struct span *pair,
+                       uint32_t *sums) {
+    const uint32_t *first = lanes->counts[pair[0].first];
+    const uint32_t *second = lanes->counts[pair[1].first];
+
+    for (unsigned i = 0, end = lanes->token_end; i < end; i++) {
+        sums[i] = first[i] + second[i];
     }
 }
 
@@ -97,8 +101,7 @@ static void add_counts(uint32_t *into, const uint32_t *from) {
 static int64_t join_gain(struct lanes *lanes, const struct span *span) {
     uint32_t *sum = lanes->sums;
 
-    memcpy(sum, lanes->counts[span[0].first], sizeof lanes->sums);
-    add_counts(sum, lanes->counts[span[1].first]);
+    add_counts(lanes, span, sum);
     return (int64_t)(span[0].cost + span[1].cost - cost_of(lanes, sum));
 }
 
@@ -125,8 +128,7 @@ static unsigned join_spans(struct lanes *lanes, struct span *spans,
         spans[at].cost =
             (uint64_t)((int64_t)(spans[at].cost + spans[at + 1].cost) -
                        spans[at].gain);
-        add_counts(lanes->counts[spans[at].first],
-                   lanes->counts[spans[at + 1].first]);
+        add_counts(lanes, &spans[at], lanes->counts[spans[at].first]);
         spans[at].end = spans[at + 1].end;
         count--;
         memmove(spans + at + 1, spans + at + 2,
@@ -239,6 +241,7 @@ uint64_t qres_lanes_tables_choose(struct lanes *lanes) {
     for (unsigned i = 0; i < count; i++) {
         bits += spans[i].cost;
     }
+    lanes->estimate = (size_t)(bits >> 19);
     return bits;
 }
 
@@ -296,16 +299,12 @@ static unsigned get_code(unsigned before, struct qres_bit_reader *in) {
     return code <= CODE_MAX ? (unsigned)code : CODE_MAX + 1;
 }
 
-/* Whether a table says something of a token. */
-static int is_listed(unsigned token, unsigned end, unsigned rest) {
-    return token != rest && (token < end || token >= LANES_REGULAR);
-}
-
 static void put_table(const struct lanes *lanes, unsigned context,
                       struct qres_bit_writer *out) {
     const uint16_t *frequencies = lanes->frequencies[context];
     unsigned rest = lanes->rests[context];
-    unsigned end = LANES_REGULAR;
+    unsigned end =
+        lanes->token_end < LANES_REGULAR ? lanes->token_end : LANES_REGULAR;
     unsigned before = CODE_START;
 
     while (end > 1 && frequencies[end - 1] == 0) {
@@ -313,8 +312,9 @@ static void put_table(const struct lanes *lanes, unsigned context,
     }
     qres_bit_writer_put(out, end - 1, 7);
     qres_bit_writer_put(out, rest, 8);
-    for (unsigned i = 0; i < LANES_REGULAR + lanes->favourite_count; i++) {
-        if (is_listed(i, end, rest)) {
+    for (unsigned i = 0; i < LANES_REGULAR + lanes->favourite_count;
+         i = lanes_next_token(i, end)) {
+        if (i != rest) {
             unsigned code = code_of(frequencies[i]);
 
             put_code(code, before, out);

@@ -75,24 +75,19 @@ static void give_values(const struct lanes *lanes, size_t count,
  * before; the first of those is `last`.
  */
 static void widen_run(int64_t *values, size_t count, int64_t last) {
-    const uint64_t half = (uint64_t)1 << 31;
-    int64_t more = qres_sub64_wrap(last, lanes_low_part(last));
-    uint64_t far = 0;
+    size_t i = 0;
 
-    if (count == 0) {
-        return;
+#if LANES_VECTORS && defined(QRES_SIMD)
+    if (WIDE_SPECIALISES && simd_is_available()) {
+        i = wide_widen(values, count, lanes_low_part(last),
+                       qres_sub64_wrap(last, lanes_low_part(last)));
+        last = i != 0 ? values[i - 1] : last;
     }
-    /* Seldom does a step leave 32 bits: all then stand as far apart. */
-    far = ((uint64_t)values[0] - (uint64_t)lanes_low_part(last) + half) >> 32;
-    for (size_t i = 1; i < count; i++) {
-        far |= ((uint64_t)values[i] - (uint64_t)values[i - 1] + half) >> 32;
-    }
-    for (size_t i = 0; far == 0 && more != 0 && i < count; i++) {
-        values[i] = qres_add64_wrap(values[i], more);
-    }
-    for (size_t i = 0; far != 0 && i < count; i++) {
-        last = qres_add64_wrap(
-            last, lanes_low_part(qres_sub64_wrap(values[i], last)));
+#endif
+    for (int64_t low = last; i < count; i++) {
+        last = qres_add64_wrap(last,
+                               lanes_low_part(qres_sub64_wrap(values[i], low)));
+        low = values[i];
         values[i] = last;
     }
 }

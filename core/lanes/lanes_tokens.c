@@ -69,7 +69,8 @@ static void count_codes(struct lanes *lanes) {
     uint32_t *counts = (void *)lanes->counts;
     const uint16_t *codes = lanes->codes;
     size_t end = lanes->steps * lanes->width;
-    uint32_t *others = end > COUNTS ? lanes->slots : counts; /* free by now */
+    uint32_t *others =
+        end > 2 * COUNTS ? lanes->slots : counts; /* free by now */
 
     _Static_assert(COUNTS <= LANES_SLOTS, "room");
     memset(counts, 0, sizeof lanes->counts);
@@ -82,8 +83,11 @@ static void count_codes(struct lanes *lanes) {
         counts[codes[i + 2]]++;
         others[codes[i + 3]]++;
     }
-    for (size_t i = 0; others != counts && i < COUNTS; i++) {
-        counts[i] += lanes->slots[i];
+    for (size_t octave = 0; others != counts && octave < LANES_OCTAVES;
+         octave++) {
+        for (size_t i = 0; i < LANES_TOKENS; i++) {
+            lanes->counts[octave][i] += lanes->slots[octave * LANES_TOKENS + i];
+        }
     }
 }
 
@@ -97,12 +101,12 @@ static uint64_t count_raw_bits(struct lanes *lanes) {
             lanes->sums[i] += lanes->counts[octave][i];
         }
     }
-    lanes->token_end = 1;
+    lanes->token_end = 2; /* a lone token leaves a slot to another */
     for (unsigned i = 0; i < LANES_REGULAR; i++) {
         if (lanes->sums[i] != 0) {
             bits += (uint64_t)lanes->sums[i] *
                     lanes_raw_bits(i, lanes->plan.mantissa);
-            lanes->token_end = i + 1;
+            lanes->token_end = i > 1 ? i + 1 : 2;
         }
     }
     if (lanes->favourite_count != 0) {

@@ -39,7 +39,7 @@ static void find_symbols(const struct lanes *lanes, struct symbol *symbols) {
     for (unsigned c = 0; c < lanes->plan.contexts; c++) {
         uint32_t start = 0;
 
-        for (unsigned i = 0; i < LANES_TOKENS; i++) {
+        for (unsigned i = 0; i < lanes->token_end; i++) {
             uint32_t frequency = lanes->frequencies[c][i];
 
             if (frequency != 0) {
@@ -152,6 +152,12 @@ static void put_planes(struct lanes *lanes, uint8_t *out) {
     unsigned used = 0;              /* bits of each */
     uint32_t low = ((uint32_t)1 << cut % 32) - 1;
 
+#if LANES_VECTORS && defined(QRES_SIMD)
+    if (WIDE_SPECIALISES && cut != 0 && simd_is_available()) {
+        wide_put_planes(lanes, out);
+        return;
+    }
+#endif
     memset(words, 0, width * sizeof *words);
     for (size_t t = 1; cut != 0 && t < lanes->steps; t++) {
         const uint32_t *residuals = lanes->residuals + t * width;

@@ -59,6 +59,69 @@ wide_give(const struct lanes *lanes, size_t steps, size_t size, void *values) {
     return steps;
 }
 
+/* The inverse of wide_give(), for the low halves of the values. */
+QRES_SIMD static inline size_t wide_arrange(struct lanes *lanes, size_t steps,
+                                            const int64_t *values) {
+    size_t stride = lanes->steps;
+    size_t width = lanes->width;
+
+    steps -= steps % 2;
+    for (size_t l = 0; l < width; l += SIMD_LANES) {
+        for (size_t t = 0; t < steps; t += 2) {
+            uint32_t halves[4 * SIMD_LANES];
+            uint32_t *to = lanes->cells + t * width + l;
+
+            simd_transpose((const void *)(values + l * stride + t), 2 * stride,
+                           halves, SIMD_LANES);
+            simd_store(to, simd_load(halves));
+            simd_store(to + width, simd_load(halves + 2 * SIMD_LANES));
+        }
+    }
+    return steps;
+}
+
+/* The number of first values, in whole vectors, that fit 32 bits. */
+QRES_SIMD static inline size_t wide_count_narrow(const int64_t *values,
+                                                 size_t count) {
+    size_t i = 0;
+
+    for (; i + SIMD_LANES <= count; i += SIMD_LANES) {
+        simd_u64 a = (simd_u64)simd_load(values + i);
+        simd_u64 b = (simd_u64)simd_load(values + i + SIMD_LANES / 2);
+
+        if (simd_any(
+                (simd_u32)(((a + 0x80000000u) | (b + 0x80000000u)) >> 32))) {
+            break;
+        }
+    }
+    return i;
+}
+
+/*
+ * Adds `more` to values of 32 bits until one is 2^31 or further from its
+ * predecessor, which is `low` for the first. Returns how many it changed.
+ */
+QRES_SIMD static inline size_t wide_widen(int64_t *values, size_t count,
+                                          int64_t low, int64_t more) {
+    const size_t half = SIMD_LANES / 2;
+    simd_u64 before = simd_splat64((uint64_t)low);
+    size_t i = 0;
+
+    for (size_t l = 1; l < half && l < count; l++) {
+        before[l] = (uint64_t)values[l - 1];
+    }
+    for (; i + SIMD_LANES <= count; i += half) {
+        simd_u64 x = (simd_u64)simd_load(values + i);
+
+        if (simd_any((simd_u32)((x - before + 0x80000000u) >> 32))) {
+            break;
+        }
+        before = (simd_u64)simd_load(values + i + half - 1);
+        simd_store(values + i, (simd_u32)(x + (uint64_t)more));
+    }
+    return i;
+}
+
 /* Limits integers of 16 bits to -most..most, and shifts them left. */
 SIMD_INLINE simd_u32 wide_inputs(simd_u32 x, int16_t most, unsigned up) {
 #if defined(QRES_AVX2)

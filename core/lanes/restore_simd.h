@@ -244,6 +244,24 @@ QRES_SIMD static void wide_predict(const struct lanes *lanes, size_t steps,
     wide_adaptive(lanes, 0, steps, out);
 }
 
+/* The other predictors. A line has a slope from cell `flat` on. */
+QRES_SIMD static void wide_subtract(const struct lanes *lanes, size_t flat,
+                                    size_t end, uint32_t *out) {
+    uint32_t has_last = lanes->plan.predictor != LANES_CENTER ? UINT32_MAX : 0;
+    uint32_t center = lanes->plan.center;
+    size_t width = lanes->width;
+
+    for (size_t i = width; i < end; i += SIMD_LANES) {
+        const uint32_t *cells = lanes->cells + i;
+        simd_u32 expected = simd_load(cells - width) & has_last;
+
+        if (i >= flat) {
+            expected += expected - simd_load(cells - 2 * width);
+        }
+        simd_store(out + i, wide_zigzag(simd_load(cells) - center - expected));
+    }
+}
+
 /* Inverts the other predictors: no, one or two running sums. */
 SIMD_INLINE void wide_fixed(struct lanes *lanes, size_t width) {
     const uint32_t *end = lanes->cells + lanes->steps * width;

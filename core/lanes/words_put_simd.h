@@ -168,6 +168,35 @@ SIMD_INLINE void wide_put_group(const struct lanes *lanes,
     }
 }
 
+/* Writes the low bits of the residuals; there are 1 to 31 of each. */
+QRES_SIMD static void wide_put_planes(const struct lanes *lanes, uint8_t *out) {
+    unsigned cut = lanes->plan.cut;
+    size_t width = lanes->width;
+    size_t end = lanes->steps * width;
+
+    for (size_t l = 0; l < width; l += SIMD_LANES) {
+        uint8_t *to = out + 4 * l;
+        simd_u32 word = {0};
+        unsigned used = 0;
+
+        for (size_t at = width + l; at < end; at += width) {
+            simd_u32 low = simd_load(lanes->residuals + at) & ((1u << cut) - 1);
+
+            word |= low << used;
+            used += cut;
+            if (used >= 32) {
+                simd_store(to, word);
+                to += 4 * width;
+                used -= 32;
+                word = low >> (cut - used);
+            }
+        }
+        if (used != 0) {
+            simd_store(to, word);
+        }
+    }
+}
+
 /* Encodes from the last step down while there is room; returns those left. */
 QRES_SIMD static size_t wide_put(const struct lanes *lanes,
                                  struct word_writer *out, uint32_t *states,
