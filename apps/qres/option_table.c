@@ -133,10 +133,12 @@ static const struct cli_option option_table[] = {
      "and fast; 4096 for text at level quick; fewer for wide tables)",
      FIELD(group), CODERS | KNOWN_BY(MERGE), 0, OPTION_COUNT},
     {"threads", "N", NULL,
-     "number of threads, or 0 for one per processor (default: 1)",
+     "number of threads; 0 uses the available processors, as far as memory "
+     "allows (default: 0)",
      FIELD(threads),
-     KNOWN_BY(MERGE) | KNOWN_BY(COMPRESS) | KNOWN_BY(DECOMPRESS), 0,
-     OPTION_NUMBER},
+     KNOWN_BY(MERGE) | KNOWN_BY(COMPRESS) | KNOWN_BY(DECOMPRESS) |
+         KNOWN_BY(VERIFY),
+     0, OPTION_NUMBER},
     {"no-cross", NULL, NULL, "disable cross-column prediction", FIELD(no_cross),
      CODERS, 0, OPTION_FLAG},
     {"max-error", "E", NULL,

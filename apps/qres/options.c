@@ -35,7 +35,6 @@ enum exit_code options_parse(struct options *options, enum command_id command,
                             .word_count = word_count};
 
     *options = (struct options){.level = LEVEL_NOT_GIVEN,
-                                .threads = 1,
                                 .uplink = {.payload = 51,
                                            .wait = 255,
                                            .parity = OPTION_NOT_GIVEN,

@@ -15,7 +15,20 @@
 #include "directories.h"
 #include "file_wal.h"
 #include "output_name.h"
+#include "thread_option.h"
+#include "thread_pool.h"
 #include "visible.h"
+
+/* Files in progress per thread, so that a slow one does not stall the rest. */
+#define SLOTS_PER_THREAD 8
+
+struct work_totals {
+    size_t done;
+    size_t current;
+    uint64_t rows;
+    uint64_t input_size;
+    uint64_t output_size;
+};
 
 struct work_list {
     const struct options *options;
@@ -25,6 +38,14 @@ struct work_list {
     size_t skipped;
     size_t failed;
     enum exit_code worst;
+    work_prepare *prepare;
+    work_call *call;
+    void *context;
+    struct json json;
+    struct work_totals totals;
+    size_t next; /* the first item that has not started */
+    size_t end;  /* of the items that are processed in parallel */
+    struct work_item *slots[QRES_PIPELINE_SLOTS_MAX];
 };
 
 static void note_work_result(struct work_list *list, enum exit_code code) {
@@ -219,16 +240,8 @@ int work_item_make_directories(const struct work_item *item,
     return QRES_OK;
 }
 
-struct work_totals {
-    size_t done;
-    size_t current;
-    uint64_t rows;
-    uint64_t input_size;
-    uint64_t output_size;
-};
-
-static void print_work_summary(const struct work_list *list,
-                               const struct work_totals *totals) {
+static void print_work_summary(const struct work_list *list) {
+    const struct work_totals *totals = &list->totals;
     enum command_id command = list->command;
 
     (void)fflush(stdout);
@@ -256,12 +269,156 @@ static void print_work_summary(const struct work_list *list,
     visible_print(stderr, "\n");
 }
 
+static void finish_work_item(struct work_list *list, struct work_item *item) {
+    size_t number = (size_t)(item - list->items.items) + 1;
+    struct work_totals *totals = &list->totals;
+    enum exit_code code;
+
+    if (list->options->recursive) {
+        (void)snprintf(item->counter, sizeof item->counter, "[%zu/%zu] ",
+                       number, list->items.count);
+    }
+    item->is_last = number == list->items.count;
+    item->shows_progress = !list->options->quiet;
+    code = list->call(list->options, item, &list->json, list->context);
+    say_flush();
+    note_work_result(list, code);
+    totals->current += item->is_current;
+    if (code == EXIT_CODE_DONE && !item->is_current) {
+        totals->done++;
+        totals->rows += item->rows;
+        totals->input_size += item->input_size;
+        totals->output_size += item->output_size;
+    }
+    free(item->path);
+    free(item->mirror);
+}
+
+/* ---- sharing the threads ------------------------------------------------ */
+
+static int take_work_item(void *context, uint32_t slot, bool *more) {
+    struct work_list *list = context;
+
+    *more = list->next < list->end;
+    if (*more) {
+        list->slots[slot] = &list->items.items[list->next++];
+    }
+    return QRES_OK;
+}
+
+static void prepare_work_item(void *context, uint32_t slot, uint32_t worker) {
+    const struct work_list *list = context;
+
+    /* Only the main thread prints. */
+    list->slots[slot]->shows_progress = worker == 0 && !list->options->quiet;
+    list->prepare(list->options, list->slots[slot], list->context);
+}
+
+static int give_work_item(void *context, uint32_t slot) {
+    struct work_list *list = context;
+
+    finish_work_item(list, list->slots[slot]);
+    return QRES_OK;
+}
+
+/*
+ * Processes the items from list->next to list->end. A large file gets threads
+ * in proportion to its size, and fewer files are then processed at once.
+ */
+static void run_work_batch(struct work_list *list, uint32_t thread_count) {
+    struct qres_pipeline pipeline = {list, QRES_PIPELINE_SLOTS_MAX,
+                                     take_work_item, prepare_work_item,
+                                     give_work_item};
+    struct work_item *items = &list->items.items[list->next];
+    size_t count = list->end - list->next;
+    uint32_t lanes = thread_count;
+    struct qres_threads *threads;
+    uint64_t total = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        total += items[i].size;
+    }
+    for (size_t i = 0; i < count; i++) {
+        uint64_t share = total != 0 ? items[i].size * thread_count / total : 0;
+
+        if (share < items[i].threads) {
+            items[i].threads = share != 0 ? (uint32_t)share : 1;
+        }
+        lanes -= items[i].threads - 1;
+    }
+    threads = workers_open(count < lanes ? (uint32_t)count : lanes);
+    if (lanes * SLOTS_PER_THREAD < pipeline.slots) {
+        pipeline.slots = lanes * SLOTS_PER_THREAD;
+    }
+    if (threads == NULL || qres_pipeline_run(&pipeline, threads) != QRES_OK) {
+        while (list->next < list->end) {
+            finish_work_item(list, &list->items.items[list->next++]);
+        }
+    }
+    qres_threads_close(threads);
+}
+
+/* Sets the size of an item, and the number of threads that it could occupy. */
+static void measure_work_item(const struct work_list *list,
+                              struct work_item *item) {
+    const struct options *options = list->options;
+    uint64_t unit = options->level == QRES_LEVEL_QUICK ? 8 * THREAD_INPUT_SIZE
+                                                       : THREAD_INPUT_SIZE;
+    struct platform_status status;
+    uint64_t useful;
+
+    if (list->prepare == NULL || options->join ||
+        strcmp(item->path, "-") == 0 ||
+        platform_stat(item->path, &status) != 0 ||
+        status.kind != PLATFORM_REGULAR) {
+        return;
+    }
+    item->size = status.size;
+    useful = options->threads != 0 ? options->threads : 1 + status.size / unit;
+    item->threads =
+        useful < QRES_WORKERS_MAX ? (uint32_t)useful : QRES_WORKERS_MAX;
+}
+
+/* A stream, or a file with most of the bytes, is processed on its own. */
+static bool joins_work_batch(const struct work_item *item, uint64_t total) {
+    return item->threads != 0 && item->size <= total - total / 3;
+}
+
+static void run_work_items(struct work_list *list) {
+    struct work_item *items = list->items.items;
+    uint64_t useful = 0;
+    uint64_t total = 0;
+    uint32_t thread_count;
+
+    for (size_t i = 0; i < list->items.count; i++) {
+        measure_work_item(list, &items[i]);
+        useful += items[i].threads;
+        total += items[i].size;
+    }
+    thread_count = workers_choose(list->options->threads, useful);
+    while (list->next < list->items.count) {
+        list->end = list->next + 1;
+        while (list->end < list->items.count &&
+               joins_work_batch(&items[list->next], total) &&
+               joins_work_batch(&items[list->end], total)) {
+            list->end++;
+        }
+        if (items[list->next].threads != 0) {
+            run_work_batch(list, thread_count);
+        } else {
+            finish_work_item(list, &items[list->next++]);
+        }
+    }
+}
+
 enum exit_code work_list_run(const struct options *options,
-                             enum command_id command, work_call *call,
-                             void *context) {
-    struct work_list list = {.options = options, .command = command};
-    struct work_totals totals = {0};
-    struct json json = {0};
+                             enum command_id command, work_prepare *prepare,
+                             work_call *call, void *context) {
+    struct work_list list = {.options = options,
+                             .command = command,
+                             .prepare = prepare,
+                             .call = call,
+                             .context = context};
 
     for (size_t i = 0; i < options->operand_count; i++) {
         const char *path = options->operands[i];
@@ -272,35 +429,14 @@ enum exit_code work_list_run(const struct options *options,
         }
     }
     if (options->json) {
-        json_open(&json, NULL, '[');
+        json_open(&list.json, NULL, '[');
     }
-    for (size_t i = 0; i < list.items.count; i++) {
-        struct work_item *item = &list.items.items[i];
-        enum exit_code code;
-
-        if (options->recursive) {
-            (void)snprintf(item->counter, sizeof item->counter, "[%zu/%zu] ",
-                           i + 1, list.items.count);
-        }
-        item->is_last = i + 1 == list.items.count;
-        code = call(options, item, &json, context);
-        say_flush();
-        note_work_result(&list, code);
-        totals.current += item->is_current;
-        if (code == EXIT_CODE_DONE && !item->is_current) {
-            totals.done++;
-            totals.rows += item->rows;
-            totals.input_size += item->input_size;
-            totals.output_size += item->output_size;
-        }
-        free(item->path);
-        free(item->mirror);
-    }
+    run_work_items(&list);
     if (options->json) {
-        json_close(&json, ']');
+        json_close(&list.json, ']');
     }
     if (options->recursive && !options->quiet) {
-        print_work_summary(&list, &totals);
+        print_work_summary(&list);
     } else if (list.skipped != 0 && options->output != NULL) {
         say("%s: warning: skipped %zu of the inputs; omit -q to list them",
             options->output, list.skipped);

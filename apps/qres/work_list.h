@@ -18,6 +18,10 @@ struct work_item {
     size_t below_size;  /* of the end of both, below their root directories */
     char counter[48];   /* such as "[3/40] "; empty without -r */
     bool is_last;
+    bool shows_progress;
+    uint64_t size;    /* of a regular file, when it was listed */
+    uint32_t threads; /* for this file; 0: not chosen, as its size is unknown */
+    void *prepared;   /* by work_prepare, for work_call to free; or NULL */
     /* Results, for the summary. */
     bool is_current; /* its output was already there */
     uint64_t rows;
@@ -25,15 +29,28 @@ struct work_item {
     uint64_t output_size;
 };
 
-/* Processes and reports one file. With --json, `json` is an open array. */
+/*
+ * Does the slow part of the work ahead of the file's turn, on any thread. It
+ * must neither print nor change anything that another file's work could see.
+ */
+typedef void work_prepare(const struct options *options, struct work_item *item,
+                          void *context);
+
+/*
+ * Processes and reports one file, in order and on the main thread, whether or
+ * not it was prepared. With --json, `json` is an open array.
+ */
 typedef enum exit_code work_call(const struct options *options,
                                  struct work_item *item, struct json *json,
                                  void *context);
 
-/* A failure does not stop the others. Returns the highest exit code. */
+/*
+ * A failure does not stop the others. Returns the highest exit code. Without
+ * `prepare`, the command uses one thread.
+ */
 enum exit_code work_list_run(const struct options *options,
-                             enum command_id command, work_call *call,
-                             void *context);
+                             enum command_id command, work_prepare *prepare,
+                             work_call *call, void *context);
 
 /* Creates the directories of `mirror`, as private as those of `path`. */
 int work_item_make_directories(const struct work_item *item,

@@ -43,6 +43,13 @@ qres_test(cli.nonblocking GROUP main
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_nonblocking.py
           $<TARGET_FILE_DIR:qres>)
 
+# Sanitizers work neither with a limited address space nor after LD_PRELOAD.
+if(NOT QRES_SANITIZE AND CMAKE_SYSTEM_NAME STREQUAL Linux)
+  qres_test(cli.parallel GROUP main
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_parallel.py
+            $<TARGET_FILE_DIR:qres>)
+endif()
+
 # The manual page and the completion come from the table of options.
 qres_test(cli.manual GROUP docs
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_manual.sh $<TARGET_FILE:qres>)
@@ -57,7 +64,7 @@ endif()
 
 # Where threads are watched for races, the cases that have some.
 if(QRES_SANITIZE STREQUAL thread)
-  foreach(case compress_threads decompress_threads_damaged)
+  foreach(case compress_threads decompress_threads_damaged files_threads)
     qres_test(cli.${case} GROUP main
       COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_cli.py
               $<TARGET_FILE_DIR:qres> ${case})

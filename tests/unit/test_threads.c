@@ -57,6 +57,42 @@ static void pool_does_each_task_once(void **state) {
     qres_threads_close(threads);
 }
 
+#define NESTED_RUNS 9
+
+struct nested_work {
+    struct qres_crew crew;
+    struct work inner[NESTED_RUNS];
+};
+
+static void run_inner_tasks(void *context, uint32_t index, uint32_t worker) {
+    struct nested_work *work = context;
+
+    (void)worker;
+    for (unsigned round = 0; round < 50; round++) {
+        work->crew.run(work->crew.host, count_task, &work->inner[index],
+                       index * index);
+    }
+}
+
+static void tasks_may_run_tasks(void **state) {
+    const struct pool_row *row = *state;
+    static struct nested_work work;
+    struct qres_threads *threads;
+
+    assert_int_equal(qres_threads_open(&threads, row->workers), QRES_OK);
+    memset(&work, 0, sizeof work);
+    work.crew = qres_threads_crew(threads);
+    work.crew.run(work.crew.host, run_inner_tasks, &work, NESTED_RUNS);
+    for (uint32_t run = 0; run < NESTED_RUNS; run++) {
+        for (uint32_t i = 0; i < QRES_WORKERS_MAX; i++) {
+            assert_int_equal(work.inner[run].done[i], i < run * run ? 50 : 0);
+            assert_true((i < row->workers && i < run * run) ||
+                        work.inner[run].by_worker[i] == 0);
+        }
+    }
+    qres_threads_close(threads);
+}
+
 static void files_are_those_of_one_thread(void **state) {
     const struct pool_row *row = *state;
     const struct qres_crew none = {0};
@@ -90,7 +126,6 @@ static void no_pool_is_no_crew(void **state) {
 
     (void)state;
     assert_int_equal(crew.worker_count, 0);
-    assert_in_range(qres_threads_available(), 1, QRES_WORKERS_MAX);
     qres_threads_close(NULL);
 }
 
@@ -98,6 +133,7 @@ int main(void) {
     static struct rows rows;
 
     ROWS_TABLE(&rows, pool_does_each_task_once, pool_rows);
+    ROWS_TABLE(&rows, tasks_may_run_tasks, pool_rows);
     ROWS_TABLE(&rows, files_are_those_of_one_thread, pool_rows);
     ROWS_TEST(&rows, no_pool_is_no_crew);
     return rows_run("threads", &rows);

@@ -1,7 +1,11 @@
 /*
  * compress_command.c: qres compress and qres decompress.
  *
- * Program: qres.
+ * Program: qres. Spec: spec/inference.md, "Threads".
+ *
+ * A task writes a temporary file, then commits and reports it. The first step
+ * may run early, on another thread. If it fails there, or an earlier task turns
+ * out to have written one of its files, it is repeated in its turn.
  */
 #include <ctype.h>
 #include <inttypes.h>
@@ -48,16 +52,21 @@ struct task {
     struct row_tail tail; /* that an old file of that name may have */
     struct progress_bar progress;
     struct json *json;
-    struct qres_threads *threads;
+    struct fault fault;
+    int result;                 /* of writing the temporary file */
+    struct compress_job job;    /* compress */
+    struct pack_counts counts;  /* compress */
+    enum qres_form origin;      /* decompress */
     struct qres_prior prior;    /* --prior; or zeroed */
     struct joined *joined;      /* --join: instead of `path`; or NULL */
     struct name_table *written; /* the outputs of this run, by file_identity */
-    bool is_repeat;             /* compress: it would write the existing file */
-    bool is_raw;                /* decompress: the original may be any file */
-    bool is_text;               /* decompress: the original is a text table */
-    bool is_json;               /* decompress: it is JSON, or may be */
-    bool may_have_tabs;         /* decompress: not delimited by , or ; */
-    bool is_incomplete;         /* decompress: a conversion omitted rows */
+    bool is_early;   /* before its turn: `written` and `json` are unavailable */
+    bool is_current; /* the existing output has the right content */
+    bool is_raw;     /* decompress: the original may be any file */
+    bool is_text;    /* decompress: the original is a text table */
+    bool is_json;    /* decompress: it is JSON, or may be */
+    bool may_have_tabs; /* decompress: not delimited by , or ; */
+    bool is_incomplete; /* decompress: a conversion omitted rows */
 };
 
 static const char *plural(uint64_t count) {
@@ -104,11 +113,12 @@ static struct qres_cell file_identity(const char *path, uint64_t numbers[2]) {
                               is_known ? 2 * sizeof *numbers : 0};
 }
 
-static bool is_output_written(const struct task *task) {
+static bool was_written(const struct task *task, const char *path) {
     uint64_t numbers[2];
 
-    return name_table_find(task->written,
-                           file_identity(task->out_name, numbers)) != NAME_NONE;
+    return !task->is_early &&
+           name_table_find(task->written, file_identity(path, numbers)) !=
+               NAME_NONE;
 }
 
 static int note_output(struct task *task, struct fault *fault) {
@@ -127,17 +137,16 @@ static int commit_output(struct task *task, struct fault *fault) {
     return note_output(task, fault);
 }
 
-/* With -r, accepts and reports an output that an earlier run has finished. */
-static bool keep_current(struct task *task, const char *compressed,
-                         const char *original, const struct fault *refusal) {
+/* With -r, an earlier run may have finished the existing output. */
+static bool may_be_current(const struct task *task) {
+    return task->fault.result == QRES_E_EXISTS && task->options->recursive &&
+           strcmp(task->path, "-") != 0;
+}
+
+static bool keep_current(struct task *task) {
     const struct options *options = task->options;
 
-    if (refusal->result != QRES_E_EXISTS || !options->recursive ||
-        strcmp(task->path, "-") == 0 ||
-        (!task->is_repeat &&
-         dataset_match_source(compressed, original, options->prior) !=
-             DATASET_IDENTICAL) ||
-        note_output(task, &(struct fault){0}) != QRES_OK) {
+    if (!task->is_current || note_output(task, &(struct fault){0}) != QRES_OK) {
         return false;
     }
     task->item->is_current = true;
@@ -157,10 +166,13 @@ static bool keep_current(struct task *task, const char *compressed,
 static int open_output(struct task *task, struct fault *fault) {
     int result;
 
+    if (task->is_early && path_is_stream(task->out_name)) {
+        return QRES_E_STATE;
+    }
     RETURN_IF_ERROR(output_guard_input(task->out_name, task->path, fault));
     RETURN_IF_ERROR(work_item_make_directories(task->item, fault));
     /* a.csv and a.npy both want a.qres. */
-    if (is_output_written(task)) {
+    if (was_written(task, task->out_name)) {
         fault->is_output = true;
         return fault_set(fault, QRES_E_EXISTS,
                          "already written from another input of this command; "
@@ -170,7 +182,7 @@ static int open_output(struct task *task, struct fault *fault) {
         interrupt_open(&task->out, task->out_name, task->options->force, fault);
 
     if (result == QRES_E_EXISTS && task->options->recursive) {
-        /* The caller reports this only if keep_current finds a difference. */
+        /* The caller reports this only if the output is not current. */
         *fault = (struct fault){.is_output = true};
         return fault_set(fault, result,
                          "already exists with other content; compare the "
@@ -197,9 +209,10 @@ static int open_output(struct task *task, struct fault *fault) {
 }
 
 static void close_task(struct task *task) {
+    compress_job_close(&task->job);
     row_tail_close(&task->tail);
     recorded_close(&task->in);
-    output_close(&task->out);
+    interrupt_close(&task->out);
     free(task->made_name);
 }
 
@@ -223,39 +236,120 @@ static enum exit_code say_fault(const struct task *task,
 
 /* What the files of one run share. */
 struct task_run {
-    enum exit_code (*one)(struct task *task);
+    enum command_id command;
+    int (*write)(struct task *task, struct fault *fault);
+    void (*report)(const struct task *task);
     struct joined *joined;
-    struct qres_threads *threads;
     struct prior_file prior;
     struct name_table written;
 };
+
+static void start_task(struct task *task, const struct options *options,
+                       struct work_item *item, struct task_run *run,
+                       bool is_early) {
+    *task = (struct task){.options = options,
+                          .item = item,
+                          .path = item->path,
+                          .in = {.fd = -1},
+                          .out = {.fd = -1},
+                          .tail = {.fd = -1},
+                          .prior = run->prior.prior,
+                          .joined = run->joined,
+                          .written = &run->written,
+                          .is_early = is_early};
+    task->result = run->write(task, &task->fault);
+    task->is_early = false;
+}
+
+static void drop_prepared_task(struct work_item *item) {
+    close_task(item->prepared);
+    free(item->prepared);
+    item->prepared = NULL;
+}
+
+static void prepare_task(const struct options *options, struct work_item *item,
+                         void *context) {
+    struct task *task = malloc(sizeof *task);
+
+    if (task == NULL) {
+        return;
+    }
+    item->prepared = task;
+    start_task(task, options, item, context, true);
+    if (!task->is_current &&
+        (task->result != QRES_OK ||
+         output_sync(&task->out, &task->fault) != QRES_OK)) {
+        drop_prepared_task(item);
+    }
+}
+
+/* Locks the write-ahead log that an old file of the output's name may have. */
+static int claim_output_log(struct task *task, struct fault *fault) {
+    int result = QRES_OK;
+
+    if (task->out.temporary != NULL) {
+        result = row_tail_claim(&task->tail, task->out_name,
+                                task->options->force, fault);
+        fault->is_output = fault->is_output || result != QRES_OK;
+    }
+    return result;
+}
+
+/* Makes the checks that an early task has skipped. */
+static bool confirm_task(struct task *task, enum command_id command) {
+    return !was_written(task, task->path) &&
+           !was_written(task, task->out_name) &&
+           (command != COMMAND_COMPRESS ||
+            claim_output_log(task, &task->fault) == QRES_OK);
+}
+
+static enum exit_code finish_task(struct task *task,
+                                  const struct task_run *run) {
+    if (task->result == QRES_OK &&
+        commit_output(task, &task->fault) == QRES_OK) {
+        run->report(task);
+        return task->is_incomplete ? EXIT_CODE_NO : EXIT_CODE_DONE;
+    }
+    if (task->result == QRES_E_END && run->command == COMMAND_DECOMPRESS) {
+        return fault_say(&task->fault, task->in.name);
+    }
+    return keep_current(task) ? EXIT_CODE_DONE : say_fault(task, &task->fault);
+}
 
 static enum exit_code run_task(const struct options *options,
                                struct work_item *item, struct json *json,
                                void *context) {
     struct task_run *run = context;
-    struct task task = {.options = options,
-                        .item = item,
-                        .path = item->path,
-                        .in = {.fd = -1},
-                        .out = {.fd = -1},
-                        .tail = {.fd = -1},
-                        .json = json,
-                        .threads = run->threads,
-                        .prior = run->prior.prior,
-                        .joined = run->joined,
-                        .written = &run->written};
-    enum exit_code code = run->one(&task);
+    struct task *task = item->prepared;
+    struct task own;
+    enum exit_code code;
 
-    close_task(&task);
+    if (task != NULL && !confirm_task(task, run->command)) {
+        drop_prepared_task(item);
+        task = NULL;
+    }
+    if (task == NULL) {
+        task = &own;
+        start_task(task, options, item, run, false);
+    }
+    task->json = json;
+    code = finish_task(task, run);
+    close_task(task);
+    free(item->prepared);
     return code;
 }
 
+/* `useful` applies to an input of unknown size. */
+static struct qres_threads *open_task_threads(const struct task *task,
+                                              uint64_t useful) {
+    return workers_open(task->item->threads != 0
+                            ? task->item->threads
+                            : workers_choose(task->options->threads, useful));
+}
+
 static enum exit_code for_each(const struct options *options,
-                               enum command_id command, struct joined *joined,
-                               enum exit_code (*one)(struct task *task)) {
-    struct task_run run = {.one = one, .joined = joined};
-    enum exit_code worst = choice_of_prior(&run.prior, options->prior);
+                               struct task_run *run) {
+    enum exit_code worst = choice_of_prior(&run->prior, options->prior);
 
     if (worst != EXIT_CODE_DONE) {
         return worst;
@@ -264,10 +358,8 @@ static enum exit_code for_each(const struct options *options,
         return say_usage(NULL, "-o requires a single input; to combine several "
                                "tables, use `qres compress --join`");
     }
-    run.threads = workers_open(options->threads);
-    worst = work_list_run(options, command, run_task, &run);
-    qres_threads_close(run.threads);
-    name_table_free(&run.written);
+    worst = work_list_run(options, run->command, prepare_task, run_task, run);
+    name_table_free(&run->written);
     return worst;
 }
 
@@ -350,7 +442,6 @@ static void fill_job(struct task *task, struct pack_job *job) {
     job->time.columns = task->options->time;
     job->time.format = task->options->time_format;
     job->column_types = task->options->hints.column_types;
-    job->crew = qres_threads_crew(task->threads);
     job->prior = task->prior;
     job->start = task->joined != NULL ? joined_start(task->joined) : NULL;
     job->format = (uint16_t)(task->options->format != 0 ? task->options->format
@@ -364,13 +455,33 @@ static void fill_job(struct task *task, struct pack_job *job) {
 }
 
 static int open_packed(struct task *task, struct fault *fault) {
-    int result = open_output(task, fault);
+    RETURN_IF_ERROR(open_output(task, fault));
+    return task->is_early ? QRES_OK : claim_output_log(task, fault);
+}
 
-    if (result == QRES_OK && task->out.temporary != NULL) {
-        result = row_tail_claim(&task->tail, task->out_name,
-                                task->options->force, fault);
-        fault->is_output = fault->is_output || result != QRES_OK;
+/* Threads queue row groups, which would delay the reader of a live stream. */
+static uint64_t count_pack_threads(const struct task *task) {
+    if (task->in.can_seek) {
+        return 1 + task->in.size / THREAD_INPUT_SIZE;
     }
+    return task->joined != NULL ||
+                   (task->out.temporary != NULL &&
+                    task->job.pack.before_size >= THREAD_INPUT_SIZE)
+               ? QRES_WORKERS_MAX
+               : 1;
+}
+
+static int pack_task(struct task *task, struct fault *fault) {
+    struct qres_threads *threads =
+        open_task_threads(task, count_pack_threads(task));
+    int result;
+
+    task->job.pack.crew = qres_threads_crew(threads);
+    progress_bar_begin(&task->progress, task->path, task->in.size,
+                       task->item->shows_progress);
+    result = pack(&task->job.pack, &task->counts, fault);
+    progress_bar_end(&task->progress);
+    qres_threads_close(threads);
     return result;
 }
 
@@ -445,7 +556,7 @@ static int choose_reversible_name(struct task *task, const char *suffix,
         (strlen(platform_base_name(task->out_name)) - strlen(SUFFIX));
     /* A second copy under another name would double the rows of a directory. */
     bool has_usual =
-        platform_exists(task->out_name) && !is_output_written(task);
+        platform_exists(task->out_name) && !was_written(task, task->out_name);
 
     if (strncmp(rest, suffix, strlen(suffix)) == 0 &&
         !keeps_inner_name(task->out_name)) {
@@ -455,9 +566,12 @@ static int choose_reversible_name(struct task *task, const char *suffix,
     if (!keeps_inner_name(task->out_name)) {
         RETURN_IF_ERROR(choose_name(task, NULL, "." SUFFIX, fault));
     }
-    return has_usual && !platform_exists(task->out_name)
-               ? choose_name(task, suffix, SUFFIX, fault)
-               : QRES_OK;
+    if (!has_usual || platform_exists(task->out_name)) {
+        return QRES_OK;
+    }
+    /* An earlier task may yet write either name. */
+    return task->is_early ? QRES_E_STATE
+                          : choose_name(task, suffix, SUFFIX, fault);
 }
 
 static bool has_same_bytes(struct input *a, struct input *b) {
@@ -478,82 +592,69 @@ static bool has_same_bytes(struct input *a, struct input *b) {
 }
 
 /* A lossy file cannot be compared with its input, so it is made again. */
-static bool repeats_output(struct task *task, const struct pack_job *job) {
-    struct pack_counts counts = {0};
+static bool repeats_output(struct task *task) {
     struct input old = {.fd = -1};
     struct fault fault = {0};
     struct input made;
     bool is_same;
 
     output_close(&task->out);
-    progress_bar_begin(&task->progress, task->path, task->in.size,
-                       !task->options->quiet);
     is_same = input_open(&old, task->out_name, &fault) == QRES_OK &&
               output_scratch(&task->out, &fault) == QRES_OK &&
-              pack(job, &counts, &fault) == QRES_OK &&
+              pack_task(task, &fault) == QRES_OK &&
               output_reread(&task->out, &made, &fault) == QRES_OK &&
               has_same_bytes(&made, &old);
-    progress_bar_end(&task->progress);
     input_close(&old);
+    output_close(&task->out);
     return is_same;
 }
 
-static enum exit_code compress_one(struct task *task) {
+static int compress_one(struct task *task, struct fault *fault) {
     const struct options *options = task->options;
     const struct input_choice choice = choice_of_input(options);
-    struct fault fault = {0};
-    struct compress_job job = {0};
-    struct pack_counts counts = {0};
-    int result = task->joined != NULL
-                     ? joined_input(task->joined, &task->in)
-                     : input_open(&task->in, task->path, &fault);
+    struct pack_job *job = &task->job.pack;
+    int result;
 
-    fill_job(task, &job.pack);
-    if (result == QRES_OK) {
-        result = compress_job_open(&job, &choice, &fault);
+    RETURN_IF_ERROR(task->joined != NULL
+                        ? joined_input(task->joined, &task->in)
+                        : input_open(&task->in, task->path, fault));
+    fill_job(task, job);
+    RETURN_IF_ERROR(compress_job_open(&task->job, &choice, fault));
+    RETURN_IF_ERROR(choose_name(task, pack_suffix(job), SUFFIX, fault));
+    if (options->recursive && task->made_name != NULL &&
+        job->imported == NULL) {
+        RETURN_IF_ERROR(choose_reversible_name(task, pack_suffix(job), fault));
     }
-    if (result == QRES_OK) {
-        result = choose_name(task, pack_suffix(&job.pack), SUFFIX, &fault);
+    result = open_packed(task, fault);
+    if (may_be_current(task)) {
+        task->is_current =
+            ((bound_is_chosen(&job->choice) || job->imported != NULL) &&
+             repeats_output(task)) ||
+            dataset_match_source(task->out_name, task->path, options->prior) ==
+                DATASET_IDENTICAL;
     }
-    if (result == QRES_OK && options->recursive && task->made_name != NULL &&
-        job.pack.imported == NULL) {
-        result = choose_reversible_name(task, pack_suffix(&job.pack), &fault);
+    return result == QRES_OK ? pack_task(task, fault) : result;
+}
+
+static void report_compressed(const struct task *task) {
+    const struct compress_job *job = &task->job;
+
+    say_uncut(task, table_limits_exceeded(&job->head, &job->pack));
+    if (job->head.json.notice[0] != '\0') {
+        say("%s: warning: %s", task->path, job->head.json.notice);
     }
-    if (result == QRES_OK) {
-        result = open_packed(task, &fault);
-        task->is_repeat =
-            result == QRES_E_EXISTS && options->recursive &&
-            (bound_is_chosen(&job.pack.choice) || job.pack.imported != NULL) &&
-            repeats_output(task, &job.pack);
+    if (job->encoding.warning[0] != '\0' && !task->options->quiet) {
+        say("%s: warning: %s", task->in.name, job->encoding.warning);
     }
-    if (result == QRES_OK) {
-        progress_bar_begin(&task->progress, task->path, task->in.size,
-                           !options->quiet);
-        result = pack(&job.pack, &counts, &fault);
-        progress_bar_end(&task->progress);
-    }
-    if (result == QRES_OK) {
-        result = commit_output(task, &fault);
-    }
-    if (result == QRES_OK) {
-        say_uncut(task, table_limits_exceeded(&job.head, &job.pack));
-        if (job.head.json.notice[0] != '\0') {
-            say("%s: warning: %s", task->path, job.head.json.notice);
-        }
-        if (job.encoding.warning[0] != '\0' && !options->quiet) {
-            say("%s: warning: %s", task->in.name, job.encoding.warning);
-        }
-        say_header_doubt(task, &job.head);
-        report_all(task, &job.pack, &counts);
-    }
-    compress_job_close(&job);
-    return result == QRES_OK ||
-                   keep_current(task, task->out_name, task->path, &fault)
-               ? EXIT_CODE_DONE
-               : say_fault(task, &fault);
+    say_header_doubt(task, &job->head);
+    report_all(task, &job->pack, &task->counts);
 }
 
 enum exit_code run_compress(const struct options *options) {
+    struct task_run run = {.command = COMMAND_COMPRESS,
+                           .write = compress_one,
+                           .report = report_compressed};
+
     if (options->prior_by_digest && options->prior == NULL) {
         return say_usage("compress", "--prior-by-digest requires --prior");
     }
@@ -580,12 +681,13 @@ enum exit_code run_compress(const struct options *options) {
 
         one.operand_count = 1;
         if (joined != NULL) {
-            code = for_each(&one, COMMAND_COMPRESS, joined, compress_one);
+            run.joined = joined;
+            code = for_each(&one, &run);
         }
         joined_close(joined);
         return code > worst ? code : worst;
     }
-    return for_each(options, COMMAND_COMPRESS, NULL, compress_one);
+    return for_each(options, &run);
 }
 
 /* ---- decompress --------------------------------------------------------- */
@@ -715,8 +817,8 @@ static int restore(struct task *task, enum qres_form origin, uint64_t *rows,
     enum qres_form form =
         name != NULL ? format_form_of_path(name) : QRES_ORIGINAL;
     struct unpack_job job = {
-        &task->in, &task->out,    progress_bar_hook(&task->progress),
-        wanted,    task->threads, &task->prior,
+        &task->in, &task->out, progress_bar_hook(&task->progress),
+        wanted,    NULL,       &task->prior,
         false,     form};
     struct unpack_counts counts;
     int result;
@@ -724,7 +826,11 @@ static int restore(struct task *task, enum qres_form origin, uint64_t *rows,
     if (task->in.can_seek && form != QRES_ORIGINAL && form != origin) {
         return convert(task, form, rows, fault);
     }
+    /* Threads read ahead, which would delay the rows of a live stream. */
+    job.threads = open_task_threads(
+        task, task->in.can_seek ? 1 + task->in.size / THREAD_INPUT_SIZE : 1);
     result = unpack(&job, &counts, fault);
+    qres_threads_close(job.threads);
     *rows = counts.rows;
     return result;
 }
@@ -747,16 +853,14 @@ static void say_unconverted_name(const struct task *task) {
     }
 }
 
-static enum exit_code decompress_one(struct task *task) {
-    struct fault fault = {0};
-    enum qres_form origin = QRES_ORIGINAL;
+static int decompress_one(struct task *task, struct fault *fault) {
     const char *suffix = source_suffix(SOURCE_RAW);
-    uint64_t rows = 0;
-    int result = recorded_open(&task->in, task->path, &fault);
+    int result = recorded_open(&task->in, task->path, fault);
 
+    task->origin = QRES_ORIGINAL;
     task->is_json = task->may_have_tabs = true;
     if (result == QRES_OK && task->in.can_seek) {
-        result = look_at_origin(task, &origin, &suffix, &fault);
+        result = look_at_origin(task, &task->origin, &suffix, fault);
     }
     if (result == QRES_OK) {
         bool is_marked =
@@ -764,33 +868,31 @@ static enum exit_code decompress_one(struct task *task) {
             path_has_extension(platform_base_name(task->path), "." SUFFIX);
 
         result =
-            choose_name(task, is_marked ? "." SUFFIX : SUFFIX, suffix, &fault);
+            choose_name(task, is_marked ? "." SUFFIX : SUFFIX, suffix, fault);
     }
     if (result == QRES_OK && task->item->output != NULL && !task->is_raw) {
         result = output_name_check(task->out_name,
-                                   TEXT_EXTENSIONS " .npy .raw .svg", &fault);
+                                   TEXT_EXTENSIONS " .npy .raw .svg", fault);
     }
     if (result == QRES_OK) {
-        result = open_output(task, &fault);
+        result = open_output(task, fault);
     }
     if (result == QRES_OK) {
         progress_bar_begin(&task->progress, task->path, task->in.size,
-                           !task->options->quiet);
-        result = restore(task, origin, &rows, &fault);
+                           task->item->shows_progress);
+        result = restore(task, task->origin, &task->item->rows, fault);
         progress_bar_end(&task->progress);
     }
-    if (result == QRES_OK) {
-        result = commit_output(task, &fault);
-    }
-    if (result == QRES_E_END) {
-        return fault_say(&fault, task->in.name);
-    }
-    if (result != QRES_OK) {
-        return keep_current(task, task->path, task->out_name, &fault)
-                   ? EXIT_CODE_DONE
-                   : say_fault(task, &fault);
-    }
-    task->item->rows = rows;
+    task->is_current =
+        may_be_current(task) &&
+        dataset_match_source(task->path, task->out_name,
+                             task->options->prior) == DATASET_IDENTICAL;
+    return result;
+}
+
+static void report_decompressed(const struct task *task) {
+    uint64_t rows = task->item->rows;
+
     task->item->input_size = task->in.size;
     if (!task->options->quiet) {
         visible_print(stderr, "%s%s: %" PRIu64 " row%s, %" PRIu64 " bytes\n",
@@ -798,16 +900,19 @@ static enum exit_code decompress_one(struct task *task) {
                       task->out.size);
     }
     say_unconverted_name(task);
-    if (origin == QRES_JSONL && task->item->output == NULL &&
+    if (task->origin == QRES_JSONL && task->item->output == NULL &&
         format_form_of_path(task->out.name) == QRES_CSV &&
         !task->options->quiet) {
         say("%s: contains the original JSON Lines; for CSV, name the output "
             "with -o",
             task->out.name);
     }
-    return task->is_incomplete ? EXIT_CODE_NO : EXIT_CODE_DONE;
 }
 
 enum exit_code run_decompress(const struct options *options) {
-    return for_each(options, COMMAND_DECOMPRESS, NULL, decompress_one);
+    struct task_run run = {.command = COMMAND_DECOMPRESS,
+                           .write = decompress_one,
+                           .report = report_decompressed};
+
+    return for_each(options, &run);
 }

@@ -294,5 +294,5 @@ static enum exit_code info_one(const struct options *options,
 }
 
 enum exit_code run_info(const struct options *options) {
-    return work_list_run(options, COMMAND_INFO, info_one, NULL);
+    return work_list_run(options, COMMAND_INFO, NULL, info_one, NULL);
 }

@@ -10,7 +10,8 @@
 
 #include "base_json.h"
 #include "reading.h"
-#include "thread_pool.h"
+#include "interrupt.h"
+#include "thread_option.h"
 #include "visible.h"
 
 static int on_merge_progress(void *context, uint64_t done, uint64_t total) {
@@ -32,6 +33,22 @@ static void on_merge_failure(void *context, const struct qres_failure *what) {
     progress_bar_end(&task->progress);
     reading_fault(&fault, what);
     task->code = fault_say(&fault, what->file);
+}
+
+/* The size of a directory or a pattern is unknown until the merge lists it. */
+static uint64_t count_merge_threads(const struct options *options) {
+    uint64_t size = 0;
+
+    for (size_t i = 0; i < options->operand_count; i++) {
+        struct platform_status status;
+
+        if (platform_stat(options->operands[i], &status) != 0 ||
+            status.kind != PLATFORM_REGULAR) {
+            return QRES_WORKERS_MAX;
+        }
+        size += status.size;
+    }
+    return 1 + size / THREAD_INPUT_SIZE;
 }
 
 enum exit_code merging_open(struct merging *task, const struct options *options,
@@ -61,15 +78,14 @@ enum exit_code merging_open(struct merging *task, const struct options *options,
                     .context = task,
                     .time = options->time,
                     .time_format = options->time_format,
-                    .threads =
-                        (options->threads != 0 ? options->threads
-                                               : qres_threads_available()) -
-                        1,
+                    .threads = workers_choose(options->threads,
+                                              count_merge_threads(options)) -
+                               1,
                     .prior = options->prior,
                     .hints = &options->hints},
         .group_rows = options->group,
         .adds_columns_only = retyped != NULL,
-        .on_temporary = platform_unlink_on_interrupt};
+        .on_temporary = interrupt_add};
 
     if (retyped != NULL) {
         request.fields = retyped->fields;

@@ -5,6 +5,7 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base_json.h"
 #include "choices.h"
@@ -81,31 +82,62 @@ static enum exit_code say_faults(const struct verdict *verdict) {
     return worst;
 }
 
+static void find_verdict(const struct options *options,
+                         const struct work_item *item,
+                         struct verdict *verdict) {
+    const char *path = item->path;
+    const struct qres_options how = {
+        .prior = options->prior,
+        .threads = item->threads != 0 ? item->threads - 1 : 0};
+    struct qres_options wish = reading_begin(&verdict->from, &path, &how);
+
+    wish.failure = take_fault;
+    progress_bar_begin(&verdict->from.progress, path, verdict->from.in.size,
+                       item->shows_progress);
+    (void)qres_verify(path, &wish, &verdict->checked, NULL);
+    progress_bar_end(&verdict->from.progress);
+}
+
+/* A failure is left to verify_one: other files may have used up a resource. */
+static void prepare_verdict(const struct options *options,
+                            struct work_item *item, void *context) {
+    struct verdict *verdict = calloc(1, sizeof *verdict);
+
+    (void)context;
+    if (verdict == NULL) {
+        return;
+    }
+    find_verdict(options, item, verdict);
+    if (verdict->fault_count == 0) {
+        item->prepared = verdict;
+    } else {
+        reading_close(&verdict->from);
+        free(verdict);
+    }
+}
+
 static enum exit_code verify_one(const struct options *options,
                                  struct work_item *item, struct json *json,
                                  void *context) {
-    const char *path = item->path;
-    const struct qres_options how = {.prior = options->prior};
-    struct verdict verdict = {.fault_count = 0};
-    struct qres_options wish = reading_begin(&verdict.from, &path, &how);
+    struct verdict own = {.fault_count = 0};
+    struct verdict *verdict = item->prepared != NULL ? item->prepared : &own;
     enum exit_code code;
 
     (void)context;
-    wish.failure = take_fault;
-    progress_bar_begin(&verdict.from.progress, path, verdict.from.in.size,
-                       !options->quiet);
-    (void)qres_verify(path, &wish, &verdict.checked, NULL);
-    progress_bar_end(&verdict.from.progress);
-    if (options->json) {
-        print_json(json, &verdict);
-    } else if (verdict.fault_count == 0 && !options->quiet) {
-        (void)fputs(item->counter, stderr);
-        print_good(&verdict);
+    if (item->prepared == NULL) {
+        find_verdict(options, item, verdict);
     }
-    item->rows = verdict.checked.row_count;
-    item->input_size = verdict.from.in.size;
-    code = say_faults(&verdict);
-    reading_close(&verdict.from);
+    if (options->json) {
+        print_json(json, verdict);
+    } else if (verdict->fault_count == 0 && !options->quiet) {
+        (void)fputs(item->counter, stderr);
+        print_good(verdict);
+    }
+    item->rows = verdict->checked.row_count;
+    item->input_size = verdict->from.in.size;
+    code = say_faults(verdict);
+    reading_close(&verdict->from);
+    free(item->prepared);
     return code;
 }
 
@@ -114,5 +146,6 @@ enum exit_code run_verify(const struct options *options) {
 
     return code != EXIT_CODE_DONE
                ? code
-               : work_list_run(options, COMMAND_VERIFY, verify_one, NULL);
+               : work_list_run(options, COMMAND_VERIFY, prepare_verdict,
+                               verify_one, NULL);
 }

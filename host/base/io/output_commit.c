@@ -16,6 +16,7 @@
 #include "fault.h"
 #include "native_only.h"
 #include "output.h"
+#include "thread_pool.h"
 
 /* ---- reverting ---------------------------------------------------------- */
 
@@ -144,7 +145,7 @@ static int give_name(struct output *output, struct fault *fault) {
  * After a failed write or sync the bytes are gone, and Linux reports a failed
  * sync only once. A second attempt would succeed with a hole in the file.
  */
-static int write_out(struct output *output, struct fault *fault) {
+int output_sync(struct output *output, struct fault *fault) {
     int result;
 
     if (output->is_broken) {
@@ -169,7 +170,7 @@ int output_commit(struct output *output, struct fault *fault) {
     if (output->in_memory) {
         return QRES_OK;
     }
-    result = write_out(output, fault);
+    result = output_sync(output, fault);
     if (result == QRES_OK && NATIVE_ONLY(output->temporary != NULL)) {
         result = give_name(output, fault);
     }

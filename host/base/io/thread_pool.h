@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "native_only.h"
 #include "qres/file.h"
 
 /* ==== Producer thread (ahead.c) =========================================== */
@@ -45,16 +46,17 @@ void qres_ahead_close(struct qres_ahead *ahead);
 
 struct qres_threads;
 
-/* Processors that are there for this process, 1..QRES_WORKERS_MAX. */
-uint32_t qres_threads_available(void);
-
 /*
- * 1..QRES_WORKERS_MAX workers; fewer if the system gives no more. Returns 0
- * or QRES_E_MEMORY.
+ * 1..QRES_WORKERS_MAX workers. Threads start when there are tasks for them; if
+ * one cannot, the others do its work. Returns 0 or QRES_E_MEMORY.
  */
 QRES_MUST_CHECK int qres_threads_open(struct qres_threads **threads,
                                       uint32_t worker_count);
-/* Good until close, for one call of core at a time; NULL: no threads. */
+/*
+ * Valid until the pool is closed; NULL: no threads. Several threads may call
+ * `run` at once, also from a task. In each call, the caller runs task 0, tasks
+ * start in order, and worker numbers are below the number of tasks.
+ */
 struct qres_crew qres_threads_crew(struct qres_threads *threads);
 /*
  * The two halves of the crew's `run`, for a caller who has something else to do
@@ -64,6 +66,23 @@ void qres_threads_begin(struct qres_threads *threads, qres_task *task,
                         void *context, uint32_t count);
 void qres_threads_end(struct qres_threads *threads);
 void qres_threads_close(struct qres_threads *threads);
+
+/* Runs tasks on a crew, or one after the other if the crew is zeroed. */
+static inline void qres_threads_run(const struct qres_crew *crew,
+                                    qres_task *task, void *context,
+                                    uint32_t count) {
+    if (NATIVE_ONLY(crew->worker_count > 1)) {
+        crew->run(crew->host, task, context, count);
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        task(context, i, 0);
+    }
+}
+
+struct output;
+struct fault;
+int output_sync(struct output *output, struct fault *fault);
 
 /* ==== Pipeline (pipeline.c) =============================================== */
 

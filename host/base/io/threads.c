@@ -9,58 +9,61 @@
 
 #include <stdlib.h>
 
-struct worker {
-    struct qres_threads *threads;
-    struct platform_thread thread;
-    uint32_t number; /* from 1; 0 is the caller */
-};
-
-struct qres_threads {
-    struct platform_mutex lock; /* of all below */
-    struct platform_condition begun;
-    struct platform_condition done;
+/* The tasks of one call. */
+struct pool_job {
     qres_task *task;
     void *context;
     uint32_t count;
-    uint32_t next; /* the first task that nobody took */
-    uint32_t busy; /* tasks that were taken and are not done */
-    uint32_t worker_count;
-    int stop;
-    struct worker workers[QRES_WORKERS_MAX - 1];
+    uint32_t next;    /* the first task that has not started */
+    uint32_t busy;    /* tasks in progress */
+    uint32_t helpers; /* threads that have joined the caller */
+    struct pool_job *later;
 };
 
-uint32_t qres_threads_available(void) {
-    uint32_t count = platform_processor_count();
+struct qres_threads {
+    uint32_t worker_count;
+    struct platform_mutex lock; /* of all below, and of the jobs */
+    struct platform_condition begun;
+    struct platform_condition done;
+    struct pool_job *jobs;      /* oldest first */
+    struct pool_job background; /* of qres_threads_begin */
+    uint32_t started;
+    int stop;
+    struct platform_thread workers[QRES_WORKERS_MAX - 1];
+};
 
-    return count > QRES_WORKERS_MAX ? QRES_WORKERS_MAX : count;
-}
+/* Runs tasks until all have started. The caller holds the lock. */
+static void do_tasks(struct qres_threads *threads, struct pool_job *job,
+                     uint32_t worker) {
+    while (job->next < job->count) {
+        uint32_t index = job->next++;
 
-/* Does tasks while there are any; the lock is held around each. */
-static void do_tasks(struct qres_threads *threads, uint32_t worker) {
-    while (threads->next < threads->count) {
-        uint32_t index = threads->next++;
-
-        threads->busy++;
+        job->busy++;
         platform_mutex_unlock(&threads->lock);
-        threads->task(threads->context, index, worker);
+        job->task(job->context, index, worker);
         platform_mutex_lock(&threads->lock);
-        threads->busy--;
+        job->busy--;
     }
-    if (threads->busy == 0) {
-        platform_condition_signal(&threads->done);
+    if (job->busy == 0 && worker != 0) {
+        platform_condition_broadcast(&threads->done);
     }
 }
 
 static void *work(void *context) {
-    struct worker *worker = context;
-    struct qres_threads *threads = worker->threads;
+    struct qres_threads *threads = context;
     struct c_locale locale;
 
     c_locale_enter(&locale);
     platform_mutex_lock(&threads->lock);
     while (!threads->stop) {
-        do_tasks(threads, worker->number);
-        if (!threads->stop) {
+        struct pool_job *job = threads->jobs;
+
+        while (job != NULL && job->next == job->count) {
+            job = job->later;
+        }
+        if (job != NULL) {
+            do_tasks(threads, job, ++job->helpers);
+        } else {
             platform_condition_wait(&threads->begun, &threads->lock);
         }
     }
@@ -69,32 +72,65 @@ static void *work(void *context) {
     return NULL;
 }
 
+/* Wakes or starts a thread for each task after the caller's `own` ones. */
+static void post_job(struct qres_threads *threads, struct pool_job *job,
+                     uint32_t own) {
+    struct pool_job **end = &threads->jobs;
+    uint32_t occupied = 0;
+
+    for (; *end != NULL; end = &(*end)->later) {
+        occupied += (*end)->count - 1;
+    }
+    *end = job;
+    for (uint32_t i = 0; own + i < job->count && i + 1 < threads->worker_count;
+         i++) {
+        platform_condition_signal(&threads->begun);
+        if (threads->started <= occupied + i &&
+            threads->started + 1 < threads->worker_count) {
+            threads->started += platform_thread_start(
+                &threads->workers[threads->started], work, threads);
+        }
+    }
+}
+
+static void finish_job(struct qres_threads *threads, struct pool_job *job) {
+    struct pool_job **link = &threads->jobs;
+
+    do_tasks(threads, job, 0);
+    while (job->busy != 0) {
+        platform_condition_wait(&threads->done, &threads->lock);
+    }
+    while (*link != job) {
+        link = &(*link)->later;
+    }
+    *link = job->later;
+    job->count = 0;
+}
+
 void qres_threads_begin(struct qres_threads *threads, qres_task *task,
                         void *context, uint32_t count) {
     platform_mutex_lock(&threads->lock);
-    QRES_ASSERT(threads->count == 0);
-    threads->task = task;
-    threads->context = context;
-    threads->count = count;
-    threads->next = 0;
-    platform_condition_broadcast(&threads->begun);
+    QRES_ASSERT(threads->background.count == 0);
+    threads->background =
+        (struct pool_job){.task = task, .context = context, .count = count};
+    post_job(threads, &threads->background, 0);
     platform_mutex_unlock(&threads->lock);
 }
 
 void qres_threads_end(struct qres_threads *threads) {
     platform_mutex_lock(&threads->lock);
-    do_tasks(threads, 0);
-    while (threads->busy != 0) {
-        platform_condition_wait(&threads->done, &threads->lock);
-    }
-    threads->count = 0;
-    threads->next = 0;
+    finish_job(threads, &threads->background);
     platform_mutex_unlock(&threads->lock);
 }
 
 static void run(void *host, qres_task *task, void *context, uint32_t count) {
-    qres_threads_begin(host, task, context, count);
-    qres_threads_end(host);
+    struct qres_threads *threads = host;
+    struct pool_job job = {.task = task, .context = context, .count = count};
+
+    platform_mutex_lock(&threads->lock);
+    post_job(threads, &job, 1);
+    finish_job(threads, &job);
+    platform_mutex_unlock(&threads->lock);
 }
 
 int qres_threads_open(struct qres_threads **threads_out,
@@ -108,18 +144,7 @@ int qres_threads_open(struct qres_threads **threads_out,
     platform_mutex_init(&threads->lock);
     platform_condition_init(&threads->begun);
     platform_condition_init(&threads->done);
-    threads->worker_count = 1;
-    while (threads->worker_count < worker_count) {
-        uint32_t number = threads->worker_count;
-        struct worker *worker = &threads->workers[number - 1];
-
-        worker->threads = threads;
-        worker->number = number;
-        if (!platform_thread_start(&worker->thread, work, worker)) {
-            break;
-        }
-        threads->worker_count++;
-    }
+    threads->worker_count = worker_count;
     *threads_out = threads;
     return QRES_OK;
 }
@@ -143,8 +168,8 @@ void qres_threads_close(struct qres_threads *threads) {
     threads->stop = 1;
     platform_condition_broadcast(&threads->begun);
     platform_mutex_unlock(&threads->lock);
-    for (uint32_t i = 1; i < threads->worker_count; i++) {
-        platform_thread_join(&threads->workers[i - 1].thread);
+    for (uint32_t i = 0; i < threads->started; i++) {
+        platform_thread_join(&threads->workers[i]);
     }
     platform_condition_destroy(&threads->done);
     platform_condition_destroy(&threads->begun);

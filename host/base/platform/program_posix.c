@@ -7,11 +7,17 @@
 #define _GNU_SOURCE
 
 #include "base_platform.h"
+#include "program_threads.h"
 
 #include <fcntl.h>
 #include <locale.h>
+#include <pthread.h>
+#include <sched.h>
 #include <signal.h>
+#include <stdatomic.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 #include <wchar.h>
@@ -138,38 +144,191 @@ int platform_character_width(uint32_t code) {
     return width >= 0 ? width : 1;
 }
 
-/* ---- interrupts --------------------------------------------------------- */
+/* ---- resource limits ---------------------------------------------------- */
 
-static char temporary_path[4096];
-static int stop_pipe[2];
-static volatile sig_atomic_t interrupt_count;
+static void lower_limit(uint64_t *limit, uint64_t value) {
+    if (value != 0 && value < *limit) {
+        *limit = value;
+    }
+}
 
-/* A signal that is ignored, as under nohup, stays ignored. */
-static void catch_signals(void (*handler)(int)) {
-    static const int numbers[] = {SIGHUP, SIGINT, SIGTERM};
-    const struct sigaction action = {.sa_handler = handler};
+#if defined(__linux__)
 
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-        struct sigaction before;
+#define CGROUP_PATH_SIZE 1024
 
-        if (sigaction(numbers[i], NULL, &before) == 0 &&
-            before.sa_handler != SIG_IGN) {
-            (void)sigaction(numbers[i], &action, NULL);
+/* Number 0 or 1 of a file; 0 if it is missing, negative or "max". */
+static uint64_t read_cgroup(const char *directory, const char *name,
+                            unsigned position) {
+    char text[CGROUP_PATH_SIZE + 64];
+    long long value = 0;
+    char *at;
+    FILE *file;
+
+    (void)snprintf(text, sizeof text, "/sys/fs/cgroup/%s/%s", directory, name);
+    file = fopen(text, "re");
+    if (file == NULL) {
+        return 0;
+    }
+    at = fgets(text, sizeof text, file);
+    for (unsigned i = 0; at != NULL && i <= position; i++) {
+        value = strtoll(at, &at, 10);
+    }
+    (void)fclose(file);
+    return value > 0 ? (uint64_t)value : 0;
+}
+
+static void apply_cgroup_cpu(struct platform_limits *limits,
+                             const char *directory, bool is_v2) {
+    uint64_t quota =
+        read_cgroup(directory, is_v2 ? "cpu.max" : "cpu.cfs_quota_us", 0);
+    uint64_t period = quota == 0 ? 0
+                      : is_v2    ? read_cgroup(directory, "cpu.max", 1)
+                              : read_cgroup(directory, "cpu.cfs_period_us", 0);
+
+    if (period != 0) {
+        lower_limit(&limits->processors, (quota + period - 1) / period);
+    }
+}
+
+/*
+ * `path` is "CONTROLLERS:/GROUP", without controllers in version 2. The limits
+ * of all ancestors apply too, and a container may see its group as the root.
+ */
+static void apply_cgroup(struct platform_limits *limits, char *path) {
+    char *end = strchr(path, ':');
+    bool is_v2 = end == path;
+    bool is_memory = strncmp(path, "memory:", 7) == 0;
+    bool is_cpu = strncmp(path, "cpu:", 4) == 0 ||
+                  strncmp(path, "cpu,", 4) == 0 ||
+                  strstr(path, ",cpu:") != NULL;
+
+    if (end == NULL) {
+        return;
+    }
+    memmove(end, end + 1, strlen(end));
+    for (end = strchr(path, '\n'); end != NULL; end = strrchr(path, '/')) {
+        *end = '\0';
+        if (is_v2 || is_cpu) {
+            apply_cgroup_cpu(limits, path, is_v2);
+        }
+        if (is_v2) {
+            lower_limit(&limits->memory, read_cgroup(path, "memory.max", 0));
+            lower_limit(&limits->memory, read_cgroup(path, "memory.high", 0));
+        } else if (is_memory) {
+            lower_limit(&limits->memory,
+                        read_cgroup(path, "memory.limit_in_bytes", 0));
         }
     }
 }
 
-static void on_fatal_signal(int number) {
-    (void)unlink(temporary_path);
-    (void)signal(number, SIG_DFL);
-    (void)raise(number);
+static void apply_linux_limits(struct platform_limits *limits) {
+    FILE *groups = fopen("/proc/self/cgroup", "re");
+    char line[CGROUP_PATH_SIZE];
+    cpu_set_t allowed;
+
+    if (sched_getaffinity(0, sizeof allowed, &allowed) == 0) {
+        lower_limit(&limits->processors, (uint64_t)CPU_COUNT(&allowed));
+    }
+    if (groups == NULL) {
+        return;
+    }
+    while (fgets(line, sizeof line, groups) != NULL) {
+        char *colon = strchr(line, ':');
+
+        if (colon != NULL) {
+            apply_cgroup(limits, colon + 1);
+        }
+    }
+    (void)fclose(groups);
 }
 
-void platform_unlink_on_interrupt(const char *path) {
-    if (strlen(path) < sizeof temporary_path) {
-        memcpy(temporary_path, path, strlen(path) + 1);
-        catch_signals(on_fatal_signal);
+#endif
+
+struct platform_limits platform_program_limits(void) {
+    struct platform_limits limits = {platform_processor_count(),
+                                     SIZE_MAX / 2 + 1, UINT64_MAX};
+    long pages = sysconf(_SC_PHYS_PAGES);
+    struct rlimit limit;
+
+    if (pages > 0) {
+        lower_limit(&limits.memory,
+                    (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE));
     }
+    if (getrlimit(RLIMIT_AS, &limit) == 0) {
+        lower_limit(&limits.memory, (uint64_t)limit.rlim_cur);
+    }
+    if (getrlimit(RLIMIT_DATA, &limit) == 0) {
+        lower_limit(&limits.memory, (uint64_t)limit.rlim_cur);
+    }
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
+        lower_limit(&limits.open_files, (uint64_t)limit.rlim_cur);
+    }
+#if defined(__linux__)
+    apply_linux_limits(&limits);
+#endif
+    return limits;
+}
+
+/* ---- interrupts --------------------------------------------------------- */
+
+static pthread_mutex_t interrupt_lock = PTHREAD_MUTEX_INITIALIZER;
+/* Set by the holder of the lock, or for good by a signal handler. */
+static atomic_flag is_interrupt_held = ATOMIC_FLAG_INIT;
+static atomic_int pending_signal;
+static void (*interrupt_clean_up)(void);
+static int stop_pipe[2];
+static volatile sig_atomic_t interrupt_count;
+
+/* A signal that is ignored, as under nohup, stays ignored. */
+static void catch_signal(int number, void (*handler)(int)) {
+    const struct sigaction action = {.sa_handler = handler};
+    struct sigaction before;
+
+    if (sigaction(number, NULL, &before) == 0 && before.sa_handler != SIG_IGN) {
+        (void)sigaction(number, &action, NULL);
+    }
+}
+
+static void catch_signals(void (*handler)(int)) {
+    catch_signal(SIGHUP, handler);
+    catch_signal(SIGINT, handler);
+    catch_signal(SIGTERM, handler);
+}
+
+/* Must not wait: the holder may need a lock of the interrupted thread. */
+static void on_fatal_signal(int number) {
+    pending_signal = number;
+    if (!atomic_flag_test_and_set(&is_interrupt_held)) {
+        sigset_t blocked;
+
+        interrupt_clean_up();
+        (void)signal(number, SIG_DFL);
+        (void)sigemptyset(&blocked);
+        (void)sigaddset(&blocked, number);
+        (void)pthread_sigmask(SIG_UNBLOCK, &blocked, NULL);
+        (void)raise(number);
+        _exit(128 + number); /* process 1 of a container survives the signal */
+    }
+}
+
+void platform_hold_interrupts(void (*clean_up)(void)) {
+    (void)pthread_mutex_lock(&interrupt_lock);
+    while (atomic_flag_test_and_set(&is_interrupt_held)) {
+        (void)pause(); /* another thread is ending the program */
+    }
+    if (interrupt_clean_up == NULL) {
+        catch_signals(on_fatal_signal);
+        catch_signal(SIGPIPE, on_fatal_signal);
+    }
+    interrupt_clean_up = clean_up;
+}
+
+void platform_release_interrupts(void) {
+    atomic_flag_clear(&is_interrupt_held);
+    if (pending_signal != 0) {
+        on_fatal_signal(pending_signal);
+    }
+    (void)pthread_mutex_unlock(&interrupt_lock);
 }
 
 /* timeout(1) may send two signals. */

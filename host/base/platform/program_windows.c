@@ -9,6 +9,7 @@
 #include <io.h>
 
 #include "base_platform.h"
+#include "program_threads.h"
 
 #define BROKEN_PIPE_STATUS 141 /* what POSIX shells report after SIGPIPE */
 #define STREAM_BUFFER_SIZE 16384
@@ -21,7 +22,7 @@ static struct {
 } console;
 
 static SRWLOCK temporary_lock;
-static char temporary_path[PATH_SIZE];
+static void (*interrupt_clean_up)(void);
 static _Atomic(HANDLE) stop_event;
 static _Atomic unsigned interrupt_count;
 
@@ -41,7 +42,9 @@ static void on_normal_exit(void) {
 
 static void terminate_program(UINT status) {
     AcquireSRWLockExclusive(&temporary_lock);
-    (void)platform_unlink(temporary_path);
+    if (interrupt_clean_up != NULL) {
+        interrupt_clean_up();
+    }
     restore_console();
     (void)TerminateProcess(GetCurrentProcess(), status);
 }
@@ -68,11 +71,12 @@ static BOOL WINAPI on_interrupt(DWORD kind) {
     return TRUE;
 }
 
-void platform_unlink_on_interrupt(const char *path) {
+void platform_hold_interrupts(void (*clean_up)(void)) {
     AcquireSRWLockExclusive(&temporary_lock);
-    if (strlen(path) < sizeof temporary_path) {
-        memcpy(temporary_path, path, strlen(path) + 1);
-    }
+    interrupt_clean_up = clean_up;
+}
+
+void platform_release_interrupts(void) {
     ReleaseSRWLockExclusive(&temporary_lock);
 }
 
@@ -199,4 +203,27 @@ int platform_character_width(uint32_t code) {
         }
     }
     return 1;
+}
+
+/* ---- resource limits ---------------------------------------------------- */
+
+struct platform_limits platform_program_limits(void) {
+    struct platform_limits limits = {platform_processor_count(), UINT64_MAX,
+                                     UINT64_MAX};
+    MEMORYSTATUSEX memory = {.dwLength = sizeof memory};
+    DWORD_PTR allowed;
+    DWORD_PTR all;
+
+    if (GetProcessAffinityMask(GetCurrentProcess(), &allowed, &all) &&
+        allowed != 0) {
+        for (limits.processors = 0; allowed != 0; allowed &= allowed - 1) {
+            limits.processors++;
+        }
+    }
+    if (GlobalMemoryStatusEx(&memory)) {
+        limits.memory = memory.ullTotalPhys < memory.ullTotalVirtual
+                            ? memory.ullTotalPhys
+                            : memory.ullTotalVirtual;
+    }
+    return limits;
 }

@@ -7,6 +7,7 @@
 
 #include "file_library_private.h"
 #include "open_file.h"
+#include "thread_pool.h"
 #include "verify.h"
 
 /* The first fault in `error`, each of them to the program. */
@@ -18,6 +19,41 @@ static int tell(const struct qres_file *file, const struct check *check,
         (void)files_fail_at(file, &check->faults[i], i == 0 ? error : NULL);
     }
     return check->fault_count != 0 ? check->faults[0].result : QRES_OK;
+}
+
+struct verify_passes {
+    struct qres_file *file;
+    struct check *check;
+    struct input in; /* a copy, because the first pass advances the file's */
+    struct fault record_fault;
+    int record_result;
+};
+
+/* Task: the chunks, on the calling thread, or the schema record. */
+static void run_verify_pass(void *context, uint32_t index, uint32_t worker) {
+    struct verify_passes *passes = context;
+    struct qres_file *file = passes->file;
+    struct progress progress = {file->options.progress, file->options.context};
+
+    if (index == 0) {
+        check_all(passes->check, &file->in, &file->prior.prior, &progress);
+    } else if (worker != 0 || passes->check->fault_count == 0) {
+        passes->record_result = schema_record_verify(
+            &passes->in, &file->prior.prior, &passes->record_fault);
+    }
+}
+
+static void run_verify_passes(struct qres_file *file, struct check *check) {
+    struct verify_passes passes = {
+        .file = file, .check = check, .in = file->in};
+    struct qres_threads *threads = files_threads(file);
+
+    check->crew = qres_threads_crew(threads);
+    qres_threads_run(&check->crew, run_verify_pass, &passes, 2);
+    qres_threads_close(threads);
+    if (check->fault_count == 0 && passes.record_result != QRES_OK) {
+        check_note(check, &passes.record_fault);
+    }
 }
 
 int qres_verify(const char *path, const struct qres_options *options,
@@ -35,18 +71,10 @@ int qres_verify(const char *path, const struct qres_options *options,
         *checked = (struct qres_checked){.fault_count = 1};
         result = files_fail_early(options, error);
     } else {
-        struct progress progress = {file->options.progress,
-                                    file->options.context};
-
         if (fault.result != QRES_OK) {
             check_note(check, &fault);
         } else {
-            check_all(check, &file->in, &file->prior.prior, &progress);
-        }
-        if (check->fault_count == 0 &&
-            schema_record_verify(&file->in, &file->prior.prior, &fault) !=
-                QRES_OK) {
-            check_note(check, &fault);
+            run_verify_passes(file, check);
         }
         result = tell(file, check, checked, error);
         check_close(check);

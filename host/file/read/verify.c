@@ -320,6 +320,9 @@ void check_all(struct check *check, struct input *in,
     struct fault fault = {0};
     int result = file_reader_open(&check->reader, in, prior, &fault);
 
+    if (NATIVE_ONLY(check->crew.worker_count > 1)) {
+        file_reader_lend(&check->reader, &check->crew);
+    }
     if (NATIVE_ONLY(result == QRES_OK && in->can_seek) &&
         page_directory_read(&check->directory, in, &fault) != QRES_OK) {
         check_note(check, &fault);

@@ -28,6 +28,7 @@ struct seen_group {
 };
 
 struct check {
+    struct qres_crew crew; /* decodes pages; zeroed: no threads */
     struct file_reader reader;
     struct page_directory directory;
     struct file_chunk chunk;
