@@ -49,6 +49,17 @@ struct links {
     uint32_t samples;
 };
 
+/* 4,096 products of 2^12 at most. */
+static inline int32_t sum_level_products(const int8_t *a, const int8_t *b,
+                                         size_t count) {
+    int32_t sum = 0;
+
+    for (size_t k = 0; k < count; k++) {
+        sum += a[k] * b[k];
+    }
+    return sum;
+}
+
 static void measure(struct links *links, const struct qres_link_input *input,
                     int8_t *levels) {
     size_t used = input->rows < QRES_LINK_ROWS ? input->rows : QRES_LINK_ROWS;
@@ -61,12 +72,12 @@ static void measure(struct links *links, const struct qres_link_input *input,
         qres_levels_make(input->signals[i] + from, used, levels + i * used);
         for (uint32_t j = 0; j <= i; j++) {
             const int8_t *b = levels + j * used;
-            int32_t sum = 0;
+            /* At -O2, GCC vectorises only loops that have no remainder. */
+            size_t whole = used & ~(size_t)15;
+            int32_t sum =
+                sum_level_products(a, b, whole) +
+                sum_level_products(a + whole, b + whole, used - whole);
 
-            /* 4,096 products of 2^12 at most. */
-            for (size_t k = 0; k < used; k++) {
-                sum += a[k] * b[k];
-            }
             links->covariance[i][j] = (int64_t)sum * (1 << UNIT_BITS);
             links->covariance[j][i] = links->covariance[i][j];
         }

@@ -15,7 +15,7 @@
 
 #include <string.h>
 
-#include "products.h"
+#include "qres/kernels.h"
 
 #define RUN_SAMPLES    64 /* taken together */
 #define PASS_COUNT     3
@@ -33,24 +33,40 @@
 #define LEVEL_BITS     9  /* of those as large as is usual */
 #define PRECISION_BITS 3  /* rounding of coefficients below 1/8 of the error */
 
+/* The loops over a run have a fixed length, so that compilers vectorise them.
+ * With AVX2 they are compiled a second time. */
+#if defined(QRES_AVX2) && !defined(QRES_SMALL)
+#define SQUARES_AVX2
+#define SQUARES_LOOP   static inline __attribute__((always_inline))
+#define SQUARES_UNROLL _Pragma("GCC unroll 4")
+#else
+#define SQUARES_LOOP static
+#define SQUARES_UNROLL
+#endif
+
+struct squares_run {
+    /* As qres_fixed_predict orders them, followed by the samples themselves. */
+    int16_t terms[QRES_COEFFICIENTS_MAX + 1][RUN_SAMPLES];
+    int32_t high[RUN_SAMPLES]; /* predictions = high 2^12 + low */
+    int32_t low[RUN_SAMPLES];
+    int32_t shifts[RUN_SAMPLES];
+    int16_t weights[RUN_SAMPLES];
+    uint16_t sizes[RUN_SAMPLES]; /* the magnitudes of all terms, ORed */
+    uint64_t mean;               /* 16 x the recent |error| */
+    uint64_t total;              /* of |error| in this pass */
+};
+
 struct equations {
     int64_t products[QRES_COEFFICIENTS_MAX + 1][QRES_COEFFICIENTS_MAX + 1];
     union {
         int64_t factors[QRES_COEFFICIENTS_MAX + 1][QRES_COEFFICIENTS_MAX + 1];
-        int32_t sums[QRES_COEFFICIENTS_MAX + 1][PRODUCTS_TERMS]; /* before */
+        struct squares_run run; /* before */
     };
     int64_t pivots[QRES_COEFFICIENTS_MAX];
     int64_t solution[QRES_COEFFICIENTS_MAX + 1];
     int32_t exponents[QRES_COEFFICIENTS_MAX + 1];
     uint64_t level; /* 16 x mean |error| of the pass before, and 16 */
     unsigned shift; /* of weighted terms */
-    /* Of this row and the next: put together well before they are loaded as
-     * vectors, which narrow stores would hold up. */
-    int16_t terms[2][PRODUCTS_TERMS];
-    int16_t high[PRODUCTS_TERMS]; /* coefficients = high 2^12 + low */
-    int16_t low[PRODUCTS_TERMS];
-    int16_t turned[RUN_SAMPLES + QRES_COEFFICIENTS_MAX];
-    products_row rows[PRODUCTS_ROWS]; /* weighted terms */
 };
 _Static_assert(sizeof(struct equations) <= sizeof(struct qres_squares), "size");
 
@@ -62,73 +78,62 @@ static int64_t multiply(int64_t a, int64_t b) {
     return qres_int64((uint64_t)a * (uint64_t)b);
 }
 
-/* Own inputs of a run and of the samples before it, the last one first. */
-static void turn_run(const struct qres_squares_input *input, size_t from,
-                     struct equations *memory) {
-    int16_t *last = memory->turned + RUN_SAMPLES - 1;
-
-    for (size_t i = 0; i < RUN_SAMPLES + QRES_COEFFICIENTS_MAX; i++) {
-        size_t at = from + i - QRES_COEFFICIENTS_MAX;
-
-        last[QRES_COEFFICIENTS_MAX - (ptrdiff_t)i] =
-            at < input->count ? input->own[at] : (int16_t)0;
+/* Copies the values `lag` before a run; those outside the input are 0. */
+SQUARES_LOOP void copy_term(const int16_t *values, size_t count, size_t from,
+                            size_t lag, int16_t *term) {
+    if (from >= lag && from - lag + RUN_SAMPLES <= count) {
+        memcpy(term, values + from - lag, RUN_SAMPLES * sizeof *term);
+        return;
+    }
+    for (size_t i = 0, at = from - lag; i < RUN_SAMPLES; i++, at++) {
+        term[i] = at < count ? values[at] : (int16_t)0;
     }
 }
 
-/* Terms of sample i as qres_fixed_predict has them; behind them own[i]. */
-static void gather(const struct qres_fixed_plan *plan,
-                   const struct qres_squares_input *input, size_t i,
-                   struct equations *memory) {
-    const int16_t *lags = memory->turned + RUN_SAMPLES - i % RUN_SAMPLES;
-    int16_t *terms = memory->terms[i % 2];
-    unsigned count = plan->lags;
+SQUARES_LOOP void copy_terms(const struct qres_fixed_plan *plan,
+                             const struct qres_squares_input *input,
+                             size_t from, struct squares_run *run) {
+    unsigned j = 0;
 
-    memcpy(terms, lags, QRES_COEFFICIENTS_MAX * sizeof *terms);
-    for (size_t before = 0; before <= plan->before; before++) {
+    for (size_t lag = 1; lag <= plan->lags; lag++) {
+        copy_term(input->own, input->count, from, lag, run->terms[j++]);
+    }
+    for (size_t lag = 0; lag <= plan->before; lag++) {
         for (size_t r = 0; r < plan->references; r++) {
-            terms[count++] =
-                i >= before ? input->references[r * input->count + i - before]
-                            : (int16_t)0;
+            copy_term(input->references + r * input->count, input->count, from,
+                      lag, run->terms[j++]);
         }
     }
     if (plan->period != 0) {
-        terms[count++] =
-            i >= plan->period ? input->own[i - plan->period] : (int16_t)0;
+        copy_term(input->own, input->count, from, plan->period,
+                  run->terms[j++]);
     }
-    terms[count++] = lags[-1];
-    while (count < QRES_COEFFICIENTS_MAX) {
-        terms[count++] = 0;
-    }
+    copy_term(input->own, input->count, from, 0, run->terms[j]);
 }
 
-/* Coefficients in two parts of 12 bits each: sums of products fit 32 bits. */
-static void split(const struct qres_fixed_plan *plan,
-                  struct equations *memory) {
-    memset(memory->high, 0, sizeof memory->high);
-    memset(memory->low, 0, sizeof memory->low);
-    for (unsigned j = 0; j < qres_fixed_plan_count(plan); j++) {
-        int32_t high = qres_asr32(plan->coefficients[j] + 2048, 12);
+/* Splits coefficients in two: 16 products of 2^11 * 2^15 fit in 32 bits. */
+SQUARES_LOOP void predict_terms(const struct qres_fixed_plan *plan,
+                                unsigned count, struct squares_run *run) {
+    memset(run->high, 0, sizeof run->high);
+    memset(run->low, 0, sizeof run->low);
+    memset(run->sizes, 0, sizeof run->sizes);
+    for (unsigned j = 0; j <= count; j++) {
+        int32_t whole = j < count ? plan->coefficients[j] : 0;
+        int16_t high = (int16_t)qres_asr32(whole + 2048, 12);
+        int16_t low = (int16_t)(whole - high * 4096);
 
-        memory->high[j] = (int16_t)high;
-        memory->low[j] = (int16_t)(plan->coefficients[j] - high * 4096);
+        for (size_t i = 0; i < RUN_SAMPLES; i++) {
+            run->sizes[i] |=
+                (uint16_t)(run->terms[j][i] ^ qres_asr32(run->terms[j][i], 15));
+        }
+        if (whole == 0) {
+            continue;
+        }
+        for (size_t i = 0; i < RUN_SAMPLES; i++) {
+            run->high[i] += high * run->terms[j][i];
+            run->low[i] += low * run->terms[j][i];
+        }
     }
-}
-
-static uint64_t error_of(const struct equations *memory, unsigned count,
-                         unsigned fraction, const int16_t *terms) {
-    int32_t high = 0;
-    int32_t low = 0;
-    uint64_t size;
-
-    /* 16 terms of at most 2^11 * 2^15. */
-    for (unsigned j = 0; j < PRODUCTS_TERMS; j++) {
-        high += memory->high[j] * terms[j];
-        low += memory->low[j] * terms[j];
-    }
-    size = qres_abs64(qres_asr64(terms[count] * ((int64_t)1 << fraction) -
-                                     high * (int64_t)4096 - low,
-                                 fraction));
-    return size < ERROR_MAX ? size : ERROR_MAX;
 }
 
 /*
@@ -136,7 +141,8 @@ static uint64_t error_of(const struct equations *memory, unsigned count,
  * absolute errors count, in quiet times more. s is 16 x the mean error,
  * level that of all samples.
  */
-static uint32_t weigh(uint64_t level, uint64_t mean, uint64_t error) {
+SQUARES_LOOP uint32_t weigh(uint64_t level, uint64_t mean, uint64_t error,
+                            unsigned *bits) {
     uint64_t s = mean + 16;
     uint64_t weight = (level * level << WEIGHT_BITS) / (s * (s + 32 * error));
     uint32_t square = weight > WEIGHT_MAX ? WEIGHT_MAX : (uint32_t)weight;
@@ -144,94 +150,146 @@ static uint32_t weigh(uint64_t level, uint64_t mean, uint64_t error) {
 
     /* Of m 4^n, 1 <= m < 4: (m + 2) / 3 * 2^n. */
     octaves /= 2;
+    *bits = ROOT_BITS + octaves + 1;
     return (((square | 1) << ROOT_BITS >> octaves) +
             ((uint32_t)2 << (ROOT_BITS + octaves))) /
            3;
 }
 
 /*
- * A row of the equations: the terms times a weight, with 13 bits and a sign,
- * fewer for a row that stands out.
+ * Sets the weights of `size` samples, and shifts that limit their weighted terms
+ * to 2^ROW_BITS. Returns whether any may exceed half of that.
  */
-static void put_row(const int16_t *terms, uint32_t weight, unsigned shift,
-                    int16_t *row) {
-    uint32_t most = 0;
-    unsigned bits;
-    int16_t factor;
-    int32_t half;
+SQUARES_LOOP int weigh_samples(struct equations *memory, unsigned count,
+                               unsigned fraction, size_t size) {
+    struct squares_run *run = &memory->run;
+    unsigned usual = memory->shift;
+    uint64_t mean = run->mean;
+    int is_large = 0;
 
-    for (unsigned j = 0; j < PRODUCTS_TERMS; j++) {
-        most |= (uint16_t)(terms[j] ^ qres_asr32(terms[j], 15));
+    memset(run->weights, 0, sizeof run->weights);
+    memset(run->shifts, 0, sizeof run->shifts);
+    for (size_t i = 0; i < size; i++) {
+        uint64_t error = qres_abs64(
+            qres_asr64(run->terms[count][i] * ((int64_t)1 << fraction) -
+                           run->high[i] * (int64_t)4096 - run->low[i],
+                       fraction));
+        unsigned shift = usual;
+        unsigned bits;
+
+        error = error < ERROR_MAX ? error : ERROR_MAX;
+        run->weights[i] = (int16_t)weigh(memory->level, mean, error, &bits);
+        if ((uint32_t)run->sizes[i] >> (ROW_BITS - 1 + shift - bits) != 0) {
+            shift = bits + qres_bit_length64(run->sizes[i]) - ROW_BITS;
+            is_large = 1;
+        }
+        run->shifts[i] = (int32_t)shift;
+        run->total += error;
+        mean += error;
+        mean -= mean >> 4;
     }
-    /* 15 bits of weight at most, as many of a term. */
-    bits = qres_bit_length64(weight) + qres_bit_length64(most);
-    if (bits > ROW_BITS + shift) {
-        shift = bits - ROW_BITS;
-    }
-    half = (int32_t)((uint32_t)1 << shift >> 1);
-    factor = (int16_t)weight;
-    for (unsigned j = 0; j < PRODUCTS_TERMS; j++) {
-        row[j] = (int16_t)qres_asr32(terms[j] * factor + half, shift);
-    }
+    run->mean = mean;
+    return is_large;
 }
 
-static void add_rows(struct equations *memory, unsigned count) {
-    products_sum(memory->rows, count + 1, memory->sums);
+/* Sums in parts of `size` products, each of which must fit in 32 bits. */
+SQUARES_LOOP int64_t sum_term_products(const int16_t *a, const int16_t *b,
+                                       size_t size) {
+    int64_t total = 0;
+
+    for (size_t from = 0; from < RUN_SAMPLES; from += size) {
+        int32_t sum = 0;
+
+        SQUARES_UNROLL
+        for (size_t i = 0; i < size; i++) {
+            sum += a[from + i] * b[from + i];
+        }
+        total += sum;
+    }
+    return total;
+}
+
+SQUARES_LOOP void add_weighted_terms(struct equations *memory, unsigned count,
+                                     int is_large) {
+    struct squares_run *run = &memory->run;
+
     for (unsigned j = 0; j <= count; j++) {
+        /* Products are below 2^29, so the bias makes them positive. */
+        for (size_t i = 0; i < RUN_SAMPLES; i++) {
+            uint32_t biased = (uint32_t)(run->terms[j][i] * run->weights[i]) +
+                              (1u << 30) + (1u << run->shifts[i] >> 1);
+
+            run->terms[j][i] = (int16_t)((int32_t)(biased >> run->shifts[i]) -
+                                         (int32_t)(1u << 30 >> run->shifts[i]));
+        }
         for (unsigned k = 0; k <= j; k++) {
-            memory->products[j][k] += memory->sums[j][k];
+            memory->products[j][k] +=
+                is_large ? sum_term_products(run->terms[j], run->terms[k], 16)
+                         : sum_term_products(run->terms[j], run->terms[k],
+                                             RUN_SAMPLES);
         }
     }
 }
+
+SQUARES_LOOP void sum_equations(const struct qres_fixed_plan *plan,
+                                const struct qres_squares_input *input,
+                                size_t sample_max, struct equations *memory) {
+    unsigned count = qres_fixed_plan_count(plan);
+    size_t runs = (input->count + RUN_SAMPLES - 1) / RUN_SAMPLES;
+    size_t stride = (runs * RUN_SAMPLES + sample_max - 1) / sample_max;
+    struct squares_run *run = &memory->run;
+    size_t taken = 0;
+
+    run->mean = memory->level - 16;
+    run->total = 0;
+    memset(memory->products, 0, sizeof memory->products);
+    for (size_t from = 0; from < input->count; from += stride * RUN_SAMPLES) {
+        size_t size = input->count - from < RUN_SAMPLES ? input->count - from
+                                                        : RUN_SAMPLES;
+        int is_large;
+
+        copy_terms(plan, input, from, run);
+        predict_terms(plan, count, run);
+        is_large = weigh_samples(memory, count, plan->fraction, size);
+        if (from == 0) {
+            run->weights[0] = 0;
+        }
+        add_weighted_terms(memory, count, is_large);
+        taken += size;
+    }
+    QRES_ASSERT(taken != 0);
+    memory->level = 16 * run->total / taken + 16;
+}
+
+#ifdef SQUARES_AVX2
+QRES_AVX2 static void sum_equations_avx2(const struct qres_fixed_plan *plan,
+                                         const struct qres_squares_input *input,
+                                         size_t sample_max,
+                                         struct equations *memory) {
+    sum_equations(plan, input, sample_max, memory);
+}
+#endif
 
 static void gather_equations(const struct qres_fixed_plan *plan,
                              const struct qres_squares_input *input,
                              size_t sample_max, struct equations *memory) {
-    unsigned count = qres_fixed_plan_count(plan);
-    size_t runs = (input->count + RUN_SAMPLES - 1) / RUN_SAMPLES;
-    size_t stride = (runs * RUN_SAMPLES + sample_max - 1) / sample_max;
-    uint64_t mean = memory->level - 16;
-    uint64_t total = 0;
-    size_t taken = 0;
-    unsigned used = 0;
-
-    split(plan, memory);
-    memset(memory->products, 0, sizeof memory->products);
-    for (size_t run = 0; run < runs; run += stride) {
-        size_t from = run * RUN_SAMPLES;
-
-        size_t end = input->count - from < RUN_SAMPLES ? input->count
-                                                       : from + RUN_SAMPLES;
-
-        turn_run(input, from, memory);
-        gather(plan, input, from, memory);
-        for (size_t i = from; i < end; i++) {
-            const int16_t *terms = memory->terms[i % 2];
-            uint64_t error;
-
-            if (i + 1 < end) {
-                gather(plan, input, i + 1, memory);
-            }
-            error = error_of(memory, count, plan->fraction, terms);
-            if (i != 0) {
-                put_row(terms, weigh(memory->level, mean, error), memory->shift,
-                        memory->rows[used++]);
-            }
-            if (used == PRODUCTS_ROWS) {
-                add_rows(memory, count);
-                used = 0;
-            }
-            mean += error;
-            mean -= mean >> 4;
-            total += error;
-            taken++;
-        }
+#ifdef SQUARES_AVX2
+    if (qres_kernels_here() & QRES_KERNEL_AVX2) {
+        sum_equations_avx2(plan, input, sample_max, memory);
+        return;
     }
-    memset(memory->rows[used], 0,
-           (PRODUCTS_ROWS - used) * sizeof memory->rows[0]);
-    add_rows(memory, count);
-    QRES_ASSERT(taken != 0);
-    memory->level = 16 * total / taken + 16;
+#endif
+    sum_equations(plan, input, sample_max, memory);
+}
+
+/* At most 2^16 magnitudes of 2^15. */
+static inline uint32_t sum_input_sizes(const int16_t *values, size_t count) {
+    uint32_t total = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        total += (uint16_t)(values[i] < 0 ? -values[i] : values[i]);
+    }
+    return total;
 }
 
 /* Brings the diagonal to 28..30 bits; the factor of two a term is kept. */
@@ -373,17 +431,17 @@ static void fit_in_passes(struct qres_fixed_plan *plan,
                           struct qres_squares *squares) {
     struct equations *memory = (void *)squares->memory;
     unsigned count = qres_fixed_plan_count(plan);
-    uint64_t total = 0;
+    size_t whole = input->count & ~(size_t)15;
+    uint64_t total;
 
     QRES_ASSERT(count >= 1 && count <= QRES_COEFFICIENTS_MAX);
     QRES_ASSERT(input->count >= 1 && input->count <= 65536);
-    for (size_t i = 0; i < input->count; i++) {
-        total += qres_abs64(input->own[i]);
-    }
+    /* At -O2, GCC vectorises only loops that have no remainder. */
+    total = sum_input_sizes(input->own, whole) +
+            sum_input_sizes(input->own + whole, input->count - whole);
     memory->level = 16 * total / input->count + 16;
     memory->shift = qres_bit_length64(memory->level >> 4) + WEIGHT_BITS / 2 +
                     ROOT_BITS - LEVEL_BITS;
-    memset(memory->terms, 0, sizeof memory->terms);
     plan->fraction = 0;
     memset(plan->coefficients, 0, sizeof plan->coefficients);
     for (unsigned pass = 0; pass < passes; pass++) {

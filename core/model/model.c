@@ -8,6 +8,8 @@
 #include "bank.h"
 #include "nlms.h"
 
+#include "qres/simd.h"
+
 #include <string.h>
 
 /* Where words are short the way of 64 bits is rare: kept small. */
@@ -150,6 +152,30 @@ void qres_model_learn(struct qres_model *model, int64_t sample) {
     learn_wide(model, difference);
 }
 
+#if defined(QRES_SIMD) && !defined(QRES_SMALL)
+#define TRAVEL_LANES (SIMD_LANES / 2)
+
+/* Like travel_of, for a multiple of TRAVEL_LANES samples. */
+QRES_SIMD static uint64_t travel_of_vectors(const int64_t *samples,
+                                            size_t count) {
+    simd_u64 sums = {0};
+    uint64_t travel = 0;
+
+    for (size_t i = 0; i < count; i += TRAVEL_LANES) {
+        simd_u64 step = (simd_u64)simd_load(samples + i + 1) -
+                        (simd_u64)simd_load(samples + i);
+        simd_u64 sign = (simd_u64)((simd_i64)step < 0);
+        simd_u64 excess = (step ^ sign) - sign - QRES_STEP_MAX;
+
+        sums += excess & (simd_u64)((simd_i64)excess < 0);
+    }
+    for (size_t i = 0; i < TRAVEL_LANES; i++) {
+        travel += sums[i];
+    }
+    return travel + (uint64_t)count * QRES_STEP_MAX;
+}
+#endif
+
 /* Sum of |differences| of a few samples behind the first, each limited. */
 static inline uint64_t travel_of(const int64_t *samples, size_t count) {
     uint64_t travel = 0;
@@ -178,10 +204,17 @@ static inline uint64_t travel_of(const int64_t *samples, size_t count) {
 
 unsigned qres_model_scale(const int64_t *samples, size_t count) {
     uint64_t travel = 0;
+    size_t done = 0;
     size_t size;
 
     QRES_ASSERT(count <= 65536);
-    for (size_t i = 1; i < count; i += size) {
+#ifdef TRAVEL_LANES
+    if (count > TRAVEL_LANES && simd_is_available()) {
+        done = (count - 1) / TRAVEL_LANES * TRAVEL_LANES;
+        travel = travel_of_vectors(samples, done);
+    }
+#endif
+    for (size_t i = done + 1; i < count; i += size) {
         size = count - i < TRAVEL_BLOCK ? count - i : TRAVEL_BLOCK;
         travel += travel_of(samples + i - 1, size);
     }
