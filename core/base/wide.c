@@ -41,12 +41,25 @@ static uint64_t divide_step(uint64_t *rest, uint32_t digit, uint64_t divisor) {
 
 uint64_t qres_divide128(uint64_t high, uint64_t low, uint64_t divisor,
                         uint64_t *remainder) {
-    unsigned shift = qres_clz64(divisor);
+    unsigned shift;
     uint64_t rest;
     uint64_t quotient;
 
     QRES_ASSERT(divisor != 0);
     QRES_ASSERT(high < divisor);
+#if WIDE_VECTORS && defined(__x86_64__) && defined(__GNUC__)
+    if (high < divisor) { /* otherwise the instruction traps */
+        __asm__ volatile("divq %2"
+                         : "+a"(low), "+d"(high)
+                         : "r"(divisor)
+                         : "cc");
+        if (remainder != NULL) {
+            *remainder = high;
+        }
+        return low;
+    }
+#endif
+    shift = qres_clz64(divisor);
     if (shift != 0) {
         high = high << shift | low >> (64 - shift);
         low <<= shift;

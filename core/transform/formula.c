@@ -5,13 +5,13 @@
  */
 #include "sequence.h"
 
-#include "qres/simd.h"
+#include "scan_simd.h"
 
 #include <string.h>
 
 #define MEMO_BITS 12
 
-#if defined(QRES_SIMD) && !defined(QRES_SMALL)
+#ifdef SCAN_SIMD
 #include "formula_simd.h"
 #endif
 
@@ -87,43 +87,100 @@ int64_t qres_formula_predict(const struct formula *formula,
         soft_float product = formula->coefficients[i];
 
         qres_formula_scale(&product, formula->terms[i], sequence, index);
-        sum = soft_add(sum, product);
+        sum = sum.mantissa != 0 ? soft_add(sum, product) : product;
     }
     return qres_number_nearest(sequence->format, sum);
 }
 
 /* ---- whole sequences ----------------------------------------------------- */
 
-/* The following two return the number of values that they restored. */
-#if defined(QRES_SIMD) && !defined(QRES_SMALL)
-static size_t restore_by_tiles(const struct formula *formula,
-                               const struct sequence *sequence, void *work) {
+/* Adds predictions to the values of a sequence, or subtracts them. */
+struct formula_pass {
+    const struct formula *formula;
+    const struct sequence *sequence;
+    int64_t *out; /* the values themselves, if the sign is positive */
+    void *work;
+    int sign;
+};
+
+static inline void apply_prediction(const struct formula_pass *pass, size_t i,
+                                    int64_t prediction) {
+    pass->out[i] =
+        qres_add64_wrap(pass->sequence->values[i],
+                        soft_signed((uint64_t)prediction, pass->sign));
+}
+
+#ifdef SCAN_SIMD
+const int64_t *qres_formula_tile(const struct formula *formula,
+                                 const struct sequence *sequence, size_t first,
+                                 void *work) {
+    unsigned format = sequence->format;
     int64_t *sums = work;
-    struct formula_tile *tile = (void *)(sums + FORMULA_TILE);
-    int64_t *values = sequence->values;
+
+    if (first + FORMULA_TILE > sequence->count || format == NUMBER_FLOAT64 ||
+        (formula->is_integral && format != NUMBER_INTEGER) ||
+        !scan_has_floats() ||
+        !tile_evaluate((void *)(sums + FORMULA_TILE), formula, sequence, first,
+                       sums)) {
+        return NULL;
+    }
+    /* Rounding twice is safe, because the ties of longer numbers are integers. */
+    if (format != NUMBER_INTEGER && format <= NUMBER_DIGITS_MAX) {
+        for (size_t i = 0; i < FORMULA_TILE; i++) {
+            sums[i] = number_round_digits(format, sums[i]);
+        }
+    }
+    return sums;
+}
+
+/* Applies predictions up to the first vector that has an undecided one. */
+QRES_SIMD static size_t apply_decided(const struct formula_pass *pass,
+                                      size_t first, const int64_t *sums) {
+    const int64_t *values = pass->sequence->values + first;
+    uint64_t mask = pass->sign < 0 ? UINT64_MAX : 0;
+    int64_t *out = pass->out + first;
+    size_t i = 0;
+
+    for (; i < FORMULA_TILE &&
+           !simd_any((simd_u32)((simd_i64)scan_load(sums + i) == UNDECIDED));
+         i += SCAN_LANES) {
+        simd_store(out + i, (simd_u32)(scan_load(values + i) +
+                                       (scan_load(sums + i) ^ mask) - mask));
+    }
+    return i;
+}
+
+/* Stops if most rows are undecided. Returns the index of the next value. */
+static size_t apply_by_tiles(const struct formula_pass *pass) {
+    const struct formula *formula = pass->formula;
+    const struct sequence *sequence = pass->sequence;
     int is_integral = formula->is_integral;
+    size_t undecided = 0;
     int64_t before = 0;
     size_t i = 0;
 
-    if (sequence->format != NUMBER_INTEGER || !simd_is_available() ||
-        !simd_rounds_to_nearest()) {
-        return 0;
-    }
-    while (i + FORMULA_TILE <= sequence->count &&
-           tile_evaluate(tile, formula, sequence, i, sums)) {
-        for (size_t j = 0; j < FORMULA_TILE; j++, i++) {
-            values[i] = qres_add64_wrap(
-                values[i],
-                sums[j] != UNDECIDED && qres_abs64(before) < INTEGRAL_MAX
-                    ? before + sums[j]
-                    : qres_formula_predict(formula, sequence, i));
-            before = is_integral ? values[i] : 0;
+    for (; undecided <= i / 2 + FORMULA_TILE; i += FORMULA_TILE) {
+        const int64_t *sums =
+            qres_formula_tile(formula, sequence, i, pass->work);
+
+        if (sums == NULL) {
+            break;
+        }
+        for (size_t j = is_integral ? 0 : apply_decided(pass, i, sums);
+             j < FORMULA_TILE; j++) {
+            if (sums[j] != UNDECIDED && qres_abs64(before) < INTEGRAL_MAX) {
+                apply_prediction(pass, i + j, before + sums[j]);
+            } else {
+                apply_prediction(
+                    pass, i + j,
+                    qres_formula_predict(formula, sequence, i + j));
+                undecided++;
+            }
+            before = is_integral ? sequence->values[i + j] : 0;
         }
     }
     return i;
 }
-#else
-#define restore_by_tiles(formula, sequence, work) 0
 #endif
 
 #ifndef QRES_SMALL
@@ -145,19 +202,20 @@ static unsigned find_sole_operand(const struct formula *formula) {
 }
 
 /* A sensor repeats its readings, so most predictions of a grid recur. */
-static size_t restore_by_memo(const struct formula *formula,
-                              const struct sequence *sequence, void *work) {
+static size_t apply_by_memo(const struct formula_pass *pass, size_t first) {
+    const struct formula *formula = pass->formula;
+    const struct sequence *sequence = pass->sequence;
     const int64_t *cells = operand_cells(sequence, find_sole_operand(formula));
-    unsigned bits = qres_bit_length64(sequence->count);
+    unsigned bits = qres_bit_length64(sequence->count - first);
     struct memo {
         int64_t cell;
         int64_t prediction;
-    } *memos = work;
+    } *memos = pass->work;
 
-    _Static_assert(sizeof *memos << MEMO_BITS <= QRES_DIRECT_WORK_SIZE,
+    _Static_assert(sizeof *memos << MEMO_BITS <= FORMULA_WORK_SIZE,
                    "work size");
-    if (cells == NULL) {
-        return 0;
+    if (cells == NULL || first == sequence->count) {
+        return first;
     }
     bits = bits < MEMO_BITS ? bits : MEMO_BITS;
     memos[0].cell = cells[sequence->rows[0]];
@@ -165,7 +223,7 @@ static size_t restore_by_memo(const struct formula *formula,
     for (size_t i = 1; i >> bits == 0; i++) {
         memos[i] = memos[0];
     }
-    for (size_t i = 0; i < sequence->count; i++) {
+    for (size_t i = first; i < sequence->count; i++) {
         int64_t cell = cells[sequence->rows[i]];
         struct memo *memo =
             &memos[(uint64_t)hash_value((uint64_t)cell) >> (32 - bits)];
@@ -174,24 +232,31 @@ static size_t restore_by_memo(const struct formula *formula,
             memo->cell = cell;
             memo->prediction = qres_formula_predict(formula, sequence, i);
         }
-        sequence->values[i] =
-            qres_add64_wrap(sequence->values[i], memo->prediction);
+        apply_prediction(pass, i, memo->prediction);
     }
     return sequence->count;
 }
 #else
-#define restore_by_memo(formula, sequence, work) ((void)(work), 0)
+#define apply_by_memo(pass, first) (first)
 #endif
+
+static void apply_formula(const struct formula_pass *pass) {
+    for (size_t i = apply_by_memo(pass, SCAN_VECTORS(apply_by_tiles(pass)));
+         i < pass->sequence->count; i++) {
+        apply_prediction(
+            pass, i, qres_formula_predict(pass->formula, pass->sequence, i));
+    }
+}
 
 void qres_formula_restore(const struct formula *formula,
                           const struct sequence *sequence, void *work) {
-    size_t i = restore_by_tiles(formula, sequence, work);
+    apply_formula(
+        &(struct formula_pass){formula, sequence, sequence->values, work, 1});
+}
 
-    if (i == 0) {
-        i = restore_by_memo(formula, sequence, work);
-    }
-    for (; i < sequence->count; i++) {
-        sequence->values[i] = qres_add64_wrap(
-            sequence->values[i], qres_formula_predict(formula, sequence, i));
-    }
+void qres_formula_subtract(const struct formula *formula,
+                           const struct sequence *sequence, void *work,
+                           int64_t *corrections) {
+    apply_formula(
+        &(struct formula_pass){formula, sequence, corrections, work, -1});
 }

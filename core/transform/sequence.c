@@ -6,17 +6,65 @@
 #include "sequence.h"
 
 #include "qres/cells.h"
+#include "scan_simd.h"
+#include "value_scans.h"
 
 #include <string.h>
 
 #define SORTED_RUN_MIN                                                         \
     16 /* mean length from which runs are sorted as a whole */
 
-static void put_indexes(uint16_t *out, size_t first, size_t count) {
-    uint16_t index = (uint16_t)first;
+#ifdef SCAN_SIMD
+QRES_SIMD static size_t put_index_vectors(uint16_t *out, size_t first,
+                                          size_t count) {
+    simd_u32 pairs = (simd_prefix_sum(simd_splat(1)) - 1) * 0x20002 +
+                     ((uint32_t)first * 0x10001 + 0x10000);
+    size_t i = 0;
 
-    for (size_t i = 0; i < count; i++) {
-        out[i] = index++;
+    for (; i + SIMD_SIZE / 2 <= count; i += SIMD_SIZE / 2) {
+        simd_store(out + i, pairs);
+        pairs += 0x10001 * (SIMD_SIZE / 2);
+    }
+    return i;
+}
+
+QRES_SIMD static size_t total_signal_vectors(const int16_t *signal,
+                                             size_t count, uint16_t *totals) {
+    simd_u32 total = {0};
+    size_t i = 0;
+
+    for (; i + SIMD_SIZE / 2 <= count; i += SIMD_SIZE / 2) {
+        simd_u32 pairs = simd_load(signal + i);
+        simd_u32 sums = simd_prefix_sum(pairs + (pairs >> 16));
+        simd_u32 odd = total + sums;
+
+        simd_store(totals + i, odd << 16 | ((odd - (pairs >> 16)) & 0xffff));
+        total += simd_last(sums);
+    }
+    return i;
+}
+
+/* Converts the cells of floats to ordinals, or the reverse. */
+QRES_SIMD static size_t flip_float_vectors(int64_t *values, size_t count,
+                                           unsigned format, int to_cells) {
+    uint64_t sign = (uint64_t)1 << (format == NUMBER_FLOAT32 ? 31 : 63);
+    uint64_t flipped = to_cells ? sign - 1 : ~sign;
+    size_t i = 0;
+
+    for (; i + SCAN_LANES <= count; i += SCAN_LANES) {
+        simd_u64 x = scan_load(values + i) & (2 * sign - 1);
+
+        simd_store(values + i,
+                   (simd_u32)(x ^ ((simd_u64)((x & sign) == sign) & flipped)));
+    }
+    return i;
+}
+#endif
+
+static void put_indexes(uint16_t *out, size_t first, size_t count) {
+    for (size_t i = SCAN_VECTORS(put_index_vectors(out, first, count));
+         i < count; i++) {
+        out[i] = (uint16_t)(first + i);
     }
 }
 
@@ -50,16 +98,20 @@ static const int16_t *gather_signal(struct page_frame *frame,
                                     const struct sequence *sequence,
                                     const int16_t *signal, uint16_t *totals) {
     uint16_t *sums = SCRATCH_ARRAY(&frame->scratch, uint16_t, sequence->count);
-    uint16_t total = 0;
+    size_t row =
+        SCAN_VECTORS(total_signal_vectors(signal, frame->root.count, totals));
+    uint16_t total = row != 0 ? totals[row - 1] : 0;
 
-    for (size_t row = 0; row < frame->root.count; row++) {
+    for (; row < frame->root.count; row++) {
         total = (uint16_t)(total + signal[row]);
         totals[row] = total;
     }
     total = 0;
     for (size_t i = 0; i < sequence->count; i++) {
-        sums[i] = (uint16_t)(totals[sequence->rows[i]] - total);
-        total = totals[sequence->rows[i]];
+        uint16_t next = totals[sequence->rows[i]];
+
+        sums[i] = (uint16_t)(next - total);
+        total = next;
     }
     return (const int16_t *)sums;
 }
@@ -111,7 +163,7 @@ static void sort_indexes(struct scratch scratch, const int64_t *keys,
     uint64_t varying = 0;
 
     for (size_t i = 0; i < count; i++) {
-        varying |= (uint64_t)keys[order[i]] ^ (uint64_t)keys[0];
+        varying |= (uint64_t)keys[order[i]] ^ (uint64_t)keys[order[0]];
     }
     for (unsigned shift = 0; shift < 64; shift += 8) {
         if ((varying >> shift & 255) == 0) {
@@ -132,8 +184,116 @@ static void sort_indexes(struct scratch scratch, const int64_t *keys,
 }
 
 #ifndef QRES_SMALL
+#define INSERTED_MAX  24 /* keys that are sorted by insertion */
 #define KEY_SLOT_BITS 14
 #define KEY_SLOTS     (1u << KEY_SLOT_BITS)
+
+static void sort_part(struct scratch scratch, const int64_t *keys,
+                      uint16_t *order, size_t count) {
+    if (count > INSERTED_MAX) {
+        sort_indexes(scratch, keys, order, count);
+        return;
+    }
+    for (size_t i = 1; i < count; i++) {
+        uint16_t index = order[i];
+        size_t at = i;
+
+        for (; at != 0 && keys[order[at - 1]] > keys[index]; at--) {
+            order[at] = order[at - 1];
+        }
+        order[at] = index;
+    }
+}
+
+/* A part of the distance between a key and the least one. */
+struct key_digit {
+    uint64_t least;
+    uint64_t mask;
+    unsigned shift;
+};
+
+static size_t digit_of_key(struct key_digit digit, int64_t key) {
+    return (size_t)(((uint64_t)key - digit.least) >> digit.shift & digit.mask);
+}
+
+/* Places both ends of `before` at once, as equal digits delay each other. */
+static void sort_by_digit(struct scratch scratch, const int64_t *keys,
+                          struct key_digit digit, const uint16_t *before,
+                          uint16_t *order, size_t count) {
+    size_t size = (size_t)digit.mask + 1;
+    uint32_t *starts = SCRATCH_ARRAY(&scratch, uint32_t, 2 * size);
+    uint32_t *ends = starts + size;
+    uint32_t total = 0;
+
+    memset(starts, 0, 2 * size * sizeof *starts);
+    for (size_t i = 0; i < count / 2; i++) {
+        starts[digit_of_key(digit, keys[2 * i])]++;
+        ends[digit_of_key(digit, keys[2 * i + 1])]++;
+    }
+    starts[digit_of_key(digit, keys[count - 1])] += (uint32_t)(count % 2);
+    for (size_t i = 0; i < size; i++) {
+        uint32_t equal = starts[i] + ends[i];
+
+        starts[i] = total;
+        ends[i] = total += equal;
+    }
+    for (size_t i = 0; i < (count + 1) / 2; i++) {
+        uint16_t front = before[i];
+        uint16_t back = before[count - 1 - i];
+
+        order[starts[digit_of_key(digit, keys[front])]++] = front;
+        order[--ends[digit_of_key(digit, keys[back])]] = back;
+    }
+}
+
+/* The widest digit whose table is small beside the keys. */
+static unsigned key_digit_bits(size_t count) {
+    return count < 2048 ? qres_bit_length64(count) : 12;
+}
+
+/*
+ * Radix sort over the two leading digits, which separate most keys; ties are
+ * sorted afterwards. Returns 0 if there is too little memory.
+ */
+static int sort_by_prefix(struct scratch scratch, const int64_t *keys,
+                          value_bounds bounds, uint16_t *order, size_t count) {
+    unsigned bits = qres_bit_length64(bounds.span);
+    unsigned width = key_digit_bits(count);
+    unsigned ignored = bits > 2 * width ? bits - 2 * width : 0;
+    unsigned low = bits > width ? (bits - ignored) / 2 : 0;
+    struct key_digit digit = {(uint64_t)bounds.least, (1u << low) - 1, ignored};
+    struct scratch rest = scratch;
+    uint16_t *before = SCRATCH_ARRAY(&rest, uint16_t, count);
+
+    if (!scratch_has(rest, 2 * sizeof(uint32_t) << width)) {
+        return 0;
+    }
+    put_indexes(low != 0 ? order : before, 0, count);
+    if (low != 0) {
+        sort_by_digit(rest, keys, digit, order, before, count);
+    }
+    digit.shift += low;
+    digit.mask = (1u << (bits - digit.shift)) - 1;
+    sort_by_digit(rest, keys, digit, before, order, count);
+    digit = (struct key_digit){digit.least, UINT32_MAX, ignored};
+    for (size_t end = 1; ignored != 0 && end < count; end++) {
+        if (keys[order[end]] < keys[order[end - 1]]) {
+            size_t prefix = digit_of_key(digit, keys[order[end]]);
+            size_t start = end - 1;
+
+            while (start != 0 &&
+                   digit_of_key(digit, keys[order[start - 1]]) == prefix) {
+                start--;
+            }
+            while (end < count &&
+                   digit_of_key(digit, keys[order[end]]) == prefix) {
+                end++;
+            }
+            sort_part(scratch, keys, order + start, end - start);
+        }
+    }
+    return 1;
+}
 
 /* A hash table of the distinct keys. */
 struct key_table {
@@ -153,7 +313,7 @@ static int sort_by_counting(struct scratch scratch, const int64_t *keys,
     size_t distinct = 0;
 
     if (count < KEY_SLOTS / 4 ||
-        (size_t)(scratch.end - scratch.next) < sizeof *table + 5 * count) {
+        !scratch_has(scratch, sizeof *table + 5 * count)) {
         return 0;
     }
     table =
@@ -164,7 +324,7 @@ static int sort_by_counting(struct scratch scratch, const int64_t *keys,
 
         while (table->places[slot] != 0 &&
                keys[table->firsts[slot]] != keys[i]) {
-            if (++collisions > count) {
+            if (++collisions > count || distinct > 1024 + i / 4) {
                 return 0;
             }
             slot = (slot + 1) % KEY_SLOTS;
@@ -187,42 +347,54 @@ static int sort_by_counting(struct scratch scratch, const int64_t *keys,
     return 1;
 }
 
-static size_t find_run_end(const int64_t *keys, size_t at, size_t count) {
-    int64_t key = keys[at];
-
-    while (at + 4 <= count &&
-           ((keys[at] ^ key) | (keys[at + 1] ^ key) | (keys[at + 2] ^ key) |
-            (keys[at + 3] ^ key)) == 0) {
-        at += 4;
-    }
-    while (at < count && keys[at] == key) {
-        at++;
-    }
-    return at;
-}
-
 /*
  * Nulls and outliers leave long runs, of which only the starts are sorted.
  * Returns 0 if the runs are short.
  */
 static int sort_by_runs(struct scratch scratch, const int64_t *keys,
                         uint16_t *order, size_t count) {
-    size_t runs = 0;
+    size_t runs = qres_scan_runs(keys, count, count / SORTED_RUN_MIN, order);
+    uint16_t *starts;
+    int64_t *heads;
 
-    for (size_t i = 0; i < count; i = find_run_end(keys, i, count)) {
-        if (runs == count / SORTED_RUN_MIN) {
-            return 0;
-        }
-        order[runs++] = (uint16_t)i;
+    if (runs > count / SORTED_RUN_MIN) {
+        return 0;
     }
-    sort_indexes(scratch, keys, order, runs);
-    for (size_t end = count; runs-- != 0;) {
-        size_t length = find_run_end(keys, order[runs], count) - order[runs];
+    starts = SCRATCH_ARRAY(&scratch, uint16_t, runs);
+    heads = SCRATCH_ARRAY(&scratch, int64_t, runs);
+    for (size_t i = 0; i < runs; i++) {
+        starts[i] = order[i];
+        heads[i] = keys[order[i]];
+        order[i] = (uint16_t)i;
+    }
+    sort_part(scratch, heads, order, runs);
+    for (size_t i = runs, end = count; i-- != 0;) {
+        size_t run = order[i];
+        size_t length =
+            (run + 1 < runs ? starts[run + 1] : count) - starts[run];
 
         end -= length;
-        put_indexes(order + end, order[runs], length);
+        put_indexes(order + end, starts[run], length);
     }
     return 1;
+}
+
+static int sort_quickly(struct scratch scratch, const int64_t *keys,
+                        uint16_t *order, size_t count) {
+    value_bounds bounds;
+
+    if (count <= INSERTED_MAX) {
+        put_indexes(order, 0, count);
+        sort_part(scratch, keys, order, count);
+        return 1;
+    }
+    if (sort_by_runs(scratch, keys, order, count)) {
+        return 1;
+    }
+    bounds = qres_scan_bounds(keys, count);
+    return (bounds.span >> key_digit_bits(count) != 0 &&
+            sort_by_counting(scratch, keys, order, count)) ||
+           sort_by_prefix(scratch, keys, bounds, order, count);
 }
 #endif
 
@@ -231,8 +403,7 @@ uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
     uint16_t *order = SCRATCH_ARRAY(scratch, uint16_t, count);
 
 #ifndef QRES_SMALL
-    if (sort_by_runs(*scratch, keys, order, count) ||
-        sort_by_counting(*scratch, keys, order, count)) {
+    if (sort_quickly(*scratch, keys, order, count)) {
         return order;
     }
 #endif
@@ -241,26 +412,44 @@ uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
     return order;
 }
 
+uint32_t qres_sequence_key_end(const int64_t *keys, const uint16_t *order,
+                               uint32_t start, uint32_t end) {
+    while (end - start > 1) {
+        uint32_t middle = (start + end) / 2;
+
+        *(keys[order[middle]] == keys[order[start]] ? &start : &end) = middle;
+    }
+    return end;
+}
+
 void qres_sequence_keys(const struct sequence *sequence,
                         const struct tree_step *step, int64_t *keys) {
     const int64_t *cells = operand_cells(sequence, step->parameters[1]);
     const int64_t *second = operand_cells(sequence, step->parameters[2]);
+    uint32_t period = (uint32_t)step->parameters[1];
 
-    for (uint32_t i = 0, phase = 0; i < sequence->count; i++) {
-        keys[i] =
-            step->kind == QRES_TRANSFORM_KEY ? cells[sequence->rows[i]] : phase;
-        phase = phase + 1 != (uint32_t)step->parameters[1] ? phase + 1 : 0;
-        if (second != NULL) {
-            keys[i] = combine_keys(keys[i], second[sequence->rows[i]]);
+    if (step->kind == QRES_TRANSFORM_KEY) {
+        for (size_t i = 0; i < sequence->count; i++) {
+            keys[i] = cells[sequence->rows[i]];
         }
+    } else {
+        for (uint32_t i = 0, phase = 0; i < sequence->count; i++) {
+            keys[i] = phase;
+            phase = phase + 1 != period ? phase + 1 : 0;
+        }
+    }
+    for (size_t i = 0; second != NULL && i < sequence->count; i++) {
+        keys[i] = combine_keys(keys[i], second[sequence->rows[i]]);
     }
 }
 
 void qres_sequence_to_cells(const struct sequence *sequence) {
     unsigned format = sequence->format;
     size_t count = format > NUMBER_DIGITS_MAX ? sequence->count : 0;
+    size_t i =
+        SCAN_VECTORS(flip_float_vectors(sequence->values, count, format, 1));
 
-    for (size_t i = 0; i < count; i++) {
+    for (; i < count; i++) {
         sequence->values[i] = number_to_cell(format, sequence->values[i]);
     }
 }
@@ -268,8 +457,10 @@ void qres_sequence_to_cells(const struct sequence *sequence) {
 void qres_sequence_from_cells(const struct sequence *sequence) {
     unsigned format = sequence->format;
     size_t count = format > NUMBER_DIGITS_MAX ? sequence->count : 0;
+    size_t i =
+        SCAN_VECTORS(flip_float_vectors(sequence->values, count, format, 0));
 
-    for (size_t i = 0; i < count; i++) {
+    for (; i < count; i++) {
         sequence->values[i] = number_from_cell(format, sequence->values[i]);
     }
 }

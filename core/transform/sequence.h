@@ -35,6 +35,10 @@ struct scratch {
     uint8_t *end;
 };
 
+static inline int scratch_has(struct scratch scratch, size_t size) {
+    return size <= (size_t)(scratch.end - scratch.next);
+}
+
 /* The caller has ensured that there is space. */
 static inline void *scratch_take(struct scratch *scratch, size_t size) {
     uint8_t *taken = scratch->next;
@@ -124,6 +128,10 @@ void qres_frame_sibling(struct page_frame *frame, struct sequence *sequence,
 uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
                              size_t count);
 
+/* The first place in such an order, after `start`, that has another key. */
+uint32_t qres_sequence_key_end(const int64_t *keys, const uint16_t *order,
+                               uint32_t start, uint32_t end);
+
 /* Computes the sort keys of a valid key or period step. */
 void qres_sequence_keys(const struct sequence *sequence,
                         const struct tree_step *step, int64_t *keys);
@@ -178,10 +186,24 @@ void qres_formula_scale(soft_float *product, unsigned term,
 int64_t qres_formula_predict(const struct formula *formula,
                              const struct sequence *sequence, size_t index);
 
-/* Adds its prediction to each value, in order. `work` has QRES_DIRECT_WORK_SIZE
+#define FORMULA_WORK_SIZE 65536
+
+/* Adds its prediction to each value, in order. `work` has FORMULA_WORK_SIZE
  * bytes. */
 void qres_formula_restore(const struct formula *formula,
                           const struct sequence *sequence, void *work);
+
+/* The reverse: stores each value minus its prediction. */
+void qres_formula_subtract(const struct formula *formula,
+                           const struct sequence *sequence, void *work,
+                           int64_t *corrections);
+
+/* Returns the predictions of the FORMULA_TILE values from `first`, in `work`,
+ * or NULL if vectors do not help. Those near a tie are UNDECIDED, and those of
+ * an integral lack the previous value. Defined only with SCAN_SIMD. */
+const int64_t *qres_formula_tile(const struct formula *formula,
+                                 const struct sequence *sequence, size_t first,
+                                 void *work);
 
 /* ---- symbol_coder.c ------------------------------------------------------ */
 

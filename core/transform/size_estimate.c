@@ -5,7 +5,9 @@
  */
 #include "step_search.h"
 
+#include "estimate_simd.h"
 #include "qres/nudge.h"
+#include "value_scans.h"
 
 #include <string.h>
 
@@ -65,19 +67,45 @@ int qres_sample_copy(const int64_t *cells, int64_t null,
     return 1;
 }
 
+/* Drops most repeated values before it sorts. */
+static size_t sort_distinct(struct scratch scratch,
+                            const struct sequence *sample, int64_t *sorted) {
+    enum { SLOT_BITS = 11 };
+    const int64_t *values = sample->values;
+    int64_t *kept = SCRATCH_ARRAY(&scratch, int64_t, sample->count);
+    uint16_t *slots = SCRATCH_ARRAY(&scratch, uint16_t, 1 << SLOT_BITS);
+    const uint16_t *order;
+    size_t count = 1;
+    size_t found = 1;
+
+    memset(slots, 0, sizeof *slots << SLOT_BITS);
+    kept[0] = values[0];
+    for (size_t i = 1; i < sample->count; i++) {
+        int64_t value = values[i];
+        uint16_t *slot =
+            &slots[hash_value((uint64_t)value) >> (32 - SLOT_BITS)];
+
+        kept[count] = value;
+        count += values[*slot] != value;
+        *slot = (uint16_t)i;
+    }
+    order = qres_sequence_sort(&scratch, kept, count);
+    sorted[0] = kept[order[0]];
+    for (size_t i = 1; i < count; i++) {
+        sorted[found] = kept[order[i]];
+        found += kept[order[i]] != kept[order[i - 1]];
+    }
+    return found;
+}
+
 int64_t *qres_sample_distinct(struct scratch *scratch,
                               const struct sequence *sample, size_t *count) {
     int64_t *sorted = SCRATCH_ARRAY(scratch, int64_t, sample->count);
-    struct scratch temporary = *scratch;
-    const uint16_t *order =
-        qres_sequence_sort(&temporary, sample->values, sample->count);
-    size_t found = 0;
 
-    for (size_t i = 0; i < sample->count; i++) {
-        sorted[found] = sample->values[order[i]];
-        found += found == 0 || sorted[found] != sorted[found - 1];
+    *count = qres_scan_dense(*scratch, sample->values, sample->count, sorted);
+    if (*count == 0) {
+        *count = sort_distinct(*scratch, sample, sorted);
     }
-    *count = found;
     return sorted;
 }
 
@@ -152,35 +180,66 @@ static void count_window(struct length_counts *lengths, const int64_t *values,
     }
 }
 
-/* The least estimate of the predictors in `mask`. */
-static uint32_t estimate_with(struct scratch scratch,
-                              const struct sequence *sequence, unsigned mask) {
-    struct length_counts *lengths =
-        SCRATCH_ARRAY(&scratch, struct length_counts, PREDICTOR_COUNT);
-    size_t count = sequence->count == SAMPLE_MAX
-                       ? SAMPLE_MAX
-                       : sample_count(sequence->count);
+/* The residuals in the windows of `count` values. */
+static size_t residual_count(size_t count) {
+    size_t rest = count % WINDOW_SIZE;
+
+    return count / WINDOW_SIZE * (WINDOW_SIZE - 2) + (rest > 2 ? rest - 2 : 0);
+}
+
+/* Sets the Q8 bits of each predictor for a sample of `count` values. */
+static void weigh_predictors(struct scratch scratch,
+                             const struct sequence *sequence, size_t count,
+                             uint32_t *bits) {
     size_t stride = window_stride(sequence->count, count);
     int64_t center = find_center(sequence);
-    uint32_t least = UINT32_MAX;
-    size_t counted = 0;
+    struct length_counts *lengths;
 
+#ifdef SCAN_SIMD
+    if (scan_has_floats() &&
+        scratch_has(scratch, sizeof(struct sample_residuals) + SIMD_SIZE)) {
+        struct sample_residuals *residuals;
+
+        scratch.next += -(uintptr_t)scratch.next % SIMD_SIZE;
+        residuals = SCRATCH_ARRAY(&scratch, struct sample_residuals, 1);
+        residuals_load(residuals, sequence->values, count, stride, center);
+        for (unsigned i = 0; i < PREDICTOR_COUNT; i++) {
+            bits[i] = residuals_weigh(residuals, residual_count(count),
+                                      i == PREDICT_LINE);
+        }
+        return;
+    }
+#endif
+    lengths = SCRATCH_ARRAY(&scratch, struct length_counts, PREDICTOR_COUNT);
     memset(lengths, 0, PREDICTOR_COUNT * sizeof *lengths);
     for (size_t i = 0, from = 0; i + 2 < count;
          i += WINDOW_SIZE, from += stride) {
-        size_t size = count - i < WINDOW_SIZE ? count - i : WINDOW_SIZE;
-
-        count_window(lengths, sequence->values + from, size, center);
-        counted += size - 2;
+        count_window(lengths, sequence->values + from,
+                     count - i < WINDOW_SIZE ? count - i : WINDOW_SIZE, center);
     }
     for (unsigned i = 0; i < PREDICTOR_COUNT; i++) {
-        uint32_t bits = count_bits(&lengths[i]);
-
-        least = (mask >> i & 1) && bits < least ? bits : least;
+        bits[i] = count_bits(&lengths[i]);
     }
-    return counted == 0
-               ? 0
-               : (uint32_t)((uint64_t)least * sequence->count / counted >> 8);
+}
+
+/* The least estimate of the predictors in `mask`. */
+static uint32_t estimate_with(struct scratch scratch,
+                              const struct sequence *sequence, unsigned mask) {
+    size_t count = sequence->count == SAMPLE_MAX
+                       ? SAMPLE_MAX
+                       : sample_count(sequence->count);
+    size_t counted = residual_count(count);
+    uint32_t bits[PREDICTOR_COUNT];
+    uint32_t least = UINT32_MAX;
+
+    if (counted == 0) {
+        return 0;
+    }
+    weigh_predictors(scratch, sequence, count, bits);
+    for (unsigned i = 0; i < PREDICTOR_COUNT; i++) {
+        least = (mask >> i & 1) && bits[i] < least ? bits[i] : least;
+    }
+    return (uint32_t)((uint64_t)least * sequence->count / counted >> 8);
 }
 
 uint32_t qres_estimate_bits(struct scratch scratch,

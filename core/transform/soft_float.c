@@ -9,19 +9,21 @@
 
 soft_float qres_soft_divide(soft_float a, soft_float b) {
     uint64_t dividend = qres_abs64(a.mantissa);
-    int64_t size;
+    uint64_t size;
 
     if (b.mantissa == 0) {
         return b;
     }
-    size =
-        (int64_t)qres_divide128(dividend, 0, qres_abs64(b.mantissa) << 2, NULL);
-    return soft_make((a.mantissa < 0) != (b.mantissa < 0) ? -size : size,
+    size = qres_divide128(dividend, 0, qres_abs64(b.mantissa) << 2, NULL);
+    return soft_make(soft_signed(size, a.mantissa ^ b.mantissa),
                      a.exponent - b.exponent - SOFT_BITS);
 }
 
 soft_float qres_soft_power_of_ten(unsigned exponent) {
     QRES_ASSERT(exponent <= DECADE_MAX);
+    if (exponent <= EXACT_DIGITS) {
+        return soft_make((int64_t)qres_figures_powers[exponent], 0);
+    }
     return soft_multiply(
         soft_make((int64_t)qres_figures_powers[exponent / 2], 0),
         soft_make((int64_t)qres_figures_powers[(exponent + 1) / 2], 0));
@@ -34,7 +36,7 @@ static soft_float float_value(int64_t ordinal, unsigned fraction_bits,
 
     octave -= octave != 0;
     size -= (int64_t)octave << fraction_bits;
-    return soft_make(ordinal < 0 ? -size : size, octave - bias);
+    return soft_make(soft_signed((uint64_t)size, ordinal), octave - bias);
 }
 
 static soft_float digits_value(unsigned digits, int64_t ordinal) {

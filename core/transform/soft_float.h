@@ -31,15 +31,21 @@ enum number_format {
     NUMBER_FLOAT64
 };
 
+/* Negates `size` if `sign` is negative, without a branch. */
+static inline int64_t soft_signed(uint64_t size, int64_t sign) {
+    uint64_t mask = 0 - ((uint64_t)sign >> 63);
+
+    return qres_int64((size ^ mask) - mask);
+}
+
 static inline soft_float soft_make(int64_t mantissa, int32_t exponent) {
     uint64_t size = qres_abs64(mantissa);
     soft_float x = {0, SOFT_ZERO_EXPONENT};
 
     if (size != 0) {
         unsigned zeros = qres_clz64(size);
-        int64_t normal = (int64_t)(size << zeros >> (64 - SOFT_BITS));
 
-        x.mantissa = mantissa < 0 ? -normal : normal;
+        x.mantissa = soft_signed(size << zeros >> (64 - SOFT_BITS), mantissa);
         x.exponent = exponent - (int32_t)zeros + (64 - SOFT_BITS);
     }
     return x;
@@ -65,12 +71,15 @@ static inline soft_float soft_subtract(soft_float a, soft_float b) {
 }
 
 static inline soft_float soft_multiply(soft_float a, soft_float b) {
-    int64_t size = (int64_t)qres_multiply64(qres_abs64(a.mantissa) << 2,
-                                            qres_abs64(b.mantissa) << 1)
-                       .high;
+    uint64_t size = qres_multiply64(qres_abs64(a.mantissa) << 2,
+                                    qres_abs64(b.mantissa) << 1)
+                        .high;
+    unsigned carry = (unsigned)(size >> SOFT_BITS); /* one bit at most */
 
-    return soft_make((a.mantissa < 0) != (b.mantissa < 0) ? -size : size,
-                     a.exponent + b.exponent + 61);
+    return (soft_float){soft_signed(size >> carry, a.mantissa ^ b.mantissa),
+                        size != 0
+                            ? a.exponent + b.exponent + 61 + (int32_t)carry
+                            : SOFT_ZERO_EXPONENT};
 }
 
 /* The nearest integer, with ties upwards; 0 for magnitudes from 2^62. */
@@ -88,6 +97,37 @@ soft_float qres_soft_power_of_ten(unsigned exponent);
 /* Both are total: every ordinal has a value, and every value an ordinal. */
 soft_float qres_number_value(unsigned format, int64_t ordinal);
 int64_t qres_number_nearest(unsigned format, soft_float x);
+
+#define EXACT_DIGITS 18 /* of integers that soft floats hold exactly */
+
+/* The integer of an ordinal of a digits format; INT64_MAX if it is too long. */
+static inline int64_t number_expand_digits(unsigned digits, int64_t ordinal) {
+    uint64_t least = qres_figures_powers[digits - 1];
+    uint64_t size = qres_abs64(ordinal);
+    uint64_t decade = (size < least ? 0 : size - least) / (9 * least);
+
+    return decade + digits <= EXACT_DIGITS
+               ? soft_signed((size - decade * 9 * least) *
+                                 qres_figures_powers[decade],
+                             ordinal)
+               : INT64_MAX;
+}
+
+/* The nearest such ordinal of an integer; INT64_MIN at a tie or if it is too
+ * long. */
+static inline int64_t number_round_digits(unsigned digits, int64_t integer) {
+    uint64_t size = qres_abs64(integer);
+    unsigned length = qres_figures_length(size);
+    unsigned decade = length > digits ? length - digits : 0;
+    uint64_t unit = qres_figures_powers[decade];
+
+    if (length > EXACT_DIGITS || 2 * (size % unit) == unit) {
+        return INT64_MIN;
+    }
+    return soft_signed(size / unit + (2 * (size % unit) > unit) +
+                           9 * qres_figures_powers[digits - 1] * decade,
+                       integer);
+}
 
 /* The ordinal of a cell of an integer or float column, and the reverse. */
 static inline int64_t number_from_cell(unsigned format, int64_t cell) {

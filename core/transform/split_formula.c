@@ -61,8 +61,6 @@ void qres_split_formula(struct step_search *search,
 
     QRES_ASSERT(error == QRES_OK);
     (void)error;
-    for (size_t i = 0; i < sequence->count; i++) {
-        corrections[i] = qres_sub64_wrap(
-            sequence->values[i], qres_formula_predict(formula, sequence, i));
-    }
+    qres_formula_subtract(formula, sequence, search->frame.page_work,
+                          corrections);
 }

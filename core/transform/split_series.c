@@ -5,6 +5,9 @@
  */
 #include "step_search.h"
 
+#include "scan_simd.h"
+#include "value_scans.h"
+
 #include <string.h>
 
 #define PERIOD_MAX       128
@@ -20,13 +23,12 @@ static void add_series(struct step_search *search,
     uint16_t *rows = SCRATCH_ARRAY(scratch, uint16_t, sequence->count);
     int is_joined = candidate->step.parameters[0] != 0;
 
-    for (size_t start = 0, end = 0; start < sequence->count; start = end) {
+    for (uint32_t start = 0, end = 0; start < sequence->count; start = end) {
         struct sequence *child;
 
-        while (end < sequence->count &&
-               (is_joined || keys[order[end]] == keys[order[start]])) {
-            end++;
-        }
+        end = is_joined
+                  ? sequence->count
+                  : qres_sequence_key_end(keys, order, start, sequence->count);
         if (candidate->child_count == CHILDREN_MAX) {
             candidate->child_count = 0;
             return;
@@ -49,10 +51,11 @@ void qres_split_partition(struct step_search *search,
                           struct candidate *candidate) {
     int64_t *labels =
         qres_child_add(search, candidate, sequence, sequence->count, 0)->values;
+    uint64_t least = (uint64_t)candidate->hints[0];
+    uint64_t span = (uint64_t)candidate->hints[1] - least;
 
     for (size_t i = 0; i < sequence->count; i++) {
-        labels[i] = sequence->values[i] >= candidate->hints[0] &&
-                    sequence->values[i] <= candidate->hints[1];
+        labels[i] = (uint64_t)sequence->values[i] - least <= span;
     }
     add_series(search, sequence, candidate, labels);
 }
@@ -67,12 +70,8 @@ int qres_detect_nulls(struct step_search *search,
 
     candidate->hints[0] = null;
     candidate->hints[1] = null;
-    for (size_t i = 0; sequence->depth == 1 && i < sequence->count; i++) {
-        if (sequence->values[i] == null) {
-            return 1;
-        }
-    }
-    return 0;
+    return sequence->depth == 1 &&
+           qres_scan_contains(sequence->values, sequence->count, null);
 }
 
 /*
@@ -143,18 +142,56 @@ int qres_detect_key(struct step_search *search, const struct sequence *sequence,
     return qres_detect_keyed_series(search, sequence, candidate);
 }
 
-/* The bits of the differences at `lag`, at pseudo-random positions. */
+/* A pseudo-random value that has `lag_max` predecessors. */
+static const int64_t *probe_period(const struct sequence *sequence,
+                                   uint32_t lag_max, uint32_t probe) {
+    return sequence->values + lag_max +
+           ((probe * 40503u & 0xffff) * (sequence->count - lag_max) >> 16);
+}
+
+/* The bits of the differences at consecutive lags, the longest first. */
+struct lag_weights {
+    uint32_t bits[8];
+    uint32_t last; /* the longest lag; 0: none yet */
+    uint32_t probes;
+};
+
+#ifdef SCAN_SIMD
+QRES_SIMD static void weigh_lag_vector(const struct sequence *sequence,
+                                       uint32_t lag_max,
+                                       struct lag_weights *weights) {
+    simd_u32 bits = {0};
+
+    for (uint32_t i = 0; i < weights->probes; i++) {
+        const int64_t *at = probe_period(sequence, lag_max, i);
+        const int64_t *from = at - weights->last;
+
+        bits += scan_code_lengths((uint64_t)*at - scan_load(from),
+                                  (uint64_t)*at - scan_load(from + SCAN_LANES));
+    }
+    simd_store(weights->bits, bits);
+}
+#endif
+
+/* The bits of the differences at `lag`, which rises from call to call. */
 static uint32_t weigh_lag(const struct sequence *sequence, uint32_t lag,
-                          uint32_t lag_max, uint32_t probes) {
+                          uint32_t lag_max, struct lag_weights *weights) {
     uint32_t bits = 0;
 
-    for (uint32_t i = 0; i < probes; i++) {
-        uint32_t at =
-            lag_max +
-            ((i * 40503u & 0xffff) * (sequence->count - lag_max) >> 16);
+#ifdef SCAN_SIMD
+    if (lag > weights->last && lag_max >= SIMD_LANES && scan_has_floats()) {
+        weights->last =
+            lag + SIMD_LANES <= lag_max ? lag + SIMD_LANES - 1 : lag_max;
+        weigh_lag_vector(sequence, lag_max, weights);
+    }
+    if (lag <= weights->last) {
+        return weights->bits[weights->last - lag];
+    }
+#endif
+    for (uint32_t i = 0; i < weights->probes; i++) {
+        const int64_t *at = probe_period(sequence, lag_max, i);
 
-        bits +=
-            difference_bits(sequence->values[at], sequence->values[at - lag]);
+        bits += difference_bits(*at, *(at - lag));
     }
     return bits;
 }
@@ -164,16 +201,17 @@ int qres_detect_period(struct step_search *search,
                        struct candidate *candidate) {
     uint32_t lag_max =
         sequence->count / 16 < PERIOD_MAX ? sequence->count / 16 : PERIOD_MAX;
-    uint32_t first_look = weigh_lag(sequence, 1, lag_max, PERIOD_PROBES);
-    uint32_t least = weigh_lag(sequence, 1, lag_max, 8 * PERIOD_PROBES);
+    struct lag_weights rough = {.probes = PERIOD_PROBES};
+    struct lag_weights fine = {.probes = 8 * PERIOD_PROBES};
+    uint32_t first_look = weigh_lag(sequence, 1, lag_max, &rough);
+    uint32_t least = weigh_lag(sequence, 1, lag_max, &fine);
     int64_t *parameters = candidate->step.parameters;
 
     (void)search;
-    for (uint32_t lag = 2; lag <= lag_max; lag++) {
-        if (weigh_lag(sequence, lag, lag_max, PERIOD_PROBES) <
+    for (uint32_t lag = 2; first_look != 0 && lag <= lag_max; lag++) {
+        if (weigh_lag(sequence, lag, lag_max, &rough) <
             first_look - first_look / 16) {
-            uint32_t bits =
-                weigh_lag(sequence, lag, lag_max, 8 * PERIOD_PROBES);
+            uint32_t bits = weigh_lag(sequence, lag, lag_max, &fine);
 
             if (bits < least - least / 10) {
                 least = bits;

@@ -7,6 +7,15 @@
 
 #include <string.h>
 
+#ifndef QRES_SMALL
+#define RUN_BLOCK 8
+
+static void fill_block(int64_t *values, int64_t value) {
+    values[0] = values[1] = values[2] = values[3] = value;
+    values[4] = values[5] = values[6] = values[7] = value;
+}
+#endif
+
 static int is_within(int64_t value, uint32_t least, uint32_t most) {
     return value >= least && value <= most;
 }
@@ -67,9 +76,15 @@ static int restore_constant(struct step_decoder *decoder,
                             const struct tree_step *step,
                             struct sequence *sequence) {
     int64_t value = step->parameters[0];
+    size_t i = 0;
 
     (void)decoder;
-    for (size_t i = 0; i < sequence->count; i++) {
+#ifndef QRES_SMALL
+    for (; i + RUN_BLOCK <= sequence->count; i += RUN_BLOCK) {
+        fill_block(sequence->values + i, value);
+    }
+#endif
+    for (; i < sequence->count; i++) {
         sequence->values[i] = value;
     }
     return 1;
@@ -141,17 +156,6 @@ static int find_keys(struct step_decoder *decoder, const struct tree_step *step,
     return 1;
 }
 
-/* The first place after `start` with another key, by binary search. */
-static uint32_t find_series_end(const int64_t *keys, const uint16_t *order,
-                                uint32_t start, uint32_t end) {
-    while (end - start > 1) {
-        uint32_t middle = (start + end) / 2;
-
-        *(keys[order[middle]] == keys[order[start]] ? &start : &end) = middle;
-    }
-    return end;
-}
-
 static int restore_series(struct step_decoder *decoder,
                           const struct tree_step *step,
                           struct sequence *sequence) {
@@ -175,7 +179,8 @@ static int restore_series(struct step_decoder *decoder,
         }
     }
     for (uint32_t start = 0, end = 0; start < count; start = end) {
-        end = is_joined ? count : find_series_end(values, order, start, count);
+        end = is_joined ? count
+                        : qres_sequence_key_end(values, order, start, count);
         sequence->values = sorted + start;
         sequence->rows = rows + start;
         sequence->count = end - start;
@@ -331,6 +336,26 @@ static int restore_dictionary(struct step_decoder *decoder,
     return 1;
 }
 
+/* Works backwards, as the values of the runs are at the front. */
+static void expand_runs(int64_t *values, const int64_t *lengths, size_t count,
+                        size_t end) {
+    while (count-- != 0) {
+        size_t start = end - (size_t)lengths[count];
+        int64_t value = values[count];
+
+#ifndef QRES_SMALL
+        /* Whole blocks spare short runs a mispredicted branch. */
+        for (; start >= count + RUN_BLOCK && end > start; end -= RUN_BLOCK) {
+            fill_block(values + end - RUN_BLOCK, value);
+        }
+#endif
+        while (end > start) {
+            values[--end] = value;
+        }
+        end = start;
+    }
+}
+
 static int restore_runs(struct step_decoder *decoder,
                         const struct tree_step *step,
                         struct sequence *sequence) {
@@ -355,13 +380,7 @@ static int restore_runs(struct step_decoder *decoder,
     if (end != total || !qres_step_decode(decoder, sequence)) {
         return 0;
     }
-    for (size_t i = sequence->count; i-- != 0;) {
-        int64_t value = sequence->values[i];
-
-        for (int64_t left = lengths[i]; left != 0; left--) {
-            sequence->values[--end] = value;
-        }
-    }
+    expand_runs(sequence->values, lengths, sequence->count, total);
     return 1;
 }
 

@@ -1,0 +1,43 @@
+/*
+ * value_scans.h: single passes over arrays of 1 to QRES_ROWS_MAX values.
+ *
+ * Module: transform. Spec: spec/transforms.md 7 (informative).
+ */
+#ifndef QRES_VALUE_SCANS_H
+#define QRES_VALUE_SCANS_H
+
+#include "sequence.h"
+
+typedef struct {
+    int64_t least;
+    uint64_t span; /* the greatest value minus the least */
+} value_bounds;
+
+value_bounds qres_scan_bounds(const int64_t *values, size_t count);
+
+int qres_scan_contains(const int64_t *values, size_t count, int64_t value);
+
+/* Counts the neighbours whose wrapped difference exceeds `limit` in magnitude. */
+size_t qres_scan_leaps(const int64_t *values, size_t count, uint64_t limit);
+
+/* Sums the difference_bits of neighbours. */
+uint32_t qres_scan_step_bits(const int64_t *values, size_t count);
+
+/* Lists the starts of runs of equal values, and returns their number. It may
+ * stop once they exceed `limit`. `starts` has `count` entries. */
+size_t qres_scan_runs(const int64_t *values, size_t count, size_t limit,
+                      uint16_t *starts);
+
+/* The span of values below which a table by value is faster than sorting. */
+#define DENSE_SPAN(count) ((size_t)(count)*8 + 16384)
+
+/* Lists the distinct values in ascending order, and returns their number.
+ * Returns 0 without vectors, or if the values are not dense. */
+#ifndef QRES_SMALL
+size_t qres_scan_dense(struct scratch scratch, const int64_t *values,
+                       size_t count, int64_t *sorted);
+#else
+#define qres_scan_dense(scratch, values, count, sorted) 0
+#endif
+
+#endif
