@@ -26,6 +26,8 @@ int files_read_bounds(const struct qres_file *file, double *bounds,
  */
 void appender_keep_bound(struct qres_appender *appender, uint32_t column,
                          double bound);
+/* Announces the rows of a new file, so that the last ones need no copy. */
+void appender_expect_rows(struct qres_appender *appender, uint64_t count);
 /* qres_arrow_write of a new file, with such a bound per column; or NULL. */
 int arrow_import_copy(const char *path, struct ArrowArrayStream *stream,
                       const struct qres_plan *plan,

@@ -209,6 +209,10 @@ int files_read_bounds(const struct qres_file *file, double *bounds,
     return files_fail_at(file, &fault, error);
 }
 
+void appender_expect_rows(struct qres_appender *appender, uint64_t count) {
+    appender->packer.row_total = count;
+}
+
 void appender_keep_bound(struct qres_appender *appender, uint32_t column,
                          double bound) {
     if (column < QRES_COLUMNS_MAX && bound > appender->kept_bounds[column]) {

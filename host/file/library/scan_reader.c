@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "arrow_data.h"
 #include "files_rows.h"
 #include "open_file.h"
+#include "typed_page.h"
 
 #define SMALL_BATCH_ROWS  8192 /* larger batches are not worth copying */
 #define JOINED_BATCH_ROWS 32768
@@ -45,6 +45,9 @@ static int next_file_rows(struct scan_reader *reader) {
     RETURN_IF_ERROR(qres_rows_next(rows, &batch, &reader->error));
     reader->batch = *batch;
     reader->owner = rows->given == rows->count ? &rows->columns : NULL;
+    if (rows->printer.index.places.count == 1 && rows->batch_rows == 0) {
+        reader->source.joins_batches = false; /* no other batch follows */
+    }
     if (batch->row_count == 0) {
         files_say_malformed(rows->file, batch->left_out);
     }
@@ -174,29 +177,50 @@ void scan_reader_close(struct scan_reader *reader) {
     free(reader);
 }
 
+struct owned_column *scan_reader_take(struct scan_reader *reader,
+                                      uint32_t column) {
+    struct owned_column *taken = calloc(1, sizeof *taken);
+    size_t count = (size_t)reader->batch.row_count;
+    int result;
+
+    if (taken == NULL) {
+        return NULL;
+    }
+    result = batch_column_reset(&taken->memory, reader->fields[column].kind);
+    if (result == QRES_OK && reader->owner != NULL) {
+        batch_column_swap(&taken->memory, &reader->owner->of[column]);
+    } else if (result == QRES_OK) {
+        result = batch_column_append(&taken->memory,
+                                     &reader->batch.cells[column], 0, count);
+    }
+    if (result != QRES_OK ||
+        batch_column_lend(&taken->memory, count, &taken->cells) != QRES_OK) {
+        owned_column_free(taken);
+        return NULL;
+    }
+    qres_buffer_free(&taken->memory.marks);
+    return taken;
+}
+
+void owned_column_free(struct owned_column *column) {
+    batch_column_free(&column->memory);
+    free(column);
+}
+
 int64_t scan_number_strings(const struct qres_cells *cells, size_t count,
                             int64_t *codes, int64_t *firsts) {
     const struct qres_cells all = {cells->values, NULL, cells->offsets};
-    struct arrow_dictionary known = {0};
-    struct qres_cell previous = {0};
-    int result = batch_column_reset(&known.values, QRES_TEXT);
+    const struct typed_slice slice = {&all, 0, (uint32_t)count};
+    struct typed_page_work work = {0};
+    int result = typed_page_index(&work, &slice, codes);
     int64_t distinct = 0;
-    uint32_t code = 0;
 
-    for (size_t row = 0; row < count && result == QRES_OK; row++) {
-        struct qres_cell value = arrow_value_at(&all, 0, row);
-
-        if (row == 0 || value.size != previous.size ||
-            (value.size != 0 &&
-             memcmp(value.text, previous.text, value.size) != 0)) {
-            result = arrow_dictionary_add(&known, value, &code);
-        }
-        if (code == distinct) {
+    for (size_t row = 0; result == QRES_OK && distinct < work.words.count;
+         row++) {
+        if (codes[row] == distinct) {
             firsts[distinct++] = (int64_t)row;
         }
-        codes[row] = code;
-        previous = value;
     }
-    arrow_dictionary_free(&known);
+    typed_page_free(&work);
     return result == QRES_OK ? distinct : result;
 }

@@ -62,6 +62,20 @@ int scan_reader_next(struct scan_reader *reader, struct qres_error *error);
 /* Accepts NULL. */
 void scan_reader_close(struct scan_reader *reader);
 
+/* A column of a batch that outlives its reader. */
+struct owned_column {
+    struct qres_cells cells;
+    struct batch_column memory;
+};
+
+/*
+ * Moves a column out of reader->batch, or copies it if the batch has no owner.
+ * Returns NULL without memory.
+ */
+struct owned_column *scan_reader_take(struct scan_reader *reader,
+                                      uint32_t column);
+void owned_column_free(struct owned_column *column);
+
 /*
  * Numbers the distinct strings of a column in order of appearance, so that a
  * binding makes one object for each. Nulls count by their text.

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "fault.h"
+#include "native_only.h"
 #include "text_shape.h"
 #include "typed_page.h"
 
@@ -55,24 +56,76 @@ static int try_shape(struct typed_page_work *work, int64_t *cells,
     return result == QRES_OK ? qres_shape_pack(&shape, &work->part) : result;
 }
 
+/* The text of a null is NULL. */
+static inline struct qres_cell slice_string(const struct typed_slice *slice,
+                                            uint32_t row) {
+    const int64_t *offsets = slice->cells->offsets + slice->first + row;
+
+    return batch_is_present(slice->cells, slice->first + row)
+               ? (struct qres_cell){(const uint8_t *)slice->cells->values +
+                                        offsets[0],
+                                    (size_t)(offsets[1] - offsets[0])}
+               : (struct qres_cell){NULL, 0};
+}
+
+/*
+ * Lists the first rows for qres_words_find_all, as long as their strings are
+ * short on average and eight more bytes can be read. Returns their number.
+ */
+static uint32_t list_short_strings(struct typed_slice slice,
+                                   struct qres_cell *strings) {
+    struct qres_cell last = {NULL, 0};
+    size_t size = 0;
+
+    while (slice.count != 0 && last.text == NULL) {
+        last = slice_string(&slice, --slice.count);
+    }
+    for (uint32_t i = 0; i < slice.count; i++) {
+        struct qres_cell cell = slice_string(&slice, i);
+
+        size += cell.size;
+        if (cell.text != NULL &&
+            (last.text - (cell.text + cell.size) < 8 || size / 7 > i + 64)) {
+            return i;
+        }
+        strings[i] = cell;
+    }
+    return slice.count;
+}
+
+int typed_page_index(struct typed_page_work *work,
+                     const struct typed_slice *slice, int64_t *cells) {
+    const struct typed_slice rows = *slice;
+    uint32_t first = 0;
+    struct qres_cell last = {NULL, 0};
+    uint32_t index = 0;
+
+    RETURN_IF_ERROR(qres_words_reset(&work->words, rows.count));
+    if (NATIVE_ONLY(rows.count != 0)) {
+        RETURN_IF_ERROR(ARRAY_RESIZE(&work->strings, rows.count));
+        first = list_short_strings(rows, work->strings.items);
+        RETURN_IF_ERROR(qres_words_find_all(&work->words, work->strings.items,
+                                            first, UINT32_MAX, cells));
+    }
+    for (uint32_t i = first; i < rows.count; i++) {
+        struct qres_cell cell = slice_string(&rows, i);
+
+        if (cell.text != NULL &&
+            !NATIVE_ONLY(last.text != NULL && qres_cell_same(cell, last))) {
+            RETURN_IF_ERROR(
+                qres_words_find(&work->words, cell, UINT32_MAX, &index));
+            last = cell;
+        }
+        cells[i] = cell.text != NULL ? index : INT64_MIN;
+    }
+    return QRES_OK;
+}
+
 static int fill_strings(struct typed_page_work *work,
-                        const struct batch_type *type,
                         const struct typed_slice *slice, int64_t *cells) {
     struct qres_words *words = &work->words;
 
-    RETURN_IF_ERROR(qres_words_reset(words, slice->count));
-    for (uint32_t i = 0; i < slice->count; i++) {
-        struct series_value value =
-            batch_value_at(type, slice->cells, slice->first + i);
-        uint32_t index;
-
-        cells[i] = INT64_MIN;
-        if (value.type != SERIES_NULL) {
-            RETURN_IF_ERROR(
-                qres_words_find(words, value.text, UINT32_MAX, &index));
-            cells[i] = index;
-        }
-    }
+    RETURN_IF_ERROR(typed_page_index(work, slice, cells));
     if (words->count >= SHAPE_WORDS_MIN) {
         RETURN_IF_ERROR(try_shape(work, cells, slice->count));
     }
@@ -88,17 +141,14 @@ static int fill_strings(struct typed_page_work *work,
 
 /* ---- numbers ------------------------------------------------------------ */
 
-/* Counts by sign bits, because SSE2 cannot compare 64-bit integers. */
 static size_t count_nans(uint64_t kind, const int64_t *cells, uint32_t count) {
     bool is_narrow = kind == QRES_F32;
-    uint64_t magnitude = is_narrow ? INT32_MAX : INT64_MAX;
-    uint64_t infinity = is_narrow ? 0x7f800000 : UINT64_C(0x7ff0000000000000);
-    uint64_t found = 0;
+    size_t found;
 
-    for (uint32_t i = 0; i < count; i++) {
-        found += (infinity - ((uint64_t)cells[i] & magnitude)) >> 63;
-    }
-    return (size_t)found;
+    kernel_count_above(cells, count, is_narrow ? INT32_MAX : INT64_MAX,
+                       is_narrow ? 0x7f800000 : INT64_C(0x7ff0000000000000),
+                       &found);
+    return found;
 }
 
 /* Sets every NaN to the missing cell. */
@@ -164,9 +214,7 @@ static int fill_numbers(const struct typed_storage *storage,
         /* Any NaN needs the record: its absence allows pruning (11.1). */
         same = count_nans(kind, cells, slice->count);
     } else if (is_ambiguous) {
-        for (uint32_t i = 0; i < slice->count; i++) {
-            same += cells[i] == missing;
-        }
+        kernel_count_equal(cells, slice->count, missing, &same);
     }
     if (same <= nulls) {
         return QRES_OK;
@@ -183,7 +231,7 @@ int typed_page_fill(struct typed_page_work *work, uint32_t column,
     int result;
 
     work->part.size = 0;
-    result = is_string ? fill_strings(work, &storage->type, slice, cells)
+    result = is_string ? fill_strings(work, slice, cells)
                        : fill_numbers(storage, slice, cells, &work->part);
     if (result != QRES_OK || work->part.size == 0) {
         return result;
@@ -197,24 +245,21 @@ int typed_page_fill(struct typed_page_work *work, uint32_t column,
                : result;
 }
 
-int64_t typed_page_phase(const struct batch_type *type,
-                         const struct typed_slice *slice) {
+int64_t typed_page_phase(const struct typed_slice *slice) {
     int64_t last = INT64_MIN;
     uint64_t divisor = 0;
 
     for (uint32_t i = 0; i < slice->count && divisor != 1; i++) {
-        struct series_value value =
-            batch_value_at(type, slice->cells, slice->first + i);
+        int64_t time = typed_slice_time(slice, i);
         uint64_t distance;
 
-        if (value.type == SERIES_NULL) {
+        if (time == INT64_MIN) {
             continue;
         }
-        last = last != INT64_MIN ? last : value.integer;
-        distance = value.integer > last
-                       ? (uint64_t)value.integer - (uint64_t)last
-                       : (uint64_t)last - (uint64_t)value.integer;
-        last = value.integer;
+        last = last != INT64_MIN ? last : time;
+        distance = time > last ? (uint64_t)time - (uint64_t)last
+                               : (uint64_t)last - (uint64_t)time;
+        last = time;
         while (distance != 0 && distance != divisor) {
             uint64_t rest = divisor % distance;
 
@@ -231,6 +276,7 @@ int64_t typed_page_phase(const struct batch_type *type,
 
 void typed_page_free(struct typed_page_work *work) {
     qres_words_free(&work->words);
+    ARRAY_FREE(&work->strings);
     ARRAY_FREE(&work->numbers);
     qres_buffer_free(&work->part);
 }

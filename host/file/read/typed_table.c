@@ -13,6 +13,7 @@
 #include "native_only.h"
 #include "table_batch.h"
 #include "text_csv.h"
+#include "text_shape.h"
 #include "typed_table.h"
 
 /* ---- schemas ------------------------------------------------------------ */
@@ -216,12 +217,14 @@ int typed_table_group(struct typed_table *table, struct file_reader *reader,
 
 /* ---- columns ------------------------------------------------------------ */
 
+#define STRING_MOVE_SIZE 32 /* bytes that one wide move copies */
+#define STRING_RUN_COUNT 128
+
 /* The strings of one column of a row group. */
 struct typed_strings {
     size_t count; /* of the dictionary */
     bool has_shape;
     struct qres_shape shape;
-    uint8_t text[QRES_SHAPE_CELL_MAX];
 };
 
 static int read_dictionary(struct typed_table *table, struct qres_cell page,
@@ -252,62 +255,110 @@ static int read_dictionary(struct typed_table *table, struct qres_cell page,
                             &table->ends);
 }
 
-static bool find_string(const struct typed_table *table,
-                        struct typed_strings *strings, int64_t cell,
-                        struct qres_cell *text) {
-    const uint32_t *ends = table->ends.items;
-    size_t from;
+/* `ends` [count] gets the size of `text` after each cell. */
+static int print_strings(const struct qres_shape *shape, const int64_t *cells,
+                         size_t count, struct qres_buffer *text,
+                         int64_t *ends) {
+    struct qres_cell_slot slots[STRING_RUN_COUNT + QRES_CELL_SLOT_SLACK];
+    struct qres_cell_writer writer;
+    size_t end = text->size;
 
-    if (strings->has_shape) {
-        text->text = strings->text;
-        text->size =
-            qres_shape_write(&strings->shape, (uint64_t)cell, 0, strings->text);
-        return text->size != 0;
+    qres_cell_writer_open(&writer, shape);
+    for (size_t i = 0; i < count; i++) {
+        const struct qres_cell_slot *slot = &slots[i % STRING_RUN_COUNT];
+
+        if (slot == slots) {
+            size_t run =
+                count - i < STRING_RUN_COUNT ? count - i : STRING_RUN_COUNT;
+
+            text->size = end;
+            RETURN_IF_ERROR(
+                qres_buffer_put(text, NULL, run * QRES_SHAPE_CELL_MAX));
+            qres_cell_writer_fill(&writer, cells + i, run, slots);
+        }
+        if (cells[i] != INT64_MIN) {
+            size_t size;
+
+            memcpy(text->data + end, slot, sizeof *slot);
+            size = slot->size != 0 ? slot->size
+                                   : qres_shape_write(shape, (uint64_t)cells[i],
+                                                      0, text->data + end);
+            if (size == 0) {
+                return QRES_E_DATA;
+            }
+            end += size;
+        }
+        ends[i] = (int64_t)end;
     }
-    if ((uint64_t)cell >= strings->count) {
-        return false;
+    text->size = end;
+    return QRES_OK;
+}
+
+/* The same for indices into the dictionary. Overwrites the cells. */
+static int copy_words(struct typed_table *table, int64_t *cells, size_t count,
+                      struct qres_buffer *text, int64_t *ends) {
+    const uint32_t *word_ends = table->ends.items;
+    size_t word_count = table->ends.count;
+    size_t at = text->size;
+    uint64_t end = at;
+    const uint8_t *words;
+    uint8_t *out;
+
+    for (size_t i = 0; i < count; i++) {
+        int64_t index = cells[i];
+        uint32_t from = 0;
+
+        if ((uint64_t)index < word_count) {
+            from = index != 0 ? word_ends[index - 1] : 0;
+            end += word_ends[index] - from;
+        } else if (index != INT64_MIN) {
+            return QRES_E_DATA;
+        }
+        cells[i] = from;
+        ends[i] = (int64_t)end;
     }
-    from = cell != 0 ? ends[cell - 1] : 0;
-    text->size = ends[cell] - from;
-    text->text = text->size != 0 ? table->words.data + from : NULL;
-    return true;
+    if (end - at > TYPED_STRINGS_MAX) {
+        return QRES_E_LIMIT;
+    }
+    RETURN_IF_ERROR(qres_buffer_put(&table->words, NULL, STRING_MOVE_SIZE));
+    RETURN_IF_ERROR(
+        qres_buffer_put(text, NULL, (size_t)(end - at) + STRING_MOVE_SIZE));
+    text->size = (size_t)end;
+    words = table->words.data;
+    out = text->data;
+    for (size_t i = 0; i < count; i++) {
+        size_t size = (size_t)ends[i] - at;
+
+        if (NATIVE_ONLY(size <= STRING_MOVE_SIZE)) {
+            memcpy(out + at, words + cells[i], STRING_MOVE_SIZE);
+        } else {
+            memcpy(out + at, words + cells[i], size);
+        }
+        at += size;
+    }
+    return QRES_OK;
 }
 
 static int expand_strings(struct typed_table *table, struct qres_cell page,
                           const uint8_t *mask, struct batch_column *out) {
-    const int64_t *cells = (const void *)table->cells.data;
+    int64_t *cells = (void *)table->cells.data;
     struct typed_strings strings = {0};
-    size_t total = 0;
-    int result = read_dictionary(table, page, &strings);
+    size_t before = batch_column_rows(out);
+    size_t count = mask != NULL ? 0 : table->rows;
+    int64_t *ends;
 
-    for (uint32_t row = 0; row < table->rows && result == QRES_OK; row++) {
-        struct series_value value = {
-            .type = cells[row] != INT64_MIN ? SERIES_STRING : SERIES_NULL};
-
-        if (value.type == SERIES_STRING &&
-            !find_string(table, &strings, cells[row], &value.text)) {
-            return QRES_E_DATA;
-        }
-        total += value.text.size;
-        if (total > TYPED_STRINGS_MAX) {
-            return QRES_E_LIMIT;
-        }
-        if (mask == NULL || mask[row] != 0) {
-            result = batch_column_put(out, &value);
-        }
-        if (NATIVE_ONLY(mask == NULL && result == QRES_OK)) {
-            uint32_t first = row;
-
-            for (; row + 1 < table->rows && cells[row + 1] == cells[first] &&
-                   total + value.text.size <= TYPED_STRINGS_MAX;
-                 row++) {
-                total += value.text.size;
-            }
-            result =
-                row == first ? QRES_OK : batch_column_repeat(out, row - first);
-        }
+    RETURN_IF_ERROR(read_dictionary(table, page, &strings));
+    for (uint32_t row = 0; mask != NULL && row < table->rows; row++) {
+        cells[count] = cells[row];
+        count += mask[row] != 0;
     }
-    return result;
+    RETURN_IF_ERROR(ARRAY_EXTEND(&out->ends, count));
+    RETURN_IF_ERROR(qres_buffer_put(&out->marks, NULL, count));
+    kernel_mark_present(cells, count, INT64_MIN, out->marks.data + before);
+    ends = out->ends.items + before + 1;
+    return strings.has_shape
+               ? print_strings(&strings.shape, cells, count, &out->values, ends)
+               : copy_words(table, cells, count, &out->values, ends);
 }
 
 /* Marks the nulls, and gives them the value that batches have for null. */
@@ -328,8 +379,13 @@ static int mark_nulls(const struct typed_table *table, uint32_t column,
         return QRES_E_DATA;
     }
     if (NATIVE_ONLY(presence.size == 0)) {
-        kernel_mark_present(cells, table->rows, missing, marks);
-        if (null == missing || memchr(marks, 0, table->rows) == NULL) {
+        size_t null_count;
+
+        kernel_count_equal(cells, table->rows, missing, &null_count);
+        if (null_count != 0) {
+            kernel_mark_present(cells, table->rows, missing, marks);
+        }
+        if (null == missing || null_count == 0) {
             return QRES_OK;
         }
     }

@@ -266,7 +266,8 @@ struct typed_packer {
     size_t pending_size;          /* bytes of their strings */
     struct typed_page_work work;
     struct qres_buffer side;
-    uint64_t rows; /* encoded so far */
+    uint64_t rows;      /* encoded so far */
+    uint64_t row_total; /* of the whole table, if it is known; or 0 */
 };
 
 /*

@@ -99,23 +99,20 @@ static struct column_course find_course(const struct choice_sample *sample,
     const char *name = sample->schema->fields[column].name;
     struct batch_type type = batch_schema_type(sample->schema, column);
     struct column_course course = {0, time_name_rank(name), true};
-    struct series_value last = {.type = SERIES_NULL};
+    const struct typed_slice slice = {&rows->cells[column], rows->first,
+                                      rows->count};
+    int64_t last = INT64_MIN;
     int64_t trend = 0;
 
-    for (uint32_t i = 0; i < rows->count; i++) {
-        struct series_value value =
-            batch_value_at(&type, &rows->cells[column], rows->first + i);
+    for (uint32_t i = 0; i < slice.count; i++) {
+        int64_t time = typed_slice_time(&slice, i);
 
-        if (value.type == SERIES_NULL) {
+        if (time == INT64_MIN || time == last) {
             continue;
         }
-        if (last.type != SERIES_NULL) {
-            trend +=
-                (value.integer > last.integer) - (value.integer < last.integer);
-        }
-        course.is_date =
-            course.is_date && typed_is_midnight(&type, value.integer);
-        last = value;
+        trend += last == INT64_MIN ? 0 : time > last ? 1 : -1;
+        course.is_date = course.is_date && typed_is_midnight(&type, time);
+        last = time;
     }
     course.trend = (uint64_t)llabs(trend);
     /* A log may begin at midnight. */

@@ -209,7 +209,7 @@ static int choose_storage(struct typed_packer *packer,
         }
         raise_stored_bound(packer, i, 0);
         if (result == QRES_OK && batch_is_time(storage->type.kind)) {
-            storage->phase = typed_page_phase(&storage->type, &slice);
+            storage->phase = typed_page_phase(&slice);
         } else if (result == QRES_OK && storage->type.kind == QRES_TEXT &&
                    tail == NULL && forms->allows_series && !forms->has_series) {
             /* A trial, because the magic precedes the pages. */
@@ -272,6 +272,34 @@ static int settle_row_time(struct typed_packer *packer,
     return QRES_OK;
 }
 
+static uint64_t measure_strings(const struct typed_packer *packer,
+                                const struct typed_slice *rows) {
+    uint64_t size = 0;
+
+    for (uint32_t i = 0; i < packer->schema->count; i++) {
+        if (packer->storage[i].type.kind == QRES_TEXT) {
+            size +=
+                batch_strings_size(&rows->cells[i], rows->first, rows->count);
+        }
+    }
+    return size;
+}
+
+/* Sizes the encoder for the only row group; see fit_group in packer.c. */
+static void fit_only_group(struct typed_packer *packer,
+                           const struct typed_slice *rows,
+                           struct qres_encoder_config *config) {
+    /* Each string may need a length, and each column a shape. */
+    uint64_t side_size =
+        2 * measure_strings(packer, rows) +
+        (uint64_t)packer->schema->count * (2 * rows->count + 1024);
+
+    packer->job.group = rows->count + 1;
+    if (side_size < config->blob_max) {
+        config->blob_max = (size_t)side_size;
+    }
+}
+
 /* `rows->cells` is the array of all columns. */
 static int begin_chunks(struct typed_packer *packer,
                         const struct typed_slice *rows, struct fault *fault) {
@@ -304,6 +332,10 @@ static int begin_chunks(struct typed_packer *packer,
     config.blob_max = (size_t)count * (packer->group_rows / 8 + 16) +
                       (packer->has_strings ? TYPED_STRINGS_MAX / 4 * 5 : 0);
     packer->job.group = packer->group_rows;
+    if (NATIVE_ONLY(rows->count != 0 && rows->count == packer->row_total &&
+                    rows->count < packer->group_rows)) {
+        fit_only_group(packer, rows, &config);
+    }
     if (packer->job.tail == NULL) {
         packer->job.format = QRES_FORMAT_NEWEST;
         packer->work.forms.allows_series = packer->work.forms.has_series;
@@ -380,7 +412,12 @@ static int encode_pending(struct typed_packer *packer, struct fault *fault) {
  */
 static void fit_strings(struct typed_packer *packer, struct typed_slice *rows) {
     bool is_empty = batch_column_rows(packer->pending.of) == 0;
+    uint64_t total = packer->pending_size + measure_strings(packer, rows);
 
+    if (total <= GROUP_STRINGS_SIZE) {
+        packer->pending_size = (size_t)total;
+        return;
+    }
     for (uint32_t row = 0; row < rows->count; row++) {
         uint64_t at = rows->first + row;
         size_t size = packer->pending_size;
@@ -418,7 +455,9 @@ int typed_packer_push(struct typed_packer *packer,
         if (packer->has_strings) {
             fit_strings(packer, &rows);
         }
-        is_full = rows.count < left || rows.count == room;
+        is_full =
+            rows.count < left || rows.count == room ||
+            NATIVE_ONLY(packer->rows + held + rows.count == packer->row_total);
         if (is_full && held == 0) {
             packer->pending_size = 0;
             result = encode_typed_group(packer, &rows, fault);
@@ -473,8 +512,10 @@ static int put_notes(const struct typed_packer *packer,
 
 int typed_packer_finish(struct typed_packer *packer, struct pack_counts *counts,
                         struct fault *fault) {
-    int result = encode_pending(packer, fault);
+    int result;
 
+    packer->row_total = packer->rows + batch_column_rows(packer->pending.of);
+    result = encode_pending(packer, fault);
     if (result == QRES_OK) {
         result = put_notes(packer, &packer->packer.trailer);
     }

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fault.h"
+
 int batch_column_reset(struct batch_column *column, uint64_t kind) {
     const int64_t zero = 0;
     int result;
@@ -109,25 +111,67 @@ int batch_column_repeat(struct batch_column *column, size_t count) {
     return QRES_OK;
 }
 
+uint64_t batch_strings_size(const struct qres_cells *cells, uint64_t first,
+                            uint64_t count) {
+    const int64_t *offsets = cells->offsets;
+    uint64_t size = 0;
+
+    if (cells->present == NULL) {
+        return (uint64_t)(offsets[first + count] - offsets[first]);
+    }
+    for (uint64_t i = first; i < first + count && size <= UINT32_MAX; i++) {
+        size += batch_is_present(cells, i)
+                    ? (uint64_t)(offsets[i + 1] - offsets[i])
+                    : 0;
+    }
+    return size;
+}
+
+/* Copies runs of strings, which end where a null has text. */
+static int append_strings(struct batch_column *column,
+                          const struct qres_cells *cells, uint64_t first,
+                          size_t count) {
+    const uint8_t *values = cells->values;
+    const int64_t *offsets = cells->offsets + first;
+    int64_t *ends;
+
+    RETURN_IF_ERROR(ARRAY_EXTEND(&column->ends, count));
+    ends = column->ends.items + column->ends.count - count;
+    for (size_t i = 0; i < count; i++) {
+        int64_t start = offsets[i];
+        int64_t before = (int64_t)column->values.size;
+
+        for (; i < count && (batch_is_present(cells, first + i) ||
+                             offsets[i + 1] == offsets[i]);
+             i++) {
+            ends[i] = before + (offsets[i + 1] - start);
+        }
+        if (i < count) {
+            ends[i] = before + (offsets[i] - start);
+        }
+        if (offsets[i] != start) {
+            RETURN_IF_ERROR(qres_buffer_put(&column->values, values + start,
+                                            (size_t)(offsets[i] - start)));
+        }
+    }
+    return QRES_OK;
+}
+
 int batch_column_append(struct batch_column *column,
                         const struct qres_cells *cells, uint64_t first,
                         size_t count) {
-    const struct batch_type strings = {.kind = QRES_TEXT};
     const uint8_t *values = cells->values;
     size_t before = column->marks.size;
-    int result = QRES_OK;
+    int result;
 
-    if (column->width == 0 || count == 0) {
-        for (size_t i = 0; i < count && result == QRES_OK; i++) {
-            struct series_value value =
-                batch_value_at(&strings, cells, first + i);
-
-            result = batch_column_put(column, &value);
-        }
-        return result;
+    if (count == 0) {
+        return QRES_OK;
     }
-    result = qres_buffer_put(&column->values, values + first * column->width,
-                             count * column->width);
+    result =
+        column->width == 0
+            ? append_strings(column, cells, first, count)
+            : qres_buffer_put(&column->values, values + first * column->width,
+                              count * column->width);
     if (result == QRES_OK) {
         result = qres_buffer_put(&column->marks, NULL, count);
     }

@@ -80,6 +80,27 @@ KERNEL(kernel_order_floats, (cells, count, magnitude, infinity),
     }
 }
 
+KERNEL(kernel_count_equal, (cells, count, value, found),
+       (const int64_t *cells, size_t count, int64_t value, size_t *found)) {
+    size_t sum = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        sum += cells[i] == value;
+    }
+    *found = sum;
+}
+
+KERNEL(kernel_count_above, (cells, count, mask, limit, found),
+       (const int64_t *cells, size_t count, int64_t mask, int64_t limit,
+        size_t *found)) {
+    size_t sum = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        sum += (cells[i] & mask) > limit;
+    }
+    *found = sum;
+}
+
 uint32_t kernel_count_marks(const uint8_t *marks, size_t count) {
     uint32_t sum = 0;
 

@@ -281,7 +281,7 @@ static int check_row_sizes(const struct batch_schema *schema,
 int batch_check_cells(const struct batch_schema *schema,
                       const struct qres_batch *batch, uint64_t first_row,
                       size_t row_max, struct fault *fault) {
-    bool has_strings = false;
+    uint64_t size = 0; /* of all strings, until it exceeds row_max */
 
     for (uint32_t i = 0; i < schema->count && batch->row_count != 0; i++) {
         const struct qres_field *field = &schema->fields[i];
@@ -294,7 +294,6 @@ int batch_check_cells(const struct batch_schema *schema,
                              field->name);
         }
         if (field->kind == QRES_TEXT) {
-            has_strings = true;
             row = find_bad_offset(&batch->cells[i], row);
         }
         if (row != batch->row_count) {
@@ -304,8 +303,11 @@ int batch_check_cells(const struct batch_schema *schema,
                              (unsigned long long)(first_row + row) + 1,
                              field->name);
         }
+        if (field->kind == QRES_TEXT && size <= row_max) {
+            size += batch_strings_size(&batch->cells[i], 0, row);
+        }
     }
-    return has_strings
+    return size > row_max
                ? check_row_sizes(schema, batch, first_row, row_max, fault)
                : QRES_OK;
 }

@@ -116,6 +116,12 @@ int batch_column_put(struct batch_column *column,
                      const struct series_value *value);
 /* Appends `count` copies of the last row. */
 int batch_column_repeat(struct batch_column *column, size_t count);
+/*
+ * The bytes of `count` strings, or any size from 2^32 up if they reach it. The offsets of
+ * nulls are ignored, because a caller need not set them.
+ */
+uint64_t batch_strings_size(const struct qres_cells *cells, uint64_t first,
+                            uint64_t count);
 /* Appends rows of the same kind. */
 int batch_column_append(struct batch_column *column,
                         const struct qres_cells *cells, uint64_t first,
@@ -232,6 +238,11 @@ void kernel_find_range(const int64_t *cells, size_t count,
 void kernel_scale(int64_t *cells, size_t count, int64_t factor, int64_t offset);
 /* The number of marks that are 1. The others must be 0. */
 uint32_t kernel_count_marks(const uint8_t *marks, size_t count);
+void kernel_count_equal(const int64_t *cells, size_t count, int64_t value,
+                        size_t *found);
+/* Counts the cells that exceed `limit` in the bits of `mask`. */
+void kernel_count_above(const int64_t *cells, size_t count, int64_t mask,
+                        int64_t limit, size_t *found);
 
 /* ==== Batch schema (batch_schema.c) ======================================= */
 
