@@ -53,6 +53,9 @@ int scan_reader_open(const struct scan_source *, const struct qres_selection *,
                      struct scan_reader **, struct qres_error *);
 int scan_reader_next(struct scan_reader *, struct qres_error *);
 void scan_reader_close(struct scan_reader *);
+struct owned_column { struct qres_cells cells; ...; };
+struct owned_column *scan_reader_take(struct scan_reader *, uint32_t column);
+void owned_column_free(struct owned_column *);
 int64_t scan_number_strings(const struct qres_cells *, size_t count, int64_t *codes,
                             int64_t *firsts);
 int files_arrow(const struct scan_source *, const struct qres_selection *,
@@ -87,6 +90,7 @@ int category_order_find(const uint32_t *, size_t size, uint32_t count, uint32_t 
 int typed_append_fit_decimal(struct qres_logical *, uint64_t kind,
                              const struct qres_logical *, const struct qres_batch *);
 int files_read_bounds(const struct qres_file *, double *bounds, struct qres_error *);
+void appender_expect_rows(struct qres_appender *, uint64_t count);
 void appender_keep_bound(struct qres_appender *, uint32_t column, double bound);
 int arrow_import_copy(const char *, struct ArrowArrayStream *, const struct qres_plan *,
                       const struct qres_options *, const double *, struct qres_error *);

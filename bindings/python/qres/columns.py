@@ -5,6 +5,7 @@ Both ways: what it decodes becomes NumPy arrays, and arrays become what it write
 
 import contextlib
 import re
+import sys
 from dataclasses import dataclass, field, replace
 from typing import Any, Optional
 
@@ -41,6 +42,19 @@ def flavored_dtype(stored: "np.dtype[Any]", logical: Logical,
 
 # ---- from the library -------------------------------------------------------
 
+def take_column(reader: Any, place: int) -> Any:
+    """The struct owned_column of a reader's batch, which then belongs to Python."""
+    column = lib.scan_reader_take(reader, place)
+    if not column:
+        raise SpaceError("out of memory while reading a column")
+    return ffi.gc(column, lib.owned_column_free)
+
+
+def view_of(column: Any, pointer: Any, size: int) -> Any:
+    """A buffer that keeps its struct owned_column alive."""
+    return ffi.buffer(ffi.gc(pointer, lambda _: column), size)
+
+
 class Gathered:
     """A column while its batches come."""
 
@@ -51,20 +65,36 @@ class Gathered:
         self.is_escaped = is_escaped
         self.is_binary = logical.type == "binary"
         self.guessed = 0  # cells that were decoded as Windows-1252
-        self.values = np.empty(rows, self.dtype)
+        self.expected = rows
+        self.values = np.empty(0, self.dtype)
         self.missing: Optional[np.ndarray] = None
         self.count = 0
 
+    def take_from(self, reader: Any, place: int, rows: int) -> None:
+        """Numbers that come in one batch are not copied."""
+        if self.count or rows != self.expected or self.dtype.kind == "O":
+            self.take(reader.batch.cells[place], rows)
+            return
+        column = take_column(reader, place)
+        cells, size = column.cells, rows * self.dtype.itemsize
+        self.values = np.frombuffer(view_of(column, cells.values, size), self.dtype)
+        self.take_nulls(cells, rows)
+
     def take(self, cells: Any, rows: int) -> None:
         begin, end = self.count, self.count + rows
-        if end > len(self.values):
-            self.resize(max(end, 2 * len(self.values)))
-        if self.dtype.kind == "O":
-            self.values[begin:end] = self.read_texts(cells, rows)
+        is_text = self.dtype.kind == "O"
+        values = self.read_texts(cells, rows) if is_text else np.frombuffer(
+            ffi.buffer(cells.values, rows * self.dtype.itemsize), self.dtype)
+        if is_text and not begin and rows >= self.expected:
+            self.values = values
         else:
-            size = rows * self.dtype.itemsize
-            self.values[begin:end] = np.frombuffer(
-                ffi.buffer(cells.values, size), self.dtype)
+            if end > len(self.values):
+                self.resize(max(end, self.expected, 2 * len(self.values)))
+            self.values[begin:end] = values
+        self.take_nulls(cells, rows)
+
+    def take_nulls(self, cells: Any, rows: int) -> None:
+        begin, end = self.count, self.count + rows
         if cells.present:
             if self.missing is None:
                 self.missing = np.zeros(len(self.values), bool)
@@ -92,7 +122,7 @@ class Gathered:
         else:
             texts[:] = [self.decode(data[a:b], uses)
                         for (a, b), uses in zip(spans, np.bincount(codes).tolist())]
-        found: np.ndarray = texts[codes]
+        found: np.ndarray = texts.take(codes)
         return found
 
     def decode(self, data: bytes, rows: int) -> str:
@@ -120,6 +150,51 @@ class Gathered:
         return np.ma.MaskedArray(values, self.missing[:self.count])
 
 
+@dataclass
+class ArrowStrings:
+    """Stands for an array of string objects; see pandas_strings.py."""
+
+    chunks: Any  # a pyarrow.ChunkedArray of large_string
+    dtype = np.dtype(object)
+
+    def __len__(self) -> int:
+        return len(self.chunks)
+
+
+def to_arrow_chunk(pyarrow: Any, column: Any, rows: int) -> Any:
+    """Raises ValueError unless the strings are UTF-8."""
+    cells = column.cells
+    buffers = [pyarrow.py_buffer(view_of(column, pointer, size)) if pointer else None
+               for pointer, size in ((cells.present, (rows + 7) // 8),
+                                     (cells.offsets, 8 * (rows + 1)),
+                                     (cells.values, cells.offsets[rows]))]
+    chunk = pyarrow.Array.from_buffers(pyarrow.large_string(), rows, buffers)
+    if np.frombuffer(buffers[2] or b"\0", "u1").max() >= 0x80:
+        chunk.validate(full=True)
+    return chunk
+
+
+class GatheredForArrow(Gathered):
+    """Gives ArrowStrings, or objects if all are null or some are not UTF-8."""
+
+    def __init__(self, *arguments: Any) -> None:
+        super().__init__(*arguments)
+        self.batches: list[tuple[Any, int]] = []
+
+    def take_from(self, reader: Any, place: int, rows: int) -> None:
+        self.batches.append((take_column(reader, place), rows))
+
+    def array(self) -> Any:
+        pyarrow = sys.modules["pyarrow"]
+        with contextlib.suppress(ValueError):
+            chunks = [to_arrow_chunk(pyarrow, *batch) for batch in self.batches]
+            if any(one.null_count < len(one) for one in chunks):
+                return ArrowStrings(pyarrow.chunked_array(chunks))
+        for column, rows in self.batches:
+            self.take(column.cells, rows)
+        return super().array()
+
+
 # ---- to the library ---------------------------------------------------------
 
 @dataclass
@@ -137,6 +212,8 @@ class Column:
     traits: dict[str, Any] = field(default_factory=dict)
     is_exact: bool = False  # no error bound applies, whatever its type
     bound: float = 0.0  # the error that the values have from a lossy file
+    # Strings as UTF-8 and their offsets. `values` then has only a type and a length.
+    packed: Optional[tuple[Any, np.ndarray]] = None
 
     @property
     def kind(self) -> int:
@@ -171,7 +248,8 @@ class Lent:
         found = self.keep[-1]
         for cells, column in zip(found, columns):
             self.fill(cells, column, column.values[begin:end],
-                      None if column.missing is None else column.missing[begin:end])
+                      None if column.missing is None else column.missing[begin:end],
+                      begin)
         return found
 
     def types(self, columns: list[Column]) -> Any:
@@ -191,9 +269,10 @@ class Lent:
         return found
 
     def fill(self, cells: Any, column: Column, values: np.ndarray,
-             missing: Optional[np.ndarray]) -> None:
+             missing: Optional[np.ndarray], begin: int = 0) -> None:
         if values.dtype.kind == "O":
-            data, offsets = write_texts(column, values, missing)
+            data, offsets = ((column.packed[0], column.packed[1][begin:])
+                             if column.packed else write_texts(column, values, missing))
             cells.offsets = self.lend("int64_t[]", offsets)
             cells.values = self.lend("char[]", data or b"\0")
         else:

@@ -391,7 +391,7 @@ class Dataset(Reader):
                 name: lib.qres_dataset_column(self.dataset, index, self.places[name])
                 for name in parts}
             own = {name: file.fields[i].name for name, i in places.items() if i >= 0}
-            found = file.read(replace(choice, names=list(own.values()),
+            found = file.read(replace(choice, names=list(own.values()), for_arrow=(),
                                       first=first - start, end=end - start))
             for name, part in parts.items():
                 part.append(found[own[name]] if name in own else masked_nulls(

@@ -18,12 +18,10 @@ from .errors import UsageError
 from .labels import describe_index, index_traits, pack_index, pack_label, string_flavor
 from .names import stored_names
 from .notes import Note, make_note
+from .pandas_strings import null_flavor, pack_strings
 from .values import as_objects, from_array, from_objects, reject, to_array
 from .xarray_frames import flatten, is_xarray, units_of
 from .zones import zone_key, zone_library
-
-NULLS = {"NoneType": "", "NAType": ":NA", "NaTType": ":NaT"}
-
 
 # ---- one column -------------------------------------------------------------
 
@@ -31,8 +29,9 @@ def from_object_series(name: str, series: Any) -> Column:
     """All nulls are read back as the first; among floats, NaN stays apart."""
     values = series.to_numpy()
     column = from_objects(name, values)
-    nulls = [NULLS.get(type(one).__name__, ":nan") for one in values[column.nulls()]]
-    if column.values.dtype.kind == "f" and {":nan"} < set(nulls):
+    is_float = column.values.dtype.kind == "f"
+    nulls = list(map(null_flavor, values[column.nulls()][:None if is_float else 1]))
+    if is_float and {":nan"} < set(nulls):
         missing = column.nulls()
         missing[missing] = [null != ":nan" for null in nulls]
         column.missing, column.logical = missing, replace(column.logical, has_nan=True)
@@ -74,7 +73,7 @@ def from_series(name: str, series: Any) -> Column:
     family = type(dtype).__name__
     if isinstance(dtype, np.dtype):
         return (from_object_series(name, series) if dtype.kind == "O" else
-                from_array(name, series.to_numpy()))
+                from_array(name, series.values))
     if family == "CategoricalDtype":
         return from_categorical(name, series)
     if family == "ArrowDtype":
@@ -115,15 +114,15 @@ def from_levels(names: list[str], index: Any) -> list[Column]:
     return [from_index(name, index) for name in names]
 
 
-def from_pandas(frame: Any) -> tuple[list[Column], Note]:
+def from_pandas(frame: Any, packs: bool) -> tuple[list[Column], Note]:
     index, header = frame.index, frame.columns
     is_default = (type(index).__name__ == "RangeIndex" and index.name is None
                   and (index.start, index.step) == (0, 1) and len(header))
     count = 0 if is_default else index.nlevels
-    labels = [*index.names[:count], *header]
+    labels = [*index.names[:count], *header.tolist()]
     names = stored_names(labels, count)
     columns = from_levels(names[:count], index)
-    columns += [from_series(name, series)
+    columns += [packs and pack_strings(name, series) or from_series(name, series)
                 for name, (_, series) in zip(names[count:], frame.items())]
     note = make_note(columns, labels, count)
     note.is_multi = hasattr(index, "levels")
@@ -223,17 +222,20 @@ def with_attrs(columns: list[Column], note: Note,
     return columns, replace(note, attrs=[*note.attrs, *pairs])
 
 
-def columns_of(frame: Any) -> tuple[list[Column], Note]:
-    """A pandas frame, an xarray object, a dict, or an array with named fields."""
+def columns_of(frame: Any, packs: bool = False) -> tuple[list[Column], Note]:
+    """A pandas frame, an xarray object, a dict, or an array with named fields.
+
+    packs  the columns need no conversion, so their strings may be `packed`
+    """
     if is_xarray(frame):
         flat, pairs = flatten(frame)
-        columns, note = with_attrs(*from_pandas(flat), pairs)
+        columns, note = with_attrs(*from_pandas(flat, packs), pairs)
         for column in columns:
             column.is_exact = column.name in (*frame.coords, *frame.dims)
         return columns, note
     if is_pandas(frame):
         return from_pandas(frame.to_frame() if hasattr(frame, "to_frame") and
-                           frame.ndim == 1 else frame)
+                           frame.ndim == 1 else frame, packs)
     if type(frame).__module__.startswith("polars.") and hasattr(frame, "get_columns"):
         columns = [from_old_polars(name, series) for name, series in
                    zip(stored_names(frame.columns), frame.get_columns())]

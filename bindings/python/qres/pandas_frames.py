@@ -12,6 +12,7 @@ import numpy as np
 
 from .arrow_dtypes import to_arrow_dtype
 from .casting import Array, cast_times, with_none
+from .columns import ArrowStrings
 from .errors import notify
 from .fields import Field
 from .labels import (
@@ -29,9 +30,18 @@ from .zones import make_zone
 BLOCKS_MAX = 100  # pandas warns of fragmentation above this
 
 
+def with_nulls(pandas: Any, objects: Array, array: Array, flavor: str) -> Any:
+    """Puts the flavor's null into `objects` where `array` is masked."""
+    nulls = {"nan": np.nan, "NA": pandas.NA, "NaT": pandas.NaT}
+    objects[np.ma.getmaskarray(array)] = nulls.get(flavor.partition(":")[2])
+    return pandas.Series(objects, dtype=object, copy=False)
+
+
 def from_objects(pandas: Any, array: Array, field: Field, flavor: str) -> Any:
+    if flavor.startswith("object"):
+        return with_nulls(pandas, np.ma.getdata(array), array, flavor)
     values = with_none(array)
-    if field.logical.type == "plain" and not flavor.startswith("object"):
+    if field.logical.type == "plain":
         is_string = flavor.startswith("str")
         # Strings backed by Arrow cannot hold surrogates.
         with contextlib.suppress(UnicodeEncodeError):
@@ -88,8 +98,8 @@ def to_series(pandas: Any, array: Array, field: Field, flavor: str) -> Any:
             return series
     values, kind = np.ma.getdata(array), array.dtype.kind
     if kind == "O":
-        series = from_objects(pandas, array, field, flavor)
-    elif kind == "M":
+        return from_objects(pandas, array, field, flavor)
+    if kind == "M":
         series = from_timestamps(pandas, values, field, flavor)
     elif kind == "m":
         series = (from_clocks(pandas, values) if field.logical.type == "clock" else
@@ -97,10 +107,8 @@ def to_series(pandas: Any, array: Array, field: Field, flavor: str) -> Any:
     else:
         series = from_numbers(pandas, array, flavor)
     if flavor.startswith("object"):
-        nulls = {"nan": np.nan, "NA": pandas.NA, "NaT": pandas.NaT}
-        objects = series.to_numpy(dtype=object, copy=True)
-        objects[np.ma.getmaskarray(array)] = nulls.get(flavor.partition(":")[2])
-        return pandas.Series(objects, dtype=object, copy=False)
+        return with_nulls(pandas, series.to_numpy(dtype=object, copy=True), array,
+                          flavor)
     return series
 
 
@@ -161,6 +169,17 @@ def to_column(pandas: Any, array: Array, field: Field, flavor: str,
     return to_categorical(pandas, array, field, flavor, traits)
 
 
+def to_values(pandas: Any, array: Array, field: Field, flavor: str,
+              traits: Traits) -> Any:
+    """Like `to_column`, but an array if possible, which a frame need not align."""
+    kind = array.dtype.kind
+    if not flavor and field.categories is None and (
+            kind == "f" or kind in "biu" and not np.ma.is_masked(array)
+            or kind == "M" and field.zone is None):
+        return np.ma.getdata(array)
+    return to_column(pandas, array, field, flavor, traits)
+
+
 def to_level(pandas: Any, array: Array, field: Field, flavor: str,
              traits: Traits) -> tuple[Array, Any]:
     """The codes and the level of a MultiIndex."""
@@ -203,14 +222,21 @@ def column_index(pandas: Any, labels: list[Any], note: Note) -> Any:
     return index
 
 
-def to_pandas(arrays: dict[str, Array], fields: list[Field], note: Note) -> Any:
-    """A frame that owns the arrays; with its index, if it had one."""
+def to_pandas(arrays: dict[str, Any], fields: list[Field], note: Note,
+              string_dtypes: dict[str, Any]) -> Any:
+    """A frame that owns the arrays; with its index, if it had one.
+
+    string_dtypes  the types of ArrowStrings, by flavor
+    """
     import pandas
     parts = [(pandas, arrays[field.name], field, note.flavors[i],
               note.traits.get(i, {})) for i, field in enumerate(fields)]
     labels = [unpack_label(pandas, note.labels.get(i, note.names.get(i, field.name)))
               for i, field in enumerate(fields)]
-    series = [to_column(*part) for part in parts[note.index:]]
+    series = [string_dtypes[flavor].__from_arrow__(array.chunks)
+              if isinstance(array, ArrowStrings) else
+              to_values(pandas, array, field, flavor, traits)
+              for _, array, field, flavor, traits in parts[note.index:]]
     frame = pandas.DataFrame(
         dict(enumerate(series)), copy=len(series) > BLOCKS_MAX,
         index=pandas.RangeIndex(len(parts[0][1]) if parts else 0))

@@ -3,7 +3,7 @@
 import abc
 import contextlib
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import (
     Any,
@@ -17,7 +17,7 @@ from ._native import ffi, lib
 from .arrow import origin_item
 from .arrow_pandas import stored_index
 from .calls import Calls, Progress, text_of
-from .columns import DTYPES, Column, Gathered
+from .columns import DTYPES, Column, Gathered, GatheredForArrow
 from .errors import DataError, notify
 from .fields import Field, read_field
 from .listing import PathLike
@@ -39,6 +39,7 @@ class Choice:
     end: Optional[int] = None
     as_text: bool = False
     clauses: tuple[Clause, ...] = ()  # see pushdown.py
+    for_arrow: Collection[str] = ()  # columns that may be returned as ArrowStrings
 
 
 def is_null_marker(text: str) -> bool:
@@ -176,7 +177,7 @@ class Reader(abc.ABC):
                 if not count:
                     return total
                 for i, column in enumerate(columns):
-                    column.take(rows.batch.cells[i], count)
+                    column.take_from(rows, i, count)
                 total += count
 
     def read(self, choice: Choice) -> dict[str, np.ndarray]:
@@ -185,21 +186,32 @@ class Reader(abc.ABC):
         is_filtered = choice.start or choice.stop or choice.clauses
         count = 0 if is_filtered else max(end - choice.first, 0)
         fields = list(map(self.field, choice.names))
-        columns = [Gathered(self.kinds[field.name], count, self.note.is_python,
-                            field.logical) for field in fields]
+        columns = [(GatheredForArrow if field.name in choice.for_arrow else Gathered)(
+            self.kinds[field.name], count, self.note.is_python, field.logical)
+            for field in fields]
         if end > choice.first and columns:
             self.gather(choice, columns)
         arrays = {}
         for name, field, column in zip(choice.names, fields, columns):
+            array = column.array()
             if column.guessed:
                 notify(f"{self.path}: column {name}: {column.guessed} cells are not "
                        "valid UTF-8 and are decoded as Windows-1252")
             spec = self.note.specs[self.places[name]]
             arrays[name] = (
-                restore(column.array(), spec)
+                restore(array, spec)
                 if spec and not self.is_typed and field.logical.type == "plain"
-                else decode_values(column.array(), field.logical, field.dtype))
+                else decode_values(array, field.logical, field.dtype))
         return arrays
+
+    def string_flavors(self, names: Sequence[str]) -> dict[str, str]:
+        """The flavors of the columns that are plain strings, apart from an index."""
+        return {name: self.note.flavors[place] for name in names
+                if self.kinds[name] == lib.QRES_TEXT
+                and (place := self.places[name]) >= self.note.index
+                and self.fields[place].logical.type == "plain"
+                and self.fields[place].categories is None
+                and not self.note.specs[place]}
 
     def text(self, name: str) -> np.ndarray:
         column = Gathered(lib.QRES_TEXT, self.row_count, self.note.is_python, Logical())

@@ -1,7 +1,6 @@
 """tables.py: tables in files, of which only what is asked for is decoded."""
 
 import os
-import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from importlib.util import find_spec
@@ -30,6 +29,7 @@ from .listing import PathLike, is_single, table_path
 from .names import stored_names
 from .notes import Note
 from .pandas_frames import to_pandas
+from .pandas_strings import arrow_string_dtype
 from .polars_frames import to_polars
 from .pyarrow_tables import to_arrow
 from .sources import ObjectSource, find_urls, is_url
@@ -125,14 +125,19 @@ class Rows:
         Raises:
             ImportError: pandas is not installed.
         """
-        arrays = self._reader.read(self._choice) if self._arrays is None else {
+        import pandas
+        flavors = self._reader.string_flavors(self._names)
+        dtypes = {one: arrow_string_dtype(pandas, one) for one in set(flavors.values())}
+        choice = replace(self._choice, for_arrow={
+            name for name, flavor in flavors.items() if dtypes[flavor] is not None})
+        arrays = self._reader.read(choice) if self._arrays is None else {
             name: array.copy() for name, array in self._arrays.items()}
         frame: pandas.DataFrame = restore_index(
-            to_pandas(arrays, *self._known(arrays)), self._reader.arrow_index)
+            to_pandas(arrays, *self._known(arrays), dtypes), self._reader.arrow_index)
         if (frame.index.name is None and frame.index.dtype == "Int64"
                 and self._reader.note.flavors[0] != "masked"):
             frame = frame.reset_index(drop=True)  # only some rows have row numbers
-        frame.attrs = unpack_attrs(sys.modules["pandas"], self._reader.note.attrs)
+        frame.attrs = unpack_attrs(pandas, self._reader.note.attrs)
         return frame
 
     def to_xarray(self) -> Any:

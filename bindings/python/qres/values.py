@@ -122,8 +122,9 @@ def from_array(name: str, values: Array, missing: Optional[Array] = None) -> Col
         values, logical = values.astype("f4"), Logical("float16")
     if values.dtype not in KINDS:
         reject(name, f"the type {values.dtype}")
-    return Column(name, values, missing,
-                  logical=replace(logical, has_nan=has_nan and kind == "f"))
+    if has_nan and kind == "f":
+        logical = replace(logical, has_nan=True)
+    return Column(name, values, missing, logical=logical)
 
 
 def to_array(name: str, values: Any) -> Array:

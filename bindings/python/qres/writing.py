@@ -31,6 +31,8 @@ BATCH = 1 << 16  # rows; a multiple of 8
 
 def plan_write(columns: list[Column], note: Note, max_error: Bound) -> Optional[str]:
     """Returns the bounds for the library."""
+    if max_error is None:
+        return None
     stored = [column.name for column in columns]
     listed = listed_names([name.encode() for name in stored], note.names)
     return bound_text(max_error, columns, stored, {
@@ -124,7 +126,7 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
     if isinstance(frame, Rows) and time is None and mode != lib.QRES_APPEND:
         time = time_for_copy(frame._reader, frame._names)
     columns, note = (frame.to_columns() if isinstance(frame, Rows) else
-                     columns_of(frame))
+                     columns_of(frame, mode != lib.QRES_APPEND))
     if not columns:
         raise UsageError(f"{os.fspath(path)}: a table requires at least one column")
     rows = {len(column.values) for column in columns}
@@ -207,6 +209,7 @@ def push(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
         declare_types(calls, appender, columns)
         for number, bound in plan.kept_bounds.items():
             lib.appender_keep_bound(appender, number, bound)
+        lib.appender_expect_rows(appender, rows)
         for begin in range(0, rows, batch):
             end = min(begin + batch, rows)
             lent = Lent()
