@@ -11,6 +11,8 @@
  */
 #include "qres/codec.h"
 
+#include "qres/simd.h"
+
 #include <string.h>
 
 #define UNIT_BITS      4   /* of covariances that are worked on */
@@ -49,12 +51,41 @@ struct links {
     uint32_t samples;
 };
 
-/* 4,096 products of 2^12 at most. */
-static inline int32_t sum_level_products(const int8_t *a, const int8_t *b,
-                                         size_t count) {
-    int32_t sum = 0;
+#if defined(QRES_SIMD) && !defined(QRES_SMALL)
+#define LEVEL_VECTORS
 
-    for (size_t k = 0; k < count; k++) {
+/* For whole vectors. With a bias, two products make a positive 16-bit sum. */
+QRES_SIMD static int32_t sum_level_vectors(const int8_t *a, const int8_t *b,
+                                           size_t count) {
+    typedef int16_t pairs __attribute__((vector_size(SIMD_SIZE)));
+    simd_u32 sums = {0};
+
+    for (size_t k = 0; k < count; k += SIMD_SIZE) {
+        simd_u32 x = simd_load(a + k);
+        simd_u32 y = simd_load(b + k);
+        simd_u32 both =
+            (simd_u32)(((pairs)x >> 8) * ((pairs)y >> 8) +
+                       ((pairs)(x << 8) >> 8) * ((pairs)(y << 8) >> 8) + 8192);
+
+        sums += (both & 0xffff) + (both >> 16);
+    }
+    return (int32_t)simd_sum(sums) - (int32_t)count * 4096;
+}
+#endif
+
+/* 4,096 products of 2^12 at most. */
+static int32_t sum_level_products(const int8_t *a, const int8_t *b,
+                                  size_t count) {
+    int32_t sum = 0;
+    size_t k = 0;
+
+#ifdef LEVEL_VECTORS
+    if (simd_is_available()) {
+        k = count - count % SIMD_SIZE;
+        sum = sum_level_vectors(a, b, k);
+    }
+#endif
+    for (; k < count; k++) {
         sum += a[k] * b[k];
     }
     return sum;
@@ -71,12 +102,7 @@ static void measure(struct links *links, const struct qres_link_input *input,
 
         qres_levels_make(input->signals[i] + from, used, levels + i * used);
         for (uint32_t j = 0; j <= i; j++) {
-            const int8_t *b = levels + j * used;
-            /* At -O2, GCC vectorises only loops that have no remainder. */
-            size_t whole = used & ~(size_t)15;
-            int32_t sum =
-                sum_level_products(a, b, whole) +
-                sum_level_products(a + whole, b + whole, used - whole);
+            int32_t sum = sum_level_products(a, levels + j * used, used);
 
             links->covariance[i][j] = (int64_t)sum * (1 << UNIT_BITS);
             links->covariance[j][i] = links->covariance[i][j];

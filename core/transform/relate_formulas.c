@@ -23,6 +23,9 @@ enum { VIEW_COUNT = FACTOR_PAIR_SUM + 1 };
 struct probed_column {
     soft_float values[PROBE_ROWS];
     int32_t logs[VIEW_COUNT][PROBE_ROWS]; /* Q16, by enum factor_view */
+    /* For formulas and integrals: the rows at which the logarithm changes to
+     * that of a number other than 0, followed by 0. */
+    uint8_t changes[2][PROBE_ROWS];
 };
 
 struct formula_search {
@@ -31,6 +34,8 @@ struct formula_search {
     struct probed_column *columns;
     struct relation expression;
     int32_t logs[PROBE_ROWS]; /* of the expression */
+    uint32_t pending; /* bits of the rows at which a sum has no logarithm yet */
+    int sign;         /* of its second column */
     struct operands operands;
     struct formula formula;
 };
@@ -52,6 +57,15 @@ static soft_float cell_value(const struct related_column *column, size_t row) {
         qres_soft_power_of_ten(column->column->scale));
 }
 
+static void list_log_changes(const int32_t *logs, uint8_t *rows) {
+    for (uint8_t i = 1, last = 0; i < PROBE_ROWS; i++) {
+        if (logs[i] != LOG_OF_ZERO && logs[i] != logs[last]) {
+            *rows++ = last = i;
+        }
+    }
+    *rows = 0;
+}
+
 static void probe_column(struct formula_search *search, unsigned index) {
     const struct related_column *column = &search->block->columns[index];
     struct probed_column *probed = &search->columns[index];
@@ -71,22 +85,38 @@ static void probe_column(struct formula_search *search, unsigned index) {
         probed->logs[FACTOR_PAIR_SUM][i] =
             log_of(soft_add(probed->values[i], before));
     }
+    list_log_changes(probed->logs[FACTOR_VALUE], probed->changes[0]);
+    list_log_changes(probed->logs[FACTOR_DIFFERENCE], probed->changes[1]);
 }
 
-/* Sums the bits to which the ratios of two expressions agree between rows. */
-static int32_t score_ratio(const int32_t *target, const int32_t *logs) {
+static void compute_sum_log(struct formula_search *search, size_t row) {
+    const uint8_t *sources = search->expression.sources;
+    soft_float second = search->columns[sources[1]].values[row];
+
+    second.mantissa *= search->sign;
+    search->logs[row] =
+        log_of(soft_add(search->columns[sources[0]].values[row], second));
+    search->pending &= ~((uint32_t)1 << row);
+}
+
+/* Sums the bits to which the ratios of a column and the expression agree between
+ * rows. Most comparisons end within a few rows. */
+static int32_t score_ratio(struct formula_search *search, const int32_t *target,
+                           const uint8_t *rows) {
+    const int32_t *logs = search->logs;
     int32_t score = 0;
     unsigned misses = 0;
     size_t last = 0;
 
-    for (size_t i = 1; i < PROBE_ROWS; i++) {
+    for (size_t i = *rows; i != 0; i = *++rows) {
         int32_t change = target[i] - target[last];
-        uint64_t error = qres_abs64((int64_t)change - logs[i] + logs[last]);
         uint64_t limit = qres_abs64(change) / 4;
+        uint64_t error;
 
-        if (target[i] == LOG_OF_ZERO || change == 0) {
-            continue;
+        if (search->pending >> i & 1) {
+            compute_sum_log(search, i);
         }
+        error = qres_abs64((int64_t)change - logs[i] + logs[last]);
         limit = limit < ERROR_MAX ? limit : ERROR_MAX;
         if (error <= limit) {
             score += (int32_t)(256 + log2_q8(limit + 2) - log2_q8(error + 2));
@@ -112,7 +142,9 @@ static void screen(struct formula_search *search, enum relation_kind kind) {
             i == expression->sources[1]) {
             continue;
         }
-        score = score_ratio(search->columns[i].logs[view], search->logs);
+        score =
+            score_ratio(search, search->columns[i].logs[view],
+                        search->columns[i].changes[kind == RELATION_INTEGRAL]);
         if (score >
             column->relations[kind].gain + column->relations[kind].gain / 32) {
             column->relations[kind] = *expression;
@@ -125,6 +157,7 @@ static void screen_term(struct formula_search *search, unsigned term,
                         enum relation_kind kind) {
     search->expression.terms[0] = (uint16_t)term;
     search->expression.terms[1] = 0;
+    search->pending = 0;
     memset(search->logs, 0, sizeof search->logs);
     for (; term != 0; term >>= FACTOR_BITS) {
         const int32_t *logs =
@@ -139,17 +172,11 @@ static void screen_term(struct formula_search *search, unsigned term,
 }
 
 static void screen_sum(struct formula_search *search, int sign) {
-    const uint8_t *sources = search->expression.sources;
-
     search->expression.terms[0] = FACTOR(1, FACTOR_VALUE);
     search->expression.terms[1] = FACTOR(2, FACTOR_VALUE);
-    for (size_t i = 0; i < PROBE_ROWS; i++) {
-        soft_float second = search->columns[sources[1]].values[i];
-
-        second.mantissa *= sign;
-        search->logs[i] =
-            log_of(soft_add(search->columns[sources[0]].values[i], second));
-    }
+    search->sign = sign;
+    search->pending = UINT32_MAX;
+    compute_sum_log(search, 0);
     screen(search, RELATION_OTHER_FORMULA);
 }
 
@@ -231,10 +258,9 @@ static void fit_relation(struct formula_search *search,
     if (qres_formula_fit(search->scratch, formula, sample) > 0) {
         QRES_ASSERT(sample->count != 0);
         errors.values = SCRATCH_ARRAY(&search->scratch, int64_t, sample->count);
-        for (size_t i = 0; i < sample->count; i++) {
-            errors.values[i] = qres_sub64_wrap(
-                sample->values[i], qres_formula_predict(formula, sample, i));
-        }
+        qres_formula_subtract(formula, sample,
+                              scratch_take(&search->scratch, FORMULA_WORK_SIZE),
+                              errors.values);
         gain = ((int32_t)qres_estimate_bits(search->scratch, sample) -
                 (int32_t)qres_estimate_bits(search->scratch, &errors)) *
                256 / (int32_t)sample->count;

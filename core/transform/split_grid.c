@@ -8,6 +8,8 @@
  */
 #include "step_search.h"
 
+#include "scan_simd.h"
+
 #include <string.h>
 
 #define PROBE_COUNT   24
@@ -24,6 +26,72 @@ static int64_t coarse_ordinal(const struct candidate *candidate,
                                soft_multiply(x, candidate->scale));
 }
 
+#ifdef SCAN_SIMD
+/* Evaluates the inverse of the grid as a formula, while that decides most
+ * values. `cells` is spare memory. Returns the index of the next value. */
+static size_t coarsen_by_tiles(const struct page_frame *frame,
+                               const struct sequence *sequence,
+                               const struct candidate *candidate,
+                               int64_t *cells) {
+    const struct operands operands = {{cells}, {sequence->format}};
+    soft_float shift = soft_multiply(candidate->offset, candidate->scale);
+    const struct formula inverse = {
+        .coefficients = {candidate->scale, {-shift.mantissa, shift.exponent}},
+        .terms = {FACTOR(1, FACTOR_VALUE)},
+        .term_count = candidate->offset.mantissa != 0 ? 2 : 1};
+    const struct sequence source = {
+        .values = cells, .count = FORMULA_TILE, .format = sequence->format};
+    const struct sequence tile = {.rows = frame->root.rows,
+                                  .operands = &operands,
+                                  .count = FORMULA_TILE,
+                                  .format = candidate->children[0].format};
+    int64_t *coarse = candidate->children[0].values;
+    size_t undecided = 0;
+    size_t i = 0;
+
+    while (i + FORMULA_TILE <= sequence->count && undecided <= i / 2) {
+        const int64_t *sums;
+
+        memcpy(cells, sequence->values + i, FORMULA_TILE * sizeof *cells);
+        qres_sequence_to_cells(&source);
+        sums = qres_formula_tile(&inverse, &tile, 0, frame->page_work);
+        if (sums == NULL) {
+            break;
+        }
+        for (size_t j = 0; j < FORMULA_TILE; j++, i++) {
+            coarse[i] = sums[j];
+            if (sums[j] == UNDECIDED ||
+                operand_is_null(source.format, cells[j])) {
+                coarse[i] = coarse_ordinal(candidate, source.format,
+                                           sequence->values[i]);
+                undecided++;
+            }
+        }
+    }
+    return i;
+}
+#endif
+
+/* Fills the first child from `first` on. Recurring values are looked up. */
+static void coarsen_values(const struct sequence *sequence, size_t first,
+                           const struct candidate *candidate, uint16_t *slots) {
+    enum { SLOT_BITS = 12 };
+    const int64_t *values = sequence->values;
+    int64_t *coarse = candidate->children[0].values;
+
+    memset(slots, 0, sizeof *slots << SLOT_BITS);
+    for (size_t i = first; i < sequence->count; i++) {
+        uint16_t *slot =
+            &slots[hash_value((uint64_t)values[i]) >> (32 - SLOT_BITS)];
+
+        coarse[i] =
+            i != 0 && values[*slot] == values[i]
+                ? coarse[*slot]
+                : coarse_ordinal(candidate, sequence->format, values[i]);
+        *slot = (uint16_t)i;
+    }
+}
+
 void qres_split_grid(struct step_search *search,
                      const struct sequence *sequence,
                      struct candidate *candidate) {
@@ -36,10 +104,15 @@ void qres_split_grid(struct step_search *search,
     operand.format = coarse->format;
     operand.values =
         SCRATCH_ARRAY(&search->frame.scratch, int64_t, sequence->count);
-    for (size_t i = 0; i < sequence->count; i++) {
-        coarse->values[i] =
-            coarse_ordinal(candidate, sequence->format, sequence->values[i]);
-        operand.values[i] = number_to_cell(coarse->format, coarse->values[i]);
+    coarsen_values(sequence,
+                   SCAN_VECTORS(coarsen_by_tiles(&search->frame, sequence,
+                                                 candidate, operand.values)),
+                   candidate, search->frame.page_work);
+    if (coarse->format <= NUMBER_DIGITS_MAX) {
+        operand.values = coarse->values;
+    } else {
+        memcpy(operand.values, coarse->values, coarse->count * sizeof(int64_t));
+        qres_sequence_to_cells(&operand);
     }
     qres_frame_sibling(&search->frame, &target, &operand);
     qres_split_formula(search, &target, candidate);
@@ -61,6 +134,32 @@ static void store_grid(struct candidate *candidate,
 
 /* ---- narrower number formats --------------------------------------------- */
 
+/* Sets the ordinals, in the format `own`, of the nearest number of `format`
+ * and of its successor. The unit of the digits of integers is 1. */
+static void find_near_ordinals(unsigned own, int64_t ordinal, unsigned format,
+                               const soft_float *unit, int64_t *near) {
+    int64_t coarse;
+
+#ifndef QRES_SMALL
+    if (own == NUMBER_INTEGER && format <= NUMBER_DIGITS_MAX) {
+        coarse = number_round_digits(format, ordinal);
+        near[0] = number_expand_digits(format, coarse);
+        near[1] = number_expand_digits(format, coarse + 1);
+        if (near[0] != INT64_MAX && near[1] != INT64_MAX) {
+            return;
+        }
+    }
+#endif
+    coarse = qres_number_nearest(
+        format, qres_soft_divide(qres_number_value(own, ordinal), *unit));
+    for (unsigned j = 0; j < 2; j++) {
+        near[j] = qres_number_nearest(
+            own,
+            soft_multiply(qres_number_value(format, qres_add64_wrap(coarse, j)),
+                          *unit));
+    }
+}
+
 /* Returns the bits that `format` saves on a few values; 0 if many miss it. */
 static int32_t weigh_format(const struct sequence *sample, unsigned format,
                             const soft_float *unit) {
@@ -69,24 +168,21 @@ static int32_t weigh_format(const struct sequence *sample, unsigned format,
 
     for (size_t i = 0; i < PROBE_COUNT; i++) {
         int64_t ordinal = sample->values[i * sample->count / PROBE_COUNT];
-        int64_t coarse = qres_number_nearest(
-            format, qres_soft_divide(qres_number_value(sample->format, ordinal),
-                                     *unit));
         int64_t near[2];
 
-        for (unsigned j = 0; j < 2; j++) {
-            near[j] = qres_number_nearest(
-                sample->format,
-                soft_multiply(
-                    qres_number_value(format, qres_add64_wrap(coarse, j)),
-                    *unit));
+        /* These neither miss nor save. */
+        if (ordinal == 0 ||
+            (sample->format == NUMBER_INTEGER && format == NUMBER_FLOAT32 &&
+             qres_abs64(ordinal) < 1 << 22)) {
+            continue;
         }
+        find_near_ordinals(sample->format, ordinal, format, unit, near);
         if (near[0] != ordinal && difference_bits(near[0], ordinal) + 4 >
                                       difference_bits(near[0], near[1])) {
             if (++misses > PROBE_COUNT / 8) {
                 return 0;
             }
-        } else if (ordinal != 0 && near[0] != near[1]) {
+        } else if (near[0] != near[1]) {
             saved += (int32_t)difference_bits(near[0], near[1]) -
                      (int32_t)difference_bits(near[0], ordinal) - 3;
         }
@@ -285,7 +381,7 @@ static int take_points(struct step_search *search,
 static int has_unit_steps(const struct sequence *sample) {
     uint32_t seen = 0;
 
-    for (size_t i = 1; i < sample->count; i++) {
+    for (size_t i = 1; i < sample->count && (seen & 0xfe) != 0xfe; i++) {
         uint64_t step = qres_abs64(
             qres_sub64_wrap(sample->values[i], sample->values[i - 1]));
 

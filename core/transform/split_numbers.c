@@ -7,6 +7,7 @@
 
 #include "qres/cells.h"
 #include "qres/nudge.h"
+#include "value_scans.h"
 
 #include <string.h>
 
@@ -135,7 +136,7 @@ static uint64_t distance(int64_t a, int64_t b) {
 int qres_detect_multiples(struct step_search *search,
                           const struct sequence *sequence,
                           struct candidate *candidate) {
-    uint64_t divisor = 0;
+    uint64_t divisor = sequence->format == NUMBER_INTEGER ? 0 : 1;
 
     (void)search;
     for (size_t i = 1; i < sequence->count && divisor != 1; i++) {
@@ -146,7 +147,7 @@ int qres_detect_multiples(struct step_search *search,
         }
     }
     candidate->step.parameters[0] = qres_int64(divisor);
-    return sequence->format == NUMBER_INTEGER && qres_int64(divisor) > 1;
+    return qres_int64(divisor) > 1;
 }
 
 /* Looks for a divisor of many differences: there the remainder is unchanged. */
@@ -171,7 +172,11 @@ int qres_detect_remainders(struct step_search *search,
         int64_t divisor = qres_int64(qres_gcd64(steps[i - 1], steps[i]));
         uint32_t hits = 0;
 
-        for (size_t j = 0; divisor > 2 && j < count; j++) {
+        if (divisor <= 2 || count * log2_q8((uint64_t)divisor) <= most ||
+            divisor == candidate->step.parameters[0]) {
+            continue;
+        }
+        for (size_t j = 0; j < count; j++) {
             hits += (steps[j] | (uint64_t)divisor) >> 32 == 0
                         ? (uint32_t)steps[j] % (uint32_t)divisor == 0
                         : steps[j] % (uint64_t)divisor == 0;
@@ -188,16 +193,21 @@ int qres_detect_remainders(struct step_search *search,
 void qres_split_divide(struct step_search *search,
                        const struct sequence *sequence,
                        struct candidate *candidate) {
-    int64_t divisor = candidate->step.parameters[0];
+    uint64_t divisor = (uint64_t)candidate->step.parameters[0];
+    uint64_t inverse = UINT64_MAX / divisor;
     const struct sequence *children = candidate->children;
 
     add_pair(search, sequence, candidate);
     for (size_t i = 0; i < sequence->count; i++) {
-        int64_t quotient = sequence->values[i] / divisor;
-        int64_t rest = sequence->values[i] % divisor;
+        uint64_t value = (uint64_t)sequence->values[i];
+        uint64_t sign = 0 - (value >> 63); /* floor(x / d) = ~(~x / d) */
+        /* The product is too small by 1 at most. */
+        uint64_t quotient = qres_multiply64(value ^ sign, inverse).high;
 
-        children[0].values[i] = quotient - (rest < 0);
-        children[1].values[i] = rest < 0 ? rest + divisor : rest;
+        quotient += (value ^ sign) - quotient * divisor >= divisor;
+        quotient ^= sign;
+        children[0].values[i] = qres_int64(quotient);
+        children[1].values[i] = qres_int64(value - quotient * divisor);
     }
 }
 
@@ -207,29 +217,18 @@ void qres_split_divide(struct step_search *search,
 static int find_wraps(const struct sequence *sequence, size_t ignored,
                       struct candidate *candidate) {
     const int64_t *values = sequence->values;
-    int64_t least = values[0];
-    int64_t most = values[0];
-    size_t wraps = 0;
-    size_t leaps = 0;
-    uint64_t range;
+    value_bounds bounds = qres_scan_bounds(values, sequence->count);
+    uint64_t range = bounds.span + 1;
+    size_t wraps;
 
-    for (size_t i = 1; i < sequence->count; i++) {
-        least = values[i] < least ? values[i] : least;
-        most = values[i] > most ? values[i] : most;
-    }
-    range = distance(least, most) + 1;
     if (range < 8 || range > INT64_MAX / QRES_ROWS_MAX) {
         return 0;
     }
-    for (size_t i = 1; i < sequence->count; i++) {
-        uint64_t step = distance(values[i], values[i - 1]);
-
-        wraps += step > range - range / 4;
-        leaps += step > range / 2;
-    }
+    wraps = qres_scan_leaps(values, sequence->count, range - range / 4);
     candidate->step.parameters[0] = (int64_t)range;
-    candidate->step.parameters[1] = least;
-    return wraps > ignored && 2 * wraps > leaps;
+    candidate->step.parameters[1] = bounds.least;
+    return wraps > ignored &&
+           2 * wraps > qres_scan_leaps(values, sequence->count, range / 2);
 }
 
 int qres_detect_wrap(struct step_search *search,
@@ -277,7 +276,7 @@ int qres_detect_delta(struct step_search *search,
 
         rises += step > 0;
         falls += step < 0;
-        repeats += step != 0 && step == before;
+        repeats += (size_t)(step != 0) & (step == before);
         before = step;
     }
     (void)sequence;

@@ -5,6 +5,8 @@
  */
 #include "step_search.h"
 
+#include "value_scans.h"
+
 #include <string.h>
 
 static const struct operands no_operands;
@@ -73,7 +75,7 @@ int qres_detect_float_dictionary(struct step_search *search,
 static int collect_entries(struct scratch scratch,
                            const struct sequence *sequence,
                            struct sequence *entries, int64_t *numbers) {
-    unsigned bits = qres_bit_length64(sequence->count);
+    unsigned bits = qres_bit_length64(sequence->count) + 1;
     uint16_t *slots = SCRATCH_ARRAY(&scratch, uint16_t, (size_t)1 << bits);
     size_t probes_left = (size_t)16 * sequence->count;
     uint32_t count = 0;
@@ -102,20 +104,15 @@ static int collect_entries(struct scratch scratch,
     return 1;
 }
 
-void qres_split_dictionary(struct step_search *search,
+/* The following two set the entries and the ranks, or return 0. */
+static int rank_by_hashing(struct scratch scratch,
                            const struct sequence *sequence,
-                           struct candidate *candidate) {
-    struct sequence *entries =
-        add_list(search, candidate, sequence, sequence->count * 3 / 4);
-    int64_t *ranks =
-        qres_child_add(search, candidate, sequence, sequence->count, 1)->values;
-    struct scratch scratch = search->frame.scratch;
+                           struct sequence *entries, int64_t *ranks) {
     const uint16_t *order;
     int64_t *unsorted;
 
     if (!collect_entries(scratch, sequence, entries, ranks)) {
-        candidate->child_count = 0;
-        return;
+        return 0;
     }
     order = qres_sequence_sort(&scratch, entries->values, entries->count);
     unsorted = SCRATCH_ARRAY(&scratch, int64_t, entries->count);
@@ -126,6 +123,47 @@ void qres_split_dictionary(struct step_search *search,
     }
     for (size_t i = 0; i < sequence->count; i++) {
         ranks[i] = unsorted[ranks[i]];
+    }
+    return 1;
+}
+
+/* `ranks` begins with the `count` values from qres_scan_dense. */
+static int rank_by_table(struct scratch scratch,
+                         const struct sequence *sequence, size_t count,
+                         struct sequence *entries, int64_t *ranks) {
+    int64_t least = ranks[0];
+    uint16_t *table = SCRATCH_ARRAY(&scratch, uint16_t,
+                                    (size_t)(ranks[count - 1] - least) + 1);
+
+    if (count > entries->count) {
+        return 0;
+    }
+    entries->count = (uint32_t)count;
+    for (size_t rank = 0; rank < count; rank++) {
+        entries->values[rank] = ranks[rank];
+        table[ranks[rank] - least] = (uint16_t)rank;
+    }
+    for (size_t i = 0; i < sequence->count; i++) {
+        ranks[i] = table[sequence->values[i] - least];
+    }
+    return 1;
+}
+
+void qres_split_dictionary(struct step_search *search,
+                           const struct sequence *sequence,
+                           struct candidate *candidate) {
+    struct sequence *entries =
+        add_list(search, candidate, sequence, sequence->count * 3 / 4);
+    int64_t *ranks =
+        qres_child_add(search, candidate, sequence, sequence->count, 1)->values;
+    struct scratch scratch = search->frame.scratch;
+    size_t dense =
+        qres_scan_dense(scratch, sequence->values, sequence->count, ranks);
+
+    if (dense != 0 ? !rank_by_table(scratch, sequence, dense, entries, ranks)
+                   : !rank_by_hashing(scratch, sequence, entries, ranks)) {
+        candidate->child_count = 0;
+        return;
     }
     entries->format = sequence->format;
     entries->places = sequence->places;
@@ -138,18 +176,14 @@ int qres_detect_runs(struct step_search *search,
                      const struct sequence *sequence,
                      struct candidate *candidate) {
     const struct sequence *sample = candidate->sample;
-    size_t changes = 0;
-    size_t bits = 0;
+    size_t changes = qres_scan_leaps(sample->values, sample->count, 0);
 
     (void)search;
     (void)sequence;
-    for (size_t i = 1; i < sample->count; i++) {
-        changes += sample->values[i] != sample->values[i - 1];
-        bits += difference_bits(sample->values[i], sample->values[i - 1]);
-    }
     /* Equal neighbours among large steps are held values, not chance. */
     return changes < sample->count / 4 ||
-           (changes < sample->count * 3 / 4 && bits > 6 * changes);
+           (changes < sample->count * 3 / 4 &&
+            qres_scan_step_bits(sample->values, sample->count) > 6 * changes);
 }
 
 void qres_split_runs(struct step_search *search,
@@ -159,16 +193,16 @@ void qres_split_runs(struct step_search *search,
         add_list(search, candidate, sequence, sequence->count);
     uint16_t *rows = add_subset(search, candidate, sequence);
     struct sequence *heads = lengths + 1;
-    uint32_t count = 0;
+    uint32_t count = (uint32_t)qres_scan_runs(sequence->values, sequence->count,
+                                              sequence->count, rows);
 
-    for (uint32_t start = 0, end = 0; start < sequence->count; start = end) {
-        while (end < sequence->count &&
-               sequence->values[end] == sequence->values[start]) {
-            end++;
-        }
-        heads->values[count] = sequence->values[start];
-        rows[count] = sequence->rows[start];
-        lengths->values[count++] = end - start;
+    for (uint32_t i = count, end = sequence->count; i-- != 0;) {
+        uint32_t start = rows[i];
+
+        heads->values[i] = sequence->values[start];
+        rows[i] = sequence->rows[start];
+        lengths->values[i] = end - start;
+        end = start;
     }
     lengths->count = count;
     heads->count = count;
@@ -191,28 +225,36 @@ static int64_t step_at(const int64_t *values, size_t i) {
     return qres_sub64_wrap(values[i], values[i - 1]);
 }
 
-/* Grows a match in both directions, but not before `floor`. */
-static void extend_match(const struct sequence *sequence, uint32_t floor,
-                         struct match *match) {
-    const int64_t *values = sequence->values;
-    uint32_t end = match->start;
+/* A difference that repeats its predecessor is free without a match. */
+static inline uint32_t new_step_bits(const int64_t *values, size_t i) {
+    return difference_bits(values[i], values[i - 1]) &
+           (0 - (uint32_t)(step_at(values, i) != step_at(values, i - 1)));
+}
 
-    while (match->start > floor && match->start > match->distance + 1 &&
-           step_at(values, match->start - 1) ==
-               step_at(values, match->start - 1 - match->distance)) {
-        match->start--;
+/* Grows a match in both directions, but not before `floor`. Its bits are counted
+ * only until they suffice. */
+static inline void extend_match(const struct sequence *sequence, uint32_t floor,
+                                struct match *match) {
+    const int64_t *values = sequence->values;
+    size_t lag = match->distance;
+    size_t start = match->start;
+    size_t end = start;
+    /* Equal differences keep a match at a constant offset from its source. */
+    int64_t offset = qres_sub64_wrap(values[end - 1], values[end - 1 - lag]);
+    uint32_t bits = 0;
+
+    while (start > floor && start > lag + 1 &&
+           qres_sub64_wrap(values[start - 2], values[start - 2 - lag]) ==
+               offset) {
+        bits += new_step_bits(values, --start);
     }
-    while (end < sequence->count &&
-           step_at(values, end) == step_at(values, end - match->distance)) {
-        end++;
+    for (; end < sequence->count &&
+           qres_sub64_wrap(values[end], values[end - lag]) == offset;
+         end++) {
+        bits += bits < MATCH_BITS_MIN ? new_step_bits(values, end) : 0;
     }
-    match->length = end - match->start;
-    match->bits = 0;
-    for (size_t i = match->start; i < end; i++) {
-        if (step_at(values, i) != step_at(values, i - 1)) {
-            match->bits += difference_bits(values[i], values[i - 1]);
-        }
-    }
+    *match = (struct match){(uint32_t)start, (uint32_t)(end - start),
+                            (uint32_t)lag, bits};
 }
 
 /* The rolling hash covers more differences where they are small. */
@@ -224,29 +266,40 @@ static uint64_t roll_hash(uint64_t hash, int64_t step, unsigned shift) {
 int qres_detect_matches(struct step_search *search,
                         const struct sequence *sequence,
                         struct candidate *candidate) {
+    enum { BATCH = 256 }; /* values from which marks are selected at a time */
     const struct sequence *sample = candidate->sample;
     unsigned table_bits = qres_bit_length64(sequence->count / 8);
     uint32_t *seen = SCRATCH_ARRAY(&search->frame.scratch, uint32_t,
                                    (size_t)1 << table_bits);
     uint32_t shift = qres_estimate_bits(search->frame.scratch, sample) * 64 /
                      ANCHOR_BITS / sample->count;
+    uint32_t *marks = SCRATCH_ARRAY(&search->frame.scratch, uint32_t, BATCH);
+    size_t wanted = sequence->count / search->effort->match_share;
     size_t repeats = 0;
     uint64_t hash = 0;
 
     shift = shift < 2 ? 2 : shift > 32 ? 32 : shift;
     memset(seen, 0, sizeof *seen << table_bits);
-    for (size_t i = 1; i < sequence->count; i++) {
-        uint64_t next = roll_hash(hash, step_at(sequence->values, i), shift);
-        uint32_t mark = hash_value(next);
+    for (size_t i = 1; i < sequence->count && repeats <= wanted;) {
+        size_t end = i + BATCH < sequence->count ? i + BATCH : sequence->count;
+        size_t count = 0;
 
-        if ((mark & 7) == 0 && next != hash) {
-            repeats += seen[mark >> (32 - table_bits)] == mark;
-            seen[mark >> (32 - table_bits)] = mark;
+        for (; i < end; i++) {
+            uint64_t next =
+                roll_hash(hash, step_at(sequence->values, i), shift);
+            uint32_t mark = hash_value(next);
+
+            marks[count] = mark;
+            count += ((mark & 7) | (next == hash)) == 0;
+            hash = next;
         }
-        hash = next;
+        for (size_t j = 0; j < count; j++) {
+            repeats += seen[marks[j] >> (32 - table_bits)] == marks[j];
+            seen[marks[j] >> (32 - table_bits)] = marks[j];
+        }
     }
     candidate->hints[0] = shift;
-    return repeats > sequence->count / search->effort->match_share;
+    return repeats > wanted;
 }
 
 enum { LITERAL_COUNTS, LENGTHS, DISTANCES, LITERALS };
@@ -254,10 +307,21 @@ enum { LITERAL_COUNTS, LENGTHS, DISTANCES, LITERALS };
 static void add_literals(const struct sequence *sequence, size_t start,
                          size_t end, struct sequence *literals,
                          uint16_t *rows) {
-    for (size_t i = start; i < end; i++) {
-        rows[literals->count] = sequence->rows[i];
-        literals->values[literals->count++] = sequence->values[i];
-    }
+    memcpy(rows + literals->count, sequence->rows + start,
+           (end - start) * sizeof *rows);
+    memcpy(literals->values + literals->count, sequence->values + start,
+           (end - start) * sizeof(int64_t));
+    literals->count += (uint32_t)(end - start);
+}
+
+/* Whether the differences at `i` and at a `source` other than 0, or the ones
+ * before them, may be equal. It has no branch, as half of the sources are 0. */
+static inline int may_match(const int64_t *values, size_t i, size_t source) {
+    size_t at = source + (source == 0);
+
+    return (source != 0) &
+           ((step_at(values, i) == step_at(values, at)) |
+            (step_at(values, i - (i > 1)) == step_at(values, at - (at > 1))));
 }
 
 /* Greedy. The previous distance is tried first, as it is nearly free. */
@@ -289,7 +353,8 @@ static uint32_t find_matches(struct scratch scratch,
             next = i + match.length / 2;
         }
         if (i >= done && (i >= next || match.length != 0) &&
-            match.bits < MATCH_BITS_MIN && *slot != 0) {
+            match.bits < MATCH_BITS_MIN &&
+            may_match(sequence->values, i, *slot)) {
             match = (struct match){i, 0, i - *slot, 0};
             extend_match(sequence, done, &match);
             next = match.length / 2 > 8 ? i + match.length / 2 : next;
