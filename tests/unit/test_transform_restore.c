@@ -66,7 +66,7 @@ static void draw_formula(struct formula *formula) {
 
 static void formulas_match_soft_floats(void **state) {
     static int64_t cells[2][COUNT];
-    static int64_t values[2][COUNT];
+    static int64_t values[3][COUNT];
     static uint16_t rows[COUNT];
 
     (void)state;
@@ -90,6 +90,8 @@ static void formulas_match_soft_floats(void **state) {
             values[0][i] = values[1][i] = draw_integer(1 + seed % 64);
         }
         qres_formula_restore(&formula, &sequence, page_work);
+        qres_formula_subtract(&formula, &sequence, page_work, values[2]);
+        assert_memory_equal(values[1], values[2], sizeof values[1]);
         sequence.values = values[1];
         for (size_t i = 0; i < COUNT; i++) {
             values[1][i] = qres_add64_wrap(
