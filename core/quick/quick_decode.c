@@ -130,18 +130,23 @@ static void map_narrow(struct quick_decoder *decoder, size_t count) {
 static void map_wide(struct quick_decoder *decoder, size_t count,
                      int64_t *cells) {
     const struct quick_header *header = &decoder->header;
+    const struct quick_read_kernels *kernels = decoder->kernels;
     size_t padded = quick_padded(count);
+    int is_decimal = header->mapping <= QUICK_PLACES_MAX;
     int has_high = read_other_plane(decoder, QUICK_HIGH, count);
 
-    decoder->kernels->join(header, decoder->low,
-                           has_high ? decoder->other : NULL, padded, cells);
-    if (header->mapping == QUICK_ORDERED) {
-        decoder->kernels->order64(cells, padded, cells);
-    } else if (header->mapping != QUICK_NATIVE) {
-        qres_cells_map(&decoder->decimal, cells, padded);
-        if (read_other_plane(decoder, QUICK_OFFSET, count)) {
-            decoder->kernels->add64(decoder->other, padded, cells);
+    if (!is_decimal || has_high || kernels->divide == NULL ||
+        !kernels->divide(header, decoder->low, padded, cells)) {
+        kernels->join(header, decoder->low, has_high ? decoder->other : NULL,
+                      padded, cells);
+        if (is_decimal) {
+            qres_cells_map(&decoder->decimal, cells, padded);
+        } else if (header->mapping == QUICK_ORDERED) {
+            kernels->order64(cells, padded, cells);
         }
+    }
+    if (is_decimal && read_other_plane(decoder, QUICK_OFFSET, count)) {
+        kernels->add64(decoder->other, padded, cells);
     }
 }
 

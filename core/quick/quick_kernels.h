@@ -79,6 +79,10 @@ struct quick_read_kernels {
                   size_t count);
     void (*join)(const struct quick_header *header, const uint32_t *low,
                  const uint32_t *high, size_t count, int64_t *values);
+    /* Optional: `join` without a high plane, and the conversion of decimals to
+     * binary64, in one pass. Returns 0 if it cannot handle the header. */
+    int (*divide)(const struct quick_header *header, const uint32_t *low,
+                  size_t count, int64_t *cells);
     void (*order32)(uint32_t *values, size_t count);
     void (*order64)(const int64_t *from, size_t count, int64_t *to);
     /* Adds signed ULP offsets. */

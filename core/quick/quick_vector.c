@@ -181,6 +181,37 @@ vector_decimal64(unsigned places, const int64_t *cells, size_t count,
     return quick_planes_used(simd_any(any_high), simd_any(any_offset));
 }
 
+#ifndef QRES_SMALL
+/* The integers are exact in binary64, whether the product is fused or not. */
+QRES_SIMD static int vector_divide(const struct quick_header *header,
+                                   const uint32_t *low, size_t count,
+                                   int64_t *cells) {
+    unsigned places = header->mapping;
+    simd_f64 step;
+    simd_f64 base;
+    simd_f64 power;
+
+    if (header->step >> 20 != 0 ||
+        qres_abs64(qres_int64(header->base)) >> 50 != 0 ||
+        !simd_rounds_to_nearest()) {
+        return 0;
+    }
+    step = simd_f64_from_int(simd_splat64(header->step));
+    base = simd_f64_from_int(simd_splat64(header->base));
+    power = (simd_f64)simd_splat64(qres_float64_from_fixed(
+        (int64_t)qres_decimal_at(places)->power, (int32_t)places));
+    for (size_t i = 0; i < count; i += HALF) {
+        simd_f64 x = simd_f64_from_int(simd_load_i32(low + i)) * step + base;
+
+        simd_store(cells + i,
+                   places != 0 ? (simd_u32)(x / power) : (simd_u32)x);
+    }
+    return 1;
+}
+#else
+#define vector_divide NULL
+#endif
+
 QRES_SIMD static void vector_add32(const uint32_t *offsets, size_t count,
                                    uint32_t *values) {
     for (size_t i = 0; i < count; i += SIMD_LANES) {
@@ -299,10 +330,15 @@ QRES_SIMD static int vector_predict(const struct quick_predictor *predictor,
     return simd_any(any);
 }
 
-/* Turns residuals into differences. Each row has one value of every strip. */
+/*
+ * Each row has one residual of every strip. It becomes a difference, and the
+ * strip's running sum replaces the row that the filter has just left behind.
+ */
 SIMD_INLINE void restore_rows(const struct quick_predictor *predictor,
                               unsigned order, uint32_t *rows) {
     simd_u32 last[STRIP_COUNT / SIMD_LANES] = {{0}};
+    simd_u32 sums[STRIP_COUNT / SIMD_LANES] = {{0}};
+    simd_u32 bias = simd_splat(predictor->bias);
     struct vector_filter filter;
 
     load_filter(predictor, order, &filter);
@@ -311,8 +347,35 @@ SIMD_INLINE void restore_rows(const struct quick_predictor *predictor,
         for (size_t j = 0; j < STRIP_COUNT / SIMD_LANES; j++) {
             last[j] = unzigzag_lanes(simd_load(rows)) +
                       apply_filter(&filter, rows, STRIP_COUNT, last[j]);
+            sums[j] += last[j] + bias;
             simd_store(rows, last[j]);
+            simd_store(rows - QUICK_ORDER_MAX * STRIP_COUNT, sums[j]);
             rows += SIMD_LANES;
+        }
+    }
+}
+
+/* Transposes the sums, and adds the value that precedes each strip. */
+SIMD_INLINE void join_strips(const uint32_t *sums, uint32_t previous,
+                             uint32_t *values, size_t count) {
+    for (size_t s = 0; s * QUICK_STRIP < count; s += 4) {
+        simd_u32 starts[4];
+
+        SIMD_UNROLL
+        for (size_t j = 0; j < 4; j++) {
+            starts[j] = simd_splat(previous);
+            previous += sums[(QUICK_STRIP - 1) * STRIP_COUNT + s + j];
+        }
+        for (size_t t = 0; t < QUICK_STRIP; t += SIMD_LANES) {
+            uint32_t block[4 * SIMD_LANES];
+
+            simd_transpose(sums + t * STRIP_COUNT + s, STRIP_COUNT, block,
+                           SIMD_LANES);
+            SIMD_UNROLL
+            for (size_t j = 0; j < 4; j++) {
+                simd_store(values + (s + j) * QUICK_STRIP + t,
+                           simd_load(block + j * SIMD_LANES) + starts[j]);
+            }
         }
     }
 }
@@ -323,8 +386,8 @@ QRES_SIMD static void restore_strips(const struct quick_predictor *predictor,
                                      uint32_t *scratch) {
     uint32_t *rows = scratch + QUICK_ORDER_MAX * STRIP_COUNT;
 
-    for (; scratch < rows; scratch += SIMD_LANES) {
-        simd_store(scratch, simd_splat(0));
+    for (uint32_t *row = scratch; row < rows; row += SIMD_LANES) {
+        simd_store(row, simd_splat(0));
     }
     for (size_t s = 0; s * QUICK_STRIP < count; s += SIMD_LANES) {
         for (size_t t = 0; t < QUICK_STRIP; t += 4) {
@@ -339,24 +402,18 @@ QRES_SIMD static void restore_strips(const struct quick_predictor *predictor,
     } else {
         restore_rows(predictor, 8, rows);
     }
-    for (size_t s = 0; s * QUICK_STRIP < count; s += 4) {
-        for (size_t t = 0; t < QUICK_STRIP; t += SIMD_LANES) {
-            simd_transpose(rows + t * STRIP_COUNT + s, STRIP_COUNT,
-                           values + s * QUICK_STRIP + t, QUICK_STRIP);
-        }
-    }
+    join_strips(scratch, predictor->previous, values, count);
 }
 
 SIMD_INLINE void accumulate_tile(const struct quick_predictor *predictor,
-                                 int is_zigzag, uint32_t *values,
-                                 size_t count) {
+                                 uint32_t *values, size_t count) {
     simd_u32 bias = simd_splat(predictor->bias);
     simd_u32 previous = simd_splat(predictor->previous);
 
     for (size_t i = 0; i < count; i += SIMD_LANES) {
         simd_u32 d = simd_load(values + i);
 
-        d = simd_prefix_sum((is_zigzag ? unzigzag_lanes(d) : d) + bias);
+        d = simd_prefix_sum(unzigzag_lanes(d) + bias);
         simd_store(values + i, previous + d);
         previous += simd_last(d);
     }
@@ -373,10 +430,9 @@ QRES_SIMD static void vector_restore(const struct quick_predictor *predictor,
                        unzigzag_lanes(simd_load(values + i)) + bias);
         }
     } else if (predictor->kind == QUICK_DELTA) {
-        accumulate_tile(predictor, 1, values, count);
+        accumulate_tile(predictor, values, count);
     } else {
         restore_strips(predictor, values, count, scratch);
-        accumulate_tile(predictor, 0, values, count);
     }
 }
 
@@ -599,6 +655,7 @@ const struct quick_read_kernels *qres_quick_read_kernels(void) {
                                                       .restore = vector_restore,
                                                       .scale = vector_scale,
                                                       .join = vector_join,
+                                                      .divide = vector_divide,
                                                       .order32 = vector_order32,
                                                       .order64 = vector_order64,
                                                       .add32 = vector_add32,

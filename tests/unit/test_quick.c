@@ -159,6 +159,36 @@ static void decimal_kernels_agree(void **state) {
     }
 }
 
+static void fused_division_is_exact(void **state) {
+    const struct quick_read_kernels *kernels = qres_quick_read_kernels();
+    uint32_t low[QUICK_BLOCK] = {0, 1, UINT32_MAX, INT32_MAX, 0x80000000u};
+    uint64_t seed = 85;
+
+    (void)state;
+    for (unsigned round = 0; kernels->divide != NULL && round < 2000; round++) {
+        struct quick_header header = {
+            .mapping = (uint8_t)(round % (QUICK_PLACES_MAX + 1))};
+
+        header.step = 1 + (random_u64(&seed) >> (39 + round % 25));
+        header.base =
+            round % 3 == 0
+                ? header.step
+                : (uint64_t)qres_unzigzag(random_u64(&seed) >> (8 + round % 8));
+        for (size_t i = 5; i < QUICK_BLOCK; i++) {
+            low[i] = (uint32_t)random_u64(&seed);
+        }
+        if (!kernels->divide(&header, low, QUICK_BLOCK, back)) {
+            assert_true(header.step >> 20 != 0 || round % 3 != 0);
+            continue;
+        }
+        qres_quick_read_scalar.join(&header, low, NULL, QUICK_BLOCK, cells);
+        for (size_t i = 0; i < QUICK_BLOCK; i++) {
+            assert_int_equal(back[i],
+                             qres_decimal_to_float64(cells[i], header.mapping));
+        }
+    }
+}
+
 static void ignores_the_rounding_mode(void **state) {
     (void)state;
     assert_int_equal(fesetround(FE_UPWARD), 0);
@@ -215,6 +245,7 @@ int main(void) {
     ROWS_TEST(&rows, decimals_have_64_bits);
     ROWS_TEST(&rows, dictionary_may_overflow);
     ROWS_TEST(&rows, decimal_kernels_agree);
+    ROWS_TEST(&rows, fused_division_is_exact);
     ROWS_TEST(&rows, ignores_the_rounding_mode);
     ROWS_TEST(&rows, finds_any_changed_cell);
     ROWS_TEST(&rows, rejects_wrong_sizes);
