@@ -307,6 +307,7 @@ static void detect_step(const struct windows *windows, const int64_t *cells,
 static int looks_random(const struct windows *windows, uint16_t *histogram) {
     size_t width = qres_type_width(windows->type);
     uint64_t bits = 0;
+    uint32_t logs = 0; /* Q8 */
     size_t total = windows->count * width;
     qres_q16 whole = qres_q16_log2_u64(total);
 
@@ -317,9 +318,15 @@ static int looks_random(const struct windows *windows, uint16_t *histogram) {
         }
     }
     for (size_t i = 0; i < 256; i++) {
-        if (histogram[i] > total / 6) {
-            return 0; /* at most 7.32 bits */
-        }
+        /* A chord between powers of two lies below the logarithm. */
+        uint32_t n = histogram[i];
+        unsigned octave = qres_bit_length64(n | 1) - 1;
+
+        logs += n * ((octave - 1) * 256 + (n << 8 >> octave));
+    }
+    if (total == 0 ||
+        (uint32_t)whole.raw / 256 < logs / total + ENTROPY_LIMIT_Q8) {
+        return 0;
     }
     for (size_t i = 0; i < 256; i++) {
         if (histogram[i] != 0) {
@@ -327,7 +334,7 @@ static int looks_random(const struct windows *windows, uint16_t *histogram) {
                     (uint64_t)(whole.raw - qres_q16_log2_u64(histogram[i]).raw);
         }
     }
-    return total != 0 && (bits >> 8) / total > ENTROPY_LIMIT_Q8;
+    return (bits >> 8) / total > ENTROPY_LIMIT_Q8;
 }
 
 /* Floats on lattices of their own, which each page finds for itself. */
