@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#define QUICK_SIZE_SMALL 100 /* bytes: the tables of lanes would not pay */
+#define QUICK_SIZE_SMALL 256 /* bytes: the tables of lanes would not pay */
 
 /* Carves the caller's memory; layout is nobody else's business. */
 int qres_page_init(struct page *page, const struct qres_column *column,
@@ -183,20 +183,37 @@ static int encode_raw(const struct page *page, const int64_t *cells,
     return encode_plain(page, cells, page->count, QRES_METHOD_RAW, out);
 }
 
-/* Replaces the quick page in `out` if a slower coder saves enough. */
-static void improve_quick(struct page *page,
-                          const struct qres_page_input *input,
-                          const struct effort *effort, struct qres_writer *out,
-                          uint8_t *method) {
-    struct qres_writer slower;
+/* Keeps the quick page unless a slower coder saves enough. */
+static int encode_quick_first(struct page *page,
+                              const struct qres_page_input *input,
+                              const struct effort *effort,
+                              struct qres_writer *out, uint8_t *method) {
+    size_t room = out->size;
+    struct qres_writer trial;
+    size_t size;
 
-    qres_writer_init(&slower, out->data,
-                     out->position - out->position / effort->quick_share);
-    page->missing = 0;
-    (void)qres_page_smallest_encode(page, input, effort, &slower, method);
-    if (slower.position != 0) {
-        out->position = slower.position;
+    qres_writer_init(&trial, page->trial, page->count * page->width);
+    if (qres_page_quick_encode(page, input->cells, &trial, method) != QRES_OK) {
+        page->missing = 0;
+        return qres_page_smallest_encode(page, input, effort, out, method);
     }
+    size = trial.position;
+    qres_writer_bytes(out, trial.data, size);
+    /* Without references, other coders rarely save three eighths. */
+    if (size <= QUICK_SIZE_SMALL ||
+        (input->column->reference_count == 0 && size / 8 * 5 > room)) {
+        return out->error;
+    }
+    page->missing = 0;
+    page->quick_size = size;
+    size -= size / effort->quick_share;
+    qres_writer_init(&trial, out->data, size < room ? size : room);
+    (void)qres_page_smallest_encode(page, input, effort, &trial, method);
+    if (trial.position != 0) {
+        out->position = trial.position;
+        out->error = QRES_OK;
+    }
+    return out->error;
 }
 
 static int encode_coded(struct page *page, const struct qres_page_input *input,
@@ -208,15 +225,7 @@ static int encode_coded(struct page *page, const struct qres_page_input *input,
     /* A quick page has no signal for other columns. */
     if (input->level == QRES_LEVEL_ARCHIVE && effort->quick_share != 0 &&
         input->links.signal == NULL && input->count >= effort->lanes_rows_min) {
-        if (qres_page_quick_encode(page, input->cells, out, method) ==
-            QRES_OK) {
-            if (out->position > QUICK_SIZE_SMALL) {
-                improve_quick(page, input, effort, out, method);
-            }
-            return QRES_OK;
-        }
-        qres_writer_init(out, out->data, out->size);
-        page->missing = 0;
+        return encode_quick_first(page, input, effort, out, method);
     }
     return qres_page_smallest_encode(page, input, effort, out, method);
 }

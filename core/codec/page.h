@@ -84,19 +84,10 @@ struct page_side_info {
     size_t stride;
 };
 
-/* Where values of an alphabet stand: the first of each of even stretches. */
-struct page_ranks {
-    uint16_t *starts; /* [stretches + 1]; in `trial` */
-    uint32_t stretches;
-    unsigned shift; /* a stretch is 2^shift wide */
-    int64_t least;
-};
-
 /* A page being coded or decoded. */
 struct page {
     struct qres_front_map map;
     struct qres_alphabet alphabet;
-    struct page_ranks ranks;
     const struct qres_column *column;
     uint8_t *marks;   /* [count] enum mark */
     int64_t *values;  /* [value_count] what the model sees, in order */
@@ -128,8 +119,9 @@ struct page {
     struct qres_range_decoder *corrections;
     const uint8_t *list; /* of corrections; NULL: there is none */
     size_t list_size;
-    unsigned scale;   /* of the sequence, as the page has it */
-    uint8_t is_brief; /* as in struct qres_page_input */
+    size_t quick_size; /* encoders: of the quick page, if one was tried */
+    unsigned scale;    /* of the sequence, as the page has it */
+    uint8_t is_brief;  /* as in struct qres_page_input */
 };
 
 int qres_page_init(struct page *page, const struct qres_column *column,

@@ -174,6 +174,10 @@ static int try_forms(struct page *page, const struct qres_page_input *input,
     if (level == QRES_LEVEL_EDGE) {
         skipped |= 1U << choose_other(page, input, skipped);
     }
+    /* Packing beats a quick page only on wide values. */
+    if (page->quick_size != 0 && page->quick_size < 2 * page->count) {
+        skipped |= 1U << QRES_METHOD_PACKED;
+    }
     for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
         const struct form *form = &forms[i];
         int is_slower = form->method == QRES_METHOD_DIRECT &&

@@ -73,7 +73,8 @@ static size_t count_bits(struct page *page, unsigned mode, int64_t reference,
 /* Bits of all blocks; more than `limit` bytes where a few say so clearly. */
 static size_t blocks_cost(struct page *page, unsigned mode, int64_t reference,
                           size_t limit) {
-    size_t fair = limit / STRIDE + limit / STRIDE / 4;
+    size_t fair =
+        limit / STRIDE + limit / STRIDE / (page->quick_size != 0 ? 32 : 4);
 
     if (page->value_count >= SAMPLED_MIN) {
         size_t bits = count_bits(page, mode, reference, STRIDE, fair);

@@ -39,7 +39,7 @@ int qres_page_rice_encode(struct page *page, const int64_t *cells,
                          out->size - out->position);
     qres_page_marks_put(page, cells, &bits);
     qres_model_init(model, first, scale);
-    for (size_t i = 0; j < page->value_count; i++) {
+    for (size_t i = 0; j < page->value_count && bits.error == QRES_OK; i++) {
         int64_t prediction;
 
         if (page->marks[i] != MARK_NORMAL) {

@@ -21,6 +21,10 @@
 #define FAVOURITE_SHARE 32  /* a brief search expects them to save 1/32 */
 #define CUT_STEPS       128 /* by which low bits are cut, about */
 
+/* Limits of a brief search. */
+#define FILTER_SIZE_MIN 1024 /* bytes of residuals from which it fits weights */
+#define RATES_ROWS_MIN  8192 /* from which it compares learning rates */
+
 /* Plans of one stage do not stand on the stack of the next. */
 #if defined(__GNUC__)
 #define LANES_STAGE static __attribute__((noinline))
@@ -231,6 +235,10 @@ static void try_adaptive(struct lanes *lanes, const struct qres_lanes_run *run,
     lanes->plan.predictor = LANES_ADAPTIVE;
     qres_lanes_fit(&lanes->plan, run, values, &space);
     qres_lanes_arrange_references(lanes, run);
+    if (lanes->is_brief && run->count < RATES_ROWS_MIN) {
+        (void)try_rate(lanes, contest, 6);
+        return;
+    }
     if (lanes->is_brief) {
         uint64_t slow = try_rate(lanes, contest, 7);
 
@@ -241,6 +249,15 @@ static void try_adaptive(struct lanes *lanes, const struct qres_lanes_run *run,
     for (unsigned i = 0; i < sizeof rates; i++) {
         (void)try_rate(lanes, contest, rates[i]);
     }
+}
+
+/* A filter gains little on small pages, least on noise around a constant. */
+static int may_need_filter(const struct lanes *lanes,
+                           const struct contest *contest) {
+    uint64_t size = (contest->least >> 8) * lanes->steps / contest->steps / 8;
+
+    return size >=
+           FILTER_SIZE_MIN * (contest->best.predictor == LANES_CENTER ? 4 : 1);
 }
 
 LANES_STAGE void choose_predictor(struct lanes *lanes,
@@ -267,7 +284,8 @@ LANES_STAGE void choose_predictor(struct lanes *lanes,
     saved = qres_lanes_favourites_choose(lanes, contest.steps);
     lanes->plan.predictor = LANES_LINE;
     (void)try_plan(lanes, &contest);
-    if (run->count >= 512) {
+    if (run->count >= 512 && (!lanes->is_brief || run->reference_count != 0 ||
+                              may_need_filter(lanes, &contest))) {
         try_adaptive(lanes, run, values, &contest);
     }
     if (lanes->is_brief &&

@@ -183,8 +183,10 @@ int qres_lanes_words_put(struct lanes *lanes, const uint16_t *lows,
     size_t head = bits->position;
     size_t fixed = 4 * width * (lanes_plane_words(lanes) + 1);
     struct symbol *symbols = (void *)lanes->slots; /* free by now */
-    struct word_writer out = {bits->data, 0, bits->size, QRES_OK};
+    struct word_writer out = {(void *)lanes->references, 0, 0, QRES_OK};
+    size_t room = 6 * lanes->steps * width; /* three words per value suffice */
     uint32_t *states = lanes->states;
+    size_t size;
     size_t t;
 
     _Static_assert(sizeof *symbols * LANES_CONTEXTS * LANES_TOKENS <=
@@ -193,7 +195,12 @@ int qres_lanes_words_put(struct lanes *lanes, const uint16_t *lows,
     if (bits->size - head < fixed) {
         return QRES_E_SPACE;
     }
-    out.least = head + fixed;
+    /* The margin lets the kernel finish a page that barely fits. */
+    _Static_assert(
+        6 * LANES_CELLS + WORDS_PUT_MARGIN <= sizeof lanes->references, "room");
+    room = room < bits->size - head - fixed ? room : bits->size - head - fixed;
+    out.least = WORDS_PUT_MARGIN;
+    out.position = out.least + room;
     put_planes(lanes, bits->data + head);
     find_symbols(lanes, symbols);
     for (unsigned l = 0; l < width; l++) {
@@ -206,14 +213,14 @@ int qres_lanes_words_put(struct lanes *lanes, const uint16_t *lows,
                       t * width + l - LANES_GROUP);
         }
     }
-    if (out.error != QRES_OK) {
-        return out.error;
+    if (out.error != QRES_OK || out.position < out.least) {
+        return QRES_E_SPACE;
     }
     for (unsigned l = 0; l < width; l++) {
-        qres_store32(bits->data + out.least - 4 * (width - l), states[l]);
+        qres_store32(bits->data + head + fixed - 4 * (width - l), states[l]);
     }
-    memmove(bits->data + out.least, bits->data + out.position,
-            bits->size - out.position);
-    bits->position = out.least + (bits->size - out.position);
+    size = out.least + room - out.position;
+    memcpy(bits->data + head + fixed, out.data + out.position, size);
+    bits->position = head + fixed + size;
     return QRES_OK;
 }

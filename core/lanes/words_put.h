@@ -8,6 +8,9 @@
 
 #include "lane_state.h"
 
+/* A step writes at most three words a lane, and stores eight more. */
+#define WORDS_PUT_MARGIN (2 * (3 * LANES_MAX + LANES_GROUP))
+
 struct word_writer {
     uint8_t *data;
     size_t least;    /* offset that may not be passed */

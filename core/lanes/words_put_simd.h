@@ -10,9 +10,6 @@
 #include "spill_table.h"
 #include "words_put.h"
 
-/* A step writes at most three words a lane, and stores eight more. */
-#define WIDE_PUT_MARGIN (2 * (3 * LANES_MAX + LANES_GROUP))
-
 struct wide_encoder {
     simd_u32 states;
     simd_u32 value; /* of the current step */
@@ -207,7 +204,7 @@ QRES_SIMD static size_t wide_put(const struct lanes *lanes,
     size_t width = lanes->width;
     size_t t = lanes->steps;
 
-    for (; t > 1 && words - least >= WIDE_PUT_MARGIN; t--) {
+    for (; t > 1 && words >= least; t--) {
         for (size_t l = width; l != 0;) {
             l -= LANES_GROUP;
             wide_put_group(lanes, &plan, symbols, (t - 1) * width + l,
