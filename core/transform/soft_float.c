@@ -20,13 +20,22 @@ soft_float qres_soft_divide(soft_float a, soft_float b) {
 }
 
 soft_float qres_soft_power_of_ten(unsigned exponent) {
+    unsigned half = exponent / 2;
+    uint64_t first;
+    uint64_t second;
+
     QRES_ASSERT(exponent <= DECADE_MAX);
-    if (exponent <= EXACT_DIGITS) {
-        return soft_make((int64_t)qres_figures_powers[exponent], 0);
+    first = qres_figures_powers[half];
+    second = qres_figures_powers[exponent - half];
+#ifndef QRES_SMALL
+    if (exponent <= 26) { /* the power of five fits in a mantissa */
+        return soft_make(
+            (int64_t)((first >> half) * (second >> (exponent - half))),
+            (int32_t)exponent);
     }
-    return soft_multiply(
-        soft_make((int64_t)qres_figures_powers[exponent / 2], 0),
-        soft_make((int64_t)qres_figures_powers[(exponent + 1) / 2], 0));
+#endif
+    return soft_multiply(soft_make((int64_t)first, 0),
+                         soft_make((int64_t)second, 0));
 }
 
 static soft_float float_value(int64_t ordinal, unsigned fraction_bits,

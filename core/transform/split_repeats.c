@@ -318,10 +318,10 @@ static void add_literals(const struct sequence *sequence, size_t start,
  * before them, may be equal. It has no branch, as half of the sources are 0. */
 static inline int may_match(const int64_t *values, size_t i, size_t source) {
     size_t at = source + (source == 0);
+    int is_equal = step_at(values, i) == step_at(values, at);
 
-    return (source != 0) &
-           ((step_at(values, i) == step_at(values, at)) |
-            (step_at(values, i - (i > 1)) == step_at(values, at - (at > 1))));
+    is_equal |= step_at(values, i - (i > 1)) == step_at(values, at - (at > 1));
+    return (source != 0) & is_equal;
 }
 
 /* Greedy. The previous distance is tried first, as it is nearly free. */
