@@ -136,6 +136,8 @@ int output_restart(struct output *output, uint64_t size, struct fault *fault);
  * output whose write or sync has failed once can never be committed.
  */
 int output_commit(struct output *output, struct fault *fault);
+/* Optional, after the last write to a new file: syncs it before its commit. */
+int output_sync(struct output *output, struct fault *fault);
 /*
  * Instead of a commit: closes a new file without a sync. The caller syncs and
  * renames or else removes the file at `*temporary`, and frees that path.

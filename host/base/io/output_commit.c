@@ -16,7 +16,6 @@
 #include "fault.h"
 #include "native_only.h"
 #include "output.h"
-#include "thread_pool.h"
 
 /* ---- reverting ---------------------------------------------------------- */
 

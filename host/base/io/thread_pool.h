@@ -80,10 +80,6 @@ static inline void qres_threads_run(const struct qres_crew *crew,
     }
 }
 
-struct output;
-struct fault;
-int output_sync(struct output *output, struct fault *fault);
-
 /* ==== Pipeline (pipeline.c) =============================================== */
 
 /* Pieces that come and go in order, and threads between. */

@@ -343,11 +343,6 @@ int platform_character_width(uint32_t code);
 double platform_benchmark_seconds(void);
 
 /*
- * Deletes a file, which may be open, if Ctrl-C or a termination request ends
- * the program. Replaces the previous path.
- */
-void platform_unlink_on_interrupt(const char *path);
-/*
  * From now on, the first two interrupts only signal the returned descriptor,
  * for platform_await_input. Returns 0 on failure.
  */

@@ -416,6 +416,7 @@ void schema_builder_close(struct schema_builder *builder);
  */
 
 struct table_check {
+    struct qres_crew crew;         /* zeroed: no threads */
     struct qres_dialect dialect;   /* as its bytes tell it */
     struct qres_table_group group; /* as a reader gets it */
     struct qres_table_decoder *decoder;

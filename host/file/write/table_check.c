@@ -10,6 +10,7 @@
 
 #include "fault.h"
 #include "text_shape.h"
+#include "thread_pool.h"
 
 static int compare(void *context, const uint8_t *text, size_t size) {
     struct table_check *check = context;
@@ -129,27 +130,46 @@ static int compare_general_cells(struct qres_column_cells *cells,
     return cells->escapes.next == cells->escapes.count ? QRES_OK : QRES_E_STATE;
 }
 
+struct column_checks {
+    const struct qres_table_group *stored;
+    const struct qres_table_group *source;
+    int results[QRES_WORKERS_MAX]; /* the first error of each worker */
+};
+
+static void check_general_column(void *context, uint32_t index,
+                                 uint32_t worker) {
+    struct column_checks *checks = context;
+    const struct qres_roll no_odd_rows = {0};
+    struct qres_column_cells cells = {0};
+    struct qres_buffer text = {0};
+    int result =
+        qres_column_cells_open(&cells, &checks->stored->column[index],
+                               checks->source->rows, &no_odd_rows, &text);
+
+    if (result == QRES_OK) {
+        result = compare_general_cells(&cells, checks->source, index);
+    }
+    if (checks->results[worker] == QRES_OK) {
+        checks->results[worker] = result;
+    }
+    qres_column_cells_close(&cells);
+    qres_buffer_free(&text);
+}
+
 /*
  * Omits null markers and the cells that qres_cell_run_read accepted, which
  * print as they were read. The group must have no odd rows.
  */
 static int check_general_cells(const struct table_check *check,
                                const struct qres_table_group *group) {
-    const struct qres_roll no_odd_rows = {0};
-    struct qres_buffer text = {0};
+    struct column_checks checks = {&check->group, group, {0}};
     int result = QRES_OK;
 
-    for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
-        struct qres_column_cells cells = {0};
-
-        result = qres_column_cells_open(&cells, &check->group.column[i],
-                                        group->rows, &no_odd_rows, &text);
-        if (result == QRES_OK) {
-            result = compare_general_cells(&cells, group, i);
-        }
-        qres_column_cells_close(&cells);
+    qres_threads_run(&check->crew, check_general_column, &checks,
+                     group->columns);
+    for (uint32_t i = 0; result == QRES_OK && i < QRES_WORKERS_MAX; i++) {
+        result = checks.results[i];
     }
-    qres_buffer_free(&text);
     return result == QRES_OK || result == QRES_E_MEMORY ? result : QRES_E_STATE;
 }
 

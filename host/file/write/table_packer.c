@@ -41,6 +41,9 @@ struct table_packer {
     struct table_check check;
     struct rewritten_input text; /* as the source reads it */
     struct schema_builder schema;
+    struct time_key times; /* to store in a note */
+    struct fault time_fault;
+    int time_result;
     bool is_abbreviated; /* the SCHEMA in force omits repeated notes */
 };
 
@@ -353,6 +356,7 @@ static int begin(struct table_packer *table,
     }
     if (result == QRES_OK) {
         table->check.is_off = job.no_check;
+        table->check.crew = job.crew;
         table->check.trusts_parser = favours_speed(&job);
         result = table_check_open(&table->check, table->dialect);
     }
@@ -388,34 +392,41 @@ static bool has_parts_and_timestamp(const struct qres_schema *names,
     return false;
 }
 
-/* Behind the first group: what is cut off at the end leaves it alone. */
-static int remember_times(struct table_packer *table,
-                          const struct qres_schema *names,
-                          const struct qres_table_group *group,
-                          struct time_key *key) {
-    const struct time_choice *choice = &table->job->time;
-    uint8_t note[TIME_NOTE_SIZE];
-    int result;
+static bool has_time_options(const struct pack_job *job) {
+    return NATIVE_ONLY(job->time.columns != NULL || job->time.format != NULL);
+}
 
-    if (!NATIVE_ONLY(choice->columns != NULL || choice->format != NULL)) {
-        struct table_groups groups = {0};
+static int choose_noted_times(struct table_packer *table,
+                              const struct qres_table_group *group) {
+    const struct qres_schema *names = &table->names.schema;
+    struct table_groups groups = {0};
 
-        if (table->job->tail != NULL || table->job->kept != NULL ||
-            !(NATIVE_ONLY(starts_with_tabs(group)) ||
-              has_parts_and_timestamp(names, group))) {
-            return QRES_OK;
-        }
-        table_groups_borrow(&groups, table->dialect, names, group);
-        RETURN_IF_ERROR(time_columns_to_store(key, &groups, table->fault));
-        return key->count != 0
-                   ? put_note(table, note, time_note_pack(key, true, note))
-                   : QRES_OK;
+    if (has_time_options(table->job)) {
+        return time_choice_check(&table->job->time, &table->times, names,
+                                 table->dialect, group, &table->time_fault);
     }
-    result = time_choice_check(choice, key, names, table->dialect, group,
-                               table->fault);
-    return result == QRES_OK
-               ? put_note(table, note, time_note_pack(key, false, note))
-               : tell(table->fault, result);
+    if (table->job->tail != NULL || table->job->kept != NULL ||
+        !(NATIVE_ONLY(starts_with_tabs(group)) ||
+          has_parts_and_timestamp(names, group))) {
+        return QRES_OK;
+    }
+    table_groups_borrow(&groups, table->dialect, names, group);
+    return time_columns_to_store(&table->times, &groups, &table->time_fault);
+}
+
+/* Behind the first group: what is cut off at the end leaves it alone. */
+static int remember_times(struct table_packer *table) {
+    bool is_given = has_time_options(table->job);
+    uint8_t note[TIME_NOTE_SIZE];
+
+    if (table->time_result != QRES_OK) {
+        *table->fault = table->time_fault;
+        return tell(table->fault, table->time_result);
+    }
+    return is_given || table->times.count != 0
+               ? put_note(table, note,
+                          time_note_pack(&table->times, !is_given, note))
+               : QRES_OK;
 }
 
 static int put_types_note(struct table_packer *table, const char *types) {
@@ -492,10 +503,11 @@ static bool needs_record(const struct table_packer *table) {
 }
 
 static void begin_record(struct table_packer *table,
-                         const struct qres_schema *names,
-                         const struct time_key *given,
                          const struct qres_table_group *first) {
     const struct pack_job *job = table->job;
+    const struct qres_schema *names = &table->names.schema;
+    const struct time_key *given =
+        NATIVE_ONLY(job->kept != NULL) ? &job->kept->time : &table->times;
 
     if (job->record_min == PACK_NO_RECORD) {
         return;
@@ -646,8 +658,6 @@ static int code_group(struct table_packer *table,
         result = qres_encoder_commit(table->packer.encoder, group->rows);
     }
     if (result == QRES_OK) {
-        /* Ignores the first group, after which begin_record starts it. */
-        schema_builder_add(&table->schema, group);
         table->counts->rows += group->rows;
         table->counts->has_short_dates |= time_warning_may_apply(group);
         result = packer_drain(&table->packer, table->fault);
@@ -655,9 +665,35 @@ static int code_group(struct table_packer *table,
     return result;
 }
 
+struct group_tasks {
+    struct table_packer *table;
+    const struct qres_table_group *group;
+    bool is_first;
+    int result;
+};
+
+/* Task: encodes a row group on the calling thread, or infers its types. */
+static void run_group_task(void *context, uint32_t index, uint32_t worker) {
+    struct group_tasks *tasks = context;
+    struct table_packer *table = tasks->table;
+
+    (void)worker;
+    if (index == 0) {
+        tasks->result = code_group(table, tasks->group);
+    } else if (tasks->is_first) {
+        table->time_result = choose_noted_times(table, tasks->group);
+        if (table->time_result == QRES_OK) {
+            begin_record(table, tasks->group);
+        }
+    } else {
+        schema_builder_add(&table->schema, tasks->group);
+    }
+}
+
 static int put_group(struct table_packer *table,
                      const struct qres_table_group *group,
                      struct qres_table_group *taken, bool changes) {
+    struct group_tasks tasks = {table, group, !changes, QRES_OK};
     int result = changes ? change_columns(table, group) : QRES_OK;
 
     if (NATIVE_ONLY(table->job->tail != NULL)) {
@@ -671,7 +707,8 @@ static int put_group(struct table_packer *table,
         result = settle_group(table, group, taken);
     }
     if (result == QRES_OK) {
-        result = code_group(table, group);
+        qres_threads_run(&table->job->crew, run_group_task, &tasks, 2);
+        result = tasks.result;
     }
     return tell(table->fault, result);
 }
@@ -698,8 +735,6 @@ static int put_ahead(struct table_packer *table, struct table_ahead *ahead) {
 
 static int put_first(struct table_packer *table,
                      const struct qres_table_group *group) {
-    const struct qres_schema *names = &table->names.schema;
-    struct time_key given = {{0}, 0, ""};
     int result = begin(table, group);
 
     if (result == QRES_OK) {
@@ -710,17 +745,16 @@ static int put_first(struct table_packer *table,
         result = put_group(table, group, NULL, false);
     }
     if (result == QRES_OK && group != NULL) {
-        result = remember_times(table, names, group, &given);
+        result = remember_times(table);
     }
     if (result == QRES_OK && NATIVE_ONLY(table->job->column_types != NULL)) {
         result = store_types(table, group != NULL);
     }
     if (result == QRES_OK && NATIVE_ONLY(table->job->kept != NULL)) {
-        given = table->job->kept->time;
         result = store_kept_notes(table);
     }
-    if (result == QRES_OK) {
-        begin_record(table, names, &given, group);
+    if (result == QRES_OK && group == NULL) {
+        begin_record(table, NULL);
     }
     return result;
 }
@@ -764,6 +798,9 @@ static int open_source(struct table_packer *table) {
     }
     if (result == QRES_OK) {
         qres_table_encoder_format(table->source, pack_text_format(job));
+    }
+    if (result == QRES_OK && NATIVE_ONLY(job->crew.worker_count > 1)) {
+        qres_table_encoder_lend(table->source, &job->crew);
     }
     if (result == QRES_OK && favours_speed(job)) {
         qres_table_encoder_sample(table->source);

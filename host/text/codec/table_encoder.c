@@ -12,6 +12,7 @@
 #include "text_codec_private.h"
 #include "text_csv.h"
 #include "text_shape.h"
+#include "thread_pool.h"
 
 /* ---- text column --------------------------------------------------------- */
 
@@ -111,9 +112,16 @@ static int qres_text_column_fill(struct qres_table_column *column,
 #define SAMPLED_ESCAPE_RATE 256
 #define KEPT_ESCAPE_RATE    32
 
+/* From this size on, the columns of a sampled row group are independent. */
+#define PARALLEL_TEXT_MIN ((size_t)128 << 10)
+
 struct column_parser {
     struct qres_cell_run run;
-    bool has_gaps; /* the run left cells of this row group to others */
+    struct cell_array *cells; /* scratch of the thread that has the column */
+    struct qres_text_forms forms;
+    int result;
+    bool is_numeric; /* before fit_column, which may change the shape */
+    bool has_gaps;   /* the run left cells of this row group to others */
 };
 
 struct qres_table_encoder {
@@ -124,9 +132,10 @@ struct qres_table_encoder {
     uint32_t look_ahead; /* see zone_groups.c */
     struct qres_table_group group;
     struct column_parser *parsers; /* [group.columns] */
-    struct cell_array cells;       /* [rows] of one column */
-    unsigned format;               /* whose readers know the shapes */
-    bool shaped;                   /* the columns have shapes */
+    struct qres_crew crew;
+    struct cell_array cells[QRES_WORKERS_MAX]; /* [rows] of one column each */
+    unsigned format; /* whose readers know the shapes */
+    bool shaped;     /* the columns have shapes */
     bool takes_samples;
     bool is_quick;
 };
@@ -205,8 +214,8 @@ static int gather_column(struct qres_table_encoder *encoder, uint32_t column) {
     const size_t columns = encoder->dialect.columns;
     struct qres_cell *cells;
 
-    RETURN_IF_ERROR(ARRAY_RESIZE(&encoder->cells, rows_in.rows));
-    cells = encoder->cells.items;
+    RETURN_IF_ERROR(ARRAY_RESIZE(encoder->parsers[column].cells, rows_in.rows));
+    cells = encoder->parsers[column].cells->items;
     for (size_t row = 0; row < rows_in.rows; row++) {
         struct qres_span span = rows_in.spans.items[row * columns + column];
 
@@ -265,7 +274,8 @@ static void read_cells(const struct qres_table_encoder *encoder, uint32_t index,
 }
 
 /* All columns of some rows, then the next: their text stays in the cache. */
-static void read_numbers(const struct qres_table_encoder *encoder) {
+static void read_numbers(const struct qres_table_encoder *encoder,
+                         uint32_t first, uint32_t end) {
     uint32_t rows = encoder->group.rows;
     /* NOLINTNEXTLINE(clang-analyzer-core.DivideZero): the caller checks it */
     uint32_t block = PARSED_CELLS / encoder->group.columns / 4 * 4;
@@ -274,8 +284,8 @@ static void read_numbers(const struct qres_table_encoder *encoder) {
     for (uint32_t from = 0; from < rows; from += block) {
         uint32_t count = rows - from < block ? rows - from : block;
 
-        for (uint32_t i = 0; i < encoder->group.columns; i++) {
-            if (encoder->group.column[i].shape.kind < QRES_SHAPE_WORDS) {
+        for (uint32_t i = first; i < end; i++) {
+            if (encoder->parsers[i].is_numeric) {
                 read_cells(encoder, i, from, count);
             }
         }
@@ -359,17 +369,17 @@ static bool detects_on_samples(const struct qres_table_encoder *encoder) {
 
 /* Includes the first and the last row. */
 static int gather_sample(struct qres_table_encoder *encoder, uint32_t column) {
+    struct cell_array *cells = encoder->parsers[column].cells;
     uint32_t rows = encoder->group.rows;
     uint32_t run =
         rows < 384 * SAMPLED_RUN_ROWS ? SAMPLED_RUN_ROWS / 2 : SAMPLED_RUN_ROWS;
 
-    RETURN_IF_ERROR(ARRAY_RESIZE(&encoder->cells, (size_t)SAMPLED_RUNS * run));
+    RETURN_IF_ERROR(ARRAY_RESIZE(cells, (size_t)SAMPLED_RUNS * run));
     for (uint32_t i = 0; i < SAMPLED_RUNS; i++) {
         uint32_t from = i * (rows - run) / (SAMPLED_RUNS - 1);
 
         for (uint32_t j = 0; j < run; j++) {
-            encoder->cells.items[i * run + j] =
-                cell_at(encoder, from + j, column);
+            cells->items[i * run + j] = cell_at(encoder, from + j, column);
         }
     }
     return QRES_OK;
@@ -378,7 +388,7 @@ static int gather_sample(struct qres_table_encoder *encoder, uint32_t column) {
 static int detect_shape(struct qres_table_encoder *encoder, uint32_t index,
                         bool is_sampled) {
     struct qres_shape *shape = &encoder->group.column[index].shape;
-    const struct cell_array *cells = &encoder->cells;
+    const struct cell_array *cells = encoder->parsers[index].cells;
 
     RETURN_IF_ERROR(is_sampled ? gather_sample(encoder, index)
                                : gather_column(encoder, index));
@@ -410,8 +420,9 @@ static int fill_column(struct qres_table_encoder *encoder, uint32_t index,
         return fill_numbers(encoder, index, escapes);
     }
     RETURN_IF_ERROR(gather_column(encoder, index));
-    return qres_text_column_fill(column, encoder->cells.items,
-                                 encoder->group.rows, &encoder->group.forms);
+    return qres_text_column_fill(column, encoder->parsers[index].cells->items,
+                                 encoder->group.rows,
+                                 &encoder->parsers[index].forms);
 }
 
 static int detect_column(struct qres_table_encoder *encoder, uint32_t index,
@@ -456,20 +467,89 @@ static int encode_column(struct qres_table_encoder *encoder, uint32_t index) {
 
     column->escapes.size = 0;
     if (result == QRES_OK) {
-        result = qres_escapes_pack(&escapes, &encoder->group.forms,
+        result = qres_escapes_pack(&escapes, &encoder->parsers[index].forms,
                                    &column->escapes);
     }
     qres_escapes_free(&escapes);
     return result;
 }
 
-static int encode_columns(struct qres_table_encoder *encoder) {
-    for (uint32_t i = 0; !encoder->shaped && i < encoder->group.columns; i++) {
-        RETURN_IF_ERROR(detect_shape(encoder, i, detects_on_samples(encoder)));
+/* Task: gives a column its first shape. */
+static void start_parser(void *context, uint32_t index, uint32_t worker) {
+    struct qres_table_encoder *encoder = context;
+    struct column_parser *parser = &encoder->parsers[index];
+
+    parser->cells = &encoder->cells[worker];
+    parser->result = detect_shape(encoder, index, detects_on_samples(encoder));
+}
+
+static void finish_parser(struct qres_table_encoder *encoder, uint32_t index,
+                          uint32_t worker) {
+    encoder->parsers[index].cells = &encoder->cells[worker];
+    encoder->parsers[index].result = encode_column(encoder, index);
+}
+
+/* Adjacent columns share cache lines, so one task reads a band of them. */
+static uint32_t count_bands(const struct qres_table_encoder *encoder) {
+    uint32_t count = 2 * encoder->crew.worker_count;
+
+    return count < encoder->group.columns ? count : encoder->group.columns;
+}
+
+/* Task: a column of strings, which are slow and go first, or a numeric band. */
+static void finish_band(void *context, uint32_t index, uint32_t worker) {
+    struct qres_table_encoder *encoder = context;
+    uint32_t columns = encoder->group.columns;
+
+    if (index >= columns) {
+        uint32_t first = (index - columns) * columns / count_bands(encoder);
+        uint32_t end = (index - columns + 1) * columns / count_bands(encoder);
+
+        read_numbers(encoder, first, end);
+        for (uint32_t i = first; i < end; i++) {
+            if (encoder->parsers[i].is_numeric) {
+                finish_parser(encoder, i, worker);
+            }
+        }
+    } else if (!encoder->parsers[index].is_numeric) {
+        finish_parser(encoder, index, worker);
     }
-    read_numbers(encoder);
-    for (uint32_t i = 0; i < encoder->group.columns; i++) {
-        RETURN_IF_ERROR(encode_column(encoder, i));
+}
+
+/*
+ * Once a column has raised the format for a series, later ones use series for
+ * smaller gains. Independent columns forgo that, with or without threads.
+ */
+static int encode_columns(struct qres_table_encoder *encoder) {
+    struct qres_table_group *group = &encoder->group;
+    struct column_parser *parsers = encoder->parsers;
+    bool is_independent =
+        encoder->takes_samples && group->text_size >= PARALLEL_TEXT_MIN;
+    bool is_parallel =
+        NATIVE_ONLY(is_independent && encoder->crew.worker_count > 1);
+
+    if (!encoder->shaped) {
+        qres_threads_run(&encoder->crew, start_parser, encoder, group->columns);
+    }
+    for (uint32_t i = 0; i < group->columns; i++) {
+        RETURN_IF_ERROR(parsers[i].result);
+        parsers[i].is_numeric = group->column[i].shape.kind < QRES_SHAPE_WORDS;
+        parsers[i].forms = group->forms;
+    }
+    if (is_parallel) {
+        qres_threads_run(&encoder->crew, finish_band, encoder,
+                         group->columns + count_bands(encoder));
+    } else {
+        read_numbers(encoder, 0, group->columns);
+    }
+    for (uint32_t i = 0; i < group->columns; i++) {
+        if (!is_parallel) {
+            parsers[i].forms.has_series |=
+                !is_independent && group->forms.has_series;
+            finish_parser(encoder, i, 0);
+        }
+        RETURN_IF_ERROR(parsers[i].result);
+        group->forms.has_series |= parsers[i].forms.has_series;
     }
     encoder->shaped = true;
     return QRES_OK;
@@ -700,6 +780,11 @@ void qres_table_encoder_sample(struct qres_table_encoder *encoder) {
     encoder->takes_samples = true;
 }
 
+void qres_table_encoder_lend(struct qres_table_encoder *encoder,
+                             const struct qres_crew *crew) {
+    encoder->crew = *crew;
+}
+
 void qres_table_encoder_quick(struct qres_table_encoder *encoder) {
     encoder->takes_samples = true;
     encoder->is_quick = true;
@@ -761,7 +846,9 @@ void qres_table_encoder_close(struct qres_table_encoder *encoder) {
     }
     qres_table_group_free(&encoder->group);
     free(encoder->parsers);
-    ARRAY_FREE(&encoder->cells);
+    for (uint32_t i = 0; i < QRES_WORKERS_MAX; i++) {
+        ARRAY_FREE(&encoder->cells[i]);
+    }
     qres_row_reader_free(&encoder->rows_in);
     qres_dialect_free(&encoder->dialect);
     free(encoder);

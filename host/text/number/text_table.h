@@ -388,6 +388,10 @@ void qres_table_encoder_format(struct qres_table_encoder *encoder,
                                unsigned format);
 /* From here on, detects shapes on samples. */
 void qres_table_encoder_sample(struct qres_table_encoder *encoder);
+struct qres_crew;
+/* A sampling encoder then parses the columns of large groups in parallel. */
+void qres_table_encoder_lend(struct qres_table_encoder *encoder,
+                             const struct qres_crew *crew);
 /* The same, and does not search for forms. */
 void qres_table_encoder_quick(struct qres_table_encoder *encoder);
 const struct qres_dialect *
