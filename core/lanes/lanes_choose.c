@@ -22,8 +22,10 @@
 #define CUT_STEPS       128 /* by which low bits are cut, about */
 
 /* Limits of a brief search. */
-#define FILTER_SIZE_MIN 1024 /* bytes of residuals from which it fits weights */
-#define RATES_ROWS_MIN  8192 /* from which it compares learning rates */
+#define MEDIAN_PICKS       48
+#define FAVOURITE_ROWS_MIN 2048
+#define FILTER_SIZE_MIN    1024 /* bytes of residuals from which it fits weights */
+#define RATES_ROWS_MIN     8192 /* from which it compares learning rates */
 
 /* Plans of one stage do not stand on the stack of the next. */
 #if defined(__GNUC__)
@@ -60,16 +62,36 @@ static uint64_t weigh(struct lanes *lanes, size_t steps) {
 }
 
 /* Mean of the run, for the one number for all. */
-static uint32_t find_center(const int64_t *values, size_t count,
-                            size_t stride) {
+static uint32_t find_center(const int64_t *values, size_t count) {
     int64_t sum = 0;
 
-    count /= stride;
     QRES_ASSERT(count != 0);
     for (size_t i = 0; i < count; i++) {
-        sum += qres_int32((uint32_t)(uint64_t)values[i * stride]);
+        sum += qres_int32((uint32_t)(uint64_t)values[i]);
     }
     return (uint32_t)(uint64_t)(sum / (int64_t)count);
+}
+
+/* The median of evenly spread values, which outliers do not move. */
+LANES_STAGE uint32_t find_median(const int64_t *values, size_t count) {
+    int32_t picks[MEDIAN_PICKS];
+    int32_t median = INT32_MIN;
+
+    for (size_t i = 0; i < MEDIAN_PICKS; i++) {
+        /* Steps of the golden ratio resonate with no period. */
+        picks[i] = (int32_t)lanes_low_part(
+            values[lanes_hash((uint32_t)i, 16) * count >> 16]);
+    }
+    for (size_t i = 0; i < MEDIAN_PICKS; i++) {
+        unsigned below = 0;
+
+        for (size_t j = 0; j < MEDIAN_PICKS; j++) {
+            below += picks[j] < picks[i];
+        }
+        median =
+            below <= MEDIAN_PICKS / 2 && picks[i] > median ? picks[i] : median;
+    }
+    return (uint32_t)median;
 }
 
 /* Shift that brings a mean size to about 2^9. */
@@ -266,7 +288,7 @@ LANES_STAGE void choose_predictor(struct lanes *lanes,
     struct contest contest = {lanes->plan, UINT64_MAX,
                               TRIAL_VALUES / lanes->width};
     uint64_t last;
-    uint64_t saved;
+    uint64_t saved = 0;
 
     if (lanes->is_brief && run->count < 4 * TRIAL_VALUES) {
         contest.steps /= 2;
@@ -274,14 +296,16 @@ LANES_STAGE void choose_predictor(struct lanes *lanes,
     contest.steps = contest.steps < lanes->steps ? contest.steps : lanes->steps;
     lanes->plan.spread = 10;
     lanes->plan.predictor = LANES_CENTER;
-    lanes->plan.center =
-        find_center(values, run->count,
-                    lanes->is_brief && run->count > 2 * TRIAL_VALUES ? 17 : 1);
+    lanes->plan.center = lanes->is_brief ? find_median(values, run->count)
+                                         : find_center(values, run->count);
     (void)try_plan(lanes, &contest);
     lanes->plan.center = 0;
     lanes->plan.predictor = LANES_LAST;
     last = try_plan(lanes, &contest);
-    saved = qres_lanes_favourites_choose(lanes, contest.steps);
+    lanes->favourite_count = 0;
+    if (!lanes->is_brief || run->count >= FAVOURITE_ROWS_MIN) {
+        saved = qres_lanes_favourites_choose(lanes, contest.steps);
+    }
     lanes->plan.predictor = LANES_LINE;
     (void)try_plan(lanes, &contest);
     if (run->count >= 512 && (!lanes->is_brief || run->reference_count != 0 ||
