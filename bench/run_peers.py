@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """run_peers.py: compares the ratio and speed of QRES and other codecs in one run.
 
-Arrays go through the installed Python package, and CSV files through the command.
-A complete run writes bench/results/peers.md and peers.svg; a subset is only printed.
-The exit code is 77 if data or a package is missing. docs/concepts/benchmarks.md
-describes the method.
+CSV files go through the command, and frames and arrays through the installed Python
+package. A complete run writes bench/results/peers.md, peers.svg and the table in
+README.md; a subset is only printed. The exit code is 77 if data or a package is
+missing. docs/concepts/benchmarks.md describes the method.
 
-Example: run_peers.py build/release/qres --only float32 --codecs 'quick|pco 8|zstd -3'
+Example: run_peers.py build/release/qres --only csv frames --codecs 'default|zstd'
 """
 
 import argparse
@@ -16,8 +16,10 @@ import sys
 import tempfile
 from collections.abc import Iterable, Iterator
 from importlib.metadata import version
+from itertools import product
 from pathlib import Path
 from statistics import geometric_mean
+from typing import NamedTuple
 
 import figures
 
@@ -30,14 +32,32 @@ except ImportError as missing:
     sys.exit(77)
 
 HERE = Path(__file__).resolve().parent
-PACKAGES = ("pcodec", "zstandard", "lz4", "blosc2", "vortex-data", "pyarrow")
+README_BLOCK = re.compile(r"(?s)(<!-- run_peers.py -->\n).*?(<!-- end -->)")
+PACKAGES = ("pandas", "pyarrow", "pcodec", "zstandard", "lz4", "blosc2", "vortex-data")
+MAIN_LEVELS = ("QRES quick", "QRES default")
+DEVICE_LEVELS = ("QRES edge", "QRES fast")
+MEASURES = ("Ratio", "Write, MB/s", "Read, MB/s")
+
+
+class Workload(NamedTuple):
+    title: str
+    rivals: tuple[str, ...]  # the codecs of the direct comparisons
+    omitted: tuple[str, ...] = ("QRES best", *DEVICE_LEVELS)  # to shorten the run
+
+
 WORKLOADS = {
-    "float32": "float32 arrays",
-    "float64": "float64 arrays",
-    "short": "Columns of 1,000 float32 values",
-    "csv": "Real CSV files",
-    "large": "Large synthetic CSV file",
+    "csv": Workload("CSV files", ("zstd -3", "xz -6"), ()),
+    "frames": Workload("pandas frames", ("Parquet zstd",)),
+    "float32": Workload("float32 arrays", ("pco 8", "zstd -3"), ("QRES best",)),
+    "float64": Workload("float64 arrays", ("pco 8", "zstd -3")),
+    "short": Workload("Columns of 1,000 float32 values", ("pco 8", "zstd -3")),
+    "large": Workload(
+        "Large synthetic CSV file", ("zstd -3",), ("QRES best", *DEVICE_LEVELS, "xz -6")
+    ),
 }
+HEADLINE = ("csv", "frames", "float32")  # in the chart and the README
+# These would crowd the chart.
+UNCHARTED = (*DEVICE_LEVELS, "pco 12", "zstd -1")
 
 Results = dict[str, dict[str, Result]]  # by codec and dataset
 
@@ -65,6 +85,9 @@ def parse_arguments() -> argparse.Namespace:
     add("--verbose", action="store_true", help="print the results of each dataset")
     options = parser.parse_args()
     options.corpus = options.corpus or options.data.parent / "corpus"
+    options.is_complete = not (
+        options.only or options.codecs or options.sets or options.tables
+    )
     options.tables = options.tables or options.corpus / "tables"
     return options
 
@@ -78,9 +101,22 @@ def measure(
         return [
             name
             for name in codecs
-            if re.search(options.codecs, name) and re.search(options.sets, dataset)
+            if re.search(options.codecs, name)
+            and re.search(options.sets, dataset)
+            and name not in WORKLOADS[workload].omitted
         ]
 
+    if workload == "frames":
+        path = scratch / "frame"
+        codecs = timed_codecs.frame_codecs(path)
+        for dataset, text in workloads.real_csv(options.tables):
+            frame = workloads.make_frame(dataset, text)
+            for name in chosen(dataset, codecs):
+                result = timed_codecs.measure_frame(
+                    name, codecs[name], frame, len(text), path
+                )
+                yield name, dataset, result
+        return
     if workload in ("csv", "large"):
         commands, path = (
             timed_codecs.command_codecs(options.qres),
@@ -123,33 +159,44 @@ def cells(result: Result) -> list[str]:
     ]
 
 
+def table(header: list[str], rows: Iterable[list[str]], text_columns: int = 1) -> str:
+    rule = ["---"] * text_columns + ["---:"] * (len(header) - text_columns)
+    return "".join(f"| {' | '.join(line)} |\n" for line in (header, rule, *rows))
+
+
 def section(title: str, header: list[str], rows: Iterable[list[str]]) -> str:
-    lines = [header, ["---", *["---:"] * (len(header) - 1)], *rows]
-    return f"\n## {title}\n\n" + "".join(f"| {' | '.join(line)} |\n" for line in lines)
+    return f"\n## {title}\n\n{table(header, rows)}"
 
 
 def relative_rows(measured: dict[str, Results]) -> Iterator[list[str]]:
-    for level in ("QRES quick", "QRES archive"):
-        for rival in ("pco 8", "zstd -3"):
-            for workload, results in measured.items():
-                mean = means(results)
-                if level in mean and rival in mean:
-                    yield [
-                        f"{level} / {rival}: {WORKLOADS[workload]}",
-                        *(f"{a / b:.2f}" for a, b in zip(mean[level], mean[rival])),
-                    ]
+    for workload, results in measured.items():
+        for level, rival in product(MAIN_LEVELS, WORKLOADS[workload].rivals):
+            if level not in results or rival not in results:
+                continue
+            quotients = (
+                [a / b for a, b in zip(ours, results[rival][dataset])]
+                for dataset, ours in results[level].items()
+            )
+            yield [
+                f"{WORKLOADS[workload].title}: {level} / {rival}",
+                *(f"{geometric_mean(q):.2f} ({min(q):.2f})" for q in zip(*quotients)),
+            ]
+
+
+def count_datasets(results: Results) -> int:
+    return max(map(len, results.values()))
 
 
 def summarise(measured: dict[str, Results]) -> str:
     return "".join(
         section(
-            f"{WORKLOADS[workload]} (n = {max(map(len, results.values()))})",
-            ["Codec", "Ratio", "Write, MB/s", "Read, MB/s"],
+            f"{WORKLOADS[workload].title} (n = {count_datasets(results)})",
+            ["Codec", *MEASURES],
             ([name, *cells(mean)] for name, mean in means(results).items()),
         )
         for workload, results in measured.items()
     ) + section(
-        "Relative to pco and zstd",
+        "Relative to other codecs: mean (worst dataset)",
         ["Above 1, QRES is better", "Ratio", "Write speed", "Read speed"],
         relative_rows(measured),
     )
@@ -162,47 +209,59 @@ def processor() -> str:
     return f"{figures.processor()}, {'with' if ' avx2 ' in info else 'without'} AVX2"
 
 
-def write_results(measured: dict[str, Results]) -> None:
+def write_page(measured: dict[str, Results]) -> None:
     page = (
         "# QRES and other compressors\n\n"
         "Written by `bench/run_peers.py build/release/qres` on one thread of\n"
         f"{processor()}. All round trips were verified.\n"
-        "Figures are geometric means over n datasets; `archive` is the default level.\n"
+        "Figures are geometric means over n datasets. Ratios and speeds of frames\n"
+        "refer to the size of their CSV files. `edge` and `fast` are for devices.\n"
         "[Benchmarks](../../docs/concepts/benchmarks.md) describes the method.\n\n"
         f"Versions: {', '.join(f'{name} {version(name)}' for name in PACKAGES)}.\n\n"
         "![Compression ratio against write and read speed](peers.svg)\n"
     ) + summarise(measured)
-    for workload in ("float32", "float64", "csv"):
+    for workload in (*HEADLINE, "float64"):
         results = measured[workload]
-        names = [
-            name
-            for name in ("QRES quick", "QRES archive", "pco 8", "zstd -3")
-            if name in results
-        ]
+        names = [*MAIN_LEVELS, *WORKLOADS[workload].rivals]
         page += section(
-            f"{WORKLOADS[workload]}: ratio / write / read",
+            f"{WORKLOADS[workload].title}: ratio / write / read",
             ["Dataset", *names],
             (
                 [
                     dataset,
                     *(" / ".join(cells(results[name][dataset])) for name in names),
                 ]
-                for dataset in results["zstd -3"]
+                for dataset in results["QRES default"]
             ),
         )
     (HERE / "results/peers.md").write_text(page)
-    count = len(measured["float32"]["zstd -3"])
-    front = {
-        name.replace("archive", "default"): mean
-        for name, mean in means(measured["float32"]).items()
-    }
-    (HERE / "results/peers.svg").write_text(
-        draw_chart(
-            f"Lossless compression of {count} float32 datasets",
-            {name: (mean.write, mean.ratio) for name, mean in front.items()},
-            {name: (mean.read, mean.ratio) for name, mean in front.items()},
-        )
+
+
+def write_headline(measured: dict[str, Results]) -> None:
+    """Writes the chart, and the table in the README."""
+    charted, rows = {}, []
+    for workload in HEADLINE:
+        title = f"{count_datasets(measured[workload])} {WORKLOADS[workload].title}"
+        shown = {
+            name: mean
+            for name, mean in means(measured[workload]).items()
+            if name not in UNCHARTED
+        }
+        charted[title] = shown
+        names = [name for name in shown if name.startswith("QRES")]
+        for index, name in enumerate([*names, *WORKLOADS[workload].rivals]):
+            rows.append(["" if index else title, name, *cells(shown[name])])
+    chart = draw_chart("Lossless compression of public sensor data", charted)
+    (HERE / "results/peers.svg").write_text(chart)
+    block = table(["Input", "Compressor", *MEASURES], rows, 2)
+    block += f"\nGeometric means, by CPU time on one thread of {processor()}.\n"
+    readme = HERE.parent / "README.md"
+    text, count = README_BLOCK.subn(
+        lambda found: f"{found[1]}\n{block}\n{found[2]}", readme.read_text()
     )
+    if count != 1:
+        sys.exit(f"README.md: expected one pair of table markers, found {count}")
+    readme.write_text(text)
 
 
 def main() -> int:
@@ -212,14 +271,14 @@ def main() -> int:
         for path in (options.data, options.corpus / "arrays", options.tables)
         if not path.is_dir()
     ]
-    absent += [] if shutil.which("zstd") else ["the zstd command"]
+    absent += [f"the {one} command" for one in ("zstd", "xz") if not shutil.which(one)]
     if absent:
         print(f"SKIPPED: cannot find {', '.join(absent)}", file=sys.stderr)
         return 77
     measured: dict[str, Results] = {}
     with tempfile.TemporaryDirectory() as scratch:
         for workload in options.only or WORKLOADS:
-            print(f"measuring: {WORKLOADS[workload]}", file=sys.stderr)
+            print(f"measuring: {WORKLOADS[workload].title}", file=sys.stderr)
             for name, dataset, result in measure(workload, options, Path(scratch)):
                 measured.setdefault(workload, {}).setdefault(name, {})[dataset] = result
                 if options.verbose:
@@ -227,8 +286,9 @@ def main() -> int:
                         f"{dataset:18}{name:16}", " / ".join(cells(result)), flush=True
                     )
     print(summarise(measured), end="")
-    if not (options.only or options.codecs or options.sets):
-        write_results(measured)
+    if options.is_complete:
+        write_page(measured)
+        write_headline(measured)
     return 0
 
 

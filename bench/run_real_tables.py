@@ -56,7 +56,8 @@ the positions of remarks are not counted, which favours these codecs.
 
 Sizes are in bytes. Ratios divide a competitor's size by that of QRES, so above 1
 favours QRES; **best** is the smallest competitor for each table. Summaries give
-geometric means, with the number of QRES wins in parentheses."""
+geometric means, with the number of QRES wins in parentheses. Level 1 is
+`--level edge`, and level 2 is `--level best`."""
 
 
 def parse_options() -> argparse.Namespace:
@@ -97,6 +98,7 @@ def report(options: argparse.Namespace, versions: str) -> Iterator[str]:
     commands = {"before": [options.before]} if options.before else {}
     commands["default"] = [options.qres]
     commands |= {f"level {one}": [options.qres, "--level", one] for one in "12"}
+    commands = {name: [*words, "--threads", "1"] for name, words in commands.items()}
     benchmark = Benchmark(commands, options.cache, versions)
     more = options.more_tables or options.corpus / "more-tables"
     if not options.only:

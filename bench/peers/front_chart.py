@@ -1,15 +1,17 @@
 """front_chart.py: an SVG chart of compression ratio against write and read speed."""
 
 import math
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
-LEFT, TOP, WIDTH, HEIGHT, GAP = 56, 62, 400, 350, 30
+LEFT, TOP, WIDTH, HEIGHT, GAP = 56, 30, 400, 190, 30
+HEADER_HEIGHT, ROW_HEIGHT = 50, TOP + HEIGHT + 46
 TICKS = (1, 3, 10, 30, 100, 300, 1000, 3000, 10000)
 BLUE, GREY, INK, GRID = "#0b62d6", "#7d8590", "#32383f", "#e3e6ea"
 LETTER_WIDTH = 6.6
 
 Box = tuple[float, float, float, float]  # centre x and y, half width and height
 Points = dict[str, tuple[float, float]]
+Row = Mapping[str, tuple[float, float, float]]  # ratio, write and read speed by codec
 
 
 def text(x: float, y: float, words: str, more: str = "", colour: str = INK) -> str:
@@ -49,31 +51,28 @@ def place_labels(points: Points, left: float) -> dict[str, Box]:
 def draw_panel(title: str, values: Points, left: float) -> Iterator[str]:
     """`values` has each codec's speed and ratio."""
     speeds, ratios = zip(*values.values())
-    slowest, fastest, top = min(speeds) / 1.5, max(speeds) * 2, max(ratios) * 1.07
+    slowest, fastest, top = min(speeds) / 1.5, max(speeds) * 2, max(ratios) * 1.1
+    step = next((one for one in (1, 2, 5, 10, 20) if top <= 6 * one), 100)
+    bottom = 1 if step == 1 else 0
 
     def x_of(speed: float) -> float:
         return left + WIDTH * math.log(speed / slowest) / math.log(fastest / slowest)
 
     def y_of(ratio: float) -> float:
-        return float(TOP + HEIGHT * (top - ratio) / (top - 1))
+        return float(TOP + HEIGHT * (top - ratio) / (top - bottom))
 
     yield (
         f'<rect x="{left}" y="{TOP}" width="{WIDTH}" height="{HEIGHT}" '
         f'fill="#fafbfc" stroke="{GRID}"/>'
     )
-    for ratio in range(1, int(top) + 1):
+    for ratio in range(bottom, int(top) + 1, step):
         yield f'<path d="M{left} {y_of(ratio):.1f}h{WIDTH}" stroke="{GRID}"/>'
         yield text(left - 10, y_of(ratio) + 4, str(ratio))
     for tick in TICKS:
         if slowest < tick < fastest:
             yield f'<path d="M{x_of(tick):.1f} {TOP}v{HEIGHT}" stroke="{GRID}"/>'
             yield text(x_of(tick), TOP + HEIGHT + 17, f"{tick:,}")
-    yield text(
-        left + WIDTH / 2,
-        TOP + HEIGHT + 40,
-        f"{title}, MB/s (log scale)",
-        'font-size="14"',
-    )
+    yield text(left + WIDTH / 2, TOP + HEIGHT + 34, f"{title}, MB/s (log scale)")
     points = {
         name: (x_of(speed), y_of(ratio)) for name, (speed, ratio) in values.items()
     }
@@ -99,8 +98,27 @@ def draw_panel(title: str, values: Points, left: float) -> Iterator[str]:
         )
 
 
-def draw_chart(title: str, writing: Points, reading: Points) -> str:
-    width, height = LEFT + 2 * WIDTH + GAP + 16, TOP + HEIGHT + 54
+def draw_rows(rows: Mapping[str, Row]) -> Iterator[str]:
+    for index, (title, row) in enumerate(rows.items()):
+        yield f'<g transform="translate(0 {HEADER_HEIGHT + index * ROW_HEIGHT})">'
+        yield text(
+            LEFT,
+            TOP - 8,
+            title,
+            'font-size="14" font-weight="bold" text-anchor="start"',
+        )
+        yield text(
+            -TOP - HEIGHT / 2, 24, "Compression ratio", 'transform="rotate(-90)"'
+        )
+        for side, axis in enumerate(("Write speed", "Read speed")):
+            values = {name: (one[1 + side], one[0]) for name, one in row.items()}
+            yield from draw_panel(axis, values, LEFT + side * (WIDTH + GAP))
+        yield "</g>"
+
+
+def draw_chart(title: str, rows: Mapping[str, Row]) -> str:
+    """Draws a pair of panels for each row, whose key is its heading."""
+    width, height = LEFT + 2 * WIDTH + GAP + 16, HEADER_HEIGHT + len(rows) * ROW_HEIGHT
     return "\n".join(
         [
             (
@@ -117,14 +135,7 @@ def draw_chart(title: str, writing: Points, reading: Points) -> str:
                 "Geometric means, CPU time on one thread. "
                 "Higher and further right is better.",
             ),
-            text(
-                -TOP - HEIGHT / 2,
-                24,
-                "Compression ratio",
-                'font-size="14" transform="rotate(-90)"',
-            ),
-            *draw_panel("Write speed", writing, LEFT),
-            *draw_panel("Read speed", reading, LEFT + WIDTH + GAP),
+            *draw_rows(rows),
             "</svg>\n",
         ]
     )

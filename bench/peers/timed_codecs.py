@@ -20,7 +20,13 @@ from pcodec import ChunkConfig, standalone
 from pyarrow import parquet
 from real_tables.corpus_files import Array
 
-LEVELS = ("quick", "archive", "fast", "edge")
+LEVELS = {
+    "QRES quick": "quick",
+    "QRES default": "archive",
+    "QRES best": "best",
+    "QRES edge": "edge",
+    "QRES fast": "fast",
+}
 # Work is repeated for this long and, unless it is slow, at least this often.
 MEASURED_S = 0.02
 RUNS_MIN = 3
@@ -119,7 +125,7 @@ def array_codecs(scratch: Path) -> dict[str, Codec]:
     pyarrow.set_cpu_count(1)
     vortex.set_worker_threads(0)
     return {
-        **{f"QRES {level}": qres_codec(level) for level in LEVELS},
+        **{name: qres_codec(level) for name, level in LEVELS.items()},
         **{f"pco {level}": pco_codec(level) for level in (8, 12)},
         **{f"zstd -{level}": zstd_codec(level) for level in (1, 3)},
         "lz4": Codec(lz4.block.compress, lz4.block.decompress),
@@ -140,18 +146,51 @@ def array_codecs(scratch: Path) -> dict[str, Codec]:
     }
 
 
+def frame_codecs(path: Path) -> dict[str, Codec]:
+    """Codecs that write a pandas frame to `path`, and read it back."""
+    pyarrow.set_cpu_count(1)
+
+    def with_qres(level: str) -> Codec:
+        return Codec(
+            lambda frame: qres.write(path, frame, level=level, threads=1),
+            lambda file: qres.open(file, threads=1).to_pandas(),
+        )
+
+    def with_parquet(compression: str) -> Codec:
+        return Codec(
+            lambda frame: parquet.write_table(
+                pyarrow.Table.from_pandas(frame, nthreads=1),
+                path,
+                compression=compression,
+            ),
+            lambda file: (
+                parquet.ParquetFile(file)
+                .read(use_threads=False)
+                .to_pandas(use_threads=False)
+            ),
+        )
+
+    return {
+        **{name: with_qres(level) for name, level in LEVELS.items()},
+        **{f"Parquet {one}": with_parquet(one) for one in ("zstd", "snappy")},
+    }
+
+
 def command_codecs(program: str) -> dict[str, tuple[list[str], list[str]]]:
     """Commands that compress and restore the named file to standard output."""
-    zstd = ["zstd", "-qc", "--single-thread"]
+    options = ["--threads", "1", "-o", "-"]
+    zstd = ["zstd", "-qc", "--single-thread", "--no-asyncio"]
+    xz = ["xz", "-c", "--threads=1"]
     return {
         **{
-            f"QRES {level}": (
-                [program, "compress", "--level", level, "-o", "-"],
-                [program, "decompress", "-o", "-"],
+            name: (
+                [program, "compress", "--level", level, *options],
+                [program, "decompress", *options],
             )
-            for level in LEVELS
+            for name, level in LEVELS.items()
         },
         "zstd -3": ([*zstd, "-3"], [*zstd, "-d"]),
+        "xz -6": ([*xz, "-6"], [*xz, "-d"]),
     }
 
 
@@ -183,6 +222,17 @@ def measure_arrays(name: str, codec: Codec, arrays: list[Array]) -> Result:
     return Result(
         size / sum(map(codec.size, packed)), size / write_s / 1e6, size / read_s / 1e6
     )
+
+
+def measure_frame(name: str, codec: Codec, frame: Any, size: int, path: Path) -> Result:
+    """The results are relative to `size`, which is that of the frame's CSV file."""
+    codec.write(frame[:10])  # lazy imports are not measured
+    codec.read(path)
+    write_s, _ = timed(lambda: codec.write(frame), time.process_time)
+    read_s, restored = timed(lambda: codec.read(path), time.process_time)
+    if not restored.equals(frame):
+        raise SystemExit(f"{name}: the restored frame differs from the input")
+    return Result(size / path.stat().st_size, size / write_s / 1e6, size / read_s / 1e6)
 
 
 def children_time() -> float:

@@ -1,12 +1,17 @@
-"""workloads.py: the arrays and CSV files that are measured."""
+"""workloads.py: the CSV files, frames and arrays that are measured."""
 
+import io
 import lzma
+import warnings
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
+from typing import Any
 
 import numpy as np
+import pandas
 from pyarrow import csv
-from real_tables.corpus_files import Array, read_arrays
+from real_tables.corpus_files import Array, list_tables, read_arrays
 
 PUBLIC_SETS = (
     "jena_2016h1",
@@ -47,6 +52,31 @@ def real_csv(directory: Path) -> Iterator[tuple[str, bytes]]:
             path.name.split(".")[0],
             (lzma.decompress(text) if path.suffix == ".xz" else text),
         )
+
+
+def make_frame(name: str, text: bytes) -> Any:
+    """The table as pandas reads it, with ISO 8601 timestamps converted."""
+    layouts = {
+        one.name: (one.delimiter, one.header_lines)
+        for one in list_tables(Path(), Path())
+    }
+    delimiter, header_lines = layouts.get(name, (",", 1))
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")  # some rows end with a delimiter
+        frame = pandas.read_csv(
+            io.BytesIO(text),
+            sep=delimiter,
+            skiprows=max(header_lines - 1, 0),
+            header=0 if header_lines else None,
+            index_col=False,
+            encoding="latin-1",
+            float_precision="round_trip",
+            low_memory=False,
+        ).rename(columns=str)
+    for column in frame.select_dtypes(exclude=["number", "bool"]):
+        with suppress(ValueError):
+            frame[column] = pandas.to_datetime(frame[column], format="ISO8601")
+    return frame
 
 
 def large_csv(data: Path) -> Iterator[tuple[str, bytes]]:

@@ -22,8 +22,9 @@ TITLE = "QRES: one predictor for sensor time series"
 
 # File, heading above the table or "", caption, columns or () for all of them.
 ANNEX: tuple[tuple[str, str, str, tuple[int, ...]], ...] = (
-    ("peers.md", "", ("Compression ratio and speed with AVX2: geometric means over the "
-     "24 float32 tuning datasets."), ()),
+    ("peers.md", "CSV files", ("Compression ratio and speed with AVX2: geometric means "
+     "over 14 CSV files used in tuning."), ()),
+    ("peers.md", "float32", "The same for the 24 float32 tuning datasets.", ()),
     ("predictors.md", "", ("Bits per sample for two simple predictors, the model, and "
      "complete files at level 1."), (0, 1, 2, 3, 4, 5, 6)),
     ("packets.md", "", ("Compression ratios of 256-row float32 packets that decode "
