@@ -16,7 +16,9 @@
 #include "table_head.h"
 #include "text_csv.h"
 
-#define LAST_SIZE ((size_t)1 << 15) /* bytes of the last rows */
+#define ENDING_SAMPLE_COUNT 48
+#define ENDING_SAMPLE_SIZE  2048
+#define LAST_SIZE           ((size_t)1 << 15) /* bytes of the last rows */
 
 /* ---- long preambles ------------------------------------------------------ */
 
@@ -144,9 +146,9 @@ static int explain(int result, struct fault *fault) {
                : result;
 }
 
-/* The lines of a file that can be read twice; the first may not be like all. */
-static int count_endings(const struct input *in, uint64_t *crlf, uint64_t *lf,
-                         struct fault *fault) {
+/* Counts the line endings of a file, or of a sample every `step` bytes. */
+static int count_endings(const struct input *in, uint64_t step, uint64_t *crlf,
+                         uint64_t *lf, struct fault *fault) {
     uint8_t piece[16384];
     uint64_t offset = 0;
     uint8_t before = 0;
@@ -155,8 +157,9 @@ static int count_endings(const struct input *in, uint64_t *crlf, uint64_t *lf,
     *crlf = 0;
     *lf = 0;
     do {
-        int result =
-            input_read_at(in, offset, piece, sizeof piece, &got, fault);
+        int result = input_read_at(
+            in, offset, piece, step != 0 ? ENDING_SAMPLE_SIZE : sizeof piece,
+            &got, fault);
 
         if (result != QRES_OK) {
             return result;
@@ -169,8 +172,8 @@ static int count_endings(const struct input *in, uint64_t *crlf, uint64_t *lf,
             *crlf += (at == piece ? before : at[-1]) == '\r';
             *lf += (at == piece ? before : at[-1]) != '\r';
         }
-        before = got != 0 ? piece[got - 1] : 0;
-        offset += got;
+        before = got != 0 && step == 0 ? piece[got - 1] : '\r';
+        offset += step != 0 ? step : got;
     } while (got != 0);
     return QRES_OK;
 }
@@ -295,10 +298,17 @@ int table_head_detect(struct table_head *head, struct pack_job *job,
     result = detect_dialect(head, job, &text, fault);
     if (result == QRES_OK && head->dialect.crlf && job->in->can_seek &&
         !head->rewrite.swaps && head->dialect.json_depth == 0) {
-        uint64_t crlf;
-        uint64_t lf;
+        uint64_t step = job->in->size / ENDING_SAMPLE_COUNT;
+        uint64_t crlf = 0;
+        uint64_t lf = 0;
 
-        result = count_endings(job->in, &crlf, &lf, fault);
+        /* The first lines may differ from the others. */
+        if (step > ENDING_SAMPLE_SIZE) {
+            result = count_endings(job->in, step, &crlf, &lf, fault);
+        }
+        if (result == QRES_OK && (lf != 0 || crlf < ENDING_SAMPLE_COUNT)) {
+            result = count_endings(job->in, 0, &crlf, &lf, fault);
+        }
         head->dialect.crlf = qres_dialect_is_crlf(crlf, lf);
     }
     head->dialect.quotes_strings = job->quotes_strings;

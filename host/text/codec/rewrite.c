@@ -775,18 +775,17 @@ static int detect_lines(struct qres_rewrite *rewrite,
 /* Lines end in CR, and LF is at most inside of a few cells. */
 static bool ends_in_cr(struct qres_cell text) {
     size_t cr = 0;
-    size_t lf = 0;
 
-    if (text.size == 0 || memchr(text.text, '\r', text.size) == NULL) {
-        return false;
-    }
-    for (size_t i = 0; i < text.size; i++) {
-        bool is_cr = text.text[i] == '\r';
+    for (size_t at = 0; at < text.size;) {
+        const uint8_t *found = memchr(text.text + at, '\r', text.size - at);
 
-        lf += text.text[i] == '\n';
-        cr += is_cr && (i + 1 == text.size || text.text[i + 1] != '\n');
+        if (found == NULL) {
+            break;
+        }
+        at = (size_t)(found - text.text) + 1;
+        cr += qres_cell_byte(text, at) != '\n';
     }
-    return cr > 16 * lf;
+    return cr != 0 && cr > 16 * (size_t)qres_lines_count(text.text, text.size);
 }
 
 int qres_rewrite_detect(struct qres_rewrite *rewrite,

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "fault.h"
+#include "native_only.h"
 #include "rewrite.h"
 #include "text_codec_private.h"
 #include "text_csv.h"
@@ -433,7 +434,7 @@ static int choose_gap(const struct sample *sample, uint32_t column, bool is_set,
     uint8_t side = QRES_GAP_TEXT;
     uint32_t most = 0;
 
-    for (uint32_t i = 0; i < sample->agree; i++) {
+    for (uint32_t i = 0; i < sample->agree && most < sample->agree; i++) {
         uint32_t same[3];
 
         count_sides(sample, i, column, same);
@@ -557,6 +558,25 @@ static bool are_times(const struct sample *sample) {
     return times * 2 > sample->count;
 }
 
+/* False only if is_cut_better must be false, as for most delimited text. */
+static bool may_have_gaps(struct qres_cell text, uint8_t separator) {
+    if (separator != ',' && separator != '\t') {
+        return separator == 0;
+    }
+    for (size_t at = 1; at < text.size; at++) {
+        const uint8_t *space = memchr(text.text + at, ' ', text.size - at);
+
+        if (space == NULL) {
+            break;
+        }
+        if (space[-1] == ' ' || space[-1] == '"') {
+            return true;
+        }
+        at = (size_t)(space - text.text);
+    }
+    return separator == ',' && qres_cell_has(text, '\t');
+}
+
 int qres_spaces_detect(struct qres_rewrite *rewrite,
                        const struct qres_dialect *dialect,
                        struct qres_cell text, bool *found) {
@@ -567,8 +587,10 @@ int qres_spaces_detect(struct qres_rewrite *rewrite,
     *found = false;
     text = qres_data_run_rows(dialect, text);
     /* The first half may be titles and comments. */
-    if (text.size == 0 || (!look_at_lines(&sample, text, 0) &&
-                           !look_at_lines(&sample, text, text.size / 2))) {
+    if (text.size == 0 ||
+        NATIVE_ONLY(!may_have_gaps(text, dialect->separator)) ||
+        (!look_at_lines(&sample, text, 0) &&
+         !look_at_lines(&sample, text, text.size / 2))) {
         return QRES_OK;
     }
     if (!is_cut_better(&sample, dialect) || are_times(&sample)) {

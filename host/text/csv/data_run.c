@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#include "native_only.h"
+
 #define SHAPE_CELLS     32   /* leading cells that describe a line */
 #define KEY_COUNT       32   /* leading rows in which a key may repeat */
 #define SHORT_RUN_ROWS  8    /* fewer rows may well be settings */
@@ -15,6 +17,8 @@
 #define WIDE_ROW_VALUES 8    /* one such row outweighs one setting */
 #define FOLLOW_LINES    64   /* checked from the start of the chosen run */
 #define PROBE_SIZE      4096 /* bytes at the end of a long look */
+#define ROLE_CACHE_BITS 9
+#define ROLE_TIME_NAME  128u
 
 /* ---- the shape of a line ------------------------------------------------- */
 
@@ -38,21 +42,53 @@ static uint32_t count_bits(uint32_t mask) {
     return count;
 }
 
-static struct line_shape shape_of(struct qres_cell line, uint8_t separator) {
+/* The roles of short cells, which repeat. An entry is a text and its role. */
+struct role_cache {
+    uint64_t entries[1u << ROLE_CACHE_BITS];
+};
+
+/* The cell's role, plus ROLE_TIME_NAME if it applies. `cache` may be NULL. */
+static unsigned find_role(struct role_cache *cache, struct qres_cell cell) {
+    uint64_t *entry = NULL;
+    uint64_t key = 1;
+    unsigned role;
+
+    if (NATIVE_ONLY(cache != NULL) && cell.size <= 6) {
+        for (size_t i = 0; i < cell.size; i++) {
+            key = key << 8 | cell.text[i];
+        }
+        entry =
+            &cache->entries[key * HASH_MULTIPLIER >> (64 - ROLE_CACHE_BITS)];
+        if (*entry >> 8 == key) {
+            return (uint8_t)*entry;
+        }
+    }
+    role = qres_cell_role_of(cell);
+    if (role == QRES_ROLE_WORD && qres_cell_starts_time_name(cell)) {
+        role |= ROLE_TIME_NAME;
+    }
+    if (entry != NULL) {
+        *entry = key << 8 | role;
+    }
+    return role;
+}
+
+static struct line_shape shape_of(struct role_cache *cache,
+                                  struct qres_cell line, uint8_t separator) {
     struct line_shape shape = {.separator = separator};
     struct qres_cell cell;
 
     while (shape.cells < SHAPE_CELLS &&
            qres_line_next_bare(&line, separator, &cell)) {
-        enum qres_cell_role role = qres_cell_role_of(cell);
+        unsigned found = find_role(cache, cell);
+        enum qres_cell_role role =
+            (enum qres_cell_role)(found % ROLE_TIME_NAME);
         uint32_t bit = (uint32_t)1 << shape.cells++;
 
         shape.values |= qres_role_is_value(role) ? bit : 0;
         shape.times |= role == QRES_ROLE_DATE ? bit : 0;
         shape.words |= role == QRES_ROLE_WORD ? bit : 0;
-        shape.time_names |=
-            role == QRES_ROLE_WORD && qres_cell_starts_time_name(cell) ? bit
-                                                                       : 0;
+        shape.time_names |= found >= ROLE_TIME_NAME ? bit : 0;
         if (shape.key.size == 0 && role != QRES_ROLE_NULL) {
             shape.key = cell;
         }
@@ -104,6 +140,7 @@ struct search {
     struct candidate open;
     struct candidate best;
     struct qres_cell keys[KEY_COUNT]; /* of the open run */
+    struct role_cache roles;
     bool is_settled;
 };
 
@@ -206,7 +243,8 @@ static void open_run(struct search *search, const struct line_shape *shape,
     if (search->above != SIZE_MAX) {
         size_t at = search->above;
         struct qres_cell line = qres_line_next(search->text, &at);
-        struct line_shape names = shape_of(line, shape->separator);
+        struct line_shape names =
+            shape_of(&search->roles, line, shape->separator);
 
         run->has_header = names.cells * 2 > shape->cells &&
                           (names.values & shape->values) == 0 &&
@@ -247,11 +285,11 @@ static void read_line(struct search *search) {
         return;
     }
     if (run->place.rows != 0 && run->shape.separator != QRES_BLANKS) {
-        shape = shape_of(line, run->shape.separator);
+        shape = shape_of(&search->roles, line, run->shape.separator);
         fits = shapes_agree(&run->shape, &shape);
     }
     if (!fits) {
-        shape = shape_of(line, qres_line_guess_separator(line));
+        shape = shape_of(&search->roles, line, qres_line_guess_separator(line));
         fits = run->place.rows != 0 &&
                shape.separator == run->shape.separator &&
                shapes_agree(&run->shape, &shape);
@@ -315,7 +353,7 @@ static bool continues_as_table(struct qres_cell text,
 
     for (size_t at = run->place.from; at < text.size && lines < FOLLOW_LINES;) {
         struct qres_cell line = qres_line_next(text, &at);
-        struct line_shape shape = shape_of(line, run->shape.separator);
+        struct line_shape shape = shape_of(NULL, line, run->shape.separator);
 
         if (qres_line_marker_size(line) == 0 &&
             (shape.values | shape.words) != 0) {
@@ -366,7 +404,7 @@ size_t qres_data_run_next_table(struct qres_cell text,
     struct search search = begin_search(text);
     struct candidate first = {.place = *run};
 
-    first.shape = shape_of(qres_line_at(text, run->from), run->separator);
+    first.shape = shape_of(NULL, qres_line_at(text, run->from), run->separator);
     search.at = run->to;
     while (search.at < text.size && search.at < run->to + QRES_LOOK_SIZE) {
         search.is_settled = false;

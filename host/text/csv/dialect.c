@@ -97,7 +97,7 @@ static struct probe probe_rows(const struct qres_cut *cut, const uint8_t *text,
         probe.run++;
         probe.last_from = at;
     }
-    for (uint32_t i = 0; i < probe.rows; i++) {
+    for (uint32_t i = 0; i + probe.agree < probe.rows; i++) {
         uint32_t same = 0;
 
         for (uint32_t j = 0; j < probe.rows; j++) {
