@@ -48,11 +48,23 @@ static void draw_affix(uint64_t *state, struct qres_affix *affix) {
 static void draw_times(uint64_t *state, struct qres_shape *shape) {
     static const uint64_t units[] = {1, 1, 60, 600, 3600, 86400, 1000, 7};
     static const char marks[] = "-/. T:";
+    static const char *const formats[] = {
+        "%m/%d/%y %I:%M:%S %p",     "%-m/%-d/%Y %-I:%M %~p",
+        "%a %b %_d %H:%M:%S%_f %Y", "%A, %-d %^B %Y",
+        "%Y%m%d%H%M%S%f",           "%Y-%j %-H%M:%S%-f",
+        "%D days %H:%M:%S.%f",      "%-Eh %-Mm %Ss",
+        "%d-%b-%y %H.%M.%S.%f",     "%H:%M (%I %p)"};
 
     shape->unit = units[draw(state, 8)];
     shape->phase = random_u64(state) % shape->unit;
     if (shape->kind == QRES_SHAPE_EPOCH) {
         shape->digits = (uint8_t)draw(state, 10);
+        return;
+    }
+    if (draw(state, 3) == 0) {
+        const char *format = formats[draw(state, 10)];
+
+        memcpy(shape->written, format, strlen(format));
         return;
     }
     shape->layout = (struct qres_layout){
@@ -82,7 +94,7 @@ static void draw_shape(uint64_t *state, const struct kind *kind,
         shape->scale = (uint8_t)draw(state, draw(state, 2) == 0 ? 19 : 5);
         shape->least = (uint8_t)draw(state, draw(state, 2) == 0 ? 19 : 5);
         shape->width = (uint8_t)(draw(state, 3) != 0 ? 1 : draw(state, 20));
-        shape->digits = (uint8_t)(1 + draw(state, 17));
+        shape->digits = (uint8_t)(1 + draw(state, 19));
         shape->plus = draw(state, 4) == 0;
         shape->comma = draw(state, 4) == 0;
         draw_affix(state, &shape->prefix);
@@ -95,8 +107,14 @@ static void draw_shape(uint64_t *state, const struct kind *kind,
                                    .plus = draw(state, 2) == 0,
                                    .point = draw(state, 2) == 0,
                                    .keep = draw(state, 4) == 0};
-        shape->dress.width = (uint8_t)(draw(state, 8) == 0 ? 12 : 0);
-        shape->dress.pad = shape->dress.width != 0 ? QRES_PAD_BEFORE : 0;
+        shape->nudged = draw(state, 8) == 0;
+        if (draw(state, 3) == 0) {
+            shape->dress = (struct qres_dress){
+                .pad = (uint8_t)draw(state, 4),
+                .width = (uint8_t)draw(state, draw(state, 4) == 0 ? 65 : 16),
+                .mark = draw(state, 8) == 0 ? '\'' : 0,
+                .quoted = draw(state, 8) == 0};
+        }
         if (shape->kind == QRES_SHAPE_TIME || shape->kind == QRES_SHAPE_EPOCH) {
             draw_times(state, shape);
         }
@@ -132,6 +150,9 @@ static uint64_t draw_float(uint64_t *state) {
     value /= powers[draw(state, 7)];
     value = draw(state, 20) == 0 ? 0 : value;
     memcpy(&bits, &value, sizeof bits);
+    if (value != 0 && draw(state, 8) == 0) { /* beside a power of two */
+        bits = (bits >> 52 << 52) + draw(state, 80) - 40;
+    }
     return draw(state, 4) == 0 ? bits ^ (uint64_t)1 << 63 : bits;
 }
 
@@ -269,6 +290,12 @@ static void draw_texts(uint64_t *state, struct column *column) {
                 : qres_shape_write(&column->shape, (uint64_t)column->values[i],
                                    0, text);
 
+        /* The neighbours of a long decimal may round to the same float. */
+        if (size != 0 && is_ascii_digit(text[size - 1]) &&
+            draw(state, 4) == 0) {
+            size += size < QRES_SHAPE_CELL_MAX && draw(state, 2) == 0;
+            text[size - 1] = (uint8_t)('0' + draw(state, 10));
+        }
         for (unsigned j = 0; j < 2 && draw(state, 2) == 0; j++) {
             size = mutate(state, text, size);
         }
@@ -282,7 +309,7 @@ static struct qres_cell text_of(const struct column *column, size_t row) {
                               column->spans[row].size};
 }
 
-/* Level quick relies on this instead of printing such cells again. */
+/* Levels quick and archive rely on this, and do not print such cells. */
 static unsigned check_accepted_cells(struct column *column) {
     const struct qres_shape *shape = &column->shape;
     struct qres_cell_column texts = {column->text, column->spans, 1, CELLS};
@@ -306,9 +333,9 @@ static unsigned check_accepted_cells(struct column *column) {
 
         if (column->values[i] != scalar[i] ||
             (is_accepted &&
-             (!qres_cell_same(printed, cell) ||
+             (printed.size == 0 || !qres_cell_same(printed, cell) ||
               qres_shape_read(shape, cell, &bits, &nudge) != QRES_OK ||
-              qres_int64(bits) != scalar[i]))) {
+              nudge != 0 || qres_int64(bits) != scalar[i]))) {
             fail_msg("seed %u: %.*s is parsed as %.*s", column->seed,
                      (int)cell.size, (const char *)cell.text, (int)printed.size,
                      (char *)room);

@@ -12,6 +12,7 @@
 #include "text_csv_private.h"
 
 #define CHUNK_SIZE   ((size_t)1 << 16)
+#define PROBED_SIZE  8192 /* bytes that show the length of rows */
 #define RUN_ROWS     256
 #define FAILURES_MAX 256 /* then quotes are taken as plain bytes */
 
@@ -281,6 +282,45 @@ int qres_row_reader_fill(struct qres_row_reader *rows_in, size_t size) {
         rows_in->text.size += got;
     }
     return QRES_OK;
+}
+
+/* Unlike array_grow, this does not round up to a power of two. */
+static void *reserve_exactly(void *items, size_t *capacity, size_t count,
+                             size_t item_size) {
+    void *moved = count > *capacity ? realloc(items, count * item_size) : NULL;
+
+    if (moved == NULL) {
+        return items;
+    }
+    *capacity = count;
+    return moved;
+}
+
+void qres_row_reader_reserve(struct qres_row_reader *rows_in, uint32_t columns,
+                             uint32_t rows, uint64_t text_size) {
+    struct qres_buffer *text = &rows_in->text;
+    struct span_array *spans = &rows_in->spans;
+    uint64_t lines;
+    uint64_t size;
+    uint64_t cells;
+
+    if (text->size - rows_in->used < PROBED_SIZE) {
+        return;
+    }
+    lines =
+        qres_lines_count(text->data + text->size - PROBED_SIZE, PROBED_SIZE) +
+        1;
+    text_size = text_size < rows_in->most ? text_size : rows_in->most;
+    size = (uint64_t)rows * PROBED_SIZE / lines / 8 * 9;
+    size = size < text_size ? size : text_size;
+    lines = size * lines / PROBED_SIZE / 8 * 9 + RUN_ROWS;
+    cells = (lines < rows ? lines : rows) * columns;
+    cells = cells < QRES_TABLE_CELLS_MAX ? cells : QRES_TABLE_CELLS_MAX;
+    text->data = reserve_exactly(text->data, &text->capacity,
+                                 (size_t)size + 2 * CHUNK_SIZE, 1);
+    spans->items = reserve_exactly(spans->items, &spans->capacity,
+                                   (size_t)cells + QRES_ROW_RUN_SLACK,
+                                   sizeof *spans->items);
 }
 
 /* Moves what the last group left to the front. */

@@ -90,6 +90,12 @@ int qres_row_reader_fill(struct qres_row_reader *rows_in, size_t size);
 /* Takes up to `rows` rows; rows_in->rows = 0 at the end. */
 int qres_row_reader_group(struct qres_row_reader *rows_in,
                           const struct qres_dialect *dialect, uint32_t rows);
+/*
+ * Tries to allocate a row group at once, so that its buffers need not move.
+ * Estimates it from the buffered text and the size of the whole input.
+ */
+void qres_row_reader_reserve(struct qres_row_reader *rows_in, uint32_t columns,
+                             uint32_t rows, uint64_t text_size);
 void qres_row_reader_free(struct qres_row_reader *rows_in);
 
 /* ==== Append head (append_head.c) ========================================= */

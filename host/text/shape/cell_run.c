@@ -12,6 +12,8 @@
 #include <float.h>
 #include <string.h>
 
+#include "native_only.h"
+#include "text_time.h"
 #include "number_format.h"
 #include "qres/fix.h"
 #include "text_csv.h"
@@ -20,6 +22,7 @@
 #define WORD_SIZE      8u
 #define DIGITS_MAX     (2 * WORD_SIZE) /* the decimal mark among them */
 #define PRECISE_MAX    24
+#define MOVES_MAX      UINT64_C(16) /* from a float64 to the float32 of its text */
 #define STRIPPED_COUNT 128
 
 /* What few cells need, kept out of the way of the others. */
@@ -270,7 +273,7 @@ static bool is_shortest(const struct qres_shortest *digits, double value,
 /* Whether the float that is nearest to the digits is printed with them. */
 SPECIALISED bool keeps_its_digits(const struct qres_shape *shape,
                                   const struct qres_shortest *digits,
-                                  double value) {
+                                  double value, bool is_shortest64) {
     unsigned zeros = shape->digits - digits->count;
     uint64_t rounded;
 
@@ -281,7 +284,8 @@ SPECIALISED bool keeps_its_digits(const struct qres_shape *shape,
     if (shape->kind > QRES_SHAPE_SHORTEST32) {
         return (shape->type == QRES_TYPE_F64 ||
                 (double)(float)value == value) &&
-               (digits->count <= 15 || is_shortest(digits, value, false));
+               (digits->count <= 15 || is_shortest64 ||
+                is_shortest(digits, value, false));
     }
     return shape->type == QRES_TYPE_F64 || shape->digits <= 6 ||
            digits->mantissa == 0 ||
@@ -290,10 +294,105 @@ SPECIALISED bool keeps_its_digits(const struct qres_shape *shape,
             rounded == digits->mantissa * qres_figures_powers[zeros]);
 }
 
+/*
+ * Compares a float64 M * 2^e with a decimal m / 10^p in integers. Multiplied by
+ * 5^p / 2^e, the two are M * 5^p and m * 2^(-e - p). They are close, so their
+ * lowest 64 bits give the exact difference.
+ */
+struct float_distance {
+    uint64_t bits; /* of the float64 */
+    int64_t error; /* the float less the decimal */
+    int64_t gap;   /* between two floats; odd */
+    int64_t step;  /* of the decimal's last digit */
+};
+
+/* Finds the nearest float64. False if that needs more than 64 bits. */
+SPECIALISED bool find_nearest(struct float_distance *found, uint64_t mantissa,
+                              int places) {
+    const uint64_t one = (uint64_t)1 << 52;
+    uint64_t fraction;
+    int64_t moves;
+    int shift;
+
+    if (places < 0 || places > QRES_DIGITS_POWER_MAX) {
+        return false;
+    }
+    found->bits =
+        qres_float_bits(QRES_TYPE_F64, (double)(int64_t)mantissa /
+                                           qres_digits_power((unsigned)places));
+    fraction = found->bits % one;
+    shift = 1075 - (int)(found->bits >> 52) - places;
+    if (shift < 1 || shift > 58) {
+        return false;
+    }
+    found->gap = (int64_t)(qres_digits_power((unsigned)places) *
+                           qres_float_value(QRES_TYPE_F64,
+                                            (uint64_t)(1023 - places) << 52));
+    found->step = (int64_t)1 << shift;
+    found->error = qres_int64((one + fraction) * (uint64_t)found->gap -
+                              (mantissa << shift));
+    moves = (2 * found->error < -found->gap) - (2 * found->error > found->gap);
+    found->bits += (uint64_t)moves;
+    found->error += moves * found->gap;
+    /* The gap changes at a power of two. */
+    return (fraction - 2 * MOVES_MAX < one - 4 * MOVES_MAX ||
+            (moves | found->error) == 0) &&
+           2 * qres_abs64(found->error) < (uint64_t)found->gap;
+}
+
+/* Accepts most shortest decimals of 16 or 17 digits. */
+SPECIALISED bool convert_shortest(const struct qres_shortest *digits,
+                                  uint64_t *bits) {
+    int64_t last = (int64_t)(digits->mantissa % 10);
+    struct float_distance found;
+
+    if (!find_nearest(&found, digits->mantissa, -digits->power)) {
+        return false;
+    }
+    *bits = found.bits;
+    /* Neither neighbour with a digit less may round to the float. */
+    return 2 * qres_abs64(found.error) < (uint64_t)found.step &&
+           2 * (last * found.step + found.error) > found.gap &&
+           2 * ((10 - last) * found.step - found.error) > found.gap;
+}
+
+/* The magnitude of a float that is printed with more than 15 digits. */
+static bool convert_precise(const struct qres_shape *shape,
+                            const struct qres_shortest *digits,
+                            uint64_t *bits) {
+    int zeros = shape->digits - (int)digits->count;
+    struct float_distance found;
+    uint64_t mantissa;
+
+    *bits = 0;
+    if (!shift_decimal(digits->mantissa, zeros, &mantissa) ||
+        !find_nearest(&found, mantissa, zeros - digits->power)) {
+        return digits->mantissa == 0;
+    }
+    *bits = qres_float_bits(shape->type,
+                            qres_float_value(QRES_TYPE_F64, found.bits));
+    if (shape->type == QRES_TYPE_F32) {
+        int64_t moves =
+            qres_int64(qres_float_bits(QRES_TYPE_F64,
+                                       qres_float_value(QRES_TYPE_F32, *bits)) -
+                       found.bits);
+
+        if (qres_abs64(moves) > MOVES_MAX) {
+            return false;
+        }
+        found.error += moves * found.gap;
+    }
+    /* Below a power of ten, the digits are finer. */
+    return 2 * qres_abs64(found.error) < (uint64_t)found.step &&
+           (found.error >= 0 ||
+            mantissa != qres_figures_powers[shape->digits - 1]);
+}
+
 SPECIALISED bool convert_real(const struct qres_shape *shape,
                               const struct qres_shortest *digits,
                               uint64_t negative, int64_t *value) {
-    uint64_t bits;
+    bool is_shortest64;
+    uint64_t bits = 0;
     double wide;
 
     if (shape->kind <= QRES_SHAPE_SCIENTIFIC && digits->count > shape->digits) {
@@ -307,7 +406,20 @@ SPECIALISED bool convert_real(const struct qres_shape *shape,
         *value = qres_int64((bits ^ (0 - negative)) + negative);
         return bits >= negative;
     }
-    if (digits->power <= 0 && digits->power >= -QRES_DIGITS_POWER_MAX) {
+    if (shape->kind <= QRES_SHAPE_SCIENTIFIC && shape->digits > 15) {
+        if (!NATIVE_ONLY(convert_precise(shape, digits, &bits))) {
+            return false;
+        }
+        *value = qres_int64(
+            bits | negative << (shape->type == QRES_TYPE_F32 ? 31 : 63));
+        return true;
+    }
+    is_shortest64 =
+        NATIVE_ONLY(shape->kind > QRES_SHAPE_SHORTEST32 &&
+                    digits->count - 16 < 2 && convert_shortest(digits, &bits));
+    if (is_shortest64) {
+        wide = qres_float_value(QRES_TYPE_F64, bits);
+    } else if (digits->power <= 0 && digits->power >= -QRES_DIGITS_POWER_MAX) {
         wide = divide(digits->mantissa, (unsigned)-digits->power);
     } else if (shift_decimal(digits->mantissa, digits->power, &bits)) {
         wide = divide(bits, 0);
@@ -324,7 +436,7 @@ SPECIALISED bool convert_real(const struct qres_shape *shape,
         memcpy(&bits, &wide, sizeof bits);
         *value = qres_int64(bits | negative << 63);
     }
-    return keeps_its_digits(shape, digits, wide);
+    return keeps_its_digits(shape, digits, wide, is_shortest64);
 }
 
 SPECIALISED bool read_real(const struct qres_cell_run *run, const uint8_t *text,
@@ -525,9 +637,7 @@ static void open_real(struct qres_cell_run *run) {
     const struct qres_notation *notation = &shape->notation;
 
     if (shape->width != 1 ||
-        (shape->kind > QRES_SHAPE_SCIENTIFIC
-             ? notation->keep
-             : shape->digits > 15 && shape->type != QRES_TYPE_I64)) {
+        (shape->kind > QRES_SHAPE_SCIENTIFIC && notation->keep)) {
         return;
     }
     if (shape->kind == QRES_SHAPE_SCIENTIFIC) {
@@ -546,9 +656,12 @@ static void open_time(struct qres_cell_run *run) {
     const struct qres_layout *layout = &shape->layout;
     unsigned fields = layout->fields;
 
+    if (shape->written[0] != '\0') {
+        run->kind = QRES_CELL_RUN_WRITTEN;
+        return;
+    }
     /* Without a mark, the next digit may belong to a field of varying width. */
-    if (shape->written[0] != '\0' ||
-        (layout->lone_hour && layout->time_mark == 0 && fields != 0) ||
+    if ((layout->lone_hour && layout->time_mark == 0 && fields != 0) ||
         (layout->lone_day && layout->join == 0 && fields != 0)) {
         return;
     }
@@ -583,7 +696,9 @@ void qres_cell_run_open(struct qres_cell_run *run,
     run->uses_vectors = true;
     run->scale = shape->scale;
     run->absent = qres_type_missing((enum qres_type)shape->type);
-    if (!qres_dress_is_plain(&shape->dress) || shape->plus) {
+    if (shape->dress.pad == QRES_PAD_ZEROS || shape->dress.mark != 0 ||
+        shape->dress.print != QRES_PRINT_NONE || shape->dress.quoted ||
+        (shape->plus && shape->kind == QRES_SHAPE_TIME)) {
         return;
     }
     if (shape->kind >= QRES_SHAPE_SIGNIFICANT &&
@@ -651,15 +766,46 @@ static bool read_bare(const struct qres_cell_run *run,
         return read_all(run, *column, 0, cells, QRES_CELL_RUN_SCIENTIFIC);
     case QRES_CELL_RUN_TIME:
         return read_all(run, *column, 0, cells, QRES_CELL_RUN_TIME);
+    case QRES_CELL_RUN_WRITTEN:
+        QRES_ASSERT(column->stride == 1);
+        return qres_written_read_all(&run->shape, column->text, column->spans,
+                                     column->count, cells);
     case QRES_CELL_RUN_NONE:
         break;
     }
     return read_all(run, *column, 0, cells, QRES_CELL_RUN_NONE);
 }
 
+/* Empty if the shape would pad or sign the number differently. */
+static inline struct qres_cell strip_padding(const struct qres_shape *shape,
+                                             struct qres_cell cell) {
+    if (shape->dress.pad != QRES_PAD_NONE && cell.size < shape->dress.width) {
+        cell.size = 0;
+    } else if (cell.size == shape->dress.width &&
+               shape->dress.pad == QRES_PAD_BEFORE) {
+        size_t spaces = byte_mask_first(~byte_mask(cell.text, 32, ' ', 0));
+
+        cell = qres_cell_after(cell, spaces < cell.size ? spaces : cell.size);
+    } else if (cell.size == shape->dress.width &&
+               shape->dress.pad == QRES_PAD_BEHIND) {
+        while (cell.size != 0 && cell.text[cell.size - 1] == ' ') {
+            cell.size--;
+        }
+    }
+    if (shape->plus) {
+        bool has_plus = (cell.size != 0) & (cell.text[0] == '+');
+
+        cell = qres_cell_after(cell, has_plus);
+        cell.size = has_plus != (cell.text[0] == '-') ? cell.size : 0;
+    }
+    return cell;
+}
+
 static bool read_affixed(const struct qres_cell_run *run,
                          const struct qres_cell_column *column,
                          int64_t *cells) {
+    const struct qres_shape shape = run->shape;
+    bool is_padded = shape.dress.pad != QRES_PAD_NONE || shape.plus;
     struct qres_span spans[STRIPPED_COUNT];
     bool has_gaps = false;
 
@@ -673,7 +819,8 @@ static bool read_affixed(const struct qres_cell_run *run,
             struct qres_span span = column->spans[(from + i) * column->stride];
             struct qres_cell cell = {column->text + span.from, span.size};
 
-            cell = qres_cell_strip(&run->shape, cell);
+            cell = qres_cell_strip(&shape, cell);
+            cell = is_padded ? strip_padding(&shape, cell) : cell;
             spans[i].from = (uint32_t)(cell.text - column->text);
             spans[i].size = (uint32_t)cell.size;
         }
@@ -686,11 +833,13 @@ bool qres_cell_run_read(const struct qres_cell_run *run,
                         const struct qres_cell_column *column, int64_t *cells) {
     const struct qres_shape *shape = &run->shape;
     int64_t missing = qres_type_missing((enum qres_type)shape->type);
-    bool has_gaps = shape->prefix.size + shape->suffix.size != 0
+    bool has_gaps = shape->prefix.size + shape->suffix.size != 0 ||
+                            shape->dress.pad != QRES_PAD_NONE || shape->plus ||
+                            run->kind == QRES_CELL_RUN_WRITTEN
                         ? read_affixed(run, column, cells)
                         : read_bare(run, column, cells);
 
-    if ((run->kind == QRES_CELL_RUN_TIME || run->kind == QRES_CELL_RUN_EPOCH) &&
+    if ((run->kind >= QRES_CELL_RUN_TIME || run->kind == QRES_CELL_RUN_EPOCH) &&
         shape->unit != 1) {
         has_gaps |= count_units(shape, cells, column->count);
     }
@@ -729,7 +878,7 @@ void qres_cell_run_read_list(const struct qres_cell_run *run,
         int nudge = 0;
 
         if (list->cells[i] == missing) {
-            list->is_read[i] = cells[i].text != NULL &&
+            list->is_read[i] = cells[i].text != NULL && cells[i].size != 0 &&
                                qres_shape_read(&run->shape, cells[i], &bits,
                                                &nudge) == QRES_OK;
             list->is_nudged[i] = nudge != 0;

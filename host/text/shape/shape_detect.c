@@ -67,9 +67,11 @@ struct shape_costs {
     struct qres_cell_run runs[2];
     int64_t last[2];
     uint64_t cost[2];
+    uint64_t total; /* the lower one, in quarter bits */
+    size_t done;    /* cells of the sample */
 };
 
-/* Adds the first SAMPLE_RUN cells, and returns the lower cost so far. */
+/* Adds at most SAMPLE_RUN cells, and returns the lower cost so far. */
 static uint64_t add_sample_run(struct shape_costs *costs,
                                const struct qres_cell *cells, size_t count) {
     const struct qres_shape *shape = &costs->runs[0].shape;
@@ -79,7 +81,9 @@ static uint64_t add_sample_run(struct shape_costs *costs,
     struct qres_cell_list whole;
 
     qres_cell_run_read_list(&costs->runs[0], cells, count, &own);
-    qres_cell_run_read_list(&costs->runs[1], cells, wide ? count : 0, &whole);
+    if (wide) {
+        qres_cell_run_read_list(&costs->runs[1], cells, count, &whole);
+    }
     for (size_t i = 0; i < own.count; i++) {
         if (own.is_read[i]) {
             cost[0] +=
@@ -106,42 +110,73 @@ struct choice {
     uint64_t cost;
 };
 
+/* Steps start small, because a wrong shape fails early and parses slowly. */
+static size_t next_step_size(size_t done, size_t left) {
+    size_t size = done == 0 ? 4 : done < SAMPLE_RUN ? done : SAMPLE_RUN;
+
+    return size < left ? size : left;
+}
+
+static void open_costs(struct shape_costs *costs,
+                       const struct qres_survey *survey,
+                       const struct qres_shape *shape) {
+    *costs = (struct shape_costs){.total = 0};
+    qres_cell_run_open(&costs->runs[0], shape);
+    if (shape->type == QRES_TYPE_F64) {
+        struct qres_shape whole = qres_survey_whole(survey, shape);
+
+        qres_cell_run_open(&costs->runs[1], &whole);
+    }
+}
+
+/* Adds the next cells of a sample of the column. False if there are none. */
+static bool advance_costs(struct shape_costs *costs,
+                          const struct qres_cell *cells, size_t count) {
+    size_t step =
+        count / SAMPLE_RUNS < SAMPLE_RUN ? SAMPLE_RUN : count / SAMPLE_RUNS;
+    size_t from = costs->done / SAMPLE_RUN * step + costs->done % SAMPLE_RUN;
+
+    if (from >= count) {
+        return false;
+    }
+    count = next_step_size(costs->done, count - from);
+    costs->total = add_sample_run(costs, cells + from, count);
+    costs->done += count;
+    return true;
+}
+
 /* Quarter bits of a sample of the column. Stops once they reach `limit`. */
 static uint64_t cost_of(const struct qres_survey *survey,
                         const struct qres_shape *shape,
                         const struct qres_cell *cells, size_t count,
                         uint64_t limit) {
-    struct qres_shape whole = qres_survey_whole(survey, shape);
-    size_t step =
-        count / SAMPLE_RUNS < SAMPLE_RUN ? SAMPLE_RUN : count / SAMPLE_RUNS;
-    struct shape_costs costs = {.cost = {0, 0}};
-    uint64_t cost = 0;
+    struct shape_costs costs;
 
-    qres_cell_run_open(&costs.runs[0], shape);
-    qres_cell_run_open(&costs.runs[1], &whole);
-    for (size_t i = 0; i < count && cost < limit; i += step) {
-        cost = add_sample_run(&costs, cells + i, count - i);
+    open_costs(&costs, survey, shape);
+    while (costs.total < limit && advance_costs(&costs, cells, count)) {
     }
-    return cost;
+    return costs.total;
 }
 
+/* The cheapest so far advances. Costs only grow, so the first to end wins. */
 static struct qres_shape choose_shape(const struct qres_survey *survey,
                                       const struct qres_cell *cells,
                                       size_t count) {
     struct qres_shape shapes[QRES_SURVEY_SHAPES];
+    struct shape_costs costs[QRES_SURVEY_SHAPES];
     size_t tries = qres_survey_shapes(survey, shapes);
-    uint64_t best = UINT64_MAX;
-    size_t found = 0;
+    size_t best = 0;
 
-    for (size_t i = 0; i < tries && tries > 1; i++) {
-        uint64_t cost = cost_of(survey, &shapes[i], cells, count, best);
-
-        if (cost < best) {
-            best = cost;
-            found = i;
+    for (size_t i = 0; i < tries; i++) {
+        open_costs(&costs[i], survey, &shapes[i]);
+    }
+    while (tries > 1 && advance_costs(&costs[best], cells, count)) {
+        best = 0;
+        for (size_t i = 1; i < tries; i++) {
+            best = costs[i].total < costs[best].total ? i : best;
         }
     }
-    return shapes[found];
+    return shapes[best];
 }
 
 /* ---- frames: affixes and marks --------------------------------------- */
@@ -160,7 +195,8 @@ struct qres_cell qres_shape_probe(const struct qres_cell *cells, size_t count,
 }
 
 size_t qres_shape_fits(const struct qres_shape *shape,
-                       const struct qres_cell *cells, size_t count) {
+                       const struct qres_cell *cells, size_t count,
+                       size_t least) {
     size_t step = count / 256 + 1;
     struct qres_cell sample[256];
     struct qres_cell_list list;
@@ -169,16 +205,20 @@ size_t qres_shape_fits(const struct qres_shape *shape,
     size_t fits = 0;
 
     for (size_t i = 0; i < count; i += step) {
-        sample[sampled++] = cells[i];
+        if (cells[i].text != NULL && qres_cell_has_digit(cells[i])) {
+            sample[sampled++] = cells[i];
+        }
     }
     qres_cell_run_open(&run, shape);
-    for (size_t from = 0; from < sampled; from += list.count) {
-        qres_cell_run_read_list(&run, sample + from, sampled - from, &list);
+    for (size_t from = 0; from < sampled && fits + sampled - from >= least;
+         from += list.count) {
+        qres_cell_run_read_list(&run, sample + from,
+                                next_step_size(from, sampled - from), &list);
         for (size_t i = 0; i < list.count; i++) {
             fits += list.is_read[i];
         }
     }
-    return fits;
+    return fits >= least ? fits : 0;
 }
 
 void qres_shape_find_missing(struct qres_shape *shape,
@@ -292,9 +332,11 @@ static bool survey_frames(struct qres_survey *survey,
 
 /* ---- dressed numbers --------------------------------------------------- */
 
-/* Numbers with more round them than affixes, if that costs less. */
-static void find_dressed(struct choice *best, const struct qres_cell *cells,
-                         size_t count) {
+/*
+ * Numbers with more decoration than affixes, if they cost less than best->shape. `plain` is the survey of that shape, or NULL if there is none.
+ */
+static void find_dressed(struct choice *best, const struct qres_survey *plain,
+                         const struct qres_cell *cells, size_t count) {
     struct qres_dress_looks looks;
     struct tries tries;
     bool found = false;
@@ -315,6 +357,10 @@ static void find_dressed(struct choice *best, const struct qres_cell *cells,
             }
             qres_survey_take(&survey, &frames[j], cells, count);
             if (qres_survey_holds(&survey)) {
+                if (plain != NULL && !found) {
+                    best->cost =
+                        cost_of(plain, &best->shape, cells, count, UINT64_MAX);
+                }
                 choice.shape = choose_shape(&survey, cells, count);
                 choice.cost =
                     cost_of(&survey, &choice.shape, cells, count, best->cost);
@@ -325,44 +371,45 @@ static void find_dressed(struct choice *best, const struct qres_cell *cells,
     }
 }
 
-/* Floats with more digits than name them. */
+/* Floats with more digits than name them, if they fit better than `rival`. */
 static bool find_printed(struct qres_shape *shape,
-                         const struct qres_cell *cells, size_t count) {
-    size_t most = 0;
+                         const struct qres_cell *cells, size_t count,
+                         const struct qres_shape *rival) {
+    size_t least = (count / (count / 256 + 1) * 4 + 4) / 5;
+    bool is_found = false;
 
     for (unsigned i = 0; i < QRES_PROBES; i++) {
         struct qres_cell probe = qres_shape_probe(cells, count, i);
         struct qres_shape shapes[QRES_PRINT_GUESSES];
         size_t guesses = qres_print_guess(probe, shapes);
 
-        for (size_t j = 0; j < guesses; j++) {
-            size_t fits = qres_shape_fits(&shapes[j], cells, count);
+        if (guesses != 0 && rival != NULL) {
+            /* Such integers would store digits that follow from the float. */
+            bool wins_tie = rival->type == QRES_TYPE_I64 && rival->scale >= 15;
+            size_t fits = qres_shape_fits(rival, cells, count, least);
 
-            if (fits > most) {
-                most = fits;
+            least = fits != 0 ? fits + !wins_tie : least;
+            rival = NULL;
+        }
+        for (size_t j = 0; j < guesses; j++) {
+            size_t fits = qres_shape_fits(&shapes[j], cells, count, least);
+
+            if (fits != 0) {
+                least = fits + 1;
                 *shape = shapes[j];
+                is_found = true;
             }
         }
     }
-    if (most == 0) {
-        return false;
-    }
-    qres_shape_find_missing(shape, cells, count);
-    return most * 5 >= count / (count / 256 + 1) * 4;
+    return is_found;
 }
 
-/*
- * Output of printf may pass as another format in most cells. Integers with 15
- * or more decimals would also store digits that follow from the float.
- */
+/* Output of printf may pass as another format in most cells. */
 static void prefer_printed(struct qres_shape *shape,
                            const struct qres_cell *cells, size_t count) {
-    bool wins_tie = shape->type == QRES_TYPE_I64 && shape->scale >= 15;
     struct qres_shape printed;
 
-    if (find_printed(&printed, cells, count) &&
-        qres_shape_fits(&printed, cells, count) + wins_tie >
-            qres_shape_fits(shape, cells, count)) {
+    if (find_printed(&printed, cells, count, shape)) {
         /* The first cell that does not fit need not be a null. */
         printed.absent = shape->absent;
         printed.missing = shape->missing;
@@ -405,13 +452,13 @@ static bool reads_all(const struct qres_shape *shape,
     for (size_t i = 0; i < count; i += step) {
         present += cells[i].text != NULL;
     }
-    return qres_shape_fits(shape, cells, count) == present;
+    return qres_shape_fits(shape, cells, count, present) == present;
 }
 
 static bool find_numbers(struct qres_survey *survey, struct qres_shape *shape,
                          const struct qres_cell *cells, size_t count,
                          unsigned format) {
-    struct choice best;
+    struct choice best = {.cost = UINT64_MAX};
 
     if (!find_plain(survey, shape, cells, count)) {
         return false;
@@ -422,8 +469,7 @@ static bool find_numbers(struct qres_survey *survey, struct qres_shape *shape,
     if (format >= QRES_SHAPE_FORMAT_WRITTEN && survey->numbers != 0 &&
         !reads_all(shape, cells, count)) {
         best.shape = *shape;
-        best.cost = cost_of(survey, shape, cells, count, UINT64_MAX);
-        find_dressed(&best, cells, count);
+        find_dressed(&best, survey, cells, count);
         prefer_printed(&best.shape, cells, count);
         *shape = best.shape;
     }
@@ -435,13 +481,17 @@ static bool find_rare(struct qres_shape *shape, const struct qres_cell *cells,
                       size_t count) {
     struct choice best = {.cost = UINT64_MAX};
 
-    find_dressed(&best, cells, count);
+    find_dressed(&best, NULL, cells, count);
     if (best.cost != UINT64_MAX) {
         *shape = best.shape;
         prefer_printed(shape, cells, count);
         return true;
     }
-    return find_printed(shape, cells, count);
+    if (!find_printed(shape, cells, count, NULL)) {
+        return false;
+    }
+    qres_shape_find_missing(shape, cells, count);
+    return true;
 }
 
 /* ---- words ----------------------------------------------------------- */

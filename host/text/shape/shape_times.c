@@ -91,7 +91,7 @@ static void settle_zeros(struct qres_shape *shape,
         shape->layout.lone_day = (lone & 1u) != 0;
         shape->layout.lone_month = (lone & 2u) != 0;
         shape->layout.lone_hour = (lone & 4u) != 0;
-        fits = qres_shape_fits(shape, cells, count);
+        fits = qres_shape_fits(shape, cells, count, most + 1);
         if (fits > most) {
             most = fits;
             best = shape->layout;
@@ -156,11 +156,14 @@ static bool is_new(struct layouts *layouts, const struct qres_shape *shape) {
         if (memcmp(&other->layout, &shape->layout, sizeof shape->layout) == 0 &&
             memcmp(&other->prefix, &shape->prefix, sizeof shape->prefix) == 0 &&
             memcmp(&other->suffix, &shape->suffix, sizeof shape->suffix) == 0 &&
+            strcmp(other->written, shape->written) == 0 &&
             other->scale == shape->scale && other->comma == shape->comma) {
             return false;
         }
     }
-    layouts->shapes[layouts->count++] = *shape;
+    if (layouts->count < sizeof layouts->shapes / sizeof *shape) {
+        layouts->shapes[layouts->count++] = *shape;
+    }
     return true;
 }
 
@@ -218,7 +221,7 @@ static void settle_variant(struct qres_shape *shape,
     for (unsigned i = 0; i < QRES_WRITTEN_VARIANTS; i++) {
         struct qres_shape other;
         size_t fits = qres_written_vary(&from, i, &other)
-                          ? qres_shape_fits(&other, cells, count)
+                          ? qres_shape_fits(&other, cells, count, most + 1)
                           : 0;
 
         if (fits > most) {
@@ -245,6 +248,9 @@ static struct qres_cell longest_near(const struct qres_cell *cells,
 
 static void find_written(struct trial *best, const struct qres_cell *cells,
                          size_t count) {
+    struct layouts tried;
+
+    tried.count = 0;
     for (unsigned i = 0; i < QRES_PROBES; i++) {
         struct qres_cell probe = longest_near(cells, count, i);
         struct qres_shape shapes[QRES_WRITTEN_GUESSES];
@@ -254,6 +260,9 @@ static void find_written(struct trial *best, const struct qres_cell *cells,
         for (size_t j = 0; j < guesses; j++) {
             struct trial trial;
 
+            if (!is_new(&tried, &shapes[j])) {
+                continue;
+            }
             trial.shape = shapes[j];
             settle_variant(&trial.shape, cells, count);
             if (hold_trial(&trial, cells, count)) {
@@ -336,9 +345,6 @@ static bool find_digits(struct qres_shape *shape, const struct clock *numbers,
     return true;
 }
 
-/* 1990-01-01 in seconds; a time in digits alone is a higher number still. */
-#define EPOCH_LEAST INT64_C(631152000)
-
 /* Whether the first number may be a time. One that is lower settles it. */
 static bool begins_late(const struct qres_shape *shape,
                         const struct qres_cell *cells, size_t count) {
@@ -348,7 +354,7 @@ static bool begins_late(const struct qres_shape *shape,
 
         if (cells[i].text != NULL &&
             qres_shape_read(shape, cells[i], &bits, &nudge) == QRES_OK) {
-            return qres_int64(bits) >= EPOCH_LEAST;
+            return qres_int64(bits) >= QRES_EPOCH_LEAST;
         }
     }
     return false;
@@ -378,7 +384,8 @@ void qres_shape_find_epoch(struct qres_shape *shape,
         int64_t unit =
             (int64_t)qres_number_power((unsigned)digits + shape->scale);
 
-        if (clock.low >= EPOCH_LEAST * unit && clock.high < 4102444800 * unit) {
+        if (clock.low >= QRES_EPOCH_LEAST * unit &&
+            clock.high < 4102444800 * unit) {
             shape->kind = QRES_SHAPE_EPOCH;
             shape->digits = digits;
             set_unit(shape, &clock);

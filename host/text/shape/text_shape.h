@@ -31,7 +31,8 @@ enum qres_cell_run_kind {
     QRES_CELL_RUN_EPOCH,
     QRES_CELL_RUN_REAL, /* without an exponent */
     QRES_CELL_RUN_SCIENTIFIC,
-    QRES_CELL_RUN_TIME
+    QRES_CELL_RUN_TIME,
+    QRES_CELL_RUN_WRITTEN /* a time with a format string */
 };
 
 /* What the cells of one shape have in common. */
@@ -73,6 +74,30 @@ static inline bool qres_affix_matches(const struct qres_affix *affix,
         }
     }
     return true;
+}
+
+/* The first eight bytes of a cell that eight bytes follow, or all of them. */
+static inline uint64_t qres_cell_head(struct qres_cell cell) {
+    return qres_load64(cell.text) &
+           (cell.size < 8 ? ((uint64_t)1 << 8 * cell.size) - 1 : UINT64_MAX);
+}
+
+/* qres_cell_same for such cells. */
+static inline bool qres_cell_same_in_text(struct qres_cell a,
+                                          struct qres_cell b) {
+    return a.size == b.size && qres_cell_head(a) == qres_cell_head(b) &&
+           (a.size <= 8 || memcmp(a.text, b.text, a.size) == 0);
+}
+
+#define QRES_CELL_CACHE_BITS 10
+
+/* The place of such a cell in a direct-mapped cache. */
+static inline size_t qres_cell_cache_index(struct qres_cell cell) {
+    uint64_t tail = cell.size > 8 ? qres_load64(cell.text + cell.size - 8) : 0;
+
+    return (size_t)((qres_cell_head(cell) + (tail << 29 | tail >> 35)) *
+                        HASH_MULTIPLIER >>
+                    (64 - QRES_CELL_CACHE_BITS));
 }
 
 /* ==== Cell class ========================================================== */
@@ -312,6 +337,9 @@ int qres_strings_pack(const struct qres_cell *cells, size_t count,
 /* ==== Shape detect (shape_detect.c) ======================================= */
 
 /* The parts of finding a shape. Spec: spec/table.md 3.6. */
+
+/* 1990-01-01 in seconds. Lower numbers are not detected as times. */
+#define QRES_EPOCH_LEAST INT64_C(631152000)
 
 /*
  * As qres_shape_detect_for, without a copy. Here and below, the cells are parts

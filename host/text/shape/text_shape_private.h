@@ -154,9 +154,10 @@ struct qres_cell qres_shape_probe(const struct qres_cell *cells, size_t count,
                                   unsigned probe);
 void qres_affix_set(struct qres_affix *affix, const uint8_t *text, size_t size);
 
-/* How many of some 256 cells the shape reads. */
+/* How many of some 256 cells the shape reads; 0 if fewer than `least`. */
 size_t qres_shape_fits(const struct qres_shape *shape,
-                       const struct qres_cell *cells, size_t count);
+                       const struct qres_cell *cells, size_t count,
+                       size_t least);
 /* Makes the first short text that the shape does not read the missing one. */
 void qres_shape_find_missing(struct qres_shape *shape,
                              const struct qres_cell *cells, size_t count);

@@ -10,8 +10,7 @@
 #include "qres/fix.h"
 #include "text_shape.h"
 
-#define SHORT_WORD_BITS 10
-#define SORTED_MIN      16 /* the order of fewer words does not matter */
+#define SORTED_MIN 16 /* the order of fewer words does not matter */
 
 static struct qres_cell word_at(const void *cells, uint32_t number) {
     return ((const struct qres_cell *)cells)[number];
@@ -48,28 +47,22 @@ int qres_words_find(struct qres_words *words, struct qres_cell cell,
 
 int qres_words_find_all(struct qres_words *words, const struct qres_cell *cells,
                         size_t count, uint32_t limit, int64_t *indices) {
-    /* A cache of words below eight bytes. A set bit marks the end of each. */
-    uint64_t keys[1u << SHORT_WORD_BITS] = {0};
-    uint32_t found[1u << SHORT_WORD_BITS] = {0};
+    /* A cache in front of the hash table: the numbers of words, from 1. */
+    uint32_t recent[1u << QRES_CELL_CACHE_BITS] = {0};
 
     for (size_t i = 0; i < count; i++) {
         struct qres_cell cell = cells[i];
-        uint64_t end = (uint64_t)1 << (8 * cell.size & 63);
-        uint64_t key = cell.text != NULL && cell.size < 8
-                           ? (qres_load64(cell.text) & (end - 1)) | end
-                           : 0;
-        size_t at = (size_t)(key * HASH_MULTIPLIER >> (64 - SHORT_WORD_BITS));
+        uint32_t *word =
+            &recent[cell.text != NULL ? qres_cell_cache_index(cell) : 0];
 
-        if (cell.text != NULL && (key == 0 || keys[at] != key)) {
-            int result = qres_words_find(words, cell, limit, &found[at]);
-
-            if (result != QRES_OK) {
-                return result;
-            }
-            keys[at] = key;
+        if (cell.text != NULL &&
+            (*word == 0 ||
+             !qres_cell_same_in_text(words->cells.items[*word - 1], cell))) {
+            RETURN_IF_ERROR(qres_words_find(words, cell, limit, word));
+            ++*word;
         }
         if (indices != NULL) {
-            indices[i] = cell.text != NULL ? found[at] : INT64_MIN;
+            indices[i] = cell.text != NULL ? *word - 1 : INT64_MIN;
         }
     }
     return QRES_OK;

@@ -185,7 +185,14 @@ uint8_t qres_written_order(const char *format);
  * that time is spelled otherwise. */
 int qres_written_read(const struct qres_shape *shape, struct qres_cell cell,
                       int64_t *time);
-/* And back; 0 if the format has no text for it. */
+/*
+ * The same for spans [count] of a text, with INT64_MIN for those that are not
+ * accepted. Returns false if all are accepted.
+ */
+bool qres_written_read_all(const struct qres_shape *shape, const uint8_t *text,
+                           const struct qres_span *spans, size_t count,
+                           int64_t *times);
+/* Prints a time; 0 if the format has no text for it. */
 size_t qres_written_write(const struct qres_shape *shape, int64_t time,
                           uint8_t out[QRES_SHAPE_CELL_MAX]);
 

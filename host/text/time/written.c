@@ -97,7 +97,8 @@ static struct piece piece_at(const char *format) {
         piece.size = 2;
         return piece;
     }
-    if (format[1] != '\0' && strchr("-_^~", format[1]) != NULL) {
+    if (format[1] == '-' || format[1] == '_' || format[1] == '^' ||
+        format[1] == '~') {
         piece.modifier = format[1];
         at = 2;
     }
@@ -106,25 +107,38 @@ static struct piece piece_at(const char *format) {
         if (fields[i].letter == format[at]) {
             piece.field = &fields[i];
             piece.size = (uint8_t)(at + 1);
+            break;
         }
     }
     return piece;
 }
 
-/* The parts that a format has, a bit each. */
-static unsigned parts_of(const char *format) {
-    unsigned seen = 0;
+struct split_format {
+    struct piece pieces[QRES_SHAPE_WRITTEN_SIZE];
+    unsigned count;
+    unsigned seen; /* its parts, a bit each; 0 if the format is invalid */
+};
 
+static void split_written(struct split_format *split, const char *format) {
+    split->count = split->seen = 0;
     while (*format != '\0') {
         struct piece piece = piece_at(format);
 
-        if (piece.size == 0) {
-            return 0;
+        if (piece.size == 0 || split->count == QRES_SHAPE_WRITTEN_SIZE) {
+            split->seen = 0;
+            return;
         }
-        seen |= piece.field != NULL ? 1u << piece.field->part : 0;
+        split->seen |= piece.field != NULL ? 1u << piece.field->part : 0;
+        split->pieces[split->count++] = piece;
         format += piece.size;
     }
-    return seen;
+}
+
+static unsigned parts_of(const char *format) {
+    struct split_format split;
+
+    split_written(&split, format);
+    return split.seen;
 }
 
 #define HAS(seen, part) (((seen) >> (part)&1u) != 0)
@@ -227,8 +241,15 @@ static uint8_t *put_name(uint8_t *out, const struct piece *piece,
 static uint8_t *put_digits(uint8_t *out, int64_t value, unsigned width,
                            char fill) {
     char text[SCALAR_TEXT_SIZE];
-    size_t size = scalar_put_digits((uint64_t)value, 1, text);
+    size_t size;
 
+    if (width == 2 && (uint64_t)value < 100) {
+        *out = (uint8_t)(value >= 10 ? '0' + value / 10 : fill);
+        out += *out != '\0';
+        *out = (uint8_t)('0' + value % 10);
+        return out + 1;
+    }
+    size = scalar_put_digits((uint64_t)value, 1, text);
     for (size_t i = size; i < width && fill != '\0'; i++) {
         *out++ = (uint8_t)fill;
     }
@@ -275,30 +296,37 @@ static uint8_t *put_field(uint8_t *out, const struct qres_shape *shape,
                                                : '0');
 }
 
-size_t qres_written_write(const struct qres_shape *shape, int64_t time,
-                          uint8_t out[QRES_SHAPE_CELL_MAX]) {
-    const char *format = shape->written;
+static size_t print_pieces(const struct qres_shape *shape,
+                           const struct split_format *format, int64_t time,
+                           uint8_t out[QRES_SHAPE_CELL_MAX]) {
     uint8_t *at = out;
     struct parts parts;
 
-    if (!take_apart(shape, parts_of(format), time, &parts)) {
+    if (!take_apart(shape, format->seen, time, &parts)) {
         return 0;
     }
-    while (*format != '\0') {
-        struct piece piece = piece_at(format);
+    for (unsigned i = 0; i < format->count; i++) {
+        const struct piece *piece = &format->pieces[i];
 
         /* No field is longer than a number of 64 bits and its sign. */
         if (at - out > QRES_SHAPE_CELL_MAX - 2 * QRES_SHAPE_AFFIX_MAX - 21) {
             return 0;
         }
-        if (piece.field != NULL) {
-            at = put_field(at, shape, &piece, &parts);
+        if (piece->field != NULL) {
+            at = put_field(at, shape, piece, &parts);
         } else {
-            *at++ = piece.byte;
+            *at++ = piece->byte;
         }
-        format += piece.size;
     }
     return (size_t)(at - out);
+}
+
+size_t qres_written_write(const struct qres_shape *shape, int64_t time,
+                          uint8_t out[QRES_SHAPE_CELL_MAX]) {
+    struct split_format format;
+
+    split_written(&format, shape->written);
+    return print_pieces(shape, &format, time, out);
 }
 
 /* ---- and back ----------------------------------------------------------- */
@@ -437,33 +465,56 @@ static bool put_together(const struct qres_shape *shape,
     return true;
 }
 
-int qres_written_read(const struct qres_shape *shape, struct qres_cell cell,
-                      int64_t *time) {
-    const char *format = shape->written;
+static int parse_pieces(const struct qres_shape *shape,
+                        const struct split_format *format,
+                        struct qres_cell cell, int64_t *time) {
     uint8_t again[QRES_SHAPE_CELL_MAX];
     struct qres_cell rest = cell;
-    struct parts parts = {{0}, parts_of(format), false};
+    struct parts parts = {{0}, format->seen, false};
     int64_t found;
 
-    while (*format != '\0') {
-        struct piece piece = piece_at(format);
+    for (unsigned i = 0; i < format->count; i++) {
+        const struct piece *piece = &format->pieces[i];
 
-        if (piece.field != NULL) {
-            if (!take_field(&rest, shape, &piece, &parts)) {
+        if (piece->field != NULL) {
+            if (!take_field(&rest, shape, piece, &parts)) {
                 return QRES_E_RANGE;
             }
-        } else if (rest.size == 0 || rest.text[0] != piece.byte) {
+        } else if (rest.size == 0 || rest.text[0] != piece->byte) {
             return QRES_E_RANGE;
         } else {
             skip(&rest, 1);
         }
-        format += piece.size;
     }
     if (rest.size != 0 || !put_together(shape, &parts, &found) ||
-        qres_written_write(shape, found, again) != cell.size ||
+        print_pieces(shape, format, found, again) != cell.size ||
         memcmp(again, cell.text, cell.size) != 0) {
         return QRES_E_RANGE;
     }
     *time = found;
     return QRES_OK;
+}
+
+int qres_written_read(const struct qres_shape *shape, struct qres_cell cell,
+                      int64_t *time) {
+    struct split_format format;
+
+    split_written(&format, shape->written);
+    return parse_pieces(shape, &format, cell, time);
+}
+
+bool qres_written_read_all(const struct qres_shape *shape, const uint8_t *text,
+                           const struct qres_span *spans, size_t count,
+                           int64_t *times) {
+    struct split_format format;
+    bool has_gaps = false;
+
+    split_written(&format, shape->written);
+    for (size_t i = 0; i < count; i++) {
+        struct qres_cell cell = {text + spans[i].from, spans[i].size};
+
+        times[i] = INT64_MIN;
+        has_gaps |= parse_pieces(shape, &format, cell, &times[i]) != QRES_OK;
+    }
+    return has_gaps;
 }
