@@ -129,12 +129,7 @@ void qres_page_prepare(struct page *page, const int64_t *cells) {
 }
 
 static int is_constant(const int64_t *cells, size_t count) {
-    for (size_t i = 1; i < count; i++) {
-        if (cells[i] != cells[0]) {
-            return 0;
-        }
-    }
-    return 1;
+    return memcmp(cells, cells + 1, (count - 1) * sizeof *cells) == 0;
 }
 
 static int encode_plain(const struct page *page, const int64_t *cells,
@@ -334,8 +329,11 @@ static int decode_plain(const struct page *page, struct qres_reader *in,
     }
     qres_type_load((enum qres_type)page->column->type, samples, page->width,
                    count, cells);
-    for (size_t i = count; i < page->count; i++) {
-        cells[i] = cells[0];
+    for (; count < page->count; count *= 2) {
+        size_t left = page->count - count;
+
+        memcpy(cells + count, cells,
+               (left < count ? left : count) * sizeof *cells);
     }
     return QRES_OK;
 }

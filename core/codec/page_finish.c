@@ -22,17 +22,12 @@ void qres_page_values_aim(struct page *page, int64_t *cells) {
 static int name_ranks(const struct qres_alphabet *alphabet,
                       const int64_t *ranks, size_t count, int64_t *cells) {
     const int64_t *values = alphabet->values;
-    uint64_t most = alphabet->count - 1;
-    uint64_t signs = 0;
+    uint64_t end = alphabet->count;
 
-    /* Of a rank below zero, or a difference that is. */
     for (size_t i = 0; i < count; i++) {
-        signs |= (uint64_t)ranks[i] | (most - (uint64_t)ranks[i]);
-    }
-    if (signs >> 63 != 0) {
-        return 0;
-    }
-    for (size_t i = 0; i < count; i++) {
+        if ((uint64_t)ranks[i] >= end) {
+            return 0;
+        }
         cells[i] = values[ranks[i]];
     }
     return 1;

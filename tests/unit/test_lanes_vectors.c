@@ -9,6 +9,9 @@
 
 int qres_lanes_encode(const struct qres_lanes_run *run, const int64_t *values,
                       void *work, struct qres_bit_writer *bits);
+int qres_lanes_encode_brief(const struct qres_lanes_run *run,
+                            const int64_t *values, void *work,
+                            struct qres_bit_writer *bits);
 int qres_lanes_decode(const struct qres_lanes_run *run, void *work,
                       struct qres_bit_reader *bits, int64_t *values);
 int qres_lanes_take32(const void *lanes, size_t count, int32_t *values);
@@ -121,17 +124,19 @@ static void both_read_what_is_written(void **state) {
     drawn_kind = *state;
     drawn_seed = 7;
     drawn_is_best = 1;
-    for (unsigned i = 0; i < RUNS / 6; i++) {
+    for (unsigned i = 0; i < RUNS / 3; i++) {
         struct qres_lanes_run run = draw_run(DRAWN_MAX);
         struct qres_bit_writer bits;
         size_t size;
 
         qres_bit_writer_init(&bits, portable, sizeof portable);
-        assert_int_equal(portable_encode(&run, drawn_values, work, &bits),
+        assert_int_equal((i % 2 ? portable_encode_brief : portable_encode)(
+                             &run, drawn_values, work, &bits),
                          QRES_OK);
         size = bits.position;
         qres_bit_writer_init(&bits, coded, sizeof coded);
-        assert_int_equal(qres_lanes_encode(&run, drawn_values, work, &bits),
+        assert_int_equal((i % 2 ? qres_lanes_encode_brief : qres_lanes_encode)(
+                             &run, drawn_values, work, &bits),
                          QRES_OK);
         assert_int_equal(bits.position, size);
         assert_memory_equal(coded, portable, size);
