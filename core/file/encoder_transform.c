@@ -272,6 +272,13 @@ void qres_encoder_prune(struct qres_encoder *encoder,
     if (encoder->level != QRES_LEVEL_ARCHIVE) {
         return;
     }
+    /* A row group that ended early says little about the others. */
+    if (!encoder->effort->screens && group->row_count < encoder->rows / 4) {
+        for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+            encoder->plans[i].is_promising = 1;
+        }
+        return;
+    }
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
         allowance += group->slots[i].size / FORGONE_SHARE;
     }

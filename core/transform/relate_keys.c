@@ -207,7 +207,7 @@ void qres_relate_keys(struct column_block *block) {
     }
     for (unsigned i = 0; i < block->count; i++) {
         try_key(search, i, i);
-        for (unsigned j = 0; j < i; j++) {
+        for (unsigned j = 0; block->effort->uses_contexts && j < i; j++) {
             compare_changes(search, i, j);
         }
     }

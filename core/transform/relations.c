@@ -63,6 +63,11 @@ static void grant_relation(const struct linker *linker,
     uint8_t before = target->column->reference_count;
     uint8_t numbers[3] = {0};
 
+    /* A second key would only be a context. */
+    if (!linker->block.effort->uses_contexts && plan->keys[0] != 0 &&
+        (kind == RELATION_KEY || kind == RELATION_OTHER_KEY)) {
+        return;
+    }
     if (kind <= RELATION_INTEGRAL
             ? plan->terms[0] != 0
             : plan->contexts[QRES_CONTEXTS_MAX - 1] != 0) {
@@ -147,9 +152,14 @@ static void grant_predictors(const struct linker *linker,
     struct qres_column *column = target->column;
     uint8_t numbers[QRES_REFERENCES_MAX + 1] = {0};
     uint16_t before[QRES_REFERENCES_MAX];
+    const struct effort *effort = linker->block.effort;
+    unsigned most =
+        target->cost < effort->predicted_cost_min ? 0 : effort->predictor_max;
     uint8_t count = 0;
 
-    for (unsigned i = 0; i < target->predictor_count; i++) {
+    for (unsigned i = 0;
+         i < target->predictor_count && count < most && target->cost >= 0;
+         i++) {
         uint8_t number = add_reference(linker, column, target->predictors[i]);
 
         numbers[number] = number != 0 ? ++count : 0;

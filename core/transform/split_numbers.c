@@ -55,6 +55,7 @@ int qres_detect_decimal(struct step_search *search,
     int64_t *corrections = decimals + COUNT;
     struct sequence probe = *sequence;
     uint32_t least = UINT32_MAX;
+    int is_exact = 0;
     size_t at = 0;
 
     if (sequence->format <= NUMBER_DIGITS_MAX) {
@@ -80,7 +81,13 @@ int qres_detect_decimal(struct step_search *search,
             least = bits + places * probe.count * 10 / 3;
             candidate->step.parameters[0] = places;
             candidate->hints[0] = bits > 4 * probe.count; /* mostly inexact */
+            is_exact = bits <= probe.count;
         }
+    }
+    /* Exact decimals show all their structure as integers. */
+    if (is_brief(search) && is_exact &&
+        candidate->step.kind == QRES_TRANSFORM_DECIMAL) {
+        candidate->flags |= TRANSFORM_CERTAIN;
     }
     return 1;
 }

@@ -67,6 +67,7 @@ int qres_detect_float_dictionary(struct step_search *search,
     return is_brief(search) && search->input->plan.is_promising &&
            qres_detect_decimal(search, sequence, candidate) &&
            candidate->hints[0] != 0 &&
+           !qres_detect_runs(search, sequence, candidate) &&
            qres_detect_dictionary(search, sequence, candidate);
 }
 
@@ -211,8 +212,7 @@ void qres_split_runs(struct step_search *search,
 
 /* ---- matches ------------------------------------------------------------- */
 
-#define ANCHOR_BITS    32 /* of the differences that select a candidate */
-#define MATCH_BITS_MIN 64 /* that a match must replace */
+#define ANCHOR_BITS 32 /* of the differences that select a candidate */
 
 struct match {
     uint32_t start;
@@ -234,7 +234,7 @@ static inline uint32_t new_step_bits(const int64_t *values, size_t i) {
 /* Grows a match in both directions, but not before `floor`. Its bits are counted
  * only until they suffice. */
 static inline void extend_match(const struct sequence *sequence, uint32_t floor,
-                                struct match *match) {
+                                uint32_t bits_min, struct match *match) {
     const int64_t *values = sequence->values;
     size_t lag = match->distance;
     size_t start = match->start;
@@ -251,7 +251,7 @@ static inline void extend_match(const struct sequence *sequence, uint32_t floor,
     for (; end < sequence->count &&
            qres_sub64_wrap(values[end], values[end - lag]) == offset;
          end++) {
-        bits += bits < MATCH_BITS_MIN ? new_step_bits(values, end) : 0;
+        bits += bits < bits_min ? new_step_bits(values, end) : 0;
     }
     *match = (struct match){(uint32_t)start, (uint32_t)(end - start),
                             (uint32_t)lag, bits};
@@ -299,6 +299,7 @@ int qres_detect_matches(struct step_search *search,
         }
     }
     candidate->hints[0] = shift;
+    candidate->hints[1] = search->effort->match_bits;
     return repeats > wanted;
 }
 
@@ -332,6 +333,7 @@ static uint32_t find_matches(struct scratch scratch,
     unsigned table_bits = qres_bit_length64(sequence->count);
     uint16_t *table =
         SCRATCH_ARRAY(&scratch, uint16_t, (size_t)1 << table_bits);
+    uint32_t bits_min = (uint32_t)candidate->hints[1];
     uint32_t distance = 0;
     uint32_t count = 0;
     uint32_t done = 0;
@@ -348,19 +350,18 @@ static uint32_t find_matches(struct scratch scratch,
                          (unsigned)candidate->hints[0]);
         slot = &table[hash_value(hash) >> (32 - table_bits)];
         if (i >= next && distance != 0) {
-            extend_match(sequence, i, &match);
-            match.bits += MATCH_BITS_MIN / 2;
+            extend_match(sequence, i, bits_min, &match);
+            match.bits += bits_min / 2;
             next = i + match.length / 2;
         }
         if (i >= done && (i >= next || match.length != 0) &&
-            match.bits < MATCH_BITS_MIN &&
-            may_match(sequence->values, i, *slot)) {
+            match.bits < bits_min && may_match(sequence->values, i, *slot)) {
             match = (struct match){i, 0, i - *slot, 0};
-            extend_match(sequence, done, &match);
+            extend_match(sequence, done, bits_min, &match);
             next = match.length / 2 > 8 ? i + match.length / 2 : next;
         }
         *slot = (uint16_t)i;
-        if (match.bits >= MATCH_BITS_MIN) {
+        if (match.bits >= bits_min) {
             add_literals(sequence, done, match.start, &children[LITERALS],
                          rows);
             children[LITERAL_COUNTS].values[count] = match.start - done;

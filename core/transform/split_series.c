@@ -108,6 +108,34 @@ int qres_detect_outliers(struct step_search *search,
     return 1;
 }
 
+/* Looks for a value to which a sequence often returns, such as 0 at night. */
+int qres_detect_idle(struct step_search *search,
+                     const struct sequence *sequence,
+                     struct candidate *candidate) {
+    const struct sequence *sample = candidate->sample;
+    int64_t idle = 0;
+    size_t votes = 0;
+    size_t count = 0;
+
+    (void)sequence;
+    if (!is_brief(search)) {
+        return 0;
+    }
+    /* A majority vote (Boyer and Moore) among the values that repeat. */
+    for (size_t i = 1; i < sample->count; i++) {
+        if (sample->values[i] == sample->values[i - 1]) {
+            idle = votes == 0 ? sample->values[i] : idle;
+            votes = sample->values[i] == idle ? votes + 1 : votes - 1;
+        }
+    }
+    for (size_t i = 0; i < sample->count; i++) {
+        count += sample->values[i] == idle;
+    }
+    candidate->hints[0] = idle;
+    candidate->hints[1] = idle;
+    return votes > sample->count / 16 && count < sample->count;
+}
+
 /* ---- keys and periods ---------------------------------------------------- */
 
 void qres_split_series(struct step_search *search,

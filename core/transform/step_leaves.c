@@ -16,7 +16,10 @@
 /* At level archive, a decision per row must save this share of a leaf. */
 #define DECISION_SHARE 512
 
-#define QUICK_COUNT_MIN 64 /* values: fewer do not pay for its header */
+#define RANGE_COUNT_MAX    2048 /* values of a range leaf in a brief search */
+#define RANGE_SHARE        16   /* of the rows, likewise */
+#define LONG_LEAF_SIZE_MIN 256  /* bytes: a long leaf rarely has fewer */
+#define QUICK_COUNT_MIN    64   /* values: fewer do not pay for its header */
 
 int qres_trial_begin(const struct step_search *search,
                      const struct encoding *best, const struct tree_step *step,
@@ -35,6 +38,7 @@ int qres_trial_begin(const struct step_search *search,
     }
     trial->size = out.position;
     trial->cost = out.position;
+    trial->estimate = out.position;
     trial->step_count = 1;
     trial->operands = 0;
     return out.error == QRES_OK && trial->cost < best->cost;
@@ -57,6 +61,7 @@ struct leaf {
     const struct sequence *sequence;
     struct encoding *best;
     uint8_t *payload; /* [best->cost] */
+    size_t estimate;
     unsigned operands;
 };
 
@@ -68,6 +73,7 @@ static void offer_leaf(struct leaf *leaf, size_t size, size_t price) {
         size <= (size_t)(leaf->search->end - trial.bytes) - trial.size) {
         memcpy(trial.bytes + trial.size, leaf->payload, size);
         trial.size += size;
+        trial.estimate += leaf->estimate;
         trial.cost += size + price;
         trial.operands = leaf->operands;
         qres_trial_keep(leaf->best, &trial);
@@ -98,7 +104,9 @@ static void try_page(struct leaf *leaf, unsigned level) {
     if (qres_page_encode_with(&input, leaf->search->effort, frame->page_work,
                               leaf->payload, leaf->best->cost,
                               &summary) == QRES_OK) {
-        if (summary.method == QRES_METHOD_QUICK) {
+        /* Readers need not decode the signals that a method ignores. */
+        if (is_brief(leaf->search) && (summary.method <= QRES_METHOD_RICE ||
+                                       summary.method == QRES_METHOD_QUICK)) {
             leaf->step.parameters[1] = 0;
         }
         offer_leaf(leaf, summary.size,
@@ -238,6 +246,37 @@ static void offer_symbols(struct leaf *leaf) {
     }
 }
 
+/* Whether a leaf may still beat the steps that were found. */
+static int may_beat_steps(const struct leaf *leaf) {
+    const struct encoding *best = leaf->best;
+    unsigned kind = best->bytes[0] & 15;
+
+    /* These two steps have just tried a leaf with the same differences. */
+    return kind != QRES_TRANSFORM_DELTA && kind != QRES_TRANSFORM_WRAP &&
+           leaf->estimate - leaf->estimate / 4 < best->estimate &&
+           (leaf->sequence->count < QRES_LANES_ROWS_MIN ||
+            best->cost >= LONG_LEAF_SIZE_MIN);
+}
+
+/* Chooses the coder by the length of the sequence. */
+static void try_briefly(struct leaf *leaf) {
+    const struct effort *effort = leaf->search->effort;
+    const struct qres_page_input *page = &leaf->search->input->page;
+    size_t count = leaf->sequence->count;
+
+    if (count >= SYMBOL_COUNT_MIN && count < RANGE_COUNT_MAX &&
+        count < page->count / RANGE_SHARE) {
+        try_page(leaf, QRES_LEVEL_EDGE); /* slow, but it stores no tables */
+    } else if (count >= effort->leaf_rows_min) {
+        try_page(leaf, page->level);
+    } else {
+        try_page(leaf, QRES_LEVEL_FAST);
+        if (count >= QUICK_COUNT_MIN && effort->quick_share != 0) {
+            try_page(leaf, QRES_LEVEL_QUICK);
+        }
+    }
+}
+
 void qres_leaves_try(struct step_search *search,
                      const struct sequence *sequence, size_t estimate,
                      struct encoding *best) {
@@ -254,15 +293,16 @@ void qres_leaves_try(struct step_search *search,
     leaf->search = search;
     leaf->sequence = sequence;
     leaf->best = best;
+    leaf->estimate = estimate;
     leaf->payload = scratch_take(&search->frame.scratch, best->cost);
-    if (expected < best->cost &&
-        sequence->count < search->effort->leaf_rows_min) {
-        try_page(leaf, QRES_LEVEL_FAST);
-        if (search->effort->quick_share != 0 &&
-            sequence->count >= QUICK_COUNT_MIN) {
-            try_page(leaf, QRES_LEVEL_QUICK);
+    if (is_brief(search)) {
+        if (expected < best->cost &&
+            (best->size == 0 || may_beat_steps(leaf))) {
+            try_briefly(leaf);
         }
-    } else if (expected < best->cost) {
+        return;
+    }
+    if (expected < best->cost) {
         try_page(leaf, level);
     }
     /* Level 2 must not lose to the methods of the other levels. */

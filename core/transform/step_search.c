@@ -34,6 +34,7 @@ static const struct transform transforms[] = {
     ENTRY(multiples, divide, DIVIDE, TRANSFORM_CERTAIN),
     ENTRY(key, series, KEY, TRANSFORM_WHOLE),
     ENTRY(period, series, PERIOD, TRANSFORM_WHOLE | TRANSFORM_SCREEN),
+    ENTRY(idle, partition, PARTITION, 0),
     ENTRY(runs, runs, RUNS, TRANSFORM_ALWAYS | TRANSFORM_SCREEN),
     ENTRY(matches, matches, MATCHES, TRANSFORM_WHOLE),
     ENTRY(outliers, partition, PARTITION, 0),
@@ -50,14 +51,32 @@ static const struct transform transforms[] = {
 
 #define TRANSFORM_COUNT (sizeof transforms / sizeof *transforms)
 
+#define STEP(kind)   (1 << QRES_TRANSFORM_##kind)
+#define NUMBER_STEPS (STEP(GRID) | STEP(WRAP))
+#define REPEAT_STEPS (STEP(PERIOD) | STEP(MATCHES))
+
+/* The steps that a brief search skips in the side streams of each step. */
+static const uint16_t unlikely_steps[QRES_TRANSFORM_COUNT] = {
+    [QRES_TRANSFORM_PARTITION] = NUMBER_STEPS | STEP(PARTITION) | STEP(DIVIDE) |
+                                 STEP(DICTIONARY) | STEP(DELTA),
+    [QRES_TRANSFORM_DECIMAL] = NUMBER_STEPS | REPEAT_STEPS,
+    [QRES_TRANSFORM_GRID] = NUMBER_STEPS | REPEAT_STEPS,
+    [QRES_TRANSFORM_FORMULA] = NUMBER_STEPS | REPEAT_STEPS,
+    [QRES_TRANSFORM_DIVIDE] = NUMBER_STEPS | STEP(MATCHES),
+    [QRES_TRANSFORM_DICTIONARY] = REPEAT_STEPS,
+    [QRES_TRANSFORM_RUNS] = NUMBER_STEPS | STEP(PARTITION),
+    [QRES_TRANSFORM_MATCHES] = UINT16_MAX,
+    [QRES_TRANSFORM_DELTA] = NUMBER_STEPS};
+
 /* A sequence that is being searched. */
 struct node {
     struct candidate candidate;
     struct sequence sequence;
     const struct sequence *sample;
     struct encoding *best;
-    size_t estimate;   /* bytes */
-    unsigned excluded; /* bits of table entries */
+    size_t estimate;    /* bytes */
+    unsigned excluded;  /* bits of table entries */
+    int has_dictionary; /* one was encoded */
 };
 
 struct sequence *qres_child_add(struct step_search *search,
@@ -81,6 +100,40 @@ static void encode_sequence(struct step_search *search,
                             const struct sequence *sequence, unsigned excluded,
                             struct encoding *best);
 
+/* The bytes that pay for the time of a step in a brief search. */
+static size_t saving_min(const struct step_search *search,
+                         const struct sequence *sequence) {
+    uint64_t share = (uint64_t)search->input->rival_size *
+                     (sequence->count + SAMPLE_MAX) /
+                     (search->frame.root.count + SAMPLE_MAX);
+
+    return CHILD_OVERHEAD + sequence->count / 2048 + (size_t)(share / 512);
+}
+
+/*
+ * Whether a brief search encodes children that are estimated at `size`. Rival
+ * steps are compared by their estimates, whose errors are alike.
+ */
+static int is_worth_encoding(const struct step_search *search,
+                             const struct node *node, uint64_t size) {
+    unsigned step = 1u << node->candidate.step.kind;
+    size_t saving = saving_min(search, &node->sequence);
+    /* Further steps may follow, except after the last ones of the table. */
+    uint64_t hoped =
+        step & (STEP(WRAP) | STEP(DELTA)) ? size + size / 16 : size - size / 8;
+
+    if (size * 3 / 8 > node->best->cost ||
+        (node->best->size != 0 && hoped + saving >= node->best->estimate)) {
+        return 0;
+    }
+    /* Estimates favour these two steps. */
+    saving += (size_t)size / (step & (STEP(PERIOD) | STEP(DICTIONARY))
+                                  ? 8
+                                  : search->effort->step_share);
+    return (node->candidate.flags & TRANSFORM_ALWAYS) != 0 ||
+           size + saving < node->estimate;
+}
+
 /* Whether the children of `source`, the sequence or its sample, look small. */
 static int is_promising(const struct step_search *search,
                         const struct node *node,
@@ -99,8 +152,11 @@ static int is_promising(const struct step_search *search,
     }
     size = size * node->sequence.count / source->count / 8 +
            (uint64_t)CHILD_OVERHEAD * candidate->child_count;
-    if (candidate->flags & TRANSFORM_ENABLER) {
-        return size <= node->estimate + 2 * CHILD_OVERHEAD;
+    /* Small differences hide no grid. */
+    if ((candidate->flags & TRANSFORM_ENABLER) &&
+        (size > node->sequence.count || search->input->plan.terms[0] != 0)) {
+        return size <= node->estimate + 2 * CHILD_OVERHEAD &&
+               (node->best->size == 0 || size < node->best->estimate);
     }
     /* A formula is slow, and its corrections rarely hide a further gain. */
     if (is_brief(search) && candidate->step.kind == QRES_TRANSFORM_FORMULA &&
@@ -111,6 +167,9 @@ static int is_promising(const struct step_search *search,
         return size + size / 16 < node->best->cost &&
                size + size / 8 < node->estimate;
     }
+    if (is_brief(search) && search->input->plan.is_promising) {
+        return is_worth_encoding(search, node, size);
+    }
     return size + size / search->effort->step_share < node->estimate &&
            (node->best->size == 0 ||
             (size - size / 8) *
@@ -119,6 +178,19 @@ static int is_promising(const struct step_search *search,
                          : 256) /
                     256 <
                 node->best->cost);
+}
+
+/* The entries that are not tried on the side streams of an entry, as bits. */
+static unsigned side_exclusions(const struct step_search *search,
+                                const struct node *node, unsigned entry) {
+    unsigned steps =
+        is_brief(search) ? unlikely_steps[transforms[entry].kind] : 0;
+    unsigned excluded = 1u << entry;
+
+    for (unsigned i = 0; i < TRANSFORM_COUNT; i++) {
+        excluded |= (steps >> transforms[i].kind & 1) << i;
+    }
+    return node->sequence.derivations >= DERIVATIONS_MAX ? ~0u : excluded;
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by STEP_DEPTH_MAX */
@@ -143,17 +215,15 @@ static void encode_children(struct step_search *search, const struct node *node,
                                 .cost = node->best->cost - trial.cost};
 
         encode_sequence(search, child,
-                        child->is_derived
-                            ? (node->sequence.derivations >= DERIVATIONS_MAX
-                                   ? ~0u
-                                   : 1u << entry)
-                            : excluded | ((1u << entry) - 1),
+                        child->is_derived ? side_exclusions(search, node, entry)
+                                          : excluded | ((1u << entry) - 1),
                         &part);
         if (part.size == 0) {
             return;
         }
         trial.size += part.size;
         trial.cost += part.cost;
+        trial.estimate += part.estimate;
         trial.step_count += part.step_count;
         trial.operands |= part.operands;
     }
@@ -182,6 +252,25 @@ static int64_t reserved_budget(const struct step_search *search,
                : 0;
 }
 
+/* Whether a brief search looks at a transform. */
+static int is_worth_detecting(const struct step_search *search,
+                              const struct node *node,
+                              const struct transform *transform) {
+    const struct encoding *best = node->best;
+    size_t stake = node->estimate < best->cost ? node->estimate : best->cost;
+
+    /* After a screening, the first gain suffices. Matches are slow to find, and the child of an earlier step has tried them. */
+    if (best->size != 0 && (!search->input->plan.is_promising ||
+                            transform->kind == QRES_TRANSFORM_MATCHES)) {
+        return 0;
+    }
+    if (node->has_dictionary && transform->kind == QRES_TRANSFORM_DICTIONARY) {
+        return 0;
+    }
+    return (transform->flags & (TRANSFORM_ALWAYS | TRANSFORM_CERTAIN)) != 0 ||
+           stake >= 6 * saving_min(search, &node->sequence);
+}
+
 /* Returns 1 if the transform applies and leaves no alternative. */
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by STEP_DEPTH_MAX */
 static int try_transform(struct step_search *search, struct node *node,
@@ -193,16 +282,13 @@ static int try_transform(struct step_search *search, struct node *node,
     const struct sequence *source = NULL;
     int64_t reserve;
 
-    /* After a screening, a brief search settles for the first gain of a
-     * sequence. */
-    if (is_brief(search) && !search->input->plan.is_promising &&
-        node->best->size != 0) {
+    if ((is_brief(search) && !is_worth_detecting(search, node, transform)) ||
+        !detect(search, node, transform)) {
         return 0;
     }
-    if (!detect(search, node, transform)) {
-        return 0;
-    }
-    if (!(candidate->flags & (TRANSFORM_ALWAYS | TRANSFORM_CERTAIN))) {
+    if (!(candidate->flags & TRANSFORM_CERTAIN) &&
+        (!(candidate->flags & TRANSFORM_ALWAYS) ||
+         (is_brief(search) && node->best->size != 0))) {
         source = candidate->flags & TRANSFORM_WHOLE ? sequence : node->sample;
         search->frame.scratch = saved;
         transform->split(search, source, candidate);
@@ -218,6 +304,7 @@ static int try_transform(struct step_search *search, struct node *node,
     if (candidate->child_count == 0) {
         return 0;
     }
+    node->has_dictionary |= transform->kind == QRES_TRANSFORM_DICTIONARY;
     search->budget -= sequence->count;
     reserve = reserved_budget(search, candidate);
     search->budget -= reserve;
@@ -271,6 +358,7 @@ static void encode_sequence(struct step_search *search,
     node->sequence.derivations += sequence->is_derived;
     node->best = best;
     node->excluded = excluded;
+    node->has_dictionary = 0;
     is_done = try_constant(search, node);
     if (!is_done) {
         node->sample = qres_sample_take(scratch, &node->sequence);

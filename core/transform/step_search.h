@@ -65,7 +65,7 @@ typedef void transform_split(struct step_search *search,
 
 /* split_series.c */
 transform_detect qres_detect_nulls, qres_detect_outliers, qres_detect_key,
-    qres_detect_keyed_series, qres_detect_period;
+    qres_detect_keyed_series, qres_detect_idle, qres_detect_period;
 transform_split qres_split_partition, qres_split_series;
 
 /* split_numbers.c */
@@ -123,8 +123,9 @@ static inline int has_column_operands(const struct step_search *search,
 /* The cheapest encoding of a sequence so far. Trials are written after it. */
 struct encoding {
     uint8_t *bytes;
-    size_t size; /* 0: there is none yet */
-    size_t cost; /* size plus a price for decoding time; else the limit */
+    size_t size;     /* 0: there is none yet */
+    size_t cost;     /* size plus a price for decoding time; else the limit */
+    size_t estimate; /* the sum of the estimates of its leaves */
     unsigned step_count;
     unsigned operands;
 };

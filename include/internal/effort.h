@@ -29,6 +29,9 @@ struct effort {
     uint16_t reach_rows;     /* per column of a formula's reach; 0: no limit */
     uint16_t strong_share;   /* saved by one that precedes linear predictors */
     uint16_t relation_share; /* of its column that any relation must save */
+    uint16_t predictor_max;  /* linear predictors of a column */
+    uint16_t predicted_cost_min; /* Q8 bits per row of a column with any */
+    uint16_t uses_contexts;      /* which only symbol leaves read */
 
     /* The steps of a transformed page. */
     uint16_t budget;        /* values that may be split, per row */
@@ -36,6 +39,7 @@ struct effort {
     uint16_t step_share;    /* that a step must be estimated to save */
     uint16_t page_share;    /* that the page must save */
     uint16_t match_share;   /* of the values that must start a repeat */
+    uint16_t match_bits;    /* that a match must replace */
     uint16_t small_share;   /* of the mean page: smaller ones are left alone */
     uint16_t leaf_rows_min; /* shorter leaves use Rice codes */
     uint16_t is_thorough;   /* as in struct qres_transform_input */
