@@ -32,6 +32,7 @@ const struct effort qres_efforts[EFFORT_COUNT] = {
                       .match_share = 256,
                       .match_bits = 64,
                       .small_share = 3,
+                      .leaf_rows_min = QRES_LANES_ROWS_MIN,
                       .screens = 1},
     [EFFORT_RECORDER] = {.lanes_rows_min = QRES_LANES_ROWS_MIN,
                          .key_share = 32,

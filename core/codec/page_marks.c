@@ -106,8 +106,7 @@ void qres_page_marks_put(const struct page *page, const int64_t *cells,
         return;
     }
     put_runs(page, out, 0);
-    for (size_t i = qres_page_next_mark(page, 0); i < page->count;
-         i = qres_page_next_mark(page, i + 1)) {
+    for (size_t i = 0; i < page->count; i++) {
         if (page->marks[i] == MARK_ESCAPE) {
             qres_bit_writer_put64(out, narrow(page, cells[i]), 8 * page->width);
         }

@@ -21,7 +21,8 @@ struct tally {
     uint32_t count;
 };
 
-/* Whether a sixteenth of the residuals are larger than 8. */
+#ifndef QRES_SMALL
+/* A quick precondition of may_pay(). */
 static int has_large_values(const struct lanes *lanes, size_t end) {
     uint32_t counts[4] = {0};
 
@@ -32,6 +33,7 @@ static int has_large_values(const struct lanes *lanes, size_t end) {
     }
     return counts[0] + counts[1] + counts[2] + counts[3] > end / 16;
 }
+#endif
 
 static void tally_values(const struct lanes *lanes, size_t end, unsigned bits,
                          struct tally *tally) {
@@ -86,9 +88,11 @@ uint64_t qres_lanes_favourites_choose(struct lanes *lanes, size_t steps) {
 
     _Static_assert(sizeof *tally << TALLY_BITS <= sizeof lanes->slots, "room");
     lanes->favourite_count = 0;
+#ifndef QRES_SMALL
     if (!has_large_values(lanes, end)) {
         return 0;
     }
+#endif
     tally_values(lanes, end, bits, tally);
     if (!may_pay(tally, bits, end)) {
         return 0;
