@@ -163,8 +163,8 @@ void heap_share(void);
  */
 void heap_retain(void);
 /*
- * As heap_retain, and requests huge pages for the next 14 MiB or so. One of them
- * costs less than the faults of a hundred small pages. Call it once, early.
+ * As heap_retain, and requests huge pages for the start of the heap, which
+ * saves more page faults. Call it once, early.
  */
 void heap_use_huge_pages(void);
 /* Returns the free pages inside the heap to the system; free() keeps them. */

@@ -15,7 +15,7 @@
 #define LARGE     16384 /* bytes that come from the system, and go there again */
 #define RETAINED  (32 << 20)
 #define HUGE_PAGE ((size_t)2 << 20)
-#define HUGE_HEAP ((size_t)15 << 20) /* below the threshold of heap_retain */
+#define HUGE_HEAP ((size_t)15 << 20) /* below the mmap threshold */
 
 void heap_share(void) {
     (void)mallopt(M_ARENA_MAX, 1);
