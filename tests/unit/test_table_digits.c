@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "number_format.h"
 #include "rows.h"
 #include "text_number_private.h"
 
@@ -61,10 +62,10 @@ static double draw_float(const struct range *range, uint64_t *state) {
         value = (double)(integer % 10000000) / 1000;
         break;
     case DRAW_EDGE:
-        value = ldexp(1, (int)(random_u64(state) >> 58) - 32);
+        value = ldexp(1, (int)(random_u64(state) % 160) - 85);
         break;
     case DRAW_INTEGER:
-        value = (double)integer;
+        value = ldexp((double)integer, (int)(random_u64(state) % 12));
         break;
     }
     for (; steps > 0; steps--) {
@@ -137,10 +138,37 @@ static void finds_fewest(void **state) {
     }
 }
 
+static void prints_like_printf(void **state) {
+    const struct range *range = *state;
+    uint64_t random = 13;
+
+    for (unsigned i = 0; i < DRAWS; i++) {
+        double value = draw_float(range, &random) * (i % 2 == 0 ? 1 : -1);
+        int digits = (int)(random_u64(&random) % (QRES_PRINT_MAX + 1));
+        struct qres_shape shape = {.type = QRES_TYPE_F64,
+                                   .dress = {.print = (uint8_t)(1 + i % 3),
+                                             .digits = (uint8_t)digits}};
+        uint8_t text[QRES_SHAPE_CELL_MAX];
+        char expected[QRES_SHAPE_CELL_MAX];
+
+        if (fabs(value) < 1e40) {
+            assert_true(snprintf(expected, sizeof expected,
+                                 i % 3 == 0   ? "%.*f"
+                                 : i % 3 == 1 ? "%.*g"
+                                              : "%.*e",
+                                 digits, value) > 0);
+            text[qres_print_write(&shape, qres_float_bits(QRES_TYPE_F64, value),
+                                  text)] = 0;
+            assert_string_equal((char *)text, expected);
+        }
+    }
+}
+
 int main(void) {
     static struct rows tests;
 
     ROWS_TABLE(&tests, rounds, ranges);
     ROWS_TABLE(&tests, finds_fewest, ranges);
+    ROWS_TABLE(&tests, prints_like_printf, ranges);
     return rows_run("table_digits", &tests);
 }

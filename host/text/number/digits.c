@@ -6,8 +6,8 @@
  * A float is m * 2^e. To have n digits it is scaled by 10^s = 5^s * 2^s; for
  * s up to 27 the product m * 5^s is exact in 128 bits, its high part is the
  * number of n digits and its low part t = -(e + s) bits say how to round and
- * how far the decimal is from the float. Other magnitudes go through printf
- * and strtod, which give the same digits.
+ * how far the decimal is from the float. Larger floats below 2^61 are divided
+ * by 10^-s. Other magnitudes go through printf and strtod, which give the same digits.
  */
 #include "text_number_private.h"
 
@@ -55,6 +55,26 @@ static qres_u128 complement(qres_u128 rest, unsigned bits) {
     return whole;
 }
 
+/* As scale_float, for a negative scale. Distances are in units of 2^-down. */
+static bool divide_float(const struct qres_binary *binary, unsigned power,
+                         struct nearby *nearby) {
+    unsigned up = binary->exponent > 0 ? (unsigned)binary->exponent : 0;
+    unsigned down = binary->exponent < 0 ? (unsigned)-binary->exponent : 0;
+
+    if (qres_bit_length64(binary->mantissa) + up > 61) {
+        return false;
+    }
+    uint64_t value = binary->mantissa << up;
+    uint64_t unit = qres_number_power(power) << down;
+    uint64_t rest = value % unit;
+    bool below = 2 * rest + (value / unit & 1u) <= unit;
+    uint64_t twice = below ? 2 * rest << binary->edge : 2 * (unit - rest);
+
+    nearby->quotient = value / unit + !below;
+    nearby->back = twice + (binary->mantissa & 1u) <= (uint64_t)1 << up;
+    return true;
+}
+
 /* The integer nearest to the float times 10^scale; false: out of reach. */
 static bool scale_float(const struct qres_binary *binary, int scale,
                         struct nearby *nearby) {
@@ -65,11 +85,18 @@ static bool scale_float(const struct qres_binary *binary, int scale,
     qres_u128 high;
     bool below;
 
-    if (scale < 0 || scale > PLACES_MAX || shift < 1 || shift > 127) {
+    if (scale < 0) {
+        return divide_float(binary, (unsigned)-scale, nearby);
+    }
+    if (scale > PLACES_MAX || shift > 127) {
         return false;
     }
     five = qres_decimal_at((unsigned)scale)->power;
     rest = qres_multiply64(binary->mantissa, five);
+    if (shift < 1) { /* an integer of at most 18 digits */
+        *nearby = (struct nearby){rest.low << -shift, true};
+        return true;
+    }
     high = cut_bits(&rest, (unsigned)shift);
     if (high.high != 0) {
         return false;
@@ -148,10 +175,13 @@ static bool round_either(struct qres_digits *digits, double value, bool narrow,
     bool back = true;
 
     digits->negative = signbit(value) != 0;
-    if (binary.mantissa == 0 ||
-        !round_exactly(digits, &binary, count, strict, &back)) {
+    if (binary.mantissa == 0) {
+        memset(digits->digit, '0', count);
+        digits->count = count;
+        digits->exponent = 0;
+    } else if (!round_exactly(digits, &binary, count, strict, &back)) {
         round_printed(digits, value, count);
-        back = names_value(digits, value, narrow);
+        back = !strict || names_value(digits, value, narrow);
     }
     return back;
 }

@@ -95,6 +95,9 @@ struct qres_shortest {
  * settle: zero, powers of two, very small and very large ones.
  */
 bool qres_shortest_find(struct qres_shortest *found, double value, bool narrow);
+/* Likewise, but rounded to exactly `count` digits, 1 to 17. */
+bool qres_shortest_round(struct qres_shortest *found, double value,
+                         unsigned count);
 
 /* ==== Three-digit groups (threes.c) ======================================= */
 

@@ -3,6 +3,7 @@
  *
  * Module: text/number. Spec: spec/table.md 3.
  */
+#include "native_only.h"
 #include "number_format.h"
 #include "text_number_private.h"
 
@@ -123,6 +124,103 @@ bool qres_number_scan(struct qres_number *number, const uint8_t *text,
  * Relies on printf and strtod that round correctly, as real.c does.
  */
 
+#define PRINTED_POINT 16 /* digits before the decimal mark */
+
+/* The digits of a float, of which those before `end` are printed. */
+struct exact_digits {
+    uint8_t text[PRINTED_POINT + 24 + QRES_PRINT_MAX + 16];
+    size_t first; /* that is not 0 */
+    size_t end;
+};
+
+static void store_eight_digits(uint8_t *out, uint64_t value) {
+    qres_store64(out, qres_digits_split((uint32_t)value) | 0x3030303030303030u);
+}
+
+/* From 2^-76 on, 128 bits hold the fraction of a float64 exactly. */
+static void expand_exactly(const struct qres_dress *dress, double value,
+                           struct exact_digits *digits) {
+    struct qres_binary binary = qres_binary_split(value, false);
+    unsigned bits = value != 0 ? (unsigned)-binary.exponent : 64;
+    uint64_t whole = bits < 64 ? binary.mantissa >> bits : 0;
+    uint64_t high = bits <= 64 ? binary.mantissa << (64 - bits)
+                               : binary.mantissa >> (bits - 64);
+    uint64_t low = bits <= 64 ? 0 : binary.mantissa << (128 - bits);
+    uint8_t *text = digits->text;
+    size_t first = value != 0 ? 0 : PRINTED_POINT - 1;
+    size_t size = PRINTED_POINT;
+    size_t end;
+
+    store_eight_digits(text, whole / 100000000);
+    store_eight_digits(text + 8, whole % 100000000);
+    do {
+        qres_u128 lower = qres_multiply64(low, 100000000);
+        qres_u128 upper = qres_multiply64(high, 100000000);
+
+        low = lower.low;
+        high = upper.low + lower.high;
+        store_eight_digits(text + size, upper.high + (high < upper.low));
+        size += 8;
+        while (value != 0 && first < size && text[first] == '0') {
+            first++;
+        }
+        end = dress->digits + (dress->print == QRES_PRINT_F
+                                   ? PRINTED_POINT
+                                   : first + (dress->print != QRES_PRINT_G));
+    } while (size <= end);
+    /* Ties go to the even digit. */
+    low |= high | (text[end - 1] & 1u);
+    while (--size > end) {
+        low |= text[size] & 15u;
+    }
+    if (text[end] + (low != 0) > '5') {
+        while (text[--size] == '9') {
+            text[size] = '0';
+        }
+        text[size]++;
+        if (size < first) {
+            first = size;
+            end -= dress->print != QRES_PRINT_F;
+        }
+    }
+    digits->first = first;
+    digits->end = end;
+}
+
+/* What printf prints, for zero and magnitudes from 10^-22 to 10^15. */
+static size_t print_exactly(const struct qres_shape *shape, double value,
+                            uint8_t *out) {
+    const struct qres_dress *dress = &shape->dress;
+    struct exact_digits digits;
+    uint8_t *at = out + (signbit(value) != 0);
+
+    expand_exactly(dress, value, &digits);
+    int exponent = PRINTED_POINT - 1 - (int)digits.first;
+    bool has_exponent = dress->print == QRES_PRINT_G
+                            ? exponent < -4 || exponent >= dress->digits
+                            : dress->print != QRES_PRINT_F;
+    size_t point = has_exponent ? digits.first + 1 : PRINTED_POINT;
+    size_t from = digits.first < point ? digits.first : point - 1;
+
+    while (dress->print == QRES_PRINT_G && digits.end > point &&
+           digits.text[digits.end - 1] == '0') {
+        digits.end--;
+    }
+    *out = '-';
+    memcpy(at, digits.text + from, PRINTED_POINT);
+    at += point - from;
+    *at = shape->comma ? ',' : '.';
+    memcpy(at + 1, digits.text + point, digits.end - point);
+    at += digits.end - point + (digits.end != point);
+    if (has_exponent) {
+        at[0] = 'e';
+        at[1] = exponent < 0 ? '-' : '+';
+        memcpy(at + 2, qres_threes[abs(exponent)].part + 1, 2);
+        at += 4;
+    }
+    return (size_t)(at - out);
+}
+
 size_t qres_print_write(const struct qres_shape *shape, uint64_t bits,
                         uint8_t out[QRES_SHAPE_CELL_MAX]) {
     char text[QRES_SHAPE_CELL_MAX];
@@ -131,6 +229,11 @@ size_t qres_print_write(const struct qres_shape *shape, uint64_t bits,
     char *mark;
     int size;
 
+    if (NATIVE_ONLY(digits != 0 && digits <= QRES_PRINT_MAX &&
+                    fabs(value) < 1e15 &&
+                    (fabs(value) > 1e-22 || value == 0))) {
+        return print_exactly(shape, value, out);
+    }
     /* The longest plain notation would not fit a cell anyway. */
     if (!isfinite(value) ||
         (shape->dress.print == QRES_PRINT_F && fabs(value) >= 1e40)) {

@@ -48,15 +48,15 @@ struct place {
     unsigned shift; /* 1..62 */
 };
 
-/* In units of 10^-scale. False: 64 bits do not hold it, or the gaps differ. */
+/* In units of 10^-scale. False: 64 bits do not hold it. */
 static inline bool find_place(struct place *place,
                               const struct qres_binary *binary, int scale) {
     int shift = -(binary->exponent + scale);
     uint64_t five;
     qres_u128 product;
 
-    if (binary->edge || scale < 0 || scale > QRES_DECIMAL_PLACES_MAX ||
-        shift < 1 || shift > 62) {
+    if (scale < 0 || scale > QRES_DECIMAL_PLACES_MAX || shift < 1 ||
+        shift > 62) {
         return false;
     }
     five = qres_decimal_at((unsigned)scale)->power;
@@ -71,76 +71,80 @@ static inline bool find_place(struct place *place,
     return true;
 }
 
-/*
- * The nearest multiple of `unit`, ties to even, as its factor; *names: it is
- * read as the float. Five to any power is odd, so that no distance equals half
- * the gap.
- */
-static inline uint64_t round_to(const struct place *place, uint64_t unit,
-                                bool *names) {
-    uint64_t near = place->quotient / unit;
-    uint64_t steps = place->quotient - near * unit;
-    /* Halves of a unit, and whether there is more. */
-    uint64_t twice = unit == 1 ? place->rest >> (place->shift - 1) : steps * 2;
-    uint64_t more =
-        place->rest &
-        (((uint64_t)1 << (unit == 1 ? place->shift - 1 : place->shift)) - 1);
-    bool above = twice > unit || (twice == unit && (more | (near & 1u)) != 0);
-    uint64_t most = place->reach >> place->shift;
+/* Finds the scale at which the quotient has `count` digits. */
+static inline bool find_scale(struct place *place,
+                              const struct qres_binary *binary, unsigned count,
+                              int *scale) {
+    int top = (int)qres_bit_length64(binary->mantissa) - 1 + binary->exponent;
+    uint64_t end = qres_figures_powers[count];
 
-    /* What is shifted is below 2^shift * (most + 2) < 2^64. */
-    if (above) {
-        steps = unit - steps;
-        *names = steps <= most + 1 &&
-                 (steps << place->shift) - place->rest <= place->reach;
-    } else {
-        *names = steps <= most &&
-                 (steps << place->shift) + place->rest <= place->reach;
-    }
-    return near + above;
+    /* 1233 / 4096 is a little less than log10(2): one digit may be too many. */
+    *scale = (int)count - 1 - (int)qres_asr32(top * 1233, 12);
+    return find_place(place, binary, *scale) &&
+           (place->quotient < end || find_place(place, binary, --*scale)) &&
+           place->quotient < end &&
+           place->quotient >= qres_figures_powers[count - 1];
 }
 
-/* Constant units, so that nothing is divided. Returns how many digits go. */
-static unsigned drop_digits(const struct place *place, bool narrow,
-                            uint64_t *mantissa) {
-    bool names = false;
+/* The nearest integer, ties to even. */
+static inline uint64_t round_place(const struct place *place) {
+    return place->quotient + (place->rest + (place->quotient & 1u) >
+                              (uint64_t)1 << (place->shift - 1));
+}
 
-    if (narrow) {
-        *mantissa = round_to(place, 1000, &names);
-        if (names) {
-            return 3;
-        }
-    }
-    *mantissa = round_to(place, 100, &names);
-    if (names) {
-        return 2;
-    }
-    *mantissa = round_to(place, 10, &names);
-    if (names) {
-        return 1;
-    }
-    *mantissa = round_to(place, 1, &names);
-    return 0;
+/*
+ * Drops one more digit if the nearest multiple of `unit`, ties to even, is read
+ * as the float. Five to any power is odd, so no distance equals half the gap.
+ * The outcome is unpredictable, so there is no branch.
+ */
+static inline void drop_digit(const struct place *place, uint64_t unit,
+                              struct qres_shortest *found) {
+    uint64_t low =
+        place->quotient -
+        (uint64_t)qres_asr64((int64_t)place->reach - (int64_t)place->rest,
+                             place->shift);
+    uint64_t high =
+        place->quotient + ((place->reach + place->rest) >> place->shift);
+    uint64_t raised = place->quotient + unit / 2;
+    uint64_t near = raised / unit;
+    unsigned names;
+
+    near -= near & (((raised - near * unit) | place->rest) == 0);
+    names = (near * unit >= low) & (near * unit <= high);
+    found->mantissa ^= (found->mantissa ^ near) & (0 - (uint64_t)names);
+    found->count -= names;
+    found->power += (int)names;
 }
 
 bool qres_shortest_find(struct qres_shortest *found, double value,
                         bool narrow) {
     struct qres_binary binary = qres_binary_split(value, narrow);
-    int top = (int)qres_bit_length64(binary.mantissa) - 1 + binary.exponent;
-    int scale = (narrow ? 8 : 16) - (int)qres_asr32(top * 1233, 12);
     unsigned most = narrow ? 9 : 17;
-    uint64_t end = narrow ? 1000000000u : 100000000000000000u;
     struct place place;
-    unsigned dropped;
+    int scale;
 
-    /* 1233 / 4096 is a little less than log10(2): one digit may be too many. */
-    if (binary.mantissa == 0 || !find_place(&place, &binary, scale) ||
-        (place.quotient >= end && !find_place(&place, &binary, --scale)) ||
-        place.quotient >= end || place.quotient < end / 10) {
+    if (binary.edge || !find_scale(&place, &binary, most, &scale)) {
         return false;
     }
-    dropped = drop_digits(&place, narrow, &found->mantissa);
-    found->count = most - dropped;
-    found->power = (int)dropped - scale;
-    return found->mantissa < qres_number_power(found->count);
+    *found = (struct qres_shortest){round_place(&place), -scale, most};
+    /* If a unit names the float, so do all smaller ones. */
+    drop_digit(&place, 10, found);
+    drop_digit(&place, 100, found);
+    if (narrow) {
+        drop_digit(&place, 1000, found);
+    }
+    return found->mantissa < qres_figures_powers[found->count];
+}
+
+bool qres_shortest_round(struct qres_shortest *found, double value,
+                         unsigned count) {
+    struct qres_binary binary = qres_binary_split(value, false);
+    struct place place;
+    int scale;
+
+    if (!find_scale(&place, &binary, count, &scale)) {
+        return false;
+    }
+    *found = (struct qres_shortest){round_place(&place), -scale, count};
+    return found->mantissa < qres_figures_powers[count];
 }

@@ -371,7 +371,8 @@ SPECIALISED bool round_float(const struct qres_shape *shape, uint64_t bits,
         return isfinite(value) && qres_shortest_find(digits, value, true);
     }
     if (shape->digits > 15 || places < 0 || places > QRES_DIGITS_POWER_MAX) {
-        return false;
+        return isfinite(value) &&
+               qres_shortest_round(digits, value, shape->digits);
     }
     /* The estimate from the binary exponent may give one digit too many. */
     places -= value * qres_digits_power((unsigned)places) >=
