@@ -154,15 +154,16 @@ set(libc_sources ${sources})
 list(FILTER sources EXCLUDE REGEX "${libc_pattern}|/decoder_prior\\.c$")
 add_wasm_objects(override decoder decoder/decoder_prior.c)
 add_wasm_objects(decoder_objects decoder ${sources}
-  ${host_directory_shape}/column_cells.c ${host_directory_codec}/table_decoder.c)
+  ${host_directory_shape}/column_cells.c ${host_directory_shape}/column_slots.c
+  ${host_directory_codec}/table_decoder.c)
 # Without LTO: code generation adds calls of these functions.
 set(optimise -Oz -fno-builtin)
 list(FILTER libc_sources INCLUDE REGEX ${libc_pattern})
 add_wasm_objects(libc_objects decoder ${libc_sources} port/computed_tables.c)
 set(decoder_rooms ${host_objects} ${small_objects} ${mixing_objects})
 list(FILTER decoder_rooms EXCLUDE REGEX "/(batch_cast|cell_writer|\
-column_cells|fault|input|json_rows|no_files|pipeline|result|table_decoder|\
-text_pipeline|threads)\\.o$")
+column_cells|column_slots|fault|input|json_rows|no_files|pipeline|result|\
+table_decoder|text_pipeline|threads)\\.o$")
 set(WASM_LIBC "")
 list(TRANSFORM smaller REPLACE "^-ocimfs=.*" -ocimfs=100)
 list(APPEND smaller --flatten --local-cse --rereloop -Oz -Oz --converge)

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "column_slots.h"
 #include "number_format.h"
 #include "rows.h"
 #include "text_shape_private.h"
@@ -389,10 +390,72 @@ static void test_columns(void **context) {
     assert_true(accepted >= seeds * CELLS / 20);
 }
 
+/* ---- blocks of rows ----------------------------------------------------- */
+
+/* Adds decoration, nulls, ULP offsets and repeated values. */
+static void vary_column(uint64_t *state, struct column *column,
+                        uint8_t *offsets) {
+    struct qres_shape *shape = &column->shape;
+    unsigned distinct = draw(state, 4) == 0 ? 1 : 1 + draw(state, CELLS);
+
+    if (shape->kind != QRES_SHAPE_TIME && draw(state, 2) == 0) {
+        shape->dress.pad = (uint8_t)draw(state, 4);
+        shape->dress.width = (uint8_t)draw(state, 36);
+        shape->dress.mark = draw(state, 8) == 0 ? '_' : 0;
+        shape->dress.quoted = draw(state, 8) == 0;
+    }
+    shape->absent = draw(state, 2) == 0;
+    shape->nudged = shape->kind == QRES_SHAPE_WIDENED && draw(state, 2) == 0;
+    draw_affix(state, &shape->missing);
+    for (size_t i = 0; i < CELLS; i++) {
+        column->values[i] = column->values[i % distinct];
+        offsets[i] = (uint8_t)(draw(state, 3) - 1);
+    }
+}
+
+static void test_blocks(void **context) {
+    struct qres_cell_slot slots[CELLS + QRES_CELL_SLOT_SLACK] = {{{0}, 0}};
+    struct slot_cache cache = {0};
+    static struct column drawn;
+    unsigned printed = 0;
+
+    for (unsigned seed = 1; seed <= COLUMNS / 4; seed++) {
+        uint8_t offsets[CELLS];
+        struct qres_table_column column = {.cells = drawn.values};
+        struct qres_column_cells cells = {.column = &column,
+                                          .ulp_offsets.data = offsets};
+        uint64_t state = seed;
+        uint32_t count = seed % 2 == 0 ? CELLS : 1 + draw(&state, CELLS);
+
+        draw_shape(&state, *context, &drawn.shape);
+        draw_values(&state, &drawn);
+        vary_column(&state, &drawn, offsets);
+        column.shape = drawn.shape;
+        cells.missing = qres_type_missing(column.shape.type);
+        qres_cell_writer_open(&cells.writer, &column.shape);
+        column_slots_fill(&cells, &cache, 0, count, slots);
+        for (uint32_t i = 0; i < count; i++) {
+            uint8_t room[QRES_SHAPE_CELL_MAX];
+            struct qres_cell cell;
+
+            if (slots[i].size != 0 &&
+                (qres_column_cells_take(&cells, i, room, &cell) != QRES_OK ||
+                 cell.size != slots[i].size % COLUMN_SLOT_EMPTY ||
+                 memcmp(cell.text, slots[i].text, cell.size) != 0)) {
+                fail_msg("seed %u, row %u", seed, (unsigned)i);
+            }
+            printed += slots[i].size != 0;
+        }
+    }
+    free(cache.entries);
+    assert_true(printed > COLUMNS * CELLS / 32);
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TABLE(&rows, test_cells, kinds);
     ROWS_TABLE(&rows, test_columns, kinds);
+    ROWS_TABLE(&rows, test_blocks, kinds);
     return rows_run("table_cells", &rows);
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "column_slots.h"
 #include "fault.h"
 #include "json_table.h"
 #include "text_codec_private.h"
@@ -27,9 +28,10 @@ struct qres_table_decoder {
     struct qres_buffer object;          /* of an odd row that is JSON */
     struct qres_column_cells *cells;    /* [dialect->columns] */
     ARRAY(struct qres_cell_slot) slots; /* [columns][rows of a block] */
-    const uint8_t *mask;                /* [rows] to write; NULL: all */
-    const bool *wanted;                 /* of cells that are told; NULL: all */
-    qres_table_cell *cell;              /* NULL: cells go into the text */
+    struct slot_cache cache;
+    const uint8_t *mask;   /* [rows] to write; NULL: all */
+    const bool *wanted;    /* of cells that are told; NULL: all */
+    qres_table_cell *cell; /* NULL: cells go into the text */
     uint32_t cell_row;
     uint32_t
         piece_row; /* the last that is a piece of a line that is too long */
@@ -253,14 +255,8 @@ static int commit_rows(struct qres_table_decoder *decoder, const uint8_t *end) {
 static uint8_t *write_cell(struct qres_table_decoder *decoder, uint32_t column,
                            uint32_t row, uint8_t *at, int *result) {
     struct qres_column_cells *cells = &decoder->cells[column];
-    const struct qres_shape *shape = &cells->column->shape;
     struct qres_cell cell;
 
-    if (cells->is_plain && shape->absent &&
-        cells->column->cells[row] == cells->missing) {
-        memcpy(at, shape->missing.text, sizeof shape->missing.text);
-        return at + shape->missing.size;
-    }
     *result = qres_column_cells_take(cells, row, at, &cell);
     if (*result == QRES_OK && cell.size > QRES_SHAPE_CELL_MAX) {
         size_t used = (size_t)(at - decoder->out.data);
@@ -280,14 +276,14 @@ static uint8_t *write_cell(struct qres_table_decoder *decoder, uint32_t column,
     return at + cell.size;
 }
 
-/* Copies the slots of a row from `slot` on, up to `end` or an empty one. */
+/* Copies the slots of a row from `slot` on, up to `end` or one of size 0. */
 static inline size_t copy_slots(const struct qres_cell_slot *slots, size_t slot,
                                 size_t end, size_t stride, uint8_t separator,
                                 uint8_t **out) {
     uint8_t *at = *out;
 
     for (; slot < end && slots[slot].size != 0; slot += stride) {
-        size_t size = slots[slot].size;
+        size_t size = slots[slot].size % COLUMN_SLOT_EMPTY;
 
         memcpy(at, &slots[slot], sizeof *slots);
         at[size] = separator;
@@ -367,8 +363,8 @@ static int write_block(struct qres_table_decoder *decoder,
         ARRAY_RESERVE(&decoder->slots,
                       (size_t)group->columns * count + QRES_CELL_SLOT_SLACK));
     for (uint32_t i = 0; i < group->columns; i++) {
-        qres_column_cells_fill(&decoder->cells[i], row, count,
-                               decoder->slots.items + (size_t)i * count);
+        column_slots_fill(&decoder->cells[i], &decoder->cache, row, count,
+                          decoder->slots.items + (size_t)i * count);
     }
     return join_slots(decoder, row, count, group->rows - decoder->open);
 }
@@ -522,6 +518,7 @@ void qres_table_decoder_close(struct qres_table_decoder *decoder) {
         close_cells(decoder);
     }
     free(decoder->cells);
+    free(decoder->cache.entries);
     ARRAY_FREE(&decoder->slots);
     ARRAY_FREE(&decoder->spans);
     qres_buffer_free(&decoder->object);

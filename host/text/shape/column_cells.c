@@ -83,6 +83,7 @@ int qres_column_cells_open(struct qres_column_cells *cells,
 
     cells->column = column;
     cells->text = text;
+    cells->cache_tag = 0;
     cells->missing = qres_type_missing((enum qres_type)shape->type);
     cells->is_plain = shape->kind < QRES_SHAPE_WORDS && !shape->nudged &&
                       cells->escapes.count == 0;
@@ -133,50 +134,6 @@ int qres_column_cells_take(struct qres_column_cells *cells, uint32_t row,
         return shape->absent ? QRES_OK : QRES_E_DATA;
     }
     return spell(cells, row, room, cell);
-}
-
-static void fill_word_slots(const struct qres_column_cells *cells,
-                            const int64_t *indices, uint32_t count,
-                            struct qres_cell_slot *restrict slots) {
-    const uint32_t *ends = cells->texts.ends.items;
-
-    for (uint32_t i = 0; i < count; i++) {
-        uint64_t index = (uint64_t)indices[i];
-        size_t size =
-            index < cells->texts.count ? ends[index + 1] - ends[index] : 0;
-
-        if (size - 1 >= QRES_CELL_SLOT_TEXT_MAX) {
-            size = 0;
-        } else if (ends[index] + sizeof *slots <= cells->text->capacity) {
-            memcpy(&slots[i], cells->text->data + ends[index], sizeof *slots);
-        } else {
-            memcpy(slots[i].text, cells->text->data + ends[index], size);
-        }
-        slots[i].size = (uint8_t)size;
-    }
-}
-
-void qres_column_cells_fill(struct qres_column_cells *cells, uint32_t row,
-                            uint32_t count, struct qres_cell_slot *slots) {
-    const struct qres_table_column *column = cells->column;
-    const struct qres_roll *escapes = &cells->escapes;
-
-    if (column->shape.kind == QRES_SHAPE_TEXT) {
-        memset(slots, 0, count * sizeof *slots);
-    } else if (column->shape.kind == QRES_SHAPE_WORDS) {
-        fill_word_slots(cells, column->cells + row, count, slots);
-    } else {
-        qres_cell_writer_fill(&cells->writer, column->cells + row, count,
-                              slots);
-    }
-    for (uint32_t i = 0; column->shape.nudged && i < count; i++) {
-        slots[i].size =
-            cells->ulp_offsets.data[row + i] == 0 ? slots[i].size : 0;
-    }
-    for (size_t i = escapes->next;
-         i < escapes->count && escapes->rows.items[i] - row < count; i++) {
-        slots[escapes->rows.items[i] - row].size = 0;
-    }
 }
 
 void qres_column_cells_close(struct qres_column_cells *cells) {

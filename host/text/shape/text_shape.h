@@ -255,6 +255,8 @@ struct qres_column_cells {
     struct qres_buffer ulp_offsets; /* int8_t [rows], of nudged columns */
     struct qres_cell_writer writer; /* of numbers */
     int64_t missing;                /* the cell without a number */
+    uint64_t cache_tag;             /* see column_slots.c; 0: none yet */
+    int32_t cache_credit;
     bool is_plain; /* numbers without offsets, and no cell is escaped */
 };
 
@@ -274,12 +276,6 @@ QRES_MUST_CHECK int qres_column_cells_take(struct qres_column_cells *cells,
                                            uint32_t row,
                                            uint8_t room[QRES_SHAPE_CELL_MAX],
                                            struct qres_cell *cell);
-/*
- * Prints `count` rows from the next one, `row`, of which none is odd. Cells
- * whose slots get the size 0 must still be taken. QRES_CELL_SLOT_SLACK applies.
- */
-void qres_column_cells_fill(struct qres_column_cells *cells, uint32_t row,
-                            uint32_t count, struct qres_cell_slot *slots);
 void qres_column_cells_close(struct qres_column_cells *cells);
 
 /* A cell of a row that is not odd, as the encoder of the group read it. */

@@ -1,0 +1,275 @@
+/*
+ * column_slots.c: prints a block of a column's cells into slots.
+ *
+ * Module: text/shape. Spec: spec/table.md 3, 4.
+ */
+#include "column_slots.h"
+
+#include <stdlib.h>
+
+#include "native_only.h"
+#include "number_format.h"
+#include "text_shape_private.h"
+
+#define SLOT_CACHE_BITS    12
+#define SLOT_CACHE_ROW_MIN 64  /* tiny tables do without the cache */
+#define SLOT_CACHE_CREDIT  256 /* a miss costs 1, and a hit earns 2 */
+
+struct cached_slot {
+    struct qres_cell_slot slot;
+    int64_t cell;
+    uint64_t tag; /* of the column, plus the byte of the ULP offset */
+};
+
+/* ---- strings ------------------------------------------------------------- */
+
+/* The string from ends[0] to ends[1]. */
+static inline void fill_string_slot(struct qres_buffer text,
+                                    const uint32_t *ends,
+                                    struct qres_cell_slot *slot) {
+    size_t size = ends[1] - ends[0];
+
+    if (ends[0] + sizeof *slot <= text.capacity) {
+        memcpy(slot, text.data + ends[0], sizeof *slot);
+    } else if (size - 1 < QRES_CELL_SLOT_TEXT_MAX) {
+        memcpy(slot->text, text.data + ends[0], size);
+    }
+    slot->size = size <= QRES_CELL_SLOT_TEXT_MAX
+                     ? (uint8_t)((size - 1) % COLUMN_SLOT_EMPTY + 1)
+                     : 0;
+}
+
+static void fill_word_slots(const struct qres_column_cells *cells,
+                            const int64_t *indices, uint32_t count,
+                            struct qres_cell_slot *slots) {
+    const struct qres_buffer text = *cells->text;
+    const uint32_t *ends = cells->texts.ends.items;
+    const size_t word_count = cells->texts.count;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if ((uint64_t)indices[i] < word_count) {
+            fill_string_slot(text, ends + indices[i], &slots[i]);
+        } else {
+            slots[i].size = 0;
+        }
+    }
+}
+
+/* Strings are taken in order, so the first long one ends the fast path. */
+static void fill_text_slots(struct qres_column_cells *cells, uint32_t count,
+                            struct qres_cell_slot *slots) {
+    struct qres_roll *texts = &cells->texts;
+    uint32_t done = 0;
+
+    if (NATIVE_ONLY(cells->escapes.count == 0 &&
+                    count <= texts->count - texts->next)) {
+        for (; done < count; done++) {
+            fill_string_slot(*cells->text,
+                             texts->ends.items + texts->next + done,
+                             &slots[done]);
+            if (slots[done].size == 0) {
+                break;
+            }
+        }
+    }
+    texts->next += done;
+    memset(slots + done, 0, (count - done) * sizeof *slots);
+}
+
+/* ---- numbers ------------------------------------------------------------- */
+
+/* The cache is optional, so a failed allocation is not an error. */
+static bool uses_slot_cache(struct qres_column_cells *cells,
+                            struct slot_cache *cache, uint32_t end) {
+    const struct qres_shape *shape = &cells->column->shape;
+
+    if ((!shape->nudged && (shape->kind < QRES_SHAPE_SIGNIFICANT ||
+                            shape->kind > QRES_SHAPE_WIDENED)) ||
+        end < SLOT_CACHE_ROW_MIN) {
+        return false;
+    }
+    if (cache->entries == NULL) {
+        cache->entries = calloc(1u << SLOT_CACHE_BITS, sizeof *cache->entries);
+    }
+    if (cells->cache_tag == 0) {
+        cells->cache_tag = cache->last_tag += 256;
+        cells->cache_credit = SLOT_CACHE_CREDIT;
+    }
+    return cache->entries != NULL && cells->cache_credit > 0;
+}
+
+/* Floats are slow to print, and most sensors repeat their values. */
+static void fill_cached_slots(struct qres_column_cells *cells,
+                              struct qres_cell_writer *writer,
+                              struct cached_slot *entries, uint32_t row,
+                              uint32_t count, struct qres_cell_slot *slots) {
+    const int64_t *values = cells->column->cells + row;
+    const uint8_t *offsets =
+        writer->shape->nudged ? cells->ulp_offsets.data + row : NULL;
+    const uint64_t column_tag = cells->cache_tag;
+
+    cells->cache_credit += 2 * (int32_t)count;
+    for (uint32_t i = 0; i < count; i++) {
+        uint8_t offset = offsets != NULL ? offsets[i] : 0;
+        uint64_t tag = column_tag + offset;
+        uint64_t bits = (uint64_t)values[i];
+        struct cached_slot *entry =
+            &entries[(bits + (tag << 24)) * HASH_MULTIPLIER >>
+                     (64 - SLOT_CACHE_BITS)];
+
+        if (entry->cell != values[i] || entry->tag != tag) {
+            uint8_t *out = (uint8_t *)slots + i * sizeof *slots;
+            size_t size = values[i] == cells->missing ? 0
+                          : offset == 0
+                              ? qres_cell_writer_put(writer, bits, out)
+                              : qres_shape_write(writer->shape, bits,
+                                                 (int8_t)offset, out);
+
+            slots[i].size = size <= QRES_CELL_SLOT_TEXT_MAX ? (uint8_t)size : 0;
+            *entry = (struct cached_slot){slots[i], values[i], tag};
+            cells->cache_credit -= 3;
+        } else {
+            slots[i] = entry->slot;
+        }
+    }
+}
+
+static void fill_number_slots(struct qres_column_cells *cells,
+                              struct qres_cell_writer *writer,
+                              struct slot_cache *cache, uint32_t row,
+                              uint32_t count, struct qres_cell_slot *slots) {
+    if (NATIVE_ONLY(uses_slot_cache(cells, cache, row + count))) {
+        fill_cached_slots(cells, writer, cache->entries, row, count, slots);
+        return;
+    }
+    qres_cell_writer_fill(writer, cells->column->cells + row, count, slots);
+    for (uint32_t i = 0; writer->shape->nudged && i < count; i++) {
+        slots[i].size =
+            cells->ulp_offsets.data[row + i] == 0 ? slots[i].size : 0;
+    }
+}
+
+/* Adds affixes and spaces. Each step may overwrite the following slot. */
+static void pad_slots(const struct qres_shape *shape, uint32_t count,
+                      struct qres_cell_slot *slots) {
+    const struct qres_affix suffix = shape->suffix;
+    const size_t start = shape->prefix.size;
+    const size_t width =
+        shape->dress.pad != QRES_PAD_NONE ? shape->dress.width : 0;
+    const bool is_behind = shape->dress.pad == QRES_PAD_BEHIND;
+    struct qres_cell_slot next = slots[0];
+    struct qres_cell_slot blank;
+
+    memset(&blank, ' ', sizeof blank);
+    memcpy(blank.text, shape->prefix.text, start);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct qres_cell_slot bare = next;
+        uint8_t *out = (uint8_t *)slots + i * sizeof *slots;
+        size_t end = start + (bare.size > width ? bare.size : width);
+
+        next = slots[i + 1];
+        if (bare.size == 0 || end + suffix.size > QRES_CELL_SLOT_TEXT_MAX) {
+            slots[i].size = 0;
+            continue;
+        }
+        slots[i] = blank;
+        memcpy(out + (is_behind ? start : end - bare.size), &bare, sizeof bare);
+        if (is_behind) {
+            memset(out + start + bare.size, ' ', sizeof bare);
+        }
+        memcpy(out + end, suffix.text, sizeof suffix.text);
+        slots[i].size = (uint8_t)(end + suffix.size);
+    }
+}
+
+/* Prints bare numbers with the fast writers, and then decorates them. */
+static void fill_decorated_slots(struct qres_column_cells *cells,
+                                 struct slot_cache *cache, uint32_t row,
+                                 uint32_t count, struct qres_cell_slot *slots) {
+    const struct qres_shape *shape = &cells->column->shape;
+    struct qres_shape bare = *shape;
+    struct qres_cell_writer writer;
+
+    bare.prefix.size = bare.suffix.size = 0;
+    bare.dress = (struct qres_dress){.print = shape->dress.print,
+                                     .digits = shape->dress.digits};
+    qres_cell_writer_open(&writer, &bare);
+    fill_number_slots(cells, &writer, cache, row, count, slots);
+    if (shape->dress.mark == 0 && !shape->dress.quoted &&
+        shape->dress.pad != QRES_PAD_ZEROS) {
+        pad_slots(shape, count, slots);
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        uint8_t text[QRES_SHAPE_CELL_MAX];
+
+        if (slots[i].size != 0) {
+            size_t size =
+                qres_dress_on(shape, slots[i].text, slots[i].size, text);
+
+            memcpy(&slots[i], text, sizeof *slots);
+            slots[i].size = size <= QRES_CELL_SLOT_TEXT_MAX ? (uint8_t)size : 0;
+        }
+    }
+}
+
+/* ---- columns ------------------------------------------------------------- */
+
+static void fill_null_slots(const struct qres_column_cells *cells,
+                            const int64_t *values, uint32_t count,
+                            struct qres_cell_slot *slots) {
+    const struct qres_affix null = cells->column->shape.missing;
+    const int64_t missing = cells->missing;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (values[i] == missing) {
+            memcpy(slots[i].text, null.text, sizeof null.text);
+            slots[i].size = null.size != 0 ? null.size : COLUMN_SLOT_EMPTY;
+        }
+    }
+}
+
+/* Ignores escaped cells. */
+static void fill_value_slots(struct qres_column_cells *cells,
+                             struct slot_cache *cache, uint32_t row,
+                             uint32_t count, struct qres_cell_slot *slots) {
+    const struct qres_shape *shape = &cells->column->shape;
+    const int64_t *values = cells->column->cells + row;
+    bool is_constant = NATIVE_ONLY(
+        !shape->nudged && values[0] == values[count - 1] &&
+        memcmp(values, values + 1, (count - 1) * sizeof *values) == 0);
+    uint32_t printed = is_constant ? 1 : count;
+
+    if (shape->kind == QRES_SHAPE_WORDS) {
+        fill_word_slots(cells, values, printed, slots);
+    } else if (NATIVE_ONLY(shape->kind != QRES_SHAPE_TIME &&
+                           (cells->writer.is_affixed ||
+                            !qres_dress_is_plain(&shape->dress)))) {
+        fill_decorated_slots(cells, cache, row, printed, slots);
+    } else {
+        fill_number_slots(cells, &cells->writer, cache, row, printed, slots);
+    }
+    if (shape->absent) {
+        fill_null_slots(cells, values, printed, slots);
+    }
+    while (printed < count) {
+        slots[printed++] = slots[0];
+    }
+}
+
+void column_slots_fill(struct qres_column_cells *cells,
+                       struct slot_cache *cache, uint32_t row, uint32_t count,
+                       struct qres_cell_slot *slots) {
+    const struct qres_roll *escapes = &cells->escapes;
+
+    QRES_ASSERT(count != 0);
+    if (cells->column->shape.kind == QRES_SHAPE_TEXT) {
+        fill_text_slots(cells, count, slots);
+    } else {
+        fill_value_slots(cells, cache, row, count, slots);
+    }
+    for (size_t i = escapes->next;
+         i < escapes->count && escapes->rows.items[i] - row < count; i++) {
+        slots[escapes->rows.items[i] - row].size = 0;
+    }
+}
