@@ -54,6 +54,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct qres_buffer page = {0};
     size_t count = split_lines(dice, lines);
 
+    forms.level = (uint8_t)(QRES_LEVEL_BEST + size % 3);
     FUZZ_REQUIRE(qres_strings_pack(lines, count, &forms, &page) == QRES_OK);
     check_page(&page, lines, count);
     while (changes.size != 0) {

@@ -55,7 +55,7 @@ static int check_damaged(const struct damage *damage, bool is_quick) {
     assert_int_equal(qres_table_encoder_open(&encoder, 0, read_row, &next),
                      QRES_OK);
     if (is_quick) {
-        qres_table_encoder_quick(encoder);
+        qres_table_encoder_level(encoder, QRES_LEVEL_QUICK);
     }
     assert_int_equal(qres_table_encoder_next(encoder, &group), QRES_OK);
     assert_int_equal(group->columns, COLUMN_COUNT);

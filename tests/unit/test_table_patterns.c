@@ -59,10 +59,12 @@ static void pages_follow_the_specification(void **state) {
 
         assert_int_equal(qres_buffer_put(&page, start, sizeof start), QRES_OK);
         assert_int_equal(qres_text_pack(&row->pattern, 1, &page), QRES_OK);
-        assert_int_equal(qres_text_series_put(row->values, 1, false, &page),
-                         QRES_OK);
-        assert_int_equal(qres_text_series_put(row->values + 1, 1, false, &page),
-                         QRES_OK);
+        assert_int_equal(
+            qres_text_series_put(row->values, 1, QRES_LEVEL_BEST, &page),
+            QRES_OK);
+        assert_int_equal(
+            qres_text_series_put(row->values + 1, 1, QRES_LEVEL_BEST, &page),
+            QRES_OK);
         if ((qres_text_unpack(page.data, page.size, 1, &text, &ends) ==
              QRES_OK) != (row->text != NULL)) {
             fail_msg("%s", row->name);
@@ -109,6 +111,77 @@ static void text_without_numbers_is_unchanged(void **state) {
     assert_int_equal(packed_size(true, false), packed_size(false, false));
 }
 
+/* Common and rare patterns, with fields of every style. */
+static void draw_strings(uint64_t *random) {
+    unsigned kinds = 1 + (unsigned)(random_u64(random) % 7);
+    unsigned first = (unsigned)(random_u64(random) % 7);
+    unsigned shift = (unsigned)(random_u64(random) % 64);
+
+    for (unsigned i = 0; i < COUNT; i++) {
+        unsigned long long x = random_u64(random) >> shift;
+
+        switch (i % 31 == 0 ? 7 : (first + random_u64(random) % kinds) % 7) {
+        case 0:
+            SET_CELL(i, "2024-01-%02u 10:%02llu", i / 99, x % 60);
+            break;
+        case 1:
+            SET_CELL(i, "%08llX", x);
+            break;
+        case 2:
+            SET_CELL(i, "0x%llx", x);
+            break;
+        case 3:
+            SET_CELL(i, "v=%.9g", (double)(x % 100000) / 1000);
+            break;
+        case 4:
+            SET_CELL(i, "10%llu%c%020llu", x, i % 2, x);
+            break;
+        case 5:
+            SET_CELL(i, "%.*s", (int)(x % 4), "0070");
+            break;
+        case 6:
+            SET_CELL(i, "at 1.%llu%c\xb0", x % 1000, '/' + i % 12);
+            break;
+        default:
+            SET_CELL(i, "%c%c%u", 'g' + i % 19, 'g' + i % 17, i % 2);
+        }
+    }
+}
+
+static void every_level_restores_the_strings(void **state) {
+    unsigned pattern_pages = 0;
+
+    (void)state;
+    for (unsigned seed = 0; seed < 60; seed++) {
+        struct qres_text_forms forms = {
+            .allows_series = true,
+            .level = (uint8_t)(seed < 3 ? QRES_LEVEL_BEST
+                                        : QRES_LEVEL_ARCHIVE + seed % 2)};
+        struct qres_buffer page = {0};
+        struct qres_buffer text = {0};
+        struct u32_array ends = {0};
+        uint64_t random = seed + 1;
+
+        draw_strings(&random);
+        assert_int_equal(qres_strings_pack(cells, COUNT, &forms, &page),
+                         QRES_OK);
+        assert_int_equal(
+            qres_text_unpack(page.data, page.size, COUNT, &text, &ends),
+            QRES_OK);
+        for (size_t i = 0, at = 0; i < COUNT; at = ends.items[i++]) {
+            if (ends.items[i] - at != cells[i].size ||
+                memcmp(text.data + at, texts[i], cells[i].size) != 0) {
+                fail_msg("seed %u: %s", seed, texts[i]);
+            }
+        }
+        pattern_pages += forms.has_series;
+        qres_buffer_free(&page);
+        qres_buffer_free(&text);
+        ARRAY_FREE(&ends);
+    }
+    assert_in_range(pattern_pages, 40, 60);
+}
+
 static void words_sort_by_label_and_number(void **state) {
     int64_t indices[2 * 200 + 1];
 
@@ -153,6 +226,7 @@ int main(void) {
     ROWS_TEST(&rows, pages_follow_the_specification);
     ROWS_TEST(&rows, clock_costs_little_more_than_its_jitter);
     ROWS_TEST(&rows, text_without_numbers_is_unchanged);
+    ROWS_TEST(&rows, every_level_restores_the_strings);
     ROWS_TEST(&rows, words_sort_by_label_and_number);
     ROWS_TEST(&rows, only_hexadecimal_letters_make_words);
     return rows_run("table, patterns", &rows);

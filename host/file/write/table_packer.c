@@ -24,6 +24,10 @@
  */
 #define QUICK_TEXT_ROWS 4096
 
+/* Bytes of text up to which the default level tries the mixing model. */
+#define MIXED_TABLE_MAX ((size_t)16 << 10)
+#define MIXED_LINES_MAX ((size_t)64 << 10) /* JSON, or one column */
+
 struct table_packer {
     const struct pack_job *job;
     struct pack_counts *counts;
@@ -302,6 +306,26 @@ static void raise_format(struct table_packer *table,
     }
 }
 
+/* The mixing model is so slow that the default uses it only for tiny files. */
+static int remix_text(struct table_packer *table,
+                      const struct qres_table_group *group, bool *is_mixed) {
+    const struct pack_job *job = table->job;
+    bool is_json =
+        job->rewrite != NULL && job->rewrite->kind == QRES_REWRITE_JSON;
+    bool is_tiny =
+        group != NULL &&
+        group->text_size <= (is_json || group->columns <= 1 ? MIXED_LINES_MAX
+                                                            : MIXED_TABLE_MAX);
+
+    if (job->tail != NULL || pack_text_format(job) < QRES_FORMAT(1, 2) ||
+        (job->level != QRES_LEVEL_BEST &&
+         (job->level != QRES_LEVEL_ARCHIVE || !is_tiny))) {
+        return QRES_OK;
+    }
+    return small_table_remix(table->source, group, is_json, &table->head,
+                             is_mixed);
+}
+
 /* The encoder needs the shapes of the first group; NULL: there is none. */
 static int begin(struct table_packer *table,
                  const struct qres_table_group *group) {
@@ -318,13 +342,8 @@ static int begin(struct table_packer *table,
     if (result == QRES_OK) {
         result = qres_dialect_pack(table->dialect, &table->head);
     }
-    if (result == QRES_OK && job.tail == NULL && job.level >= QRES_LEVEL_BEST &&
-        job.level != QRES_LEVEL_QUICK &&
-        (job.format == 0 || job.format >= QRES_FORMAT(1, 2))) {
-        result = small_table_remix(table->source, group,
-                                   job.rewrite != NULL &&
-                                       job.rewrite->kind == QRES_REWRITE_JSON,
-                                   &table->head, &is_mixed);
+    if (result == QRES_OK) {
+        result = remix_text(table, group, &is_mixed);
     }
     if (result == QRES_OK && group != NULL) {
         result = bound_table_look(&table->bound, group);
@@ -798,15 +817,10 @@ static int open_source(struct table_packer *table) {
     }
     if (result == QRES_OK) {
         qres_table_encoder_format(table->source, pack_text_format(job));
+        qres_table_encoder_level(table->source, job->level);
     }
     if (result == QRES_OK && NATIVE_ONLY(job->crew.worker_count > 1)) {
         qres_table_encoder_lend(table->source, &job->crew);
-    }
-    if (result == QRES_OK && favours_speed(job)) {
-        qres_table_encoder_sample(table->source);
-    }
-    if (result == QRES_OK && job->level == QRES_LEVEL_QUICK) {
-        qres_table_encoder_quick(table->source);
     }
     return result;
 }

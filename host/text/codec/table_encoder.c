@@ -79,8 +79,8 @@ static int qres_text_column_fill(struct qres_table_column *column,
     int result = QRES_E_LIMIT;
 
     column->text.size = 0;
-    /* A quick writer has seen only a sample, in which few words repeat. */
-    if (is_words || forms->is_quick) {
+    /* These levels have seen only a sample, in which few words repeat. */
+    if (is_words || forms->level >= QRES_LEVEL_ARCHIVE) {
         result = fill_words(column, cells, rows,
                             is_words ? rows : qres_words_limit(rows), forms);
     }
@@ -137,7 +137,7 @@ struct qres_table_encoder {
     unsigned format; /* whose readers know the shapes */
     bool shaped;     /* the columns have shapes */
     bool takes_samples;
-    bool is_quick;
+    uint8_t level;
 };
 
 /* ---- table plain --------------------------------------------------------- */
@@ -394,7 +394,7 @@ static int detect_shape(struct qres_table_encoder *encoder, uint32_t index,
                                : gather_column(encoder, index));
     RETURN_IF_ERROR(qres_shape_detect_in_text(shape, cells->items, cells->count,
                                               encoder->format));
-    if (encoder->is_quick && shape->nudged &&
+    if (encoder->level == QRES_LEVEL_QUICK && shape->nudged &&
         shape->kind == QRES_SHAPE_DECIMAL && shape->least <= 1 &&
         shape->width == 1) {
         /* Quick pages find the ULP offsets of a float64 much faster. */
@@ -659,7 +659,7 @@ int qres_table_encoder_next(struct qres_table_encoder *encoder,
     }
     encoder->group.forms = (struct qres_text_forms){
         .allows_series = encoder->format >= QRES_FORMAT_TRANSFORMS,
-        .is_quick = encoder->is_quick};
+        .level = encoder->level};
     result = pack_odd(encoder);
     if (result == QRES_OK && columns != 0) {
         result = encode_columns(encoder);
@@ -776,18 +776,15 @@ void qres_table_encoder_format(struct qres_table_encoder *encoder,
     encoder->format = format;
 }
 
-void qres_table_encoder_sample(struct qres_table_encoder *encoder) {
-    encoder->takes_samples = true;
-}
-
 void qres_table_encoder_lend(struct qres_table_encoder *encoder,
                              const struct qres_crew *crew) {
     encoder->crew = *crew;
 }
 
-void qres_table_encoder_quick(struct qres_table_encoder *encoder) {
-    encoder->takes_samples = true;
-    encoder->is_quick = true;
+void qres_table_encoder_level(struct qres_table_encoder *encoder,
+                              unsigned level) {
+    encoder->takes_samples = level >= QRES_LEVEL_ARCHIVE;
+    encoder->level = (uint8_t)level;
 }
 
 const struct qres_dialect *

@@ -31,19 +31,23 @@
 
 /* ---- the model ------------------------------------------------------- */
 
-/* Probability of a 1, and how often the slot was used. */
-struct slot {
-    uint16_t p;
-    uint16_t count;
-};
-
 #define COUNT_MAX 24
 #define ORDERS    3
 #define LINE      16 /* slots of one half of a byte in one context */
 
+/* Each slot has the probability of a 1, and counts how often it was used. */
+struct slot_line {
+    uint16_t p[LINE];
+    uint8_t trust[LINE];
+    uint8_t count[LINE];
+};
+
+/* Text uses few of the table's lines, so each is created at its first use. */
 struct model {
-    struct slot *table;
-    uint32_t mask; /* finds the first slot of a line */
+    uint32_t *places; /* in `lines`, for each line of the table; 0: unused */
+    struct slot_line *lines;
+    uint32_t used;
+    uint32_t mask; /* of `places` */
     uint32_t last; /* the two bytes before, newest lowest */
 };
 
@@ -63,16 +67,18 @@ static int open_model(struct model *model, size_t size) {
     while (bits < TABLE_MOST && (size_t)1 << bits < size * 8) {
         bits++;
     }
-    model->mask = (((uint32_t)1 << bits) - 1) & ~(uint32_t)(LINE - 1);
-    model->last = 0;
-    model->table = malloc(sizeof *model->table << bits);
-    if (model->table == NULL) {
+    size_t count = ((size_t)1 << bits) / LINE;
+
+    *model = (struct model){.mask = (uint32_t)count - 1};
+    model->places = malloc(count * sizeof *model->places +
+                           (count + 1) * sizeof *model->lines);
+    if (model->places == NULL) {
         return QRES_E_MEMORY;
     }
-    for (size_t i = 0; i < (size_t)1 << bits; i++) {
-        model->table[i].p = 1u << 15;
-        model->table[i].count = 0;
-    }
+    memset(model->places, 0, count * sizeof *model->places);
+    /* Line 0 is unused, so it may overlap `places` to align the others. */
+    model->lines = (void *)((uint8_t *)(model->places + count) -
+                            (uintptr_t)model->places % sizeof *model->lines);
     return QRES_OK;
 }
 
@@ -80,52 +86,68 @@ static int open_model(struct model *model, size_t size) {
  * From the shortest context to the longest, each draws the probability to
  * its own by how often it was seen.
  */
-static inline uint32_t draw_to_slot(uint32_t p, const struct slot *slot) {
-    uint32_t trust = trusts[slot->count];
-
-    return (p * (256 - trust) + slot->p * trust) >> 8;
+static inline uint32_t draw_to_slot(uint32_t p, const struct slot_line *line,
+                                    uint32_t node) {
+    return (p * 256 + (line->p[node] - p) * line->trust[node]) >> 8;
 }
 
-static inline uint32_t blend(struct slot *const lines[ORDERS], uint32_t node) {
-    uint32_t p = draw_to_slot(1u << 15, &lines[0][node]);
+static inline uint32_t blend(struct slot_line *const lines[ORDERS],
+                             uint32_t node) {
+    uint32_t p = draw_to_slot(1u << 15, lines[0], node);
 
-    p = draw_to_slot(draw_to_slot(p, &lines[1][node]), &lines[2][node]) >> 4;
+    p = draw_to_slot(draw_to_slot(p, lines[1], node), lines[2], node) >> 4;
     return p < 4 ? 4 : p > 4092 ? 4092 : p;
 }
 
 /* `flip` is all ones for a 1, which shrinks the complement of p instead. */
-static inline void learn_slot(struct slot *slot, uint32_t flip) {
-    uint32_t p = slot->p ^ flip;
+static inline void learn_slot(struct slot_line *line, uint32_t node,
+                              uint32_t flip) {
+    uint32_t p = line->p[node] ^ flip;
+    unsigned count = line->count[node];
 
-    slot->p = (uint16_t)((p - (p * rates[slot->count] >> 16)) ^ flip);
-    slot->count = (uint16_t)(slot->count + (slot->count < COUNT_MAX));
+    line->p[node] = (uint16_t)((p - (p * rates[count] >> 16)) ^ flip);
+    if (count < COUNT_MAX) {
+        line->count[node] = (uint8_t)(count + 1);
+        line->trust[node] = trusts[count + 1];
+    }
 }
 
-static inline void learn(struct slot *const lines[ORDERS], uint32_t node,
-                         unsigned bit) {
-    learn_slot(&lines[0][node], bit * 0xffffu);
-    learn_slot(&lines[1][node], bit * 0xffffu);
-    learn_slot(&lines[2][node], bit * 0xffffu);
+SPECIALISED void learn(struct slot_line *const lines[ORDERS], uint32_t node,
+                       unsigned bit) {
+    learn_slot(lines[0], node, bit * 0xffffu);
+    learn_slot(lines[1], node, bit * 0xffffu);
+    learn_slot(lines[2], node, bit * 0xffffu);
+}
+
+SPECIALISED struct slot_line *find_slot_line(struct model *model, uint32_t seed,
+                                             uint32_t half) {
+    uint32_t hash = qres_text_hash(qres_text_hash(seed) + half * 0x2545f5u);
+    uint32_t *place = &model->places[hash / LINE & model->mask];
+
+    if (*place == 0) {
+        struct slot_line *line = &model->lines[++model->used];
+
+        *place = model->used;
+        memset(line, 0, sizeof *line);
+        for (unsigned i = 0; i < LINE; i++) {
+            line->p[i] = 1u << 15;
+        }
+    }
+    return &model->lines[*place];
 }
 
 /* The lines of half a byte; `half` is 0, or 16 + the high half. */
-static void find_lines(const struct model *model, uint32_t half,
-                       struct slot *lines[ORDERS]) {
-    uint32_t seeds[ORDERS] = {0, (model->last & 0xffu) + 0x100u,
-                              (model->last & 0xffffu) + 0x10000u};
-
-    for (unsigned i = 0; i < ORDERS; i++) {
-        uint32_t line =
-            qres_text_hash(qres_text_hash(seeds[i]) + half * 0x2545f5u);
-
-        lines[i] = &model->table[line & model->mask];
-    }
+SPECIALISED void find_lines(struct model *model, uint32_t half,
+                            struct slot_line *lines[ORDERS]) {
+    lines[0] = find_slot_line(model, 0, half);
+    lines[1] = find_slot_line(model, (model->last & 0xffu) + 0x100u, half);
+    lines[2] = find_slot_line(model, (model->last & 0xffffu) + 0x10000u, half);
 }
 
 /* Four bits, the highest first. */
 static void put_half(struct model *model, struct qres_range_encoder *encoder,
                      uint32_t half, uint32_t value) {
-    struct slot *lines[ORDERS];
+    struct slot_line *lines[ORDERS];
     uint32_t node = 1;
 
     find_lines(model, half, lines);
@@ -140,11 +162,11 @@ static void put_half(struct model *model, struct qres_range_encoder *encoder,
 
 static uint32_t get_half(struct model *model,
                          struct qres_range_decoder *decoder, uint32_t half) {
-    struct slot *lines[ORDERS];
+    struct slot_line *lines[ORDERS];
     uint32_t node = 1;
 
     find_lines(model, half, lines);
-    while (node < LINE) {
+    for (unsigned i = 0; i < 4; i++) {
         unsigned bit = qres_range_get_at(decoder, blend(lines, node));
 
         learn(lines, node, bit);
@@ -244,7 +266,7 @@ static int pack_model(const struct qres_cell *cells, size_t count, size_t limit,
     }
     qres_range_encoder_init(&encoder, out->data + out->size - limit, limit);
     put_texts(&model, &encoder, cells, count);
-    free(model.table);
+    free(model.places);
     result = qres_range_encoder_finish(&encoder);
     if (result == QRES_OK && size / EXPANSION_MAX > limit) {
         result = QRES_E_SPACE;
@@ -333,7 +355,7 @@ static int get_stuffed(struct qres_reader *reader, uint8_t form,
     for (size_t i = 0; i < size && result == QRES_OK; i++) {
         bytes[i] = get_byte(&model, &decoder);
     }
-    free(model.table);
+    free(model.places);
     return result;
 }
 

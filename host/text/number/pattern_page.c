@@ -6,13 +6,18 @@
 #include "pattern_page.h"
 
 #include <stdlib.h>
+#include <string.h>
 
+#include "digits.h"
+#include "fault.h"
+#include "qres/fix.h"
 #include "qres/transform.h"
 #include "text_table.h"
 
 #define FIELD_TEXT_MAX 20 /* decimal digits of 2^64 - 1 */
+#define SHORT_LITERAL  16
 
-int qres_text_series_put(const int64_t *values, size_t count, bool is_quick,
+int qres_text_series_put(const int64_t *values, size_t count, unsigned level,
                          struct qres_buffer *out) {
     size_t work_size = QRES_SEQUENCE_WORK_SIZE(count);
     uint8_t *work = malloc(work_size + QRES_PAGE_BOUND(count, 8));
@@ -23,9 +28,9 @@ int qres_text_series_put(const int64_t *values, size_t count, bool is_quick,
         return QRES_E_MEMORY;
     }
     qres_writer_init(&page, work + work_size, QRES_PAGE_BOUND(count, 8));
-    result = qres_sequence_encode(values, count,
-                                  is_quick ? QRES_LEVEL_QUICK : QRES_LEVEL_EDGE,
-                                  work, &page);
+    result = qres_sequence_encode(
+        values, count, level >= QRES_LEVEL_ARCHIVE ? level : QRES_LEVEL_EDGE,
+        work, &page);
     if (result == QRES_OK) {
         result = qres_buffer_varint(out, count);
     }
@@ -88,71 +93,124 @@ static bool take_value(struct expansion *page, uint64_t source,
     return true;
 }
 
-static int put_limited(struct qres_buffer *text, const uint8_t *bytes,
-                       size_t size) {
-    return text->size + size > QRES_TABLE_TEXT_MAX
-               ? QRES_E_LIMIT
-               : qres_buffer_put(text, bytes, size);
+static inline uint64_t take_pattern_varint(struct qres_reader *pattern) {
+    size_t at = pattern->position;
+
+    if (at < pattern->size && pattern->data[at] < 0x80) {
+        return pattern->data[pattern->position++];
+    }
+    if (at + 1 < pattern->size && pattern->data[at + 1] - 1u < 0x7f) {
+        pattern->position += 2;
+        return (pattern->data[at] & 0x7fu) | (unsigned)pattern->data[at + 1]
+                                                 << 7;
+    }
+    return qres_reader_varint(pattern);
+}
+
+/* Returns the number of digits, before any are trimmed. */
+static size_t print_field(uint64_t number, unsigned style, uint8_t *out) {
+    const char *letters = (style & QRES_STYLE_LOWER) != 0 ? "0123456789abcdef"
+                                                          : "0123456789ABCDEF";
+    size_t is_padded = (style & QRES_STYLE_PADDED) != 0;
+    size_t size = 1;
+
+    if ((style & QRES_STYLE_HEX) != 0) {
+        size = (qres_bit_length64(number | 1) + 3) / 4;
+        size -= is_padded & (size > 1);
+        for (size_t i = size; i-- != 0; number >>= 4) {
+            out[i] = (uint8_t)letters[number & 15];
+        }
+        return size;
+    }
+    if (number < 1000) {
+        uint32_t word = qres_load32(qres_threes[number].whole);
+
+        is_padded &= number > 9;
+        qres_store32(out, word >> 8 * is_padded);
+        return (word >> 24) - is_padded;
+    }
+    for (uint64_t rest = number; rest > 9; rest /= 10) {
+        size++;
+    }
+    for (size_t i = size - is_padded; i-- != 0; number /= 10) {
+        out[i] = (uint8_t)('0' + number % 10);
+    }
+    return size - is_padded;
 }
 
 static int expand_field(struct expansion *page, struct qres_reader *pattern,
                         uint64_t *rest) {
-    unsigned style = qres_reader_u8(pattern);
-    uint64_t source = qres_reader_varint(pattern);
-    uint64_t divisor = qres_reader_varint(pattern);
-    uint64_t number = qres_reader_varint(pattern);
-    unsigned base = (style & QRES_STYLE_HEX) != 0 ? 16 : 10;
-    unsigned letters = (style & QRES_STYLE_LOWER) != 0 ? 'a' - 10 : 'A' - 10;
-    uint8_t digits[FIELD_TEXT_MAX];
-    size_t from = sizeof digits;
-    size_t to = sizeof digits;
+    unsigned style = pattern->data[pattern->position++];
+    uint64_t source = take_pattern_varint(pattern);
+    uint64_t divisor = take_pattern_varint(pattern);
+    uint64_t number = take_pattern_varint(pattern);
+    uint8_t *out = page->text->data + page->text->size;
+    uint64_t quotient;
+    size_t size;
 
     if (style > QRES_STYLE_MAX || divisor == 0 ||
         (source != 0 && !take_value(page, source, rest))) {
         return QRES_E_DATA;
     }
-    number += *rest / divisor;
-    *rest %= divisor;
-    do {
-        unsigned digit = (unsigned)(number % base);
-
-        digits[--from] = (uint8_t)(digit + (digit < 10 ? '0' : letters));
-        number /= base;
-    } while (number != 0);
-    from += (style & QRES_STYLE_PADDED) != 0 && to - from > 1;
-    while ((style & QRES_STYLE_TRIMMED) != 0 && to - from > 1 &&
-           digits[to - 1] == '0') {
-        to--;
+    quotient = divisor > 1 ? *rest / divisor : *rest;
+    *rest -= quotient * divisor;
+    size = print_field(number + quotient, style, out);
+    while ((style & QRES_STYLE_TRIMMED) != 0 && size > 1 &&
+           out[size - 1] == '0') {
+        size--;
     }
-    return put_limited(page->text, digits + from, to - from);
+    page->text->size += size;
+    return QRES_OK;
+}
+
+/* Leaves room for a field. The patterns' buffer has `readable` bytes. */
+static int expand_literal(struct qres_reader *pattern, size_t readable,
+                          struct qres_buffer *text) {
+    uint64_t stated = take_pattern_varint(pattern);
+    size_t size = (size_t)stated;
+    size_t from = pattern->position;
+    size_t at = text->size;
+
+    if (stated > QRES_TABLE_TEXT_MAX || at + size > QRES_TABLE_TEXT_MAX) {
+        return QRES_E_LIMIT;
+    }
+    if (size > pattern->size - from || pattern->error != QRES_OK) {
+        (void)qres_reader_bytes(pattern, size); /* sets the error */
+        return pattern->error;
+    }
+    if (at + size + FIELD_TEXT_MAX > text->capacity) {
+        RETURN_IF_ERROR(qres_buffer_put(text, NULL, size + FIELD_TEXT_MAX));
+    }
+    if (size <= SHORT_LITERAL && from + SHORT_LITERAL <= readable) {
+        memcpy(text->data + at, pattern->data + from, SHORT_LITERAL);
+    } else {
+        memcpy(text->data + at, pattern->data + from, size);
+    }
+    pattern->position = from + size;
+    text->size = at + size;
+    return QRES_OK;
 }
 
 static int expand_string(struct expansion *page,
                          const struct qres_patterns *patterns) {
     const uint32_t *ends = patterns->ends.items;
-    struct qres_reader pattern;
+    struct qres_reader pattern = {.data = patterns->text.data};
     uint64_t index;
     uint64_t rest = 0;
-    int result = QRES_OK;
 
     if (!take_value(page, 0, &index) || index >= patterns->ends.count) {
         return QRES_E_DATA;
     }
-    qres_reader_init(&pattern, patterns->text.data, ends[index]);
+    pattern.size = ends[index];
     pattern.position = index != 0 ? ends[index - 1] : 0;
-    while (result == QRES_OK) {
-        size_t size = qres_reader_size(&pattern, QRES_TABLE_TEXT_MAX);
-        const uint8_t *literal = qres_reader_bytes(&pattern, size);
-
-        result = pattern.error != QRES_OK
-                     ? pattern.error
-                     : put_limited(page->text, literal, size);
-        if (result != QRES_OK || pattern.position == pattern.size) {
-            break;
+    for (;;) {
+        RETURN_IF_ERROR(
+            expand_literal(&pattern, patterns->text.capacity, page->text));
+        if (pattern.position == pattern.size) {
+            return QRES_OK;
         }
-        result = expand_field(page, &pattern, &rest);
+        RETURN_IF_ERROR(expand_field(page, &pattern, &rest));
     }
-    return result;
 }
 
 int qres_pattern_expand(struct qres_reader *reader,

@@ -31,8 +31,8 @@ struct qres_patterns {
     struct u32_array ends;
 };
 
-/* Appends a series of 1 to QRES_TABLE_ROWS_MAX values. */
-int qres_text_series_put(const int64_t *values, size_t count, bool is_quick,
+/* Appends a series of 1 to QRES_TABLE_ROWS_MAX values for a file of `level`. */
+int qres_text_series_put(const int64_t *values, size_t count, unsigned level,
                          struct qres_buffer *out);
 /* Reads a series and appends it to `values`, an array of int64_t. */
 int qres_text_series_get(struct qres_reader *reader, struct u64_array *values);

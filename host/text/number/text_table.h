@@ -293,7 +293,7 @@ struct qres_table_column {
 struct qres_text_forms {
     bool allows_series;
     bool has_series;
-    bool is_quick; /* takes the first form that applies, without a search */
+    uint8_t level; /* quick and archive search less than the others */
 };
 
 struct qres_table_group {
@@ -386,14 +386,13 @@ void qres_table_encoder_limit(struct qres_table_encoder *encoder,
  */
 void qres_table_encoder_format(struct qres_table_encoder *encoder,
                                unsigned format);
-/* From here on, detects shapes on samples. */
-void qres_table_encoder_sample(struct qres_table_encoder *encoder);
 struct qres_crew;
 /* A sampling encoder then parses the columns of large groups in parallel. */
 void qres_table_encoder_lend(struct qres_table_encoder *encoder,
                              const struct qres_crew *crew);
-/* The same, and does not search for forms. */
-void qres_table_encoder_quick(struct qres_table_encoder *encoder);
+/* Levels quick and archive detect shapes on samples, and try fewer forms. */
+void qres_table_encoder_level(struct qres_table_encoder *encoder,
+                              unsigned level);
 const struct qres_dialect *
 qres_table_encoder_dialect(const struct qres_table_encoder *encoder);
 /*

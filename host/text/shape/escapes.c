@@ -34,8 +34,7 @@ static int pack_distances(const int64_t *distances, size_t count,
     }
     result = qres_buffer_varint(&series, QRES_ESCAPES_SERIES + count);
     if (result == QRES_OK) {
-        result =
-            qres_text_series_put(distances, count, forms->is_quick, &series);
+        result = qres_text_series_put(distances, count, forms->level, &series);
     }
     if (result == QRES_OK) {
         qres_text_forms_offer(forms, &series, from, out);

@@ -11,11 +11,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fault.h"
 #include "pattern_page.h"
 
 #define STRINGS_MIN        16
 #define QUICK_RAW_MAX      512 /* bytes that are not worth a model */
-#define QUICK_PATTERN_USES 16  /* strings per pattern, at least */
+#define PATTERN_USES_MIN   8   /* in a brief search */
+#define BRIEF_SAMPLE_COUNT 256
+#define MODEL_SAMPLE_SIZE  1024 /* bytes */
 #define PATTERNS_MAX       1024
 #define SAMPLE_COUNT       2048
 #define RUN_DIGITS_MAX     17
@@ -26,7 +29,7 @@
 struct field_syntax {
     uint8_t digits_max;
     uint8_t letter; /* 'A' or 'a' if hexadecimal letters are digits; else 0 */
-    bool is_quick;  /* every field has its own series, of level quick */
+    uint8_t level;
 };
 
 struct pattern_field {
@@ -38,6 +41,7 @@ struct pattern_field {
 
 struct splitter {
     struct field_syntax syntax;
+    uint8_t digits[256]; /* the value of each byte, or QRES_NOT_HEX */
     int result; /* the first error; QRES_E_LIMIT: the form does not apply */
     struct qres_buffer patterns;
     struct qres_buffer series;
@@ -54,6 +58,10 @@ struct splitter {
     size_t field_count;
     struct pattern_field fields[JOINED_FIELDS_MAX];
 };
+
+static bool is_brief_level(unsigned level) {
+    return level >= QRES_LEVEL_ARCHIVE;
+}
 
 /* ---- output -------------------------------------------------------------- */
 
@@ -78,21 +86,23 @@ static void emit_literal(struct splitter *splitter, struct qres_buffer *out,
 }
 
 static void emit_series(struct splitter *splitter, const int64_t *values,
-                        size_t count) {
+                        size_t count, unsigned level) {
     if (splitter->result == QRES_OK) {
-        splitter->result = qres_text_series_put(
-            values, count, splitter->syntax.is_quick, &splitter->series);
+        splitter->result =
+            qres_text_series_put(values, count, level, &splitter->series);
     }
 }
 
 /* The encoded size of a stretch from the middle of the values. */
 static size_t measure_series(struct splitter *splitter, const int64_t *values) {
-    size_t count =
-        splitter->count < SAMPLE_COUNT ? splitter->count : SAMPLE_COUNT;
+    bool is_brief = is_brief_level(splitter->syntax.level);
+    size_t most = is_brief ? BRIEF_SAMPLE_COUNT : SAMPLE_COUNT;
+    size_t count = splitter->count < most ? splitter->count : most;
     size_t before = splitter->series.size;
     size_t size;
 
-    emit_series(splitter, values + (splitter->count - count) / 2, count);
+    emit_series(splitter, values + (splitter->count - count) / 2, count,
+                is_brief ? QRES_LEVEL_QUICK : splitter->syntax.level);
     size = splitter->series.size - before;
     splitter->series.size = before;
     return size;
@@ -100,62 +110,74 @@ static size_t measure_series(struct splitter *splitter, const int64_t *values) {
 
 /* ---- fields -------------------------------------------------------------- */
 
-/* The size of the field at `at`; 0 if none begins there. */
-static size_t field_size(struct field_syntax syntax, struct qres_cell cell,
-                         size_t at) {
-    size_t size = 0;
-
-    for (; at + size < cell.size && size < syntax.digits_max; size++) {
-        unsigned byte = cell.text[at + size];
-
-        if (byte - '0' > 9 &&
-            (syntax.letter == 0 || byte - syntax.letter > 5)) {
-            break;
-        }
+static void list_digits(struct splitter *splitter) {
+    memset(splitter->digits, QRES_NOT_HEX, sizeof splitter->digits);
+    for (unsigned i = 0; i < (splitter->syntax.letter != 0 ? 16u : 10u); i++) {
+        splitter->digits[i < 10 ? '0' + i : splitter->syntax.letter + i - 10] =
+            (uint8_t)i;
     }
-    return size;
 }
 
-/* The style that restores the field at `at` in all strings. */
-static unsigned choose_style(const struct splitter *splitter, size_t at,
-                             size_t *longest) {
+/*
+ * Moves all strings past the field at `at`. `values` receives its digits, as
+ * hexadecimal if the syntax has letters, and `trial` their count. Returns the
+ * style that restores the field in all strings.
+ */
+static unsigned scan_field(struct splitter *splitter, size_t at,
+                           size_t *longest) {
+    const struct field_syntax syntax = splitter->syntax;
+    const size_t count = splitter->count;
+    const unsigned base = syntax.letter != 0 ? 16 : 10;
     bool is_fraction = at != 0 && splitter->rests[0].text[at - 1] == '.';
-    unsigned style = splitter->syntax.letter == 'a' ? QRES_STYLE_LOWER : 0;
+    bool is_padded = false;
+    unsigned carries = 0; /* bit 4: a digit is above 9 */
 
-    for (size_t i = 0; i < splitter->count; i++) {
-        const uint8_t *digits = splitter->rests[i].text + at;
-        size_t size = field_size(splitter->syntax, splitter->rests[i], at);
+    for (size_t i = 0; i < count; i++) {
+        const uint8_t *text = splitter->rests[i].text + at;
+        size_t left = splitter->rests[i].size - at;
+        size_t most = left < syntax.digits_max ? left : syntax.digits_max;
+        size_t size = 0;
+        int64_t value = 0;
 
-        /* Fields that can contain letters have at most two digits. */
-        style |=
-            digits[0] > '9' || digits[size - 1] > '9' ? QRES_STYLE_HEX : 0u;
-        style |= size > 1 && digits[0] == '0' ? QRES_STYLE_PADDED : 0u;
-        is_fraction &= size == 1 || digits[size - 1] != '0';
+        for (; size < most && splitter->digits[text[size]] != QRES_NOT_HEX;
+             size++) {
+            value = value * base + splitter->digits[text[size]];
+            carries |= splitter->digits[text[size]] + 6u;
+        }
+        is_padded |= (size > 1) & (text[0] == '0');
+        is_fraction &= (size == 1) | (text[size - 1] != '0');
         *longest = size > *longest ? size : *longest;
+        splitter->rests[i] = (struct qres_cell){text + size, left - size};
+        splitter->values[i] = value;
+        splitter->trial[i] = (int64_t)size;
     }
-    return is_fraction ? style | QRES_STYLE_PADDED | QRES_STYLE_TRIMMED : style;
+    return (syntax.letter == 'a' ? QRES_STYLE_LOWER : 0u) |
+           (carries >= 16 ? QRES_STYLE_HEX : 0u) |
+           (is_padded || is_fraction ? QRES_STYLE_PADDED : 0u) |
+           (is_fraction ? QRES_STYLE_TRIMMED : 0u);
 }
 
 /* Reads the field at `at` into `values` and moves all strings past it. */
 static void read_field(struct splitter *splitter, size_t at,
                        struct pattern_field *field) {
     size_t longest = 0;
-    unsigned style = choose_style(splitter, at, &longest);
+    unsigned style = scan_field(splitter, at, &longest);
+    int64_t base = (style & QRES_STYLE_HEX) != 0 ? 16 : 10;
+    /* Fields that can contain letters have at most two digits. */
+    int64_t excess = splitter->syntax.letter != 0 ? 16 - base : 0;
+    int64_t powers[RUN_DIGITS_MAX + 1] = {1};
     int64_t low = INT64_MAX;
     int64_t high = 0;
 
+    for (size_t i = 0; i < longest; i++) {
+        powers[i + 1] = powers[i] * base;
+    }
     for (size_t i = 0; i < splitter->count; i++) {
-        struct qres_cell *rest = &splitter->rests[i];
-        size_t size = field_size(splitter->syntax, *rest, at);
-        size_t digits = (style & QRES_STYLE_TRIMMED) != 0 ? longest : size;
-        int64_t value = (style & QRES_STYLE_PADDED) != 0;
+        size_t size = (size_t)splitter->trial[i];
+        int64_t value = splitter->values[i] - splitter->values[i] / 16 * excess;
 
-        for (size_t j = 0; j < digits; j++) {
-            value = value * ((style & QRES_STYLE_HEX) != 0 ? 16 : 10) +
-                    (j < size ? qres_hex_value(rest->text[at + j]) : 0);
-        }
-        rest->text += at + size;
-        rest->size -= at + size;
+        value += (style & QRES_STYLE_PADDED) != 0 ? powers[size] : 0;
+        value *= (style & QRES_STYLE_TRIMMED) != 0 ? powers[longest - size] : 1;
         splitter->values[i] = value;
         low = value < low ? value : low;
         high = value > high ? value : high;
@@ -187,13 +209,14 @@ static void flush_fields(struct splitter *splitter) {
     }
     splitter->field_count = 0;
     splitter->value_count += splitter->count;
-    emit_series(splitter, splitter->pending, splitter->count);
+    emit_series(splitter, splitter->pending, splitter->count,
+                splitter->syntax.level);
 }
 
 /* Makes the field the lowest digit of the pending series if that is cheaper. */
 static void add_field(struct splitter *splitter,
                       const struct pattern_field *field) {
-    bool is_quick = splitter->syntax.is_quick;
+    bool is_quick = splitter->syntax.level == QRES_LEVEL_QUICK;
     size_t cost = is_quick ? 0 : measure_series(splitter, splitter->values);
     size_t joint_cost = SIZE_MAX;
     const int64_t *chosen = splitter->values;
@@ -220,15 +243,35 @@ static void add_field(struct splitter *splitter,
 
 /* ---- patterns ------------------------------------------------------------ */
 
+/* The size of the start that all strings share, up to the end of a literal. */
+static size_t count_shared_bytes(const struct splitter *splitter) {
+    const struct qres_cell *rests = splitter->rests;
+    size_t size = rests[0].size;
+
+    for (size_t i = 1; i < splitter->count && size != 0; i++) {
+        size = rests[i].size < size ? rests[i].size : size;
+        if (memcmp(rests[i].text, rests[0].text, size) != 0) {
+            for (size = 0; rests[i].text[size] == rests[0].text[size];) {
+                size++;
+            }
+        }
+    }
+    while (size != 0 &&
+           splitter->digits[rests[0].text[size - 1]] != QRES_NOT_HEX) {
+        size--;
+    }
+    return size;
+}
+
 /* A field that never changes becomes part of a literal. */
 static void split_pattern(struct splitter *splitter) {
     const struct qres_cell *first = &splitter->rests[0];
     struct pattern_field field = {.literal = {first->text, 0}};
     size_t left = first->size; /* from the start of the literal */
-    size_t at = 0;
+    size_t at = count_shared_bytes(splitter);
 
     while (at < first->size) {
-        if (field_size(splitter->syntax, *first, at) == 0) {
+        if (splitter->digits[first->text[at]] == QRES_NOT_HEX) {
             at++;
             continue;
         }
@@ -245,33 +288,119 @@ static void split_pattern(struct splitter *splitter) {
     emit_literal(splitter, &splitter->patterns, field.literal.text, left);
 }
 
-/*
- * Numbers the patterns, by keys in which each field is one zero. `keys` has
- * room for all strings.
- */
-static int number_patterns(const struct splitter *splitter,
-                           const struct qres_cell *cells, uint8_t *keys,
-                           struct qres_words *patterns, int64_t *selectors) {
-    size_t count = splitter->count;
-    size_t most = count / (splitter->syntax.is_quick ? QUICK_PATTERN_USES : 2);
-    uint32_t limit = most < PATTERNS_MAX ? (uint32_t)most : PATTERNS_MAX;
-    int result = QRES_OK;
+/* Loads eight bytes, with the same value for all decimal digits. */
+static inline uint64_t mask_digits(const uint8_t *text) {
+    uint64_t word = qres_load64(text) ^ EIGHT_BYTES('0');
+    uint64_t digits =
+        ~(((word & EIGHT_BYTES(0x7f)) + EIGHT_BYTES(0x76)) | word) &
+        EIGHT_BYTES(0x80);
 
-    for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        struct qres_cell key = {keys, 0};
-        uint32_t index = 0;
+    return word & ~(digits - (digits >> 7));
+}
 
-        for (size_t at = 0; at < cells[i].size;) {
-            size_t size = field_size(splitter->syntax, cells[i], at);
-
-            keys[key.size++] = size != 0 ? '0' : cells[i].text[at];
-            at += size != 0 ? size : 1;
+/* True only if the strings differ in nothing but decimal digits. */
+static bool differ_in_digits(struct qres_cell a, struct qres_cell b) {
+    if (a.size != b.size || a.size < 8) {
+        return false;
+    }
+    for (size_t at = 0; at + 8 < a.size; at += 8) {
+        if (mask_digits(a.text + at) != mask_digits(b.text + at)) {
+            return false;
         }
-        keys += key.size;
-        result = qres_words_find(patterns, key, limit, &index);
+    }
+    return mask_digits(a.text + a.size - 8) == mask_digits(b.text + a.size - 8);
+}
+
+/* Copies a string with one zero for each field. */
+static struct qres_cell make_pattern_key(const struct splitter *splitter,
+                                         struct qres_cell cell, uint8_t *key) {
+    const unsigned digits_max = splitter->syntax.digits_max;
+    unsigned run = 0;
+    size_t size = 0;
+
+    for (size_t i = 0; i < cell.size; i++) {
+        bool is_digit = splitter->digits[cell.text[i]] != QRES_NOT_HEX;
+
+        run = is_digit ? (run == digits_max ? 0 : run) + 1 : 0;
+        key[size] = is_digit ? '0' : cell.text[i];
+        size += run <= 1;
+    }
+    return (struct qres_cell){key, size};
+}
+
+/* Numbers up to `limit` patterns. Their keys are stored after `rests`. */
+static int number_patterns(const struct splitter *splitter,
+                           const struct qres_cell *cells, size_t limit,
+                           struct qres_words *patterns, int64_t *selectors) {
+    uint8_t *keys = (uint8_t *)(splitter->rests + splitter->count);
+    uint32_t index = 0;
+
+    for (size_t i = 0; i < splitter->count; i++) {
+        if (i == 0 || !differ_in_digits(cells[i], cells[i - 1])) {
+            struct qres_cell key = make_pattern_key(splitter, cells[i], keys);
+            uint32_t known = patterns->count;
+
+            RETURN_IF_ERROR(
+                qres_words_find(patterns, key, (uint32_t)limit, &index));
+            keys += index == known ? key.size : 0;
+        }
         selectors[i] = index;
     }
-    return result;
+    return QRES_OK;
+}
+
+/*
+ * Replaces the keys of the patterns with their numbers of strings. Short series
+ * are slow, so a brief search gives each string of a rare pattern its own one.
+ */
+static int count_pattern_uses(struct splitter *splitter,
+                              struct cell_array *patterns, int64_t *selectors,
+                              size_t limit) {
+    int64_t *uses = memset(splitter->values, 0, patterns->count * sizeof *uses);
+    int64_t *numbers = splitter->pending; /* after renumbering */
+    int64_t least =
+        is_brief_level(splitter->syntax.level) ? PATTERN_USES_MIN : 0;
+
+    for (size_t i = 0; i < splitter->count; i++) {
+        uses[selectors[i]]++;
+        numbers[selectors[i]] = -1;
+    }
+    patterns->count = 0;
+    for (size_t i = 0; i < splitter->count; i++) {
+        if (numbers[selectors[i]] < 0 || uses[selectors[i]] < least) {
+            numbers[selectors[i]] = (int64_t)patterns->count;
+            RETURN_IF_ERROR(ARRAY_PUSH(patterns, (struct qres_cell){0}));
+        }
+        selectors[i] = numbers[selectors[i]];
+        patterns->items[selectors[i]].size++;
+    }
+    return patterns->count <= limit ? QRES_OK : QRES_E_LIMIT;
+}
+
+/* Replaces those numbers with the sizes of the patterns in the splitter. */
+static void split_patterns(struct splitter *splitter,
+                           const struct qres_cell *cells,
+                           const int64_t *selectors,
+                           struct cell_array *patterns) {
+    int64_t *places = splitter->values;
+
+    for (size_t i = 0, at = 0; i < patterns->count;
+         at += patterns->items[i++].size) {
+        places[i] = (int64_t)at;
+    }
+    for (size_t i = 0; i < splitter->count; i++) {
+        splitter->rests[places[selectors[i]]++] = cells[i];
+    }
+    emit_series(splitter, selectors, splitter->count, splitter->syntax.level);
+    for (size_t i = 0; i < patterns->count && splitter->result == QRES_OK;
+         i++) {
+        size_t before = splitter->patterns.size;
+
+        splitter->count = patterns->items[i].size;
+        split_pattern(splitter);
+        splitter->rests += splitter->count;
+        patterns->items[i].size = splitter->patterns.size - before;
+    }
 }
 
 /* `patterns` [count] has the sizes of the patterns in the splitter. */
@@ -297,14 +426,14 @@ static void emit_page(struct splitter *splitter, struct qres_cell *patterns,
     qres_buffer_free(&inner);
 }
 
-/* QRES_E_LIMIT if the strings have too many patterns or numbers. */
+/* QRES_E_LIMIT if there are over `limit` patterns, or too many numbers. */
 static int pack_patterns(const struct qres_cell *cells, size_t count,
-                         struct field_syntax syntax, struct qres_buffer *page) {
+                         struct field_syntax syntax, size_t limit,
+                         struct qres_buffer *page) {
     struct splitter splitter = {
         .syntax = syntax, .count = count, .value_count = count, .product = 1};
     struct qres_words keys = {0};
     size_t size = count * (4 * sizeof(int64_t) + sizeof *cells);
-    struct qres_cell *patterns;
     int64_t *selectors;
 
     for (size_t i = 0; i < count; i++) {
@@ -318,24 +447,17 @@ static int pack_patterns(const struct qres_cell *cells, size_t count,
     splitter.pending = selectors + 2 * count;
     splitter.trial = selectors + 3 * count;
     splitter.rests = (void *)(selectors + 4 * count);
+    list_digits(&splitter);
     splitter.result =
-        number_patterns(&splitter, cells, (uint8_t *)(splitter.rests + count),
-                        &keys, selectors);
-    patterns = keys.cells.items;
-    emit_series(&splitter, selectors, count);
-    for (uint32_t i = 0; i < keys.count && splitter.result == QRES_OK; i++) {
-        size_t before = splitter.patterns.size;
-
-        splitter.count = 0;
-        for (size_t j = 0; j < count; j++) {
-            if (selectors[j] == i) {
-                splitter.rests[splitter.count++] = cells[j];
-            }
-        }
-        split_pattern(&splitter);
-        patterns[i].size = splitter.patterns.size - before;
+        number_patterns(&splitter, cells, limit, &keys, selectors);
+    if (splitter.result == QRES_OK) {
+        splitter.result =
+            count_pattern_uses(&splitter, &keys.cells, selectors, limit);
     }
-    emit_page(&splitter, patterns, keys.count, page);
+    if (splitter.result == QRES_OK) {
+        split_patterns(&splitter, cells, selectors, &keys.cells);
+    }
+    emit_page(&splitter, keys.cells.items, keys.cells.count, page);
     qres_buffer_free(&splitter.patterns);
     qres_buffer_free(&splitter.series);
     qres_words_free(&keys);
@@ -346,10 +468,11 @@ static int pack_patterns(const struct qres_cell *cells, size_t count,
 /* ---- choice of the form -------------------------------------------------- */
 
 /* The usual case of hexadecimal letters after a digit; 0 if they are rare. */
-static uint8_t find_hex_letter(const struct qres_cell *cells, size_t count) {
+static uint8_t find_hex_letter(const struct qres_cell *cells, size_t count,
+                               size_t step) {
     size_t counts[2] = {0, 0};
 
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count; i += step) {
         for (size_t j = 1; j < cells[i].size; j++) {
             uint8_t byte = cells[i].text[j];
 
@@ -357,9 +480,9 @@ static uint8_t find_hex_letter(const struct qres_cell *cells, size_t count) {
                                    qres_hex_value(cells[i].text[j - 1]) < 10;
         }
     }
-    return counts[0] + counts[1] <= count / 16 ? 0
-           : counts[0] >= counts[1]            ? 'A'
-                                               : 'a';
+    return counts[0] + counts[1] <= count / step / 16 ? 0
+           : counts[0] >= counts[1]                   ? 'A'
+                                                      : 'a';
 }
 
 void qres_text_forms_offer(struct qres_text_forms *forms,
@@ -374,11 +497,51 @@ void qres_text_forms_offer(struct qres_text_forms *forms,
     }
 }
 
+/* Tries hexadecimal fields only where decimal ones give many patterns. */
+static int pack_patterns_briefly(const struct qres_cell *cells, size_t count,
+                                 uint8_t level, struct qres_buffer *page) {
+    struct field_syntax decimal = {RUN_DIGITS_MAX, 0, level};
+    struct field_syntax hex = {
+        2, find_hex_letter(cells, count, count / 128 | 1), level};
+    int result =
+        pack_patterns(cells, count, decimal,
+                      hex.letter != 0 ? 4 + count / 256 : count / 2, page);
+
+    return result == QRES_E_LIMIT && hex.letter != 0
+               ? pack_patterns(cells, count, hex, count / 2, page)
+               : result;
+}
+
+/*
+ * QRES_E_LIMIT if, judging by a sample, the context model stores the `size`
+ * bytes of the strings in a fifth less than `rival_size`.
+ */
+static int compare_with_model(const struct qres_cell *cells, size_t count,
+                              size_t size, size_t rival_size) {
+    size_t taken =
+        1 + (count - 1) / (1 + size / (MODEL_SAMPLE_SIZE + size / 64));
+    struct qres_buffer sample = {0};
+    uint64_t sample_size = taken;
+    int result;
+
+    cells += (count - taken) / 2;
+    for (size_t i = 0; i < taken; i++) {
+        sample_size += cells[i].size;
+    }
+    result = qres_text_pack(cells, taken, &sample);
+    if (result == QRES_OK &&
+        (uint64_t)sample.size * size * 5 < sample_size * rival_size * 4) {
+        result = QRES_E_LIMIT;
+    }
+    qres_buffer_free(&sample);
+    return result;
+}
+
 /* The context model is by far the slowest form, so it comes last. */
-static int pack_strings_quickly(const struct qres_cell *cells, size_t count,
+static int pack_strings_briefly(const struct qres_cell *cells, size_t count,
                                 struct qres_text_forms *forms,
                                 struct qres_buffer *out) {
-    struct field_syntax syntax = {RUN_DIGITS_MAX, 0, true};
+    bool is_quick = forms->level == QRES_LEVEL_QUICK;
     struct qres_buffer page = {0};
     size_t size = count;
     int result = QRES_E_LIMIT;
@@ -386,16 +549,15 @@ static int pack_strings_quickly(const struct qres_cell *cells, size_t count,
     for (size_t i = 0; i < count; i++) {
         size += cells[i].size;
     }
-    if (size <= QUICK_RAW_MAX) {
+    if (is_quick && size <= QUICK_RAW_MAX) {
         return qres_text_pack_raw(cells, count, out);
     }
-    if (forms->allows_series) {
-        result = pack_patterns(cells, count, syntax, &page);
+    if (forms->allows_series && count >= STRINGS_MIN &&
+        size >= 4 * QRES_SERIES_GAIN_MIN) {
+        result = pack_patterns_briefly(cells, count, forms->level, &page);
     }
-    if (forms->allows_series && result == QRES_E_LIMIT) {
-        syntax = (struct field_syntax){2, find_hex_letter(cells, count), true};
-        result = syntax.letter != 0 ? pack_patterns(cells, count, syntax, &page)
-                                    : result;
+    if (result == QRES_OK && !is_quick && page.size > size / 8) {
+        result = compare_with_model(cells, count, size, page.size);
     }
     if (result == QRES_OK && page.size < size) {
         forms->has_series = true;
@@ -409,23 +571,24 @@ static int pack_strings_quickly(const struct qres_cell *cells, size_t count,
 
 int qres_strings_pack(const struct qres_cell *cells, size_t count,
                       struct qres_text_forms *forms, struct qres_buffer *out) {
-    struct field_syntax syntaxes[] = {{RUN_DIGITS_MAX, 0, false},
-                                      {2, 0, false}};
+    struct field_syntax syntaxes[] = {{RUN_DIGITS_MAX, 0, forms->level},
+                                      {2, 0, forms->level}};
+    size_t limit = count / 2 < PATTERNS_MAX ? count / 2 : PATTERNS_MAX;
     struct qres_buffer page = {0};
     size_t from = out->size;
     int result;
 
-    if (forms->is_quick) {
-        return pack_strings_quickly(cells, count, forms, out);
+    if (is_brief_level(forms->level)) {
+        return pack_strings_briefly(cells, count, forms, out);
     }
     result = qres_text_pack(cells, count, out);
     if (!forms->allows_series || count < STRINGS_MIN ||
         out->size - from < 2 * QRES_SERIES_GAIN_MIN) {
         return result;
     }
-    syntaxes[1].letter = find_hex_letter(cells, count);
+    syntaxes[1].letter = find_hex_letter(cells, count, 1);
     for (size_t i = 0; i < 2 && result != QRES_E_MEMORY; i++) {
-        result = pack_patterns(cells, count, syntaxes[i], &page);
+        result = pack_patterns(cells, count, syntaxes[i], limit, &page);
         if (result == QRES_OK) {
             qres_text_forms_offer(forms, &page, from, out);
         }
