@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "meaning.h"
+#include "text_shape.h"
 #include "rows.h"
 #include "table_round.h"
 #include "text_codec_private.h"
@@ -154,6 +155,53 @@ static void slips(void **state) {
     read_text(text, 500, "real integer text text");
 }
 
+/* Columns that are counted cell by cell have shortcuts for repeats. */
+static void counts_equal_those_of_cells(void **state) {
+    static char text[1 << 17];
+    size_t size = (size_t)sprintf(text, "a, b 2,c,d\n");
+    struct round round = {.text = (const uint8_t *)text};
+    struct qres_table_encoder *encoder;
+    const struct qres_table_group *group;
+    struct qres_meanings all[3];
+    uint32_t random = 85;
+
+    (void)state;
+    for (unsigned i = 0; i < 2000; i++) {
+        double value;
+
+        random = i % 3 != 0 ? random * 1664525 + 1013904223 : random;
+        value = ((double)(random >> 18) - 4000) / 8;
+        size += (size_t)sprintf(text + size, "%g,%11.3e,%9.3f,%u%c\n", value,
+                                value, value, (unsigned)(random >> 22),
+                                "0AVqxyz:"[random >> 19 & 7]);
+    }
+    round.size = size;
+    assert_int_equal(qres_table_encoder_open(&encoder, 0, round_read, &round),
+                     QRES_OK);
+    assert_int_equal(qres_table_encoder_next(encoder, &group), QRES_OK);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(
+            qres_meanings_open(&all[i], qres_table_encoder_dialect(encoder)),
+            QRES_OK);
+        memset(all[i].wanted, true, group->columns);
+    }
+    for (uint32_t i = 0; i < 4 * group->rows; i++) {
+        qres_meanings_cell(all, i % 4,
+                           qres_group_source_cell(group, i / 4, i % 4));
+    }
+    for (unsigned i = 1; i < 3; i++) {
+        all[i].is_lossless = i == 2;
+        assert_int_equal(qres_meanings_take(&all[i], group), QRES_OK);
+        for (unsigned k = 0; k < 4; k++) {
+            assert_memory_equal(all[i].counts[k].count, all->counts[k].count,
+                                sizeof all->counts->count);
+        }
+        qres_meanings_close(&all[i]);
+    }
+    qres_meanings_close(all);
+    qres_table_encoder_close(encoder);
+}
+
 /* A failure is no value where it is rare, and a text where it is not. */
 static void heeds_failures(void **state) {
     static const struct qres_meaning real = {.kind = QRES_MEANING_REAL};
@@ -212,6 +260,7 @@ int main(void) {
     ROWS_TABLE(&tests, is_called, columns);
     ROWS_TEST(&tests, slips);
     ROWS_TEST(&tests, heeds_failures);
+    ROWS_TEST(&tests, counts_equal_those_of_cells);
     ROWS_TEST(&tests, groups_agree);
     ROWS_TEST(&tests, tells_times);
     return rows_run("table_meaning", &tests);

@@ -10,10 +10,12 @@
 
 #include "base_collections.h"
 #include "fault.h"
+#include "native_only.h"
 #include "table_layout.h"
 #include "text_csv.h"
 #include "text_shape.h"
 #include "text_time.h"
+#include "time_memo.h"
 
 #define HALF_DAY_NS INT64_C(43200000000000)
 
@@ -165,6 +167,16 @@ static enum time_state read_row_time(struct time_rows *rows, uint32_t row) {
                : join_row(rows, &rows->moments[row]);
 }
 
+static void parse_row_time(struct time_rows *rows, uint32_t row) {
+    uint64_t fallback_count = rows->fallback_count;
+
+    rows->states[row] = (uint8_t)read_row_time(rows, row);
+    if (NATIVE_ONLY(rows->memo != NULL &&
+                    rows->fallback_count == fallback_count)) {
+        time_memo_add(rows, row);
+    }
+}
+
 static int take_cell(void *context, uint32_t row, uint32_t column,
                      struct qres_cell cell) {
     struct time_rows *rows = context;
@@ -175,8 +187,10 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
         return QRES_OK;
     }
     keep_piece(rows, column, cell);
-    if (column == rows->last) {
-        rows->states[row] = (uint8_t)read_row_time(rows, row);
+    if (column == rows->last &&
+        !NATIVE_ONLY(rows->memo != NULL &&
+                     time_memo_fill(rows, row, row + 1) != row)) {
+        parse_row_time(rows, row);
     }
     return QRES_OK;
 }
@@ -224,9 +238,12 @@ static int seek_rows(struct time_rows *rows, struct qres_cell_seeker *seekers,
             RETURN_IF_ERROR(qres_cell_seeker_get(&seekers[i], row, &cell));
             keep_piece(rows, rows->key.columns[i], cell);
         }
-        rows->states[row] = (uint8_t)read_row_time(rows, row);
+        parse_row_time(rows, row);
         row = rows->stored != NULL ? extrapolate_run(rows, row + 1, count - 1)
                                    : row + 1;
+        if (NATIVE_ONLY(rows->memo != NULL)) {
+            row = time_memo_fill(rows, row, count - 1);
+        }
     }
     return QRES_OK;
 }
@@ -269,6 +286,10 @@ int time_rows_read(struct time_rows *rows,
                        ? column
                        : NULL;
     rows->anchor.is_set = false;
+    if (NATIVE_ONLY(rows->extrapolates)) {
+        free(rows->memo);
+        rows->memo = time_memo_open(&rows->key, group);
+    }
     if (group->rows > rows->room) {
         free(rows->moments);
         free(rows->states);
@@ -291,6 +312,7 @@ int time_rows_read(struct time_rows *rows,
 
 void time_rows_close(struct time_rows *rows) {
     qres_table_decoder_close(rows->decoder);
+    free(rows->memo);
     free(rows->wanted);
     free(rows->moments);
     free(rows->states);

@@ -66,6 +66,8 @@ struct time_anchor {
     bool is_linear; /* since the row before, both advanced by the same amount */
 };
 
+struct time_memo;
+
 struct time_rows {
     struct time_key key;
     const struct qres_dialect *dialect;
@@ -81,6 +83,7 @@ struct time_rows {
     bool extrapolates;
     const struct qres_table_column *stored; /* the key's column; or NULL */
     struct time_anchor anchor;
+    struct time_memo *memo; /* while a row group is extrapolated; or NULL */
     /* Set by the caller: accept only the key's format and ISO 8601. */
     bool is_strict;
     uint64_t fallback_count;  /* cells that were parsed in another format */

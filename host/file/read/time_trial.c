@@ -9,11 +9,13 @@
 #include <string.h>
 #include <strings.h>
 
+#include "native_only.h"
 #include "number_format.h"
 #include "time_columns.h"
 
-#define LONG_GAP_NS  (20 * (uint64_t)TIME_DAY_NS)
-#define CST_OFFSET_S (-6 * 3600)
+#define LONG_GAP_NS    (20 * (uint64_t)TIME_DAY_NS)
+#define SEEN_TIME_BITS 12
+#define CST_OFFSET_S   (-6 * 3600)
 
 static void add_gap(struct time_trial *trial, int64_t from, int64_t to) {
     uint64_t gap = from < to ? (uint64_t)to - (uint64_t)from : 0;
@@ -22,15 +24,34 @@ static void add_gap(struct time_trial *trial, int64_t from, int64_t to) {
     trial->long_gaps += gap > LONG_GAP_NS;
 }
 
+/* Drops most repeats, such as the times of day of later days. */
+static size_t drop_repeated_times(int64_t *times, size_t count) {
+    uint32_t seen[1u << SEEN_TIME_BITS] = {0};
+    size_t kept = 1;
+
+    for (size_t i = 1; i < count; i++) {
+        uint32_t *slot = &seen[(uint64_t)times[i] * HASH_MULTIPLIER >>
+                               (64 - SEEN_TIME_BITS)];
+
+        if (times[*slot] != times[i]) {
+            *slot = (uint32_t)kept;
+            times[kept++] = times[i];
+        }
+    }
+    return kept;
+}
+
 static void sort_times(struct time_trial *trial, int64_t *times) {
+    size_t count = (size_t)trial->known;
     uint64_t step = 0;
     uint64_t regular = 0;
 
     if (trial->falls != 0) {
-        qsort(times, (size_t)trial->known, sizeof *times, compare_i64s);
+        count = NATIVE_ONLY(true) ? drop_repeated_times(times, count) : count;
+        qsort(times, count, sizeof *times, compare_i64s);
     }
     trial->distinct = 1;
-    for (size_t i = 1; i < trial->known; i++) {
+    for (size_t i = 1; i < count; i++) {
         uint64_t gap = (uint64_t)times[i] - (uint64_t)times[i - 1];
 
         if (gap == step && gap != 0 && gap <= LONG_GAP_NS) { /* most rows */
@@ -47,7 +68,7 @@ static void sort_times(struct time_trial *trial, int64_t *times) {
     trial->distinct += regular;
     trial->steady += regular;
     trial->low = times[0];
-    trial->high = times[trial->known - 1];
+    trial->high = times[count - 1];
 }
 
 static int64_t day_of(int64_t time) {
@@ -100,8 +121,9 @@ static void note_texts(struct time_trial *trial, const struct time_rows *rows) {
         qres_date_has_am_pm((struct qres_cell){last->text, last->size});
 }
 
-static void sum_up(struct time_trial *trial, const struct time_rows *rows,
-                   uint32_t count, int64_t *times) {
+static void sum_up(struct time_trial *restrict trial,
+                   const struct time_rows *rows, uint32_t count,
+                   int64_t *restrict times) {
     trial->is_monthly = true;
     trial->is_cst = true;
     for (uint32_t i = 0; i < count; i++) {

@@ -102,7 +102,8 @@ struct qres_meanings {
     struct qres_meaning_counts *counts; /* [dialect->columns] */
     struct qres_meaning *of;            /* [dialect->columns] */
     bool *wanted;                       /* [dialect->columns] */
-    bool is_json; /* set after opening: a quoted cell is never a number */
+    bool is_json;     /* set after opening: a quoted cell is never a number */
+    bool is_lossless; /* a writer has not rounded the numbers of its text */
 };
 
 /* `dialect` must outlive them. QRES_E_MEMORY; close them in any case. */

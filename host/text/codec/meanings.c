@@ -9,12 +9,14 @@
 #include "column_role.h"
 #include "json_table.h"
 #include "meaning.h"
+#include "native_only.h"
 #include "number_text.h"
 #include "text_codec_private.h"
 #include "text_csv.h"
 #include "text_shape.h"
 
 #define PRINTED_COUNT 128 /* cells at a time */
+#define TALLY_BITS    9
 
 int qres_meanings_open(struct qres_meanings *meanings,
                        const struct qres_dialect *dialect) {
@@ -55,11 +57,66 @@ void qres_meanings_cell(struct qres_meanings *meanings, uint32_t column,
 
 /* ---- groups ------------------------------------------------------------- */
 
+/* Short texts whose repeats are counted together. Zeroed is empty. */
+struct text_tally {
+    uint64_t keys[1u << TALLY_BITS];
+    struct qres_cell cells[1u << TALLY_BITS];
+    uint32_t repeats[1u << TALLY_BITS];
+};
+
+static void flush_tallied(struct text_tally *tally, size_t index,
+                          struct qres_meaning_counts *counts) {
+    if (tally->repeats[index] != 0) {
+        qres_meaning_count_cell(counts, tally->cells[index],
+                                tally->repeats[index]);
+        tally->repeats[index] = 0;
+    }
+}
+
+static void tally_text(struct text_tally *tally, struct qres_cell cell,
+                       struct qres_meaning_counts *counts) {
+    uint64_t units = counts->count[COUNT_UNIT];
+    uint64_t key = 0;
+    size_t index;
+
+    if (!NATIVE_ONLY(cell.size - 1 < sizeof key)) {
+        qres_meaning_count_cell(counts, cell, 1);
+        return;
+    }
+    for (size_t i = 0; i < cell.size; i++) {
+        key = key << 8 | cell.text[i];
+    }
+    index = (size_t)(key * HASH_MULTIPLIER >> (64 - TALLY_BITS));
+    if (tally->keys[index] == key && tally->cells[index].size == cell.size) {
+        tally->repeats[index]++;
+        return;
+    }
+    qres_meaning_count_cell(counts, cell, 1);
+    /* The vote on the unit depends on the order of the cells. */
+    if (counts->count[COUNT_UNIT] == units) {
+        flush_tallied(tally, index, counts);
+        tally->keys[index] = key;
+        tally->cells[index] = cell;
+    }
+}
+
+static void finish_tally(struct text_tally *tally,
+                         struct qres_meaning_counts *counts) {
+    for (size_t i = 0; NATIVE_ONLY(i < 1u << TALLY_BITS); i++) {
+        flush_tallied(tally, i, counts);
+    }
+}
+
 static void note_texts(struct qres_meaning_counts *counts,
                        const struct qres_roll *roll,
                        const struct qres_buffer *text) {
-    for (size_t i = 0; i < roll->count; i++) {
-        qres_meaning_count_cell(counts, qres_roll_text(roll, text, i), 1);
+    if (roll->count != 0) {
+        struct text_tally tally = {0};
+
+        for (size_t i = 0; i < roll->count; i++) {
+            tally_text(&tally, qres_roll_text(roll, text, i), counts);
+        }
+        finish_tally(&tally, counts);
     }
 }
 
@@ -139,31 +196,48 @@ static void note_shape(struct qres_meaning_counts *counts,
     }
 }
 
+/* False if the name has a letter that no number of this shape has. */
+static bool may_repeat_name(const struct qres_shape *shape,
+                            struct qres_cell name) {
+    for (size_t i = 0; i < name.size; i++) {
+        uint8_t byte = name.text[i];
+
+        if ((uint8_t)((byte | 0x20) - 'a') < 26 && (byte | 0x20) != 'e' &&
+            memchr(shape->prefix.text, byte, shape->prefix.size) == NULL &&
+            memchr(shape->suffix.text, byte, shape->suffix.size) == NULL) {
+            return false;
+        }
+    }
+    return qres_cell_has_digit(name);
+}
+
 /* Whether numbers of one class may differ in what they add to the counts. */
 static bool needs_each_number(const struct qres_shape *shape,
                               struct qres_cell name) {
-    uint8_t first = qres_cell_byte(name, 0);
-
     /* A cell may repeat the name, or have its last decimal anywhere. */
-    return is_byte_in(first, "0123456789+-.,") ||
-           memchr(shape->prefix.text, first, shape->prefix.size) != NULL ||
+    return may_repeat_name(shape, name) ||
            memchr(shape->prefix.text, ',', shape->prefix.size) != NULL ||
            (shape->comma && shape->kind != QRES_SHAPE_DECIMAL) ||
            shape->dress.pad == QRES_PAD_BEHIND || shape->dress.quoted;
 }
 
 /* The class of a printed number; 0 if it must be counted by itself. */
-SPECIALISED uint64_t classify_slot(const struct qres_shape *shape,
-                                   const struct qres_cell_slot *slot,
-                                   unsigned tails) {
-    struct qres_cell bare = {slot->text + shape->prefix.size,
-                             (size_t)slot->size - shape->prefix.size -
-                                 shape->suffix.size};
+SPECIALISED uint64_t classify_number(const struct qres_shape *shape,
+                                     struct qres_cell cell, unsigned tails) {
+    size_t affix_size = (size_t)shape->prefix.size + shape->suffix.size;
+    struct qres_cell bare;
 
+    if (cell.size <= affix_size) {
+        return 0;
+    }
+    bare = (struct qres_cell){cell.text + shape->prefix.size,
+                              cell.size - affix_size};
+    while (shape->prefix.size == 0 && bare.size > 1 && bare.text[0] == ' ') {
+        bare = qres_cell_after(bare, 1);
+    }
     /* The counts record which single decimals occur after a comma. */
-    if (slot->size == 0 ||
-        (shape->comma && qres_cell_byte(bare, bare.size - 2) == ',' &&
-         (tails >> (bare.text[bare.size - 1] & 15) & 1u) == 0)) {
+    if (shape->comma && qres_cell_byte(bare, bare.size - 2) == ',' &&
+        (tails >> (bare.text[bare.size - 1] & 15) & 1u) == 0) {
         return 0;
     }
     return cell_class_key(bare, shape->comma ? ',' : '.');
@@ -178,10 +252,15 @@ static void note_repeats(struct qres_meaning_counts *counts,
     }
 }
 
-/* Counts every number of the column, and returns how many cells have none. */
+/*
+ * Counts every number of the column, and returns how many cells have none.
+ * `has_source`: the group's text has the numbers, so they need no printing.
+ */
 static uint64_t note_all_numbers(struct qres_meaning_counts *counts,
-                                 const struct qres_table_column *column,
-                                 uint32_t rows) {
+                                 const struct qres_table_group *group,
+                                 uint32_t index, bool has_source) {
+    const struct qres_table_column *column = &group->column[index];
+    uint32_t rows = group->rows;
     const struct qres_shape shape = column->shape;
     int64_t missing = qres_type_missing(shape.type);
     bool has_classes = !needs_each_number(&shape, counts->name);
@@ -189,25 +268,38 @@ static uint64_t note_all_numbers(struct qres_meaning_counts *counts,
         {{0}, 0}};
     struct cell_class classes[CELL_CLASS_COUNT] = {{0, 0, 0}};
     struct qres_cell_writer writer;
+    struct cell_class *entry = classes;
+    int64_t last = missing; /* a number of the class of `entry` */
     uint64_t gaps = 0;
 
     qres_cell_writer_open(&writer, &shape);
     for (uint32_t row = 0; row < rows; row++) {
+        const struct qres_cell_slot *slot = &slots[row % PRINTED_COUNT];
         uint64_t numbers = counts->count[COUNT_NUMBER];
-        struct cell_class *entry;
         uint64_t key;
 
-        if (row % PRINTED_COUNT == 0 && has_classes) {
+        if (slot == slots && has_classes && !has_source) {
             qres_cell_writer_fill(
                 &writer, column->cells + row,
                 rows - row < PRINTED_COUNT ? rows - row : PRINTED_COUNT, slots);
         }
-        key = classify_slot(&shape, &slots[row % PRINTED_COUNT], counts->tails);
+        if (column->cells[row] == missing) {
+            gaps++;
+            continue;
+        }
+        if (NATIVE_ONLY(column->cells[row] == last && entry->key != 0)) {
+            entry->repeats++;
+            continue;
+        }
+        last = column->cells[row];
+        key = classify_number(&shape,
+                              has_classes && has_source
+                                  ? qres_group_source_cell(group, row, index)
+                                  : (struct qres_cell){slot->text, slot->size},
+                              counts->tails);
         entry = &classes[cell_class_index(key)];
         if (key != 0 && entry->key == key) {
             entry->repeats++;
-        } else if (column->cells[row] == missing) {
-            gaps++;
         } else {
             note_number(counts, &shape, (uint64_t)column->cells[row], 1);
             /* With its affixes, the cell may be a time or a word instead. */
@@ -223,12 +315,18 @@ static uint64_t note_all_numbers(struct qres_meaning_counts *counts,
 }
 
 /* `apart`: cells whose text stands elsewhere. */
-static void note_numbers(struct qres_meaning_counts *counts,
-                         const struct qres_table_column *column, uint32_t rows,
-                         size_t apart, bool wanted) {
-    const struct qres_shape *shape = &column->shape;
+static void note_numbers(struct qres_meanings *meanings,
+                         const struct qres_table_group *group, uint32_t index,
+                         size_t apart) {
+    struct qres_meaning_counts *counts = &meanings->counts[index];
+    const struct qres_shape *shape = &group->column[index].shape;
     struct qres_cell missing = {shape->missing.text, shape->missing.size};
-    uint64_t gaps = wanted ? note_all_numbers(counts, column, rows) : 0;
+    uint32_t rows = group->rows;
+    bool wanted = meanings->wanted[index];
+    bool has_source = NATIVE_ONLY(meanings->is_lossless &&
+                                  group->spans != NULL && !shape->nudged);
+    uint64_t gaps =
+        wanted ? note_all_numbers(counts, group, index, has_source) : 0;
 
     if (!wanted && rows > apart) {
         note_shape(counts, shape, rows - apart);
@@ -309,16 +407,20 @@ static void note_times(struct qres_meaning_counts *counts,
 static void note_source_cells(struct qres_meaning_counts *counts,
                               const struct qres_table_group *group,
                               uint32_t index) {
+    struct text_tally tally = {0};
+
     for (size_t row = 0; row < group->rows; row++) {
-        qres_meaning_count_cell(counts,
-                                qres_group_source_cell(group, row, index), 1);
+        tally_text(&tally, qres_group_source_cell(group, row, index), counts);
     }
+    finish_tally(&tally, counts);
 }
 
 /* `odd`: rows that no column holds. */
-static int note_column(struct qres_meaning_counts *counts,
+static int note_column(struct qres_meanings *meanings,
                        const struct qres_table_group *group, uint32_t index,
-                       size_t odd, bool wanted) {
+                       size_t odd) {
+    struct qres_meaning_counts *counts = counts_of(meanings, index);
+    bool wanted = meanings->wanted[index];
     const struct qres_table_column *column = &group->column[index];
     bool is_words = column->shape.kind == QRES_SHAPE_WORDS;
     /* A writer still has the text, and need not decode the page. */
@@ -341,8 +443,7 @@ static int note_column(struct qres_meaning_counts *counts,
         if (is_words) {
             note_words(counts, &cells.texts, &text, group->rows);
         } else if (column->shape.kind != QRES_SHAPE_TEXT) {
-            note_numbers(counts, column, group->rows, odd + cells.escapes.count,
-                         wanted);
+            note_numbers(meanings, group, index, odd + cells.escapes.count);
         } else if (wanted && has_source) {
             note_source_cells(counts, group, index);
         } else {
@@ -419,8 +520,7 @@ int qres_meanings_take(struct qres_meanings *meanings,
         result = note_objects(meanings, &odd, &text);
     }
     for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
-        result = note_column(counts_of(meanings, i), group, i, odd.count,
-                             meanings->wanted[i]);
+        result = note_column(meanings, group, i, odd.count);
     }
     qres_roll_free(&odd);
     qres_buffer_free(&text);

@@ -99,7 +99,8 @@ static bool try_format(struct guesses *guesses, const char *date,
     char format[QRES_MOMENT_FORMAT_SIZE];
     struct qres_moment moment;
 
-    if (guesses->count == guesses->most) {
+    if (guesses->count == guesses->most ||
+        (strchr(time, ':') != NULL && !qres_cell_has(guesses->cell, ':'))) {
         return false;
     }
     (void)snprintf(format, sizeof format, "%s%.*s%s", date, (int)join.size,
@@ -219,12 +220,20 @@ bool qres_moment_read_epoch(struct qres_cell cell, int64_t first_s,
 
 /* A decimal with fewer digits before its point than any date or epoch has. */
 static bool is_small_decimal(struct qres_cell cell) {
-    size_t at = cell.text[0] == '-';
+    size_t at;
 
+    cell = qres_cell_trim(cell, " \"", " \"");
+    at = is_byte_in(qres_cell_byte(cell, 0), "+-");
     while (at < 7 && is_ascii_digit(qres_cell_byte(cell, at))) {
         at++;
     }
     if (qres_cell_byte(cell, at) == '.') {
+        do {
+            at++;
+        } while (is_ascii_digit(qres_cell_byte(cell, at)));
+    }
+    if ((qres_cell_byte(cell, at) | 0x20) == 'e') {
+        at += is_byte_in(qres_cell_byte(cell, at + 1), "+-");
         do {
             at++;
         } while (is_ascii_digit(qres_cell_byte(cell, at)));
@@ -254,7 +263,7 @@ size_t qres_moment_guess(struct qres_cell cell,
     for (size_t i = 0; i < sizeof dates / sizeof dates[0]; i++) {
         try_date(&guesses, dates[i]);
     }
-    (void)try_format(&guesses, "%a %b %d %H:%M:%S %Y", none, "");
+    (void)try_format(&guesses, "%a %b %d ", none, "%H:%M:%S %Y");
     if (guesses.count == 0) {
         try_times(&guesses, "", none);
         if (qres_moment_read_epoch(cell, YEAR_1990_S, YEAR_2100_S - 1,

@@ -1,0 +1,131 @@
+/*
+ * test_host_time_memo.c: derived row times equal those of parsing every row.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "rows.h"
+#include "text_csv.h"
+#include "time_rows.h"
+
+#define MEMO_ROW_COUNT 1500
+
+/* Each pattern has the letters of a day, month, hour, minute and second. */
+static const struct {
+    const char *pattern;
+    const char *format;
+    uint32_t count;
+} keys[] = {{"2025-m-d,H:M:S", "%Y-%m-%d %H:%M:%S", 2},
+            {"2025-m-d,H:M:S+02:00", "%Y-%m-%d %H:%M:%S", 2},
+            {"2025-m-d,H:M:S PM", "%Y-%m-%d %I:%M:%S %p", 2},
+            {"2025-m-d,H:M:S", "%d.%m.%Y %H:%M:%S", 2},
+            {"2262-m-d,H:M", "%Y-%m-%d %H:%M", 2},
+            {"d/m/2025,H:M", "%d/%m/%Y %H:%M", 2},
+            {"d/m/2025,H:M", "%m/%d/%Y %H:%M", 2},
+            {"d/m/2025 H:M,1", "%m/%d/%Y %H:%M", 1},
+            {"m/d/2025,1", "%d/%m/%Y", 1},
+            {"H:M:S.S,1", "%H:%M:%S", 1},
+            {"M:S,1", "%H:%M", 1},
+            {"2025md,HM", "%Y%m%d %H%M", 2},
+            {"2025,m,d", "%Y %m %d", 3},
+            {"1969,m,d,H,M", "%Y %m %d %H %M", 5}};
+
+static int read_rest(void *context, uint8_t *out, size_t size, size_t *got) {
+    struct qres_cell *rest = context;
+
+    *got = size < rest->size ? size : rest->size;
+    memcpy(out, rest->text, *got);
+    *rest = qres_cell_after(*rest, *got);
+    return QRES_OK;
+}
+
+/* Odd seeds add hour 24, missing parts and blank lines. */
+static size_t print_times(const char *pattern, uint32_t seed, char *out) {
+    static const unsigned steps[] = {1, 61, 900, 3600};
+    static const char letters[] = "dmHMS";
+    uint32_t random = seed;
+    size_t size = 0;
+
+    for (unsigned row = 0; row < MEMO_ROW_COUNT; row++) {
+        unsigned s = 12 * 86400 - 600 + row * steps[seed / 2 % 4];
+        unsigned parts[] = {1 + s / 86400 % 30, 3 + s / 86400 / 30,
+                            s / 3600 % 24, s / 60 % 60, s % 60};
+
+        for (const char *at = pattern; *at != '\0'; at++) {
+            const char *letter =
+                at != pattern && at[-1] == 'P' ? NULL : strchr(letters, *at);
+
+            random = seed % 2 != 0 ? random * 1664525 + 1013904223 : UINT32_MAX;
+            if (letter == NULL) {
+                out[size++] = *at;
+            } else if (random >> 22 != 0) {
+                size += (size_t)snprintf(
+                    out + size, 11, "%02u",
+                    random >> 22 == 1 ? 24 : parts[letter - letters]);
+            }
+        }
+        out[size++] = '\n';
+        if (seed % 4 == 3 && row == 1000) {
+            out[size++] = '\n';
+        }
+    }
+    return size;
+}
+
+static void compare_times(const struct time_key *key, struct qres_cell text,
+                          uint32_t seed) {
+    struct qres_table_encoder *encoder;
+    const struct qres_table_group *group;
+    struct time_rows both[2];
+
+    assert_int_equal(qres_table_encoder_open(&encoder, 0, read_rest, &text),
+                     QRES_OK);
+    assert_int_equal(qres_table_encoder_next(encoder, &group), QRES_OK);
+    assert_true(group->columns >= key->count);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(
+            time_rows_open(&both[i], qres_table_encoder_dialect(encoder), key),
+            QRES_OK);
+        both[i].extrapolates = i != 0;
+        assert_int_equal(time_rows_read(&both[i], group), QRES_OK);
+    }
+    for (uint32_t row = 0; row < group->rows; row++) {
+        const struct qres_moment *a = &both[0].moments[row];
+        const struct qres_moment *b = &both[1].moments[row];
+
+        if (both[0].states[row] != both[1].states[row] ||
+            (both[0].states[row] == TIME_KNOWN &&
+             (a->clock_ns != b->clock_ns || a->offset_s != b->offset_s ||
+              a->has_zone != b->has_zone))) {
+            fail_msg("%s, seed %u, row %u", key->format, (unsigned)seed,
+                     (unsigned)row);
+        }
+    }
+    time_rows_close(&both[0]);
+    time_rows_close(&both[1]);
+    qres_table_encoder_close(encoder);
+}
+
+static void test_memo_equals_parsing(void **state) {
+    static char text[MEMO_ROW_COUNT * 32];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        struct time_key key = {{0, 1, 2, 3, 4}, keys[i].count, ""};
+
+        memcpy(key.format, keys[i].format, strlen(keys[i].format));
+        for (uint32_t seed = 0; seed < 8; seed++) {
+            size_t size = print_times(keys[i].pattern, seed, text);
+
+            compare_times(&key, (struct qres_cell){(uint8_t *)text, size},
+                          seed);
+        }
+    }
+}
+
+int main(void) {
+    static struct rows rows;
+
+    ROWS_TEST(&rows, test_memo_equals_parsing);
+    return rows_run("time memo", &rows);
+}
