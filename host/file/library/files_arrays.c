@@ -108,7 +108,8 @@ int files_restore_array(struct array_call *call, const void *bytes,
                              .reserves = true};
     struct unpack_counts counts;
 
-    /* Collecting the pages of levels quick and archive from threads costs about as much as decoding them. */
+    /* Collecting the pages of levels quick and archive from threads costs
+     * about as much as decoding them. */
     begin_array_run(&run, bytes, size,
                     size >= THREADED_FILE_SIZE_MIN &&
                         qres_magic_format(bytes) != QRES_FORMAT_QUICK);
