@@ -90,7 +90,7 @@ static uint64_t round_fixed(uint64_t size, int32_t exponent, unsigned place,
         mantissa = drop < 64 ? size >> drop : 0;
         rest = drop < 64 ? size - (mantissa << drop) : size;
         half = (uint64_t)1 << (drop - 1);
-        mantissa += rest > half || (rest == half && (mantissa & 1) != 0);
+        mantissa += rest > half - (mantissa & 1); /* ties to even */
     }
     /* The hidden bit, and a carry behind it, adds one to the field. */
     mantissa += (uint64_t)(uint32_t)(last - lowest) << place;

@@ -115,9 +115,10 @@ const int64_t *qres_formula_tile(const struct formula *formula,
                                  const struct sequence *sequence, size_t first,
                                  void *work) {
     unsigned format = sequence->format;
-    int64_t *sums = work;
+    int64_t *sums = (int64_t *)work + -(uintptr_t)work % SIMD_SIZE / 8;
 
     if (first + FORMULA_TILE > sequence->count || format == NUMBER_FLOAT64 ||
+        formula->term_count == 0 ||
         (formula->is_integral && format != NUMBER_INTEGER) ||
         !scan_has_floats() ||
         !tile_evaluate((void *)(sums + FORMULA_TILE), formula, sequence, first,

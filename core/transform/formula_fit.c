@@ -120,11 +120,12 @@ static int drop_outliers(struct fit *fit, unsigned column, int32_t octaves) {
     return fit->inlier_count != count;
 }
 
+/* Stops once the bits exceed `limit`. */
 static uint32_t weigh_formula(const struct fit *fit,
-                              const struct formula *formula) {
+                              const struct formula *formula, uint32_t limit) {
     uint32_t bits = 0;
 
-    for (unsigned row = 0; row < fit->row_count; row++) {
+    for (unsigned row = 0; row < fit->row_count && bits <= limit; row++) {
         size_t index = fit->indexes[row];
 
         bits +=
@@ -136,9 +137,10 @@ static uint32_t weigh_formula(const struct fit *fit,
 
 static void keep_if_better(const struct fit *fit, struct formula *formula,
                            uint32_t *least) {
-    uint32_t bits = weigh_formula(fit, &fit->trial);
+    uint32_t limit = *least + *least / 128;
+    uint32_t bits = weigh_formula(fit, &fit->trial, limit);
 
-    if (bits <= *least + *least / 128) {
+    if (bits <= limit) {
         *least = bits;
         *formula = fit->trial;
     }
@@ -147,7 +149,7 @@ static void keep_if_better(const struct fit *fit, struct formula *formula,
 /* Exact relations have no constant and round coefficients. */
 static uint32_t simplify(struct fit *fit, struct formula *formula) {
     static const uint8_t precisions[] = {40, 24, 10};
-    uint32_t least = weigh_formula(fit, formula);
+    uint32_t least = weigh_formula(fit, formula, UINT32_MAX);
     struct formula *trial = &fit->trial;
 
     *trial = *formula;

@@ -17,8 +17,6 @@
 #include "scan_simd.h"
 #include "sequence.h"
 
-#include <string.h>
-
 #define OCTAVE_LIMIT 200 /* of a factor: no product overflows or underflows */
 
 /* Bits of binary64 numbers, whose magnitudes are ordered like integers. */
@@ -27,10 +25,10 @@
 
 /* The rows of a tile as binary64. NaN marks what only soft floats can do. */
 struct formula_tile {
-    int64_t operand[1 + FORMULA_TILE]; /* begins with the previous row */
     int64_t product[FORMULA_TILE];
     int64_t sum[FORMULA_TILE];
     int64_t magnitude[FORMULA_TILE];
+    int64_t operand[1 + FORMULA_TILE]; /* begins with the previous row */
 };
 
 SIMD_INLINE simd_f64 tile_load(const int64_t *from) {
@@ -124,6 +122,20 @@ QRES_SIMD static void tile_scale(struct formula_tile *tile, unsigned factor,
     }
 }
 
+SIMD_INLINE void tile_add(struct formula_tile *tile, int is_first) {
+    for (size_t i = 0; i < FORMULA_TILE; i += SCAN_LANES) {
+        simd_f64 sum = tile_load(tile->product + i);
+        simd_f64 size = (simd_f64)tile_magnitude(sum);
+
+        if (!is_first) {
+            sum += tile_load(tile->sum + i);
+            size += tile_load(tile->magnitude + i);
+        }
+        simd_store(tile->sum + i, (simd_u32)sum);
+        simd_store(tile->magnitude + i, (simd_u32)size);
+    }
+}
+
 SIMD_INLINE simd_f64 tile_margin(const struct formula_tile *tile, size_t i) {
     return tile_load(tile->magnitude + i) *
            (simd_f64)simd_splat64(POWER_BITS(-48));
@@ -195,8 +207,6 @@ QRES_SIMD static int tile_evaluate(struct formula_tile *tile,
         }
         return 1;
     }
-    memset(tile->sum, 0, sizeof tile->sum);
-    memset(tile->magnitude, 0, sizeof tile->magnitude);
     for (unsigned t = 0; t < formula->term_count; t++) {
         soft_float c = formula->coefficients[t];
         uint64_t bits = qres_float64_from_fixed(c.mantissa, c.exponent);
@@ -204,6 +214,7 @@ QRES_SIMD static int tile_evaluate(struct formula_tile *tile,
         if (qres_abs64(c.exponent + SOFT_BITS) > OCTAVE_LIMIT) {
             return 0;
         }
+        SIMD_UNROLL
         for (size_t i = 0; i < FORMULA_TILE; i += SCAN_LANES) {
             simd_store(tile->product + i, (simd_u32)simd_splat64(bits));
         }
@@ -211,15 +222,7 @@ QRES_SIMD static int tile_evaluate(struct formula_tile *tile,
              term >>= FACTOR_BITS) {
             tile_scale(tile, term, sequence, first);
         }
-        for (size_t i = 0; i < FORMULA_TILE; i += SCAN_LANES) {
-            simd_f64 product = tile_load(tile->product + i);
-
-            simd_store(tile->sum + i,
-                       (simd_u32)(tile_load(tile->sum + i) + product));
-            simd_store(tile->magnitude + i,
-                       (simd_u32)(tile_load(tile->magnitude + i) +
-                                  (simd_f64)tile_magnitude(product)));
-        }
+        tile_add(tile, t == 0);
     }
     (sequence->format == NUMBER_FLOAT32 ? tile_round32 : tile_round)(tile,
                                                                      sums);

@@ -99,13 +99,21 @@ static size_t sort_distinct(struct scratch scratch,
 }
 
 int64_t *qres_sample_distinct(struct scratch *scratch,
-                              const struct sequence *sample, size_t *count) {
-    int64_t *sorted = SCRATCH_ARRAY(scratch, int64_t, sample->count);
+                              struct candidate *candidate, size_t *count) {
+    const struct sequence *sample = candidate->sample;
+    int64_t *sorted = candidate->distinct;
 
+    if (sorted == NULL) {
+        sorted = SCRATCH_ARRAY(scratch, int64_t, sample->count);
+    } else if (candidate->distinct_count != 0) {
+        *count = candidate->distinct_count;
+        return sorted;
+    }
     *count = qres_scan_dense(*scratch, sample->values, sample->count, sorted);
     if (*count == 0) {
         *count = sort_distinct(*scratch, sample, sorted);
     }
+    candidate->distinct_count = *count;
     return sorted;
 }
 

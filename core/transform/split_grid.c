@@ -357,17 +357,17 @@ static void index_points(struct points *points, int64_t step) {
     }
 }
 
-static int take_points(struct step_search *search,
-                       const struct sequence *sample, struct points *points) {
+static int take_points(struct step_search *search, struct candidate *candidate,
+                       struct points *points) {
     size_t count;
     int64_t *sorted =
-        qres_sample_distinct(&search->frame.scratch, sample, &count);
+        qres_sample_distinct(&search->frame.scratch, candidate, &count);
     size_t crowded = 0;
 
     for (size_t i = 1; i < count; i++) {
         crowded += (uint64_t)sorted[i] - (uint64_t)sorted[i - 1] < 3;
     }
-    points->sorted = *sample;
+    points->sorted = *candidate->sample;
     points->sorted.values = sorted + count / 16;
     points->sorted.count = (uint32_t)(count - count / 16 * 2);
     points->counts = points->sorted;
@@ -400,7 +400,7 @@ int qres_detect_grid(struct step_search *search,
 
     (void)sequence;
     if ((is_brief(search) && has_unit_steps(candidate->sample)) ||
-        !take_points(search, candidate->sample, points)) {
+        !take_points(search, candidate, points)) {
         return 0;
     }
     place_points(points);

@@ -46,7 +46,7 @@ int qres_detect_dictionary(struct step_search *search,
                            struct candidate *candidate) {
     size_t count;
     const int64_t *sorted =
-        qres_sample_distinct(&search->frame.scratch, candidate->sample, &count);
+        qres_sample_distinct(&search->frame.scratch, candidate, &count);
     size_t adjacent = 0;
 
     (void)sequence;

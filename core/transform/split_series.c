@@ -81,10 +81,9 @@ int qres_detect_nulls(struct step_search *search,
 int qres_detect_outliers(struct step_search *search,
                          const struct sequence *sequence,
                          struct candidate *candidate) {
-    const struct sequence *sample = candidate->sample;
     size_t count;
     const int64_t *sorted =
-        qres_sample_distinct(&search->frame.scratch, sample, &count);
+        qres_sample_distinct(&search->frame.scratch, candidate, &count);
     uint64_t widest = 0;
     size_t above = 0;
     int64_t middle;

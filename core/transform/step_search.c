@@ -362,6 +362,12 @@ static void encode_sequence(struct step_search *search,
     is_done = try_constant(search, node);
     if (!is_done) {
         node->sample = qres_sample_take(scratch, &node->sequence);
+        /* Only a brief search, whose trees are shallow, can spare the memory. */
+        node->candidate.distinct =
+            is_brief(search)
+                ? SCRATCH_ARRAY(scratch, int64_t, node->sample->count)
+                : NULL;
+        node->candidate.distinct_count = 0;
         node->estimate = qres_estimate_bits(*scratch, sequence) / 8;
     }
     for (unsigned i = 0; !is_done && i < TRANSFORM_COUNT; i++) {
@@ -399,6 +405,7 @@ static int shows_structure(struct step_search *search,
 
     node->sequence = *sample;
     node->sample = sample;
+    node->candidate.distinct = NULL;
     node->best = &none;
     node->estimate = limit;
     for (unsigned i = 0; i < TRANSFORM_COUNT; i++) {

@@ -35,8 +35,10 @@ struct candidate {
     struct tree_step step;
     struct sequence children[CHILDREN_MAX];
     const struct sequence *sample; /* windows of the sequence */
-    int64_t hints[2];              /* from detect to split */
-    soft_float scale;              /* likewise, for grids */
+    int64_t *distinct;     /* NULL, or room to keep its distinct values */
+    size_t distinct_count; /* 0: they are not known yet */
+    int64_t hints[2];      /* from detect to split */
+    soft_float scale;      /* likewise, for grids */
     soft_float offset;
     unsigned child_count;
     unsigned operands; /* bits of the references that the step reads */
@@ -167,9 +169,9 @@ const struct sequence *qres_sample_take(struct scratch *scratch,
 int qres_sample_copy(const int64_t *cells, int64_t null,
                      const struct sequence *sequence);
 
-/* Returns the distinct values of a sample in ascending order. */
+/* Returns the distinct values of the sample in ascending order. */
 int64_t *qres_sample_distinct(struct scratch *scratch,
-                              const struct sequence *sample, size_t *count);
+                              struct candidate *candidate, size_t *count);
 
 /* Estimates the bits that a predictive coder needs. */
 uint32_t qres_estimate_bits(struct scratch scratch,

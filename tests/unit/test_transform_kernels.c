@@ -102,7 +102,8 @@ static void check_ranks(const int64_t *values, size_t count) {
     struct scratch *scratch = &search.frame.scratch;
     const uint16_t *order = qres_sequence_sort(scratch, values, count);
     size_t distinct;
-    const int64_t *sorted = qres_sample_distinct(scratch, &sequence, &distinct);
+    const int64_t *sorted =
+        qres_sample_distinct(scratch, &candidate, &distinct);
     int64_t rank = 0;
 
     qres_split_dictionary(&search, &sequence, &candidate);
@@ -221,7 +222,7 @@ static void kernels_match_plain_loops(void **state) {
     for (seed = 0; seed < SEEDS; seed++) {
         qres_rng_init(&rng, seed, 0);
         draw_sequence();
-        memset(&candidate, 0, sizeof candidate);
+        candidate = (struct candidate){.sample = &sequence};
         search.frame.scratch =
             (struct scratch){(uint8_t *)work, (uint8_t *)work + sizeof work};
         row->check(sequence.values, sequence.count);

@@ -45,7 +45,8 @@ static unsigned draw_format(void) {
 
 /* Short coefficients give ties, which a changed last bit just misses. */
 static void draw_formula(struct formula *formula) {
-    formula->term_count = (uint8_t)(1 + draw(1 + draw(FORMULA_TERMS_MAX)));
+    formula->term_count =
+        (uint8_t)(draw(64) ? 1 + draw(1 + draw(FORMULA_TERMS_MAX)) : 0);
     formula->is_integral = draw(4) == 0;
     for (unsigned t = 0; t < formula->term_count; t++) {
         int64_t mantissa =
