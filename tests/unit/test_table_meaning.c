@@ -172,13 +172,14 @@ static void counts_equal_those_of_cells(void **state) {
         random = i % 3 != 0 ? random * 1664525 + 1013904223 : random;
         value = ((double)(random >> 18) - 4000) / 8;
         size += (size_t)sprintf(text + size, "%g,%11.3e,%9.3f,%u%c\n", value,
-                                value, value, (unsigned)(random >> 22),
+                                value, value, i % 8 != 0 ? i : i / 256,
                                 "0AVqxyz:"[random >> 19 & 7]);
     }
     round.size = size;
     assert_int_equal(qres_table_encoder_open(&encoder, 0, round_read, &round),
                      QRES_OK);
     assert_int_equal(qres_table_encoder_next(encoder, &group), QRES_OK);
+    assert_int_equal(group->column[3].shape.kind, QRES_SHAPE_TEXT);
     for (unsigned i = 0; i < 3; i++) {
         assert_int_equal(
             qres_meanings_open(&all[i], qres_table_encoder_dialect(encoder)),
