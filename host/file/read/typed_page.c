@@ -10,13 +10,128 @@
 
 #include "fault.h"
 #include "native_only.h"
+#include "number_text.h"
 #include "text_shape.h"
 #include "typed_page.h"
 
 /* A smaller dictionary costs little. */
-#define SHAPE_WORDS_MIN 16
+#define SHAPE_WORDS_MIN    16
+#define SHAPE_RUN_COUNT    128 /* words that are parsed together */
+#define SHAPE_SAMPLE_COUNT 256
 
 /* ---- strings ------------------------------------------------------------ */
+
+static bool is_integer_shape(const struct qres_shape *shape) {
+    return shape->type == QRES_TYPE_I64 && shape->kind != QRES_SHAPE_WORDS &&
+           !shape->nudged;
+}
+
+static bool parse_word(const struct qres_shape *shape, struct qres_cell word,
+                       int64_t *number) {
+    uint8_t text[QRES_SHAPE_CELL_MAX];
+    uint64_t bits = 0;
+    int nudge = 0;
+
+    if (word.size == 0 ||
+        qres_shape_read(shape, word, &bits, &nudge) != QRES_OK) {
+        return false;
+    }
+    *number = qres_int64(bits);
+    return *number != INT64_MIN &&
+           qres_cell_same(word,
+                          (struct qres_cell){
+                              text, qres_shape_write(shape, bits, 0, text)});
+}
+
+/* Leaves INT64_MIN for the words that need parse_word. */
+static void parse_word_run(const struct qres_shape *shape,
+                           const struct qres_cell *words, size_t count,
+                           int64_t *numbers) {
+    /* First the padded words, then their numbers as readers print them. */
+    struct qres_cell_slot slots[SHAPE_RUN_COUNT + QRES_CELL_SLOT_SLACK] = {0};
+    struct qres_span spans[SHAPE_RUN_COUNT] = {0};
+    const struct qres_cell_column column = {.text = (const uint8_t *)slots,
+                                            .spans = spans,
+                                            .stride = 1,
+                                            .count = count};
+    struct qres_cell_writer writer;
+    struct qres_cell_run run;
+
+    for (size_t i = 0; i < count; i++) {
+        spans[i].from = (uint32_t)(i * sizeof *slots);
+        spans[i].size = words[i].size <= QRES_CELL_SLOT_TEXT_MAX
+                            ? (uint32_t)words[i].size
+                            : 0;
+        memcpy(slots[i].text, words[i].text, spans[i].size);
+    }
+    qres_cell_run_open(&run, shape);
+    (void)qres_cell_run_read(&run, &column, numbers);
+    qres_cell_writer_open(&writer, shape);
+    qres_cell_writer_fill(&writer, numbers, count, slots);
+    for (size_t i = 0; i < count; i++) {
+        if (slots[i].size == 0 ||
+            !qres_cell_same(words[i],
+                            (struct qres_cell){slots[i].text, slots[i].size})) {
+            numbers[i] = INT64_MIN;
+        }
+    }
+}
+
+/* Fills work->numbers. False unless the shape restores every word. */
+static bool parse_words(struct typed_page_work *work,
+                        const struct qres_shape *shape) {
+    const struct qres_cell *words = work->words.cells.items;
+    size_t count = work->words.count;
+    int64_t *numbers = work->numbers.items;
+
+    for (size_t i = 0; i < count; i++) {
+        if (NATIVE_ONLY(i % SHAPE_RUN_COUNT == 0)) {
+            parse_word_run(shape, words + i,
+                           count - i < SHAPE_RUN_COUNT ? count - i
+                                                       : SHAPE_RUN_COUNT,
+                           numbers + i);
+        }
+        if (!NATIVE_ONLY(numbers[i] != INT64_MIN) &&
+            !parse_word(shape, words[i], &numbers[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Returns QRES_E_FOUND if no shape restores every word. */
+static int find_word_shape(struct typed_page_work *work,
+                           struct qres_shape *shape) {
+    const struct qres_cell *words = work->words.cells.items;
+    size_t count = work->words.count;
+    size_t step = count / SHAPE_SAMPLE_COUNT;
+
+    for (size_t i = 0; i < count; i++) {
+        if (!qres_cell_has_digit(words[i])) {
+            return QRES_E_FOUND;
+        }
+    }
+    RETURN_IF_ERROR(ARRAY_RESIZE(&work->numbers, count));
+    if (step > 1 && (work->forms.level == QRES_LEVEL_ARCHIVE ||
+                     work->forms.level == QRES_LEVEL_QUICK)) {
+        struct qres_cell sample[SHAPE_SAMPLE_COUNT];
+
+        /* Runs of 16 words show the step of timestamps. */
+        for (size_t i = 0; i < SHAPE_SAMPLE_COUNT; i++) {
+            sample[i] = words[(i - i % 16) * step + i % 16];
+        }
+        RETURN_IF_ERROR(qres_shape_detect(shape, sample, SHAPE_SAMPLE_COUNT));
+        if (!is_integer_shape(shape)) {
+            return QRES_E_FOUND;
+        }
+        if (parse_words(work, shape)) {
+            return QRES_OK;
+        }
+    }
+    RETURN_IF_ERROR(qres_shape_detect(shape, words, count));
+    return is_integer_shape(shape) && parse_words(work, shape) ? QRES_OK
+                                                               : QRES_E_FOUND;
+}
 
 /*
  * Stores strings such as timestamps as the numbers of a shape, if one shape
@@ -24,29 +139,11 @@
  */
 static int try_shape(struct typed_page_work *work, int64_t *cells,
                      uint32_t rows) {
-    const struct qres_cell *words = work->words.cells.items;
-    size_t count = work->words.count;
     struct qres_shape shape;
-    int result = qres_shape_detect(&shape, words, count);
+    int result = find_word_shape(work, &shape);
 
-    if (result != QRES_OK || shape.type != QRES_TYPE_I64 ||
-        shape.kind == QRES_SHAPE_WORDS || shape.nudged) {
-        return result;
-    }
-    RETURN_IF_ERROR(ARRAY_RESIZE(&work->numbers, count));
-    for (size_t i = 0; i < count; i++) {
-        uint8_t text[QRES_SHAPE_CELL_MAX];
-        uint64_t bits = 0;
-        int nudge = 0;
-
-        if (words[i].size == 0 ||
-            qres_shape_read(&shape, words[i], &bits, &nudge) != QRES_OK ||
-            qres_int64(bits) == INT64_MIN ||
-            qres_shape_write(&shape, bits, 0, text) != words[i].size ||
-            memcmp(text, words[i].text, words[i].size) != 0) {
-            return QRES_OK;
-        }
-        work->numbers.items[i] = qres_int64(bits);
+    if (result != QRES_OK) {
+        return result == QRES_E_FOUND ? QRES_OK : result;
     }
     for (uint32_t i = 0; i < rows; i++) {
         cells[i] =
