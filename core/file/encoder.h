@@ -131,6 +131,12 @@ int qres_encoder_code(struct qres_encoder *encoder);
 /* Finds what columns refer to, by a group whose front ends are known. */
 int qres_encoder_link(struct qres_encoder *encoder,
                       const struct gathered *group);
+/* Drops the linear predictors that save too little for the pages that they make
+ * a reader decode. Returns 1 if the column's page must be encoded again. */
+int qres_encoder_unlink(const struct qres_encoder *encoder,
+                        const struct gathered *group, uint32_t index,
+                        struct qres_page_input *input,
+                        const struct workbench *bench);
 /* Adds keys and formulas to the references in encoder->schema. */
 void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group);

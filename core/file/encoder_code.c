@@ -364,6 +364,11 @@ static void settle(void *context, uint32_t index, uint32_t worker) {
     if (fresh && slot->error == QRES_OK) {
         drop_references(encoder, stream, slot, &input, bench);
     }
+    if (encoder->is_relinked && encoder->effort->predictor_share != 0 &&
+        slot->error == QRES_OK &&
+        qres_encoder_unlink(encoder, group, index, &input, bench)) {
+        code_slot(encoder, slot, &input, bench);
+    }
     if (!fresh && !stream->given && slot->error == QRES_OK &&
         escape_share(slot, group->row_count) >
             2 * stream->escapes_q16 + 65536 / 32) {

@@ -88,3 +88,49 @@ int qres_encoder_link(struct qres_encoder *encoder,
     }
     return QRES_OK;
 }
+
+/* The pages that a reader decodes only for the last reference of a column. */
+static unsigned count_last_pages(const struct qres_encoder *encoder,
+                                 const struct qres_column *column) {
+    const struct qres_column *last =
+        &encoder->streams[column->references[column->reference_count - 1]]
+             .column;
+    unsigned pages = 1u + last->reference_count;
+
+    for (unsigned i = 0; i < last->reference_count; i++) {
+        for (unsigned j = 0; j < column->reference_count; j++) {
+            pages -= last->references[i] == column->references[j];
+        }
+    }
+    return pages;
+}
+
+/* The weakest predictor is last. Shares add up to two at most. */
+int qres_encoder_unlink(const struct qres_encoder *encoder,
+                        const struct gathered *group, uint32_t index,
+                        struct qres_page_input *input,
+                        const struct workbench *bench) {
+    struct qres_column *column = &encoder->streams[index].column;
+    const struct slot *slot = &group->slots[index];
+    size_t price = 1 + slot->size / encoder->effort->predictor_share;
+    size_t size_max = slot->size + 2 * price;
+    struct qres_page_summary tried = {.size = slot->size};
+    uint8_t count = column->reference_count;
+    int16_t *signal = input->links.signal;
+
+    input->links.signal = NULL;
+    while (column->reference_count != 0) {
+        size_t limit = tried.size + price * count_last_pages(encoder, column);
+
+        column->reference_count--;
+        if (qres_page_encode_with(input, encoder->effort, bench->work,
+                                  bench->trial, encoder->page_max,
+                                  &tried) != QRES_OK ||
+            tried.size > limit || tried.size > size_max) {
+            column->reference_count++;
+            break;
+        }
+    }
+    input->links.signal = signal;
+    return column->reference_count != count;
+}

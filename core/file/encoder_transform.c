@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#define LARGE_CELLS    (1 << 20)
 #define FORGONE_SHARE  16 /* later row groups may grow by 1/16 for speed */
 #define SCREENED_SHARE 5  /* that a page must save after a screening */
 #define SAVING_MIN     12 /* bytes: less is not worth a newer format */
@@ -51,6 +52,20 @@ static uint32_t estimate_page_size(const struct qres_encoder *encoder,
     return (uint32_t)(bits * group->row_count / PROBES / 8 / count);
 }
 
+/* A row group of the greatest length is taken to be followed by more. */
+static void adapt_effort(const struct qres_encoder *encoder,
+                         const struct gathered *group) {
+    struct effort *effort = encoder->effort;
+    uint16_t quick_share = effort->quick_share; /* depends on the format */
+    uint32_t cells = group->row_count * encoder->schema.column_count;
+
+    if (effort->large_kind != 0 &&
+        cells > LARGE_CELLS / (group->row_count == QRES_ROWS_MAX ? 4u : 1u)) {
+        *effort = qres_efforts[effort->large_kind];
+        effort->quick_share = quick_share;
+    }
+}
+
 void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group) {
     uint32_t count = encoder->schema.column_count;
@@ -68,6 +83,7 @@ void qres_encoder_relate(struct qres_encoder *encoder,
             ? estimate_page_size(encoder, group) / encoder->effort->small_share
             : 0;
 
+    adapt_effort(encoder, group);
     for (uint32_t i = 0; i < count; i++) {
         cells[i] = group->slots[i].cells;
         encoder->streams[i].steps = 0;
@@ -120,15 +136,25 @@ static size_t size_limit(const struct page_trial *trial) {
     return limit < raw ? limit : raw;
 }
 
+/* The bytes that 2^20 units of qres_transform_cost are worth. */
+static uint32_t read_price(const struct page_trial *trial) {
+    uint64_t scale =
+        (uint64_t)trial->encoder->effort->read_scale * trial->input.page.count;
+
+    return scale != 0
+               ? (uint32_t)(((uint64_t)trial->input.rival_size << 20) / scale)
+               : 0;
+}
+
 /* Returns 1 if a search finds a better page, which replaces the slot's. */
 static int improve_slot(struct page_trial *trial,
                         const struct workbench *bench) {
     struct slot *slot = trial->slot;
     size_t rival_size = trial->input.rival_size + trial->saved;
 
-    if (qres_transform_encode_with(&trial->input, trial->encoder->effort, 0,
-                                   bench->trial, size_limit(trial),
-                                   &trial->size) != QRES_OK ||
+    if (qres_transform_encode_with(
+            &trial->input, trial->encoder->effort, read_price(trial),
+            bench->trial, size_limit(trial), &trial->size) != QRES_OK ||
         trial->size >= trial->best_size) {
         return 0;
     }

@@ -157,9 +157,7 @@ static void grant_predictors(const struct linker *linker,
         target->cost < effort->predicted_cost_min ? 0 : effort->predictor_max;
     uint8_t count = 0;
 
-    for (unsigned i = 0;
-         i < target->predictor_count && count < most && target->cost >= 0;
-         i++) {
+    for (unsigned i = 0; i < target->predictor_count && count < most; i++) {
         uint8_t number = add_reference(linker, column, target->predictors[i]);
 
         numbers[number] = number != 0 ? ++count : 0;

@@ -15,11 +15,14 @@ enum effort_kind {
     EFFORT_ARRAY,    /* level archive, without side data */
     EFFORT_RECORDER, /* level archive, for tables that favour speed */
     EFFORT_TABLE,    /* level archive, for other tables */
+    EFFORT_LARGE,    /* replaces EFFORT_TABLE where reading time matters */
     EFFORT_BEST,
     EFFORT_COUNT
 };
 
 struct effort {
+    uint16_t large_kind; /* the settings for a large table; 0: the same */
+
     /* Pages. */
     uint16_t lanes_rows_min; /* shorter pages use the coders of level edge */
     uint16_t quick_share; /* that a slower coder must save; 0: no quick pages */
@@ -31,6 +34,7 @@ struct effort {
     uint16_t relation_share; /* of its column that any relation must save */
     uint16_t predictor_max;  /* linear predictors of a column */
     uint16_t predicted_cost_min; /* Q8 bits per row of a column with any */
+    uint16_t predictor_share;    /* saved per page that one reads; 0: any */
     uint16_t uses_contexts;      /* which only symbol leaves read */
 
     /* The steps of a transformed page. */
@@ -42,9 +46,9 @@ struct effort {
     uint16_t match_bits;    /* that a match must replace */
     uint16_t small_share;   /* of the mean page: smaller ones are left alone */
     uint16_t leaf_rows_min; /* shorter leaves use Rice codes */
+    uint16_t read_scale;    /* cost per row that equals the page; 0: free */
     uint16_t is_thorough;   /* as in struct qres_transform_input */
-    uint16_t
-        screens; /* a sample must show structure, unless cells are rounded */
+    uint16_t screens;       /* a sample must show structure first */
 };
 
 extern const struct effort qres_efforts[EFFORT_COUNT];
