@@ -108,9 +108,9 @@ static uint32_t count_cells(struct qres_cell line, bool wide) {
  * Spaces before a cell of some width that follows at `place`; of the last gap,
  * behind which there is none, the width is 0.
  */
-static struct qres_cell expect_run(const struct qres_rewrite *rewrite,
-                                   uint32_t column, uint32_t place,
-                                   uint32_t width, size_t *spaces) {
+static inline struct qres_cell expect_run(const struct qres_rewrite *rewrite,
+                                          uint32_t column, uint32_t place,
+                                          uint32_t width, size_t *spaces) {
     const struct qres_gap *gap = qres_rewrite_gap(rewrite, column);
     struct qres_cell text = {NULL, gap->text.size};
     uint32_t least = place != 0 && column != rewrite->columns;
@@ -127,8 +127,8 @@ static struct qres_cell expect_run(const struct qres_rewrite *rewrite,
     return text;
 }
 
-static bool is_expected(const struct qres_rewrite *rewrite, uint32_t column,
-                        const struct piece *piece) {
+SPECIALISED bool is_expected(const struct qres_rewrite *rewrite,
+                             uint32_t column, const struct piece *piece) {
     size_t spaces;
     struct qres_cell text =
         expect_run(rewrite, column, piece->start - (uint32_t)piece->run.size,
@@ -210,8 +210,39 @@ static bool is_delimited_header(struct qres_cell line, uint32_t count) {
            qres_line_numbers(line, QRES_BLANKS) == 0;
 }
 
-int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
-                    struct qres_buffer *out) {
+/*
+ * One pass for the usual line: all columns, in printable ASCII without quotes,
+ * after the expected spaces. Returns the size in out[line.size + 1], or 0.
+ */
+static size_t cut_regular(const struct qres_rewrite *rewrite,
+                          struct qres_cell line, uint8_t *out) {
+    size_t size = 0;
+    uint32_t at = 0;
+
+    for (uint32_t column = 0; column <= rewrite->columns; column++) {
+        struct piece piece = {.run.text = line.text + at};
+
+        for (; at < line.size && line.text[at] == ' '; at++) {
+            piece.run.size++;
+        }
+        piece.start = at;
+        while (at < line.size && line.text[at] > '"' && line.text[at] < 0x7f) {
+            out[size++] = line.text[at++];
+        }
+        piece.end = at;
+        if ((at == piece.start) != (column == rewrite->columns) ||
+            !is_expected(rewrite, column, &piece)) {
+            return 0;
+        }
+        if (column + 1 < rewrite->columns) {
+            out[size++] = '\t';
+        }
+    }
+    return at == line.size ? size : 0;
+}
+
+static int cut_any(const struct qres_rewrite *rewrite, struct qres_cell line,
+                   struct qres_buffer *out) {
     uint32_t count = count_cells(line, rewrite->wide);
     /* Names of columns may have spaces where no value has. */
     bool wide = rewrite->wide || (count > rewrite->columns &&
@@ -260,6 +291,19 @@ int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
     return result == QRES_OK
                ? put_repeated('\t', rewrite->columns - 1 - tabs, out)
                : result;
+}
+
+int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
+                    struct qres_buffer *out) {
+    size_t start = out->size;
+
+    if (NATIVE_ONLY(!rewrite->wide) && rewrite->columns >= 2 &&
+        line.size != 0 && !is_delimited_header(line, rewrite->columns) &&
+        !qres_line_is_remark(line)) {
+        RETURN_IF_ERROR(qres_buffer_put(out, NULL, line.size + 1));
+        out->size = start + cut_regular(rewrite, line, out->data + start);
+    }
+    return out->size != start ? QRES_OK : cut_any(rewrite, line, out);
 }
 
 /* ---- and back -------------------------------------------------------- */

@@ -255,6 +255,36 @@ size_t qres_print_write(const struct qres_shape *shape, uint64_t bits,
     return (size_t)size;
 }
 
+/*
+ * Converts a decimal without an exponent; false if it needs strtod. If a float
+ * prints as this text, the first 18 digits determine it.
+ */
+static bool convert_printed(const struct qres_shape *shape,
+                            struct qres_cell cell, uint64_t *bits) {
+    uint64_t negative = cell.text[0] == '-';
+    int64_t mantissa = 0;
+    unsigned places = 0;
+    bool is_marked = false;
+
+    for (size_t i = (size_t)negative; i < cell.size; i++) {
+        if (!is_ascii_digit(cell.text[i])) {
+            if (cell.text[i] != (shape->comma ? ',' : '.')) {
+                return false;
+            }
+            is_marked = true;
+        } else if (mantissa < INT64_C(100000000000000000)) {
+            mantissa = mantissa * 10 + (cell.text[i] - '0');
+            places += is_marked;
+        } else if (!is_marked) {
+            return false;
+        }
+    }
+    *bits = shape->type == QRES_TYPE_F32
+                ? qres_decimal_to_float32(mantissa, places) | negative << 31
+                : qres_decimal_to_float64(mantissa, places) | negative << 63;
+    return places <= QRES_DECIMAL_PLACES_MAX;
+}
+
 int qres_print_read(const struct qres_shape *shape, struct qres_cell cell,
                     uint64_t *bits) {
     uint8_t again[QRES_SHAPE_CELL_MAX];
@@ -264,16 +294,18 @@ int qres_print_read(const struct qres_shape *shape, struct qres_cell cell,
     if (cell.size == 0 || cell.size > QRES_SHAPE_CELL_MAX) {
         return QRES_E_RANGE;
     }
-    for (size_t i = 0; i < cell.size; i++) {
-        text[i] = cell.text[i] == ',' ? '.' : (char)cell.text[i];
-        if (strchr("0123456789.eE+-", text[i]) == NULL || text[i] == '\0') {
-            return QRES_E_RANGE;
+    if (!NATIVE_ONLY(convert_printed(shape, cell, &found))) {
+        for (size_t i = 0; i < cell.size; i++) {
+            text[i] = cell.text[i] == ',' ? '.' : (char)cell.text[i];
+            if (strchr("0123456789.eE+-", text[i]) == NULL || text[i] == '\0') {
+                return QRES_E_RANGE;
+            }
         }
+        text[cell.size] = '\0';
+        found = qres_float_bits(shape->type, shape->type == QRES_TYPE_F32
+                                                 ? (double)strtof(text, NULL)
+                                                 : strtod(text, NULL));
     }
-    text[cell.size] = '\0';
-    found = qres_float_bits(shape->type, shape->type == QRES_TYPE_F32
-                                             ? (double)strtof(text, NULL)
-                                             : strtod(text, NULL));
     if (qres_print_write(shape, found, again) != cell.size ||
         memcmp(again, cell.text, cell.size) != 0) {
         return QRES_E_RANGE;
