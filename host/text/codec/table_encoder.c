@@ -8,6 +8,8 @@
 
 #include "fault.h"
 #include "meaning.h"
+#include "native_only.h"
+#include "number_text.h"
 #include "qres/file.h"
 #include "text_codec_private.h"
 #include "text_csv.h"
@@ -106,11 +108,12 @@ static int qres_text_column_fill(struct qres_table_column *column,
 #define PARSED_CELLS    1536
 #define PARSED_ROWS_MIN 128
 
-/* Quick detection sees 16 runs of rows, and may miss 1 cell in 256. */
-#define SAMPLED_RUNS        16
-#define SAMPLED_RUN_ROWS    8
-#define SAMPLED_ESCAPE_RATE 256
+#define SAMPLED_RUNS        16 /* of consecutive rows */
+#define SAMPLED_ESCAPES     16 /* that join the sample for a second attempt */
+#define QUICK_ESCAPE_RATE   256
 #define KEPT_ESCAPE_RATE    32
+#define STRAY_WORD_RATE     8
+#define QUICK_STRING_GROUPS 4 /* from one detection of strings to the next */
 
 /* From this size on, the columns of a sampled row group are independent. */
 #define PARALLEL_TEXT_MIN ((size_t)128 << 10)
@@ -120,8 +123,9 @@ struct column_parser {
     struct cell_array *cells; /* scratch of the thread that has the column */
     struct qres_text_forms forms;
     int result;
-    bool is_numeric; /* before fit_column, which may change the shape */
-    bool has_gaps;   /* the run left cells of this row group to others */
+    bool is_numeric;       /* before fit_column, which may change the shape */
+    bool has_gaps;         /* the run left cells of this row group to others */
+    uint8_t string_groups; /* row groups that have inherited strings */
 };
 
 struct qres_table_encoder {
@@ -136,7 +140,6 @@ struct qres_table_encoder {
     struct cell_array cells[QRES_WORKERS_MAX]; /* [rows] of one column each */
     unsigned format; /* whose readers know the shapes */
     bool shaped;     /* the columns have shapes */
-    bool takes_samples;
     uint8_t level;
 };
 
@@ -239,20 +242,50 @@ static void set_missing(struct qres_table_column *column, uint32_t row) {
     column->missing_count++;
 }
 
-/* A cell that its column's shape has no short way for. */
-static int fill_number(struct qres_table_column *column, uint32_t row,
-                       struct qres_cell cell, struct qres_escapes *escapes,
-                       int *nudge) {
+/* Measurements repeat, and the general parser is slow. */
+struct parsed_cache {
+    uint32_t rows[1u << QRES_CELL_CACHE_BITS]; /* counted from 1 */
+    int8_t nudges[1u << QRES_CELL_CACHE_BITS];
+};
+
+/* Parses a cell that the run did not accept. False if it is an escape. */
+static bool parse_general(const struct qres_table_encoder *encoder,
+                          uint32_t index, uint32_t row,
+                          struct parsed_cache *cache, int *nudge) {
+    struct qres_table_column *column = &encoder->group.column[index];
+    struct qres_cell cell = qres_group_source_cell(&encoder->group, row, index);
+    size_t at = qres_cell_cache_index(cell);
+    uint32_t seen = cache->rows[at];
     uint64_t bits = 0;
+
+    if (NATIVE_ONLY(seen != 0) &&
+        qres_cell_same_in_text(
+            qres_group_source_cell(&encoder->group, seen - 1, index), cell)) {
+        column->cells[row] = column->cells[seen - 1];
+        *nudge = (int)cache->nudges[at];
+        return true;
+    }
+    if (qres_shape_read(&column->shape, cell, &bits, nudge) != QRES_OK) {
+        return false;
+    }
+    column->cells[row] = qres_int64(bits);
+    cache->rows[at] = row + 1;
+    cache->nudges[at] = (int8_t)*nudge;
+    return true;
+}
+
+static int fill_number(const struct qres_table_encoder *encoder, uint32_t index,
+                       uint32_t row, struct parsed_cache *cache,
+                       struct qres_escapes *escapes, int *nudge) {
+    struct qres_table_column *column = &encoder->group.column[index];
+    struct qres_cell cell = cell_at(encoder, row, index);
 
     if (cell.text != NULL && !is_missing(&column->shape, cell)) {
         RETURN_IF_ERROR(ARRAY_PUSH(&column->general_rows, row));
-        if (qres_shape_read(&column->shape, cell, &bits, nudge) == QRES_OK) {
-            column->cells[row] = qres_int64(bits);
+        if (parse_general(encoder, index, row, cache, nudge)) {
             return QRES_OK;
         }
-        set_missing(column, row);
-        return qres_escapes_add(escapes, row, cell);
+        RETURN_IF_ERROR(qres_escapes_add(escapes, row, cell));
     }
     set_missing(column, row);
     return QRES_OK;
@@ -308,6 +341,7 @@ static int fill_numbers(const struct qres_table_encoder *encoder,
     int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
     bool has_odd_rows = encoder->group.odd.size > 1; /* beyond its flags */
     struct qres_ulp_offsets ulp_offsets = {0};
+    struct parsed_cache cache;
     int result = QRES_OK;
 
     column->text.size = 0;
@@ -316,6 +350,7 @@ static int fill_numbers(const struct qres_table_encoder *encoder,
         return QRES_OK;
     }
     encoder->parsers[index].has_gaps = false;
+    memset(cache.rows, 0, sizeof cache.rows);
     for (uint32_t row = 0; row < rows_in->rows && result == QRES_OK; row++) {
         int nudge = 0;
 
@@ -323,8 +358,7 @@ static int fill_numbers(const struct qres_table_encoder *encoder,
             row = find_gap(column->cells, row, rows_in->rows - 1, missing);
         }
         if (column->cells[row] == missing || rows_in->odd.data[row] != 0) {
-            result = fill_number(column, row, cell_at(encoder, row, index),
-                                 escapes, &nudge);
+            result = fill_number(encoder, index, row, &cache, escapes, &nudge);
         }
         if (column->shape.nudged && column->cells[row] != missing &&
             result == QRES_OK) {
@@ -362,38 +396,103 @@ static bool shape_holds(const struct qres_table_column *column, uint32_t rows,
     return escaped * rate <= present;
 }
 
-static bool detects_on_samples(const struct qres_table_encoder *encoder) {
-    return encoder->takes_samples &&
-           encoder->group.rows > 2 * SAMPLED_RUNS * SAMPLED_RUN_ROWS;
+/* The length of each run of a sample; 0 if all cells are examined. */
+static uint32_t sampled_run_rows(const struct qres_table_encoder *encoder) {
+    uint32_t rows = encoder->group.rows;
+
+    if (encoder->level == QRES_LEVEL_QUICK) {
+        return rows <= 256 ? 0 : rows < 3072 ? 4 : 8;
+    }
+    return encoder->level != QRES_LEVEL_ARCHIVE || rows <= 512 ? 0
+           : rows < 8192                                       ? 16
+                                                               : 32;
 }
 
-/* Includes the first and the last row. */
-static int gather_sample(struct qres_table_encoder *encoder, uint32_t column) {
+/* Includes the first and the last row, and some of the rows in `extra`. */
+static int gather_sample(struct qres_table_encoder *encoder, uint32_t column,
+                         const struct u32_array *extra) {
     struct cell_array *cells = encoder->parsers[column].cells;
-    uint32_t rows = encoder->group.rows;
-    uint32_t run =
-        rows < 384 * SAMPLED_RUN_ROWS ? SAMPLED_RUN_ROWS / 2 : SAMPLED_RUN_ROWS;
+    uint32_t run = sampled_run_rows(encoder);
+    size_t step = extra->count / SAMPLED_ESCAPES + 1;
+    size_t next = 0;
 
-    RETURN_IF_ERROR(ARRAY_RESIZE(cells, (size_t)SAMPLED_RUNS * run));
+    cells->count = 0;
+    RETURN_IF_ERROR(ARRAY_RESERVE(cells, SAMPLED_RUNS * run + SAMPLED_ESCAPES));
     for (uint32_t i = 0; i < SAMPLED_RUNS; i++) {
-        uint32_t from = i * (rows - run) / (SAMPLED_RUNS - 1);
+        uint32_t from = i * (encoder->group.rows - run) / (SAMPLED_RUNS - 1);
 
-        for (uint32_t j = 0; j < run; j++) {
-            cells->items[i * run + j] = cell_at(encoder, from + j, column);
+        for (uint32_t row = from; row < from + run; row++) {
+            for (; next < extra->count && extra->items[next] <= row;
+                 next += step) {
+                cells->items[cells->count++] =
+                    cell_at(encoder, extra->items[next], column);
+            }
+            cells->items[cells->count++] = cell_at(encoder, row, column);
         }
     }
     return QRES_OK;
 }
 
+/*
+ * Whether a sample could give the column another logical type than all cells:
+ * one outlier rules out Unix times, and a few words among nulls prove nothing.
+ */
+static bool is_inconclusive(const struct qres_shape *shape,
+                            const struct cell_array *cells) {
+    size_t present = 0;
+
+    for (size_t i = 0; i < cells->count && present < SAMPLED_RUNS; i++) {
+        struct qres_cell cell = cells->items[i];
+        uint64_t bits;
+        double value;
+        int nudge;
+
+        if (cell.text == NULL || qres_survey_is_absent(cell)) {
+            continue;
+        }
+        if (shape->kind == QRES_SHAPE_DECIMAL &&
+            qres_shape_read(shape, cell, &bits, &nudge) == QRES_OK) {
+            return qres_shape_value(shape, bits, &value) &&
+                   value >= (double)QRES_EPOCH_LEAST;
+        }
+        present++;
+    }
+    return shape->kind == QRES_SHAPE_EPOCH ||
+           (shape->kind >= QRES_SHAPE_WORDS && present < SAMPLED_RUNS);
+}
+
+/* The run gets the shape as readers will, since its cells may go unchecked. */
+static int open_run(struct qres_cell_run *run, struct qres_shape shape) {
+    struct qres_buffer note = {0};
+    int result = qres_shape_pack(&shape, &note);
+
+    if (result == QRES_OK &&
+        qres_shape_unpack(&shape, note.data, note.size) != QRES_OK) {
+        shape.kind = QRES_SHAPE_TEXT; /* accepts no cell */
+    }
+    qres_cell_run_open(run, &shape);
+    qres_buffer_free(&note);
+    return result;
+}
+
+/* Examines a sample with some of the rows in `extra`; NULL: all cells. */
 static int detect_shape(struct qres_table_encoder *encoder, uint32_t index,
-                        bool is_sampled) {
+                        const struct u32_array *extra) {
     struct qres_shape *shape = &encoder->group.column[index].shape;
     const struct cell_array *cells = encoder->parsers[index].cells;
+    bool is_sampled = extra != NULL && sampled_run_rows(encoder) != 0;
 
-    RETURN_IF_ERROR(is_sampled ? gather_sample(encoder, index)
-                               : gather_column(encoder, index));
-    RETURN_IF_ERROR(qres_shape_detect_in_text(shape, cells->items, cells->count,
-                                              encoder->format));
+    if (is_sampled) {
+        RETURN_IF_ERROR(gather_sample(encoder, index, extra));
+        RETURN_IF_ERROR(qres_shape_detect_in_text(
+            shape, cells->items, cells->count, encoder->format));
+    }
+    if (!is_sampled ||
+        (encoder->level != QRES_LEVEL_QUICK && is_inconclusive(shape, cells))) {
+        RETURN_IF_ERROR(gather_column(encoder, index));
+        RETURN_IF_ERROR(qres_shape_detect_in_text(
+            shape, cells->items, cells->count, encoder->format));
+    }
     if (encoder->level == QRES_LEVEL_QUICK && shape->nudged &&
         shape->kind == QRES_SHAPE_DECIMAL && shape->least <= 1 &&
         shape->width == 1) {
@@ -404,8 +503,7 @@ static int detect_shape(struct qres_table_encoder *encoder, uint32_t index,
         shape->scale = 0;
         shape->digits = 17;
     }
-    qres_cell_run_open(&encoder->parsers[index].run, shape);
-    return QRES_OK;
+    return open_run(&encoder->parsers[index].run, *shape);
 }
 
 /* By the shape that it has. The run has already read a numeric column. */
@@ -425,13 +523,91 @@ static int fill_column(struct qres_table_encoder *encoder, uint32_t index,
                                  &encoder->parsers[index].forms);
 }
 
+/* Detects the shape again. A numeric column must already be filled. */
 static int detect_column(struct qres_table_encoder *encoder, uint32_t index,
-                         bool is_sampled, struct qres_escapes *escapes) {
-    RETURN_IF_ERROR(detect_shape(encoder, index, is_sampled));
-    if (encoder->group.column[index].shape.kind < QRES_SHAPE_WORDS) {
+                         const struct u32_array *extra,
+                         struct qres_escapes *escapes) {
+    const struct qres_shape *shape = &encoder->group.column[index].shape;
+    const struct qres_shape before = *shape;
+
+    RETURN_IF_ERROR(detect_shape(encoder, index, extra));
+    if (shape->kind < QRES_SHAPE_WORDS) {
+        if (same_shape(&before, shape)) {
+            return QRES_OK;
+        }
         read_cells(encoder, index, 0, encoder->group.rows);
     }
     return fill_column(encoder, index, escapes);
+}
+
+/* Whether another shape might avoid enough escapes. None stores stray words. */
+static bool misses_numbers(const struct qres_table_encoder *encoder,
+                           const struct qres_table_column *column,
+                           const struct qres_escapes *escapes) {
+    uint32_t rows = encoder->group.rows;
+    size_t allowed = encoder->level == QRES_LEVEL_QUICK
+                         ? (rows - column->missing_count) / QUICK_ESCAPE_RATE
+                         : 0;
+    size_t numbers = 0;
+
+    for (size_t i = 0; i < escapes->cells.count && numbers <= allowed; i++) {
+        numbers += qres_cell_has_digit(escapes->cells.items[i]);
+    }
+    return numbers > allowed ||
+           !shape_holds(column, rows, escapes, STRAY_WORD_RATE);
+}
+
+/* Makes the majority of the escapes, or else one of them, the null marker. */
+static void adopt_null_marker(struct qres_shape *shape,
+                              struct qres_escapes *escapes) {
+    struct qres_cell marker = {NULL, 0};
+    size_t lead = 0;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < escapes->cells.count; i++) {
+        marker = lead == 0 ? escapes->cells.items[i] : marker;
+        lead = qres_cell_same(marker, escapes->cells.items[i]) ? lead + 1
+                                                               : lead - 1;
+    }
+    if (marker.text == NULL || marker.size > QRES_SHAPE_AFFIX_MAX ||
+        qres_cell_has_digit(marker)) {
+        return;
+    }
+    shape->absent = true;
+    shape->missing.size = (uint8_t)marker.size;
+    memcpy(shape->missing.text, marker.text, marker.size);
+    for (size_t i = 0; i < escapes->cells.count; i++) {
+        escapes->cells.items[kept] = escapes->cells.items[i];
+        escapes->rows.items[kept] = escapes->rows.items[i];
+        kept += !qres_cell_same(marker, escapes->cells.items[i]);
+    }
+    escapes->cells.count = escapes->rows.count = kept;
+}
+
+/* Corrects the shape of a sample by the cells that it left as escapes. */
+static int revise_shape(struct qres_table_encoder *encoder, uint32_t index,
+                        struct qres_escapes *escapes) {
+    struct qres_table_column *column = &encoder->group.column[index];
+    const struct qres_shape first = column->shape;
+    bool is_wrong = misses_numbers(encoder, column, escapes);
+
+    if (is_wrong && encoder->level == QRES_LEVEL_QUICK &&
+        first.kind < QRES_SHAPE_TIME &&
+        shape_holds(column, encoder->group.rows, escapes, STRAY_WORD_RATE)) {
+        RETURN_IF_ERROR(detect_column(encoder, index, &escapes->rows, escapes));
+        /* The escapes had too much weight, so only small changes count. */
+        is_wrong = column->shape.kind != first.kind ||
+                   column->shape.type != first.type ||
+                   column->shape.scale > first.scale + 3 ||
+                   misses_numbers(encoder, column, escapes);
+    }
+    if (is_wrong) {
+        return detect_column(encoder, index, NULL, escapes);
+    }
+    if (!column->shape.absent) {
+        adopt_null_marker(&column->shape, escapes);
+    }
+    return QRES_OK;
 }
 
 /* Fills the column, with another shape if its own leaves too many escapes. */
@@ -439,22 +615,25 @@ static int fit_column(struct qres_table_encoder *encoder, uint32_t index,
                       struct qres_escapes *escapes) {
     struct qres_table_column *column = &encoder->group.column[index];
     const struct qres_shape before = column->shape;
-    bool is_sampled = detects_on_samples(encoder);
-    uint32_t rows = encoder->group.rows;
+    bool is_sampled = sampled_run_rows(encoder) != 0;
+    bool detects = encoder->shaped;
 
     column->changed = false;
-    if (encoder->shaped && before.kind < QRES_SHAPE_WORDS) {
+    if (detects && before.kind < QRES_SHAPE_WORDS) {
         RETURN_IF_ERROR(fill_column(encoder, index, escapes));
-        if (shape_holds(column, rows, escapes, KEPT_ESCAPE_RATE)) {
+        if (shape_holds(column, encoder->group.rows, escapes,
+                        KEPT_ESCAPE_RATE)) {
             return QRES_OK;
         }
+    } else if (detects && is_sampled && encoder->level == QRES_LEVEL_QUICK) {
+        detects =
+            encoder->parsers[index].string_groups++ % QUICK_STRING_GROUPS == 0;
     }
-    RETURN_IF_ERROR(encoder->shaped
-                        ? detect_column(encoder, index, is_sampled, escapes)
-                        : fill_column(encoder, index, escapes));
-    if (is_sampled &&
-        !shape_holds(column, rows, escapes, SAMPLED_ESCAPE_RATE)) {
-        RETURN_IF_ERROR(detect_column(encoder, index, false, escapes));
+    RETURN_IF_ERROR(
+        detects ? detect_column(encoder, index, &(struct u32_array){0}, escapes)
+                : fill_column(encoder, index, escapes));
+    if (is_sampled) {
+        RETURN_IF_ERROR(revise_shape(encoder, index, escapes));
     }
     column->changed = !encoder->shaped || !same_shape(&before, &column->shape);
     return QRES_OK;
@@ -480,7 +659,7 @@ static void start_parser(void *context, uint32_t index, uint32_t worker) {
     struct column_parser *parser = &encoder->parsers[index];
 
     parser->cells = &encoder->cells[worker];
-    parser->result = detect_shape(encoder, index, detects_on_samples(encoder));
+    parser->result = detect_shape(encoder, index, &(struct u32_array){0});
 }
 
 static void finish_parser(struct qres_table_encoder *encoder, uint32_t index,
@@ -523,8 +702,8 @@ static void finish_band(void *context, uint32_t index, uint32_t worker) {
 static int encode_columns(struct qres_table_encoder *encoder) {
     struct qres_table_group *group = &encoder->group;
     struct column_parser *parsers = encoder->parsers;
-    bool is_independent =
-        encoder->takes_samples && group->text_size >= PARALLEL_TEXT_MIN;
+    bool is_independent = encoder->level >= QRES_LEVEL_ARCHIVE &&
+                          group->text_size >= PARALLEL_TEXT_MIN;
     bool is_parallel =
         NATIVE_ONLY(is_independent && encoder->crew.worker_count > 1);
 
@@ -781,9 +960,14 @@ void qres_table_encoder_lend(struct qres_table_encoder *encoder,
     encoder->crew = *crew;
 }
 
+void qres_table_encoder_reserve(struct qres_table_encoder *encoder,
+                                uint64_t text_size) {
+    qres_row_reader_reserve(&encoder->rows_in, encoder->dialect.columns,
+                            encoder->group_rows, text_size);
+}
+
 void qres_table_encoder_level(struct qres_table_encoder *encoder,
                               unsigned level) {
-    encoder->takes_samples = level >= QRES_LEVEL_ARCHIVE;
     encoder->level = (uint8_t)level;
 }
 

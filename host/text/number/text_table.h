@@ -390,6 +390,9 @@ struct qres_crew;
 /* A sampling encoder then parses the columns of large groups in parallel. */
 void qres_table_encoder_lend(struct qres_table_encoder *encoder,
                              const struct qres_crew *crew);
+/* Allocates for an input of about this size, before the first row group. */
+void qres_table_encoder_reserve(struct qres_table_encoder *encoder,
+                                uint64_t text_size);
 /* Levels quick and archive detect shapes on samples, and try fewer forms. */
 void qres_table_encoder_level(struct qres_table_encoder *encoder,
                               unsigned level);
