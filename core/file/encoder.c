@@ -10,6 +10,8 @@
 
 #include <string.h>
 
+#include "internal/encoder_borrow.h"
+
 /* Each column passes over the rows, so they are loaded in cached tiles. */
 #define LOAD_TILE_SIZE     16384
 #define LOAD_TILE_ROWS_MIN 64
@@ -22,6 +24,18 @@ static struct gathered *filling(const struct qres_encoder *encoder) {
 int64_t *qres_encoder_cells(struct qres_encoder *encoder, uint32_t column) {
     QRES_ASSERT(column < encoder->schema.column_count);
     return filling(encoder)->slots[column].cells;
+}
+
+void qres_encoder_borrow(struct qres_encoder *encoder, uint32_t column,
+                         int64_t *cells, uint32_t count) {
+    QRES_ASSERT(column < encoder->schema.column_count &&
+                count <= encoder->rows);
+    if (encoder->ring_size == 1) {
+        filling(encoder)->slots[column].cells = cells;
+    } else {
+        memcpy(qres_encoder_cells(encoder, column), cells,
+               count * sizeof *cells);
+    }
 }
 
 uint32_t qres_encoder_rows(const struct qres_encoder *encoder) {

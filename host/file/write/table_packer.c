@@ -10,6 +10,7 @@
 #include "file_meanings.h"
 #include "file_write_private.h"
 #include "header_doubts.h"
+#include "internal/encoder_borrow.h"
 #include "native_only.h"
 #include "small_table.h"
 #include "text_csv.h"
@@ -249,11 +250,6 @@ static int note_columns(struct table_packer *table,
     return result;
 }
 
-/* Whether shapes are detected on samples, and the strict parser is trusted. */
-static bool favours_speed(const struct pack_job *job) {
-    return job->level == QRES_LEVEL_QUICK || job->level == QRES_LEVEL_ARCHIVE;
-}
-
 static uint32_t chosen_rows(const struct pack_job *job) {
     return job->group != 0                  ? job->group
            : job->level == QRES_LEVEL_QUICK ? QUICK_TEXT_ROWS
@@ -376,7 +372,8 @@ static int begin(struct table_packer *table,
     if (result == QRES_OK) {
         table->check.is_off = job.no_check;
         table->check.crew = job.crew;
-        table->check.trusts_parser = favours_speed(&job);
+        table->check.trusts_parser =
+            job.level == QRES_LEVEL_QUICK || job.level == QRES_LEVEL_ARCHIVE;
         result = table_check_open(&table->check, table->dialect);
     }
     qres_buffer_free(&notes);
@@ -582,12 +579,12 @@ static int put_column(struct table_packer *table, uint32_t index,
                       const struct qres_table_group *group) {
     const struct qres_table_column *column = &group->column[index];
 
+    qres_encoder_borrow(table->packer.encoder, index, column->cells,
+                        group->rows);
     if (column->shape.type == QRES_TYPE_BYTES) {
         return qres_encoder_blob(table->packer.encoder, index,
                                  column->text.data, column->text.size);
     }
-    memcpy(qres_encoder_cells(table->packer.encoder, index), column->cells,
-           group->rows * sizeof *column->cells);
     return QRES_OK;
 }
 
@@ -818,6 +815,9 @@ static int open_source(struct table_packer *table) {
     if (result == QRES_OK) {
         qres_table_encoder_format(table->source, pack_text_format(job));
         qres_table_encoder_level(table->source, job->level);
+    }
+    if (result == QRES_OK && NATIVE_ONLY(job->in->can_seek)) {
+        qres_table_encoder_reserve(table->source, job->in->size);
     }
     if (result == QRES_OK && NATIVE_ONLY(job->crew.worker_count > 1)) {
         qres_table_encoder_lend(table->source, &job->crew);

@@ -1,0 +1,19 @@
+/*
+ * internal/encoder_borrow.h: encodes cells in the caller's memory.
+ *
+ * Module: file.
+ */
+#ifndef QRES_INTERNAL_ENCODER_BORROW_H
+#define QRES_INTERNAL_ENCODER_BORROW_H
+
+#include "qres/file.h"
+
+/*
+ * Replaces qres_encoder_cells for a column, in this and all later row groups.
+ * cells [count] are only read, and must stay until the commit's output has been
+ * pulled. An encoder that gathers several row groups copies them.
+ */
+QRES_API void qres_encoder_borrow(struct qres_encoder *encoder, uint32_t column,
+                                  int64_t *cells, uint32_t count);
+
+#endif
