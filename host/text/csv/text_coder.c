@@ -16,6 +16,10 @@
 #include "pattern_page.h"
 #include "text_csv_private.h"
 
+#if defined(__SSE2__)
+#include <emmintrin.h>
+#endif
+
 #define PAGE_RAW   0
 #define PAGE_MODEL 1
 #define PAGE_MIXED 2
@@ -38,6 +42,7 @@
 /* Each slot has the probability of a 1, and counts how often it was used. */
 struct slot_line {
     uint16_t p[LINE];
+    uint16_t rate[LINE]; /* these two follow from the count */
     uint8_t trust[LINE];
     uint8_t count[LINE];
 };
@@ -76,47 +81,132 @@ static int open_model(struct model *model, size_t size) {
         return QRES_E_MEMORY;
     }
     memset(model->places, 0, count * sizeof *model->places);
-    /* Line 0 is unused, so it may overlap `places` to align the others. */
-    model->lines = (void *)((uint8_t *)(model->places + count) -
-                            (uintptr_t)model->places % sizeof *model->lines);
+    model->lines = (void *)(model->places + count);
     return QRES_OK;
 }
 
 /*
- * From the shortest context to the longest, each draws the probability to
- * its own by how often it was seen.
+ * blend: from the shortest context to the longest, each draws the probability
+ * to its own by how often it was seen.
+ *
+ * adapt_path: moves the probabilities of the four slots above `leaf`. A 0
+ * shrinks p, and a 1 shrinks its complement.
  */
-static inline uint32_t draw_to_slot(uint32_t p, const struct slot_line *line,
-                                    uint32_t node) {
-    return (p * 256 + (line->p[node] - p) * line->trust[node]) >> 8;
+#if defined(__SSE2__)
+
+/* The probabilities of all slots, which vectors compute faster than four. */
+struct blended_line {
+    uint16_t p[LINE];
+};
+
+static inline __m128i load_slots(const uint16_t *slots) {
+    return _mm_loadu_si128((const void *)slots);
 }
 
-static inline uint32_t blend(struct slot_line *const lines[ORDERS],
-                             uint32_t node) {
-    uint32_t p = draw_to_slot(1u << 15, lines[0], node);
+static inline __m128i draw_to_slots(__m128i p, const struct slot_line *line,
+                                    size_t first) {
+    const __m128i zero = _mm_setzero_si128();
+    __m128i own = load_slots(line->p + first);
+    __m128i trust = _mm_unpacklo_epi8(
+        zero, _mm_loadl_epi64((const void *)(line->trust + first)));
+    __m128i rises = _mm_cmpeq_epi16(_mm_subs_epu16(p, own), zero);
 
-    p = draw_to_slot(draw_to_slot(p, lines[1], node), lines[2], node) >> 4;
-    return p < 4 ? 4 : p > 4092 ? 4092 : p;
+    /* A difference that wraps makes the product too large by the trust. */
+    return _mm_add_epi16(_mm_sub_epi16(p, _mm_andnot_si128(rises, trust)),
+                         _mm_mulhi_epu16(_mm_sub_epi16(own, p), trust));
 }
 
-/* `flip` is all ones for a 1, which shrinks the complement of p instead. */
-static inline void learn_slot(struct slot_line *line, uint32_t node,
-                              uint32_t flip) {
-    uint32_t p = line->p[node] ^ flip;
-    unsigned count = line->count[node];
+SPECIALISED void start_blend(struct blended_line *blended,
+                             struct slot_line *const lines[ORDERS]) {
+    for (size_t i = 0; i < LINE; i += 8) {
+        __m128i p = draw_to_slots(_mm_set1_epi16(INT16_MIN), lines[0], i);
 
-    line->p[node] = (uint16_t)((p - (p * rates[count] >> 16)) ^ flip);
-    if (count < COUNT_MAX) {
-        line->count[node] = (uint8_t)(count + 1);
-        line->trust[node] = trusts[count + 1];
+        p = draw_to_slots(draw_to_slots(p, lines[1], i), lines[2], i);
+        p = _mm_max_epi16(_mm_srli_epi16(p, 4), _mm_set1_epi16(4));
+        _mm_storeu_si128((void *)(blended->p + i),
+                         _mm_min_epi16(p, _mm_set1_epi16(4092)));
     }
 }
 
-SPECIALISED void learn(struct slot_line *const lines[ORDERS], uint32_t node,
-                       unsigned bit) {
-    learn_slot(lines[0], node, bit * 0xffffu);
-    learn_slot(lines[1], node, bit * 0xffffu);
-    learn_slot(lines[2], node, bit * 0xffffu);
+static inline uint32_t blend(const struct blended_line *blended,
+                             uint32_t node) {
+    return blended->p[node];
+}
+
+/* `children` has the node of the path on the level below each of `nodes`. */
+SPECIALISED void adapt_slots(struct slot_line *line, size_t first,
+                             __m128i nodes, __m128i children) {
+    __m128i is_used = _mm_cmpeq_epi16(_mm_srli_epi16(children, 1), nodes);
+    __m128i flip = _mm_srai_epi16(_mm_slli_epi16(children, 15), 15);
+    __m128i rate = _mm_and_si128(load_slots(line->rate + first), is_used);
+    __m128i p = _mm_xor_si128(load_slots(line->p + first), flip);
+
+    p = _mm_xor_si128(_mm_sub_epi16(p, _mm_mulhi_epu16(p, rate)), flip);
+    _mm_storeu_si128((void *)(line->p + first), p);
+}
+
+SPECIALISED void adapt_path(struct slot_line *line, uint32_t leaf) {
+    __m128i leaves = _mm_set1_epi16((int16_t)leaf);
+    __m128i scaled =
+        _mm_mullo_epi16(leaves, _mm_setr_epi16(1, 1, 2, 2, 4, 4, 4, 4));
+
+    adapt_slots(line, 0, _mm_setr_epi16(0, 1, 2, 3, 4, 5, 6, 7),
+                _mm_srli_epi16(scaled, 3));
+    adapt_slots(line, 8, _mm_setr_epi16(8, 9, 10, 11, 12, 13, 14, 15), leaves);
+}
+
+#else
+
+struct blended_line {
+    struct slot_line *const *lines;
+};
+
+static inline void start_blend(struct blended_line *blended,
+                               struct slot_line *const lines[ORDERS]) {
+    blended->lines = lines;
+}
+
+static inline uint32_t blend(const struct blended_line *blended,
+                             uint32_t node) {
+    uint32_t p = 1u << 15;
+
+    for (unsigned i = 0; i < ORDERS; i++) {
+        const struct slot_line *line = blended->lines[i];
+
+        p = (p * 256 + (line->p[node] - p) * line->trust[node]) >> 8;
+    }
+    p >>= 4;
+    return p < 4 ? 4 : p > 4092 ? 4092 : p;
+}
+
+static inline void adapt_path(struct slot_line *line, uint32_t leaf) {
+    for (; leaf > 1; leaf /= 2) {
+        uint32_t flip = leaf % 2 * 0xffffu;
+        uint32_t p = line->p[leaf / 2] ^ flip;
+
+        line->p[leaf / 2] =
+            (uint16_t)((p - (p * line->rate[leaf / 2] >> 16)) ^ flip);
+    }
+}
+
+#endif
+
+/* No slot has been used more often than the one above it. */
+SPECIALISED void learn_path(struct slot_line *line, uint32_t leaf) {
+    adapt_path(line, leaf);
+    for (uint32_t node = leaf / 2; node != 0 && line->count[node] < COUNT_MAX;
+         node /= 2) {
+        unsigned count = ++line->count[node];
+
+        line->rate[node] = rates[count];
+        line->trust[node] = trusts[count];
+    }
+}
+
+SPECIALISED void learn(struct slot_line *const lines[ORDERS], uint32_t leaf) {
+    learn_path(lines[0], leaf);
+    learn_path(lines[1], leaf);
+    learn_path(lines[2], leaf);
 }
 
 SPECIALISED struct slot_line *find_slot_line(struct model *model, uint32_t seed,
@@ -131,6 +221,7 @@ SPECIALISED struct slot_line *find_slot_line(struct model *model, uint32_t seed,
         memset(line, 0, sizeof *line);
         for (unsigned i = 0; i < LINE; i++) {
             line->p[i] = 1u << 15;
+            line->rate[i] = rates[0];
         }
     }
     return &model->lines[*place];
@@ -148,30 +239,34 @@ SPECIALISED void find_lines(struct model *model, uint32_t half,
 static void put_half(struct model *model, struct qres_range_encoder *encoder,
                      uint32_t half, uint32_t value) {
     struct slot_line *lines[ORDERS];
+    struct blended_line blended;
     uint32_t node = 1;
 
     find_lines(model, half, lines);
+    start_blend(&blended, lines);
     for (unsigned i = 4; i-- > 0;) {
         unsigned bit = value >> i & 1u;
 
-        qres_range_put_at(encoder, blend(lines, node), bit);
-        learn(lines, node, bit);
+        qres_range_put_at(encoder, blend(&blended, node), bit);
         node = node << 1 | bit;
     }
+    learn(lines, node);
 }
 
 static uint32_t get_half(struct model *model,
                          struct qres_range_decoder *decoder, uint32_t half) {
     struct slot_line *lines[ORDERS];
+    struct blended_line blended;
     uint32_t node = 1;
 
     find_lines(model, half, lines);
+    start_blend(&blended, lines);
     for (unsigned i = 0; i < 4; i++) {
-        unsigned bit = qres_range_get_at(decoder, blend(lines, node));
+        unsigned bit = qres_range_get_even_at(decoder, blend(&blended, node));
 
-        learn(lines, node, bit);
         node = node << 1 | bit;
     }
+    learn(lines, node);
     return node - LINE;
 }
 
