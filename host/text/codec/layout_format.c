@@ -185,8 +185,16 @@ static int restore_cells(struct qres_layout_restorer *restorer,
             result = qres_buffer_put(out, &record->separator, 1);
         }
         if (result == QRES_OK && i < layout->order.count) {
-            result = qres_buffer_put(out, text + spans[order[i]].from,
-                                     spans[order[i]].size);
+            size_t from = spans[order[i]].from;
+
+            /* Neighbours are copied together with their separators. */
+            while (i + 1 < layout->cells && i + 1 < layout->order.count &&
+                   order[i + 1] == order[i] + 1) {
+                i++;
+            }
+            result = qres_buffer_put(out, text + from,
+                                     spans[order[i]].from +
+                                         spans[order[i]].size - from);
         }
     }
     return result;

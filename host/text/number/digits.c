@@ -7,7 +7,8 @@
  * s up to 27 the product m * 5^s is exact in 128 bits, its high part is the
  * number of n digits and its low part t = -(e + s) bits say how to round and
  * how far the decimal is from the float. Larger floats below 2^61 are divided
- * by 10^-s. Other magnitudes go through printf and strtod, which give the same digits.
+ * by 10^-s. Other magnitudes go through printf and strtod,
+ * which give the same digits.
  */
 #include "text_number_private.h"
 

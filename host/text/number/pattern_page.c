@@ -79,8 +79,8 @@ struct expansion {
     struct qres_buffer *text;
 };
 
-static bool take_value(struct expansion *page, uint64_t source,
-                       uint64_t *value) {
+static inline bool take_value(struct expansion *page, uint64_t source,
+                              uint64_t *value) {
     struct pattern_cursor *cursors = page->cursors.items;
     const uint64_t *values = page->values.items;
 
@@ -93,18 +93,32 @@ static bool take_value(struct expansion *page, uint64_t source,
     return true;
 }
 
-static inline uint64_t take_pattern_varint(struct qres_reader *pattern) {
+#if defined(__GNUC__) && !defined(__OPTIMIZE_SIZE__)
+__attribute__((always_inline))
+#endif
+static inline uint64_t
+take_pattern_varint(struct qres_reader *pattern) {
     size_t at = pattern->position;
+    uint64_t value = 0;
 
     if (at < pattern->size && pattern->data[at] < 0x80) {
         return pattern->data[pattern->position++];
     }
-    if (at + 1 < pattern->size && pattern->data[at + 1] - 1u < 0x7f) {
-        pattern->position += 2;
-        return (pattern->data[at] & 0x7fu) | (unsigned)pattern->data[at + 1]
-                                                 << 7;
+    for (unsigned shift = 0;
+         shift < 63 && at < pattern->size && pattern->data[at] != 0;
+         shift += 7) {
+        value |= (uint64_t)(pattern->data[at] & 0x7f) << shift;
+        if (pattern->data[at++] < 0x80) {
+            pattern->position = at;
+            return value;
+        }
     }
-    return qres_reader_varint(pattern);
+    /* The copy lets the compiler keep `pattern` in registers. */
+    struct qres_reader copy = *pattern;
+
+    value = qres_reader_varint(&copy);
+    *pattern = copy;
+    return value;
 }
 
 /* Returns the number of digits, before any are trimmed. */
@@ -128,6 +142,13 @@ static size_t print_field(uint64_t number, unsigned style, uint8_t *out) {
         is_padded &= number > 9;
         qres_store32(out, word >> 8 * is_padded);
         return (word >> 24) - is_padded;
+    }
+    if (number < 100000000) {
+        size = qres_figures_length(number) - is_padded;
+        qres_store64(
+            out, (qres_digits_split((uint32_t)number) | 0x3030303030303030u) >>
+                     8 * (8 - size));
+        return size;
     }
     for (uint64_t rest = number; rest > 9; rest /= 10) {
         size++;
@@ -175,8 +196,10 @@ static int expand_literal(struct qres_reader *pattern, size_t readable,
         return QRES_E_LIMIT;
     }
     if (size > pattern->size - from || pattern->error != QRES_OK) {
-        (void)qres_reader_bytes(pattern, size); /* sets the error */
-        return pattern->error;
+        struct qres_reader copy = *pattern;
+
+        (void)qres_reader_bytes(&copy, size);
+        return copy.error;
     }
     if (at + size + FIELD_TEXT_MAX > text->capacity) {
         RETURN_IF_ERROR(qres_buffer_put(text, NULL, size + FIELD_TEXT_MAX));

@@ -86,10 +86,10 @@ static void emit_literal(struct splitter *splitter, struct qres_buffer *out,
 }
 
 static void emit_series(struct splitter *splitter, const int64_t *values,
-                        size_t count, unsigned level) {
+                        size_t count) {
     if (splitter->result == QRES_OK) {
-        splitter->result =
-            qres_text_series_put(values, count, level, &splitter->series);
+        splitter->result = qres_text_series_put(
+            values, count, splitter->syntax.level, &splitter->series);
     }
 }
 
@@ -101,8 +101,7 @@ static size_t measure_series(struct splitter *splitter, const int64_t *values) {
     size_t before = splitter->series.size;
     size_t size;
 
-    emit_series(splitter, values + (splitter->count - count) / 2, count,
-                is_brief ? QRES_LEVEL_QUICK : splitter->syntax.level);
+    emit_series(splitter, values + (splitter->count - count) / 2, count);
     size = splitter->series.size - before;
     splitter->series.size = before;
     return size;
@@ -209,8 +208,7 @@ static void flush_fields(struct splitter *splitter) {
     }
     splitter->field_count = 0;
     splitter->value_count += splitter->count;
-    emit_series(splitter, splitter->pending, splitter->count,
-                splitter->syntax.level);
+    emit_series(splitter, splitter->pending, splitter->count);
 }
 
 /* Makes the field the lowest digit of the pending series if that is cheaper. */
@@ -391,7 +389,7 @@ static void split_patterns(struct splitter *splitter,
     for (size_t i = 0; i < splitter->count; i++) {
         splitter->rests[places[selectors[i]]++] = cells[i];
     }
-    emit_series(splitter, selectors, splitter->count, splitter->syntax.level);
+    emit_series(splitter, selectors, splitter->count);
     for (size_t i = 0; i < patterns->count && splitter->result == QRES_OK;
          i++) {
         size_t before = splitter->patterns.size;

@@ -150,6 +150,24 @@ static bool is_arrival_smoother(const uint32_t *ranks, const int64_t *indices,
     return 2 * arrival_bits < sorted_bits;
 }
 
+/* Sorts the keys. False, without ranks, if they were already in order. */
+static bool rank_words(struct sort_key *keys, uint32_t count, uint32_t *ranks) {
+    uint32_t sorted = 1;
+
+    while (sorted < count &&
+           compare_sort_keys(&keys[sorted - 1], &keys[sorted]) < 0) {
+        sorted++;
+    }
+    if (sorted == count) {
+        return false;
+    }
+    qsort(keys, count, sizeof *keys, compare_sort_keys);
+    for (uint32_t i = 0; i < count; i++) {
+        ranks[keys[i].index] = i;
+    }
+    return true;
+}
+
 int qres_words_sort(struct qres_cell *words, uint32_t count, int64_t *indices,
                     uint32_t rows) {
     struct sort_key *keys;
@@ -168,11 +186,8 @@ int qres_words_sort(struct qres_cell *words, uint32_t count, int64_t *indices,
         keys[i] = make_sort_key(words[i], i);
         numbered += keys[i].has_digit;
     }
-    qsort(keys, count, sizeof *keys, compare_sort_keys);
-    for (uint32_t i = 0; i < count; i++) {
-        ranks[keys[i].index] = i;
-    }
-    if (numbered > count / 2 && !is_arrival_smoother(ranks, indices, rows)) {
+    if (numbered > count / 2 && rank_words(keys, count, ranks) &&
+        !is_arrival_smoother(ranks, indices, rows)) {
         for (uint32_t i = 0; i < count; i++) {
             words[i] = keys[i].word;
         }
