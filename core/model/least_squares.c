@@ -157,7 +157,7 @@ SQUARES_LOOP uint32_t weigh(uint64_t level, uint64_t mean, uint64_t error,
 }
 
 /*
- * Sets the weights of `size` samples, and shifts that limit their weighted terms
+ * Sets the weights of `size` samples, and shifts that limit weighted terms
  * to 2^ROW_BITS. Returns whether any may exceed half of that.
  */
 SQUARES_LOOP int weigh_samples(struct equations *memory, unsigned count,

@@ -125,7 +125,7 @@ const int64_t *qres_formula_tile(const struct formula *formula,
                        sums)) {
         return NULL;
     }
-    /* Rounding twice is safe, because the ties of longer numbers are integers. */
+    /* Rounding twice is safe, as the ties of longer numbers are integers. */
     if (format != NUMBER_INTEGER && format <= NUMBER_DIGITS_MAX) {
         for (size_t i = 0; i < FORMULA_TILE; i++) {
             sums[i] = number_round_digits(format, sums[i]);

@@ -159,7 +159,7 @@ QRES_SIMD static void tile_round(const struct formula_tile *tile,
     }
 }
 
-/* Decides the rows in which both ends of the margin give one normal binary32. */
+/* Decides the rows where both ends of the margin give one normal binary32. */
 QRES_SIMD static void tile_round32(const struct formula_tile *tile,
                                    int64_t *sums) {
     const uint64_t offset = POWER_BITS(-127) - (1 << 28);

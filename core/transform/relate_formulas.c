@@ -99,8 +99,8 @@ static void compute_sum_log(struct formula_search *search, size_t row) {
     search->pending &= ~((uint32_t)1 << row);
 }
 
-/* Sums the bits to which the ratios of a column and the expression agree between
- * rows. Most comparisons end within a few rows. */
+/* Sums the bits to which the ratios of a column and the expression agree
+ * between rows. Most comparisons end within a few rows. */
 static int32_t score_ratio(struct formula_search *search, const int32_t *target,
                            const uint8_t *rows) {
     const int32_t *logs = search->logs;

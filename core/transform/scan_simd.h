@@ -48,7 +48,7 @@ SIMD_INLINE simd_u32 scan_lengths(simd_u64 a, simd_u64 b) {
     is_low = (simd_u32)(halves[1] == 0);
     word = halves[1] | (halves[0] & is_low);
     /* A zero after the leading bit keeps rounding from reaching it. A word of
-     * 32 bits converts to a negative number, whose sign exceeds any exponent. */
+     * 32 bits becomes negative, and its sign bit exceeds any exponent. */
     word = (simd_u32)simd_f32_from_int(word & ~(word >> 1)) >> 23;
     return simd_min(simd_max_signed(word - 126, simd_splat(0)),
                     simd_splat(32)) +

@@ -231,8 +231,8 @@ static inline uint32_t new_step_bits(const int64_t *values, size_t i) {
            (0 - (uint32_t)(step_at(values, i) != step_at(values, i - 1)));
 }
 
-/* Grows a match in both directions, but not before `floor`. Its bits are counted
- * only until they suffice. */
+/* Grows a match in both directions, but not before `floor`. Its bits are
+ * counted only until they suffice. */
 static inline void extend_match(const struct sequence *sequence, uint32_t floor,
                                 uint32_t bits_min, struct match *match) {
     const int64_t *values = sequence->values;

@@ -259,7 +259,8 @@ static int is_worth_detecting(const struct step_search *search,
     const struct encoding *best = node->best;
     size_t stake = node->estimate < best->cost ? node->estimate : best->cost;
 
-    /* After a screening, the first gain suffices. Matches are slow to find, and the child of an earlier step has tried them. */
+    /* After a screening, the first gain suffices. Matches are slow to find,
+     * and the child of an earlier step has tried them. */
     if (best->size != 0 && (!search->input->plan.is_promising ||
                             transform->kind == QRES_TRANSFORM_MATCHES)) {
         return 0;
@@ -362,7 +363,7 @@ static void encode_sequence(struct step_search *search,
     is_done = try_constant(search, node);
     if (!is_done) {
         node->sample = qres_sample_take(scratch, &node->sequence);
-        /* Only a brief search, whose trees are shallow, can spare the memory. */
+        /* Only the shallow trees of a brief search leave enough memory. */
         node->candidate.distinct =
             is_brief(search)
                 ? SCRATCH_ARRAY(scratch, int64_t, node->sample->count)

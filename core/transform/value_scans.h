@@ -17,7 +17,7 @@ value_bounds qres_scan_bounds(const int64_t *values, size_t count);
 
 int qres_scan_contains(const int64_t *values, size_t count, int64_t value);
 
-/* Counts the neighbours whose wrapped difference exceeds `limit` in magnitude. */
+/* Counts the wrapped differences that exceed `limit` in magnitude. */
 size_t qres_scan_leaps(const int64_t *values, size_t count, uint64_t limit);
 
 /* Sums the difference_bits of neighbours. */
