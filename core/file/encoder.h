@@ -13,6 +13,7 @@
 #include "tasks.h"
 #include "index.h"
 
+#include "internal/task_graph.h"
 #include "internal/transform_search.h"
 
 /* A column and what the encoder knows of it. */
@@ -97,7 +98,8 @@ struct qres_encoder {
     uint64_t index_offset; /* of the last INDEX, 0 = none */
     size_t row_size;
     struct qres_crew crew;
-    struct qres_prior prior; /* of all columns */
+    task_graph_run *run_graph; /* or NULL */
+    struct qres_prior prior;   /* of all columns */
     uint32_t rows;
     uint32_t row_count; /* pushed of the next group */
     uint32_t group_count;

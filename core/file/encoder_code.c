@@ -14,6 +14,7 @@
 #include <string.h>
 
 #define REFERENCE_ROWS_MAX 1024 /* of a page whose references are doubted */
+#define ANY_DEPTH          (QRES_DEPTH_MAX + 1)
 
 /* Tasks over columns of a group, or over all pages from it on. */
 struct coding {
@@ -179,7 +180,8 @@ static int has_turn(const struct coding *coding, uint32_t index) {
 
     QRES_ASSERT(index < schema->column_count);
     return schema->columns[index].type != QRES_TYPE_BYTES &&
-           qres_schema_depth(schema, index) == coding->depth;
+           (coding->depth == ANY_DEPTH ||
+            qres_schema_depth(schema, index) == coding->depth);
 }
 
 /* Task: one page of any group with a front end that is known. */
@@ -431,9 +433,45 @@ static int check_group(struct qres_encoder *encoder, struct gathered *group) {
                                                          : QRES_OK;
 }
 
+void qres_encoder_schedule(struct qres_encoder *encoder, task_graph_run *run) {
+    encoder->run_graph = run;
+}
+
+#ifndef QRES_SMALL
+/*
+ * The pages whose signals a page may read. Of new references, those are only
+ * the linear predictors, except in the second search of level 2.
+ */
+static unsigned list_signal_pages(void *context, uint32_t index,
+                                  uint32_t inputs[QRES_REFERENCES_MAX]) {
+    const struct qres_encoder *encoder = ((struct coding *)context)->encoder;
+    uint32_t own = index % encoder->schema.column_count;
+    const struct qres_column *column = &encoder->schema.columns[own];
+    unsigned count = encoder->is_relinked && encoder->plans != NULL &&
+                             encoder->level != QRES_LEVEL_BEST
+                         ? encoder->plans[own].signal_count
+                         : column->reference_count;
+
+    for (unsigned i = 0; i < count; i++) {
+        inputs[i] = index - own + column->references[i];
+    }
+    return count;
+}
+#endif
+
 /* Columns of each depth, after those that they refer to. */
 static void run_by_depth(struct coding *coding, qres_task *task,
                          uint32_t count) {
+#ifndef QRES_SMALL
+    const struct qres_encoder *encoder = coding->encoder;
+    const struct task_graph graph = {task, list_signal_pages, coding, count};
+
+    coding->depth = ANY_DEPTH;
+    if (encoder->run_graph != NULL &&
+        encoder->run_graph(&encoder->crew, &graph) == QRES_OK) {
+        return;
+    }
+#endif
     for (coding->depth = 0; coding->depth <= QRES_DEPTH_MAX; coding->depth++) {
         crew_run(&coding->encoder->crew, task, coding, count);
     }

@@ -64,7 +64,8 @@ endif()
 
 # Where threads are watched for races, the cases that have some.
 if(QRES_SANITIZE STREQUAL thread)
-  foreach(case compress_threads decompress_threads_damaged files_threads)
+  foreach(case compress_threads decompress_threads_damaged files_threads
+               columns_threads)
     qres_test(cli.${case} GROUP main
       COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_cli.py
               $<TARGET_FILE_DIR:qres> ${case})

@@ -93,6 +93,42 @@ static void tasks_may_run_tasks(void **state) {
     qres_threads_close(threads);
 }
 
+/* Chains of three tasks, which point both forwards and backwards. */
+static unsigned list_chained_inputs(void *context, uint32_t index,
+                                    uint32_t inputs[QRES_REFERENCES_MAX]) {
+    (void)context;
+    inputs[0] = index * 7 % (TASKS / 3) * 3;
+    inputs[1] = index * 11 % (TASKS / 3) * 3 + 1;
+    return index % 3;
+}
+
+static void sum_chained_inputs(void *context, uint32_t index, uint32_t worker) {
+    struct work *work = context;
+    uint32_t inputs[QRES_REFERENCES_MAX];
+
+    count_task(work, index, worker);
+    for (unsigned i = list_chained_inputs(NULL, index, inputs); i-- != 0;) {
+        work->done[index] += work->done[inputs[i]];
+    }
+}
+
+static void tasks_follow_their_inputs(void **state) {
+    const struct pool_row *row = *state;
+    struct work work = {{0}, {0}};
+    const struct task_graph graph = {sum_chained_inputs, list_chained_inputs,
+                                     &work, TASKS};
+    struct qres_threads *threads;
+    struct qres_crew crew;
+
+    assert_int_equal(qres_threads_open(&threads, row->workers), QRES_OK);
+    crew = qres_threads_crew(threads);
+    assert_int_equal(qres_threads_run_graph(&crew, &graph), QRES_OK);
+    for (uint32_t i = 0; i < TASKS; i++) {
+        assert_int_equal(work.done[i], 1u << i % 3);
+    }
+    qres_threads_close(threads);
+}
+
 static void files_are_those_of_one_thread(void **state) {
     const struct pool_row *row = *state;
     const struct qres_crew none = {0};
@@ -134,6 +170,7 @@ int main(void) {
 
     ROWS_TABLE(&rows, pool_does_each_task_once, pool_rows);
     ROWS_TABLE(&rows, tasks_may_run_tasks, pool_rows);
+    ROWS_TABLE(&rows, tasks_follow_their_inputs, pool_rows);
     ROWS_TABLE(&rows, files_are_those_of_one_thread, pool_rows);
     ROWS_TEST(&rows, no_pool_is_no_crew);
     return rows_run("threads", &rows);

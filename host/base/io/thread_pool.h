@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "internal/task_graph.h"
 #include "native_only.h"
 #include "qres/file.h"
 
@@ -79,6 +80,10 @@ static inline void qres_threads_run(const struct qres_crew *crew,
         task(context, i, 0);
     }
 }
+
+/* A task_graph_run (graph_scheduler.c). Returns 0 or QRES_E_MEMORY. */
+int qres_threads_run_graph(const struct qres_crew *crew,
+                           const struct task_graph *graph);
 
 /* ==== Pipeline (pipeline.c) =============================================== */
 

@@ -11,6 +11,7 @@
 #include "sample_array.h"
 #include "input_survey.h"
 #include "format_table.h"
+#include "thread_pool.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -152,6 +153,9 @@ int packer_open(struct packer *packer, const struct pack_job *job,
     }
     RETURN_IF_ERROR(pack_fail(fault, qres_encoder_init(&packer->encoder, config,
                                                        packer->memory, size)));
+    if (NATIVE_ONLY(job->crew.worker_count > 1)) {
+        qres_encoder_schedule(packer->encoder, qres_threads_run_graph);
+    }
     if (!job->no_check) {
         qres_encoder_check(packer->encoder);
     }
