@@ -220,10 +220,65 @@ static void test_random_tables(void **context) {
     }
 }
 
+/* ---- samples ------------------------------------------------------------ */
+
+/* A column with one other cell, which the sample does not include. */
+static const struct outlier {
+    const char *name;
+    unsigned form;
+    const char *text;
+} outliers[] = {
+    {"a zero among Unix times", 9, "0"},
+    {"a Unix time off the grid", 9, "1700000003"},
+    {"a stray word", 1, "ERR"},
+    {"a null", 2, ""},
+    {"one more decimal", 0, "1.5"},
+    {"a leading zero", 0, "0999"},
+    {"a word among nulls", FORM_COUNT, "restarted"},
+};
+
+static void pack_detected(struct qres_cell text, uint8_t level,
+                          struct qres_buffer *note) {
+    struct qres_table_encoder *encoder = NULL;
+    const struct qres_table_group *group = NULL;
+
+    assert_int_equal(qres_table_encoder_open(&encoder, 0, read_piece, &text),
+                     QRES_OK);
+    qres_table_encoder_level(encoder, level);
+    assert_int_equal(qres_table_encoder_next(encoder, &group), QRES_OK);
+    assert_int_equal(qres_shape_pack(&group->column[1].shape, note), QRES_OK);
+    qres_table_encoder_close(encoder);
+}
+
+static void test_outlier(void **state) {
+    const struct outlier *outlier = *state;
+    struct qres_buffer text = {0};
+    struct qres_buffer sampled = {0};
+    struct qres_buffer complete = {0};
+
+    for (unsigned row = 0; row < 1000; row++) {
+        put_text(&text, "1,");
+        put_cell(&text, row == 500 ? FORM_COUNT : outlier->form, row,
+                 1000 + (int)row);
+        put_text(&text, row == 500 ? outlier->text : "");
+        put_text(&text, "\n");
+    }
+    pack_detected((struct qres_cell){text.data, text.size}, QRES_LEVEL_ARCHIVE,
+                  &sampled);
+    pack_detected((struct qres_cell){text.data, text.size}, QRES_LEVEL_BEST,
+                  &complete);
+    assert_int_equal(sampled.size, complete.size);
+    assert_memory_equal(sampled.data, complete.data, complete.size);
+    qres_buffer_free(&text);
+    qres_buffer_free(&sampled);
+    qres_buffer_free(&complete);
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TABLE(&rows, test_damage, damages);
     ROWS_TEST(&rows, test_random_tables);
+    ROWS_TABLE(&rows, test_outlier, outliers);
     return rows_run("host_file_check", &rows);
 }

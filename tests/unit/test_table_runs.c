@@ -4,9 +4,13 @@
  * Tests of host/text. Spec: spec/table.md 2, 3.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "qres/front.h"
+#include "number_format.h"
+#include "rewrite.h"
+#include "text_codec_private.h"
 #include "rows.h"
 #include "text_csv_private.h"
 #include "text_shape.h"
@@ -464,6 +468,68 @@ static void test_byte_masks(void **state) {
     }
 }
 
+static void test_printed_floats(void **state) {
+    uint64_t random = 5;
+
+    (void)state;
+    for (unsigned i = 0; i < 50000; i++) {
+        struct qres_shape shape = i % 2 != 0 ? make_widened(1) : make_float(1);
+        double value = (double)(int64_t)random_u64(&random);
+        uint8_t text[QRES_SHAPE_CELL_MAX] = {0};
+        uint64_t bits;
+        size_t size;
+
+        value /= (double)(random_wide(&random) | 1) * (i % 3 != 0 ? 1 : 1e12);
+        shape.dress.print = (uint8_t)(1 + draw(&random, 3));
+        shape.dress.digits = (uint8_t)(17 + draw(&random, 12));
+        size =
+            qres_print_write(&shape, qres_float_bits(shape.type, value), text);
+        text[size] = 0;
+        value = i % 2 != 0 ? (double)strtof((char *)text, NULL)
+                           : strtod((char *)text, NULL);
+        assert_int_equal(
+            qres_print_read(&shape, (struct qres_cell){text, size}, &bits),
+            QRES_OK);
+        assert_true(bits == qres_float_bits(shape.type, value));
+    }
+}
+
+/* Without single spaces, `wide` changes nothing but disables the fast path. */
+static void test_aligned_lines(void **state) {
+    struct qres_rewrite rewrite = {.kind = QRES_REWRITE_SPACES, .columns = 3};
+    struct qres_buffer cuts[2] = {{0}, {0}};
+    uint64_t random = 6;
+
+    (void)state;
+    assert_int_equal(qres_rewrite_edge(&rewrite, QRES_GAP_END, 6), QRES_OK);
+    assert_int_equal(qres_rewrite_edge(&rewrite, QRES_GAP_START, 8), QRES_OK);
+    assert_int_equal(qres_rewrite_edge(&rewrite, QRES_GAP_END, 22), QRES_OK);
+    assert_int_equal(qres_rewrite_add(&rewrite, qres_cell_of("")), QRES_OK);
+    for (unsigned i = 0; i < 20000; i++) {
+        static const char *const cells[] = {
+            "1", "-2.5",     "ok",       "123456", "#",    "1234567",
+            "",  "\"a  b\"", "\xc2\xb0", "1\t2",   "1  2", "a;"};
+        const char *first = cells[draw(&random, 12)];
+        const char *second = cells[draw(&random, 12)];
+        char line[64];
+        int results[2];
+
+        (void)snprintf(line, sizeof line, "%6s  %-6s  %6s%s", first, second,
+                       cells[draw(&random, 12)], i % 8 == 0 ? "  " : "");
+        for (unsigned j = 0; j < 2; j++) {
+            rewrite.wide = j != 0;
+            results[j] =
+                qres_spaces_cut(&rewrite, qres_cell_of(line), &cuts[j]);
+        }
+        assert_int_equal(results[0], results[1]);
+        assert_int_equal(cuts[0].size, cuts[1].size);
+    }
+    assert_memory_equal(cuts[0].data, cuts[1].data, cuts[0].size);
+    qres_buffer_free(&cuts[0]);
+    qres_buffer_free(&cuts[1]);
+    qres_rewrite_free(&rewrite);
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -474,5 +540,7 @@ int main(void) {
     ROWS_TEST(&rows, test_random_times);
     ROWS_TEST(&rows, test_random_rows);
     ROWS_TEST(&rows, test_byte_masks);
+    ROWS_TEST(&rows, test_printed_floats);
+    ROWS_TEST(&rows, test_aligned_lines);
     return rows_run("table: runs", &rows);
 }

@@ -538,6 +538,7 @@ static void begin_record(struct table_packer *table,
     table->schema.record.has_types |=
         NATIVE_ONLY(job->column_types != NULL ||
                     (job->kept != NULL && job->kept->types != NULL));
+    table->schema.meanings.is_lossless = !bound_is_chosen(&job->choice);
     table->schema.meanings.is_json |=
         job->rewrite != NULL && job->rewrite->kind == QRES_REWRITE_JSON;
     if (first != NULL) {

@@ -436,10 +436,12 @@ static int gather_sample(struct qres_table_encoder *encoder, uint32_t column,
 /*
  * Whether a sample could give the column another logical type than all cells:
  * one outlier rules out Unix times, and a few words among nulls prove nothing.
+ * Numbers that found no shape get a second chance, too.
  */
 static bool is_inconclusive(const struct qres_shape *shape,
                             const struct cell_array *cells) {
     size_t present = 0;
+    size_t values = 0;
 
     for (size_t i = 0; i < cells->count && present < SAMPLED_RUNS; i++) {
         struct qres_cell cell = cells->items[i];
@@ -456,8 +458,10 @@ static bool is_inconclusive(const struct qres_shape *shape,
                    value >= (double)QRES_EPOCH_LEAST;
         }
         present++;
+        values += qres_cell_is_value(qres_cell_bare(cell));
     }
     return shape->kind == QRES_SHAPE_EPOCH ||
+           (shape->kind == QRES_SHAPE_TEXT && values * 4 > present * 3) ||
            (shape->kind >= QRES_SHAPE_WORDS && present < SAMPLED_RUNS);
 }
 
