@@ -35,7 +35,9 @@ static int pack_printed(const struct printed_rows *rows, struct output *packed,
     struct pack_job job = {.in = &in,
                            .out = packed,
                            .kind = SOURCE_CSV,
+                           .level = rows->level,
                            .no_check = true,
+                           .record_min = PACK_NO_RECORD,
                            .before = rows->text.text};
     int result;
 
@@ -171,7 +173,7 @@ static int put_choice_row(const struct choice_sample *sample,
 
     for (uint32_t i = 0; i < sample->schema->count; i++) {
         struct series_value value = {.type = SERIES_NULL};
-        struct qres_cell cell = qres_cell_of("NA");
+        struct qres_cell cell;
         char text[BATCH_TEXT_SIZE];
 
         if (row < rows->count) {
@@ -181,14 +183,16 @@ static int put_choice_row(const struct choice_sample *sample,
                    types[i].logical == QRES_LOGICAL_CLOCK) {
             value = (struct series_value){.type = SERIES_INTEGER, .integer = 0};
         }
-        if (value.type != SERIES_NULL &&
-            may_be_row_time(sample, i, &types[i], &value)) {
-            cell = value.type == SERIES_STRING
-                       ? time_cell_trim(value.text)
-                       : (struct qres_cell){
-                             (const uint8_t *)text,
-                             batch_text_write(&types[i], &value, 0, text)};
+        if (value.type == SERIES_NULL ||
+            !may_be_row_time(sample, i, &types[i], &value)) {
+            RETURN_IF_ERROR(qres_buffer_put(out, "NA,", 3));
+            continue;
         }
+        cell = value.type == SERIES_STRING
+                   ? time_cell_trim(value.text)
+                   : (struct qres_cell){
+                         (const uint8_t *)text,
+                         batch_text_write(&types[i], &value, 0, text)};
         RETURN_IF_ERROR(put_choice_cell(
             out, cell.size <= TIME_CELL_MAX ? cell : qres_cell_of("text")));
     }
@@ -230,7 +234,8 @@ static int guess_from_choice_sample(const struct choice_sample *sample,
                                : QRES_E_MEMORY;
 
     if (result == QRES_OK) {
-        const struct printed_rows rows = {{text.data, text.size}, 1, count};
+        const struct printed_rows rows = {
+            {text.data, text.size}, 1, count, QRES_LEVEL_QUICK};
 
         result = row_time_of_printed(
             &rows, sample->given.count != 0 ? &sample->given : NULL, times,

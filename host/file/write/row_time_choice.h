@@ -16,6 +16,7 @@ struct printed_rows {
     struct qres_cell text;
     uint32_t head_lines; /* the names, and the units if there are any */
     uint32_t column_count;
+    uint8_t level; /* at which they are parsed; quick samples the formats */
 };
 
 /* `given` is as in time_columns_guess; NULL selects time_columns_guess_new. */
