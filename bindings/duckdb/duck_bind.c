@@ -139,14 +139,16 @@ static bool read_arguments(struct duck_table *table, struct duck_call call,
  * are left to the scan, which may not need this row group.
  */
 static bool starts_with_nanoseconds(const struct qres_dataset *dataset,
-                                    const char *name) {
-    const char *const names[] = {name, NULL};
+                                    uint32_t field) {
+    const char *const names[] = {
+        qres_dataset_describe(dataset)->fields[field].name, NULL};
     const struct qres_query query = {.names = names};
     const struct qres_batch *batch;
     struct qres_scan *scan;
     bool is_finer = false;
 
-    if (qres_scan_open(dataset, &query, &scan, NULL) != QRES_OK) {
+    if (dataset_starts_in_microseconds(dataset, field) ||
+        qres_scan_open(dataset, &query, &scan, NULL) != QRES_OK) {
         return false;
     }
     if (qres_scan_next(scan, &batch, NULL) == QRES_OK &&
@@ -209,7 +211,7 @@ static void declare_columns(struct duck_table *table, struct duck_call call,
         bool keeps_ns = field->kind == QRES_TIME &&
                         info->types[i].time_unit == QRES_TIME_UNIT_NONE &&
                         (duck_table_has_flag(table, PARAMETER_NANOSECONDS) ||
-                         starts_with_nanoseconds(table->dataset, field->name));
+                         starts_with_nanoseconds(table->dataset, (uint32_t)i));
 
         *column = duck_column_of(table, field, &info->types[i], keeps_ns);
         column->name = duck_strdup(call, duck_str_of(field->name));

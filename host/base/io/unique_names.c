@@ -51,13 +51,18 @@ static int put_name_suffix(struct qres_buffer *name, size_t number) {
 
 /* Only earlier names count: a later "a_2" becomes "a_2_2" in its turn. */
 static int number_by_occurrence(struct qres_buffer *names, size_t count) {
+    size_t number = 2;
+    size_t size = 0;
     int result = QRES_OK;
 
     for (size_t i = 1; i < count && result == QRES_OK; i++) {
-        size_t size = names[i].size;
-
-        for (size_t number = 2; result == QRES_OK && is_name_taken(names, i, i);
-             number++) {
+        /* A run of equal names need not try the same numbers again. */
+        if (size == 0 || size != names[i].size ||
+            memcmp(names[i].data, names[i - 1].data, size) != 0) {
+            number = 2;
+        }
+        for (size = names[i].size;
+             result == QRES_OK && is_name_taken(names, i, i); number++) {
             names[i].size = size;
             result = put_name_suffix(&names[i], number);
         }

@@ -11,6 +11,44 @@
 #include <strings.h>
 
 #include "column_role.h"
+#include "files_rows.h"
+#include "number_text.h"
+
+/* ---- precision ---------------------------------------------------------- */
+
+static bool has_coarse_times(const struct printer *printer, uint32_t index) {
+    const struct qres_table_group *group = &printer->table.group;
+    const struct qres_table_column *column = &group->column[index];
+
+    return printer->group_rows != 0 && column->shape.kind == QRES_SHAPE_TIME &&
+           column->shape.scale <= 6 &&
+           !qres_cell_has_digit((struct qres_cell){
+               column->shape.suffix.text, column->shape.suffix.size}) &&
+           !column->shape.absent && column->escapes.size == 0 &&
+           group->odd.size <= 1 && !selection_is_combined(printer, index);
+}
+
+bool dataset_starts_in_microseconds(const struct qres_dataset *dataset,
+                                    uint32_t field) {
+    static const struct qres_selection all;
+    const struct qres_file *file = dataset->files.items[0].open;
+    int64_t found = qres_dataset_column(dataset, 0, field);
+    uint32_t index = (uint32_t)found;
+    struct qres_rows *rows = NULL;
+    struct fault ignored = {0};
+    bool is_coarse = false;
+
+    if (file != NULL && found >= 0 && file->printer.source.kind == SOURCE_CSV &&
+        files_rows_open_columns(file, &all, &index, 1, &rows, &ignored) ==
+            QRES_OK) {
+        rows->printer.is_decoded[index] = false;
+        is_coarse =
+            printer_next(&rows->printer, &rows->more, &ignored) == QRES_OK &&
+            has_coarse_times(&rows->printer, index);
+    }
+    qres_rows_close(rows);
+    return is_coarse;
+}
 
 /* ---- appended rows ------------------------------------------------------ */
 

@@ -255,6 +255,13 @@ int dataset_aggregate(const struct qres_dataset *dataset, const char *name,
                       enum dataset_aggregate aggregate,
                       struct batch_column *out, struct qres_error *error);
 
+/*
+ * True if the cell format shows that the first row group has no timestamp finer
+ * than a microsecond in this column. Decodes no page. See dataset_times.c.
+ */
+bool dataset_starts_in_microseconds(const struct qres_dataset *dataset,
+                                    uint32_t field);
+
 /* ==== Dataset export (dataset_export.c) =================================== */
 
 /* Writes the rows of a dataset in a file format. */

@@ -234,6 +234,9 @@ int files_rows_take_group(struct qres_rows *rows) {
     struct printer *printer = &rows->printer;
     uint64_t before = rows->counts.rows;
 
+    if (NATIVE_ONLY(true)) {
+        printer_skip_odd_rows(printer);
+    }
     for (uint32_t i = 0; i < printer->chosen_count; i++) {
         if (printer->source.kind != SOURCE_CSV) {
             RETURN_IF_ERROR(take_typed(rows, i));

@@ -10,6 +10,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "fault.h"
 #include "native_only.h"
 #include "printer.h"
 #include "qres/cells.h"
@@ -18,7 +19,8 @@
 #include "text_csv.h"
 #include "text_shape.h"
 
-#define MINUTE_NS INT64_C(60000000000)
+#define MINUTE_NS         INT64_C(60000000000)
+#define PARSED_CACHE_BITS 11
 
 /* Whether a number of the shape is the number or time that a reader sees. */
 static bool is_plain(const struct column_numbers *numbers,
@@ -52,6 +54,12 @@ static bool is_plain(const struct column_numbers *numbers,
         shape->kind == QRES_SHAPE_WIDENED) {
         return numbers->kind == QRES_F64 && shape->type != QRES_TYPE_I64 &&
                shape->comma == meaning->comma;
+    }
+    /* Seventeen digits identify a float64, and integers are printed exactly. */
+    if (NATIVE_ONLY(shape->kind == QRES_SHAPE_SIGNIFICANT ||
+                    shape->kind == QRES_SHAPE_SCIENTIFIC)) {
+        return numbers->kind == QRES_F64 && shape->comma == meaning->comma &&
+               (shape->type == QRES_TYPE_I64 || shape->digits >= 17);
     }
     return shape->kind == QRES_SHAPE_DECIMAL && shape->type == QRES_TYPE_I64 &&
            (is_whole ||
@@ -287,6 +295,46 @@ static int read_all(const struct column_numbers *numbers,
     return are_finite(values, marks, count) ? QRES_OK : QRES_E_RANGE;
 }
 
+/* Whether each stored number has one text, which alone gives its value. */
+static bool can_parse_numbers(const struct column_numbers *numbers,
+                              const struct qres_shape *shape) {
+    return (numbers->kind == QRES_F64 || numbers->kind == QRES_I64) &&
+           shape->kind < QRES_SHAPE_WORDS && !shape->nudged &&
+           !numbers->printer->spelled.how.swaps;
+}
+
+/* Prints and parses the numbers, but not again where they repeat. */
+static int parse_numbers(const struct column_numbers *numbers,
+                         const struct qres_table_column *column,
+                         int64_t *values, uint8_t *marks, uint32_t count) {
+    int64_t cells[1u << PARSED_CACHE_BITS] = {0};
+    uint32_t ends[1u << PARSED_CACHE_BITS] = {0}; /* 1 + the row of a cell */
+    struct qres_cell_writer writer;
+
+    qres_cell_writer_open(&writer, &column->shape);
+    for (uint32_t i = 0; i < count; i++) {
+        size_t at = (size_t)((uint64_t)values[i] * HASH_MULTIPLIER >>
+                             (64 - PARSED_CACHE_BITS));
+
+        if (ends[at] != 0 && cells[at] == values[i]) {
+            values[i] = values[ends[at] - 1];
+        } else if (marks[i] != 0) {
+            uint8_t text[QRES_SHAPE_CELL_MAX];
+            size_t size =
+                qres_cell_writer_put_any(&writer, (uint64_t)values[i], text);
+
+            cells[at] = values[i];
+            ends[at] = i + 1;
+            RETURN_IF_ERROR(column_numbers_parse(numbers, text, size,
+                                                 &values[i], &marks[i]));
+            if (marks[i] == 0) {
+                return QRES_E_RANGE;
+            }
+        }
+    }
+    return QRES_OK;
+}
+
 /* What the text of all missing cells says, which may be a number. */
 static int fill_missing(const struct column_numbers *numbers,
                         const struct qres_shape *shape, int64_t *values,
@@ -365,7 +413,7 @@ static int take_side(const struct column_numbers *numbers,
                                                       cell.size, values, marks)
                                : QRES_OK;
         } else if (column->cells[row] == missing) {
-            result = column->shape.absent ? QRES_OK : QRES_E_DATA;
+            result = column->shape.absent || !is_wanted ? QRES_OK : QRES_E_DATA;
         } else if (column->shape.nudged) {
             int offset =
                 qres_ulp_offsets_get(&offsets, (uint64_t)column->cells[row]);
@@ -388,17 +436,24 @@ int column_numbers_take(const struct column_numbers *numbers, int64_t *values,
     const struct qres_table_group *group = &printer->table.group;
     const struct qres_table_column *column =
         &group->column[printer->chosen[numbers->index]];
+    bool is_direct = is_plain(numbers, &column->shape);
     bool has_gaps;
     int64_t shift;
     int result;
 
-    if (group->odd.size != 0 || !is_plain(numbers, &column->shape)) {
+    if ((group->odd.size != 0 &&
+         !NATIVE_ONLY(printer->skips_odd_rows && !column->shape.nudged)) ||
+        (!is_direct &&
+         !NATIVE_ONLY(can_parse_numbers(numbers, &column->shape)))) {
         return QRES_E_RANGE;
     }
     *count = choose_cells(printer, column, values, marks);
     has_gaps = *count != 0 && memchr(marks, 0, *count) != NULL;
-    result = compare(numbers, &column->shape, values, marks, *count, &shift);
-    if (result == QRES_OK) {
+    result =
+        NATIVE_ONLY(!is_direct)
+            ? parse_numbers(numbers, column, values, marks, *count)
+            : compare(numbers, &column->shape, values, marks, *count, &shift);
+    if (result == QRES_OK && is_direct) {
         result = read_all(numbers, &column->shape, values, marks, *count);
     }
     if (result == QRES_OK) {

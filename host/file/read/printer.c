@@ -55,6 +55,31 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
     return printer->take(printer->context);
 }
 
+static int skip_odd_row(void *context, uint32_t row, uint32_t column,
+                        struct qres_cell cell) {
+    struct printer *printer = context;
+
+    if (column != QRES_TABLE_ODD) {
+        return QRES_E_RANGE;
+    }
+    RETURN_IF_ERROR(take_cell(printer, row, column, cell));
+    printer->mask[row] = 0;
+    return QRES_OK;
+}
+
+/* printer_rows reports any error. */
+void printer_skip_odd_rows(struct printer *printer) {
+    if (printer->text != NULL && !printer->is_verbatim &&
+        printer->chosen_count != 0 && printer->table.group.odd.size != 0) {
+        qres_table_decoder_tell(printer->text, printer->is_chosen,
+                                skip_odd_row);
+        printer->skips_odd_rows =
+            qres_table_decoder_odd(printer->text, &printer->table.group) ==
+            QRES_OK;
+        qres_table_decoder_tell(printer->text, printer->is_chosen, take_cell);
+    }
+}
+
 struct qres_cell printer_unquote(struct printer *printer, uint32_t index) {
     struct qres_cell cell = printer_cell(printer, index);
 
@@ -158,6 +183,7 @@ static int enter_group(struct printer *printer, struct fault *fault) {
         printer->is_chosen[printer->chosen[i]] = true;
         printer->row[i].size = 0;
     }
+    printer->skips_odd_rows = false;
     result = selection_rows(printer);
     if (result == QRES_OK && NATIVE_ONLY(printer->combined.decoder != NULL)) {
         result = time_rows_read(&printer->combined, &printer->table.group);

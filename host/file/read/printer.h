@@ -90,6 +90,11 @@ int printer_find_types(struct printer *printer, struct fault *fault);
  */
 int printer_next(struct printer *printer, bool *more, struct fault *fault);
 /*
+ * Counts and deselects the malformed rows of that group, before any column is
+ * read. Sets `skips_odd_rows` if the pages hold all remaining rows.
+ */
+void printer_skip_odd_rows(struct printer *printer);
+/*
  * Counts the selected rows of that group. In a text table, calls `take` for
  * each with the cells of the columns that are still marked in `is_chosen`;
  * verbatim rows go to the output of the job instead.
@@ -158,6 +163,7 @@ struct printer {
 
     uint64_t group_row; /* first row of the group, in the file */
     uint32_t group_rows;
+    bool skips_odd_rows;  /* see printer_skip_odd_rows */
     bool is_within_times; /* the time range contains the whole group */
     uint8_t *mask;        /* [rows] of the group: 1: print */
     size_t mask_room;

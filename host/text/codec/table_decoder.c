@@ -433,6 +433,21 @@ static int put_rows(struct qres_table_decoder *decoder,
     return result;
 }
 
+int qres_table_decoder_odd(struct qres_table_decoder *decoder,
+                           const struct qres_table_group *group) {
+    const struct qres_roll *odd = &decoder->odd;
+    int result = open_odd(decoder, group);
+
+    decoder->room = QRES_TABLE_TEXT_MAX;
+    decoder->piece_row = QRES_TABLE_ROWS_MAX;
+    for (size_t i = 0; i < odd->count && result == QRES_OK; i++) {
+        result = tell_odd(decoder, odd->rows.items[i],
+                          qres_roll_text(odd, &decoder->text, i));
+    }
+    close_cells(decoder);
+    return result;
+}
+
 int qres_table_decoder_group(struct qres_table_decoder *decoder,
                              const struct qres_table_group *group) {
     int result;

@@ -448,6 +448,9 @@ void qres_table_decoder_choose(struct qres_table_decoder *decoder,
  */
 void qres_table_decoder_tell(struct qres_table_decoder *decoder,
                              const bool *wanted, qres_table_cell *cell);
+/* After qres_table_decoder_tell: hands over only the group's odd rows. */
+int qres_table_decoder_odd(struct qres_table_decoder *decoder,
+                           const struct qres_table_group *group);
 /*
  * Writes the group's rows. Trusts the sizes of the arrays of cells, and nothing
  * else in the group: QRES_E_DATA, QRES_E_END or QRES_E_LIMIT when

@@ -173,7 +173,10 @@ static void take_weekday(struct reading *reading) {
 /* Also a no-break space, in UTF-8 or Windows-1252, or a narrow one. */
 static bool take_space(struct reading *reading) {
     if (reading->at == reading->end || *reading->at < 0x80) {
-        return take_word(reading, " ");
+        bool is_space = reading->at != reading->end && *reading->at == ' ';
+
+        reading->at += is_space;
+        return is_space;
     }
     return take_word(reading, "\xc2\xa0") || take_word(reading, "\xa0") ||
            take_word(reading, "\xe2\x80\xaf");
@@ -331,7 +334,20 @@ static void take_field(struct reading *reading, char letter, unsigned least,
 }
 
 static bool is_number(const char *format) {
-    return format[0] == '%' && strchr("YymdjHIMS", format[1]) != NULL;
+    switch (format[0] == '%' ? format[1] : '%') {
+    case 'Y':
+    case 'y':
+    case 'm':
+    case 'd':
+    case 'j':
+    case 'H':
+    case 'I':
+    case 'M':
+    case 'S':
+        return true;
+    default:
+        return false;
+    }
 }
 
 /* A text may end with its day, or before the seconds. */

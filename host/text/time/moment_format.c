@@ -3,7 +3,6 @@
  *
  * Module: text/time. Spec: spec/table.md 7.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "text_time_private.h"
@@ -97,14 +96,17 @@ struct guesses {
 static bool try_format(struct guesses *guesses, const char *date,
                        struct qres_cell join, const char *time) {
     char format[QRES_MOMENT_FORMAT_SIZE];
+    size_t size = strlen(date);
     struct qres_moment moment;
 
     if (guesses->count == guesses->most ||
         (strchr(time, ':') != NULL && !qres_cell_has(guesses->cell, ':'))) {
         return false;
     }
-    (void)snprintf(format, sizeof format, "%s%.*s%s", date, (int)join.size,
-                   (const char *)join.text, time);
+    QRES_ASSERT(size + join.size + strlen(time) < sizeof format);
+    memcpy(format, date, size + 1);
+    memcpy(format + size, join.text, join.size);
+    memcpy(format + size + join.size, time, strlen(time) + 1);
     if (!qres_moment_read_whole(format, guesses->cell, &moment)) {
         return false;
     }
@@ -153,7 +155,8 @@ static struct qres_cell find_join(struct qres_cell rest) {
     size_t size = 0;
 
     while (size < rest.size && (uint8_t)(rest.text[size] - '0') > 9) {
-        if (rest.text[size] == '%' || rest.text[size] == '+' || size == 3) {
+        if (rest.text[size] == '\0' || rest.text[size] == '%' ||
+            rest.text[size] == '+' || size == 3) {
             rest.size = 0;
             return rest;
         }
@@ -241,6 +244,15 @@ static bool is_small_decimal(struct qres_cell cell) {
     return at == cell.size;
 }
 
+/* Screens a format by its first separator, which is `mark` in the cell. */
+static bool may_begin_date(const char *date, bool has_digit, uint8_t mark) {
+    if (date[1] == 'a' || date[1] == 'b') {
+        return !has_digit;
+    }
+    return has_digit &&
+           (date[2] == '%' || date[2] == (char)mark || mark >= 0x80);
+}
+
 size_t qres_moment_guess(struct qres_cell cell,
                          char (*formats)[QRES_MOMENT_FORMAT_SIZE],
                          size_t most) {
@@ -255,13 +267,21 @@ size_t qres_moment_guess(struct qres_cell cell,
     struct qres_cell none = {(const uint8_t *)"", 0};
     struct guesses guesses = {cell, formats, most, 0};
     struct qres_reading epoch;
+    size_t digits = 0;
 
     if (cell.size < 4 || cell.size >= 2 * QRES_MOMENT_FORMAT_SIZE ||
         is_small_decimal(cell)) {
         return 0;
     }
+    cell = qres_cell_trim(cell, " \t\"'", "");
+    while (is_ascii_digit(qres_cell_byte(cell, digits))) {
+        digits++;
+    }
     for (size_t i = 0; i < sizeof dates / sizeof dates[0]; i++) {
-        try_date(&guesses, dates[i]);
+        if (may_begin_date(dates[i], digits != 0,
+                           qres_cell_byte(cell, digits))) {
+            try_date(&guesses, dates[i]);
+        }
     }
     (void)try_format(&guesses, "%a %b %d ", none, "%H:%M:%S %Y");
     if (guesses.count == 0) {

@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+"""test_stored_numbers.py: columns of text tables equal Python's parsing of the cells.
+
+Usage: test_stored_numbers.py TREE QRES. One TAP row per test.
+"""
+
+import sys
+import warnings
+
+import numpy as np
+import qres
+from frame_checks import run_module
+
+RNG = np.random.default_rng(85)
+FORMATS = ("%.2f", "%.3e", "%.9e", "%.16e", "%.7g", "%.10g", "%.16g", "%.17g", "%.18f")
+
+
+def compress(folder, text):
+    (folder / "table.csv").write_bytes(text.encode())
+    (folder / "table.qres").unlink(missing_ok=True)
+    qres.convert(folder / "table.csv", folder / "table.qres")
+    return folder / "table.qres"
+
+
+def make_cells(count):
+    columns = []
+    for pattern in FORMATS:
+        for dtype in "f4", "f8":
+            pool = RNG.normal(3, 50, RNG.choice([40, 4000])).astype(dtype)
+            cells = [pattern % one for one in RNG.choice(pool, count).tolist()]
+            for cell in "", "", "1.5", "-0.0", "1e-300":
+                cells[RNG.integers(50, count)] = cell
+            columns.append(cells)
+    return list(zip(*columns))
+
+
+def test_formats_and_malformed_rows(folder):
+    for inserted, end, malformed in (
+            ("", "\n", 0), ("", "", 0), ("\n", "\n\n", 0), ("reset\n", "\nEND\n", 2),
+            ("reset\r\n", "\n", 1)):
+        rows = make_cells(900)
+        lines = [",".join(f"c{i}" for i in range(len(rows[0]))), *map(",".join, rows)]
+        lines[700] = inserted + lines[700]
+        ending = "\r\n" if "\r" in inserted else "\n"  # the last row may differ
+        table = qres.open(compress(folder, ending.join(lines) + end))
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            arrays = table.to_numpy()
+        assert [f" {malformed} malformed" in str(one.message) for one in caught] == (
+            [True] if malformed else []), [one.message for one in caught]
+        for array, cells in zip(arrays.values(), zip(*rows)):
+            assert array.tolist() == [float(one) if one else None for one in cells]
+
+
+def test_one_timestamp_with_nanoseconds(folder):
+    for fraction, kind in ("", "TIMESTAMP"), (".000000007", "TIMESTAMP_NS"):
+        path = compress(folder, "time,x\n" + "".join(
+            f"2025-06-01 {i // 3600:02}:{i // 60 % 60:02}:{i % 60:02}"
+            f"{fraction * (i == 15007)},{x}\n"
+            for i, x in enumerate(RNG.integers(1 << 24, size=20000))))
+        with qres.connect_duckdb() as database:
+            assert database.sql(f"FROM '{path}'").types[0] == kind
+
+
+if __name__ == "__main__":
+    sys.exit(run_module(globals()))
