@@ -92,8 +92,23 @@ def test_appends_keep_the_level(folder):
         assert methods - {"constant"} == {"quick"}, column
 
 
+def test_default_files_do_not_become_quick(folder):
+    """They have the same format, and a row group of one row reveals no level."""
+    path, merged = folder / "a.qres", folder / "b.qres"
+    frame = pd.DataFrame({"a": np.tile(WALKS[:500, 0], 16)})
+    frame["time"] = pd.date_range("2025", periods=len(frame), freq="s")
+    qres.write(path, frame[:4000])
+    size = path.stat().st_size
+    assert path.read_bytes().startswith(FORMAT)
+    qres.append(path, frame[4000:4001])
+    subprocess.run([sys.argv[2], "merge", "-q", path, "-o", merged], check=True)
+    assert merged.stat().st_size < 1.5 * size
+    qres.append(path, frame[4001:])
+    assert path.stat().st_size < 2.5 * size
+
+
 def test_append_to_an_older_format(folder):
-    path, frame = folder / "a.qres", pd.DataFrame({"a": WALKS[:500, 0]})
+    path, frame = folder / "a.qres", pd.DataFrame({"a": WALKS[:200, 0]})
     qres.write(path, frame)
     before = path.read_bytes()
     with TestCase().assertRaisesRegex(qres.QresError, "does not support level quick"):

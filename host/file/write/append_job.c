@@ -160,14 +160,14 @@ static uint8_t level_of_page(const struct qres_column *column,
 }
 
 /* A cut may leave a SCHEMA behind the last group. */
-static int find_last_level(struct append_job *job, struct fault *fault) {
-    const struct group_place *last =
-        &job->index.places.items[job->index.places.count - 1];
+static int find_level(struct append_job *job, size_t index,
+                      struct fault *fault) {
+    const struct group_place *place = &job->index.places.items[index];
     struct file_chunk chunk;
     struct file_group group;
     int result;
 
-    file_reader_seek(&job->reader, last->group.offset);
+    file_reader_seek(&job->reader, place->group.offset);
     result = file_reader_next(&job->reader, &chunk, fault);
     if (result == QRES_OK) {
         result = file_reader_group(&job->reader, &chunk, &group, fault);
@@ -203,12 +203,19 @@ static int look_at_end(struct append_job *job, struct input *file,
             &job->head, &job->reader,
             &job->index.places.items[job->index.places.count - 1], fault);
     }
-    /* Raw and constant pages reveal no level. Only quick gives a file of them format 1.4. */
+    /* Raw and constant pages reveal no level. */
     job->level = job->format == QRES_FORMAT_QUICK ? QRES_LEVEL_QUICK
                                                   : QRES_LEVEL_DEFAULT;
     if (result == QRES_OK && job->format >= QRES_FORMAT_LANES &&
         job->index.places.count != 0) {
-        result = find_last_level(job, fault);
+        result = find_level(job, job->index.places.count - 1, fault);
+    }
+    /* One row group of level archive may look like one of level quick. */
+    if (result == QRES_OK && job->level == QRES_LEVEL_QUICK &&
+        job->index.places.count > 1) {
+        RETURN_IF_ERROR(read_schema(
+            job, job->index.places.items[0].group.schema_offset, fault));
+        result = find_level(job, 0, fault);
     }
     return result == QRES_OK ? read_schema(job, job->index.schema_offset, fault)
                              : result;
