@@ -136,25 +136,15 @@ static size_t size_limit(const struct page_trial *trial) {
     return limit < raw ? limit : raw;
 }
 
-/* The bytes that 2^20 units of qres_transform_cost are worth. */
-static uint32_t read_price(const struct page_trial *trial) {
-    uint64_t scale =
-        (uint64_t)trial->encoder->effort->read_scale * trial->input.page.count;
-
-    return scale != 0
-               ? (uint32_t)(((uint64_t)trial->input.rival_size << 20) / scale)
-               : 0;
-}
-
 /* Returns 1 if a search finds a better page, which replaces the slot's. */
 static int improve_slot(struct page_trial *trial,
                         const struct workbench *bench) {
     struct slot *slot = trial->slot;
     size_t rival_size = trial->input.rival_size + trial->saved;
 
-    if (qres_transform_encode_with(
-            &trial->input, trial->encoder->effort, read_price(trial),
-            bench->trial, size_limit(trial), &trial->size) != QRES_OK ||
+    if (qres_transform_encode_with(&trial->input, trial->encoder->effort, 0,
+                                   bench->trial, size_limit(trial),
+                                   &trial->size) != QRES_OK ||
         trial->size >= trial->best_size) {
         return 0;
     }

@@ -17,7 +17,7 @@
 #define DECISION_SHARE 512
 
 #define RANGE_COUNT_MAX    2048 /* values of a range leaf in a brief search */
-#define RANGE_SHARE        16   /* of the rows, likewise */
+#define RANGE_SHARE        8    /* of the rows, likewise */
 #define LONG_LEAF_SIZE_MIN 256  /* bytes: a long leaf rarely has fewer */
 #define QUICK_COUNT_MIN    64   /* values: fewer do not pay for its header */
 
@@ -296,6 +296,11 @@ void qres_leaves_try(struct step_search *search,
     leaf->estimate = estimate;
     leaf->payload = scratch_take(&search->frame.scratch, best->cost);
     if (is_brief(search)) {
+        /* The values that made the rival page large may have been removed. */
+        if (sequence->count < search->frame.root.count * 7 / 8 &&
+            expected > estimate) {
+            expected = estimate;
+        }
         if (expected < best->cost &&
             (best->size == 0 || may_beat_steps(leaf))) {
             try_briefly(leaf);

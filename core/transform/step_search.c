@@ -155,8 +155,7 @@ static int is_promising(const struct step_search *search,
     /* Small differences hide no grid. */
     if ((candidate->flags & TRANSFORM_ENABLER) &&
         (size > node->sequence.count || search->input->plan.terms[0] != 0)) {
-        return size <= node->estimate + 2 * CHILD_OVERHEAD &&
-               (node->best->size == 0 || size < node->best->estimate);
+        return size <= node->estimate + 2 * CHILD_OVERHEAD;
     }
     /* A formula is slow, and its corrections rarely hide a further gain. */
     if (is_brief(search) && candidate->step.kind == QRES_TRANSFORM_FORMULA &&

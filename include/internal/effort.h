@@ -46,7 +46,6 @@ struct effort {
     uint16_t match_bits;    /* that a match must replace */
     uint16_t small_share;   /* of the mean page: smaller ones are left alone */
     uint16_t leaf_rows_min; /* shorter leaves use Rice codes */
-    uint16_t read_scale;    /* cost per row that equals the page; 0: free */
     uint16_t is_thorough;   /* as in struct qres_transform_input */
     uint16_t screens;       /* a sample must show structure first */
 };

@@ -197,17 +197,18 @@ struct qres_crew {
 /* ---- streaming encoder --------------------------------------------------- */
 
 /* The search for transformed pages, which require a level from 1 to 3 and
- * QRES_FORMAT_TRANSFORMS. At QRES_LEVEL_BEST, any search is thorough. */
+ * QRES_FORMAT_TRANSFORMS. At QRES_LEVEL_BEST, any search is thorough.
+ * QRES_LEVEL_ARCHIVE never uses the slow symbol coder. */
 enum qres_transforms {
     QRES_TRANSFORMS_OFF,
     QRES_TRANSFORMS_FAST,    /* only for large gains */
-    QRES_TRANSFORMS_THOROUGH /* as FAST above about a million cells */
+    QRES_TRANSFORMS_THOROUGH /* also for small gains */
 };
 
 /* Only the columns are required; they, their names and all notes are copied.
  * `rows` defaults to QRES_ROWS_DEFAULT_AT(level), or fewer for wide tables.
  * Swift pages (a faster coder for QRES_LEVEL_EDGE) are written only if `format`
- * is at least QRES_FORMAT_SWIFT. To append, set the "append" fields, the file's
+ * is at least QRES_FORMAT_SWIFT, and quick pages at QRES_LEVEL_ARCHIVE only if it is at least QRES_FORMAT_QUICK. To append, set the "append" fields, the file's
  * prior, and a `format` no higher than the file's. */
 struct qres_encoder_config {
     const struct qres_column *columns; /* [column_count] */

@@ -9,10 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COLUMNS     5
-#define SMALL_ROWS  8192
-#define LARGE_LIMIT (1u << 25)
-#define SYMBOLS     (1u << QRES_TRANSFORM_SYMBOLS)
+#define COLUMNS    5
+#define SMALL_ROWS 8192
+#define SYMBOLS    (1u << QRES_TRANSFORM_SYMBOLS)
 
 /* Columns that `fill` leaves alone are constant. */
 struct table {
@@ -43,7 +42,6 @@ struct reading {
 static struct qres_rng rng;
 static struct reading readings[COLUMNS];
 static struct qres_encoder *encoder;
-static unsigned groups_written;
 
 static int64_t draw(unsigned bound) {
     return (int64_t)qres_rng_below(&rng, bound);
@@ -158,7 +156,7 @@ static struct outcome write_table(struct table table, uint8_t transforms) {
     assert_int_equal(qres_encoder_init(&encoder, &config, memory, size),
                      QRES_OK);
     qres_encoder_check(encoder);
-    for (groups_written = 0; groups_written < 2; groups_written++) {
+    for (unsigned group = 0; group < 2; group++) {
         table.fill(qres_encoder_cells(encoder, 0),
                    qres_encoder_cells(encoder, 1), table.rows, table.setting);
         for (unsigned i = 0; i < COLUMNS; i++) {
@@ -226,7 +224,8 @@ static void small_tables_keep_references_for_transforms(void **state) {
 
     (void)state;
     assert_int_equal(priced.references, 1);
-    assert_in_range(priced.size, 1, unpriced.size);
+    /* The other settings allow range pages for more of the short leaves. */
+    assert_in_range(priced.size, 1, unpriced.size * 65 / 64);
 }
 
 /* Noise in which `percent` of the values follow from their predecessor. */
@@ -239,15 +238,38 @@ static void fill_chain(int64_t *first, int64_t *second, size_t rows,
     }
 }
 
-static void symbols_must_save_a_share(void **state) {
-    struct table table = {fill_chain, 6, SMALL_ROWS, QRES_TYPE_I64};
+static void no_saving_justifies_symbols(void **state) {
+    struct table table = {fill_chain, 60, SMALL_ROWS, QRES_TYPE_I64};
 
     (void)state;
     assert_int_equal(
         write_table(table, QRES_TRANSFORMS_THOROUGH).steps & SYMBOLS, 0);
-    table.setting = 60;
-    assert_int_equal(
-        write_table(table, QRES_TRANSFORMS_THOROUGH).steps & SYMBOLS, SYMBOLS);
+    assert_int_equal(write_table(table, QRES_TRANSFORMS_FAST).steps & SYMBOLS,
+                     0);
+}
+
+/* A walk that is interrupted by stretches of an idle value within its range. */
+static void fill_idle(int64_t *first, int64_t *second, size_t rows,
+                      unsigned length) {
+    int64_t level = 0;
+    int is_idle = 0;
+
+    for (size_t i = 0; i < rows; i++) {
+        is_idle ^= draw(length) == 0;
+        level += is_idle ? 0 : draw(16);
+        first[i] = is_idle ? 15000 : level;
+        second[i] = 0;
+    }
+}
+
+static void idle_values_are_set_apart(void **state) {
+    struct table table = {fill_idle, 4, SMALL_ROWS, QRES_TYPE_I64};
+    struct outcome outcome = write_table(table, QRES_TRANSFORMS_THOROUGH);
+
+    (void)state;
+    assert_true(outcome.steps >> QRES_TRANSFORM_PARTITION & 1);
+    /* A bit for each label, and four for half of the values. */
+    assert_in_range(outcome.size, 1, SMALL_ROWS * 7 / 16);
 }
 
 /* A walk of two decimal places that repeats. */
@@ -283,69 +305,14 @@ static void fill_grid(int64_t *first, int64_t *second, size_t rows,
     }
 }
 
-static void grids_yield_to_faster_steps(void **state) {
+static void held_counts_are_quick_to_read(void **state) {
     struct table table = {fill_grid, 2000, QRES_ROWS_MAX, QRES_TYPE_I64};
     struct outcome unpriced = write_table(table, QRES_TRANSFORMS_FAST);
     struct outcome priced = write_table(table, QRES_TRANSFORMS_THOROUGH);
 
     (void)state;
-    assert_true(unpriced.steps >> QRES_TRANSFORM_GRID & 1);
-    assert_false(priced.steps >> QRES_TRANSFORM_GRID & 1);
+    assert_in_range(priced.cost, 1, 10 * QRES_ROWS_MAX);
     assert_in_range(priced.size, 1, unpriced.size * 13 / 12);
-}
-
-/* Each value has four successors, which only the symbol coder learns. */
-static void fill_states(int64_t *first, int64_t *second, size_t rows,
-                        unsigned range) {
-    first[0] = second[0] = 0;
-    for (size_t i = 1; i < rows; i++) {
-        first[i] = (first[i - 1] * 37 + draw(4) * 29 + 3) % range;
-    }
-}
-
-static void no_saving_lifts_the_limit(void **state) {
-    struct table table = {fill_states, 127, QRES_ROWS_MAX, QRES_TYPE_I64};
-    struct outcome unlimited = write_table(table, QRES_TRANSFORMS_FAST);
-    struct outcome limited = write_table(table, QRES_TRANSFORMS_THOROUGH);
-
-    (void)state;
-    assert_in_range(unlimited.cost, LARGE_LIMIT + 1, UINT32_MAX);
-    assert_in_range(limited.cost, 1, LARGE_LIMIT);
-    assert_in_range(limited.size, 2 * unlimited.size, UINT32_MAX);
-}
-
-/*
- * Two repeating walks predict a third column. In the next row group, they turn
- * into symbols, and the third into noise.
- */
-static void fill_change(int64_t *first, int64_t *second, size_t rows,
-                        unsigned bits) {
-    int64_t *sum = qres_encoder_cells(encoder, 2);
-
-    fill_walks(first, second, rows, 0);
-    for (size_t i = 1; i < rows; i++) {
-        first[i] = first[i % 20011];
-        second[i] = second[i % 20011];
-        sum[i] = sum[i - 1] + first[i] - first[i - 1] + second[i] -
-                 second[i - 1] + draw(41) - 20;
-    }
-    for (size_t i = 1; groups_written != 0 && i < rows; i++) {
-        first[i] = (first[i - 1] * 5 + draw(2) * 6 + 3) % 13;
-        second[i] = (second[i - 1] * 5 + draw(2) * 6 + 3) % 13;
-        sum[i] = draw(1u << bits);
-    }
-}
-
-static void the_limit_includes_references_that_become_slow(void **state) {
-    struct table table = {fill_change, 10, QRES_ROWS_MAX, QRES_TYPE_I64};
-    struct outcome unlimited = write_table(table, QRES_TRANSFORMS_FAST);
-    struct outcome limited = write_table(table, QRES_TRANSFORMS_THOROUGH);
-
-    (void)state;
-    assert_in_range(unlimited.cost, LARGE_LIMIT + 1, UINT32_MAX);
-    assert_in_range(limited.cost, 1, LARGE_LIMIT);
-    assert_true(readings[0].cost + readings[1].cost > LARGE_LIMIT);
-    assert_in_range(limited.size, 1, unlimited.size * 33 / 32);
 }
 
 /* Decimals that passed through float32, and were then printed imprecisely. */
@@ -415,11 +382,10 @@ int main(void) {
 
     ROWS_TEST(&rows, references_must_save_a_share);
     ROWS_TEST(&rows, small_tables_keep_references_for_transforms);
-    ROWS_TEST(&rows, symbols_must_save_a_share);
+    ROWS_TEST(&rows, no_saving_justifies_symbols);
+    ROWS_TEST(&rows, idle_values_are_set_apart);
     ROWS_TEST(&rows, repeated_floats_are_matched);
-    ROWS_TEST(&rows, grids_yield_to_faster_steps);
-    ROWS_TEST(&rows, no_saving_lifts_the_limit);
-    ROWS_TEST(&rows, the_limit_includes_references_that_become_slow);
+    ROWS_TEST(&rows, held_counts_are_quick_to_read);
     ROWS_TEST(&rows, widened_floats_are_quick_to_read);
     ROWS_TEST(&rows, old_memory_contents_skip_no_steps);
     return rows_run("read cost", &rows);

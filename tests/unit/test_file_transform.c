@@ -146,6 +146,8 @@ static size_t search_archive(unsigned shape, uint8_t is_brief,
     t.input.context.page_work = trial_allocate(QRES_PAGE_WORK_SIZE(COUNT));
     t.input.page.level = QRES_LEVEL_ARCHIVE;
     t.input.page.is_brief = is_brief;
+    t.input.is_thorough = !is_brief;
+    t.input.plan.is_promising = 1;
     t.input.skipped_steps = (uint16_t)skipped;
     t.output.level_end = 0;
     assert_true(trial_is_lossless(&t));
@@ -157,9 +159,11 @@ static size_t search_archive(unsigned shape, uint8_t is_brief,
 static void brief_search_loses_little(void **state) {
     (void)state;
     for (unsigned kind = 0; kind < QRES_TRANSFORM_COUNT; kind++) {
-        size_t size = search_archive(kind, 0, 0);
+        size_t size = search_archive(kind, 0, 1 << QRES_TRANSFORM_SYMBOLS);
 
-        assert_in_range(search_archive(kind, 1, 0), 1, size + size / 10);
+        /* It accepts the tables of a lane page instead of trying a range page. */
+        assert_in_range(search_archive(kind, 1, 0), size != 0,
+                        size + size / 10 + 64);
     }
 }
 
@@ -167,6 +171,7 @@ static void skipped_steps_are_not_used(void **state) {
     (void)state;
     for (unsigned kind = QRES_TRANSFORM_SYMBOLS; kind < QRES_TRANSFORM_COUNT;
          kind++) {
+        (void)search_archive(kind, 0, 1u << kind);
         (void)search_archive(kind, 1, 1u << kind);
     }
 }
@@ -184,7 +189,7 @@ enum { GROUP_COUNT = 6, FILE_MAX = 2 * GROUP_COUNT * 9 * COUNT };
 /* Two columns whose shape changes after the first row group. Returns the size.
  */
 static size_t write_groups(unsigned first, unsigned later, uint32_t workers,
-                           uint8_t *file) {
+                           uint16_t format, uint8_t *file) {
     static const struct qres_column columns[] = {{.type = QRES_TYPE_I64},
                                                  {.type = QRES_TYPE_I64}};
     const struct qres_encoder_config config = {
@@ -194,7 +199,9 @@ static size_t write_groups(unsigned first, unsigned later, uint32_t workers,
         .level = QRES_LEVEL_ARCHIVE,
         .blob_max = 1,
         .crew = {run_backwards, NULL, workers},
-        .transforms = QRES_TRANSFORMS_FAST};
+        .format = format,
+        .transforms =
+            format != 0 ? QRES_TRANSFORMS_THOROUGH : QRES_TRANSFORMS_FAST};
     struct qres_encoder *encoder;
     size_t written = 0;
     size_t size;
@@ -229,10 +236,11 @@ static void reused_steps_do_not_depend_on_threads(void **state) {
 
     (void)state;
     for (unsigned later = 0; later < STEPS_SHAPE_COUNT; later++) {
-        size_t size = write_groups(QRES_TRANSFORM_PERIOD, later, 1, files[0]);
+        size_t size =
+            write_groups(QRES_TRANSFORM_PERIOD, later, 1, 0, files[0]);
 
         assert_int_equal(
-            write_groups(QRES_TRANSFORM_PERIOD, later, 4, files[1]), size);
+            write_groups(QRES_TRANSFORM_PERIOD, later, 4, 0, files[1]), size);
         assert_memory_equal(files[0], files[1], size);
     }
 }
@@ -240,14 +248,50 @@ static void reused_steps_do_not_depend_on_threads(void **state) {
 static void outdated_steps_are_replaced(void **state) {
     static uint8_t file[FILE_MAX];
     size_t before =
-        write_groups(QRES_TRANSFORM_RUNS, QRES_TRANSFORM_RUNS, 1, file);
+        write_groups(QRES_TRANSFORM_RUNS, QRES_TRANSFORM_RUNS, 1, 0, file);
     size_t after =
-        write_groups(QRES_TRANSFORM_PERIOD, QRES_TRANSFORM_PERIOD, 1, file);
+        write_groups(QRES_TRANSFORM_PERIOD, QRES_TRANSFORM_PERIOD, 1, 0, file);
 
     (void)state;
     assert_in_range(
-        write_groups(QRES_TRANSFORM_RUNS, QRES_TRANSFORM_PERIOD, 1, file), 1,
+        write_groups(QRES_TRANSFORM_RUNS, QRES_TRANSFORM_PERIOD, 1, 0, file), 1,
         before / 2 + after);
+}
+
+static void quick_pages_respect_the_format(void **state) {
+    static uint8_t files[2][FILE_MAX];
+    unsigned quick_count = 0;
+
+    (void)state;
+    for (unsigned i = 0; i < 2 * STEPS_SHAPE_COUNT; i++) {
+        uint16_t format = i % 2 ? QRES_FORMAT_QUICK : QRES_FORMAT_TRANSFORMS;
+        size_t size =
+            write_groups(i / 2, QRES_TRANSFORM_PAGE, 1, format, files[0]);
+        struct qres_chunk_view chunk;
+
+        assert_int_equal(
+            write_groups(i / 2, QRES_TRANSFORM_PAGE, 4, format, files[1]),
+            size);
+        assert_memory_equal(files[0], files[1], size);
+        assert_in_range(qres_magic_format(files[0]), 1, format);
+        for (size_t at = QRES_MAGIC_SIZE; at < size; at += chunk.size) {
+            struct qres_group_view group;
+            size_t page_size;
+
+            assert_int_equal(
+                qres_chunk_unpack(files[0] + at, size - at, size, &chunk),
+                QRES_OK);
+            if (chunk.type == QRES_CHUNK_GROUP &&
+                qres_group_unpack(&group, chunk.payload, chunk.payload_size,
+                                  2) == QRES_OK &&
+                *qres_group_page(&group, 0, &page_size) == QRES_METHOD_QUICK) {
+                assert_int_equal(qres_magic_format(files[0]),
+                                 QRES_FORMAT_QUICK);
+                quick_count++;
+            }
+        }
+    }
+    assert_true(quick_count != 0);
 }
 
 int main(void) {
@@ -264,5 +308,6 @@ int main(void) {
     ROWS_TEST(&rows, skipped_steps_are_not_used);
     ROWS_TEST(&rows, reused_steps_do_not_depend_on_threads);
     ROWS_TEST(&rows, outdated_steps_are_replaced);
+    ROWS_TEST(&rows, quick_pages_respect_the_format);
     return rows_run("transform", &rows);
 }
