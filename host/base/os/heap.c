@@ -15,7 +15,6 @@
 #define LARGE     16384 /* bytes that come from the system, and go there again */
 #define RETAINED  (32 << 20)
 #define HUGE_PAGE ((size_t)2 << 20)
-#define HUGE_HEAP ((size_t)15 << 20) /* below the mmap threshold */
 
 void heap_share(void) {
     (void)mallopt(M_ARENA_MAX, 1);
@@ -28,6 +27,10 @@ void heap_retain(void) {
     (void)mallopt(M_TRIM_THRESHOLD, RETAINED);
 }
 
+/*
+ * One page only: work areas are used sparsely, and a virtual machine can take
+ * milliseconds to supply a huge page.
+ */
 void heap_use_huge_pages(void) {
     static void *volatile padding;
     uint8_t *block;
@@ -37,9 +40,9 @@ void heap_use_huge_pages(void) {
         return;
     }
     heap_retain();
-    block = malloc(HUGE_HEAP);
-    platform_hint_huge_pages(block, HUGE_HEAP);
-    /* Later allocations begin at the first huge page. */
+    block = malloc(2 * HUGE_PAGE);
+    platform_hint_huge_pages(block, 2 * HUGE_PAGE);
+    /* Later allocations begin at the huge page. */
     padding = realloc(block, HUGE_PAGE - (uintptr_t)block % HUGE_PAGE);
     (void)padding;
 }
