@@ -333,16 +333,59 @@ static int put_cell(struct qres_cell cell, struct qres_buffer *out) {
     return result;
 }
 
+#define SHORT_RUN 16
+
+/*
+ * Joins the leading cells that are short, printable ASCII and preceded by short
+ * runs of spaces. Returns their number, and advances *at past them.
+ */
+static uint32_t join_short_cells(const struct qres_rewrite *rewrite,
+                                 struct qres_cell line, size_t *at,
+                                 struct qres_buffer *out) {
+    const struct qres_buffer start = *out;
+    size_t end = start.size;
+    size_t from = 0;
+    uint32_t column = 0;
+
+    for (; column < rewrite->columns && from + 32 < line.size &&
+           end + 2 * SHORT_RUN <= start.capacity;
+         column++) {
+        const uint8_t *cell = line.text + from;
+        uint64_t is_visible =
+            byte_mask(cell, 32, 0, 0x7f) & ~byte_mask(cell, 32, 0, ' ');
+        uint32_t size = byte_mask_first(~is_visible | 1u << SHORT_RUN);
+        size_t spaces;
+        struct qres_cell run = expect_run(
+            rewrite, column, (uint32_t)(end - start.size), size, &spaces);
+
+        if (size == 0 || cell[size] != '\t' || spaces > SHORT_RUN ||
+            run.size > 1 || (run.text != NULL && run.text[0] != ' ')) {
+            break;
+        }
+        memset(start.data + end, ' ', SHORT_RUN);
+        end += spaces + run.size;
+        memcpy(start.data + end, cell, SHORT_RUN);
+        end += size;
+        from += size + 1;
+    }
+    out->size = end;
+    *at = from;
+    return column;
+}
+
 int qres_spaces_join(const struct qres_rewrite *rewrite, struct qres_cell line,
                      struct qres_buffer *out) {
-    bool is_ended = false;
-    uint32_t place = 0;
-    struct qres_cell cell;
+    size_t line_start = out->size;
     size_t at = 0;
+    uint32_t first =
+        NATIVE_ONLY(true) ? join_short_cells(rewrite, line, &at, out) : 0;
+    uint32_t place = (uint32_t)(out->size - line_start);
+    bool is_ended = false;
+    struct qres_cell cell;
     int result = QRES_OK;
 
-    for (uint32_t i = 0; result == QRES_OK && i < rewrite->columns &&
-                         qres_rewrite_cell(line, &at, &cell);
+    for (uint32_t i = first; result == QRES_OK && i < rewrite->columns &&
+                             qres_rewrite_cell(line, &at, &cell);
          i++) {
         size_t start = out->size;
 

@@ -252,8 +252,8 @@ static void fill_value_slots(struct qres_column_cells *cells,
     if (shape->absent) {
         fill_null_slots(cells, values, printed, slots);
     }
-    while (printed < count) {
-        slots[printed++] = slots[0];
+    for (struct qres_cell_slot first = slots[0]; printed < count; printed++) {
+        slots[printed] = first;
     }
 }
 
