@@ -9,6 +9,7 @@
 
 #include "rows.h"
 #include "rewrite_round.h"
+#include "text_codec_private.h"
 
 /* ---- texts ----------------------------------------------------------- */
 
@@ -264,11 +265,56 @@ static void note_is_read(void **state) {
     qres_rewrite_free(&how);
 }
 
+/* The fast path requires spare capacity, which an empty buffer lacks. */
+static void short_cells_join_like_others(void **state) {
+    static const char bytes[] = "\t0123456789.-ab \v\f\xc3\xa9";
+
+    (void)state;
+    for (unsigned seed = 1; seed <= 5000; seed++) {
+        struct qres_rewrite rewrite = {.columns = 12, .keys = 12};
+        struct qres_buffer out[2] = {{0}};
+        uint64_t random = seed;
+        uint8_t text[120];
+
+        for (uint32_t i = 0; i <= rewrite.columns; i++) {
+            unsigned kind = (unsigned)(random_u64(&random) % 16);
+
+            assert_int_equal(
+                kind < 4
+                    ? qres_rewrite_add(&rewrite, qres_cell_of(&"\t  "[kind]))
+                    : qres_rewrite_edge(&rewrite,
+                                        kind % 2 == 0 ? QRES_GAP_START
+                                                      : QRES_GAP_END,
+                                        14 * i + kind),
+                QRES_OK);
+        }
+        for (size_t i = 0; i < sizeof text; i++) {
+            text[i] = (uint8_t)bytes[random_u64(&random) % (4 + seed % 18)];
+        }
+        assert_int_equal(qres_buffer_put(&out[1], NULL, seed % 300), QRES_OK);
+        out[1].size = 0;
+        for (size_t i = 0; i < 2; i++) {
+            assert_int_equal(
+                qres_spaces_join(
+                    &rewrite, (struct qres_cell){text, sizeof text}, &out[i]),
+                QRES_OK);
+        }
+        if (out[0].size != out[1].size ||
+            memcmp(out[0].data, out[1].data, out[0].size) != 0) {
+            fail_msg("seed %u", seed);
+        }
+        qres_buffer_free(&out[0]);
+        qres_buffer_free(&out[1]);
+        qres_rewrite_free(&rewrite);
+    }
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TABLE(&rows, text_is_rewritten, text_rows);
     ROWS_TABLE(&rows, long_line_comes_back, long_rows);
     ROWS_TABLE(&rows, note_is_read, note_rows);
+    ROWS_TEST(&rows, short_cells_join_like_others);
     return rows_run("table rewrite", &rows);
 }
