@@ -40,15 +40,16 @@ static void find_lazily(const char *library, const char *name, void *out) {
 #define LIST_9(as, type, ...)    as(type, i), LIST_8(as, __VA_ARGS__)
 
 #define FORWARD(library, action, result, name, parameters, arguments)          \
-    result name parameters {                                                   \
+    static result lazy_##name parameters {                                     \
         static __typeof__(name) *_Atomic known;                                \
-        __typeof__(name) *function = atomic_load(&known);                      \
+        __typeof__(lazy_##name) *function = atomic_load(&known);               \
         if (function == NULL) {                                                \
             find_lazily(QRES_SONAME_##library, #name, (void *)&function);      \
             atomic_store(&known, function);                                    \
         }                                                                      \
         action function arguments;                                             \
-    }
+    }                                                                          \
+    __typeof__(name)(name) __attribute__((alias("lazy_" #name)));
 #define LAZY(library, result, name, count, ...)                                \
     FORWARD(library, return, result, name,                                     \
             (LIST_##count(AS_PARAMETER, __VA_ARGS__)),                         \
@@ -57,15 +58,11 @@ static void find_lazily(const char *library, const char *name, void *out) {
     FORWARD(library, , void, name, (LIST_##count(AS_PARAMETER, __VA_ARGS__)),  \
             (LIST_##count(AS_ARGUMENT, __VA_ARGS__)))
 
-/* Brotli declares some of its pointers as arrays of variable length. */
-#if !defined(__clang__) && __GNUC__ >= 11
-#pragma GCC diagnostic ignored "-Wvla-parameter"
-#endif
-
 typedef const unsigned char *bytes_in;
 typedef unsigned char *bytes_out;
 typedef unsigned long long wide_size;
 
+/* NOLINTBEGIN(readability-function-size): the libraries set the parameters */
 #ifdef QRES_SONAME_ZSTD
 #include <zstd.h>
 LAZY(ZSTD, size_t, ZSTD_compress, 5, void *, size_t, const void *, size_t, int)
@@ -188,5 +185,6 @@ LAZY(SODIUM, int, crypto_sign_ed25519_seed_keypair, 3, bytes_out, bytes_out,
 LAZY(SODIUM, int, crypto_sign_ed25519_verify_detached, 4, bytes_in, bytes_in,
      wide_size, bytes_in)
 #endif
+/* NOLINTEND(readability-function-size): as above */
 
 #endif

@@ -12,8 +12,9 @@
 
 #include "base_platform.h"
 
-#define LARGE     16384 /* bytes that come from the system, and go there again */
-#define RETAINED  (32 << 20)
+#define LARGE    16384 /* bytes that come from the system, and go there again */
+#define RETAINED (32 << 20)
+
 #define HUGE_PAGE ((size_t)2 << 20)
 
 void heap_share(void) {
