@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "native_only.h"
 #include "qres/bits.h"
 #include "table_layout.h"
 
@@ -188,7 +189,8 @@ static int restore_cells(struct qres_layout_restorer *restorer,
             size_t from = spans[order[i]].from;
 
             /* Neighbours are copied together with their separators. */
-            while (i + 1 < layout->cells && i + 1 < layout->order.count &&
+            while (NATIVE_ONLY(i + 1 < layout->cells) &&
+                   i + 1 < layout->order.count &&
                    order[i + 1] == order[i] + 1) {
                 i++;
             }

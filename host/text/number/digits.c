@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "digits.h"
+#include "native_only.h"
 #include "number_format.h"
 #include "qres/fix.h"
 
@@ -87,7 +88,7 @@ static bool scale_float(const struct qres_binary *binary, int scale,
     bool below;
 
     if (scale < 0) {
-        return divide_float(binary, (unsigned)-scale, nearby);
+        return NATIVE_ONLY(divide_float(binary, (unsigned)-scale, nearby));
     }
     if (scale > PLACES_MAX || shift > 127) {
         return false;

@@ -10,6 +10,7 @@
 
 #include "digits.h"
 #include "fault.h"
+#include "native_only.h"
 #include "qres/fix.h"
 #include "qres/transform.h"
 #include "text_table.h"
@@ -101,11 +102,11 @@ take_pattern_varint(struct qres_reader *pattern) {
     size_t at = pattern->position;
     uint64_t value = 0;
 
-    if (at < pattern->size && pattern->data[at] < 0x80) {
+    if (NATIVE_ONLY(at < pattern->size) && pattern->data[at] < 0x80) {
         return pattern->data[pattern->position++];
     }
-    for (unsigned shift = 0;
-         shift < 63 && at < pattern->size && pattern->data[at] != 0;
+    for (unsigned shift = 0; NATIVE_ONLY(shift < 63) && at < pattern->size &&
+                             pattern->data[at] != 0;
          shift += 7) {
         value |= (uint64_t)(pattern->data[at] & 0x7f) << shift;
         if (pattern->data[at++] < 0x80) {
@@ -136,14 +137,14 @@ static size_t print_field(uint64_t number, unsigned style, uint8_t *out) {
         }
         return size;
     }
-    if (number < 1000) {
+    if (NATIVE_ONLY(number < 1000)) {
         uint32_t word = qres_load32(qres_threes[number].whole);
 
         is_padded &= number > 9;
         qres_store32(out, word >> 8 * is_padded);
         return (word >> 24) - is_padded;
     }
-    if (number < 100000000) {
+    if (NATIVE_ONLY(number < 100000000)) {
         size = qres_figures_length(number) - is_padded;
         qres_store64(
             out, (qres_digits_split((uint32_t)number) | 0x3030303030303030u) >>
@@ -153,10 +154,11 @@ static size_t print_field(uint64_t number, unsigned style, uint8_t *out) {
     for (uint64_t rest = number; rest > 9; rest /= 10) {
         size++;
     }
-    for (size_t i = size - is_padded; i-- != 0; number /= 10) {
+    size -= is_padded & (size > 1);
+    for (size_t i = size; i-- != 0; number /= 10) {
         out[i] = (uint8_t)('0' + number % 10);
     }
-    return size - is_padded;
+    return size;
 }
 
 static int expand_field(struct expansion *page, struct qres_reader *pattern,
@@ -204,7 +206,8 @@ static int expand_literal(struct qres_reader *pattern, size_t readable,
     if (at + size + FIELD_TEXT_MAX > text->capacity) {
         RETURN_IF_ERROR(qres_buffer_put(text, NULL, size + FIELD_TEXT_MAX));
     }
-    if (size <= SHORT_LITERAL && from + SHORT_LITERAL <= readable) {
+    if (NATIVE_ONLY(size <= SHORT_LITERAL) &&
+        from + SHORT_LITERAL <= readable) {
         memcpy(text->data + at, pattern->data + from, SHORT_LITERAL);
     } else {
         memcpy(text->data + at, pattern->data + from, size);

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "native_only.h"
 #include "number_format.h"
 #include "text_csv.h"
 
@@ -372,7 +373,7 @@ SPECIALISED bool round_float(const struct qres_shape *shape, uint64_t bits,
     }
     if (shape->digits > 15 || places < 0 || places > QRES_DIGITS_POWER_MAX) {
         return isfinite(value) &&
-               qres_shortest_round(digits, value, shape->digits);
+               NATIVE_ONLY(qres_shortest_round(digits, value, shape->digits));
     }
     /* The estimate from the binary exponent may give one digit too many. */
     places -= value * qres_digits_power((unsigned)places) >=

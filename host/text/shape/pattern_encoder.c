@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "fault.h"
+#include "native_only.h"
 #include "pattern_page.h"
 
 #define STRINGS_MIN        16
@@ -266,7 +267,7 @@ static void split_pattern(struct splitter *splitter) {
     const struct qres_cell *first = &splitter->rests[0];
     struct pattern_field field = {.literal = {first->text, 0}};
     size_t left = first->size; /* from the start of the literal */
-    size_t at = count_shared_bytes(splitter);
+    size_t at = NATIVE_ONLY(true) ? count_shared_bytes(splitter) : 0;
 
     while (at < first->size) {
         if (splitter->digits[first->text[at]] == QRES_NOT_HEX) {
@@ -334,7 +335,7 @@ static int number_patterns(const struct splitter *splitter,
     uint32_t index = 0;
 
     for (size_t i = 0; i < splitter->count; i++) {
-        if (i == 0 || !differ_in_digits(cells[i], cells[i - 1])) {
+        if (i == 0 || !NATIVE_ONLY(differ_in_digits(cells[i], cells[i - 1]))) {
             struct qres_cell key = make_pattern_key(splitter, cells[i], keys);
             uint32_t known = patterns->count;
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "fault.h"
+#include "native_only.h"
 #include "qres/fix.h"
 #include "text_shape.h"
 
@@ -154,7 +155,7 @@ static bool is_arrival_smoother(const uint32_t *ranks, const int64_t *indices,
 static bool rank_words(struct sort_key *keys, uint32_t count, uint32_t *ranks) {
     uint32_t sorted = 1;
 
-    while (sorted < count &&
+    while (NATIVE_ONLY(sorted < count) &&
            compare_sort_keys(&keys[sorted - 1], &keys[sorted]) < 0) {
         sorted++;
     }
