@@ -123,6 +123,7 @@ static int compare(const struct column_numbers *numbers,
                    const uint8_t *marks, uint32_t count, int64_t *shift) {
     uint8_t text[QRES_SHAPE_CELL_MAX];
     int64_t value = 0;
+    bool has_zero = false;
 
     *shift = 0;
     for (uint32_t i = 0; i < count && value == 0; i++) {
@@ -131,9 +132,10 @@ static int compare(const struct column_numbers *numbers,
         size_t size;
         int result;
 
-        if (marks[i] == 0) {
+        if (marks[i] == 0 || (has_zero && values[i] == 0)) {
             continue;
         }
+        has_zero = values[i] == 0;
         value = values[i];
         size = qres_shape_write(shape, (uint64_t)value, 0, text);
         if (size == 0 || !read_number(numbers->kind, shape, &value)) {

@@ -39,7 +39,7 @@ const char *qres_meaning_unit(const struct qres_meaning *meaning) {
 static bool is_one_of(const char *text, const char (*words)[KEYWORD_SIZE],
                       size_t count) {
     for (size_t i = 0; i < count; i++) {
-        if (strcmp(text, words[i]) == 0) {
+        if (text[0] == words[i][0] && strcmp(text, words[i]) == 0) {
             return true;
         }
     }
