@@ -165,9 +165,13 @@ size_t qres_line_label_size(struct qres_cell line) {
 
 bool qres_line_is_remark(struct qres_cell line) {
     size_t size = qres_line_marker_size(line);
+    /* XML, as in Sea-Bird files, unlike the names "<x> <y>". */
+    bool is_markup =
+        qres_cell_byte(line, size) == '<' &&
+        (qres_cell_byte(line, size + 1) == '!' || qres_cell_has(line, '='));
 
     return size > 1 && size < line.size && line.text[size - 1] == ' ' &&
-           line.text[size] >= 'A' &&
+           (line.text[size] >= 'A' || is_markup) &&
            (line.text[0] != '#' || memchr(line.text, ':', line.size) != NULL ||
             memchr(line.text, '=', line.size) != NULL ||
             qres_line_numbers(line, QRES_BLANKS) != 0);
