@@ -76,6 +76,36 @@ def test_every_layout_in_text_frames_and_copies(tmp_path):
         assert "user-specified" not in command("info", path)
 
 
+def test_rounded_timestamps_rival_date_parts(tmp_path):
+    local = pd.date_range("2025-06-13 05:00", periods=48, freq="5min")
+    hours = local.floor("h") + pd.Timedelta(hours=5)
+    parts = {name: getattr(local, name)
+             for name in ("year", "month", "day", "hour", "minute")}
+    for name, times in ("time_hour", hours), ("batch", local):
+        frame = frame_of(**parts, **{name: hours})
+        text, typed = tmp_path / f"{name}.qres", tmp_path / f"typed {name}.qres"
+        frame.to_csv(tmp_path / "a.csv", index=False)
+        command("compress", tmp_path / "a.csv", "-o", text)
+        qres.write(typed, frame)
+        for path in text, typed:
+            assert np.array_equal(qres.open(path).timestamps(), times), path
+            done = subprocess.run(
+                [sys.argv[2], "merge", path, "--delete", "--to", "2025-06-13 11:00"],
+                capture_output=True, text=True, check=False)
+            assert "--time" in done.stderr, done.stderr
+            assert len(qres.open(path)) == 48
+
+
+def test_xml_comment_as_wide_as_the_rows(tmp_path):
+    names = ["scan", "time", "a", "b", "v", "flag"]
+    head = [f"# name {i} = {name}: Channel" for i, name in enumerate(names)]
+    head += ["# <Sensors>", "#     <!-- gain = 1. -->", "# </Sensors>", "*END*"]
+    rows = [f"{i:11} {time:11} {i / 4:9.3f} {i / 8:9.3f} {i:9}  0.000"
+            for i, time in enumerate(SECONDS)]
+    (tmp_path / "a.cnv").write_text("\n".join([*head, *rows, ""]))
+    check(tmp_path / "a.cnv")
+
+
 def test_duration_as_time_of_day(tmp_path):
     days = (TIMES - pd.Timedelta(hours=1)).normalize()  # 01:00 to 24:00
     qres.write(tmp_path / "a.qres", frame_of(Date=days, Time=TIMES - days))

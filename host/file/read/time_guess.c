@@ -601,6 +601,27 @@ static void note_rival(struct finder *finder, unsigned rank) {
     }
 }
 
+static bool is_within_day(int64_t a, int64_t b) {
+    return (uint64_t)a - (uint64_t)b + TIME_DAY_NS < 2 * (uint64_t)TIME_DAY_NS;
+}
+
+/*
+ * Timestamps that are rounded to the hour repeat a few values in a short table,
+ * but unlike a calibration time, they cover the period of its date parts.
+ */
+static bool holds_coarse_time(struct finder *finder) {
+    const struct time_trial *parts = best_trial(finder);
+    const struct time_trial *held =
+        date_evidence_find(&finder->times->evidence, &finder->times->key);
+
+    return held != NULL && held->key.count == 1 && parts->key.count > 2 &&
+           finder->rank < RANK_FIRST_COLUMN && held->distinct > 1 &&
+           qres_moment_parts(held->key.format) ==
+               (QRES_MOMENT_DAY | QRES_MOMENT_CLOCK) &&
+           is_within_day(held->low, parts->low) &&
+           is_within_day(held->high, parts->high);
+}
+
 /* Tries the columns, and keeps them if nothing better was found before. */
 static void try_key(struct finder *finder, const struct time_key *key) {
     unsigned name = 0;
@@ -630,6 +651,14 @@ static void try_key(struct finder *finder, const struct time_key *key) {
     }
     if (rank != 0 && finder->rank != 0) {
         note_rival(finder, rank);
+        if (NATIVE_ONLY(finder->is_new_file && rank > finder->rank &&
+                        holds_coarse_time(finder))) {
+            if (finder->guesses[finder->times->key.columns[0]].name != 0) {
+                finder->times->rival = best_trial(finder)->key;
+                return;
+            }
+            finder->times->rival = finder->times->key;
+        }
     }
     if (rank > finder->rank) {
         finder->rank = rank;
