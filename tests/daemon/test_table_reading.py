@@ -12,11 +12,18 @@ import tty
 from harness import free_ports, main
 
 # isort: split
-from entry_tables import TABLES, TEMPS
+from entry_tables import TABLES, TEMPS, Table
 from query_output import objects, qres
 
 ARRIVAL = "using the time of arrival"
 COMBINED = TABLES["date_and_time"]
+ALIGNED = {
+    "underlined": "% Latitude: 51.5\n% Longitude: 7.25\n"
+                  "time  depth  temp\n----  -----  ----",
+    "listed": "* Serial = 12\n# name 0 = time: UTC\n# name 1 = depth: m\n"
+              "# name 2 = temp: Celsius\n*END*",
+    "unnamed": "[Channel 1]\nRange = 10 m\n[Channel 2]\nRange = 50 C\n[Data]\n10",
+}
 
 
 def read(node, stream, *words):
@@ -255,6 +262,29 @@ def a_slow_preamble_is_stored_as_text(node):
     assert len(node.query("x.text")) == 3
 
 
+def preambles_of_aligned_text(node):
+    for start, end, stop in (0, 1, node.crash), (1, 10, node.shut_down):
+        for name, head in ALIGNED.items():
+            with open(node.folder / name, "a") as file:
+                file.write(Table(head, "%FT%T  2.5  @").text(0, end)[file.tell():])
+        process = node.start(*(f"--follow={name}={name}" for name in ALIGNED))
+        await_rows(node, end - start)
+        stop(process)
+    for name in ALIGNED:
+        check(node, name, "c2" if name == "unnamed" else "temp")
+
+
+def short_rows_are_reported(node):
+    text = "a,b,c\n1,2,3\n4,5\n6,7,8\n"
+    assert node.record(text) == 0
+    assert "fewer cells than the header row" in node.said, node.said
+    process = node.start("--http", "0", "--post", "y")
+    answer = node.request("POST", "/api/v1/streams/y/samples", text,
+                          {"Content-Type": "text/csv"})
+    assert 'found "4,5"' in answer.json()["message"], answer.text
+    node.shut_down(process)
+
+
 CASES = (
     followed_files,
     followed_files_with_a_key,
@@ -277,6 +307,8 @@ CASES = (
     daily_rows_ignore_other_times_of_day,
     acknowledged_rows_are_not_held,
     a_slow_preamble_is_stored_as_text,
+    preambles_of_aligned_text,
+    short_rows_are_reported,
 )
 
 if __name__ == "__main__":

@@ -39,4 +39,13 @@ TABLES = {
                   '"%F %T","a",@'),
     "settings": Table("Logger export\nSerial,1234\nInterval: 60 min\n\ntime,id,temp",
                       "%F %T,a,@"),
+    "serial_number": Table("Serial number:\n1234567\nSite:\nMill\ntime,id,temp",
+                           "%F %T,a,@"),
+    "counted_title": Table("3 header lines\n2025-06-01 08:00:00\ntime\tid\ttemp",
+                           "%F %T\ta\t@"),
+    "station": Table('1234,"OLD MILL",north,51.5,7.25\ntime,id,temp', "%F %T,a,@"),
+    "rdb": Table("# Gauge\ntime\tid\ttemp\n20d\t5s\t14n", "%F %T\ta\t@"),
+    "numbered_comments": Table("# Columns\n#10. Time of the reading in UTC\n"
+                               "#11. Temperature of the air in Celsius\ntime;id;temp",
+                               "%F %T;a;@"),
 }

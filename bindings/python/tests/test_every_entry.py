@@ -77,7 +77,7 @@ class Case:
         self.path.write_text("".join(lines))
         (self.halves / "1.csv").write_text("".join(head + rows[:5]))
         (self.halves / "2.csv").write_text("".join(head + rows[5:]))
-        header = head[1 if name == "toa5" else -1]
+        header = head[1 if name in ("toa5", "rdb") else -1]
         delimiter = max(",;\t", key=header.count)
         names, *cells = csv.reader([header, *rows], delimiter=delimiter)
         self.names = [each + "_2" * (each in names[:i]) for i, each in enumerate(names)]

@@ -265,6 +265,20 @@ static bool begins_table(const struct lines *lines,
                                           start->separator)));
 }
 
+/* A short row may have been cut off, so it is not padded as in a file. */
+static void check_short_row(struct lines *lines, struct qres_cell line,
+                            uint8_t separator) {
+    size_t cells = qres_row_count_cells(line, separator);
+
+    if (separator != QRES_BLANKS && separator == lines->named_separator &&
+        cells > 1 && cells < lines->named_columns) {
+        lines_notify_once(
+            lines, NOTICE_SHORT_ROW,
+            "warning: rows with fewer cells than the header row are not stored "
+            "under its names; pad them with empty cells");
+    }
+}
+
 /* `is_decided`: the line has been held already, and need not wait again. */
 static int take_row(struct lines *lines, struct qres_cell marked,
                     uint8_t separator, bool is_decided, const char *time) {
@@ -291,6 +305,7 @@ static int take_row(struct lines *lines, struct qres_cell marked,
         return result;
     }
     if (!is_first && !fits_table(lines, line)) {
+        check_short_row(lines, line, separator);
         return odd_lines_add(lines, marked, separator, time);
     }
     result = odd_lines_finish(lines);

@@ -8,12 +8,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "header_doubts.h"
 #include "protocol_ingest_private.h"
+#include "rewrite.h"
 
-#define HELD_LINES_MAX  1024
-#define HELD_TICKS_MAX  5
-#define ROW_COPY_COUNT  2
-#define BELOW_NAMES_MAX 3 /* lines such as units */
+#define HELD_LINES_MAX       1024
+#define HELD_TICKS_MAX       5
+#define ROW_COPY_COUNT       31
+#define BELOW_NAMES_MAX      3 /* lines such as units */
+#define PROSE_WORDS_MIN      4
+#define NAMES_PER_NUMBER_MIN 8
+#define WIDE_CELLS_MIN       4
 
 static struct qres_cell held_text(const struct held_preamble *held,
                                   size_t index) {
@@ -33,14 +38,74 @@ static enum qres_line_kind kind_of_line(struct qres_cell line) {
     return qres_line_classify(line, qres_line_guess_separator(line));
 }
 
+/* Names such as "820pwr" and RDB formats such as "15s" resemble values. */
+static bool has_numeric_labels(struct qres_cell line) {
+    uint8_t separator = qres_line_guess_separator(line);
+    size_t cells = qres_row_count_cells(line, separator);
+
+    if (separator == QRES_BLANKS || cells < 3) {
+        return false;
+    }
+    return (separator == '\t' &&
+            qres_line_count_if(line, separator, qres_cell_describes_column) ==
+                cells) ||
+           (qres_cell_is_word(first_cell_of(line)) &&
+            qres_line_count_if(line, separator, qres_cell_is_time_name) != 0 &&
+            qres_line_numbers(line, separator) * NAMES_PER_NUMBER_MIN < cells);
+}
+
+static bool has_row_kind(struct qres_cell line) {
+    enum qres_line_kind kind = kind_of_line(line);
+
+    return kind == QRES_LINE_ROW || kind == QRES_LINE_LIKELY_ROW;
+}
+
+/* A second line of such labels shows that they are values. */
+static bool may_be_held_row(const struct held_preamble *held,
+                            struct qres_cell line) {
+    struct qres_cell above;
+
+    if (!has_row_kind(line)) {
+        return false;
+    }
+    if (held->lines.count == 0 || !has_numeric_labels(line)) {
+        return true;
+    }
+    above = qres_cell_trim(held_text(held, held->lines.count - 1), "", "\r");
+    return has_row_kind(above) && has_numeric_labels(above);
+}
+
+static bool is_section_title(struct qres_cell line) {
+    line = qres_cell_trim(line, "", "\r \t");
+    return line.size > 2 && line.text[0] == '[' && line.text[1] >= 'A' &&
+           line.text[line.size - 1] == ']';
+}
+
+static bool ends_in_colon(struct qres_cell cell) {
+    return cell.size != 0 && cell.text[cell.size - 1] == ':';
+}
+
+static bool is_comment_line(struct qres_cell line) {
+    return qres_line_marker_size(qres_line_unmarked(line)) != 0;
+}
+
+/* "----  ------" below the names of aligned columns. */
+static bool is_underline_row(struct qres_cell line) {
+    return qres_cell_has_only(line, "-= \t\r") &&
+           qres_row_count_cells(line, QRES_BLANKS) > 1;
+}
+
 /* ---- holding ------------------------------------------------------------- */
 
-/* JSON, line protocol, StatsD or pairs, unlike "Serial=12" and "rate = 5". */
+/* JSON, line protocol, StatsD or pairs, unlike "Id=1", "a = 5" and "5 {m}". */
 static bool is_other_format(struct qres_cell line) {
     const uint8_t *equals = memchr(line.text, '=', line.size);
+    const uint8_t *brace = memchr(line.text, '{', line.size);
 
-    return qres_cell_has(line, '{') || statsd_detect(line) ||
-           line_protocol_detect(line) ||
+    return (brace != NULL &&
+            (brace == line.text ||
+             qres_cell_byte(line, (size_t)(brace - line.text) + 1) < 'A')) ||
+           statsd_detect(line) || line_protocol_detect(line) ||
            (equals != NULL && equals != line.text && equals[-1] != ' ' &&
             (line.text[0] < 'A' || line.text[0] > 'Z'));
 }
@@ -55,6 +120,10 @@ static bool is_labelled_row(const struct lines *lines, struct qres_cell line) {
     for (size_t i = 0; i < held->lines.count; i++) {
         struct qres_cell above = held_text(held, i);
 
+        /* Sections such as [Channel 2] repeat their keys. */
+        if (is_section_title(above) && qres_cell_has(line, '=')) {
+            break;
+        }
         if (held->lines.items[i].may_be_row
                 ? qres_cell_same(first_cell_of(above), label)
                 : cells > 2 && separator != QRES_BLANKS &&
@@ -68,18 +137,64 @@ static bool is_labelled_row(const struct lines *lines, struct qres_cell line) {
            qres_cell_is_word(first_cell_of(qres_buffer_view(&lines->last_row)));
 }
 
+/* Whether a recent line is its header row, or another row like it. */
+static bool fits_held_line(const struct held_preamble *held,
+                           struct qres_cell line, uint8_t separator) {
+    size_t cells = qres_row_count_cells(line, separator);
+    size_t count = held->lines.count;
+
+    for (size_t i = count; i-- > 0 && count - 1 - i <= BELOW_NAMES_MAX;) {
+        struct qres_cell above =
+            qres_cell_trim(held_text(held, i), "", "\r \t");
+        size_t width = qres_row_count_cells(above, separator);
+
+        if (cells == 1) {
+            return width == 1 && !is_section_title(above) &&
+                   !ends_in_colon(above);
+        }
+        if (separator == QRES_BLANKS ? width == cells : width > 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A serial number, or a title such as "5 header lines", starts like a row. */
+static bool is_evident_row(const struct lines *lines, struct qres_cell line) {
+    uint8_t separator = qres_line_guess_separator(line);
+    unsigned role = qres_cell_role_of(first_cell_of(line));
+
+    if (role == QRES_ROLE_WORD) {
+        return is_labelled_row(lines, line);
+    }
+    return (qres_row_count_cells(line, separator) > 1 &&
+            (role == QRES_ROLE_DATE ||
+             qres_line_count_if(line, separator, qres_cell_is_word) == 0)) ||
+           fits_held_line(&lines->preamble, line, separator) ||
+           (lines->columns != 0 && delimited_is_row(lines, line));
+}
+
+/* "#12. Wind speed at 10 m" continues a comment, unlike the row "#12 21.5". */
+static bool is_numbered_comment(const struct held_preamble *held,
+                                struct qres_cell line) {
+    return line.text[0] == '#' && held->lines.count != 0 &&
+           is_comment_line(held_text(held, 0)) &&
+           (qres_line_count_if(line, QRES_BLANKS, ends_in_colon) != 0 ||
+            qres_line_count_if(line, QRES_BLANKS, qres_cell_is_word) >=
+                qres_line_numbers(line, QRES_BLANKS) + PROSE_WORDS_MIN);
+}
+
 static bool ends_preamble(const struct lines *lines, struct qres_cell line,
                           bool may_be_row) {
     if (lines->sends_pairs || lines->sends_line_protocol) {
         return true;
     }
-    if (qres_line_marker_size(line) != 0) {
+    if (is_comment_line(line) ||
+        (is_section_title(line) && !is_other_format(line)) ||
+        is_numbered_comment(&lines->preamble, line)) {
         return false;
     }
-    return is_other_format(line) ||
-           (may_be_row &&
-            (qres_cell_role_of(first_cell_of(line)) != QRES_ROLE_WORD ||
-             is_labelled_row(lines, line)));
+    return is_other_format(line) || (may_be_row && is_evident_row(lines, line));
 }
 
 /* `is_alone`: no line that may be a row would have to wait with it. */
@@ -87,9 +202,12 @@ static bool is_evident_header(struct qres_cell line, bool is_alone) {
     uint8_t separator = qres_line_guess_separator(line);
 
     if (separator == QRES_BLANKS) {
-        return qres_cell_is_time_name(first_cell_of(line));
+        return qres_cell_is_time_name(first_cell_of(line)) ||
+               is_underline_row(line);
     }
-    return (is_alone && !qres_cell_has(line, ' ')) ||
+    return ((is_alone ||
+             qres_row_count_cells(line, separator) >= WIDE_CELLS_MIN) &&
+            !qres_cell_has(line, ' ')) ||
            qres_line_count_if(line, separator, qres_cell_is_time_name) != 0 ||
            qres_line_count_if(line, separator, qres_cell_is_name) != 0;
 }
@@ -102,6 +220,17 @@ static size_t settings_end(const struct held_preamble *held) {
         end--;
     }
     return end;
+}
+
+/* A block of comments, unlike rows of one shape that all start with a sign. */
+static bool holds_comments(const struct held_preamble *held) {
+    size_t count = held->lines.count;
+
+    return count > 2 && is_comment_line(held_text(held, 0)) &&
+           is_comment_line(held_text(held, count - 1)) &&
+           !held->lines.items[count - 1].may_be_row &&
+           qres_row_count_cells(held_text(held, count - 1), QRES_BLANKS) !=
+               qres_row_count_cells(held_text(held, count - 2), QRES_BLANKS);
 }
 
 /* A logger may write its header long before the first row. */
@@ -117,40 +246,84 @@ static bool awaits_first_row(const struct lines *lines) {
                                         from == 0);
     }
     return (count <= 4 && qres_line_is_toa5(held_text(held, 0))) ||
+           (lines->come_again && holds_comments(held)) ||
            (has_header && (lines->come_again || from != 0));
 }
 
 /* ---- deciding ------------------------------------------------------------ */
 
+static struct qres_cell held_row(const struct held_preamble *held) {
+    return qres_cell_trim(held_text(held, held->lines.count - 1), "", "\r \t");
+}
+
+/* What the rules of files find in the held lines. */
+struct held_reading {
+    struct qres_dialect dialect; /* with tabs for the spaces of aligned text */
+    uint8_t separator;           /* of the input */
+    size_t cells;                /* of the row */
+    struct qres_line_header header;
+    struct qres_cell names;    /* empty unless they are certain */
+    struct qres_buffer listed; /* a header row made of listed names */
+};
+
 /* Whether an earlier release has stored this table under other names. */
-static bool renames_stored(struct lines *lines,
-                           const struct qres_dialect *dialect) {
+static bool renames_stored(const struct lines *lines,
+                           const struct held_reading *reading) {
     struct qres_cell heads = lines_stored_heads(lines);
     bool has_width = false;
 
     for (size_t at = 0; at < heads.size;) {
         struct qres_cell head = qres_line_next(heads, &at);
         size_t count = qres_row_count_cells(head, ',');
+        bool fits = count == reading->cells || count == reading->cells + 1;
+        struct qres_cell rest = reading->names;
+        struct qres_cell name;
 
-        for (uint32_t i = 1; i < dialect->columns; i++) {
-            if (lines_names_include(head, qres_dialect_column(dialect, i))) {
+        if (rest.size == 0 && fits &&
+            lines_names_include(head, qres_cell_of("c1"))) {
+            return false;
+        }
+        for (size_t i = 0; qres_row_next_cell(&rest, reading->separator, &name);
+             i++) {
+            if (i != 0 && lines_names_include(head, name)) {
                 return false;
             }
         }
-        has_width |= count == dialect->columns || count == dialect->columns + 1;
-    }
-    if (has_width) {
-        lines_notify_once(lines, NOTICE_PREAMBLE,
-                          "the stream has as many columns under other names, "
-                          "so the preamble is read line by line; if the names "
-                          "are wrong, record to a new stream");
+        has_width |= fits;
     }
     return has_width;
 }
 
+/* Replaces the dialect if the columns are aligned with spaces. */
+static int detect_aligned(struct held_reading *reading, struct qres_cell text) {
+    struct qres_rewrite rewrite;
+    struct qres_rewriter rewriter = {.how = &rewrite};
+    struct qres_buffer tabbed = {0};
+    bool is_found = false;
+    int result =
+        qres_rewrite_detect(&rewrite, &reading->dialect, text, true, &is_found);
+
+    if (result == QRES_OK && is_found && rewrite.kind == QRES_REWRITE_SPACES &&
+        !rewrite.swaps) {
+        reading->separator = QRES_BLANKS;
+        result = qres_rewriter_put(&rewriter, text.text, text.size, &tabbed);
+        if (result == QRES_OK) {
+            qres_dialect_free(&reading->dialect);
+            result = qres_dialect_detect(&reading->dialect, tabbed.data,
+                                         tabbed.size, true);
+        }
+    }
+    qres_buffer_free(&tabbed);
+    qres_rewriter_free(&rewriter);
+    if (is_found) {
+        qres_rewrite_free(&rewrite);
+    }
+    return result;
+}
+
 /* Some rules need a run of rows, for which copies of the only row stand. */
 static int detect_held_dialect(const struct held_preamble *held,
-                               struct qres_dialect *dialect) {
+                               struct held_reading *reading) {
     struct qres_cell all = qres_buffer_view(&held->text);
     struct qres_cell row =
         qres_cell_after(all, held->lines.items[held->lines.count - 1].from);
@@ -161,64 +334,188 @@ static int detect_held_dialect(const struct held_preamble *held,
         result = csv_output_raw(&text, row);
     }
     if (result == QRES_OK) {
-        result = qres_dialect_detect(dialect, text.data, text.size, true);
+        result =
+            qres_dialect_detect(&reading->dialect, text.data, text.size, true);
     }
+    reading->separator = reading->dialect.separator;
+    if (result == QRES_OK &&
+        qres_line_guess_separator(held_row(held)) == QRES_BLANKS) {
+        result = detect_aligned(reading, qres_buffer_view(&text));
+    }
+    reading->cells = reading->separator == QRES_BLANKS
+                         ? qres_row_count_cells(held_row(held), QRES_BLANKS)
+                         : reading->dialect.columns;
     qres_buffer_free(&text);
     return result;
 }
 
-/* Leaves `header` unchanged unless the lines certainly have one. */
-static int find_held_header(struct lines *lines,
-                            struct qres_line_header *header) {
-    struct held_preamble *held = &lines->preamble;
-    struct qres_dialect dialect = {0};
-    int result = detect_held_dialect(held, &dialect);
-    bool is_found = result == QRES_OK && dialect.header &&
-                    dialect.columns > 1 && dialect.doubt == QRES_DOUBT_NONE &&
-                    dialect.head.size < held->text.size &&
-                    (held->is_replayed || !renames_stored(lines, &dialect));
+/* The index of the held line that follows so many line feeds. */
+static size_t held_index(const struct held_preamble *held, uint32_t feeds) {
+    size_t at = qres_lines_skip(qres_buffer_view(&held->text), feeds);
+    size_t i = 0;
 
-    for (size_t i = 0; is_found && i < held->lines.count; i++) {
-        struct preamble_line *line = &held->lines.items[i];
-        size_t end = line->from + line->size;
+    while (i < held->lines.count &&
+           held->lines.items[i].from + held->lines.items[i].size < at) {
+        i++;
+    }
+    return i;
+}
 
-        header->rows_from += line->from < dialect.head.size;
-        if (line->from <= dialect.header_from && dialect.header_from < end) {
-            header->names = i;
-            line->from = dialect.header_from; /* after any label */
-            line->size = end - line->from;
+/* The index after the last line above `end` that resembles a row or names. */
+static size_t misleading_end(const struct held_preamble *held, size_t end) {
+    for (; end != 0; end--) {
+        struct qres_cell line = held_text(held, end - 1);
+
+        if (held->lines.items[end - 1].may_be_row || is_underline_row(line) ||
+            (is_comment_line(line) && kind_of_line(line) != QRES_LINE_WORDS)) {
+            break;
         }
     }
-    qres_dialect_free(&dialect);
-    return result == QRES_E_MEMORY ? result : QRES_OK;
+    return end;
+}
+
+static int join_listed_names(struct held_reading *reading) {
+    struct qres_cell list = qres_name_list_find(&reading->dialect);
+    struct qres_buffer *out = &reading->listed;
+
+    for (size_t i = 0, at = 0; list.size != 0 && i < reading->dialect.columns;
+         i++) {
+        struct qres_cell name = qres_name_list_next(list, &at);
+
+        RETURN_IF_ERROR(qres_buffer_put(out, &reading->separator, i != 0));
+        for (size_t k = 0; k < name.size; k++) {
+            uint8_t byte = name.text[k] < ' ' ? (uint8_t)' ' : name.text[k];
+
+            byte = byte == reading->separator ? (uint8_t)'_' : byte;
+            RETURN_IF_ERROR(qres_buffer_put(out, &byte, 1));
+        }
+    }
+    reading->names = qres_buffer_view(out);
+    return QRES_OK;
+}
+
+static int find_held_names(const struct held_preamble *held,
+                           struct held_reading *reading) {
+    const struct qres_dialect *dialect = &reading->dialect;
+    struct qres_cell line;
+    size_t label;
+
+    if (!dialect->header) {
+        return join_listed_names(reading);
+    }
+    reading->header.names = held_index(held, qres_dialect_header(dialect) - 1);
+    line = held_text(held, reading->header.names);
+    if (reading->separator == QRES_BLANKS) {
+        label = qres_line_label_size(line);
+        label = label != 0 ? label : qres_line_marker_size(line);
+    } else {
+        label = dialect->header_from -
+                held->lines.items[reading->header.names].from;
+    }
+    reading->names =
+        qres_cell_trim(qres_cell_after(line, label), "\r", "\r \t");
+    return QRES_OK;
+}
+
+/* Between blanks, a leading date and time are one cell with two names. */
+static bool has_certain_names(const struct held_preamble *held,
+                              const struct held_reading *reading) {
+    size_t count;
+
+    if (reading->names.size == 0 || reading->dialect.doubt != QRES_DOUBT_NONE) {
+        return false;
+    }
+    count = qres_row_count_cells(reading->names, reading->separator);
+    return reading->separator != QRES_BLANKS ||
+           (misleading_end(held, reading->header.rows_from) != 0 &&
+            (count == reading->cells ||
+             count == reading->cells +
+                          qres_cell_has(first_cell_of(held_row(held)), ' ')));
+}
+
+/* Leaves header.rows_from at 0 unless the lines certainly have a preamble. */
+static int read_held_lines(const struct held_preamble *held,
+                           struct held_reading *reading) {
+    const struct qres_dialect *dialect = &reading->dialect;
+    struct qres_line_header *header = &reading->header;
+    int result = detect_held_dialect(held, reading);
+    size_t rows;
+
+    if (result != QRES_OK || dialect->columns < 2 || dialect->head.size == 0) {
+        return result == QRES_E_MEMORY ? result : QRES_OK;
+    }
+    rows = held_index(held, qres_dialect_lines(dialect));
+    rows += rows < held->lines.count && is_underline_row(held_text(held, rows));
+    if (rows == held->lines.count || (dialect->doubt != QRES_DOUBT_NONE &&
+                                      dialect->doubt != QRES_DOUBT_WIDTH)) {
+        return QRES_OK;
+    }
+    header->rows_from = rows;
+    RETURN_IF_ERROR(find_held_names(held, reading));
+    if (!has_certain_names(held, reading)) {
+        header->rows_from =
+            misleading_end(held, header->names < rows ? header->names : rows);
+        header->names = SIZE_MAX;
+        reading->names = (struct qres_cell){NULL, 0};
+    }
+    return QRES_OK;
+}
+
+static int find_held_header(struct lines *lines, struct held_reading *reading) {
+    uint32_t line;
+
+    RETURN_IF_ERROR(read_held_lines(&lines->preamble, reading));
+    if (reading->header.rows_from == 0) {
+        return QRES_OK;
+    }
+    if (!lines->preamble.is_replayed && renames_stored(lines, reading)) {
+        if (reading->names.size != 0) {
+            lines_notify_once(
+                lines, NOTICE_PREAMBLE,
+                "the stream has as many columns under other names, "
+                "so the preamble is read line by line; if the names "
+                "are wrong, record to a new stream");
+        }
+        reading->header = (struct qres_line_header){SIZE_MAX, 0};
+    } else if (reading->dialect.doubt != QRES_DOUBT_NONE ||
+               qres_header_doubt(&reading->dialect, &line) != NULL) {
+        lines_notify_once(lines, NOTICE_DOUBTFUL_HEADER,
+                          "warning: the preamble suggests that column names or "
+                          "timestamps are misread; run `qres compress` on the "
+                          "input for details");
+    }
+    return QRES_OK;
 }
 
 static int put_held_line(struct lines *lines, size_t index,
-                         struct qres_line_header header) {
+                         const struct held_reading *reading) {
     const struct preamble_line *line = &lines->preamble.lines.items[index];
     struct qres_cell text = held_text(&lines->preamble, index);
+    struct qres_line_header header = reading->header;
 
-    if (index < lines->preamble.kept && index != header.names &&
-        (index < header.rows_from || !line->may_be_row)) {
+    lines->line_at = line->offset;
+    /* Listed names take the place of the preamble's last line. */
+    if (reading->names.size != 0 &&
+        (header.names != SIZE_MAX ? index == header.names
+                                  : index + 1 == header.rows_from)) {
+        RETURN_IF_ERROR(header_lines_finish(lines, line->time));
+        RETURN_IF_ERROR(header_lines_add(lines, reading->names, line->time));
+        lines->above.is_certain = true;
+    }
+    if (index == header.names ||
+        (index < lines->preamble.kept &&
+         (index < header.rows_from || !line->may_be_row))) {
         return QRES_OK;
     }
-    lines->line_at = line->offset;
-    if (index >= header.rows_from) {
-        return lines_parse(lines, text, line->time);
-    }
-    text = qres_cell_trim(text, "\r", "\r \t");
-    if (index != header.names || text.size == 0) {
-        return lines_keep_text(lines, text, line->time);
-    }
-    RETURN_IF_ERROR(header_lines_finish(lines, line->time));
-    RETURN_IF_ERROR(header_lines_add(lines, text, line->time));
-    lines->above.is_certain = true;
-    return QRES_OK;
+    return index >= header.rows_from
+               ? lines_parse(lines, text, line->time)
+               : lines_keep_text(lines, qres_cell_trim(text, "\r", "\r \t"),
+                                 line->time);
 }
 
 static int put_held_lines(struct lines *lines, bool has_row) {
     struct held_preamble *held = &lines->preamble;
-    struct qres_line_header header = {SIZE_MAX, 0};
+    struct held_reading reading = {.header = {SIZE_MAX, 0}};
     size_t count = held->lines.count;
     uint64_t next_at = lines->line_at;
     int result = QRES_OK;
@@ -226,13 +523,15 @@ static int put_held_lines(struct lines *lines, bool has_row) {
     /* A single line of words needs no search. */
     if (has_row && (count > 2 || held->lines.items[0].may_be_row) &&
         (!held->is_replayed || held->was_found)) {
-        result = find_held_header(lines, &header);
+        result = find_held_header(lines, &reading);
     }
     held->is_open = false;
-    held->is_found = header.rows_from != 0;
+    held->is_found = reading.header.rows_from != 0;
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        result = put_held_line(lines, i, header);
+        result = put_held_line(lines, i, &reading);
     }
+    qres_dialect_free(&reading.dialect);
+    qres_buffer_free(&reading.listed);
     lines->line_at = next_at;
     lines_preamble_free(held);
     return result;
@@ -241,12 +540,10 @@ static int put_held_lines(struct lines *lines, bool has_row) {
 static int offer_line(struct lines *lines, struct qres_cell line,
                       struct qres_cell plain, const char *time) {
     struct held_preamble *held = &lines->preamble;
-    enum qres_line_kind kind = kind_of_line(plain);
     struct preamble_line entry = {.from = held->text.size,
                                   .size = line.size,
                                   .offset = lines->line_at,
-                                  .may_be_row = kind == QRES_LINE_ROW ||
-                                                kind == QRES_LINE_LIKELY_ROW};
+                                  .may_be_row = may_be_held_row(held, plain)};
     bool is_last = ends_preamble(lines, plain, entry.may_be_row);
 
     held->is_found = false;

@@ -99,6 +99,7 @@ static int collect_line_protocol(struct request *request) {
 
 /* ---- tables ------------------------------------------------------------- */
 
+#define SHOWN_LINE_MAX 60 /* bytes */
 #define UNPARSED_LINE                                                          \
     "a line cannot be parsed as a row; expected CSV with a header row, or "    \
     "JSON Lines"
@@ -145,10 +146,18 @@ static int on_table_row(void *context, bool is_text, struct qres_cell header,
     struct qres_buffer *first = &reading->header;
 
     if (is_text) {
+        struct qres_cell arrival;
+
+        (void)qres_row_next_cell(&cells, ',', &arrival);
         reading->has_preamble |= !reading->lines.is_below_names;
         return reading->lines.is_below_names || reading->row_count == 0
                    ? QRES_OK
-                   : fault_set(reading->fault, QRES_E_DATA, UNPARSED_LINE);
+                   : fault_set(reading->fault, QRES_E_DATA,
+                               UNPARSED_LINE ", but found %.*s",
+                               (int)(cells.size < SHOWN_LINE_MAX
+                                         ? cells.size
+                                         : SHOWN_LINE_MAX),
+                               (const char *)cells.text);
     }
     if (reading->row_count++ == 0 &&
         qres_buffer_put(first, header.text, header.size) != QRES_OK) {

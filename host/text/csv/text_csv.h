@@ -570,6 +570,10 @@ void input_encoding_close(struct input_encoding *encoding);
  * row takes precedence over a list.
  */
 
+/* The preamble from a list of all columns on; empty if there is no list. */
+struct qres_cell qres_name_list_find(const struct qres_dialect *dialect);
+/* The name in the line at *at, which advances to the next line. */
+struct qres_cell qres_name_list_next(struct qres_cell list, size_t *at);
 /* Whether both tables have a list, and their names or orders differ. */
 bool qres_name_lists_conflict(const struct qres_dialect *a,
                               const struct qres_dialect *b);

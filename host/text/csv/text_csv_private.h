@@ -206,13 +206,6 @@ QRES_MUST_CHECK int qres_header_find_above(struct qres_header *header,
                                            struct qres_cell text,
                                            const struct qres_data_run *run);
 
-/* ==== Name list (name_list.c) ============================================= */
-
-/* The preamble from a list of all columns on; empty if there is no list. */
-struct qres_cell qres_name_list_find(const struct qres_dialect *dialect);
-/* The name in the line at *at, which advances to the next line. */
-struct qres_cell qres_name_list_next(struct qres_cell list, size_t *at);
-
 /* ==== Text mixer (text_mixer.c) =========================================== */
 
 /*
