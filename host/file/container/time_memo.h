@@ -12,12 +12,12 @@
 
 #include "time_rows.h"
 
-/* The caller frees it. NULL if the key is not stored as integers, or without memory. */
+/* The caller frees it. NULL without memory, or if a column has no integers. */
 struct time_memo *time_memo_open(const struct time_key *key,
                                  const struct qres_table_group *group);
-/* Learns from a row that was just parsed from rows->pieces, without a fallback. */
+/* Learns from the row in rows->pieces, which was parsed without a fallback. */
 void time_memo_add(struct time_rows *rows, uint32_t row);
-/* Sets the times from `row` on. Returns the first row that it cannot derive, or `end`. */
+/* Derives times from `row` to at most `end`. Returns the first row left. */
 uint32_t time_memo_fill(struct time_rows *rows, uint32_t row, uint32_t end);
 
 #endif

@@ -117,8 +117,8 @@ int batch_column_put(struct batch_column *column,
 /* Appends `count` copies of the last row. */
 int batch_column_repeat(struct batch_column *column, size_t count);
 /*
- * The bytes of `count` strings, or any size from 2^32 up if they reach it. The offsets of
- * nulls are ignored, because a caller need not set them.
+ * The bytes of `count` strings, or any size from 2^32 up if they reach it. The
+ * offsets of nulls are ignored, because a caller need not set them.
  */
 uint64_t batch_strings_size(const struct qres_cells *cells, uint64_t first,
                             uint64_t count);
