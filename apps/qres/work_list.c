@@ -362,7 +362,7 @@ static void run_work_batch(struct work_list *list, uint32_t thread_count) {
 static void measure_work_item(const struct work_list *list,
                               struct work_item *item) {
     const struct options *options = list->options;
-    uint64_t unit = options->level == QRES_LEVEL_QUICK ? 8 * THREAD_INPUT_SIZE
+    uint64_t unit = options->level == QRES_LEVEL_QUICK ? 32 * THREAD_INPUT_SIZE
                                                        : THREAD_INPUT_SIZE;
     struct platform_status status;
     uint64_t useful;

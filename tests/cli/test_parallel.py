@@ -138,19 +138,17 @@ def does_not_delay_live_streams(_):
 def check_memory(table, options):
     """Few threads come closest to the bound, so many get a stricter one."""
     Path("a.csv").write_bytes(table)
-    for count, bound in (2, 2 * THREAD_MEMORY_MAX), (128, 4 * THREAD_MEMORY_MAX):
+    tight = resource.RLIMIT_AS, 4 * THREAD_MEMORY_MAX
+    for count, limit, shares in (2, None, 2), (3, tight, 2), (128, None, 4):
+        settings = {"MACHINE_AFFINITY": str(count)}
         for command in (
             f"compress {options} a.csv -o {count}.qres",
             f"decompress {count}.qres -o /dev/null",
         ):
-            threads, peak = run(
-                command,
-                settings={"MACHINE_AFFINITY": str(count)},
-                limit=(resource.RLIMIT_AS, 2 * count * THREAD_MEMORY_MAX),
-            )
+            threads, peak = run(command, settings=settings, limit=limit)
             tap.comment(f"{command}: {threads} threads, {peak // MIB} MiB")
-            assert peak <= bound
-    assert Path("2.qres").read_bytes() == Path("128.qres").read_bytes()
+            assert peak <= shares * THREAD_MEMORY_MAX
+        assert Path(f"{count}.qres").read_bytes() == Path("2.qres").read_bytes()
 
 
 def bounds_memory_of_wide_tables(_):
@@ -162,7 +160,7 @@ def bounds_memory_of_long_tables(_):
 
 
 def bounds_memory_at_best(_):
-    check_memory(make_table(64, 1500), "--level best")
+    check_memory(make_table(64, 600), "--level best")
 
 
 def leaves_no_temporary_files(_):

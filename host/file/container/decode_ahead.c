@@ -8,6 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Per cell, in the unit of qres_transform_leaf_cost. */
+#define COPY_COST         3  /* of passing a cell through the buffer */
+#define FIRST_COPY_COST   16 /* the same, if the buffer serves only once */
+#define FAST_STEPS_COST   12
+#define SLOW_STEPS_COST   128
+#define SMALL_TABLE_CELLS ((size_t)1 << 20)
+
 int decode_ahead_is_full(const struct decode_ahead *ahead) {
     return ahead->pages.count >= 2 * (size_t)ahead->crew.worker_count;
 }
@@ -15,19 +22,15 @@ int decode_ahead_is_full(const struct decode_ahead *ahead) {
 void decode_ahead_clear(struct decode_ahead *ahead) {
     ahead->pages.count = 0;
     ahead->next = 0;
-    ahead->cells.count = 0;
 }
 
 int decode_ahead_add(struct decode_ahead *ahead,
                      const struct qres_schema *schema,
                      const struct qres_group_view *group, uint64_t offset) {
-    size_t cells = (size_t)group->row_count * group->column_count;
     size_t first = ahead->pages.count;
     struct qres_reader sizes;
 
-    if (ARRAY_RESERVE(&ahead->pages, group->column_count) != QRES_OK ||
-        ARRAY_RESERVE(&ahead->cells, cells) != QRES_OK ||
-        ARRAY_RESIZE(&ahead->signals, ahead->cells.count + cells) != QRES_OK) {
+    if (ARRAY_RESERVE(&ahead->pages, group->column_count) != QRES_OK) {
         return 0;
     }
     ahead->schema = schema;
@@ -43,7 +46,6 @@ int decode_ahead_add(struct decode_ahead *ahead,
             schema->columns[i].type != QRES_TYPE_BYTES ? group->row_count : 0;
         page->result = QRES_OK;
         offset += page->size;
-        ahead->cells.count += page->rows;
         ahead->pages.count++;
     }
     return 1;
@@ -83,12 +85,58 @@ static void decode_page(void *context, uint32_t index, uint32_t worker) {
     }
 }
 
+static uint64_t estimate_page_cost(const struct decoded_page *page,
+                                   const uint8_t *bytes) {
+    bool is_fast;
+
+    if (page->size == 0 || page->rows == 0) {
+        return 0;
+    }
+    if (bytes[0] != QRES_METHOD_TRANSFORMED) {
+        return qres_transform_leaf_cost(bytes, page->rows, 0);
+    }
+    is_fast =
+        qres_transform_level(bytes, page->size) == QRES_LEVEL_ARCHIVE &&
+        (qres_transform_steps(bytes, page->size) >> QRES_TRANSFORM_SYMBOLS &
+         1) == 0;
+    return (uint64_t)page->rows * (is_fast ? FAST_STEPS_COST : SLOW_STEPS_COST);
+}
+
+/* Whether threads save more time than the copy of the cells takes. */
+static bool is_worth_decoding_ahead(const struct decode_ahead *ahead,
+                                    size_t cells, const uint8_t *bytes,
+                                    uint64_t offset) {
+    const struct decoded_page *pages = ahead->pages.items;
+    const struct decoded_page *last = &pages[ahead->pages.count - 1];
+    bool is_small_table =
+        last->rows == 0 && last->group == 0 && cells < SMALL_TABLE_CELLS;
+    uint64_t cost = 0;
+
+    for (size_t i = 0; i < ahead->pages.count; i++) {
+        cost +=
+            estimate_page_cost(&pages[i], bytes + (pages[i].offset - offset));
+    }
+    return cost >
+           (uint64_t)cells * (is_small_table ? FIRST_COPY_COST : COPY_COST);
+}
+
 void decode_ahead_run(struct decode_ahead *ahead, const uint8_t *bytes,
                       uint64_t offset) {
     size_t cells = 0;
     uint32_t rows = 0;
     size_t size;
 
+    for (size_t i = 0; i < ahead->pages.count; i++) {
+        cells += ahead->pages.items[i].rows;
+    }
+    if (ahead->pages.count < 2 ||
+        !is_worth_decoding_ahead(ahead, cells, bytes, offset) ||
+        ARRAY_RESIZE(&ahead->cells, cells) != QRES_OK ||
+        ARRAY_RESIZE(&ahead->signals, cells) != QRES_OK) {
+        decode_ahead_clear(ahead);
+        return;
+    }
+    cells = 0;
     for (size_t i = 0; i < ahead->pages.count; i++) {
         ahead->pages.items[i].cells = ahead->cells.items + cells;
         ahead->pages.items[i].signal = ahead->signals.items + cells;
@@ -103,7 +151,7 @@ void decode_ahead_run(struct decode_ahead *ahead, const uint8_t *bytes,
         ahead->work = malloc(size * ahead->crew.worker_count);
         ahead->work_size = ahead->work != NULL ? size : 0;
     }
-    if (ahead->work == NULL || ahead->pages.count < 2) {
+    if (ahead->work == NULL) {
         decode_ahead_clear(ahead);
         return;
     }

@@ -114,7 +114,8 @@ static bool table_ahead_open(struct table_ahead *ahead,
     struct pack_counts *counts = text->counts;
     struct fault *fault = text->fault;
 
-    if (job->crew.worker_count <= 1) {
+    if (job->crew.worker_count <= 1 ||
+        (job->in->can_seek && counts->bytes == job->in->size)) {
         return false;
     }
     ahead->source = source;
@@ -697,6 +698,10 @@ static void run_group_task(void *context, uint32_t index, uint32_t worker) {
     (void)worker;
     if (index == 0) {
         tasks->result = code_group(table, tasks->group);
+        /* Queuing the first group gains nothing: all others depend on it. */
+        if (NATIVE_ONLY(tasks->is_first) && tasks->result == QRES_OK) {
+            tasks->result = packer_flush(&table->packer, table->fault);
+        }
     } else if (tasks->is_first) {
         table->time_result = choose_noted_times(table, tasks->group);
         if (table->time_result == QRES_OK) {

@@ -674,7 +674,7 @@ static void finish_parser(struct qres_table_encoder *encoder, uint32_t index,
 
 /* Adjacent columns share cache lines, so one task reads a band of them. */
 static uint32_t count_bands(const struct qres_table_encoder *encoder) {
-    uint32_t count = 2 * encoder->crew.worker_count;
+    uint32_t count = 4 * encoder->crew.worker_count;
 
     return count < encoder->group.columns ? count : encoder->group.columns;
 }
