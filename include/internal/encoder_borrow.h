@@ -1,7 +1,7 @@
 /*
  * internal/encoder_borrow.h: encodes cells in the caller's memory.
  *
- * Module: file.
+ * Module: file. Spec: spec/format.md 3.
  */
 #ifndef QRES_INTERNAL_ENCODER_BORROW_H
 #define QRES_INTERNAL_ENCODER_BORROW_H

@@ -305,6 +305,16 @@ void qres_meaning_count_cell(struct qres_meaning_counts *counts,
 void qres_meaning_count_unit(struct qres_meaning_counts *counts, uint8_t unit,
                              uint64_t weight);
 
+/* ==== Text column (text_column.c) ========================================= */
+
+/*
+ * Fills a column of the kind words or text; text with many repeated strings
+ * becomes words. Overwrites cells[rows], whose text is NULL in malformed rows.
+ */
+int qres_text_column_fill(struct qres_table_column *column,
+                          struct qres_cell *cells, uint32_t rows,
+                          struct qres_text_forms *forms);
+
 /* ==== Table remix (small_table.c) ========================================= */
 
 /* qres_text_remix for every text page of a row group. */

@@ -22,7 +22,7 @@
 #define WORD_SIZE      8u
 #define DIGITS_MAX     (2 * WORD_SIZE) /* the decimal mark among them */
 #define PRECISE_MAX    24
-#define MOVES_MAX      UINT64_C(16) /* from a float64 to the float32 of its text */
+#define MOVES_MAX      UINT64_C(16) /* ULPs from a float64 to its float32 */
 #define STRIPPED_COUNT 128
 
 /* What few cells need, kept out of the way of the others. */

@@ -333,7 +333,8 @@ static bool survey_frames(struct qres_survey *survey,
 /* ---- dressed numbers --------------------------------------------------- */
 
 /*
- * Numbers with more decoration than affixes, if they cost less than best->shape. `plain` is the survey of that shape, or NULL if there is none.
+ * Numbers with more decoration than affixes, if they cost less than
+ * best->shape. `plain` is the survey of that shape, or NULL if there is none.
  */
 static void find_dressed(struct choice *best, const struct qres_survey *plain,
                          const struct qres_cell *cells, size_t count) {
@@ -356,17 +357,18 @@ static void find_dressed(struct choice *best, const struct qres_survey *plain,
                 continue;
             }
             qres_survey_take(&survey, &frames[j], cells, count);
-            if (qres_survey_holds(&survey)) {
-                if (plain != NULL && !found) {
-                    best->cost =
-                        cost_of(plain, &best->shape, cells, count, UINT64_MAX);
-                }
-                choice.shape = choose_shape(&survey, cells, count);
-                choice.cost =
-                    cost_of(&survey, &choice.shape, cells, count, best->cost);
-                *best = choice.cost < best->cost ? choice : *best;
-                found = true;
+            if (!qres_survey_holds(&survey)) {
+                continue;
             }
+            if (plain != NULL && !found) {
+                best->cost =
+                    cost_of(plain, &best->shape, cells, count, UINT64_MAX);
+            }
+            choice.shape = choose_shape(&survey, cells, count);
+            choice.cost =
+                cost_of(&survey, &choice.shape, cells, count, best->cost);
+            *best = choice.cost < best->cost ? choice : *best;
+            found = true;
         }
     }
 }
