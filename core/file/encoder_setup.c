@@ -342,6 +342,9 @@ static void choose_effort(const struct qres_encoder_config *config,
         kind = EFFORT_BEST;
     }
     *effort = qres_efforts[kind];
+    if (config->level == QRES_LEVEL_EDGE) {
+        effort->large_kind = EFFORT_EDGE;
+    }
     if (config->format < QRES_FORMAT_QUICK) {
         effort->quick_share = 0;
     }

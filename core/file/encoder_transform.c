@@ -52,15 +52,16 @@ static uint32_t estimate_page_size(const struct qres_encoder *encoder,
     return (uint32_t)(bits * group->row_count / PROBES / 8 / count);
 }
 
-/* A row group of the greatest length is taken to be followed by more. */
+/* A row group of the default length is taken to be followed by more. */
 static void adapt_effort(const struct qres_encoder *encoder,
                          const struct gathered *group) {
     struct effort *effort = encoder->effort;
     uint16_t quick_share = effort->quick_share; /* depends on the format */
+    int is_full =
+        group->row_count >= (uint32_t)QRES_ROWS_DEFAULT_AT(encoder->level);
     uint32_t cells = group->row_count * encoder->schema.column_count;
 
-    if (effort->large_kind != 0 &&
-        cells > LARGE_CELLS / (group->row_count == QRES_ROWS_MAX ? 4u : 1u)) {
+    if (effort->large_kind != 0 && cells > LARGE_CELLS / (is_full ? 4u : 1u)) {
         *effort = qres_efforts[effort->large_kind];
         effort->quick_share = quick_share;
     }
@@ -75,7 +76,7 @@ void qres_encoder_relate(struct qres_encoder *encoder,
                                          cells,
                                          count,
                                          group->row_count,
-                                         (uint8_t)encoder->effort->is_thorough,
+                                         0,
                                          encoder->blob_max == 0,
                                          encoder->level == QRES_LEVEL_ARCHIVE};
     uint32_t size_min =
@@ -84,6 +85,7 @@ void qres_encoder_relate(struct qres_encoder *encoder,
             : 0;
 
     adapt_effort(encoder, group);
+    table.is_thorough = (uint8_t)encoder->effort->is_thorough;
     for (uint32_t i = 0; i < count; i++) {
         cells[i] = group->slots[i].cells;
         encoder->streams[i].steps = 0;

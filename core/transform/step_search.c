@@ -14,6 +14,7 @@
 #define SPLIT_COUNT_MIN 24 /* values: fewer do not pay for a step's header */
 #define DERIVATIONS_MAX 2  /* nested side streams that are searched */
 #define PAGE_RATIO_HIGH 320
+#define GRID_BITS_MIN   5 /* per value, for a brief search */
 #define CHILD_OVERHEAD  4 /* bytes */
 
 struct transform {
@@ -126,10 +127,7 @@ static int is_worth_encoding(const struct step_search *search,
         (node->best->size != 0 && hoped + saving >= node->best->estimate)) {
         return 0;
     }
-    /* Estimates favour these two steps. */
-    saving += (size_t)size / (step & (STEP(PERIOD) | STEP(DICTIONARY))
-                                  ? 8
-                                  : search->effort->step_share);
+    saving += (size_t)size / search->effort->step_share;
     return (node->candidate.flags & TRANSFORM_ALWAYS) != 0 ||
            size + saving < node->estimate;
 }
@@ -262,6 +260,10 @@ static int is_worth_detecting(const struct step_search *search,
      * and the child of an earlier step has tried them. */
     if (best->size != 0 && (!search->input->plan.is_promising ||
                             transform->kind == QRES_TRANSFORM_MATCHES)) {
+        return 0;
+    }
+    if (transform->kind == QRES_TRANSFORM_GRID &&
+        node->estimate < node->sequence.count * GRID_BITS_MIN / 8) {
         return 0;
     }
     if (node->has_dictionary && transform->kind == QRES_TRANSFORM_DICTIONARY) {

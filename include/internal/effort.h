@@ -11,12 +11,12 @@
 #include "qres/codec.h"
 
 enum effort_kind {
+    EFFORT_BEST,
     EFFORT_EDGE,     /* levels fast, edge and quick */
     EFFORT_ARRAY,    /* level archive, without side data */
     EFFORT_RECORDER, /* level archive, for tables that favour speed */
     EFFORT_TABLE,    /* level archive, for other tables */
     EFFORT_LARGE,    /* replaces EFFORT_TABLE where reading time matters */
-    EFFORT_BEST,
     EFFORT_COUNT
 };
 

@@ -208,8 +208,9 @@ enum qres_transforms {
 /* Only the columns are required; they, their names and all notes are copied.
  * `rows` defaults to QRES_ROWS_DEFAULT_AT(level), or fewer for wide tables.
  * Swift pages (a faster coder for QRES_LEVEL_EDGE) are written only if `format`
- * is at least QRES_FORMAT_SWIFT, and quick pages at QRES_LEVEL_ARCHIVE only if it is at least QRES_FORMAT_QUICK. To append, set the "append" fields, the file's
- * prior, and a `format` no higher than the file's. */
+ * is at least QRES_FORMAT_SWIFT, and quick pages at QRES_LEVEL_ARCHIVE only if
+ * it is at least QRES_FORMAT_QUICK. To append, set the "append" fields, the
+ * file's prior, and a `format` no higher than the file's. */
 struct qres_encoder_config {
     const struct qres_column *columns; /* [column_count] */
     uint32_t column_count;             /* 1..QRES_COLUMNS_MAX */
