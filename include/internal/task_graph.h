@@ -1,5 +1,5 @@
 /*
- * internal/task_graph.h: lets the host start each page when its inputs are ready.
+ * internal/task_graph.h: starts each page when its inputs are ready.
  *
  * Module: file. Spec: none; the output does not depend on it.
  */

@@ -42,7 +42,7 @@ def start(command, limit=None, settings=None, **streams):
     return subprocess.Popen(
         [QRES, *command.split()],
         env=os.environ | machine | (settings or {}),
-        preexec_fn=prepare,
+        preexec_fn=prepare,  # noqa: PLW1509 (the cases run on one thread)
         **streams,
     )
 

@@ -297,7 +297,7 @@ def feed(pipe, piece, times):
 
 def stream_peak(qres, options, piece, times, out):
     """Peaks of compress and decompress of the repeated piece, by pipes."""
-    peaks = []
+    peaks, threads = [], options[0]
     source = [sys.executable, "-c", "import sys\nd = open(sys.argv[1], 'rb')"
               ".read()\nfor i in range(int(sys.argv[2])):\n"
               " sys.stdout.buffer.write(d)", piece, str(times)]
@@ -307,7 +307,7 @@ def stream_peak(qres, options, piece, times, out):
     maker.stdout.close()
     maker.wait()
     peaks.append((result[0], result[1]))
-    result = run([qres, "decompress", "-q", out, "-o", "-"],
+    result = run([qres, "decompress", "-q", threads, out, "-o", "-"],
                  stdout=subprocess.DEVNULL)
     peaks.append((result[0], result[1]))
     return peaks
@@ -317,9 +317,13 @@ def test_stream(qres, count, folder, tap):
     piece, out = str(folder / "piece"), str(folder / "stream.qres")
     csv = make_csv(60000, 9).split(b"\n", 1)[1]
     raw = random.Random(5).randbytes(1 << 17) + bytes(7 << 17)
+    shape = ["--type", "i16", "--channels", "4"]
+    # Threads hold several row groups, which the short stream must fill too.
+    threaded = ["--threads=2", "--group", "2048"]
     for name, options, content in (
-            ("CSV", [], csv), ("raw", ["--type", "i16", "--channels", "4"],
-                               raw)):
+            ("CSV", ["--threads=1"], csv), ("raw", ["--threads=1", *shape], raw),
+            ("CSV with threads", threaded, csv),
+            ("raw with threads", threaded + shape, raw)):
         Path(piece).write_bytes(content)
         times = max(2, count * 1000000 // len(content))
         small = stream_peak(qres, options, piece, max(1, times // 10), out)

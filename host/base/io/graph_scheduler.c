@@ -1,5 +1,5 @@
 /*
- * graph_scheduler.c: runs tasks that depend on each other, longest chains first.
+ * graph_scheduler.c: runs dependent tasks, longest chains first.
  *
  * Module: base/io.
  */
