@@ -120,21 +120,10 @@ QRES_SIMD static size_t scan_run_starts(const int64_t *values, size_t count,
     return i;
 }
 
-QRES_SIMD static size_t scan_dense(struct scratch scratch,
-                                   const int64_t *values, size_t count,
+QRES_SIMD static size_t scan_marks(const uint8_t *marks, value_bounds bounds,
                                    int64_t *sorted) {
-    value_bounds bounds = qres_scan_bounds(values, count);
-    size_t size = (size_t)bounds.span + 64;
     size_t found = 0;
-    uint8_t *marks;
 
-    if (bounds.span >= DENSE_SPAN(count)) {
-        return 0;
-    }
-    marks = memset(scratch_take(&scratch, size), 0, size);
-    for (size_t i = 0; i < count; i++) {
-        marks[values[i] - bounds.least] = UINT8_MAX;
-    }
     for (size_t i = 0; i <= bounds.span; i += 64) {
         uint64_t left = 0;
 
@@ -206,10 +195,28 @@ size_t qres_scan_runs(const int64_t *values, size_t count, size_t limit,
     return runs;
 }
 
-#ifndef QRES_SMALL
 size_t qres_scan_dense(struct scratch scratch, const int64_t *values,
                        size_t count, int64_t *sorted) {
-    (void)scratch, (void)values, (void)count, (void)sorted;
-    return SCAN_VECTORS(scan_dense(scratch, values, count, sorted));
-}
+    value_bounds bounds = qres_scan_bounds(values, count);
+    size_t size = (size_t)bounds.span + 64;
+    size_t found = 0;
+    uint8_t *marks;
+
+    if (bounds.span >= DENSE_SPAN(count)) {
+        return 0;
+    }
+    marks = memset(scratch_take(&scratch, size), 0, size);
+    for (size_t i = 0; i < count; i++) {
+        marks[values[i] - bounds.least] = UINT8_MAX;
+    }
+#ifdef SCAN_SIMD
+    if (simd_is_available()) {
+        return scan_marks(marks, bounds, sorted);
+    }
 #endif
+    for (size_t i = 0; i <= bounds.span; i++) {
+        sorted[found] = bounds.least + (int64_t)i;
+        found += marks[i] != 0;
+    }
+    return found;
+}

@@ -32,12 +32,9 @@ size_t qres_scan_runs(const int64_t *values, size_t count, size_t limit,
 #define DENSE_SPAN(count) ((size_t)(count)*8 + 16384)
 
 /* Lists the distinct values in ascending order, and returns their number.
- * Returns 0 without vectors, or if the values are not dense. */
-#ifndef QRES_SMALL
+ * Returns 0 if they are not dense. All builds must agree on that, because
+ * hashing, the alternative, can fail. */
 size_t qres_scan_dense(struct scratch scratch, const int64_t *values,
                        size_t count, int64_t *sorted);
-#else
-#define qres_scan_dense(scratch, values, count, sorted) 0
-#endif
 
 #endif

@@ -64,6 +64,15 @@ static void draw_sequence(void) {
     if (seed % 3 == 0) {
         values[draw((unsigned)count)] = origins[seed % 5];
     }
+    /* Multiples of a Fibonacci number are dense, but defeat the hash table. */
+    if (seed == 1) {
+        count = 60;
+        values = memory + COUNT_MAX - count;
+        for (size_t i = 0; i < count; i++) {
+            values[i] = (int64_t)(i < 44 ? i : 43) * 377;
+            row_numbers[i] = (uint16_t)i;
+        }
+    }
     sequence = (struct sequence){
         .values = values, .rows = row_numbers, .count = (uint32_t)count};
 }
