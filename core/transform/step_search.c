@@ -9,6 +9,8 @@
  */
 #include "step_search.h"
 
+#include "value_scans.h"
+
 #include <string.h>
 
 #define SPLIT_COUNT_MIN 24 /* values: fewer do not pay for a step's header */
@@ -429,6 +431,25 @@ static int shows_structure(struct step_search *search,
     return !is_brief(search) && favours_symbols(search, node);
 }
 
+/* Whether a varying stretch repeats an earlier one, which no sample shows. */
+static int repeats_stretch(const int64_t *cells, size_t count) {
+    enum { LENGTH = 128, DISTANCE_MAX = 4096 };
+    const int64_t *stretch = cells + count / 2;
+    size_t distance = count / 2 < DISTANCE_MAX ? count / 2 : DISTANCE_MAX;
+
+    if (count / 2 < LENGTH ||
+        qres_scan_leaps(stretch, LENGTH, 0) < LENGTH / 2) {
+        return 0;
+    }
+    for (const int64_t *at = stretch - distance; at < stretch; at++) {
+        if (((at[0] ^ stretch[0]) | (at[1] ^ stretch[1])) == 0 &&
+            memcmp(at, stretch, LENGTH * sizeof *at) == 0) {
+            return 1;
+        }
+    }
+    return 0;
+}
+
 /* Copies the cells that are not null, or at least their sample. Returns the
  * number of gaps. */
 static uint32_t gather_present(const struct qres_page_input *page,
@@ -497,6 +518,8 @@ static int survey(struct step_search *search, size_t limit) {
         limit > input->rival_size || bits >= ratio_max ||
         extra / 8 > input->rival_size / (is_brief(search) ? 3 : 4) ||
         input->plan.keys[0] != 0 || input->plan.terms[0] != 0 ||
+        (is_brief(search) &&
+         repeats_stretch(input->page.cells, input->page.count)) ||
         shows_structure(
             search, sample,
             (size_t)((uint64_t)limit * sample->count / present.count));

@@ -167,6 +167,34 @@ static void brief_search_loses_little(void **state) {
     }
 }
 
+static void screening_finds_long_periods(void **state) {
+    struct qres_page_summary summary;
+    struct qres_rng rng;
+    struct trial t;
+
+    (void)state;
+    qres_rng_init(&rng, 1, 0);
+    trial_init(&t, QRES_TRANSFORM_PAGE, QRES_TYPE_I64, COUNT, 1);
+    free(t.input.context.page_work);
+    t.input.context.page_work = trial_allocate(QRES_PAGE_WORK_SIZE(COUNT));
+    t.input.page.level = QRES_LEVEL_ARCHIVE;
+    t.input.page.is_brief = 1;
+    t.input.is_thorough = 0;
+    t.input.plan = (struct qres_transform_plan){0};
+    for (size_t i = 0; i < COUNT; i++) {
+        t.cells[i] =
+            i < 360 ? (int64_t)qres_rng_below(&rng, 30000) : t.cells[i - 360];
+    }
+    assert_int_equal(qres_page_encode(&t.input.page, t.input.context.page_work,
+                                      t.page, 8 * COUNT, &summary),
+                     QRES_OK);
+    t.input.rival_size = summary.size;
+    assert_int_equal(
+        qres_transform_encode(&t.input, t.page, summary.size / 2, &t.size),
+        QRES_OK);
+    trial_free(&t);
+}
+
 static void skipped_steps_are_not_used(void **state) {
     (void)state;
     for (unsigned kind = QRES_TRANSFORM_SYMBOLS; kind < QRES_TRANSFORM_COUNT;
@@ -305,6 +333,7 @@ int main(void) {
     ROWS_TEST(&rows, floats_require_a_base);
     ROWS_TEST(&rows, wide_table_passes_self_check);
     ROWS_TEST(&rows, brief_search_loses_little);
+    ROWS_TEST(&rows, screening_finds_long_periods);
     ROWS_TEST(&rows, skipped_steps_are_not_used);
     ROWS_TEST(&rows, reused_steps_do_not_depend_on_threads);
     ROWS_TEST(&rows, outdated_steps_are_replaced);
