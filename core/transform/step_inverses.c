@@ -156,6 +156,43 @@ static int find_keys(struct step_decoder *decoder, const struct tree_step *step,
     return 1;
 }
 
+#ifndef QRES_SMALL
+/* The order of a period's phases is known without keys. */
+static int restore_phases(struct step_decoder *decoder, uint32_t period,
+                          int is_joined, struct sequence *sequence) {
+    const struct sequence whole = *sequence;
+    int64_t *sorted = take_values(decoder, whole.count);
+    uint16_t *rows = take_rows(decoder, whole.count);
+    uint32_t length = whole.count / period;
+    uint32_t longer = whole.count % period; /* phases with one more value */
+
+    sequence->is_main = 0;
+    for (uint32_t phase = 0, start = 0, end = 0; phase < period; phase++) {
+        for (size_t i = phase; i < whole.count; i += period) {
+            rows[end++] = whole.rows[i];
+        }
+        if (!is_joined || end == whole.count) {
+            sequence->values = sorted + start;
+            sequence->rows = rows + start;
+            sequence->count = end - start;
+            start = end;
+            if (!qres_step_decode(decoder, sequence)) {
+                return 0;
+            }
+        }
+    }
+    for (size_t first = 0; first < whole.count; first += period, sorted++) {
+        size_t count = whole.count - first < period ? longer : period;
+
+        for (size_t phase = 0, at = 0; phase < count; phase++) {
+            whole.values[first + phase] = sorted[at];
+            at += length + (phase < longer);
+        }
+    }
+    return 1;
+}
+#endif
+
 static int restore_series(struct step_decoder *decoder,
                           const struct tree_step *step,
                           struct sequence *sequence) {
@@ -163,10 +200,19 @@ static int restore_series(struct step_decoder *decoder,
     const uint16_t *own_rows = sequence->rows;
     int64_t *values = sequence->values;
     uint32_t count = sequence->count;
-    int64_t *sorted = take_values(decoder, count);
-    uint16_t *rows = take_rows(decoder, count);
     const uint16_t *order;
+    int64_t *sorted;
+    uint16_t *rows;
 
+#ifndef QRES_SMALL
+    if (step->kind == QRES_TRANSFORM_PERIOD && step->parameters[2] == 0 &&
+        is_within(step->parameters[1], 1, count)) {
+        return restore_phases(decoder, (uint32_t)step->parameters[1], is_joined,
+                              sequence);
+    }
+#endif
+    sorted = take_values(decoder, count);
+    rows = take_rows(decoder, count);
     if (!find_keys(decoder, step, sequence)) {
         return 0;
     }
