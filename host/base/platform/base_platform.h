@@ -118,6 +118,8 @@ void platform_hint_writeback(int fd, uint64_t offset, uint64_t size);
 void platform_hint_random_reads(int fd);
 /* Reduces page faults in a large buffer, or NULL, that will be filled. */
 void platform_hint_huge_pages(void *buffer, size_t size);
+/* Maps all pages of a buffer at once, which is faster than a fault for each. */
+void platform_hint_filling(void *buffer, size_t size);
 
 /* ---- locks -------------------------------------------------------------- */
 

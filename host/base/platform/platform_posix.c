@@ -291,6 +291,19 @@ void platform_hint_random_reads(int fd) {
 #endif
 }
 
+void platform_hint_filling(void *buffer, size_t size) {
+#if defined(MADV_POPULATE_WRITE)
+    size_t skipped = (0 - (uintptr_t)buffer) % (size_t)getpagesize();
+
+    if (size > skipped) {
+        (void)madvise((uint8_t *)buffer + skipped, size - skipped,
+                      MADV_POPULATE_WRITE);
+    }
+#else
+    (void)buffer, (void)size;
+#endif
+}
+
 void platform_hint_huge_pages(void *buffer, size_t size) {
 #if defined(MADV_HUGEPAGE)
     size_t skipped = (0 - (uintptr_t)buffer) % HUGE_PAGE_SIZE;

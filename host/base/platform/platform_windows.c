@@ -524,6 +524,10 @@ void platform_hint_random_reads(int fd) {
     (void)fd;
 }
 
+void platform_hint_filling(void *buffer, size_t size) {
+    (void)buffer, (void)size;
+}
+
 void platform_hint_huge_pages(void *buffer, size_t size) {
     (void)buffer, (void)size;
 }

@@ -33,6 +33,12 @@ bool chunk_group_behind(const struct input *in, uint64_t offset,
 
 /* For file_reader_close: the cells that nobody asked for. */
 void file_reader_drop_early(struct file_reader *reader);
+/*
+ * Announces that each column will be decoded to cells + column * stride, so
+ * that referenced pages need no copy. Call it with NULL after the row group.
+ */
+void file_reader_lend_cells(struct file_reader *reader, int64_t *cells,
+                            size_t stride);
 
 const char *chunk_name(unsigned type);
 

@@ -128,11 +128,7 @@ int file_meanings_read(struct file_meanings *meanings, struct input *in,
     }
     file_meanings_decide(meanings);
     /* An open file keeps its meanings, but needs these cells no more. */
-    for (uint32_t i = 0; NATIVE_ONLY(i < meanings->count); i++) {
-        free(meanings->table.group.column[i].cells);
-        meanings->table.group.column[i].cells = NULL;
-        meanings->table.room = 0;
-    }
+    table_restorer_drop_cells(&meanings->table);
     group_index_free(&index);
     file_reader_close(&reader);
     input_seek(in, position);

@@ -131,6 +131,8 @@ struct file_reader {
     uint32_t work_rows;
     int64_t **early; /* [columns] cells decoded before their turn, or NULL */
     uint32_t early_count;
+    int64_t *lent; /* see file_reader_lend_cells */
+    size_t lent_stride;
     const bool *wanted;     /* [columns] the others only predict; NULL: all */
     int16_t *signals;       /* of a group, column after column, if any refers */
     uint8_t *marks;         /* [columns] which of them are known */
@@ -243,5 +245,7 @@ int file_reader_columns(struct file_reader *reader,
                         const struct file_samples *samples,
                         struct fault *fault);
 void file_reader_close(struct file_reader *reader);
+/* Frees the page decoders' work memory until the next page is decoded. */
+void file_reader_drop_work(struct file_reader *reader);
 
 #endif

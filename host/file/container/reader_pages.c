@@ -68,13 +68,18 @@ void file_group_page(struct file_group *group, struct file_page *page) {
     group->index++;
 }
 
+void file_reader_drop_work(struct file_reader *reader) {
+    free(reader->work);
+    reader->work = NULL;
+    reader->work_rows = 0;
+}
+
 /* Memory for pages of so many rows. */
 static int make_work(struct file_reader *reader, uint32_t rows) {
     if (reader->work_rows >= rows) {
         return QRES_OK;
     }
-    free(reader->work);
-    reader->work_rows = 0;
+    file_reader_drop_work(reader);
     reader->work =
         malloc(QRES_PAGE_WORK_SIZE(rows) + QRES_TRANSFORM_DECODE_SIZE(rows));
     if (reader->work == NULL) {
@@ -84,13 +89,27 @@ static int make_work(struct file_reader *reader, uint32_t rows) {
     return QRES_OK;
 }
 
+static void free_early(const struct file_reader *reader, int64_t *cells) {
+    if (!NATIVE_ONLY(reader->lent != NULL)) {
+        free(cells);
+    }
+}
+
 void file_reader_drop_early(struct file_reader *reader) {
     for (uint32_t i = 0; reader->early != NULL && i < reader->early_count;
          i++) {
-        free(reader->early[i]);
+        free_early(reader, reader->early[i]);
     }
     free(reader->early);
     reader->early = NULL;
+}
+
+void file_reader_lend_cells(struct file_reader *reader, int64_t *cells,
+                            size_t stride) {
+    file_reader_drop_early(reader);
+    reader->signals_start = 0;
+    reader->lent = cells;
+    reader->lent_stride = stride;
 }
 
 /* Marks what a page reads of its references, and returns those as bits. */
@@ -175,7 +194,7 @@ static void copy_cells(const struct file_reader *reader, uint32_t column,
     if (target->samples != NULL) {
         qres_type_store((enum qres_type)reader->schema.columns[column].type,
                         from, rows, target->samples, target->stride);
-    } else {
+    } else if (target->cells != from) {
         memcpy(target->cells, from, rows * sizeof *from);
     }
 }
@@ -270,17 +289,19 @@ static int decode_early(struct file_reader *reader,
     }
     target.is_scratch = NATIVE_ONLY(!is_operand && reader->wanted != NULL &&
                                     !reader->wanted[column]);
-    target.cells =
-        malloc(((size_t)group->view.row_count + 1) * sizeof *target.cells);
+    target.cells = NATIVE_ONLY(reader->lent != NULL)
+                       ? reader->lent + column * reader->lent_stride
+                       : malloc(((size_t)group->view.row_count + 1) *
+                                sizeof *target.cells);
     if (target.cells == NULL) {
         return QRES_E_MEMORY;
     }
     result = decode(reader, group, column, &page, &target);
     if (result == QRES_OK && !NATIVE_ONLY(target.is_scratch)) {
-        free(reader->early[column]);
+        free_early(reader, reader->early[column]);
         reader->early[column] = target.cells;
     } else {
-        free(target.cells);
+        free_early(reader, target.cells);
     }
     return result;
 }
@@ -303,7 +324,7 @@ static int decode_now(struct file_reader *reader,
         copy_cells(reader, column, reader->early[column], group->view.row_count,
                    target);
         if ((reader->marks[column] & MARK_OPERAND) == 0) {
-            free(reader->early[column]);
+            free_early(reader, reader->early[column]);
             reader->early[column] = NULL;
         }
         return QRES_OK;

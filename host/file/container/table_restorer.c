@@ -3,8 +3,11 @@
  *
  * Module: file/container. Spec: spec/table.md 6.
  */
+#include "base_platform.h"
 #include "fault.h"
+#include "file_container_private.h"
 #include "header_cache.h"
+#include "native_only.h"
 #include "source_format.h"
 #include "table_restorer.h"
 
@@ -84,20 +87,40 @@ int table_restorer_schema(struct table_restorer *table,
     return result;
 }
 
-static int make_room(struct table_restorer *table, uint32_t rows,
+void table_restorer_drop_cells(struct table_restorer *table) {
+    for (uint32_t i = 0; table->cells != NULL && i < table->group.columns;
+         i++) {
+        table->group.column[i].cells = NULL;
+    }
+    free(table->cells);
+    table->cells = NULL;
+    table->room = 0;
+}
+
+/* Columns a power of two apart would compete for the same cache sets. */
+static size_t column_stride(uint32_t rows) {
+    return rows + rows / 4096 * 8;
+}
+
+static int make_room(struct table_restorer *table, uint32_t rows, bool is_whole,
                      struct fault *fault) {
+    size_t stride = column_stride(rows);
+    size_t size = stride * sizeof *table->cells;
+
     if (rows <= table->room) {
         return QRES_OK;
     }
-    table->room = 0;
+    table_restorer_drop_cells(table);
+    /* The reader is lent room for every column, including the side data. */
+    table->cells = malloc((table->group.columns + 1) * size);
+    if (table->cells == NULL) {
+        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    }
     for (uint32_t i = 0; i < table->group.columns; i++) {
-        struct qres_table_column *column = &table->group.column[i];
-
-        free(column->cells);
-        column->cells = malloc(rows * sizeof *column->cells);
-        if (column->cells == NULL) {
-            return fault_set(fault, QRES_E_MEMORY, "out of memory");
-        }
+        table->group.column[i].cells = table->cells + i * stride;
+    }
+    if (NATIVE_ONLY(is_whole)) {
+        platform_hint_filling(table->cells, table->group.columns * size);
     }
     table->room = rows;
     return QRES_OK;
@@ -122,6 +145,7 @@ int table_restorer_group(struct table_restorer *table,
                          struct file_reader *reader,
                          const struct file_chunk *chunk, const bool *wanted,
                          struct fault *fault) {
+    bool is_whole = NATIVE_ONLY(wanted == NULL && reader->wanted == NULL);
     struct file_group group;
     struct file_page page;
     int result = file_reader_group(reader, chunk, &group, fault);
@@ -134,17 +158,24 @@ int table_restorer_group(struct table_restorer *table,
             "cannot read GROUP chunk: the number of cells exceeds the limit");
     }
     if (result == QRES_OK) {
-        result = make_room(table, group.view.row_count, fault);
+        result = make_room(table, group.view.row_count, is_whole, fault);
     }
     if (result != QRES_OK) {
         return result;
     }
     table->group.rows = group.view.row_count;
+    if (is_whole) {
+        file_reader_lend_cells(reader, table->cells,
+                               column_stride(table->room));
+    }
     for (uint32_t i = 0; result == QRES_OK && i < table->group.columns; i++) {
         file_group_page(&group, &page);
         if (wanted == NULL || wanted[i]) {
             result = read_page(table, reader, &group, i, &page, fault);
         }
+    }
+    if (is_whole) {
+        file_reader_lend_cells(reader, NULL, 0);
     }
     if (result != QRES_OK) {
         return result;
@@ -174,6 +205,7 @@ int table_restorer_write(const struct table_restorer *table,
 }
 
 void table_restorer_close(struct table_restorer *table) {
+    table_restorer_drop_cells(table);
     qres_table_group_free(&table->group);
     qres_dialect_free(&table->dialect);
     memset(table, 0, sizeof *table);

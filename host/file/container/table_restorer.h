@@ -46,8 +46,9 @@ QRES_MUST_CHECK int side_column(const struct qres_table_column *column,
 struct table_restorer {
     struct qres_dialect dialect;
     struct qres_table_group group;
-    uint32_t room; /* rows that the columns' cells hold */
-    bool begun;    /* the dialect is known */
+    uint32_t room;  /* rows that the columns' cells hold */
+    int64_t *cells; /* of all columns */
+    bool begun;     /* the dialect is known */
 };
 
 /* A SCHEMA: the dialect of the first, the shapes of each. */
@@ -66,6 +67,8 @@ int table_restorer_group(struct table_restorer *table,
 int table_restorer_write(const struct table_restorer *table,
                          struct qres_table_decoder *decoder,
                          const struct file_chunk *chunk, struct fault *fault);
+/* Frees the cells until the next row group is read. */
+void table_restorer_drop_cells(struct table_restorer *table);
 void table_restorer_close(struct table_restorer *table);
 
 /* ==== Table groups (table_groups.c) ======================================= */

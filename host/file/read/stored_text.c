@@ -104,6 +104,11 @@ static int restore_rows(struct restorer *restorer, struct fault *fault) {
     }
     result = table_restorer_group(&restorer->table, &restorer->reader,
                                   &restorer->chunk, NULL, fault);
+    /* After the last large row group, printing can reuse these mapped pages. */
+    if (NATIVE_ONLY(restorer->job->in->size - restorer->chunk.offset <
+                    restorer->chunk.view.size / 2 * 3)) {
+        file_reader_drop_work(&restorer->reader);
+    }
     if (result == QRES_OK) {
         result = table_restorer_write(&restorer->table, restorer->text,
                                       &restorer->chunk, fault);
