@@ -16,6 +16,7 @@
 #include "native_only.h"
 #include "number_format.h"
 #include "text_csv.h"
+#include "text_time.h"
 
 #define DIGITS       16 /* that are made of a magnitude */
 #define HALF         8  /* of them are in a word */
@@ -41,7 +42,8 @@ enum way {
     WAY_FLOAT,   /* float64 by its fewest digits */
     WAY_WIDENED, /* float32 as the float64 that it is */
     WAY_REAL,    /* significant digits, or the fewest of a float32 */
-    WAY_TIME
+    WAY_TIME,
+    WAY_WRITTEN /* timestamps with a format string */
 };
 
 /* ---- digits ------------------------------------------------------------- */
@@ -525,6 +527,10 @@ static enum way choose_way(struct qres_cell_writer *writer) {
         return shape->type == QRES_TYPE_F32 && open_float(writer) ? WAY_WIDENED
                                                                   : WAY_GENERAL;
     case QRES_SHAPE_TIME:
+        if (NATIVE_ONLY(shape->type == QRES_TYPE_I64 &&
+                        shape->written[0] != '\0')) {
+            return WAY_WRITTEN;
+        }
         return open_time(writer) ? WAY_TIME : WAY_GENERAL;
     case QRES_SHAPE_SIGNIFICANT:
     case QRES_SHAPE_SCIENTIFIC:
@@ -664,6 +670,9 @@ void qres_cell_writer_fill(struct qres_cell_writer *writer,
 
     if (writer->way == WAY_TIME) {
         fill_slots(writer, cells, count, slots, WAY_TIME);
+    } else if (NATIVE_ONLY(writer->way == WAY_WRITTEN)) {
+        qres_written_write_all(writer->shape, cells, count, sizeof *slots,
+                               (uint8_t *)slots);
     } else if (writer->way == WAY_REAL) {
         fill_slots(writer, cells, count, slots, WAY_REAL);
     } else if (writer->way == WAY_FLOAT || writer->way == WAY_WIDENED) {

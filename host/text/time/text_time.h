@@ -195,6 +195,14 @@ bool qres_written_read_all(const struct qres_shape *shape, const uint8_t *text,
 /* Prints a time; 0 if the format has no text for it. */
 size_t qres_written_write(const struct qres_shape *shape, int64_t time,
                           uint8_t out[QRES_SHAPE_CELL_MAX]);
+/*
+ * Prints cells [count] with their affixes, `stride` bytes apart. The last byte
+ * of each stride is the size, or 0 for nulls and for texts that do not fit. The
+ * last cell needs QRES_SHAPE_CELL_MAX bytes.
+ */
+void qres_written_write_all(const struct qres_shape *shape,
+                            const int64_t *cells, size_t count, size_t stride,
+                            uint8_t *out);
 
 /*
  * The shapes that a cell suggests, without what only other cells can tell:

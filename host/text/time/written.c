@@ -181,6 +181,7 @@ uint8_t qres_written_order(const char *format) {
 
 /* ---- from a time to its text -------------------------------------------- */
 
+/* `parts` is zeroed or holds an earlier time, whose date may be reused. */
 static bool take_apart(const struct qres_shape *shape, unsigned seen,
                        int64_t time, struct parts *parts) {
     int64_t unit = (int64_t)qres_number_power(shape->scale);
@@ -189,15 +190,15 @@ static bool take_apart(const struct qres_shape *shape, unsigned seen,
     int64_t day;
     int date[3] = {0};
 
-    memset(parts, 0, sizeof *parts);
-    if (is_duration(seen) && time < 0) {
-        parts->negative = true;
+    parts->negative = is_duration(seen) && time < 0;
+    if (parts->negative) {
         time = time == INT64_MIN ? INT64_MAX : -time;
     }
     seconds = time / unit - (time % unit < 0);
     day = seconds / DAY_SECONDS - (seconds % DAY_SECONDS < 0);
     value[PART_FRACTION] = time - seconds * unit;
     value[PART_HOURS] = seconds / 3600;
+    value[PART_DAY] *= value[PART_DAYS] == day;
     value[PART_DAYS] = day;
     seconds -= day * DAY_SECONDS;
     value[PART_HOUR] = seconds / 3600;
@@ -207,6 +208,9 @@ static bool take_apart(const struct qres_shape *shape, unsigned seen,
     value[PART_SECOND] = seconds % 60;
     if (!has_date(seen)) {
         return is_duration(seen) || day == 0;
+    }
+    if (value[PART_DAY] != 0) {
+        return true;
     }
     if (!qres_timestamp_date(day, date)) {
         return false;
@@ -298,11 +302,10 @@ static uint8_t *put_field(uint8_t *out, const struct qres_shape *shape,
 
 static size_t print_pieces(const struct qres_shape *shape,
                            const struct split_format *format, int64_t time,
-                           uint8_t out[QRES_SHAPE_CELL_MAX]) {
+                           struct parts *parts, uint8_t *out) {
     uint8_t *at = out;
-    struct parts parts;
 
-    if (!take_apart(shape, format->seen, time, &parts)) {
+    if (!take_apart(shape, format->seen, time, parts)) {
         return 0;
     }
     for (unsigned i = 0; i < format->count; i++) {
@@ -313,7 +316,7 @@ static size_t print_pieces(const struct qres_shape *shape,
             return 0;
         }
         if (piece->field != NULL) {
-            at = put_field(at, shape, piece, &parts);
+            at = put_field(at, shape, piece, parts);
         } else {
             *at++ = piece->byte;
         }
@@ -326,7 +329,30 @@ size_t qres_written_write(const struct qres_shape *shape, int64_t time,
     struct split_format format;
 
     split_written(&format, shape->written);
-    return print_pieces(shape, &format, time, out);
+    return print_pieces(shape, &format, time, &(struct parts){0}, out);
+}
+
+void qres_written_write_all(const struct qres_shape *shape,
+                            const int64_t *cells, size_t count, size_t stride,
+                            uint8_t *out) {
+    struct split_format format;
+    struct parts parts = {0};
+
+    split_written(&format, shape->written);
+    for (size_t i = 0; i < count; i++, out += stride) {
+        uint8_t *text = out + shape->prefix.size;
+        size_t size = 0;
+        int64_t time;
+
+        memcpy(out, shape->prefix.text, sizeof shape->prefix.text);
+        if (cells[i] != INT64_MIN &&
+            qres_timestamp_time(shape, cells[i], &time) == QRES_OK) {
+            size = print_pieces(shape, &format, time, &parts, text);
+        }
+        memcpy(text + size, shape->suffix.text, sizeof shape->suffix.text);
+        size += size != 0 ? (size_t)shape->prefix.size + shape->suffix.size : 0;
+        out[stride - 1] = size < stride ? (uint8_t)size : 0;
+    }
 }
 
 /* ---- and back ----------------------------------------------------------- */
@@ -487,7 +513,8 @@ static int parse_pieces(const struct qres_shape *shape,
         }
     }
     if (rest.size != 0 || !put_together(shape, &parts, &found) ||
-        print_pieces(shape, format, found, again) != cell.size ||
+        print_pieces(shape, format, found, &(struct parts){0}, again) !=
+            cell.size ||
         memcmp(again, cell.text, cell.size) != 0) {
         return QRES_E_RANGE;
     }
