@@ -16,6 +16,7 @@
 /* The slots of a block of rows should fit the first-level cache. */
 #define BLOCK_CELLS    640
 #define BLOCK_ROWS_MIN 24
+#define HALF_SLOT      (sizeof(struct qres_cell_slot) / 2)
 
 struct qres_table_decoder {
     const struct qres_dialect *dialect;
@@ -285,7 +286,10 @@ static inline size_t copy_slots(const struct qres_cell_slot *slots, size_t slot,
     for (; slot < end && slots[slot].size != 0; slot += stride) {
         size_t size = slots[slot].size % COLUMN_SLOT_EMPTY;
 
-        memcpy(at, &slots[slot], sizeof *slots);
+        memcpy(at, &slots[slot], HALF_SLOT);
+        if (size > HALF_SLOT) {
+            memcpy(at, &slots[slot], sizeof *slots);
+        }
         at[size] = separator;
         at += size + 1;
     }

@@ -229,6 +229,18 @@ static void fill_null_slots(const struct qres_column_cells *cells,
     }
 }
 
+/* Processors do not follow as many streams as a wide table has columns. */
+static inline void prefetch_next_cells(const int64_t *next, size_t count) {
+#if defined(__GNUC__)
+    for (size_t i = 0; NATIVE_ONLY(i < count); i += 8) {
+        /* NOLINTNEXTLINE(performance-no-int-to-ptr): may be past the column */
+        __builtin_prefetch((const void *)((uintptr_t)next + (i + 7) * 8), 0, 2);
+    }
+#else
+    (void)next, (void)count;
+#endif
+}
+
 /* Ignores escaped cells. */
 static void fill_value_slots(struct qres_column_cells *cells,
                              struct slot_cache *cache, uint32_t row,
@@ -240,6 +252,7 @@ static void fill_value_slots(struct qres_column_cells *cells,
         memcmp(values, values + 1, (count - 1) * sizeof *values) == 0);
     uint32_t printed = is_constant ? 1 : count;
 
+    prefetch_next_cells(values + count, count);
     if (shape->kind == QRES_SHAPE_WORDS) {
         fill_word_slots(cells, values, printed, slots);
     } else if (NATIVE_ONLY(shape->kind != QRES_SHAPE_TIME &&

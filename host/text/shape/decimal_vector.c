@@ -60,6 +60,7 @@ struct lane_format {
     text_u16 tenth; /* 2^16 / 10 */
     text_u16 hundred;
     text_u16 hundredth; /* 2^20 / 100 */
+    bool is_fixed;      /* no trailing zeros are dropped */
 };
 
 /* ---- instructions that C cannot express --------------------------------- */
@@ -214,6 +215,7 @@ TEXT_STEP void open_lane_format(struct lane_format *format,
     format->tenth = (text_u16){0} + 6554;
     format->hundred = (text_u16){0} + 100;
     format->hundredth = (text_u16){0} + 10486;
+    format->is_fixed = shape->least >= shape->scale;
     __asm__("" : "+m"(*format)); /* hides the values */
 }
 
@@ -389,8 +391,11 @@ TEXT_STEP void format_lane_cells(struct lane_cells *cells, text_i8 digits,
     text_i8 counts = digits > 0;
     text_i8 whole = max_bytes(
         spread_max(counts & (format->whole_max - at), lane), format->width);
-    text_i8 places = max_bytes(
-        spread_max(counts & (at + 1 - format->whole_max), lane), format->least);
+    text_i8 places =
+        format->is_fixed
+            ? format->least
+            : max_bytes(spread_max(counts & (at + 1 - format->whole_max), lane),
+                        format->least);
     text_i8 point = whole - cells->is_negative;
     text_i8 from = at + format->whole_max - point + (at > point);
     text_i8 is_point = at == point;
