@@ -103,6 +103,46 @@ static void clock_costs_little_more_than_its_jitter(void **state) {
     assert_true(8 * packed_size(false, false) > 14 * COUNT);
 }
 
+static uint32_t count_last_resorts(void) {
+    struct qres_remix remix = {1 << 20, 1 << 20, 1, 0, true};
+    struct qres_buffer page = {0};
+
+    assert_int_equal(qres_text_pack(cells, COUNT, &page), QRES_OK);
+    assert_int_equal(qres_text_remix(&page, 0, &remix), QRES_OK);
+    qres_buffer_free(&page);
+    return remix.pages;
+}
+
+static void only_repetitive_text_needs_the_last_resort(void **state) {
+    uint32_t random = 1;
+
+    (void)state;
+    for (unsigned i = 0; i < COUNT; i++) {
+        random = random * 1664525u + 1013904223u;
+        SET_CELL(i, "%08x", (unsigned)random);
+    }
+    assert_int_equal(count_last_resorts(), 0);
+    for (unsigned i = 100; i < COUNT; i++) {
+        cells[i] = cells[i % 100];
+    }
+    assert_int_equal(count_last_resorts(), 1);
+}
+
+static void a_checksum_does_not_prevent_patterns(void **state) {
+    struct qres_text_forms forms = {true, false, QRES_LEVEL_QUICK};
+    struct qres_buffer page = {0};
+
+    (void)state;
+    for (unsigned i = 0; i < COUNT; i++) {
+        SET_CELL(i, "%c,%.*u,%.*u,%.*u*1F", (int)('G' + i % 19),
+                 (int)(1 + i % 13), i % 7, (int)(1 + i % 11), i % 5,
+                 (int)(1 + i % 12), i % 3);
+    }
+    assert_int_equal(qres_strings_pack(cells, COUNT, &forms, &page), QRES_OK);
+    assert_true(forms.has_series);
+    qres_buffer_free(&page);
+}
+
 static void text_without_numbers_is_unchanged(void **state) {
     (void)state;
     for (int i = 0; i < COUNT; i++) {
@@ -225,6 +265,8 @@ int main(void) {
 
     ROWS_TEST(&rows, pages_follow_the_specification);
     ROWS_TEST(&rows, clock_costs_little_more_than_its_jitter);
+    ROWS_TEST(&rows, only_repetitive_text_needs_the_last_resort);
+    ROWS_TEST(&rows, a_checksum_does_not_prevent_patterns);
     ROWS_TEST(&rows, text_without_numbers_is_unchanged);
     ROWS_TEST(&rows, every_level_restores_the_strings);
     ROWS_TEST(&rows, words_sort_by_label_and_number);

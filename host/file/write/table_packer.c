@@ -25,10 +25,6 @@
  */
 #define QUICK_TEXT_ROWS 4096
 
-/* Bytes of text up to which the default level tries the mixing model. */
-#define MIXED_TABLE_MAX ((size_t)16 << 10)
-#define MIXED_LINES_MAX ((size_t)64 << 10) /* JSON, or one column */
-
 struct table_packer {
     const struct pack_job *job;
     struct pack_counts *counts;
@@ -303,24 +299,18 @@ static void raise_format(struct table_packer *table,
     }
 }
 
-/* The mixing model is so slow that the default uses it only for tiny files. */
 static int remix_text(struct table_packer *table,
                       const struct qres_table_group *group, bool *is_mixed) {
     const struct pack_job *job = table->job;
     bool is_json =
         job->rewrite != NULL && job->rewrite->kind == QRES_REWRITE_JSON;
-    bool is_tiny =
-        group != NULL &&
-        group->text_size <= (is_json || group->columns <= 1 ? MIXED_LINES_MAX
-                                                            : MIXED_TABLE_MAX);
 
     if (job->tail != NULL || pack_text_format(job) < QRES_FORMAT(1, 2) ||
-        (job->level != QRES_LEVEL_BEST &&
-         (job->level != QRES_LEVEL_ARCHIVE || !is_tiny))) {
+        (job->level != QRES_LEVEL_BEST && job->level != QRES_LEVEL_ARCHIVE)) {
         return QRES_OK;
     }
-    return small_table_remix(table->source, group, is_json, &table->head,
-                             is_mixed);
+    return small_table_remix(table->source, group, is_json, job->level,
+                             &table->head, is_mixed);
 }
 
 /* The encoder needs the shapes of the first group; NULL: there is none. */

@@ -16,6 +16,10 @@
 #define SMALL_BUDGET   ((size_t)64 << 10) /* an eighth of a second */
 #define GAIN_MIN       128 /* bytes per page that justify format 1.2 */
 
+/* For more text, the default level uses the mixing model as a last resort. */
+#define TINY_TABLE_MAX ((size_t)16 << 10)
+#define TINY_LINES_MAX ((size_t)64 << 10) /* JSON, or one column */
+
 /* ---- table remix --------------------------------------------------------- */
 
 /*
@@ -76,7 +80,9 @@ static int qres_dialect_remix(const struct qres_dialect *dialect,
                               struct qres_remix *remix) {
     const struct qres_cell head = {dialect->head.data, dialect->head.size};
     struct qres_buffer page = {0};
-    int result = head.size != 0 ? qres_text_pack(&head, 1, &page) : QRES_OK;
+    int result = head.size >= 2 * remix->gain_min
+                     ? qres_text_pack(&head, 1, &page)
+                     : QRES_OK;
 
     if (result == QRES_OK) {
         result = qres_text_remix(out, out->size - page.size, remix);
@@ -89,8 +95,10 @@ static int qres_dialect_remix(const struct qres_dialect *dialect,
 
 int small_table_remix(struct qres_table_encoder *source,
                       const struct qres_table_group *group, bool is_json,
-                      struct qres_buffer *note, bool *is_mixed) {
-    struct qres_remix remix = {SMALL_BUDGET, SMALL_BUDGET, 0, 0};
+                      unsigned level, struct qres_buffer *note,
+                      bool *is_mixed) {
+    struct qres_remix remix = {SMALL_BUDGET, SMALL_BUDGET, 0, 0, false};
+    size_t tiny_max = TINY_TABLE_MAX;
     size_t text_max = SMALL_TEXT_MAX;
     int result;
 
@@ -98,11 +106,15 @@ int small_table_remix(struct qres_table_encoder *source,
     if (group != NULL && (is_json || group->columns <= 1)) {
         remix.budget = group->text_size <= text_max ? remix.budget : 0;
         remix.long_budget = text_max = QRES_MIXER_TEXT_MAX;
+        tiny_max = TINY_LINES_MAX;
     }
     if (group == NULL || group->text_size > text_max) {
         return QRES_OK;
     }
-    remix.gain_min = GAIN_MIN + group->text_size / 512;
+    remix.is_last_resort =
+        level != QRES_LEVEL_BEST && group->text_size > tiny_max;
+    remix.gain_min =
+        GAIN_MIN + group->text_size / (remix.is_last_resort ? 64 : 512);
     result =
         qres_dialect_remix(qres_table_encoder_dialect(source), note, &remix);
     if (result == QRES_OK) {

@@ -33,7 +33,7 @@ struct qres_table_group;
  */
 int small_table_remix(struct qres_table_encoder *source,
                       const struct qres_table_group *group, bool is_json,
-                      struct qres_buffer *note, bool *is_mixed);
+                      unsigned level, struct qres_buffer *note, bool *is_mixed);
 
 /*
  * A copy of the group->columns + 1 columns without names and repeated notes, to

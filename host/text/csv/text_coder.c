@@ -533,6 +533,10 @@ int qres_text_unpack(const uint8_t *page, size_t size, size_t count,
 
 /* ---- form 2 ---------------------------------------------------------- */
 
+#define LZ_MATCH_MIN    5
+#define LZ_MATCH_BITS   16
+#define LZ_LITERAL_BITS 3
+
 /* QRES_E_SPACE if the page would exceed `limit` bytes. */
 static int pack_mixed(struct qres_buffer *stuffed, size_t limit,
                       struct qres_buffer *page) {
@@ -574,6 +578,33 @@ static bool has_long_strings(const struct qres_buffer *stuffed) {
         strings += stuffed->data[i] == TEXT_END;
     }
     return strings * LONG_STRING_MIN <= stuffed->size;
+}
+
+/*
+ * Whether repeats cover half of the text, and an LZ77 compressor may need less
+ * than `page_size` bytes. The costs are low because the parse is crude.
+ */
+static bool loses_to_lz(const uint8_t *text, size_t size, size_t page_size) {
+    uint32_t latest[4096] = {0};
+    size_t matches = 0;
+    size_t literals = 0;
+
+    for (size_t at = 1; at + 8 <= size;) {
+        uint64_t start = qres_load64(text + at) << (64 - 8 * LZ_MATCH_MIN);
+        uint32_t *entry = &latest[start * HASH_MULTIPLIER >> 52];
+        size_t length = 0;
+
+        while (at + length < size &&
+               text[*entry + length] == text[at + length]) {
+            length++;
+        }
+        *entry = (uint32_t)at;
+        matches += length >= LZ_MATCH_MIN;
+        literals += length < LZ_MATCH_MIN;
+        at += length >= LZ_MATCH_MIN ? length : 1;
+    }
+    return literals < size / 2 &&
+           matches * LZ_MATCH_BITS + literals * LZ_LITERAL_BITS < 8 * page_size;
 }
 
 /* Takes the text from the budgets; false if it exceeds them. */
@@ -639,6 +670,10 @@ int qres_text_remix(struct qres_buffer *part, size_t from,
     result = part->data[from] == PAGE_MODEL
                  ? get_stuffed(&reader, PAGE_MODEL, &stuffed)
                  : stuff_patterns(&reader, &stuffed);
+    if (result == QRES_OK && remix->is_last_resort &&
+        !loses_to_lz(stuffed.data, stuffed.size, size)) {
+        result = QRES_E_SPACE;
+    }
     if (result == QRES_OK) {
         result = spend_budget(remix, &stuffed)
                      ? pack_mixed(&stuffed, size - remix->gain_min, &page)

@@ -506,8 +506,13 @@ static int pack_patterns_briefly(const struct qres_cell *cells, size_t count,
         pack_patterns(cells, count, decimal,
                       hex.letter != 0 ? 4 + count / 256 : count / 2, page);
 
-    return result == QRES_E_LIMIT && hex.letter != 0
-               ? pack_patterns(cells, count, hex, count / 2, page)
+    if (result != QRES_E_LIMIT || hex.letter == 0) {
+        return result;
+    }
+    result = pack_patterns(cells, count, hex, count / 2, page);
+    /* Pairs of digits give numbers of varying length too many patterns. */
+    return result == QRES_E_LIMIT
+               ? pack_patterns(cells, count, decimal, count / 2, page)
                : result;
 }
 
