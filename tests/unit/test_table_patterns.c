@@ -188,6 +188,16 @@ static void draw_strings(uint64_t *random) {
     }
 }
 
+static void compare_strings(struct qres_buffer text, struct u32_array ends,
+                            unsigned seed) {
+    for (size_t i = 0, at = 0; i < COUNT; at = ends.items[i++]) {
+        if (ends.items[i] - at != cells[i].size ||
+            memcmp(text.data + at, texts[i], cells[i].size) != 0) {
+            fail_msg("seed %u: %s", seed, texts[i]);
+        }
+    }
+}
+
 static void every_level_restores_the_strings(void **state) {
     unsigned pattern_pages = 0;
 
@@ -208,12 +218,7 @@ static void every_level_restores_the_strings(void **state) {
         assert_int_equal(
             qres_text_unpack(page.data, page.size, COUNT, &text, &ends),
             QRES_OK);
-        for (size_t i = 0, at = 0; i < COUNT; at = ends.items[i++]) {
-            if (ends.items[i] - at != cells[i].size ||
-                memcmp(text.data + at, texts[i], cells[i].size) != 0) {
-                fail_msg("seed %u: %s", seed, texts[i]);
-            }
-        }
+        compare_strings(text, ends, seed);
         pattern_pages += forms.has_series;
         qres_buffer_free(&page);
         qres_buffer_free(&text);
