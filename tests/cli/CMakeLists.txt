@@ -12,7 +12,8 @@ target_link_libraries(qres_faulty PRIVATE ${host_libraries} libqres qres_peers
 set_target_properties(qres_faulty PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 target_link_options(qres_faulty PRIVATE
-  LINKER:--wrap=qres_page_decode_linked,--wrap=qres_table_decoder_group
+  LINKER:--wrap=qres_page_decode_linked
+  LINKER:--wrap=qres_odd_rows_open,--wrap=qres_column_cells_open
   LINKER:--wrap=malloc,--wrap=calloc,--wrap=realloc
   LINKER:--wrap=mkstemp64)
 

@@ -5,15 +5,15 @@
  * is qres otherwise. A modelled page that begins with 4242 decodes wrongly; so
  * does each group of a table, with FAULTY_TEXT in the environment as long as
  * columns hold its rows, and with FAULTY_ALL always. With FAULTY_CELL the first
- * two cells of the first column change places. With FAULTY_MEMORY=N there is
- * no memory when it is asked for the Nth time.
+ * word of a dictionary changes. With FAULTY_MEMORY=N there is no memory when it
+ * is asked for the Nth time.
  */
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 
 #include "qres/codec.h"
-#include "text_table.h"
+#include "text_shape.h"
 
 int __real_qres_page_decode_linked(const struct qres_page_output *output,
                                    const uint8_t *page, size_t size,
@@ -21,10 +21,20 @@ int __real_qres_page_decode_linked(const struct qres_page_output *output,
 int __wrap_qres_page_decode_linked(const struct qres_page_output *output,
                                    const uint8_t *page, size_t size,
                                    void *work);
-int __real_qres_table_decoder_group(struct qres_table_decoder *decoder,
-                                    const struct qres_table_group *group);
-int __wrap_qres_table_decoder_group(struct qres_table_decoder *decoder,
-                                    const struct qres_table_group *group);
+int __real_qres_odd_rows_open(struct qres_roll *odd,
+                              const struct qres_table_group *group,
+                              struct qres_buffer *text);
+int __wrap_qres_odd_rows_open(struct qres_roll *odd,
+                              const struct qres_table_group *group,
+                              struct qres_buffer *text);
+int __real_qres_column_cells_open(struct qres_column_cells *cells,
+                                  const struct qres_table_column *column,
+                                  uint32_t rows, const struct qres_roll *odd,
+                                  struct qres_buffer *text);
+int __wrap_qres_column_cells_open(struct qres_column_cells *cells,
+                                  const struct qres_table_column *column,
+                                  uint32_t rows, const struct qres_roll *odd,
+                                  struct qres_buffer *text);
 
 void *__real_malloc(size_t size);
 void *__wrap_malloc(size_t size);
@@ -69,26 +79,25 @@ int __wrap_qres_page_decode_linked(const struct qres_page_output *output,
     return result;
 }
 
-static void swap_cells(const struct qres_table_group *group) {
-    int64_t *cells = group->column[0].cells;
-    int64_t first = cells[0];
-
-    if (getenv("FAULTY_CELL") != NULL) {
-        cells[0] = cells[1];
-        cells[1] = first;
-    }
-}
-
-int __wrap_qres_table_decoder_group(struct qres_table_decoder *decoder,
-                                    const struct qres_table_group *group) {
-    int result;
-
-    swap_cells(group);
-    result = __real_qres_table_decoder_group(decoder, group);
-    swap_cells(group);
-
+/* The short check and the table decoder share these two functions. */
+int __wrap_qres_odd_rows_open(struct qres_roll *odd,
+                              const struct qres_table_group *group,
+                              struct qres_buffer *text) {
     return getenv("FAULTY_ALL") != NULL ||
                    (getenv("FAULTY_TEXT") != NULL && group->odd.size == 0)
                ? QRES_E_DATA
-               : result;
+               : __real_qres_odd_rows_open(odd, group, text);
+}
+
+int __wrap_qres_column_cells_open(struct qres_column_cells *cells,
+                                  const struct qres_table_column *column,
+                                  uint32_t rows, const struct qres_roll *odd,
+                                  struct qres_buffer *text) {
+    int result = __real_qres_column_cells_open(cells, column, rows, odd, text);
+
+    if (result == QRES_OK && getenv("FAULTY_CELL") != NULL &&
+        column->shape.kind == QRES_SHAPE_WORDS && cells->texts.count > 1) {
+        text->data[cells->texts.ends.items[0]] ^= 1;
+    }
+    return result;
 }
