@@ -103,10 +103,21 @@ static void clock_costs_little_more_than_its_jitter(void **state) {
     assert_true(8 * packed_size(false, false) > 14 * COUNT);
 }
 
-static uint32_t count_last_resorts(void) {
-    struct qres_remix remix = {1 << 20, 1 << 20, 1, 0, true};
+/* Each row of the source has a cell and `noise_size` random bytes. */
+static uint32_t count_last_resorts(size_t noise_size) {
+    static uint8_t source[COUNT * 16];
+    struct qres_remix remix = {1 << 20, 1 << 20, 1, 0, {source, 0}};
     struct qres_buffer page = {0};
+    uint32_t random = 1;
 
+    for (size_t i = 0; i < COUNT; i++) {
+        memcpy(source + remix.source.size, cells[i].text, cells[i].size);
+        remix.source.size += cells[i].size;
+        for (size_t j = 0; j < noise_size; j++) {
+            random = random * 1664525u + 1013904223u;
+            source[remix.source.size++] = (uint8_t)(random >> 24);
+        }
+    }
     assert_int_equal(qres_text_pack(cells, COUNT, &page), QRES_OK);
     assert_int_equal(qres_text_remix(&page, 0, &remix), QRES_OK);
     qres_buffer_free(&page);
@@ -121,11 +132,12 @@ static void only_repetitive_text_needs_the_last_resort(void **state) {
         random = random * 1664525u + 1013904223u;
         SET_CELL(i, "%08x", (unsigned)random);
     }
-    assert_int_equal(count_last_resorts(), 0);
+    assert_int_equal(count_last_resorts(0), 0);
     for (unsigned i = 100; i < COUNT; i++) {
         cells[i] = cells[i % 100];
     }
-    assert_int_equal(count_last_resorts(), 1);
+    assert_int_equal(count_last_resorts(0), 1);
+    assert_int_equal(count_last_resorts(6), 0);
 }
 
 static void a_checksum_does_not_prevent_patterns(void **state) {

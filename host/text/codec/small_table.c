@@ -18,7 +18,7 @@
 
 /* For more text, the default level uses the mixing model as a last resort. */
 #define TINY_TABLE_MAX ((size_t)16 << 10)
-#define TINY_LINES_MAX ((size_t)64 << 10) /* JSON, or one column */
+#define TINY_JSON_MAX  ((size_t)64 << 10)
 
 /* ---- table remix --------------------------------------------------------- */
 
@@ -97,24 +97,25 @@ int small_table_remix(struct qres_table_encoder *source,
                       const struct qres_table_group *group, bool is_json,
                       unsigned level, struct qres_buffer *note,
                       bool *is_mixed) {
-    struct qres_remix remix = {SMALL_BUDGET, SMALL_BUDGET, 0, 0, false};
-    size_t tiny_max = TINY_TABLE_MAX;
+    struct qres_remix remix = {SMALL_BUDGET, SMALL_BUDGET, 0, 0, {NULL, 0}};
+    bool is_best = level == QRES_LEVEL_BEST;
     size_t text_max = SMALL_TEXT_MAX;
     int result;
 
     *is_mixed = false;
-    if (group != NULL && (is_json || group->columns <= 1)) {
+    if (is_best && group != NULL && (is_json || group->columns <= 1)) {
         remix.budget = group->text_size <= text_max ? remix.budget : 0;
         remix.long_budget = text_max = QRES_MIXER_TEXT_MAX;
-        tiny_max = TINY_LINES_MAX;
     }
     if (group == NULL || group->text_size > text_max) {
         return QRES_OK;
     }
-    remix.is_last_resort =
-        level != QRES_LEVEL_BEST && group->text_size > tiny_max;
-    remix.gain_min =
-        GAIN_MIN + group->text_size / (remix.is_last_resort ? 64 : 512);
+    remix.gain_min = GAIN_MIN + group->text_size / 512;
+    if (!is_best &&
+        group->text_size > (is_json ? TINY_JSON_MAX : TINY_TABLE_MAX)) {
+        remix.source = (struct qres_cell){group->text, group->text_size};
+        remix.gain_min = GAIN_MIN + group->text_size / 64;
+    }
     result =
         qres_dialect_remix(qres_table_encoder_dialect(source), note, &remix);
     if (result == QRES_OK) {

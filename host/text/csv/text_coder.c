@@ -663,17 +663,15 @@ int qres_text_remix(struct qres_buffer *part, size_t from,
         return QRES_OK;
     }
     qres_reader_init(&reader, part->data + from + 1, size - 1);
-    if (qres_reader_varint(&reader) > remix->long_budget) {
+    if (qres_reader_varint(&reader) > remix->long_budget ||
+        (remix->source.size != 0 &&
+         !loses_to_lz(remix->source.text, remix->source.size, size))) {
         return QRES_OK;
     }
     reader.position = 0;
     result = part->data[from] == PAGE_MODEL
                  ? get_stuffed(&reader, PAGE_MODEL, &stuffed)
                  : stuff_patterns(&reader, &stuffed);
-    if (result == QRES_OK && remix->is_last_resort &&
-        !loses_to_lz(stuffed.data, stuffed.size, size)) {
-        result = QRES_E_SPACE;
-    }
     if (result == QRES_OK) {
         result = spend_budget(remix, &stuffed)
                      ? pack_mixed(&stuffed, size - remix->gain_min, &page)

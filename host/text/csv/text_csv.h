@@ -658,11 +658,12 @@ int qres_text_unpack(const uint8_t *page, size_t size, size_t count,
                      struct qres_buffer *text, struct u32_array *ends);
 
 struct qres_remix {
-    size_t budget;       /* bytes of text that may still be mixed */
-    size_t long_budget;  /* the same for long strings; not less */
-    size_t gain_min;     /* bytes that a page must save */
-    uint32_t pages;      /* replaced so far */
-    bool is_last_resort; /* only pages that general compressors would beat */
+    size_t budget;      /* bytes of text that may still be mixed */
+    size_t long_budget; /* the same for long strings; not less */
+    size_t gain_min;    /* bytes that a page must save */
+    uint32_t pages;     /* replaced so far */
+    /* Unless empty, only pages are mixed that may exceed this text's LZ77. */
+    struct qres_cell source;
 };
 
 /*
