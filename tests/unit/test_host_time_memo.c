@@ -101,6 +101,9 @@ static void compare_times(const struct time_key *key, struct qres_cell text,
                      (unsigned)row);
         }
     }
+    if (both[1].stored == NULL && both[1].memo == NULL) {
+        assert_int_equal(both[0].fallback_count, both[1].fallback_count);
+    }
     time_rows_close(&both[0]);
     time_rows_close(&both[1]);
     qres_table_encoder_close(encoder);
@@ -123,9 +126,54 @@ static void test_memo_equals_parsing(void **state) {
     }
 }
 
+/* Runs of rows share a date and a spelling; some of each are invalid. */
+static size_t print_mixed_times(uint32_t seed, char *out) {
+    static const char *const dates[] = {
+        "06/08/2022", "6/8/22",     "07/29/22", "29/07/2022", "1.2.2022",
+        "02/30/22",   "04/09/2262", "1/1/0001", "00/00/0000", "2022-06-08"};
+    static const char *const endings[] = {"", "", " AM", " PM", " PM", " CET"};
+    uint32_t random = seed;
+    unsigned run = 0;
+    size_t size = (size_t)snprintf(out, 8, "time,n\n");
+
+    for (unsigned row = 0; row < MEMO_ROW_COUNT; row++) {
+        unsigned n;
+
+        random = random * 1664525 + 1013904223;
+        n = random >> 8;
+        run = row % 16 == 0 ? n : run;
+        size += (size_t)snprintf(out + size, 24, "%s %0*u:%02u",
+                                 dates[run % 10], (int)(n % 3), n % 25, n % 61);
+        if ((run / 10 % 2 == 0) != (n % 17 == 0)) {
+            size += (size_t)snprintf(out + size, 4, ":%02u", n % 62);
+        }
+        size += (size_t)snprintf(out + size, 8, "%s,1\n",
+                                 endings[(run / 20 + (n % 7 == 0)) % 6]);
+    }
+    return size;
+}
+
+static void test_mixed_formats_equal_parsing(void **state) {
+    static const struct time_key mixed[] = {{{0}, 1, "%m/%d/%Y %H:%M:%S"},
+                                            {{0}, 1, "%d/%m/%y %I:%M:%S %p"},
+                                            {{0}, 1, "%y/%m/%d %I:%M %p"},
+                                            {{0}, 1, "%d.%m.%Y %H:%M"},
+                                            {{0}, 1, "%m/%d/%y %M:%H"}};
+    static char text[MEMO_ROW_COUNT * 32];
+
+    (void)state;
+    for (uint32_t seed = 0; seed < 30; seed++) {
+        size_t size = print_mixed_times(seed, text);
+
+        compare_times(&mixed[seed % 5],
+                      (struct qres_cell){(uint8_t *)text, size}, seed);
+    }
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, test_memo_equals_parsing);
+    ROWS_TEST(&rows, test_mixed_formats_equal_parsing);
     return rows_run("time memo", &rows);
 }

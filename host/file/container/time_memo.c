@@ -231,3 +231,112 @@ uint32_t time_memo_fill(struct time_rows *rows, uint32_t row, uint32_t end) {
     }
     return row;
 }
+
+/* ---- texts --------------------------------------------------------------- */
+
+/* The minutes or seconds of ":59" at `at`; negative if there are none. */
+static inline int read_sixtieths(struct qres_cell text, size_t at) {
+    return at + 3 <= text.size && text.text[at] == ':' &&
+                   (uint8_t)(text.text[at + 1] - '0') < 6 &&
+                   is_ascii_digit(text.text[at + 2])
+               ? (text.text[at + 1] - '0') * 10 + text.text[at + 2] - '0'
+               : -1;
+}
+
+/*
+ * Parses H:MM[:SS][ AM] from `at` to the end. Returns 0 if that fails, or else
+ * a number that tells which of the optional parts are present.
+ */
+static inline uint8_t read_plain_clock(const struct time_piece *piece,
+                                       size_t at, int64_t *time_ns) {
+    const struct qres_cell text = {piece->text, piece->size};
+    size_t from = at;
+    int hour = 0;
+    int minute;
+    int second;
+    bool is_half;
+
+    while (at < from + 2 && is_ascii_digit(qres_cell_byte(text, at))) {
+        hour = hour * 10 + text.text[at++] - '0';
+    }
+    minute = at != from ? read_sixtieths(text, at) : -1;
+    second = read_sixtieths(text, at + 3);
+    at += second < 0 ? 3 : 6;
+    is_half = at + 3 == text.size && hour >= 1 && hour <= 12 &&
+              (memcmp(text.text + at, " AM", 3) == 0 ||
+               memcmp(text.text + at, " PM", 3) == 0);
+    if (minute < 0 || hour > 23 || (at != text.size && !is_half)) {
+        return 0;
+    }
+    if (is_half) {
+        hour = hour % 12 + (text.text[at + 1] == 'P' ? 12 : 0);
+    }
+    *time_ns = (hour * 3600 + minute * 60 + (second < 0 ? 0 : second)) *
+               INT64_C(1000000000);
+    return (uint8_t)(1 + is_half + 2 * (second >= 0));
+}
+
+/* Whether a format treats all plain times of one short date and form alike. */
+static bool has_plain_clock(const char *format) {
+    static const char *const clocks[] = {" %H:%M:%S", " %H:%M", " %I:%M:%S %p",
+                                         " %I:%M %p"};
+
+    if (qres_date_order(format) == QRES_ORDER_NONE) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof clocks / sizeof *clocks; i++) {
+        if (strcmp(format + strlen("%d/%m/%y"), clocks[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void time_memo_add_text(struct time_rows *rows, enum time_state state,
+                        const struct qres_moment *moment, bool is_fallback) {
+    const struct time_piece *piece = &rows->pieces[0];
+    struct time_text_day day = {.state = (uint8_t)state,
+                                .is_fallback = is_fallback};
+    struct qres_short_date date;
+    int64_t clock_ns = 0;
+
+    if (rows->key.count != 1 || piece->size > TIME_CELL_MAX ||
+        piece->size < sizeof day.text ||
+        !qres_date_scan((struct qres_cell){piece->text, piece->size}, &date) ||
+        !has_plain_clock(rows->key.format)) {
+        return;
+    }
+    for (unsigned marks = 0; marks < 3 && day.size < sizeof day.text;
+         day.size++) {
+        day.text[day.size] = piece->text[day.size];
+        marks += !is_ascii_digit(piece->text[day.size]);
+    }
+    day.form = read_plain_clock(piece, day.size, &clock_ns);
+    if (day.form == 0 || day.text[day.size - 1] != ' ') {
+        return;
+    }
+    if (state == TIME_KNOWN) {
+        if (qres_abs64(moment->clock_ns) >= INT64_MAX - 4 * MEMO_DAY_NS) {
+            return;
+        }
+        day.midnight = *moment;
+        day.midnight.clock_ns -= clock_ns;
+    }
+    rows->day = day;
+}
+
+bool time_memo_recall_text(struct time_rows *rows, struct qres_moment *moment) {
+    const struct time_text_day *day = &rows->day;
+    const struct time_piece *piece = &rows->pieces[0];
+    int64_t clock_ns = 0;
+
+    if (day->size == 0 || piece->size > TIME_CELL_MAX ||
+        memcmp(piece->text, day->text, day->size) != 0 ||
+        read_plain_clock(piece, day->size, &clock_ns) != day->form) {
+        return false;
+    }
+    rows->fallback_count += day->is_fallback;
+    *moment = day->midnight;
+    moment->clock_ns += clock_ns;
+    return true;
+}

@@ -20,4 +20,13 @@ void time_memo_add(struct time_rows *rows, uint32_t row);
 /* Derives times from `row` to at most `end`. Returns the first row left. */
 uint32_t time_memo_fill(struct time_rows *rows, uint32_t row, uint32_t end);
 
+/*
+ * The same for the text in rows->pieces, which needs no stored number.
+ * Spreadsheets mix date formats in a column, and guessing each one is slow.
+ */
+void time_memo_add_text(struct time_rows *rows, enum time_state state,
+                        const struct qres_moment *moment, bool is_fallback);
+/* If it returns true, rows->day.state is the state of the row. */
+bool time_memo_recall_text(struct time_rows *rows, struct qres_moment *moment);
+
 #endif

@@ -107,14 +107,22 @@ static void keep_piece(struct time_rows *rows, uint32_t column,
 static enum time_state join_row(struct time_rows *rows,
                                 struct qres_moment *moment) {
     struct qres_cell cells[TIME_COLUMNS_MAX] = {{0}};
+    uint64_t fallback_count = rows->fallback_count;
     enum time_state state;
 
+    if (NATIVE_ONLY(time_memo_recall_text(rows, moment))) {
+        return (enum time_state)rows->day.state;
+    }
     for (uint32_t i = 0; i < rows->key.count; i++) {
         cells[i] =
             (struct qres_cell){rows->pieces[i].text, rows->pieces[i].size};
     }
     state = time_cells_read(rows->key.format, cells, rows->key.count,
                             rows->is_strict, moment, &rows->fallback_count);
+    if (NATIVE_ONLY(rows->extrapolates)) {
+        time_memo_add_text(rows, state, moment,
+                           rows->fallback_count != fallback_count);
+    }
     if (state == TIME_OTHER && rows->unread.size == 0 &&
         cells[0].size <= TIME_CELL_MAX && qres_cell_has(cells[0], ':')) {
         rows->unread = rows->pieces[0];

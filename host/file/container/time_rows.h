@@ -66,6 +66,16 @@ struct time_anchor {
     bool is_linear; /* since the row before, both advanced by the same amount */
 };
 
+/* The result for the last text with a short date and a plain time of day. */
+struct time_text_day {
+    uint8_t text[sizeof "31/12/2025"]; /* with the space after the date */
+    uint8_t size;                      /* 0: there is none */
+    uint8_t form;                      /* of the time of day */
+    uint8_t state;
+    bool is_fallback;
+    struct qres_moment midnight;
+};
+
 struct time_memo;
 
 struct time_rows {
@@ -83,6 +93,7 @@ struct time_rows {
     bool extrapolates;
     const struct qres_table_column *stored; /* the key's column; or NULL */
     struct time_anchor anchor;
+    struct time_text_day day;
     struct time_memo *memo; /* while a row group is extrapolated; or NULL */
     /* Set by the caller: accept only the key's format and ISO 8601. */
     bool is_strict;

@@ -372,7 +372,9 @@ bool qres_number_text_read(struct qres_number_text *figure,
 
     memset(figure, 0, sizeof *figure);
     cell = qres_number_text_bare(cell);
-    if (cell.size == 0 || cell.size > FIGURE_MAX) {
+    /* The colon spares timestamps the search for a unit. */
+    if (cell.size == 0 || cell.size > FIGURE_MAX ||
+        (cell.size > 8 && memchr(cell.text, ':', cell.size) != NULL)) {
         return false;
     }
     while (ascii < cell.size && cell.text[ascii] < 0x80) {
