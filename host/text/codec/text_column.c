@@ -11,12 +11,44 @@
 
 #define TYPE_SAMPLE_COUNT 512
 
-/* QRES_E_LIMIT if there are more than `limit` words. */
+/*
+ * Type inference ignores how often a word occurs, so one stray word would turn
+ * a dictionary of numbers or timestamps into text.
+ */
+static bool is_inferred_as_text(const struct qres_cell *cells, uint32_t rows) {
+    struct qres_meaning_counts counts = {0};
+
+    for (uint32_t row = 0; row < rows && row < TYPE_SAMPLE_COUNT; row++) {
+        if (cells[row].text != NULL) {
+            qres_meaning_count_cell(&counts, cells[row], 1);
+        }
+    }
+    return qres_meaning_counts_are_settled(&counts);
+}
+
+/* QRES_E_LIMIT if the column has too many words. */
+static int find_column_words(struct qres_words *words,
+                             struct qres_table_column *column,
+                             const struct qres_cell *cells, uint32_t rows,
+                             unsigned level) {
+    /* These levels have seen only a sample, in which few words repeat. */
+    uint32_t few = column->shape.kind == QRES_SHAPE_WORDS ? rows
+                   : level >= QRES_LEVEL_ARCHIVE ? qres_words_limit(rows)
+                                                 : 0;
+    uint32_t limit = few > rows / 4 * 3 ? few : rows / 4 * 3;
+    int result = qres_words_find_all(words, cells, rows, limit, column->cells);
+
+    return result == QRES_OK && (few == 0 || words->count > few) &&
+                   !is_inferred_as_text(cells, rows)
+               ? QRES_E_LIMIT
+               : result;
+}
+
 static int fill_words(struct qres_table_column *column,
                       const struct qres_cell *cells, uint32_t rows,
-                      uint32_t limit, struct qres_text_forms *forms) {
+                      struct qres_text_forms *forms) {
     struct qres_words words = {0};
-    int result = qres_words_find_all(&words, cells, rows, limit, column->cells);
+    int result = find_column_words(&words, column, cells, rows, forms->level);
     uint32_t nulls = 0;
 
     for (uint32_t row = 0; row < rows; row++) {
@@ -40,37 +72,14 @@ static int fill_words(struct qres_table_column *column,
     return result;
 }
 
-/*
- * Type inference ignores how often a word occurs, so one stray word would turn
- * a dictionary of numbers or timestamps into text.
- */
-static bool is_inferred_as_text(const struct qres_cell *cells, uint32_t rows) {
-    struct qres_meaning_counts counts = {0};
-
-    for (uint32_t row = 0; row < rows && row < TYPE_SAMPLE_COUNT; row++) {
-        if (cells[row].text != NULL) {
-            qres_meaning_count_cell(&counts, cells[row], 1);
-        }
-    }
-    return qres_meaning_counts_are_settled(&counts);
-}
-
 int qres_text_column_fill(struct qres_table_column *column,
                           struct qres_cell *cells, uint32_t rows,
                           struct qres_text_forms *forms) {
-    bool is_words = column->shape.kind == QRES_SHAPE_WORDS;
     size_t count = 0;
-    int result = QRES_E_LIMIT;
+    int result;
 
     column->text.size = 0;
-    /* These levels have seen only a sample, in which few words repeat. */
-    if (is_words || forms->level >= QRES_LEVEL_ARCHIVE) {
-        result = fill_words(column, cells, rows,
-                            is_words ? rows : qres_words_limit(rows), forms);
-    }
-    if (result == QRES_E_LIMIT && is_inferred_as_text(cells, rows)) {
-        result = fill_words(column, cells, rows, rows / 4 * 3, forms);
-    }
+    result = fill_words(column, cells, rows, forms);
     if (result != QRES_E_LIMIT) {
         return result;
     }

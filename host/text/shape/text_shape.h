@@ -85,8 +85,12 @@ static inline uint64_t qres_cell_head(struct qres_cell cell) {
 /* qres_cell_same for such cells. */
 static inline bool qres_cell_same_in_text(struct qres_cell a,
                                           struct qres_cell b) {
-    return a.size == b.size && qres_cell_head(a) == qres_cell_head(b) &&
-           (a.size <= 8 || memcmp(a.text, b.text, a.size) == 0);
+    if (a.size != b.size || qres_cell_head(a) != qres_cell_head(b)) {
+        return false;
+    }
+    return a.size <= 8 || (a.size <= 16 ? qres_load64(a.text + a.size - 8) ==
+                                              qres_load64(b.text + a.size - 8)
+                                        : memcmp(a.text, b.text, a.size) == 0);
 }
 
 #define QRES_CELL_CACHE_BITS 10
