@@ -97,9 +97,10 @@ static inline bool qres_cell_same_in_text(struct qres_cell a,
 
 /* The place of such a cell in a direct-mapped cache. */
 static inline size_t qres_cell_cache_index(struct qres_cell cell) {
-    uint64_t tail = cell.size > 8 ? qres_load64(cell.text + cell.size - 8) : 0;
+    uint64_t last_bytes =
+        cell.size > 8 ? qres_load64(cell.text + cell.size - 8) : 0;
 
-    return (size_t)((qres_cell_head(cell) + (tail << 29 | tail >> 35)) *
+    return (size_t)((qres_cell_head(cell) + (last_bytes << 29 | tail >> 35)) *
                         HASH_MULTIPLIER >>
                     (64 - QRES_CELL_CACHE_BITS));
 }
