@@ -100,9 +100,10 @@ static inline size_t qres_cell_cache_index(struct qres_cell cell) {
     uint64_t last_bytes =
         cell.size > 8 ? qres_load64(cell.text + cell.size - 8) : 0;
 
-    return (size_t)((qres_cell_head(cell) + (last_bytes << 29 | tail >> 35)) *
-                        HASH_MULTIPLIER >>
-                    (64 - QRES_CELL_CACHE_BITS));
+    return (
+        size_t)((qres_cell_head(cell) + (last_bytes << 29 | last_bytes >> 35)) *
+                    HASH_MULTIPLIER >>
+                (64 - QRES_CELL_CACHE_BITS));
 }
 
 /* ==== Cell class ========================================================== */
