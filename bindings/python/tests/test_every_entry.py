@@ -5,7 +5,7 @@ Usage: test_every_entry.py TREE QRES. Prints TAP. Every sample and every table o
 entry_tables.py goes through the command, Python, a typed copy, a folder, a merge and
 the recorder. The expected table comes from Python's csv module.
 
-The intended differences are the five constants below, and that the recorder returns
+The intended differences are the six constants below, and that the recorder returns
 its rows in order of time, with the timestamp column first.
 """
 
@@ -41,6 +41,18 @@ DAILY_TYPES = {"seq", "battery_v", "code"}
 # A date in fleet.csv that does not exist: null in frames, and unchanged in text. The
 # recorder stores its row under the day of arrival.
 INVALID_TIME = "2024-02-30T00:00:00Z"
+# Names as in release 0.5: the input, then those of `cat --jsonl`, of the recorder, and
+# of the recorder with a key. The last warns that it keeps one of the repeated columns.
+RELEASED_NAMES = (
+    ("1,2\n3,4\n", "c0,c1", "time,c1,c2", "time,c1,c2"),
+    ("2025-06-13T10:00,2\n", "c0,c1", "time,c1", "time,c1"),
+    ("time,a,a\n2025-06-13T10:00,2,3\n", "time,a_1,a_2", "time,a,a_2", "time,a"),
+    ("time,a\nx,2\ny,3\n", "time,a", "time,time.2,a", "time,time_2,a"),
+    ("id,timestamp,a\nx,2025-06-13T10:00,2\n",
+     "id,timestamp,a", "timestamp,id,a", "time,id,a"),
+    ('{"time":"2025-06-13T10:00","a":[1,2]}\n',
+     "time,a", "time,a.0,a.1", "time,a.0,a.1"),
+)
 
 
 def plain(cell):
@@ -172,6 +184,21 @@ def recorder(case):
         case.compare(found, case.names, ordered)
 
 
+def released_names(parent):
+    program = QRES.with_name("qresd")
+    if not program.exists():
+        raise tap.Skip("qresd is not built")
+    for i, (text, *names) in enumerate(RELEASED_NAMES):
+        path, state = parent / f"{i}.qres", parent / f"state{i}"
+        run(QRES, "compress", "-", "-o", path, input=text)
+        outputs = [run(QRES, "cat", "--jsonl", path)]
+        for stream, *words in ("x",), ("y", "--key", "y=id"):
+            run(program, "--state", state, "--stdin", stream, *words, input=text)
+            outputs.append(run(QRES, "query", "--state", state, stream, "--jsonl"))
+        found = [",".join(json.loads(each.splitlines()[0])) for each in outputs]
+        assert found == names, found
+
+
 def all_cases(parent):
     for path in sorted(TREE.glob("samples/*.csv")):
         yield Case(parent, path.stem, path.read_text().splitlines(keepends=True), 1)
@@ -186,5 +213,6 @@ if __name__ == "__main__":
         sys.exit(tap.run(
             [(f"{case.name}: {entry.__name__}", partial(entry, case))
              for case in all_cases(Path(scratch))
-             for entry in (command, python, typed_copy, folder, merge, recorder)],
+             for entry in (command, python, typed_copy, folder, merge, recorder)]
+            + [("released names", partial(released_names, Path(scratch)))],
             sys.argv[3:]))
