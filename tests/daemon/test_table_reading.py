@@ -16,6 +16,7 @@ from entry_tables import TABLES, TEMPS, Table
 from query_output import objects, qres
 
 ARRIVAL = "using the time of arrival"
+STORED = "'{}' was stored as a row"
 COMBINED = TABLES["date_and_time"]
 ALIGNED = {
     "underlined": "% Latitude: 51.5\n% Longitude: 7.25\n"
@@ -106,6 +107,7 @@ def replay_keeps_settings_that_became_rows(node):
     node.wait_for(lambda: str(TEMPS[-1]) in "".join(node.query("x")))
     node.shut_down(process)
     assert [row["temp"] for row in read(node, "x")] == [*TEMPS, None]
+    assert STORED.format("Serial,1234") in node.said, node.said
 
 
 def post_all(node, *options):
@@ -285,6 +287,50 @@ def short_rows_are_reported(node):
     node.shut_down(process)
 
 
+def interrupted_preambles(node):
+    """The row of `settings` shows that the other files have timed out too."""
+    wide = Table('Plot\n"Date Time, local","Pressure, kPa","Level, m",temp',
+                 "%F %T,1,2,@")
+    files = {"rdb": (TABLES["rdb"], 1), "wide": (wide, 2),
+             "settings": (TABLES["settings"], 2)}
+    words = [f"--follow={name}={name}" for name in files]
+    for name, (table, count) in files.items():
+        (node.folder / name).write_text("".join(table.lines()[:count]))
+    process = node.start(*words)
+    node.wait_for(lambda: node.query("settings"))
+    node.shut_down(process)
+    for name, (table, count) in files.items():
+        with open(node.folder / name, "a") as file:
+            file.writelines(table.lines()[count:])
+    process = node.start(*words)
+    await_rows(node, 10)
+    node.shut_down(process)
+    assert STORED.format("Serial,1234") in node.said, node.said
+    check(node, "rdb")
+    check(node, "wide")
+
+
+def numeric_titles_are_reported(node):
+    rows = "".join(f"1,{i},0,12\n" for i in range(40))
+    for i, title in enumerate(("", "81234,2025,1000,0", "36,0.5,Panel\n40,4")):
+        assert node.end(node.start("--stdin", f"x{i}"), f"{title}\n{rows}") == 0
+        assert ("was stored as a row" in node.said) == (i == 1), node.said
+        assert len(read(node, f"x{i}")) == 40 + (i == 1)
+
+
+def readings_are_not_taken_for_settings(node):
+    for name, text in (("x", "north,1,2\nsouth,2,3\n2025-06-13,1,2\n2025-06-14,1,2\n"),
+                       ("y", "[boot]\nT = 21\nT = 22\n1,2\n3,4\n")):
+        assert node.end(node.start("--stdin", name), text) == 0
+        assert len(read(node, name)) == 4
+
+
+def repeated_fields_are_reported(node):
+    for names in "id,time,b", "id,a,a":
+        assert node.record(f"{names}\nk,1,2\n", "--key", "x=id") == 0
+        assert ("repeats a name" in node.said) == (names == "id,a,a"), node.said
+
+
 CASES = (
     followed_files,
     followed_files_with_a_key,
@@ -309,6 +355,10 @@ CASES = (
     a_slow_preamble_is_stored_as_text,
     preambles_of_aligned_text,
     short_rows_are_reported,
+    interrupted_preambles,
+    numeric_titles_are_reported,
+    readings_are_not_taken_for_settings,
+    repeated_fields_are_reported,
 )
 
 if __name__ == "__main__":

@@ -180,6 +180,18 @@ static int choose_time(struct lines *lines, struct qres_cell row,
     return QRES_OK;
 }
 
+static void check_repeated_names(struct lines *lines, size_t time) {
+    struct column_union names = {0};
+
+    if (lines_has_key(lines) && !index_names(lines, time, &names)) {
+        lines_notify_once(
+            lines, NOTICE_REPEATED_NAME,
+            "warning: the header row repeats a name, and a stream with a key "
+            "stores only its last value; give each column its own name");
+    }
+    column_union_free(&names);
+}
+
 int column_order_plan(struct lines *lines, struct qres_cell row) {
     struct column_order *order = &lines->order;
     size_t time;
@@ -188,6 +200,7 @@ int column_order_plan(struct lines *lines, struct qres_cell row) {
     order->searched_numbers = qres_line_numbers(row, lines->separator);
     RETURN_IF_ERROR(split(order, qres_buffer_view(&lines->head)));
     RETURN_IF_ERROR(choose_time(lines, row, &time));
+    check_repeated_names(lines, time);
     reset(order);
     if (order->combined.count != 0) {
         return arrange_combined(lines);

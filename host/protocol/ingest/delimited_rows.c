@@ -182,6 +182,7 @@ int delimited_put_row(struct lines *lines, struct qres_cell line,
         qres_buffer_put(&lines->last_row, line.text, line.size) != QRES_OK) {
         return QRES_E_MEMORY;
     }
+    RETURN_IF_ERROR(lines_preamble_review_row(lines, line));
     lines->has_time = lines->order.has_time;
     memcpy(lines->time_format, lines->order.time_format,
            sizeof lines->time_format);

@@ -258,6 +258,7 @@ void lines_free(struct lines *lines) {
     lines_preamble_free(&lines->preamble);
     qres_buffer_free(&lines->named);
     qres_buffer_free(&lines->sample);
+    qres_buffer_free(&lines->early_rows);
     qres_buffer_free(&lines->stored);
     qres_buffer_free(&lines->stored_heads);
     qres_buffer_free(&lines->stored_numeric);

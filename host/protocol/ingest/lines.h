@@ -238,9 +238,11 @@ struct lines {
     struct qres_buffer named; /* the line that has the names in use */
     size_t named_columns;     /* of the rows below it; 0: there is none */
     uint8_t named_separator;
-    struct qres_buffer last_row; /* of the table */
-    struct qres_buffer sample;   /* the first row of the table */
-    struct qres_buffer head;     /* "time,r,b" of the table, if columns != 0 */
+    struct qres_buffer last_row;   /* of the table */
+    struct qres_buffer sample;     /* the first row of the table */
+    struct qres_buffer early_rows; /* which may turn out to be a preamble */
+    size_t early_count;
+    struct qres_buffer head; /* "time,r,b" of the table, if columns != 0 */
     struct qres_buffer row;
     size_t columns;       /* of the program's own cells */
     uint8_t separator;    /* may be QRES_BLANKS */

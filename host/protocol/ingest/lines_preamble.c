@@ -19,6 +19,8 @@
 #define PROSE_WORDS_MIN      4
 #define NAMES_PER_NUMBER_MIN 8
 #define WIDE_CELLS_MIN       4
+#define EARLY_ROWS_MAX       34 /* a title, and the run that the rules need */
+#define SHOWN_ROW_MAX        60 /* bytes */
 
 static struct qres_cell held_text(const struct held_preamble *held,
                                   size_t index) {
@@ -117,7 +119,7 @@ static bool is_labelled_row(const struct lines *lines, struct qres_cell line) {
     size_t cells = qres_row_count_cells(line, separator);
     struct qres_cell label = first_cell_of(line);
 
-    for (size_t i = 0; i < held->lines.count; i++) {
+    for (size_t i = held->lines.count; i-- > 0;) {
         struct qres_cell above = held_text(held, i);
 
         /* Sections such as [Channel 2] repeat their keys. */
@@ -200,14 +202,14 @@ static bool ends_preamble(const struct lines *lines, struct qres_cell line,
 /* `is_alone`: no line that may be a row would have to wait with it. */
 static bool is_evident_header(struct qres_cell line, bool is_alone) {
     uint8_t separator = qres_line_guess_separator(line);
+    bool is_wide = qres_row_count_cells(line, separator) >= WIDE_CELLS_MIN;
 
     if (separator == QRES_BLANKS) {
         return qres_cell_is_time_name(first_cell_of(line)) ||
                is_underline_row(line);
     }
-    return ((is_alone ||
-             qres_row_count_cells(line, separator) >= WIDE_CELLS_MIN) &&
-            !qres_cell_has(line, ' ')) ||
+    return ((is_alone || is_wide) && !qres_cell_has(line, ' ')) ||
+           (is_wide && qres_cell_byte(line, 0) == '"') ||
            qres_line_count_if(line, separator, qres_cell_is_time_name) != 0 ||
            qres_line_count_if(line, separator, qres_cell_is_name) != 0;
 }
@@ -225,12 +227,15 @@ static size_t settings_end(const struct held_preamble *held) {
 /* A block of comments, unlike rows of one shape that all start with a sign. */
 static bool holds_comments(const struct held_preamble *held) {
     size_t count = held->lines.count;
+    struct qres_cell last = held_text(held, count - 1);
 
-    return count > 2 && is_comment_line(held_text(held, 0)) &&
-           is_comment_line(held_text(held, count - 1)) &&
-           !held->lines.items[count - 1].may_be_row &&
-           qres_row_count_cells(held_text(held, count - 1), QRES_BLANKS) !=
-               qres_row_count_cells(held_text(held, count - 2), QRES_BLANKS);
+    if (!is_comment_line(held_text(held, 0)) || !is_comment_line(last)) {
+        return false;
+    }
+    return (settings_end(held) == 0 && kind_of_line(last) == QRES_LINE_WORDS) ||
+           (count > 2 && !held->lines.items[count - 1].may_be_row &&
+            qres_row_count_cells(last, QRES_BLANKS) !=
+                qres_row_count_cells(held_text(held, count - 2), QRES_BLANKS));
 }
 
 /* A logger may write its header long before the first row. */
@@ -374,6 +379,26 @@ static size_t misleading_end(const struct held_preamble *held, size_t end) {
     return end;
 }
 
+/* Without names, "north,1,2" above "2025-06-01,1,2" may be a reading. */
+static size_t similar_rows_start(const struct held_preamble *held, size_t end,
+                                 uint8_t separator) {
+    struct qres_cell row = held_row(held);
+
+    for (; end != 0 && held->lines.items[end - 1].may_be_row; end--) {
+        struct qres_cell line =
+            qres_cell_trim(held_text(held, end - 1), "", "\r \t");
+
+        if (is_comment_line(line) ||
+            !delimited_fits(line, separator,
+                            qres_row_count_cells(row, separator)) ||
+            qres_line_numbers(line, separator) + 1 <
+                qres_line_numbers(row, separator)) {
+            break;
+        }
+    }
+    return end;
+}
+
 static int join_listed_names(struct held_reading *reading) {
     struct qres_cell list = qres_name_list_find(&reading->dialect);
     struct qres_buffer *out = &reading->listed;
@@ -453,6 +478,7 @@ static int read_held_lines(const struct held_preamble *held,
     header->rows_from = rows;
     RETURN_IF_ERROR(find_held_names(held, reading));
     if (!has_certain_names(held, reading)) {
+        rows = similar_rows_start(held, rows, reading->separator);
         header->rows_from =
             misleading_end(held, header->names < rows ? header->names : rows);
         header->names = SIZE_MAX;
@@ -642,4 +668,62 @@ void lines_preamble_free(struct held_preamble *held) {
     ARRAY_FREE(&held->lines);
     held->ticks = 0;
     held->kept = 0;
+}
+
+/* ---- reviewing ----------------------------------------------------------- */
+
+static void warn_of_first_row(struct lines *lines) {
+    struct qres_cell row = qres_buffer_view(&lines->sample);
+    char message[SHOWN_ROW_MAX + 200];
+
+    (void)snprintf(
+        message, sizeof message,
+        "warning: '%.*s' was stored as a row, but may belong to a preamble; "
+        "check the stream's first rows and column names, and omit titles and "
+        "settings from the input",
+        (int)(row.size < SHOWN_ROW_MAX ? row.size : SHOWN_ROW_MAX),
+        (const char *)row.text);
+    lines_notify_once(lines, NOTICE_STORED_PREAMBLE, message);
+}
+
+/* Rows cannot wait for the long run that reveals a title made of numbers. */
+int lines_preamble_review_row(struct lines *lines, struct qres_cell row) {
+    struct qres_buffer *text = &lines->early_rows;
+    struct qres_dialect dialect = {0};
+    int result;
+
+    if (lines->early_count == EARLY_ROWS_MAX) {
+        return QRES_OK;
+    }
+    lines->early_count++;
+    if (lines->named.size != 0 || lines->leads_with_time) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(csv_output_raw(text, row));
+    RETURN_IF_ERROR(csv_output_plain(text, "\n"));
+    if (lines->early_count < EARLY_ROWS_MAX) {
+        return QRES_OK;
+    }
+    result = qres_dialect_detect(&dialect, text->data, text->size, true);
+    if (result == QRES_OK && dialect.head.size != 0) {
+        warn_of_first_row(lines);
+    }
+    qres_dialect_free(&dialect);
+    qres_buffer_free(text);
+    return result == QRES_E_MEMORY ? result : QRES_OK;
+}
+
+/* "Site,Mill" above "Serial,12" passes for a header row. */
+void lines_preamble_review_table(struct lines *lines) {
+    if (lines->columns != 0 && lines->sample.size != 0 && !lines->sends_pairs &&
+        lines->early_count < EARLY_ROWS_MAX &&
+        (lines->columns == 1 ||
+         (!lines->order.has_time &&
+          (lines->named.size == 0 ||
+           !odd_lines_is_tabular(qres_buffer_view(&lines->sample),
+                                 lines->separator))))) {
+        warn_of_first_row(lines);
+    }
+    qres_buffer_free(&lines->early_rows);
+    lines->early_count = 0;
 }

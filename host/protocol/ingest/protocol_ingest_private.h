@@ -272,6 +272,8 @@ enum lines_notice {
     NOTICE_DATES_CHANGED,
     NOTICE_PREAMBLE,
     NOTICE_DOUBTFUL_HEADER,
+    NOTICE_STORED_PREAMBLE,
+    NOTICE_REPEATED_NAME,
     NOTICE_SHORT_ROW,
     NOTICE_TIME_COLUMNS,
     NOTICE_FINER_CLOCK,
@@ -320,6 +322,9 @@ int lines_preamble_release(struct lines *lines);
 int lines_preamble_end_message(struct lines *lines);
 /* The same if they are overdue. */
 int lines_preamble_tick(struct lines *lines);
+/* Both warn if a new row or table suggests that earlier rows were settings. */
+int lines_preamble_review_row(struct lines *lines, struct qres_cell row);
+void lines_preamble_review_table(struct lines *lines);
 void lines_preamble_free(struct held_preamble *held);
 
 /* ---- column_time.c ------------------------------------------------------- */

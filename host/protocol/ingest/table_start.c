@@ -283,6 +283,7 @@ int table_start_begin(struct lines *lines, struct table_start *start) {
                                     .separator = start->separator};
     int result;
 
+    lines_preamble_review_table(lines);
     if (start->names != lines->above.count) {
         reading.names = drop_comment_mark(
             header_lines_get(lines, start->names, start->separator));
