@@ -317,8 +317,26 @@ static void prepare_work_item(void *context, uint32_t slot, uint32_t worker) {
 static int give_work_item(void *context, uint32_t slot) {
     struct work_list *list = context;
 
+    if (list->slots[slot]->lacked_space) {
+        list->next = (size_t)(list->slots[slot] - list->items.items);
+        return QRES_E_SPACE;
+    }
     finish_work_item(list, list->slots[slot]);
     return QRES_OK;
+}
+
+/* First frees the space of later files, which an earlier one may need. */
+static void finish_batch_serially(struct work_list *list) {
+    struct work_item *items = list->items.items;
+
+    for (size_t i = list->next; i < list->end; i++) {
+        if (items[i].prepared != NULL && items[i].discard != NULL) {
+            items[i].discard(&items[i]);
+        }
+    }
+    while (list->next < list->end) {
+        finish_work_item(list, &items[list->next++]);
+    }
 }
 
 /*
@@ -351,9 +369,7 @@ static void run_work_batch(struct work_list *list, uint32_t thread_count) {
         pipeline.slots = lanes * SLOTS_PER_THREAD;
     }
     if (threads == NULL || qres_pipeline_run(&pipeline, threads) != QRES_OK) {
-        while (list->next < list->end) {
-            finish_work_item(list, &list->items.items[list->next++]);
-        }
+        finish_batch_serially(list);
     }
     qres_threads_close(threads);
 }

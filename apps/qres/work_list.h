@@ -22,6 +22,9 @@ struct work_item {
     uint64_t size;    /* of a regular file, when it was listed */
     uint32_t threads; /* for this file; 0: not chosen, as its size is unknown */
     void *prepared;   /* by work_prepare, for work_call to free; or NULL */
+    /* Frees and clears `prepared`; NULL if that occupies little space. */
+    void (*discard)(struct work_item *item);
+    bool lacked_space; /* work_prepare ran out of memory or could not write */
     /* Results, for the summary. */
     bool is_current; /* its output was already there */
     uint64_t rows;

@@ -117,6 +117,23 @@ def works_without_threads(_):
         assert Path("back/002.csv").read_bytes() == Path("d/002.csv").read_bytes()
 
 
+def needs_no_more_disk_space(_):
+    """The later outputs must not take the space of the first, which is slower."""
+    make_files(16, 5000)
+    Path("d/000.csv").write_bytes(make_table(4, 60000))
+    run("compress -r d -o out")
+    sizes = [path.stat().st_size for path in Path("out").iterdir()]
+    Path("quota").write_bytes(bytes(sum(sizes) + max(sizes)))
+    settings = {
+        "LD_PRELOAD": named_library("disk_quota"),
+        "QUOTA_FILE": "quota",
+        "QUOTA_ROOT": str(Path("out").resolve()),
+    }
+    for count in 1, 2, 4:
+        run(f"compress -rf d -o out --threads {count}", settings=settings)
+        assert not list(Path("out").glob(".*"))
+
+
 def starts_no_threads_for_small_inputs(_):
     table = make_table(8, 300)
     assert run("compress - -o a.qres", table)[0] == 1
@@ -188,6 +205,7 @@ CASES = [
     follows_process_limits,
     follows_cgroup_limits,
     works_without_threads,
+    needs_no_more_disk_space,
     starts_no_threads_for_small_inputs,
     does_not_delay_live_streams,
     bounds_memory_of_wide_tables,

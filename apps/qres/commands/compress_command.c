@@ -275,10 +275,14 @@ static void prepare_task(const struct options *options, struct work_item *item,
         return;
     }
     item->prepared = task;
+    item->discard = drop_prepared_task;
     start_task(task, options, item, context, true);
     if (!task->is_current &&
         (task->result != QRES_OK ||
          output_sync(&task->out, &task->fault) != QRES_OK)) {
+        item->lacked_space =
+            task->fault.result == QRES_E_MEMORY ||
+            (task->fault.result == QRES_E_IO && task->fault.is_output);
         drop_prepared_task(item);
     }
 }
