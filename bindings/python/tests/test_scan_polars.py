@@ -232,5 +232,18 @@ def test_a_damaged_page_names_its_file_and_column(directory):
     assert qres.scan_polars(path).drop("b").collect().equals(frame.drop("b"))
 
 
+def test_one_wrong_byte_is_located_in_pages_that_decode(directory):
+    path = directory / "broken.qres"
+    qres.write(path, weather(2000).select("a", "b", "c"), level="quick")
+    intact = path.read_bytes()
+    for sixth, name in zip((1, 3, 5), "abc"):
+        for error in (1, 2, 0x55, 0x80, 0xFF):
+            data = bytearray(intact)
+            data[len(data) * sixth // 6 + error] ^= error
+            path.write_bytes(data)
+            with raises(Exception, f'checksum.* column "{name}"'):
+                qres.scan_polars(path).collect()
+
+
 if __name__ == "__main__":
     sys.exit(run_module(globals()))

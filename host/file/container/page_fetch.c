@@ -20,6 +20,10 @@
 #define FETCH_GAP_MAX 256 /* unneeded bytes that are read to save a call */
 #define NO_OWNER      UINT32_MAX
 
+#define CRC32C_REFLECTED UINT32_C(0x82f63b78)
+/* Other damage resembles one wrong byte with probability 255 size / 2^32. */
+#define LOCATED_SIZE_MAX (1u << 17)
+
 struct page_request {
     const struct file_reader *reader;
     const struct indexed_group *group;
@@ -198,7 +202,53 @@ const struct page_extent *page_find_damage(const struct indexed_group *group,
     return NULL;
 }
 
-/* Most damage also derails the entropy decoder. Predictors are tried first. */
+/*
+ * The offset of one wrong byte that explains the checksum, or `size`. A CRC is
+ * linear, so the difference of the checksums is that byte's error, advanced
+ * through the rest of the chunk. This runs the register backwards.
+ */
+static size_t locate_wrong_byte(const uint8_t *chunk, size_t size) {
+    size_t at = size - 4;
+    uint32_t error = qres_crc32c(0, chunk, at) ^ qres_load32(chunk + at);
+
+    while (at-- != 0) {
+        for (unsigned bit = 0; bit < 8; bit++) {
+            error = error >> 31 != 0 ? (error ^ CRC32C_REFLECTED) << 1 | 1
+                                     : error << 1;
+        }
+        if (error <= UINT8_MAX) {
+            return at;
+        }
+    }
+    return size;
+}
+
+/* Damaged pages often decode, especially quick ones. */
+static uint32_t find_wrong_byte_owner(struct file_reader *reader,
+                                      const struct file_chunk *chunk) {
+    struct fault ignored = {0};
+    struct file_group group;
+    uint64_t offset;
+
+    if (chunk->view.size > LOCATED_SIZE_MAX ||
+        file_reader_group(reader, chunk, &group, &ignored) != QRES_OK) {
+        return NO_OWNER;
+    }
+    offset = chunk->offset +
+             locate_wrong_byte(reader->bytes + reader->start, chunk->view.size);
+    for (uint32_t i = 0; i < reader->schema.column_count; i++) {
+        struct file_page page;
+
+        file_group_page(&group, &page);
+        if (offset >= page.offset && offset < group.offset &&
+            reader->schema.columns[i].type != QRES_TYPE_BYTES) {
+            return i;
+        }
+    }
+    return NO_OWNER;
+}
+
+/* Damage may also derail the entropy decoder. Predictors are tried first. */
 static uint32_t find_undecodable(struct file_reader *reader,
                                  const struct file_chunk *chunk) {
     const struct qres_schema *schema = &reader->schema;
@@ -253,7 +303,8 @@ void page_report_damage(struct file_reader *reader,
                     ? find_extent_owner(&reader->schema, group, damaged)
                     : NO_OWNER;
     } else {
-        owner = find_undecodable(reader, chunk);
+        owner = find_wrong_byte_owner(reader, chunk);
+        owner = owner != NO_OWNER ? owner : find_undecodable(reader, chunk);
     }
     if (owner != NO_OWNER) {
         (void)fault_at(fault, QRES_E_CHECKSUM, reader->offset,
