@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "duck_extension.h"
+#include "text_encoding.h"
 
 #define DECIMAL_DIGITS_MAX 38
 
@@ -122,12 +123,11 @@ static bool check_utf8(const struct duck_column *column, struct duck_call call,
                        const struct duck_slice *slice) {
     const int64_t *offsets = slice->cells->offsets + slice->first;
     const char *bytes = slice->cells->values;
-    uint8_t bits = 0;
+    const struct qres_cell all = {(const uint8_t *)bytes + offsets[0],
+                                  (size_t)(offsets[slice->count] - offsets[0])};
+    bool is_ascii = text_ascii_size(all) == all.size;
 
-    for (int64_t at = offsets[0]; at < offsets[slice->count]; at++) {
-        bits |= (uint8_t)bytes[at];
-    }
-    for (size_t i = 0; bits >= 0x80 && i < slice->count; i++) {
+    for (size_t i = 0; !is_ascii && i < slice->count; i++) {
         struct duck_str text = {bytes + offsets[i],
                                 (uint64_t)(offsets[i + 1] - offsets[i])};
 
