@@ -52,6 +52,21 @@ def test_formats_and_malformed_rows(folder):
             assert array.tolist() == [float(one) if one else None for one in cells]
 
 
+def test_rows_with_another_line_ending(folder):
+    rows = [(f"2025-06-01T10:{i // 60:02}:{i % 60:02}", f"s{i % 3}", *row)
+            for i, row in enumerate(make_cells(900))]
+    names = [f"c{i}" for i in range(len(rows[0]))]
+    lines = [",".join(row) for row in (names, *rows)]
+    plain = qres.open(compress(folder, "\n".join(lines)).read_bytes())
+    others = {300, 301, 900, *RNG.integers(50, 900, 60).tolist()}
+    mixed = qres.open(compress(folder, "".join(
+        line + ("\n" if i in others else "\r\n") for i, line in enumerate(lines))))
+    for columns in names, names[::-3], names[2:3]:
+        for choice in {}, {"rows": slice(300, 700)}, {"start": "2025-06-01T10:04:59"}:
+            assert mixed.read(columns, **choice).to_pandas().equals(
+                plain.read(columns, **choice).to_pandas())
+
+
 def test_one_timestamp_with_nanoseconds(folder):
     for fraction, kind in ("", "TIMESTAMP"), (".000000007", "TIMESTAMP_NS"):
         path = compress(folder, "time,x\n" + "".join(

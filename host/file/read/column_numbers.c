@@ -378,6 +378,27 @@ static uint32_t find_irregular(const struct qres_table_column *column,
     return row;
 }
 
+static size_t count_split_rows(const struct printer *printer) {
+    return NATIVE_ONLY(printer->skips_odd_rows) ? printer->split.rows.count : 0;
+}
+
+/* Like qres_roll_take, for the rows of printer->split from *next on. */
+static bool take_split_cell(const struct column_numbers *numbers, uint32_t row,
+                            size_t *next, struct qres_cell *cell) {
+    const struct printer *printer = numbers->printer;
+    const struct split_rows *split = &printer->split;
+    struct qres_span span;
+
+    if (*next >= count_split_rows(printer) || split->rows.items[*next] != row) {
+        return false;
+    }
+    span =
+        split->cells.items[(*next)++ * printer->chosen_count + numbers->index];
+    cell->text = span.size != 0 ? split->texts.data + span.from : NULL;
+    cell->size = span.size;
+    return true;
+}
+
 /*
  * Cells that are kept as texts, and floats a little beside their numbers. Where
  * no text stands for missing cells, each of them is kept.
@@ -392,6 +413,7 @@ static int take_side(const struct column_numbers *numbers,
     struct qres_ulp_offsets offsets = {0};
     struct qres_roll escapes = {0};
     struct qres_buffer texts = {0};
+    size_t split_count = 0;
     int result = qres_roll_escapes(&escapes, &column->escapes, rows, &texts);
 
     if (result == QRES_OK && column->shape.nudged) {
@@ -410,7 +432,8 @@ static int take_side(const struct column_numbers *numbers,
             values += run;
             marks += run;
         }
-        if (qres_roll_take(&escapes, row, &texts, &cell)) {
+        if (take_split_cell(numbers, row, &split_count, &cell) ||
+            qres_roll_take(&escapes, row, &texts, &cell)) {
             result = is_wanted ? column_numbers_parse(numbers, cell.text,
                                                       cell.size, values, marks)
                                : QRES_OK;
@@ -425,6 +448,9 @@ static int take_side(const struct column_numbers *numbers,
         }
         values += is_wanted;
         marks += is_wanted;
+    }
+    if (result == QRES_OK && split_count < count_split_rows(printer)) {
+        result = QRES_E_DATA; /* its stored cell is not the null sentinel */
     }
     qres_ulp_offsets_free(&offsets);
     qres_roll_free(&escapes);
@@ -463,6 +489,7 @@ int column_numbers_take(const struct column_numbers *numbers, int64_t *values,
     }
     return result == QRES_OK &&
                    (column->escapes.size != 0 || column->shape.nudged ||
+                    count_split_rows(printer) != 0 ||
                     (has_gaps && !column->shape.absent))
                ? take_side(numbers, column, values, marks)
                : result;

@@ -24,11 +24,23 @@ const uint8_t *printer_mask(const struct printer *printer) {
                                                                  : NULL;
 }
 
+/* Appends the cell to `texts` as readers see it. */
+static inline int keep_cell_text(struct printer *printer, struct qres_cell cell,
+                                 struct qres_buffer *texts,
+                                 struct qres_span *span) {
+    size_t from = texts->size;
+
+    RETURN_IF_ERROR(table_encoding_put(&printer->encoding, cell, texts));
+    *span = (struct qres_span){(uint32_t)from, (uint32_t)(texts->size - from)};
+    if (printer->spelled.how.swaps && span->size != 0) {
+        qres_rewrite_swap(texts->data + from, span->size);
+    }
+    return QRES_OK;
+}
+
 static int take_cell(void *context, uint32_t row, uint32_t column,
                      struct qres_cell cell) {
     struct printer *printer = context;
-    size_t from = printer->texts.size;
-    size_t size;
 
     if (!printer->mask[row]) {
         return QRES_OK;
@@ -38,14 +50,8 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
             !qres_layout_is_filler(&printer->table.dialect, cell);
         return QRES_OK;
     }
-    RETURN_IF_ERROR(
-        table_encoding_put(&printer->encoding, cell, &printer->texts));
-    size = printer->texts.size - from;
-    printer->row[printer->positions[column]] =
-        (struct qres_span){(uint32_t)from, (uint32_t)size};
-    if (printer->spelled.how.swaps && size != 0) {
-        qres_rewrite_swap(printer->texts.data + from, size);
-    }
+    RETURN_IF_ERROR(keep_cell_text(printer, cell, &printer->texts,
+                                   &printer->row[printer->positions[column]]));
     if (column != printer->last_chosen) {
         return QRES_OK;
     }
@@ -55,12 +61,29 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
     return printer->take(printer->context);
 }
 
+static int keep_split_cell(struct printer *printer, uint32_t row,
+                           uint32_t column, struct qres_cell cell) {
+    struct split_rows *split = &printer->split;
+    struct qres_span *spans;
+
+    if (split->rows.count == 0 ||
+        split->rows.items[split->rows.count - 1] != row) {
+        RETURN_IF_ERROR(ARRAY_PUSH(&split->rows, row));
+        RETURN_IF_ERROR(ARRAY_EXTEND(&split->cells, printer->chosen_count));
+    }
+    spans = split->cells.items + split->cells.count - printer->chosen_count;
+    return keep_cell_text(printer, cell, &split->texts,
+                          &spans[printer->positions[column]]);
+}
+
 static int skip_odd_row(void *context, uint32_t row, uint32_t column,
                         struct qres_cell cell) {
     struct printer *printer = context;
 
     if (column != QRES_TABLE_ODD) {
-        return QRES_E_RANGE;
+        return printer->mask[row] != 0
+                   ? keep_split_cell(printer, row, column, cell)
+                   : QRES_OK;
     }
     RETURN_IF_ERROR(take_cell(printer, row, column, cell));
     printer->mask[row] = 0;
@@ -69,6 +92,9 @@ static int skip_odd_row(void *context, uint32_t row, uint32_t column,
 
 /* printer_rows reports any error. */
 void printer_skip_odd_rows(struct printer *printer) {
+    printer->split.rows.count = 0;
+    printer->split.cells.count = 0;
+    printer->split.texts.size = 0;
     if (printer->text != NULL && !printer->is_verbatim &&
         printer->chosen_count != 0 && printer->table.group.odd.size != 0) {
         qres_table_decoder_tell(printer->text, printer->is_chosen,
@@ -415,6 +441,11 @@ void printer_close(struct printer *printer) {
     time_rows_close(&printer->filters[0].rows);
     time_rows_close(&printer->filters[1].rows);
     time_rows_close(&printer->combined);
+    if (NATIVE_ONLY(true)) {
+        ARRAY_FREE(&printer->split.rows);
+        ARRAY_FREE(&printer->split.cells);
+        qres_buffer_free(&printer->split.texts);
+    }
     qres_buffer_free(&printer->texts);
     qres_buffer_free(&printer->fetched);
     qres_table_decoder_close(printer->text);

@@ -91,7 +91,8 @@ int printer_find_types(struct printer *printer, struct fault *fault);
 int printer_next(struct printer *printer, bool *more, struct fault *fault);
 /*
  * Counts and deselects the malformed rows of that group, before any column is
- * read. Sets `skips_odd_rows` if the pages hold all remaining rows.
+ * read. Those that split into cells go to `split` instead. Sets
+ * `skips_odd_rows` on success.
  */
 void printer_skip_odd_rows(struct printer *printer);
 /*
@@ -115,6 +116,13 @@ struct time_filter {
     struct time_rows rows;
     struct qres_moment from;
     struct qres_moment to;
+};
+
+/* Selected rows that are stored as lines, as with another line ending. */
+struct split_rows {
+    struct u32_array rows;
+    ARRAY(struct qres_span) cells; /* [rows.count][chosen_count] in `texts` */
+    struct qres_buffer texts;
 };
 
 struct printer {
@@ -163,6 +171,7 @@ struct printer {
 
     uint64_t group_row; /* first row of the group, in the file */
     uint32_t group_rows;
+    struct split_rows split;
     bool skips_odd_rows;  /* see printer_skip_odd_rows */
     bool is_within_times; /* the time range contains the whole group */
     uint8_t *mask;        /* [rows] of the group: 1: print */
