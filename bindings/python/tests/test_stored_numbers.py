@@ -67,6 +67,12 @@ def test_rows_with_another_line_ending(folder):
                 plain.read(columns, **choice).to_pandas())
 
 
+def test_large_numbers_that_are_almost_integers(folder):
+    cells = [f"{i * 37 % 999 / 100 * 1e14:.16g}" for i in range(300)]
+    path = compress(folder, "n,x\n" + "".join(f"1,{cell}\n" for cell in cells))
+    assert qres.open(path)["x"].tolist() == list(map(float, cells))
+
+
 def test_one_timestamp_with_nanoseconds(folder):
     for fraction, kind in ("", "TIMESTAMP"), (".000000007", "TIMESTAMP_NS"):
         path = compress(folder, "time,x\n" + "".join(

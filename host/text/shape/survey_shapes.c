@@ -253,7 +253,9 @@ size_t qres_survey_shapes(const struct qres_survey *survey,
         shapes[count++] = exact_shape(survey);
     }
     if (digits > 14 && shapes[0].scale != 0) {
-        shapes[count++] = nudged_shape(survey);
+        /* Without decimals, readers would infer integers and truncate. */
+        shapes[count] = nudged_shape(survey);
+        count += shapes[count].scale != 0 || shapes[count].least != 0;
     }
     if (survey->exponents * 2 > survey->numbers) {
         count += add_types(survey, scientific_shape(survey, QRES_TYPE_F32),
