@@ -110,6 +110,10 @@ int qres_layout_guard_open(struct qres_layout_guard *guard,
 
 /* A name such as 10m_wind has letters where a timestamp has none. */
 static inline bool is_plain_value(struct qres_cell key) {
+    if (key.size > 10 && key.text[key.size - 1] == 'M' &&
+        key.text[key.size - 6] == ':') {
+        key.size -= strlen(" AM");
+    }
     return key.size != 0 &&
            is_ascii_digit(key.text[key.size > 18 ? 18 : key.size - 1]) &&
            is_ascii_digit(

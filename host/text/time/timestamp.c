@@ -325,6 +325,11 @@ bool qres_timestamp_guess(struct qres_shape *shape, struct qres_cell cell,
     shape->type = QRES_TYPE_I64;
     shape->unit = 1;
     guess_date(&shape->layout, &cursor, order);
+    /* A two-digit year would fail all eight attempts below. */
+    if (shape->layout.date_mark != 0 && shape->layout.order != QRES_ORDER_YMD &&
+        digit_run(&cursor, cursor.at - 3) < 3) {
+        return false;
+    }
     guess_time(shape, &cursor);
     if (cursor.at == 0 || cursor.at > cell.size ||
         cell.size - cursor.at > QRES_SHAPE_AFFIX_MAX) {
