@@ -9,6 +9,13 @@
 
 #include <string.h>
 
+/* Small builds link only one set of kernels. */
+#ifdef QRES_SMALL
+#define HAS_REFERENCE_KERNELS 0
+#else
+#define HAS_REFERENCE_KERNELS 1
+#endif
+
 struct quick_decoder {
     uint32_t low[QUICK_TILE];
     uint32_t other[QUICK_TILE]; /* the high plane, then the offsets */
@@ -300,8 +307,9 @@ static struct quick_decoder *open_page(const struct qres_quick *page,
 
     QRES_ASSERT(page->count >= 1 && page->count <= QRES_ROWS_MAX);
     QRES_ASSERT(type < QRES_TYPE_BYTES);
-    decoder->kernels =
-        page->is_scalar ? &qres_quick_read_scalar : qres_quick_read_kernels();
+    decoder->kernels = HAS_REFERENCE_KERNELS && page->is_scalar
+                           ? &qres_quick_read_scalar
+                           : qres_quick_read_kernels();
     decoder->streams.kernels = decoder->kernels;
     decoder->in = in;
     decoder->entry_count = 0;

@@ -13,6 +13,13 @@
 #define STRIP_COUNT (QUICK_TILE / QUICK_STRIP)
 #define ROW_SIZE    (4 * QUICK_WORDS)
 
+/* For loops with a large body, which gain little from unrolling. */
+#ifdef QRES_SMALL
+#define UNROLL_LARGE_BODY
+#else
+#define UNROLL_LARGE_BODY SIMD_UNROLL
+#endif
+
 /* ---- cells and planes ---------------------------------------------------- */
 
 SIMD_INLINE void split_pair(simd_u64 a, simd_u64 b, simd_u32 out[2]) {
@@ -563,7 +570,7 @@ QRES_SIMD static void vector_pack(const uint32_t *values, size_t count,
         uint32_t escapes = 0;
 
         if (blocks->parameters[b] != 0) {
-            SIMD_UNROLL
+            UNROLL_LARGE_BODY
             for (size_t i = 0; i < QUICK_WORDS; i += SIMD_LANES) {
                 push_low_bits(values + i, k, bit, blocks->low + 4 * i);
                 escapes |= pack_quotients(values + i, k, &local) << 4 * i;
@@ -614,7 +621,7 @@ QRES_SIMD static void vector_unpack(struct quick_blocks *blocks,
                 simd_store(values + i, simd_splat(0));
             }
         } else {
-            SIMD_UNROLL
+            UNROLL_LARGE_BODY
             for (size_t i = 0; i < ROW_SIZE; i += SIMD_SIZE) {
                 escapes |= unpack_lanes(ends + i, blocks->low + i, bit, k,
                                         values + i / 4)
