@@ -112,8 +112,8 @@ set(optimise -Oz) # without LTO, which could fill the tables at link time
 add_wasm_objects(table_objects port port/computed_tables.c)
 # Without LTO: code generation adds calls of these functions.
 set(optimise -Oz -fno-builtin)
-add_wasm_objects(port_objects port port/port_math.c port/port_stdlib.c
-  port/port_string.c)
+add_wasm_objects(port_objects port port/port_math.c port/port_memory.c
+  port/port_stdlib.c port/port_string.c)
 set(optimise ${small})
 
 # Code that writes files or uses sockets is left out; c/no_files.c returns errors
@@ -149,17 +149,13 @@ list(APPEND wasm_flags -I${CMAKE_CURRENT_SOURCE_DIR}/decoder
 add_wasm_objects(mixing_objects decoder ${mixing_sources}
   ${root}/core/transform/symbol_coder.c)
 list(FILTER small_objects EXCLUDE REGEX "/symbol_coder\\.o$")
-set(libc_pattern "/decoder_memory\\.c$")
-set(libc_sources ${sources})
-list(FILTER sources EXCLUDE REGEX "${libc_pattern}|/decoder_prior\\.c$")
+list(FILTER sources EXCLUDE REGEX "/decoder_prior\\.c$")
 add_wasm_objects(override decoder decoder/decoder_prior.c)
 add_wasm_objects(decoder_objects decoder ${sources}
   ${host_directory_shape}/column_cells.c ${host_directory_shape}/column_slots.c
   ${host_directory_codec}/table_decoder.c)
-# Without LTO: code generation adds calls of these functions.
-set(optimise -Oz -fno-builtin)
-list(FILTER libc_sources INCLUDE REGEX ${libc_pattern})
-add_wasm_objects(libc_objects decoder ${libc_sources} port/computed_tables.c)
+set(optimise -Oz -fno-builtin) # without LTO, as above
+add_wasm_objects(decoder_tables decoder port/computed_tables.c)
 set(decoder_rooms ${host_objects} ${small_objects} ${mixing_objects})
 list(FILTER decoder_rooms EXCLUDE REGEX "/(batch_cast|cell_writer|\
 column_cells|column_slots|fault|input|json_rows|no_files|pipeline|result|\
@@ -170,7 +166,7 @@ list(APPEND smaller --flatten --local-cse --rereloop -Oz -Oz --converge)
 add_wasm_program(program qres-decoder
   FIRST -inline-threshold=-5 LAST -inline-threshold=-15 OVERRIDE ${override}
   BITCODE ${decoder_objects} ${decoder_rooms})
-add_wasm_module(qres-decoder ${program} ${libc_objects} ${port_objects})
+add_wasm_module(qres-decoder ${program} ${decoder_tables} ${port_objects})
 set(smaller)
 unset(WASM_LIBC) # that of the cache again
 set(wasm_flags ${flags_before})

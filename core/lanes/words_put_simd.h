@@ -7,8 +7,13 @@
 #define QRES_WORDS_PUT_SIMD_H
 
 #include "lanes_simd.h"
-#include "spill_table.h"
 #include "words_put.h"
+
+#ifdef QRES_COMPUTED_TABLES /* bindings/wasm fills it at start-up */
+extern const uint8_t spill_table[256][8];
+#else
+#include "spill_table.h"
+#endif
 
 struct wide_encoder {
     simd_u32 states;

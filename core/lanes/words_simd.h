@@ -10,7 +10,12 @@
 #define QRES_WORDS_SIMD_H
 
 #include "lanes_simd.h"
+
+#ifdef QRES_COMPUTED_TABLES /* bindings/wasm fills it at start-up */
+extern const uint8_t refill_table[256][32];
+#else
 #include "refill_table.h"
+#endif
 
 struct wide_decoder {
     simd_u32 states;

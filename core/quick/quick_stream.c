@@ -11,7 +11,12 @@
 
 #include <string.h>
 
+#ifdef QRES_COMPUTED_TABLES /* bindings/wasm fills them at start-up */
+extern const uint64_t unary_positions[256];
+extern const uint8_t unary_counts[256];
+#else
 #include "unary_table.h"
+#endif
 
 #define RAW_BITS_MIN 30 /* mean parameter from which Rice codes do not pay */
 

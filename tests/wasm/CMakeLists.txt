@@ -24,14 +24,21 @@ snprintf=decoder_snprintf;vsnprintf=decoder_vsnprintf;\
 qres_logistic_stretch_table=decoder_stretch_table;\
 qres_logistic_squash_table=decoder_squash_table;qres_threes=decoder_threes;\
 log_table=decoder_log_table;tail_table=decoder_tail_table;\
+refill_table=decoder_refill_table;spill_table=decoder_spill_table;\
+unary_positions=decoder_unary_positions;unary_counts=decoder_unary_counts;\
 decimal_table=decoder_decimal_table")
   add_executable(test_decoder_numbers test_decoder_numbers.c ${sources})
   target_include_directories(test_decoder_numbers PRIVATE
-    ${PROJECT_SOURCE_DIR}/core/mix)
+    ${PROJECT_SOURCE_DIR}/core/mix ${PROJECT_SOURCE_DIR}/core/lanes
+    ${PROJECT_SOURCE_DIR}/core/quick)
   # Not -I: port/pthread.h must not hide the header of this machine.
   target_compile_options(test_decoder_numbers PRIVATE -iquote ${port})
   target_link_libraries(test_decoder_numbers PRIVATE ${host_libraries} libqres)
   qres_test(wasm.decoder_numbers GROUP web COMMAND test_decoder_numbers)
+  add_executable(test_port_memory test_port_memory.c)
+  target_compile_options(test_port_memory PRIVATE -iquote ${port})
+  target_link_libraries(test_port_memory PRIVATE libqres)
+  qres_test(wasm.port_memory GROUP web COMMAND test_port_memory)
 endif()
 # The package takes tools from npm: TypeScript and eslint, as package-lock.json
 # has them.

@@ -12,6 +12,9 @@
 #include "computed_tables.h"
 #include "digits.h"
 #include "evidence.h"
+#include "refill_table.h"
+#include "spill_table.h"
+#include "unary_table.h"
 #include "qres/bits.h"
 #include "qres/fix.h"
 #include "qres/hash.h"
@@ -25,6 +28,10 @@ extern uint8_t decoder_threes[1000][2][4];
 extern uint8_t decoder_log_table[256];
 extern uint32_t crc32c_byte_table[8][256];
 extern uint32_t decoder_tail_table[481];
+extern uint8_t decoder_refill_table[256][32];
+extern uint8_t decoder_spill_table[256][8];
+extern uint64_t decoder_unary_positions[256];
+extern uint8_t decoder_unary_counts[256];
 extern struct qres_decimal decoder_decimal_table[QRES_DECIMAL_PLACES_MAX + 1];
 double decoder_strtod(const char *text, char **end);
 float decoder_strtof(const char *text, char **end);
@@ -62,6 +69,13 @@ static unsigned compare_tables(void) {
            (memcmp(decoder_tail_table, tail_table, sizeof tail_table) != 0) +
            (memcmp(decoder_decimal_table, qres_decimal_at(0),
                    sizeof decoder_decimal_table) != 0) +
+           (memcmp(decoder_refill_table, refill_table, sizeof refill_table) !=
+            0) +
+           (memcmp(decoder_spill_table, spill_table, sizeof spill_table) != 0) +
+           (memcmp(decoder_unary_positions, unary_positions,
+                   sizeof unary_positions) != 0) +
+           (memcmp(decoder_unary_counts, unary_counts, sizeof unary_counts) !=
+            0) +
            (memcmp(decoder_threes, qres_threes, sizeof decoder_threes) != 0);
 }
 

@@ -1,7 +1,7 @@
 /*
  * computed_tables.c: the large lookup tables, computed instead of stored.
  *
- * Bindings: wasm. Spec: spec/arithmetic.md 2.1, 3.1, 4.4 and 6.1.
+ * Bindings: wasm. Spec: spec/arithmetic.md 2.1, 3.1, 4.4, 5.11 and 6.1.
  *
  * Rooms below see constants, which is why no header that declares them is read
  * here. Floats of wasm have the same bits everywhere, and each value is farther
@@ -22,6 +22,10 @@ uint32_t crc32c_byte_table[8][256];
 uint8_t log_table[256];
 uint32_t tail_table[TAIL_COUNT];
 struct qres_decimal decimal_table[QRES_DECIMAL_PLACES_MAX + 1];
+uint8_t refill_table[256][32];
+uint8_t spill_table[256][8];
+uint64_t unary_positions[256];
+uint8_t unary_counts[256];
 
 static int16_t nearest(double value) {
     return (int16_t)__builtin_floor(value + 0.5);
@@ -124,12 +128,31 @@ static void fill_crc(void) {
     }
 }
 
+/* These tables list the set bits of each byte in different layouts. */
+static void fill_set_bits(void) {
+    __builtin_memset(refill_table, 128, sizeof refill_table);
+    for (unsigned byte = 0; byte < 256; byte++) {
+        unsigned count = (unsigned)__builtin_popcount(byte);
+
+        unary_counts[byte] = (uint8_t)count;
+        for (unsigned i = 0, rest = byte; rest != 0; i++, rest &= rest - 1) {
+            size_t bit = (size_t)__builtin_ctz(rest);
+
+            refill_table[byte][4 * bit] = (uint8_t)(2 * i);
+            refill_table[byte][4 * bit + 1] = (uint8_t)(2 * i + 1);
+            spill_table[byte][8 - count + i] = (uint8_t)bit;
+            unary_positions[byte] |= (uint64_t)bit << 8 * i;
+        }
+    }
+}
+
 void computed_tables_fill(void) {
     if (tail_table[0] == 0) {
         fill_logistic();
         fill_evidence();
         fill_decimals();
         fill_crc();
+        fill_set_bits();
 #ifndef QRES_WITHOUT_THREES
         fill_threes();
 #endif

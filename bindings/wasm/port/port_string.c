@@ -63,6 +63,15 @@ size_t strspn(const char *text, const char *bytes) {
     return size;
 }
 
+size_t strcspn(const char *text, const char *bytes) {
+    size_t size = 0;
+
+    while (strchr(bytes, text[size]) == NULL) {
+        size++;
+    }
+    return size;
+}
+
 char *strchr(const char *text, int byte) {
     return memchr(text, byte, strlen(text) + 1);
 }
