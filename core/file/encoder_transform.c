@@ -5,8 +5,11 @@
  */
 #include "encoder.h"
 
+#include "qres/lanes.h"
+
 #include <string.h>
 
+#define SMALL_CELLS    (1 << 15)
 #define LARGE_CELLS    (1 << 20)
 #define FORGONE_SHARE  16 /* later row groups may grow by 1/16 for speed */
 #define SCREENED_SHARE 5  /* that a page must save after a screening */
@@ -56,13 +59,20 @@ static uint32_t estimate_page_size(const struct qres_encoder *encoder,
 static void adapt_effort(const struct qres_encoder *encoder,
                          const struct gathered *group) {
     struct effort *effort = encoder->effort;
-    uint16_t quick_share = effort->quick_share; /* depends on the format */
+    uint8_t quick_share = effort->quick_share; /* depends on the format */
     int is_full =
         group->row_count >= (uint32_t)QRES_ROWS_DEFAULT_AT(encoder->level);
     uint32_t cells = group->row_count * encoder->schema.column_count;
+    unsigned kind = 0;
 
-    if (effort->large_kind != 0 && cells > LARGE_CELLS / (is_full ? 4u : 1u)) {
-        *effort = qres_efforts[effort->large_kind];
+    if (cells > LARGE_CELLS / (is_full ? 4u : 1u)) {
+        kind = effort->large_kind;
+    } else if (cells <= SMALL_CELLS && group->row_count < QRES_LANES_ROWS_MIN &&
+               group->row_count < encoder->rows) {
+        kind = effort->small_kind;
+    }
+    if (kind != 0) {
+        *effort = qres_efforts[kind];
         effort->quick_share = quick_share;
     }
 }
@@ -78,14 +88,14 @@ void qres_encoder_relate(struct qres_encoder *encoder,
                                          group->row_count,
                                          0,
                                          encoder->blob_max == 0,
-                                         encoder->level == QRES_LEVEL_ARCHIVE};
+                                         encoder->effort->is_brief};
     uint32_t size_min =
         encoder->effort->small_share != 0
             ? estimate_page_size(encoder, group) / encoder->effort->small_share
             : 0;
 
     adapt_effort(encoder, group);
-    table.is_thorough = (uint8_t)encoder->effort->is_thorough;
+    table.is_thorough = encoder->effort->is_thorough;
     for (uint32_t i = 0; i < count; i++) {
         cells[i] = group->slots[i].cells;
         encoder->streams[i].steps = 0;
@@ -207,6 +217,24 @@ static int improve_as_before(const struct stream_column *stream,
     return is_improved;
 }
 
+/*
+ * Searches again without the steps that decode slowest, and keeps the result if
+ * it is only a little larger.
+ */
+static void avoid_slow_steps(struct page_trial *trial,
+                             const struct workbench *bench) {
+    enum { SLOW = 1 << QRES_TRANSFORM_GRID | 1 << QRES_TRANSFORM_KEY };
+    const struct slot *slot = trial->slot;
+    unsigned share = trial->encoder->effort->slow_step_share;
+
+    if (share != 0 &&
+        (qres_transform_steps(slot->memory, slot->size) & SLOW) != 0) {
+        trial->best_size += trial->best_size / share + SAVING_MIN;
+        trial->input.skipped_steps = SLOW;
+        (void)improve_slot(trial, bench);
+    }
+}
+
 static int search_slot(const struct stream_column *stream,
                        struct page_trial *trial,
                        const struct workbench *bench) {
@@ -217,6 +245,9 @@ static int search_slot(const struct stream_column *stream,
 
     if (encoder->level == QRES_LEVEL_BEST) {
         is_improved |= improve_as_archive(encoder, trial, bench);
+    }
+    if (is_improved && encoder->is_relinked) {
+        avoid_slow_steps(trial, bench);
     }
     return is_improved;
 }
@@ -240,7 +271,7 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
     trial->encoder = encoder;
     trial->best_size = slot->size + saved;
     input->page = *page;
-    input->is_thorough = (uint8_t)encoder->effort->is_thorough;
+    input->is_thorough = encoder->effort->is_thorough;
     input->plan = encoder->plans[index];
     input->rival_size = slot->size;
     input->context.page_work = bench->work;

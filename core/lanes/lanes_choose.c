@@ -24,7 +24,7 @@
 /* Limits of a brief search. */
 #define MEDIAN_PICKS       48
 #define FAVOURITE_ROWS_MIN 2048
-#define FILTER_SIZE_MIN    1024 /* bytes from which it fits weights */
+#define FILTER_SIZE_MIN    512  /* bytes from which it fits weights */
 #define RATES_ROWS_MIN     8192 /* from which it compares learning rates */
 
 /* Plans of one stage do not stand on the stack of the next. */

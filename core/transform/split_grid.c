@@ -239,7 +239,7 @@ int qres_detect_digits(struct step_search *search,
             formula->coefficients[0], qres_soft_power_of_ten(FLOAT_PLACES));
     }
     store_grid(candidate, formula);
-    if (is_brief(search) && sequence->format == NUMBER_INTEGER) {
+    if (search->effort->prunes && sequence->format == NUMBER_INTEGER) {
         unsigned length = longest_probe(candidate->sample);
 
         digits_max = length <= digits_max ? length - (length != 0) : digits_max;
@@ -399,7 +399,7 @@ int qres_detect_grid(struct step_search *search,
     int64_t step;
 
     (void)sequence;
-    if ((is_brief(search) && has_unit_steps(candidate->sample)) ||
+    if ((search->effort->trusts_samples && has_unit_steps(candidate->sample)) ||
         !take_points(search, candidate, points)) {
         return 0;
     }

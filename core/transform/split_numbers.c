@@ -85,7 +85,7 @@ int qres_detect_decimal(struct step_search *search,
         }
     }
     /* Exact decimals show all their structure as integers. */
-    if (is_brief(search) && is_exact &&
+    if (search->effort->prunes && is_exact &&
         candidate->step.kind == QRES_TRANSFORM_DECIMAL) {
         candidate->flags |= TRANSFORM_CERTAIN;
     }
@@ -126,7 +126,7 @@ void qres_split_decimal(struct step_search *search,
 
     add_pair(search, sequence, candidate);
     children[0].places = (uint8_t)candidate->step.parameters[0];
-    if (is_brief(search)) {
+    if (search->effort->prunes) {
         match_decimals(search->frame.scratch, sequence, children);
     } else {
         round_decimals(sequence, children[0].places, children[0].values,
@@ -241,7 +241,7 @@ static int find_wraps(const struct sequence *sequence, size_t ignored,
 int qres_detect_wrap(struct step_search *search,
                      const struct sequence *sequence,
                      struct candidate *candidate) {
-    if (is_brief(search) && sequence != candidate->sample &&
+    if (search->effort->trusts_samples && sequence != candidate->sample &&
         !find_wraps(candidate->sample, 0, candidate)) {
         return 0;
     }
@@ -274,9 +274,9 @@ int qres_detect_delta(struct step_search *search,
     size_t rises = 0;
     size_t falls = 0;
     size_t repeats = 0;
+    size_t ratio = search->effort->rises_per_fall;
     int64_t before = 0;
 
-    (void)search;
     for (size_t i = 1; i < sample->count; i++) {
         int64_t step =
             qres_sub64_wrap(sample->values[i], sample->values[i - 1]);
@@ -287,7 +287,7 @@ int qres_detect_delta(struct step_search *search,
         before = step;
     }
     (void)sequence;
-    return rises > 8 * falls || falls > 8 * rises ||
+    return rises > ratio * falls || falls > ratio * rises ||
            2 * repeats > rises + falls;
 }
 

@@ -64,7 +64,7 @@ int qres_detect_dictionary(struct step_search *search,
 int qres_detect_float_dictionary(struct step_search *search,
                                  const struct sequence *sequence,
                                  struct candidate *candidate) {
-    return is_brief(search) && search->input->plan.is_promising &&
+    return search->effort->regroups && search->input->plan.is_promising &&
            qres_detect_decimal(search, sequence, candidate) &&
            candidate->hints[0] != 0 &&
            !qres_detect_runs(search, sequence, candidate) &&
@@ -169,6 +169,117 @@ void qres_split_dictionary(struct step_search *search,
     entries->format = sequence->format;
     entries->places = sequence->places;
     candidate->step.parameters[0] = entries->count;
+}
+
+/* ---- folded dictionaries ------------------------------------------------- */
+
+#define FOLD_COUNT_MIN  2048 /* values */
+#define FOLD_BITS_MIN   3    /* per value */
+#define FOLD_BITS_END   10
+#define FOLD_USES_MIN   16 /* of an entry that is not rare */
+#define SAMPLE_USES_MIN 4  /* likewise, in a sample */
+
+/* Moves each entry of a dictionary to its place. */
+static void move_entries(struct scratch scratch,
+                         const struct candidate *candidate,
+                         const uint16_t *places) {
+    const struct sequence *entries = &candidate->children[0];
+    int64_t *ranks = candidate->children[1].values;
+    int64_t *sorted = SCRATCH_ARRAY(&scratch, int64_t, entries->count);
+
+    memcpy(sorted, entries->values, entries->count * sizeof *sorted);
+    for (size_t i = 0; i < entries->count; i++) {
+        entries->values[places[i]] = sorted[i];
+    }
+    for (size_t i = 0, end = candidate->children[1].count; i < end; i++) {
+        ranks[i] = places[ranks[i]];
+    }
+}
+
+/* Estimates the bits of a sample's values regardless of their order. Rare ones
+ * count by the length of their distance from the least value. */
+static uint32_t weigh_unordered(struct scratch scratch,
+                                const struct sequence *sample) {
+    enum {
+        SLOT_BITS = 10,
+        LENGTH_COUNT = 65,
+        SIZE = (1 << SLOT_BITS) + LENGTH_COUNT
+    };
+    uint16_t *uses = SCRATCH_ARRAY(&scratch, uint16_t, SIZE);
+    uint16_t *lengths = uses + (1 << SLOT_BITS);
+    int64_t least = qres_scan_bounds(sample->values, sample->count).least;
+    uint32_t bits = sample->count * log2_q8(sample->count);
+
+    memset(uses, 0, SIZE * sizeof *uses);
+    for (size_t i = 0; i < sample->count; i++) {
+        uses[hash_value((uint64_t)sample->values[i]) >> (32 - SLOT_BITS)]++;
+    }
+    for (size_t i = 0; i < sample->count; i++) {
+        uint64_t value = (uint64_t)sample->values[i];
+        uint32_t count = uses[hash_value(value) >> (32 - SLOT_BITS)];
+
+        if (count >= SAMPLE_USES_MIN) {
+            bits -= log2_q8(count);
+        } else {
+            lengths[qres_bit_length64(value - (uint64_t)least)]++;
+        }
+    }
+    for (uint32_t i = 0; i < LENGTH_COUNT; i++) {
+        if (lengths[i] != 0) {
+            bits += lengths[i] * (256 * (i - (i != 0)) - log2_q8(lengths[i]));
+        }
+    }
+    return bits / 256;
+}
+
+/* Finds codes and intervals, whose frequencies say more than their order. */
+int qres_detect_skew(struct step_search *search,
+                     const struct sequence *sequence,
+                     struct candidate *candidate) {
+    const struct sequence *sample = candidate->sample;
+    uint64_t bits =
+        (uint64_t)candidate->stake * 8 * sample->count / sequence->count;
+
+    return search->effort->folds && sequence->count >= FOLD_COUNT_MIN &&
+           bits / sample->count >= FOLD_BITS_MIN &&
+           bits / sample->count < FOLD_BITS_END &&
+           weigh_unordered(search->frame.scratch, sample) < bits - bits / 16;
+}
+
+/*
+ * Page coders expect residuals that are symmetric and mostly small. So the most
+ * frequent entry goes to the middle, and the others alternately to its sides.
+ * Rare entries keep their order, which makes them cheap to store.
+ */
+void qres_split_folded(struct step_search *search,
+                       const struct sequence *sequence,
+                       struct candidate *candidate) {
+    struct scratch scratch;
+    const uint16_t *order;
+    uint16_t *places;
+    int64_t *uses;
+    size_t count;
+
+    qres_split_dictionary(search, sequence, candidate);
+    if (candidate->child_count == 0) {
+        return;
+    }
+    scratch = search->frame.scratch;
+    count = candidate->children[0].count;
+    places = SCRATCH_ARRAY(&scratch, uint16_t, count);
+    uses = memset(SCRATCH_ARRAY(&scratch, int64_t, count), 0,
+                  count * sizeof *uses);
+    for (size_t i = 0; i < sequence->count; i++) {
+        uses[candidate->children[1].values[i]]++;
+    }
+    for (size_t i = 0; i < count; i++) {
+        uses[i] = uses[i] < FOLD_USES_MIN ? 0 : -uses[i];
+    }
+    order = qres_sequence_sort(&scratch, uses, count);
+    for (size_t i = 0; i < count; i++) {
+        places[order[i]] = (uint16_t)((int64_t)count / 2 + qres_unzigzag(i));
+    }
+    move_entries(scratch, candidate, places);
 }
 
 /* ---- runs ---------------------------------------------------------------- */

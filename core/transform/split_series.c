@@ -117,7 +117,7 @@ int qres_detect_idle(struct step_search *search,
     size_t count = 0;
 
     (void)sequence;
-    if (!is_brief(search)) {
+    if (!search->effort->regroups) {
         return 0;
     }
     /* A majority vote (Boyer and Moore) among the values that repeat. */

@@ -18,6 +18,7 @@
 
 #define RANGE_COUNT_MAX    2048 /* values of a range leaf in a brief search */
 #define RANGE_SHARE        8    /* of the rows, likewise */
+#define TINY_COUNT_MAX     1024 /* values of a tiny leaf */
 #define LONG_LEAF_SIZE_MIN 256  /* bytes: a long leaf rarely has fewer */
 #define QUICK_COUNT_MIN    64   /* values: fewer do not pay for its header */
 
@@ -105,8 +106,9 @@ static void try_page(struct leaf *leaf, unsigned level) {
                               leaf->payload, leaf->best->cost,
                               &summary) == QRES_OK) {
         /* Readers need not decode the signals that a method ignores. */
-        if (is_brief(leaf->search) && (summary.method <= QRES_METHOD_RICE ||
-                                       summary.method == QRES_METHOD_QUICK)) {
+        if (leaf->search->effort->prunes &&
+            (summary.method <= QRES_METHOD_RICE ||
+             summary.method == QRES_METHOD_QUICK)) {
             leaf->step.parameters[1] = 0;
         }
         offer_leaf(leaf, summary.size,
@@ -239,11 +241,19 @@ static void consider_symbols(struct leaf *leaf) {
 static void offer_symbols(struct leaf *leaf) {
     size_t count = leaf->sequence->count;
 
-    if (count >= SYMBOL_COUNT_MIN && !is_brief(leaf->search) &&
+    if (count >= SYMBOL_COUNT_MIN &&
         !is_skipped(leaf->search, QRES_TRANSFORM_SYMBOLS) &&
         price_of(leaf, count, 0) < leaf->best->cost) {
         consider_symbols(leaf);
     }
+}
+
+/* Whether the tables of a lane page would be a large part of a leaf. In a short
+ * page, too many leaves would be slow. */
+static int is_tiny(const struct leaf *leaf) {
+    return leaf->sequence->count <= TINY_COUNT_MAX &&
+           leaf->search->frame.root.count >= TINY_COUNT_MAX &&
+           leaf->estimate < leaf->search->effort->tiny_size;
 }
 
 /* Whether a leaf may still beat the steps that were found. */
@@ -254,7 +264,7 @@ static int may_beat_steps(const struct leaf *leaf) {
     /* These two steps have just tried a leaf with the same differences. */
     return kind != QRES_TRANSFORM_DELTA && kind != QRES_TRANSFORM_WRAP &&
            leaf->estimate - leaf->estimate / 4 < best->estimate &&
-           (leaf->sequence->count < QRES_LANES_ROWS_MIN ||
+           (leaf->sequence->count < QRES_LANES_ROWS_MIN || is_tiny(leaf) ||
             best->cost >= LONG_LEAF_SIZE_MIN);
 }
 
@@ -265,7 +275,7 @@ static void try_briefly(struct leaf *leaf) {
     size_t count = leaf->sequence->count;
 
     if (count >= SYMBOL_COUNT_MIN && count < RANGE_COUNT_MAX &&
-        count < page->count / RANGE_SHARE) {
+        (count < page->count / RANGE_SHARE || is_tiny(leaf))) {
         try_page(leaf, QRES_LEVEL_EDGE); /* slow, but it stores no tables */
     } else if (count >= effort->leaf_rows_min) {
         try_page(leaf, page->level);
@@ -295,7 +305,7 @@ void qres_leaves_try(struct step_search *search,
     leaf->best = best;
     leaf->estimate = estimate;
     leaf->payload = scratch_take(&search->frame.scratch, best->cost);
-    if (is_brief(search)) {
+    if (!search->effort->uses_symbols) {
         /* The values that made the rival page large may have been removed. */
         if (sequence->count < search->frame.root.count * 7 / 8 &&
             expected > estimate) {

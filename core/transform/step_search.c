@@ -16,7 +16,6 @@
 #define SPLIT_COUNT_MIN 24 /* values: fewer do not pay for a step's header */
 #define DERIVATIONS_MAX 2  /* nested side streams that are searched */
 #define PAGE_RATIO_HIGH 320
-#define GRID_BITS_MIN   5 /* per value, for a brief search */
 #define CHILD_OVERHEAD  4 /* bytes */
 
 struct transform {
@@ -48,6 +47,7 @@ static const struct transform transforms[] = {
     ENTRY(formula, formula, FORMULA, 0),
     ENTRY(sum, formula, FORMULA, TRANSFORM_RIVAL),
     ENTRY(dictionary, dictionary, DICTIONARY, TRANSFORM_WHOLE),
+    ENTRY(skew, folded, DICTIONARY, TRANSFORM_WHOLE),
     ENTRY(wrap, wrap, WRAP, TRANSFORM_ALWAYS | TRANSFORM_SCREEN),
     ENTRY(delta, delta, DELTA, TRANSFORM_ALWAYS),
 };
@@ -69,7 +69,7 @@ static const uint16_t unlikely_steps[QRES_TRANSFORM_COUNT] = {
     [QRES_TRANSFORM_DICTIONARY] = REPEAT_STEPS,
     [QRES_TRANSFORM_RUNS] = NUMBER_STEPS | STEP(PARTITION),
     [QRES_TRANSFORM_MATCHES] = UINT16_MAX,
-    [QRES_TRANSFORM_DELTA] = NUMBER_STEPS};
+    [QRES_TRANSFORM_DELTA] = STEP(GRID)};
 
 /* A sequence that is being searched. */
 struct node {
@@ -158,7 +158,8 @@ static int is_promising(const struct step_search *search,
         return size <= node->estimate + 2 * CHILD_OVERHEAD;
     }
     /* A formula is slow, and its corrections rarely hide a further gain. */
-    if (is_brief(search) && candidate->step.kind == QRES_TRANSFORM_FORMULA &&
+    if (search->effort->prunes &&
+        candidate->step.kind == QRES_TRANSFORM_FORMULA &&
         size - size / 8 > node->best->cost) {
         return 0;
     }
@@ -166,7 +167,7 @@ static int is_promising(const struct step_search *search,
         return size + size / 16 < node->best->cost &&
                size + size / 8 < node->estimate;
     }
-    if (is_brief(search) && search->input->plan.is_promising) {
+    if (search->effort->prunes && search->input->plan.is_promising) {
         return is_worth_encoding(search, node, size);
     }
     return size + size / search->effort->step_share < node->estimate &&
@@ -183,7 +184,7 @@ static int is_promising(const struct step_search *search,
 static unsigned side_exclusions(const struct step_search *search,
                                 const struct node *node, unsigned entry) {
     unsigned steps =
-        is_brief(search) ? unlikely_steps[transforms[entry].kind] : 0;
+        search->effort->prunes ? unlikely_steps[transforms[entry].kind] : 0;
     unsigned excluded = 1u << entry;
 
     for (unsigned i = 0; i < TRANSFORM_COUNT; i++) {
@@ -229,6 +230,11 @@ static void encode_children(struct step_search *search, const struct node *node,
     qres_trial_keep(node->best, &trial);
 }
 
+static size_t stake_of(const struct node *node) {
+    return node->estimate < node->best->cost ? node->estimate
+                                             : node->best->cost;
+}
+
 static int detect(struct step_search *search, struct node *node,
                   const struct transform *transform) {
     struct candidate *candidate = &node->candidate;
@@ -237,6 +243,7 @@ static int detect(struct step_search *search, struct node *node,
     candidate->step.kind = transform->kind;
     candidate->flags = transform->flags;
     candidate->sample = node->sample;
+    candidate->stake = stake_of(node);
     candidate->child_count = 0;
     candidate->operands = 0;
     return transform->detect(search, &node->sequence, candidate);
@@ -256,7 +263,6 @@ static int is_worth_detecting(const struct step_search *search,
                               const struct node *node,
                               const struct transform *transform) {
     const struct encoding *best = node->best;
-    size_t stake = node->estimate < best->cost ? node->estimate : best->cost;
 
     /* After a screening, the first gain suffices. Matches are slow to find,
      * and the child of an earlier step has tried them. */
@@ -265,14 +271,15 @@ static int is_worth_detecting(const struct step_search *search,
         return 0;
     }
     if (transform->kind == QRES_TRANSFORM_GRID &&
-        node->estimate < node->sequence.count * GRID_BITS_MIN / 8) {
+        node->estimate <
+            node->sequence.count * search->effort->grid_bits_min / 8) {
         return 0;
     }
-    if (node->has_dictionary && transform->kind == QRES_TRANSFORM_DICTIONARY) {
+    if (node->has_dictionary && transform->split == qres_split_dictionary) {
         return 0;
     }
     return (transform->flags & (TRANSFORM_ALWAYS | TRANSFORM_CERTAIN)) != 0 ||
-           stake >= 6 * saving_min(search, &node->sequence);
+           stake_of(node) >= 6 * saving_min(search, &node->sequence);
 }
 
 /* Returns 1 if the transform applies and leaves no alternative. */
@@ -286,13 +293,14 @@ static int try_transform(struct step_search *search, struct node *node,
     const struct sequence *source = NULL;
     int64_t reserve;
 
-    if ((is_brief(search) && !is_worth_detecting(search, node, transform)) ||
+    if ((search->effort->prunes &&
+         !is_worth_detecting(search, node, transform)) ||
         !detect(search, node, transform)) {
         return 0;
     }
     if (!(candidate->flags & TRANSFORM_CERTAIN) &&
         (!(candidate->flags & TRANSFORM_ALWAYS) ||
-         (is_brief(search) && node->best->size != 0))) {
+         (search->effort->prunes && node->best->size != 0))) {
         source = candidate->flags & TRANSFORM_WHOLE ? sequence : node->sample;
         search->frame.scratch = saved;
         transform->split(search, source, candidate);
@@ -368,7 +376,7 @@ static void encode_sequence(struct step_search *search,
         node->sample = qres_sample_take(scratch, &node->sequence);
         /* Only the shallow trees of a brief search leave enough memory. */
         node->candidate.distinct =
-            is_brief(search)
+            search->effort->prunes
                 ? SCRATCH_ARRAY(scratch, int64_t, node->sample->count)
                 : NULL;
         node->candidate.distinct_count = 0;
@@ -428,7 +436,7 @@ static int shows_structure(struct step_search *search,
         }
     }
     search->frame.scratch = saved;
-    return !is_brief(search) && favours_symbols(search, node);
+    return search->effort->uses_symbols && favours_symbols(search, node);
 }
 
 /* Whether a varying stretch repeats an earlier one, which no sample shows. */
@@ -489,9 +497,10 @@ static int survey(struct step_search *search, size_t limit) {
     const struct sequence *sample;
     uint64_t bits;
     /* Quiet floats exceed their estimate without having any structure. */
-    uint32_t ratio_max = is_brief(search) && front->base != QRES_BASE_NATIVE
-                             ? 3 * PAGE_RATIO_HIGH
-                             : PAGE_RATIO_HIGH;
+    uint32_t ratio_max =
+        search->effort->prunes && front->base != QRES_BASE_NATIVE
+            ? 3 * PAGE_RATIO_HIGH
+            : PAGE_RATIO_HIGH;
     int is_worthwhile;
 
     search->page_ratio = PAGE_RATIO_LOW;
@@ -516,9 +525,9 @@ static int survey(struct step_search *search, size_t limit) {
     is_worthwhile =
         input->is_thorough || input->plan.is_promising ||
         limit > input->rival_size || bits >= ratio_max ||
-        extra / 8 > input->rival_size / (is_brief(search) ? 3 : 4) ||
+        extra / 8 > input->rival_size / (search->effort->prunes ? 3 : 4) ||
         input->plan.keys[0] != 0 || input->plan.terms[0] != 0 ||
-        (is_brief(search) &&
+        (!search->effort->uses_symbols &&
          repeats_stretch(input->page.cells, input->page.count)) ||
         shows_structure(
             search, sample,

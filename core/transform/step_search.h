@@ -37,8 +37,9 @@ struct candidate {
     const struct sequence *sample; /* windows of the sequence */
     int64_t *distinct;     /* NULL, or room to keep its distinct values */
     size_t distinct_count; /* 0: they are not known yet */
-    int64_t hints[2];      /* from detect to split */
-    soft_float scale;      /* likewise, for grids */
+    size_t stake; /* bytes that the sequence is expected to take otherwise */
+    int64_t hints[2]; /* from detect to split */
+    soft_float scale; /* likewise, for grids */
     soft_float offset;
     unsigned child_count;
     unsigned operands; /* bits of the references that the step reads */
@@ -86,8 +87,9 @@ transform_split qres_split_formula;
 
 /* split_repeats.c */
 transform_detect qres_detect_dictionary, qres_detect_float_dictionary,
-    qres_detect_runs, qres_detect_matches;
-transform_split qres_split_dictionary, qres_split_runs, qres_split_matches;
+    qres_detect_skew, qres_detect_runs, qres_detect_matches;
+transform_split qres_split_dictionary, qres_split_folded, qres_split_runs,
+    qres_split_matches;
 
 /* ---- step_search.c ------------------------------------------------------- */
 
@@ -97,11 +99,6 @@ struct sequence *qres_child_add(struct step_search *search,
                                 struct candidate *candidate,
                                 const struct sequence *parent, size_t count,
                                 int is_main);
-
-/* Whether this is the default level's search, which has no symbol leaves. */
-static inline int is_brief(const struct step_search *search) {
-    return search->input->page.is_brief && !search->input->is_thorough;
-}
 
 /* The bytes that a decoding cost counts as; at most more than any page has. */
 static inline size_t price_cost(const struct step_search *search,

@@ -224,8 +224,7 @@ static void small_tables_keep_references_for_transforms(void **state) {
 
     (void)state;
     assert_int_equal(priced.references, 1);
-    /* The other settings allow range pages for more of the short leaves. */
-    assert_in_range(priced.size, 1, unpriced.size * 65 / 64);
+    assert_in_range(priced.size, 1, unpriced.size);
 }
 
 /* Noise in which `percent` of the values follow from their predecessor. */
@@ -272,6 +271,25 @@ static void idle_values_are_set_apart(void **state) {
     assert_in_range(outcome.size, 1, SMALL_ROWS * 7 / 16);
 }
 
+/* Codes whose frequencies are unrelated to their values. */
+static void fill_codes(int64_t *first, int64_t *second, size_t rows,
+                       unsigned range) {
+    for (size_t i = 0; i < rows; i++) {
+        first[i] = draw(draw(4) != 0 ? 8 : range) * 37 % range;
+        second[i] = 0;
+    }
+}
+
+static void frequent_codes_are_cheap(void **state) {
+    struct table table = {fill_codes, 128, SMALL_ROWS, QRES_TYPE_I64};
+    struct outcome outcome = write_table(table, QRES_TRANSFORMS_THOROUGH);
+
+    (void)state;
+    assert_true(outcome.steps >> QRES_TRANSFORM_DICTIONARY & 1);
+    /* Their entropy is 4.7 bits. */
+    assert_in_range(outcome.size, 1, SMALL_ROWS * 21 / 32);
+}
+
 /* A walk of two decimal places that repeats. */
 static void fill_repeats(int64_t *first, int64_t *second, size_t rows,
                          unsigned period) {
@@ -305,12 +323,14 @@ static void fill_grid(int64_t *first, int64_t *second, size_t rows,
     }
 }
 
-static void held_counts_are_quick_to_read(void **state) {
+static void grids_yield_to_faster_steps(void **state) {
     struct table table = {fill_grid, 2000, QRES_ROWS_MAX, QRES_TYPE_I64};
     struct outcome unpriced = write_table(table, QRES_TRANSFORMS_FAST);
     struct outcome priced = write_table(table, QRES_TRANSFORMS_THOROUGH);
 
     (void)state;
+    assert_true(unpriced.steps >> QRES_TRANSFORM_GRID & 1);
+    assert_false(priced.steps >> QRES_TRANSFORM_GRID & 1);
     assert_in_range(priced.cost, 1, 10 * QRES_ROWS_MAX);
     assert_in_range(priced.size, 1, unpriced.size * 13 / 12);
 }
@@ -384,8 +404,9 @@ int main(void) {
     ROWS_TEST(&rows, small_tables_keep_references_for_transforms);
     ROWS_TEST(&rows, no_saving_justifies_symbols);
     ROWS_TEST(&rows, idle_values_are_set_apart);
+    ROWS_TEST(&rows, frequent_codes_are_cheap);
     ROWS_TEST(&rows, repeated_floats_are_matched);
-    ROWS_TEST(&rows, held_counts_are_quick_to_read);
+    ROWS_TEST(&rows, grids_yield_to_faster_steps);
     ROWS_TEST(&rows, widened_floats_are_quick_to_read);
     ROWS_TEST(&rows, old_memory_contents_skip_no_steps);
     return rows_run("read cost", &rows);

@@ -161,9 +161,8 @@ static void brief_search_loses_little(void **state) {
     for (unsigned kind = 0; kind < QRES_TRANSFORM_COUNT; kind++) {
         size_t size = search_archive(kind, 0, 1 << QRES_TRANSFORM_SYMBOLS);
 
-        /* It accepts the tables of a lane page instead of a range page. */
         assert_in_range(search_archive(kind, 1, 0), size != 0,
-                        size + size / 10 + 64);
+                        size + size / 10);
     }
 }
 
