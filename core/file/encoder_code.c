@@ -165,7 +165,7 @@ static void fill_input(const struct qres_encoder *encoder,
     input->count = group->row_count;
     input->level = encoder->level;
     input->may_be_swift = encoder->is_swift;
-    input->is_brief = encoder->level == QRES_LEVEL_ARCHIVE;
+    input->is_brief = encoder->effort->is_brief;
     for (unsigned i = 0; i < column->reference_count; i++) {
         input->links.references[i] = group->slots[column->references[i]].signal;
     }
@@ -506,6 +506,28 @@ static int has_method(const struct qres_encoder *encoder, unsigned method) {
 }
 
 /*
+ * Without its own methods, a file of level archive would pass for one of level
+ * quick. It then states one default null sentinel (spec/format.md 4.1).
+ */
+static void mark_level(struct qres_encoder *encoder) {
+    if (encoder->format < QRES_FORMAT_QUICK ||
+        has_method(encoder, QRES_METHOD_TRANSFORMED) ||
+        has_method(encoder, QRES_METHOD_LANES)) {
+        return;
+    }
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        enum qres_type type = (enum qres_type)encoder->streams[i].column.type;
+        struct qres_front *front = &encoder->ring[0].slots[i].front;
+
+        if (type != QRES_TYPE_BYTES && !front->has_missing) {
+            front->has_missing = 1;
+            front->missing = qres_type_missing(type);
+            return;
+        }
+    }
+}
+
+/*
  * The magic precedes all pages, so the first row group decides the version, and
  * later ones use no method that requires a higher one.
  */
@@ -534,6 +556,7 @@ static void settle_format(struct qres_encoder *encoder) {
             encoder->effort->quick_share = 0;
             is_restricted = 1;
         }
+        mark_level(encoder);
     }
     for (uint32_t g = 1; is_restricted && g < encoder->gathered; g++) {
         for (uint32_t i = 0; i < encoder->schema.column_count; i++) {

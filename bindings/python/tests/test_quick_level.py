@@ -107,6 +107,27 @@ def test_default_files_do_not_become_quick(folder):
     assert path.stat().st_size < 2.5 * size
 
 
+def test_quick_pages_alone_do_not_decide_the_level(folder):
+    def run(*arguments):
+        return subprocess.check_output([sys.argv[2], *arguments], cwd=folder)
+
+    def methods(name):
+        (info,) = json.loads(run("info", "--json", name))
+        return {method for method, count in info["columns"][0]["pages"].items() if count}
+
+    noise = np.random.default_rng(3).laplace(0, 500, 1000).astype(int)
+    for name, values in (("a.csv", noise), ("b.csv", np.tile(noise, 8))):
+        pd.DataFrame({"a": values}).to_csv(folder / name, index=False)
+    for level, expected in (("archive", "transformed"), ("quick", "quick")):
+        for name in ("a.qres", "b.qres"):
+            run("compress", "-qf", "--level", level, "a.csv", "-o", name)
+        assert methods("a.qres") == {"quick"}
+        run("merge", "-qf", "a.qres", "b.qres", "-o", "c.qres")
+        assert methods("c.qres") == {expected}
+        run("append", "-q", "a.qres", "b.csv")
+        assert methods("a.qres") == {"quick", expected}
+
+
 def test_append_to_an_older_format(folder):
     path, frame = folder / "a.qres", pd.DataFrame({"a": WALKS[:200, 0]})
     qres.write(path, frame)

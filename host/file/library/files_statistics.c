@@ -36,16 +36,18 @@ static void widen_cell_range(struct cell_range *range, enum qres_type type,
 
 static struct cell_range find_cell_range(const struct qres_column *column,
                                          const struct qres_index_column *page) {
+    enum qres_type type = (enum qres_type)column->type;
+    bool has_sentinel = column->front.has_missing &&
+                        column->front.missing != qres_type_missing(type);
     struct cell_range range = {INT64_MAX, INT64_MIN,
-                               page->missing != 0 || column->front.has_missing};
+                               page->missing != 0 || has_sentinel};
 
     if (page->has_range) {
         range.low = page->min;
         range.high = page->max;
     }
-    if (column->front.has_missing && page->missing != 0) {
-        widen_cell_range(&range, (enum qres_type)column->type,
-                         column->front.missing);
+    if (has_sentinel && page->missing != 0) {
+        widen_cell_range(&range, type, column->front.missing);
     }
     return range;
 }

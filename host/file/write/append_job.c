@@ -139,18 +139,23 @@ static int read_schema(struct append_job *job, uint64_t offset,
     return source_format_read(&job->reader.schema, &job->tail.source, fault);
 }
 
-/* Level archive writes quick pages too, but it also analyses the columns. */
-static bool is_analysed(const struct qres_column *column) {
-    return column->reference_count != 0 || column->front.alphabet_count != 0 ||
-           (column->front.base == QRES_BASE_DECIMAL && column->front.step == 0);
+/* Level quick never states a sentinel without a step, nor the default one. */
+static bool has_archive_mark(const struct qres_column *column) {
+    const struct qres_front *front = &column->front;
+
+    return front->has_missing &&
+           (front->step == 0 ||
+            front->missing == qres_type_missing((enum qres_type)column->type));
 }
 
-static uint8_t level_of_page(const struct qres_column *column,
+/* For a page that is neither raw nor constant. */
+static uint8_t level_of_page(const struct append_job *job,
                              const struct file_page *page) {
     unsigned method = page->bytes[0] & 15;
 
-    if (method == QRES_METHOD_QUICK) {
-        return is_analysed(column) ? QRES_LEVEL_ARCHIVE : QRES_LEVEL_QUICK;
+    if (job->format >= QRES_FORMAT_QUICK) {
+        return method == QRES_METHOD_QUICK ? QRES_LEVEL_QUICK
+                                           : QRES_LEVEL_ARCHIVE;
     }
     return method == QRES_METHOD_LANES || method == QRES_METHOD_LISTED ||
                    qres_transform_level(page->bytes, page->size) ==
@@ -180,7 +185,11 @@ static int find_level(struct append_job *job, size_t index,
         if (job->reader.schema.columns[i].type != QRES_TYPE_BYTES &&
             page.size != 0 && page.bytes[0] > QRES_METHOD_CONSTANT &&
             job->level != QRES_LEVEL_ARCHIVE) {
-            job->level = level_of_page(&job->reader.schema.columns[i], &page);
+            job->level = level_of_page(job, &page);
+        }
+        if (job->level == QRES_LEVEL_QUICK &&
+            has_archive_mark(&job->reader.schema.columns[i])) {
+            job->level = QRES_LEVEL_ARCHIVE;
         }
     }
     return result;
