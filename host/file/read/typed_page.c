@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "fault.h"
+#include "internal/effort.h"
 #include "native_only.h"
 #include "number_text.h"
 #include "text_shape.h"
@@ -112,8 +113,7 @@ static int find_word_shape(struct typed_page_work *work,
         }
     }
     RETURN_IF_ERROR(ARRAY_RESIZE(&work->numbers, count));
-    if (step > 1 && (work->forms.level == QRES_LEVEL_ARCHIVE ||
-                     work->forms.level == QRES_LEVEL_QUICK)) {
+    if (step > 1 && effort_from_level(work->forms.level)->unsampled_rows != 0) {
         struct qres_cell sample[SHAPE_SAMPLE_COUNT];
 
         /* Runs of 16 words show the step of timestamps. */

@@ -49,10 +49,8 @@ static int selection_begin(struct bound_samples *samples,
     size_t rows = size / row_size;
     struct qres_quantum *quantum = &samples->quanta[index];
     uint8_t *note = samples->notes + (size_t)index * BOUND_NOTE_SIZE;
-    const struct qres_quantum_goal goal = {.type = type,
-                                           .bound = bound,
-                                           .is_quick =
-                                               job->level == QRES_LEVEL_QUICK};
+    const struct qres_quantum_goal goal = {
+        .type = type, .bound = bound, .level = job->level};
     int64_t *cells;
     int result;
 

@@ -153,7 +153,7 @@ int bound_table_open(struct bound_table *table, const struct pack_job *job,
     if (!table->is_chosen) {
         return QRES_OK;
     }
-    table->is_quick = job->level == QRES_LEVEL_QUICK;
+    table->level = job->level;
     table->columns = columns->columns;
     table->quanta = calloc(columns->column_count, sizeof *table->quanta);
     table->outcomes = calloc(columns->column_count, sizeof *table->outcomes);
@@ -249,7 +249,7 @@ int bound_table_column(struct bound_table *table, uint32_t index,
     struct qres_quantum_goal goal = {(enum qres_type)shape->type, shape->scale,
                                      table->bounds.absolute[index],
                                      table->kinds[index] == QRES_F32,
-                                     table->is_quick};
+                                     table->level};
     int result;
 
     if (!has_cells || !rounds(table, index, shape)) {

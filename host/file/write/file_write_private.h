@@ -203,7 +203,7 @@ struct bound_outcome {
 
 struct bound_table {
     bool is_chosen;
-    bool is_quick; /* the level */
+    uint8_t level; /* of the pages */
     struct bounds bounds;
     const struct qres_column *columns; /* their names, in UTF-8 */
     struct qres_quantum *quanta;       /* [bounds.count] */

@@ -10,6 +10,7 @@
 #include "file_meanings.h"
 #include "file_write_private.h"
 #include "header_doubts.h"
+#include "internal/effort.h"
 #include "internal/encoder_borrow.h"
 #include "native_only.h"
 #include "small_table.h"
@@ -364,7 +365,7 @@ static int begin(struct table_packer *table,
         table->check.is_off = job.no_check;
         table->check.crew = job.crew;
         table->check.trusts_parser =
-            job.level == QRES_LEVEL_QUICK || job.level == QRES_LEVEL_ARCHIVE;
+            effort_from_level(job.level)->trusts_parser;
         result = table_check_open(&table->check, table->dialect);
     }
     qres_buffer_free(&notes);

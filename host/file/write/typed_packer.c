@@ -161,7 +161,7 @@ static int choose_quantum(struct typed_packer *packer, uint32_t column,
     const struct qres_quantum_goal goal = {
         .type = batch_page_type(storage->type.kind),
         .bound = packer->bounds.absolute[column],
-        .is_quick = packer->job.level == QRES_LEVEL_QUICK};
+        .level = packer->job.level};
     int result;
 
     if (goal.bound == 0 ||

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "fault.h"
+#include "internal/effort.h"
 #include "native_only.h"
 #include "number_text.h"
 #include "qres/file.h"
@@ -310,14 +311,12 @@ static bool shape_holds(const struct qres_table_column *column, uint32_t rows,
 
 /* The length of each run of a sample; 0 if all cells are examined. */
 static uint32_t sampled_run_rows(const struct qres_table_encoder *encoder) {
+    const struct effort *effort = effort_from_level(encoder->level);
     uint32_t rows = encoder->group.rows;
 
-    if (encoder->level == QRES_LEVEL_QUICK) {
-        return rows <= 256 ? 0 : rows < 3072 ? 4 : 8;
-    }
-    return encoder->level != QRES_LEVEL_ARCHIVE || rows <= 512 ? 0
-           : rows < 8192                                       ? 16
-                                                               : 32;
+    return rows <= effort->unsampled_rows
+               ? 0
+               : effort->run_length * (rows < effort->long_run_rows ? 1u : 2u);
 }
 
 /* Includes the first and the last row, and some of the rows in `extra`. */
@@ -403,8 +402,8 @@ static int detect_shape(struct qres_table_encoder *encoder, uint32_t index,
         RETURN_IF_ERROR(qres_shape_detect_in_text(
             shape, cells->items, cells->count, encoder->format));
     }
-    if (!is_sampled ||
-        (encoder->level != QRES_LEVEL_QUICK && is_inconclusive(shape, cells))) {
+    if (!is_sampled || (!effort_from_level(encoder->level)->trusts_shapes &&
+                        is_inconclusive(shape, cells))) {
         RETURN_IF_ERROR(gather_column(encoder, index));
         RETURN_IF_ERROR(qres_shape_detect_in_text(
             shape, cells->items, cells->count, encoder->format));
@@ -461,7 +460,7 @@ static bool misses_numbers(const struct qres_table_encoder *encoder,
                            const struct qres_table_column *column,
                            const struct qres_escapes *escapes) {
     uint32_t rows = encoder->group.rows;
-    size_t allowed = encoder->level == QRES_LEVEL_QUICK
+    size_t allowed = effort_from_level(encoder->level)->trusts_shapes
                          ? (rows - column->missing_count) / QUICK_ESCAPE_RATE
                          : 0;
     size_t numbers = 0;
@@ -507,7 +506,7 @@ static int revise_shape(struct qres_table_encoder *encoder, uint32_t index,
     const struct qres_shape first = column->shape;
     bool is_wrong = misses_numbers(encoder, column, escapes);
 
-    if (is_wrong && encoder->level == QRES_LEVEL_QUICK &&
+    if (is_wrong && effort_from_level(encoder->level)->trusts_shapes &&
         first.kind < QRES_SHAPE_TIME &&
         shape_holds(column, encoder->group.rows, escapes, STRAY_WORD_RATE)) {
         RETURN_IF_ERROR(detect_column(encoder, index, &escapes->rows, escapes));
@@ -541,7 +540,8 @@ static int fit_column(struct qres_table_encoder *encoder, uint32_t index,
                         KEPT_ESCAPE_RATE)) {
             return QRES_OK;
         }
-    } else if (detects && is_sampled && encoder->level == QRES_LEVEL_QUICK) {
+    } else if (detects && is_sampled &&
+               effort_from_level(encoder->level)->trusts_shapes) {
         detects =
             encoder->parsers[index].string_groups++ % QUICK_STRING_GROUPS == 0;
     }
@@ -618,7 +618,7 @@ static void finish_band(void *context, uint32_t index, uint32_t worker) {
 static int encode_columns(struct qres_table_encoder *encoder) {
     struct qres_table_group *group = &encoder->group;
     struct column_parser *parsers = encoder->parsers;
-    bool is_independent = encoder->level >= QRES_LEVEL_ARCHIVE &&
+    bool is_independent = effort_from_level(encoder->level)->parses_apart &&
                           group->text_size >= PARALLEL_TEXT_MIN;
     bool is_parallel =
         NATIVE_ONLY(is_independent && encoder->crew.worker_count > 1);

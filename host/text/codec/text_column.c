@@ -5,6 +5,7 @@
  */
 #include "text_codec_private.h"
 
+#include "internal/effort.h"
 #include "meaning.h"
 #include "qres/file.h"
 #include "text_shape.h"
@@ -31,10 +32,11 @@ static int find_column_words(struct qres_words *words,
                              struct qres_table_column *column,
                              const struct qres_cell *cells, uint32_t rows,
                              unsigned level) {
-    /* These levels have seen only a sample, in which few words repeat. */
+    /* The shape may come from a sample, in which few words repeat. */
     uint32_t few = column->shape.kind == QRES_SHAPE_WORDS ? rows
-                   : level >= QRES_LEVEL_ARCHIVE ? qres_words_limit(rows)
-                                                 : 0;
+                   : effort_from_level(level)->unsampled_rows != 0
+                       ? qres_words_limit(rows)
+                       : 0;
     uint32_t limit = few > rows / 4 * 3 ? few : rows / 4 * 3;
     int result = qres_words_find_all(words, cells, rows, limit, column->cells);
 

@@ -181,7 +181,8 @@ static void choose_real(const struct qres_quantum *quantum,
         double own = real_step(width / 2 * scale, every);
 
         if ((own != 0 ? own : every) / scale >= width &&
-            !(quantum->is_quick && own > 10 * QUICK_DIGITS_MIN * every)) {
+            !(quantum->level == QRES_LEVEL_QUICK &&
+              own > 10 * QUICK_DIGITS_MIN * every)) {
             front->narrow = found->narrow;
             front->places = found->places;
             front->step = (uint64_t)own;
@@ -189,7 +190,8 @@ static void choose_real(const struct qres_quantum *quantum,
         }
     }
     front->step = (uint64_t)free_step(
-        width, quantum->is_quick ? QUICK_DIGITS_MIN : DIGITS_MIN,
+        width,
+        quantum->level == QRES_LEVEL_QUICK ? QUICK_DIGITS_MIN : DIGITS_MIN,
         &front->places);
 }
 
@@ -230,11 +232,12 @@ static void close_trial(struct trial *trial) {
 static size_t coded_size(struct trial *trial, struct qres_column *column,
                          const struct qres_quantum *quantum) {
     size_t window = trial->window != 0 ? trial->window : trial->count;
-    struct qres_page_input input = {
-        .column = column,
-        .cells = trial->rounded,
-        .count = window,
-        .level = quantum->is_quick ? QRES_LEVEL_QUICK : QRES_LEVEL_EDGE};
+    struct qres_page_input input = {.column = column,
+                                    .cells = trial->rounded,
+                                    .count = window,
+                                    .level = quantum->level == QRES_LEVEL_QUICK
+                                                 ? QRES_LEVEL_QUICK
+                                                 : QRES_LEVEL_EDGE};
     struct qres_schema schema = {0, 1, 0, NULL, column};
     struct qres_page_summary summary;
     size_t own = 0;
@@ -307,7 +310,7 @@ static int compare_candidates(struct qres_quantum *quantum, struct trial *trial,
     size_t least = SIZE_MAX;
 
     /* Level quick does not use the transform that was detected. */
-    if (quantum->is_quick) {
+    if (quantum->level == QRES_LEVEL_QUICK) {
         memset(&exact, 0, sizeof exact);
         if (is_float(quantum->type)) {
             exact.base = QRES_BASE_ORDERED;
@@ -380,7 +383,7 @@ int qres_quantum_init(struct qres_quantum *quantum,
     quantum->type = type;
     quantum->scale = is_float(type) ? 0 : goal->scale;
     quantum->is_narrow = goal->is_narrow;
-    quantum->is_quick = goal->is_quick;
+    quantum->level = goal->level;
     quantum->unit = qres_power_of_ten((int)quantum->scale);
     quantum->bound = goal->bound;
     if (!(goal->bound > 0) || type >= QRES_TYPE_BYTES) {

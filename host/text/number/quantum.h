@@ -19,7 +19,7 @@ struct qres_quantum_goal {
     unsigned scale; /* of integers: value = cell / 10^scale */
     double bound;   /* largest distance, 0: none */
     bool is_narrow; /* the values are also compared as float32 */
-    bool is_quick;  /* the pages will have level quick */
+    uint8_t level;  /* of the pages */
 };
 
 struct qres_quantum {
@@ -28,7 +28,7 @@ struct qres_quantum {
     enum qres_type type;
     unsigned scale;
     bool is_narrow;
-    bool is_quick;
+    uint8_t level;       /* of the pages */
     double unit;         /* integers: 10^scale, floats: 1 */
     double bound;        /* of the values */
     uint64_t reach;      /* integers: the same in cells */

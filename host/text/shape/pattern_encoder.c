@@ -12,19 +12,16 @@
 #include <string.h>
 
 #include "fault.h"
+#include "internal/effort.h"
 #include "native_only.h"
 #include "pattern_page.h"
 
-#define STRINGS_MIN        16
-#define QUICK_RAW_MAX      512 /* bytes that are not worth a model */
-#define PATTERN_USES_MIN   8   /* in a brief search */
-#define BRIEF_SAMPLE_COUNT 256
-#define MODEL_SAMPLE_SIZE  1024 /* bytes */
-#define PATTERNS_MAX       1024
-#define SAMPLE_COUNT       2048
-#define RUN_DIGITS_MAX     17
-#define COMBINED_MAX       ((uint64_t)1 << 60) /* radix product of a series */
-#define JOINED_FIELDS_MAX  60 /* follows from radices of at least 2 */
+#define STRINGS_MIN       16
+#define MODEL_SAMPLE_SIZE 1024 /* bytes */
+#define PATTERNS_MAX      1024
+#define RUN_DIGITS_MAX    17
+#define COMBINED_MAX      ((uint64_t)1 << 60) /* radix product of a series */
+#define JOINED_FIELDS_MAX 60 /* follows from radices of at least 2 */
 
 /* Which bytes make up a field. */
 struct field_syntax {
@@ -60,10 +57,6 @@ struct splitter {
     struct pattern_field fields[JOINED_FIELDS_MAX];
 };
 
-static bool is_brief_level(unsigned level) {
-    return level >= QRES_LEVEL_ARCHIVE;
-}
-
 /* ---- output -------------------------------------------------------------- */
 
 static void emit_varint(struct splitter *splitter, struct qres_buffer *out,
@@ -96,8 +89,7 @@ static void emit_series(struct splitter *splitter, const int64_t *values,
 
 /* The encoded size of a stretch from the middle of the values. */
 static size_t measure_series(struct splitter *splitter, const int64_t *values) {
-    bool is_brief = is_brief_level(splitter->syntax.level);
-    size_t most = is_brief ? BRIEF_SAMPLE_COUNT : SAMPLE_COUNT;
+    size_t most = effort_from_level(splitter->syntax.level)->join_rows;
     size_t count = splitter->count < most ? splitter->count : most;
     size_t before = splitter->series.size;
     size_t size;
@@ -215,12 +207,12 @@ static void flush_fields(struct splitter *splitter) {
 /* Makes the field the lowest digit of the pending series if that is cheaper. */
 static void add_field(struct splitter *splitter,
                       const struct pattern_field *field) {
-    bool is_quick = splitter->syntax.level == QRES_LEVEL_QUICK;
-    size_t cost = is_quick ? 0 : measure_series(splitter, splitter->values);
+    bool joins = effort_from_level(splitter->syntax.level)->join_rows != 0;
+    size_t cost = joins ? measure_series(splitter, splitter->values) : 0;
     size_t joint_cost = SIZE_MAX;
     const int64_t *chosen = splitter->values;
 
-    if (!is_quick && splitter->field_count != 0 &&
+    if (joins && splitter->field_count != 0 &&
         field->radix <= COMBINED_MAX / splitter->product) {
         for (size_t i = 0; i < splitter->count; i++) {
             splitter->trial[i] =
@@ -357,8 +349,7 @@ static int count_pattern_uses(struct splitter *splitter,
                               size_t limit) {
     int64_t *uses = memset(splitter->values, 0, patterns->count * sizeof *uses);
     int64_t *numbers = splitter->pending; /* after renumbering */
-    int64_t least =
-        is_brief_level(splitter->syntax.level) ? PATTERN_USES_MIN : 0;
+    int64_t least = effort_from_level(splitter->syntax.level)->pattern_uses_min;
 
     for (size_t i = 0; i < splitter->count; i++) {
         uses[selectors[i]]++;
@@ -545,7 +536,7 @@ static int compare_with_model(const struct qres_cell *cells, size_t count,
 static int pack_strings_briefly(const struct qres_cell *cells, size_t count,
                                 struct qres_text_forms *forms,
                                 struct qres_buffer *out) {
-    bool is_quick = forms->level == QRES_LEVEL_QUICK;
+    const struct effort *effort = effort_from_level(forms->level);
     struct qres_buffer page = {0};
     size_t size = count;
     int result = QRES_E_LIMIT;
@@ -553,14 +544,14 @@ static int pack_strings_briefly(const struct qres_cell *cells, size_t count,
     for (size_t i = 0; i < count; i++) {
         size += cells[i].size;
     }
-    if (is_quick && size <= QUICK_RAW_MAX) {
+    if (effort->raw_text_max != 0 && size <= effort->raw_text_max) {
         return qres_text_pack_raw(cells, count, out);
     }
     if (forms->allows_series && count >= STRINGS_MIN &&
         size >= 4 * QRES_SERIES_GAIN_MIN) {
         result = pack_patterns_briefly(cells, count, forms->level, &page);
     }
-    if (result == QRES_OK && !is_quick && page.size > size / 8) {
+    if (result == QRES_OK && effort->samples_model && page.size > size / 8) {
         result = compare_with_model(cells, count, size, page.size);
     }
     if (result == QRES_OK && page.size < size) {
@@ -582,7 +573,7 @@ int qres_strings_pack(const struct qres_cell *cells, size_t count,
     size_t from = out->size;
     int result;
 
-    if (is_brief_level(forms->level)) {
+    if (effort_from_level(forms->level)->prefers_patterns) {
         return pack_strings_briefly(cells, count, forms, out);
     }
     result = qres_text_pack(cells, count, out);
