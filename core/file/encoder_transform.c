@@ -5,10 +5,9 @@
  */
 #include "encoder.h"
 
-#include "qres/lanes.h"
-
 #include <string.h>
 
+#define SMALL_ROWS     512
 #define SMALL_CELLS    (1 << 15)
 #define LARGE_CELLS    (1 << 20)
 #define FORGONE_SHARE  16 /* later row groups may grow by 1/16 for speed */
@@ -67,7 +66,7 @@ static void adapt_effort(const struct qres_encoder *encoder,
 
     if (cells > LARGE_CELLS / (is_full ? 4u : 1u)) {
         kind = effort->large_kind;
-    } else if (cells <= SMALL_CELLS && group->row_count < QRES_LANES_ROWS_MIN &&
+    } else if (cells <= SMALL_CELLS && group->row_count < SMALL_ROWS &&
                group->row_count < encoder->rows) {
         kind = effort->small_kind;
     }
