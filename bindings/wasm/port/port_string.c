@@ -54,6 +54,14 @@ int strcmp(const char *one, const char *other) {
     return (uint8_t)*one - (uint8_t)*other;
 }
 
+int strncmp(const char *one, const char *other, size_t size) {
+    for (; size != 0 && *one != '\0' && *one == *other; size--) {
+        one++;
+        other++;
+    }
+    return size != 0 ? (uint8_t)*one - (uint8_t)*other : 0;
+}
+
 size_t strspn(const char *text, const char *bytes) {
     size_t size = 0;
 

@@ -189,7 +189,7 @@ int foreign_refuse(struct input *input, int code, struct fault *fault) {
                      ? &foreign_package
                      : classify_zip(input);
     }
-    if (input->is_unpacked) {
+    if (NATIVE_ONLY(input->is_unpacked)) {
         return fault_set(fault, code,
                          "the gzip file contains %s data; unpack it first with "
                          "gunzip",

@@ -583,7 +583,7 @@ static struct qres_file *begin_input(const char *path,
 
     if (made == NULL) {
         (void)fault_set(fault, QRES_E_MEMORY, "out of memory");
-    } else if (check_options(&made->options, fault) == QRES_OK &&
+    } else if (!NATIVE_ONLY(check_options(&made->options, fault) != QRES_OK) &&
                copy_options(made, fault) == QRES_OK) {
         made->read_context = read_context;
         (void)open_input(made, path, fault);

@@ -24,9 +24,9 @@ static int begin_restoring(struct restorer *restorer, struct fault *fault) {
                          "the output's extension; specify the file by name, "
                          "or use `qres cat`");
     }
-    if (wanted == SOURCE_RAW && !restorer->kind->is_table) {
+    if (NATIVE_ONLY(wanted == SOURCE_RAW) && !restorer->kind->is_table) {
         restorer->kind = &stored_raw; /* the samples without their header */
-    } else if (wanted != SOURCE_COUNT &&
+    } else if (NATIVE_ONLY(wanted != SOURCE_COUNT) &&
                strcmp(source_suffix(wanted), suffix) != 0) {
         return fault_set(
             fault, QRES_E_ARG,

@@ -483,7 +483,7 @@ int pack_samples(const struct pack_job *job, struct pack_counts *counts,
         if (result == QRES_OK) {
             result = compare_arrays(job, &samples, fault);
         }
-    } else if (job->channels > QRES_COLUMNS_MAX) {
+    } else if (NATIVE_ONLY(job->channels > QRES_COLUMNS_MAX)) {
         result = fault_set(fault, QRES_E_ARG,
                            "invalid --channels value '%u': expected at most %d",
                            (unsigned)job->channels, QRES_COLUMNS_MAX);
@@ -530,7 +530,7 @@ int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
                          "input is already a .qres file; to compress it with "
                          "other options, decompress it first");
     }
-    if (job->kind == SOURCE_RAW && job->in->is_unpacked) {
+    if (job->kind == SOURCE_RAW && NATIVE_ONLY(job->in->is_unpacked)) {
         return fault_set(fault, QRES_E_ARG,
                          "the gzip file does not contain text; unpack it first "
                          "with gunzip, then specify --type and --channels");
@@ -567,7 +567,7 @@ static int pack_converted(const struct pack_job *original,
     int result;
 
     if (job.tail == NULL && job.format != 0 &&
-        job.format < QRES_ARRAY_FORMAT_LAYOUTS) {
+        NATIVE_ONLY(job.format < QRES_ARRAY_FORMAT_LAYOUTS)) {
         return fault_set(fault, QRES_E_ARG,
                          "format %u.%u cannot store a %s array; use format "
                          "1.2, or save the array little-endian in C order",

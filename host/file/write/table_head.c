@@ -58,8 +58,8 @@ static int preamble_look(struct qres_buffer *look,
 
 int preamble_check_format(const struct qres_dialect *dialect, uint16_t format,
                           struct fault *fault) {
-    if (dialect->head.size <= QRES_TABLE_HEAD_MAX || format == 0 ||
-        format >= QRES_FORMAT(1, 2)) {
+    if (dialect->head.size <= QRES_TABLE_HEAD_MAX ||
+        !NATIVE_ONLY(format != 0 && format < QRES_FORMAT(1, 2))) {
         return QRES_OK;
     }
     return fault_set(fault, QRES_E_ARG,
@@ -131,7 +131,7 @@ int table_head_choose(struct table_head *head, const char *header,
 }
 
 static bool is_chosen(const struct table_head *head) {
-    return head->choice.header != 0 || head->choice.skip != 0;
+    return NATIVE_ONLY(head->choice.header != 0 || head->choice.skip != 0);
 }
 
 static int explain(int result, struct fault *fault) {

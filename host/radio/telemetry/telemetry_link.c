@@ -205,7 +205,7 @@ int telemetry_link_learn(struct telemetry_link *own,
 
     memset(own, 0, sizeof *own);
     memset(&learned, 0, sizeof learned);
-    if (set->series_count > QRES_STREAM_COLUMNS_MAX) {
+    if (NATIVE_ONLY(set->series_count > QRES_STREAM_COLUMNS_MAX)) {
         return fault_set(fault, QRES_E_LIMIT,
                          "too many columns (%u): a stream supports at most %d; "
                          "split the table",

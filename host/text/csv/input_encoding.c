@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "fault.h"
+#include "native_only.h"
 #include "qres/file.h"
 #include "text_encoding.h"
 
@@ -91,7 +92,7 @@ int input_encoding_detect(struct input_encoding *encoding,
     struct recoding how = {RECODING_EXACT, {0}, {0}};
     bool allows_layers = format == 0 || format >= QRES_FORMAT(1, 2);
 
-    if (encoding->text.kind >= ENCODING_UTF16 && !allows_layers) {
+    if (encoding->text.kind >= ENCODING_UTF16 && NATIVE_ONLY(!allows_layers)) {
         return fault_set(fault, QRES_E_ARG,
                          "format %u.%u cannot store UTF-16 text; use format "
                          "1.2, or convert the text with `iconv -f %s -t UTF-8`",

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "native_only.h"
 #include "number_format.h"
 #include "qres/fix.h"
 
@@ -247,7 +248,7 @@ static uint8_t *put_digits(uint8_t *out, int64_t value, unsigned width,
     char text[SCALAR_TEXT_SIZE];
     size_t size;
 
-    if (width == 2 && (uint64_t)value < 100) {
+    if (NATIVE_ONLY(width == 2) && (uint64_t)value < 100) {
         *out = (uint8_t)(value >= 10 ? '0' + value / 10 : fill);
         out += *out != '\0';
         *out = (uint8_t)('0' + value % 10);
