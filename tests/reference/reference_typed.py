@@ -82,7 +82,8 @@ def page_directories_are_as_specified():
         made = subprocess.check_output(
             [sys.argv[1], "compress", "-q", "--group", "9000", *options,
              "-", "-o", "-"], input=rows[:len(rows) // 3 * 3])
-        assert made[:-16].endswith(directory_chunk(made))
+        record = 0 if options else int.from_bytes(made[-24:-20], "little")  # the schema
+        assert made[:-16 - record].endswith(directory_chunk(made))
 
 
 for number, case in enumerate((every_kind_matches_the_command,
