@@ -67,3 +67,10 @@ const struct effort qres_efforts[EFFORT_COUNT] = {
                      .reserve_share = 4, .step_share = 40, .page_share = 128,
                      .join_rows = 2048},
 };
+
+const struct effort *qres_effort_from_level(unsigned level) {
+    return &qres_efforts[level == QRES_LEVEL_ARCHIVE ? EFFORT_TABLE
+                         : level == QRES_LEVEL_QUICK ? EFFORT_QUICK
+                         : level == QRES_LEVEL_BEST  ? EFFORT_BEST
+                                                     : EFFORT_EDGE];
+}

@@ -13,6 +13,7 @@
 #define QRES_CELLS_SIMD_H
 
 #include "power_simd.h"
+#include "qres/front.h"
 
 struct wide_divisors {
     simd_f32 narrow;

@@ -79,12 +79,7 @@ struct effort {
 extern const struct effort qres_efforts[EFFORT_COUNT];
 
 /* The settings for a table at a level. */
-static inline const struct effort *effort_from_level(unsigned level) {
-    return &qres_efforts[level == QRES_LEVEL_ARCHIVE ? EFFORT_TABLE
-                         : level == QRES_LEVEL_QUICK ? EFFORT_QUICK
-                         : level == QRES_LEVEL_BEST  ? EFFORT_BEST
-                                                     : EFFORT_EDGE];
-}
+QRES_API const struct effort *qres_effort_from_level(unsigned level);
 
 /* The settings that the flags of the public interface select. */
 static inline const struct effort *effort_from_flags(int is_thorough,

@@ -113,7 +113,8 @@ static int find_word_shape(struct typed_page_work *work,
         }
     }
     RETURN_IF_ERROR(ARRAY_RESIZE(&work->numbers, count));
-    if (step > 1 && effort_from_level(work->forms.level)->unsampled_rows != 0) {
+    if (step > 1 &&
+        qres_effort_from_level(work->forms.level)->unsampled_rows != 0) {
         struct qres_cell sample[SHAPE_SAMPLE_COUNT];
 
         /* Runs of 16 words show the step of timestamps. */

@@ -365,7 +365,7 @@ static int begin(struct table_packer *table,
         table->check.is_off = job.no_check;
         table->check.crew = job.crew;
         table->check.trusts_parser =
-            effort_from_level(job.level)->trusts_parser;
+            qres_effort_from_level(job.level)->trusts_parser;
         result = table_check_open(&table->check, table->dialect);
     }
     qres_buffer_free(&notes);

@@ -311,7 +311,7 @@ static bool shape_holds(const struct qres_table_column *column, uint32_t rows,
 
 /* The length of each run of a sample; 0 if all cells are examined. */
 static uint32_t sampled_run_rows(const struct qres_table_encoder *encoder) {
-    const struct effort *effort = effort_from_level(encoder->level);
+    const struct effort *effort = qres_effort_from_level(encoder->level);
     uint32_t rows = encoder->group.rows;
 
     return rows <= effort->unsampled_rows
@@ -402,8 +402,9 @@ static int detect_shape(struct qres_table_encoder *encoder, uint32_t index,
         RETURN_IF_ERROR(qres_shape_detect_in_text(
             shape, cells->items, cells->count, encoder->format));
     }
-    if (!is_sampled || (!effort_from_level(encoder->level)->trusts_shapes &&
-                        is_inconclusive(shape, cells))) {
+    if (!is_sampled ||
+        (!qres_effort_from_level(encoder->level)->trusts_shapes &&
+         is_inconclusive(shape, cells))) {
         RETURN_IF_ERROR(gather_column(encoder, index));
         RETURN_IF_ERROR(qres_shape_detect_in_text(
             shape, cells->items, cells->count, encoder->format));
@@ -460,7 +461,7 @@ static bool misses_numbers(const struct qres_table_encoder *encoder,
                            const struct qres_table_column *column,
                            const struct qres_escapes *escapes) {
     uint32_t rows = encoder->group.rows;
-    size_t allowed = effort_from_level(encoder->level)->trusts_shapes
+    size_t allowed = qres_effort_from_level(encoder->level)->trusts_shapes
                          ? (rows - column->missing_count) / QUICK_ESCAPE_RATE
                          : 0;
     size_t numbers = 0;
@@ -506,7 +507,7 @@ static int revise_shape(struct qres_table_encoder *encoder, uint32_t index,
     const struct qres_shape first = column->shape;
     bool is_wrong = misses_numbers(encoder, column, escapes);
 
-    if (is_wrong && effort_from_level(encoder->level)->trusts_shapes &&
+    if (is_wrong && qres_effort_from_level(encoder->level)->trusts_shapes &&
         first.kind < QRES_SHAPE_TIME &&
         shape_holds(column, encoder->group.rows, escapes, STRAY_WORD_RATE)) {
         RETURN_IF_ERROR(detect_column(encoder, index, &escapes->rows, escapes));
@@ -541,7 +542,7 @@ static int fit_column(struct qres_table_encoder *encoder, uint32_t index,
             return QRES_OK;
         }
     } else if (detects && is_sampled &&
-               effort_from_level(encoder->level)->trusts_shapes) {
+               qres_effort_from_level(encoder->level)->trusts_shapes) {
         detects =
             encoder->parsers[index].string_groups++ % QUICK_STRING_GROUPS == 0;
     }
@@ -618,8 +619,9 @@ static void finish_band(void *context, uint32_t index, uint32_t worker) {
 static int encode_columns(struct qres_table_encoder *encoder) {
     struct qres_table_group *group = &encoder->group;
     struct column_parser *parsers = encoder->parsers;
-    bool is_independent = effort_from_level(encoder->level)->parses_apart &&
-                          group->text_size >= PARALLEL_TEXT_MIN;
+    bool is_independent =
+        qres_effort_from_level(encoder->level)->parses_apart &&
+        group->text_size >= PARALLEL_TEXT_MIN;
     bool is_parallel =
         NATIVE_ONLY(is_independent && encoder->crew.worker_count > 1);
 

@@ -34,7 +34,7 @@ static int find_column_words(struct qres_words *words,
                              unsigned level) {
     /* The shape may come from a sample, in which few words repeat. */
     uint32_t few = column->shape.kind == QRES_SHAPE_WORDS ? rows
-                   : effort_from_level(level)->unsampled_rows != 0
+                   : qres_effort_from_level(level)->unsampled_rows != 0
                        ? qres_words_limit(rows)
                        : 0;
     uint32_t limit = few > rows / 4 * 3 ? few : rows / 4 * 3;

@@ -89,7 +89,7 @@ static void emit_series(struct splitter *splitter, const int64_t *values,
 
 /* The encoded size of a stretch from the middle of the values. */
 static size_t measure_series(struct splitter *splitter, const int64_t *values) {
-    size_t most = effort_from_level(splitter->syntax.level)->join_rows;
+    size_t most = qres_effort_from_level(splitter->syntax.level)->join_rows;
     size_t count = splitter->count < most ? splitter->count : most;
     size_t before = splitter->series.size;
     size_t size;
@@ -207,7 +207,7 @@ static void flush_fields(struct splitter *splitter) {
 /* Makes the field the lowest digit of the pending series if that is cheaper. */
 static void add_field(struct splitter *splitter,
                       const struct pattern_field *field) {
-    bool joins = effort_from_level(splitter->syntax.level)->join_rows != 0;
+    bool joins = qres_effort_from_level(splitter->syntax.level)->join_rows != 0;
     size_t cost = joins ? measure_series(splitter, splitter->values) : 0;
     size_t joint_cost = SIZE_MAX;
     const int64_t *chosen = splitter->values;
@@ -349,7 +349,8 @@ static int count_pattern_uses(struct splitter *splitter,
                               size_t limit) {
     int64_t *uses = memset(splitter->values, 0, patterns->count * sizeof *uses);
     int64_t *numbers = splitter->pending; /* after renumbering */
-    int64_t least = effort_from_level(splitter->syntax.level)->pattern_uses_min;
+    int64_t least =
+        qres_effort_from_level(splitter->syntax.level)->pattern_uses_min;
 
     for (size_t i = 0; i < splitter->count; i++) {
         uses[selectors[i]]++;
@@ -536,7 +537,7 @@ static int compare_with_model(const struct qres_cell *cells, size_t count,
 static int pack_strings_briefly(const struct qres_cell *cells, size_t count,
                                 struct qres_text_forms *forms,
                                 struct qres_buffer *out) {
-    const struct effort *effort = effort_from_level(forms->level);
+    const struct effort *effort = qres_effort_from_level(forms->level);
     struct qres_buffer page = {0};
     size_t size = count;
     int result = QRES_E_LIMIT;
@@ -573,7 +574,7 @@ int qres_strings_pack(const struct qres_cell *cells, size_t count,
     size_t from = out->size;
     int result;
 
-    if (effort_from_level(forms->level)->prefers_patterns) {
+    if (qres_effort_from_level(forms->level)->prefers_patterns) {
         return pack_strings_briefly(cells, count, forms, out);
     }
     result = qres_text_pack(cells, count, out);
