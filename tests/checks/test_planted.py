@@ -338,6 +338,8 @@ def copy_tree(target):
         if (ROOT / folder).exists():
             shutil.copytree(ROOT / folder, target / folder,
                             ignore=shutil.ignore_patterns("__pycache__"))
+    for header in target.glob("include/internal/*.h"):  # their modules are absent
+        header.unlink()
     (target / "tests/compat").mkdir(parents=True)
     (target / "bindings/python").mkdir(parents=True)
     for name in (".clang-format", ".clang-tidy", "LICENSE",

@@ -113,7 +113,7 @@ def test_quick_pages_alone_do_not_decide_the_level(folder):
 
     def methods(name):
         (info,) = json.loads(run("info", "--json", name))
-        return {method for method, count in info["columns"][0]["pages"].items() if count}
+        return {kind for kind, count in info["columns"][0]["pages"].items() if count}
 
     noise = np.random.default_rng(3).laplace(0, 500, 1000).astype(int)
     for name, values in (("a.csv", noise), ("b.csv", np.tile(noise, 8))):
