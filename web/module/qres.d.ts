@@ -13,7 +13,10 @@ export interface CompressOptions {
      */
     maxError?: string;
 }
-/** "quick" is the fastest, and "best" the smallest. Levels may be added. */
+/**
+ * For files: "quick" (the fastest), "archive" (the default) or "best" (the
+ * smallest). For devices: "edge" or "fast". Levels may be added.
+ */
 export type Level = "fast" | "edge" | "best" | "archive" | "quick";
 /** `CompressOptions` with every level. */
 export type CompressSettings = Omit<CompressOptions, "level"> & {

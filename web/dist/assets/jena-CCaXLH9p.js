@@ -1,1 +1,0 @@
-var e=new URL(`jena-CaEhQ-6W.qres`,import.meta.url).href;export{e as t};

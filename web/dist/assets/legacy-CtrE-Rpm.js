@@ -1,0 +1,1 @@
+import{$t as e}from"./index-DoucjCA5.js";e();
