@@ -5,6 +5,9 @@
  */
 #include "conform.h"
 #include "../support/drawn_steps.h"
+#include "internal/encoder_borrow.h"
+#include "internal/task_graph.h"
+#include "internal/transform_search.h"
 #include "qres/file.h"
 #include "scratch.h"
 
@@ -54,7 +57,7 @@ static void fold_page(struct conform *c, struct buffers *b, unsigned shape,
                                            steps_base(steps_type(shape)),
                                        .reference_count = 1};
     const struct qres_page_links links = {{b->reference}, b->signal};
-    const struct qres_transform_input input = {
+    struct qres_transform_input input = {
         .page = {&column, b->cells, COUNT, QRES_LEVEL_EDGE, links, 0, is_brief},
         .context = {{b->operand},
                     {QRES_TYPE_I64},
@@ -70,7 +73,15 @@ static void fold_page(struct conform *c, struct buffers *b, unsigned shape,
                 qres_transform_encode(&input, b->page, sizeof b->page, &size));
     conform_i32(c,
                 qres_transform_decode(&output, &input.context, b->page, size));
+    conform_u64(c, qres_transform_cost(&input.context));
     fold_result(c, b, size);
+    if (is_brief) { /* again, with the search of the default level */
+        input.is_thorough = 0;
+        conform_i32(c, qres_transform_encode_with(
+                           &input, qres_effort_from_level(QRES_LEVEL_ARCHIVE),
+                           0, b->page, sizeof b->page, &size));
+        conform_bytes(c, b->page, size);
+    }
 }
 
 /* Adds a random walk to the cells, whose steps are the reference's signal. */
@@ -179,20 +190,23 @@ static int encodes_table(unsigned shape) {
                                                .level = QRES_LEVEL_EDGE,
                                                .transforms =
                                                    QRES_TRANSFORMS_THOROUGH};
+    int64_t *cells = (void *)conform_scratch;
     struct qres_encoder *encoder;
     uint8_t bytes[64];
     size_t size = 0;
 
-    if (qres_encoder_init(&encoder, &config, conform_scratch, SCRATCH_SIZE) !=
-        QRES_OK) {
+    if (qres_encoder_init(&encoder, &config, cells + ROWS,
+                          SCRATCH_SIZE - ROWS * sizeof *cells) != QRES_OK) {
         return 0;
     }
     qres_encoder_check(encoder);
+    qres_encoder_schedule(encoder, NULL);
     for (size_t i = 0; i < ROWS; i++) {
-        qres_encoder_cells(encoder, 0)[i] = qres_int64(steps_cell(shape, 1, i));
+        cells[i] = qres_int64(steps_cell(shape, 1, i));
         qres_encoder_cells(encoder, 1)[i] =
             qres_int64(steps_operand(shape, 1, i));
     }
+    qres_encoder_borrow(encoder, 0, cells, ROWS);
     if (qres_encoder_commit(encoder, ROWS) != QRES_OK) {
         return 0;
     }
