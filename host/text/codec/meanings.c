@@ -22,6 +22,7 @@ int qres_meanings_open(struct qres_meanings *meanings,
                        const struct qres_dialect *dialect) {
     size_t room = (size_t)dialect->columns + 1;
 
+    meanings->is_lossless = false;
     meanings->dialect = dialect;
     meanings->is_json = dialect->quotes_strings;
     meanings->counts = calloc(room, sizeof *meanings->counts);
