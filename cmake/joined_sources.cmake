@@ -20,6 +20,11 @@ foreach(unit ${units})
   list(FILTER sources EXCLUDE REGEX "${not_exported}|_windows\\.c$")
   # tests/cli links another object in place of this one.
   list(FILTER sources EXCLUDE REGEX "/format_table\\.c$")
+  # qres uses parts of these modules. The rest would load five more libraries.
+  if(NOT QRES_SANITIZE)
+    list(FILTER sources EXCLUDE REGEX
+         "/host/(protocol/http|swarm/(crypto|fleet|member))/")
+  endif()
   set_property(SOURCE ${sources} DIRECTORY . core PROPERTY UNITY_GROUP ${name})
 endforeach()
 
