@@ -17,8 +17,8 @@ struct rank_table {
 };
 
 static inline uint16_t *guess_of(struct rank_table table, int64_t value) {
-    return &table.guesses[(uint64_t)value * 0x9e3779b97f4a7c15u >>
-                          (64 - table.bits)];
+    return table.guesses +
+           (size_t)((uint64_t)value * 0x9e3779b97f4a7c15u >> (64 - table.bits));
 }
 
 /* Enters the values from rank `first` on. */

@@ -54,7 +54,15 @@ static void put_number(struct qres_range_encoder *out, uint64_t x) {
     qres_range_put_bits(out, x, length);
 }
 
-static uint64_t get_number(struct qres_range_decoder *in, int *error) {
+/* Inlining this crashes GCC 12 for Cortex-M3 at -O3. */
+#if defined(__GNUC__) && defined(__thumb2__) && !defined(__OPTIMIZE_SIZE__)
+#define SEGMENT_NOINLINE __attribute__((noinline))
+#else
+#define SEGMENT_NOINLINE
+#endif
+
+static SEGMENT_NOINLINE uint64_t get_number(struct qres_range_decoder *in,
+                                            int *error) {
     unsigned length = (unsigned)qres_range_get_bits(in, 7);
 
     if (length > 64) {

@@ -258,6 +258,7 @@ SQUARES_LOOP void sum_equations(const struct qres_fixed_plan *plan,
         taken += size;
     }
     QRES_ASSERT(taken != 0);
+    /* cppcheck-suppress zerodiv ; the input has at least one sample */
     memory->level = 16 * run->total / taken + 16;
 }
 

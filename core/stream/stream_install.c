@@ -97,7 +97,7 @@ int qres_receiver_install(struct qres_stream_receiver *receiver,
 
     qres_reader_init(&in, frame->payload, frame->payload_size);
     while (error == QRES_OK && in.position < in.size) {
-        struct qres_install entry;
+        struct qres_install entry = {0};
 
         error = qres_install_unpack(&entry, &in);
         if (error == QRES_OK &&

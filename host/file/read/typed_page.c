@@ -32,16 +32,15 @@ static bool parse_word(const struct qres_shape *shape, struct qres_cell word,
     uint8_t text[QRES_SHAPE_CELL_MAX];
     uint64_t bits = 0;
     int nudge = 0;
+    size_t size;
 
     if (word.size == 0 ||
         qres_shape_read(shape, word, &bits, &nudge) != QRES_OK) {
         return false;
     }
     *number = qres_int64(bits);
-    return *number != INT64_MIN &&
-           qres_cell_same(word,
-                          (struct qres_cell){
-                              text, qres_shape_write(shape, bits, 0, text)});
+    size = *number != INT64_MIN ? qres_shape_write(shape, bits, 0, text) : 0;
+    return size == word.size && memcmp(text, word.text, size) == 0;
 }
 
 /* Leaves INT64_MIN for the words that need parse_word. */
