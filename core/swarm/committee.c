@@ -100,21 +100,19 @@ int qres_committee_try(struct qres_committee *member,
     return 1;
 }
 
-static uint32_t step_at(const struct qres_swarm_policy *policy,
-                        uint64_t now_us) {
-    uint64_t step = now_us < policy->start_us
-                        ? 0
-                        : (now_us - policy->start_us) / policy->period_us;
-
-    return step < UINT32_MAX ? (uint32_t)step : UINT32_MAX - 1;
-}
-
 /* Returns the step with these low bits that is nearest to the current one. */
 static uint32_t expand_step(const struct qres_committee *member, uint16_t low) {
     uint32_t index = member->step.index;
     uint32_t first = index < 0x8000 ? 0 : index - 0x8000;
 
     return first + (uint16_t)(low - first);
+}
+
+static uint64_t clock_step_start(const struct qres_committee *member) {
+    const struct qres_swarm_policy *policy = &member->config.policy;
+
+    return policy->start_us +
+           qres_committee_clock_step(member) * policy->period_us;
 }
 
 static void enter_step(struct qres_committee *member, uint32_t index) {
@@ -132,7 +130,7 @@ static void enter_step(struct qres_committee *member, uint32_t index) {
     member->is_looking_up = 0;
     memset(step, 0, sizeof *step);
     step->index = index;
-    step->start_us = policy->start_us + index * policy->period_us;
+    step->start_us = clock_step_start(member);
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
         step->ranks[i].seat = (uint16_t)qres_committee_seat(policy, index, i);
     }
@@ -140,13 +138,6 @@ static void enter_step(struct qres_committee *member, uint32_t index) {
 }
 
 /* ---- events -------------------------------------------------------------- */
-
-static void assume_lost_vote(struct qres_committee *member) {
-    if (member->next_vote == 0 &&
-        member->now_us > qres_committee_time(member, PHASE_CLOSE)) {
-        member->next_vote = member->step.index + 1;
-    }
-}
 
 struct qres_committee *
 qres_committee_init(void *memory, const struct qres_committee_config *config,
@@ -165,9 +156,9 @@ qres_committee_init(void *memory, const struct qres_committee_config *config,
     qres_rng_init(&member->rng, config->seed, 0);
     (void)qres_committee_admit(member, &config->certificate);
     member->now_us = now_us;
-    enter_step(member, step_at(&config->policy, now_us));
+    enter_step(member, qres_committee_clock_step(member));
     member->next_vote = config->next_vote;
-    assume_lost_vote(member);
+    qres_committee_assume_lost_vote(member);
     return member;
 }
 
@@ -177,18 +168,21 @@ void qres_committee_renew(struct qres_committee *member,
 }
 
 static void start_event(struct qres_committee *member, uint64_t now_us) {
-    uint32_t index = step_at(&member->config.policy, now_us);
+    uint32_t index;
 
     member->now_us = now_us;
     member->events = 0;
-    if (index != member->step.index) {
+    index = qres_committee_step_after(member, member->height);
+    if (index != member->step.index ||
+        clock_step_start(member) != member->step.start_us) {
         enter_step(member, index);
+        qres_committee_revise_lost_vote(member);
     }
 }
 
 void qres_committee_resume(struct qres_committee *member, uint64_t now_us) {
     start_event(member, now_us);
-    assume_lost_vote(member);
+    qres_committee_assume_lost_vote(member);
     member->step.may_have_signed =
         now_us >= qres_committee_time(member, PHASE_SEND);
 }

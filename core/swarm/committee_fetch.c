@@ -12,8 +12,7 @@ enum {
     FETCH_TRIES = 10,
     FETCH_STALLED_TRIES = 6,
     STRIKES_DOUBTFUL = 2,
-    STRIKES_INVALID = 16,
-    FUTURE_STEPS_MAX = 8 /* a later result would suspend training */
+    STRIKES_INVALID = 16
 };
 
 static void abandon_download(struct qres_committee *member, unsigned strikes) {
@@ -46,8 +45,7 @@ void qres_committee_on_height(struct qres_committee *member,
     const struct committee_peer *peer = message->peer;
 
     if (!committee_is_newer(member, message->depth, message->height) ||
-        message->height - 1 > (uint64_t)member->step.index + FUTURE_STEPS_MAX ||
-        peer->step.has_failed) {
+        !qres_committee_may_follow(member, message) || peer->step.has_failed) {
         return;
     }
     if (member->download_height != 0) {

@@ -69,7 +69,7 @@ struct committee_peer *qres_committee_find_valid(struct qres_committee *member,
     struct committee_peer *peer = qres_committee_find(member, number);
 
     if (peer == NULL ||
-        peer->certificate.last_epoch < step / QRES_EPOCH_ROUNDS) {
+        peer->certificate.last_epoch < qres_committee_epoch_of(member, step)) {
         return NULL;
     }
     peer->step.is_pinned = 1;

@@ -180,6 +180,7 @@ struct qres_committee {
     uint32_t download_height; /* 0: nothing is being fetched */
     uint32_t next_vote;
     uint32_t stored_vote;
+    uint32_t lost_vote; /* step in which it may have voted before, plus 1 */
     uint32_t submitted_height; /* first result that can include it; 0: unsent */
     uint32_t peer_count;
     uint32_t peer_step;
@@ -281,6 +282,23 @@ int qres_committee_is_due(struct qres_committee *member, uint64_t time_us);
 /* Returns 1 if a try is due. It is counted, and the next is `gap` later. */
 int qres_committee_try(struct qres_committee *member,
                        struct committee_retry *retry, unsigned gap);
+
+/* ---- committee_clock.c --------------------------------------------------- */
+
+uint32_t qres_committee_clock_step(const struct qres_committee *member);
+/* Returns the current step for a member whose result has this height (2.4). */
+uint32_t qres_committee_step_after(const struct qres_committee *member,
+                                   uint32_t height);
+/* Returns 0 if the sender's result is too far in the future to be fetched. */
+int qres_committee_may_follow(const struct qres_committee *member,
+                              const struct committee_message *message);
+/* Returns the epoch that a certificate must reach to cover a step. */
+uint32_t qres_committee_epoch_of(const struct qres_committee *member,
+                                 uint32_t step);
+/* Abstains in this step after a late start without a stored vote (2.3). */
+void qres_committee_assume_lost_vote(struct qres_committee *member);
+/* Keeps that assumption from blocking votes after the clock is set back. */
+void qres_committee_revise_lost_vote(struct qres_committee *member);
 
 /* ---- committee_save.c ---------------------------------------------------- */
 

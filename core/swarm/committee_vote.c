@@ -38,7 +38,8 @@ static uint32_t update_id(const struct qres_committee *member,
 /* ---- the vote ------------------------------------------------------------ */
 
 static int may_vote(const struct qres_committee *member) {
-    return member->step.index >= member->next_vote;
+    return member->step.index >= member->next_vote &&
+           member->step.index + 1 != member->lost_vote;
 }
 
 static void commit_to_candidate(struct qres_committee *member) {
