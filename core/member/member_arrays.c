@@ -144,8 +144,8 @@ int qres_member_submit_arrays(struct qres_member *member,
         return QRES_E_STATE;
     }
     sums = member->protocol->scratch(member);
-    change = (int32_t *)(sums + training->coefficients);
-    memset(sums, 0, training->coefficients * sizeof *sums);
+    change = (int32_t *)(sums + qres_training_coefficients(training));
+    memset(sums, 0, qres_training_coefficients(training) * sizeof *sums);
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
         result = add_member_array(member, &arrays[i], &span, sums);
     }
@@ -154,6 +154,7 @@ int qres_member_submit_arrays(struct qres_member *member,
     }
     return result != QRES_OK
                ? result
-               : qres_member_submit(member, change, training->coefficients,
+               : qres_member_submit(member, change,
+                                    qres_training_coefficients(training),
                                     error);
 }

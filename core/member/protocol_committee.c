@@ -27,7 +27,7 @@ static int on_committee_is_revoked(void *context, uint32_t number) {
 static int plan_committee(struct qres_member *member) {
     const struct qres_join_file *join = &member->join;
     struct qres_committee_config *config = &member->setup;
-    size_t count = join->training.coefficients;
+    size_t count = qres_training_coefficients(&join->training);
     size_t scratch = 0;
     struct qres_committee_sizes sizes;
 
@@ -153,7 +153,7 @@ static uint64_t get_committee_due(const struct qres_member *member) {
 static int submit_to_committee(struct qres_member *member,
                                const int32_t *values, size_t count,
                                uint16_t error) {
-    return count == member->join.training.coefficients
+    return count == qres_training_coefficients(&member->join.training)
                ? qres_committee_submit(member->state, values, error)
                : QRES_E_ARG;
 }
@@ -165,7 +165,7 @@ static void get_committee_model(const struct qres_member *member,
     (void)qres_committee_get_model(member->state, &newest);
     *model = (struct qres_member_model){
         .values = newest.coefficients,
-        .count = member->join.training.coefficients,
+        .count = qres_training_coefficients(&member->join.training),
         .contributors = newest.contributors,
         .step = newest.step,
         .error = newest.error,

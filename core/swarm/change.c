@@ -24,10 +24,11 @@ struct change_format {
 
 static struct change_format
 change_format_of(const struct qres_training *training) {
-    struct change_format format = {training->coefficients,
+    struct change_format format = {qres_training_coefficients(training),
                                    training->change_bits};
 
-    QRES_ASSERT(format.count >= 1 && format.count <= QRES_LENGTH_MAX);
+    QRES_ASSERT(format.count >= 1 &&
+                format.count <= QRES_TRAINING_COEFFICIENTS_MAX);
     QRES_ASSERT(format.bits >= 2 && format.bits <= 8);
     QRES_ASSERT(training->norm <= INT32_MAX);
     return format;
@@ -247,7 +248,8 @@ static void add_scaled_delta(size_t count, const uint8_t *delta, int64_t factor,
 int qres_change_aggregate(const struct qres_training *training,
                           const struct qres_changes *changes,
                           const uint8_t *previous, uint8_t *delta) {
-    struct change_format format = {training->coefficients, QRES_DELTA_BITS};
+    struct change_format format = {qres_training_coefficients(training),
+                                   QRES_DELTA_BITS};
     int32_t *values = changes->work;
     int32_t *scratch = values + format.count;
     struct change_source source = {changes, change_format_of(training),
@@ -276,5 +278,6 @@ int qres_change_aggregate(const struct qres_training *training,
 
 void qres_change_apply(const struct qres_training *training,
                        const uint8_t *delta, int32_t *coefficients) {
-    add_scaled_delta(training->coefficients, delta, 256, coefficients);
+    add_scaled_delta(qres_training_coefficients(training), delta, 256,
+                     coefficients);
 }

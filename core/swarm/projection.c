@@ -187,7 +187,7 @@ static uint32_t projection_hash(uint32_t x, const uint8_t key[8]) {
 
 static struct projection_cursor
 projection_seek(const struct qres_training *training, uint32_t index) {
-    uint32_t buckets = training->coefficients;
+    uint32_t buckets = qres_training_coefficients(training);
     uint32_t rotation =
         projection_hash(index / buckets, training->seed) % buckets;
     uint32_t block_left = buckets - index % buckets;
@@ -208,7 +208,7 @@ static void projection_advance(struct projection_cursor *cursor,
     cursor->signs >>= 1;
     if (--cursor->run == 0) {
         *cursor = projection_seek(training, cursor->index);
-    } else if (++cursor->bucket == training->coefficients) {
+    } else if (++cursor->bucket == qres_training_coefficients(training)) {
         cursor->bucket = 0;
     }
 }
@@ -217,8 +217,8 @@ static void projection_advance(struct projection_cursor *cursor,
 
 static int projection_is_valid(const struct qres_training *training) {
     return training->projection == QRES_PROJECTION_FIXED &&
-           training->coefficients != 0 &&
-           training->coefficients <= training->weights &&
+           qres_training_coefficients(training) != 0 &&
+           qres_training_coefficients(training) <= training->weights &&
            training->fraction_bits >= 8 && training->fraction_bits <= 30;
 }
 
@@ -265,8 +265,9 @@ int qres_projection_add(const struct qres_training *training,
     if (!projection_has_span(training, span)) {
         return QRES_E_ARG;
     }
-    limit = ((uint64_t)1 << 62) /
-            ((training->weights - 1) / training->coefficients + 1);
+    limit =
+        ((uint64_t)1 << 62) /
+        ((training->weights - 1) / qres_training_coefficients(training) + 1);
     cursor = projection_seek(training, span->first);
     for (size_t i = 0; i < span->count; i++) {
         weight_value before = weight_load(span, base, i);
@@ -304,7 +305,7 @@ static uint64_t projection_scale(const struct qres_training *training,
 
 int qres_projection_finish(const struct qres_training *training,
                            const int64_t *sums, int32_t *change) {
-    uint32_t buckets = training->coefficients;
+    uint32_t buckets = qres_training_coefficients(training);
     uint32_t extra;
     uint32_t rotation;
 

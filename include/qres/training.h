@@ -20,6 +20,13 @@ extern "C" {
 #define QRES_TRAINING_FAULTS_MAX   10
 #define QRES_TRAINING_DATAGRAM_MIN 256 /* lower limit of policy.datagram */
 
+/*
+ * As training.coefficients: one coefficient per weight, up to the limit below.
+ * Only the policies of `qres swarm create` can have this value.
+ */
+#define QRES_COEFFICIENTS_ALL          0xffff
+#define QRES_TRAINING_COEFFICIENTS_MAX 1048576
+
 /* How the coefficients relate to the weights: spec/projection.md. */
 enum qres_projection_kind {
     QRES_PROJECTION_NONE, /* they are the weights, which start at 0 */
@@ -33,7 +40,7 @@ struct qres_training {
     uint32_t weights;      /* n, at least K */
     uint32_t gain;         /* applied when projecting a change, Q24.8 */
     uint32_t norm;         /* limit on the L2 norm of a change, in units */
-    uint16_t coefficients; /* K, 1 to QRES_LENGTH_MAX */
+    uint16_t coefficients; /* 1 to QRES_LENGTH_MAX, or QRES_COEFFICIENTS_ALL */
     uint8_t projection;    /* enum qres_projection_kind */
     uint8_t fraction_bits; /* a unit is 2^-fraction_bits; 8 to 30 */
     uint8_t change_bits;   /* per coefficient of an update, 2 to 8 */
@@ -42,6 +49,17 @@ struct qres_training {
     uint8_t faults;        /* f, at least 1, with 3 f + 1 <= policy.fleet */
     uint8_t is_masked;     /* 1: updates are means from secure aggregation */
 };
+
+/* Returns K, the number of coefficients. */
+static inline uint32_t
+qres_training_coefficients(const struct qres_training *training) {
+    if (training->coefficients != QRES_COEFFICIENTS_ALL) {
+        return training->coefficients;
+    }
+    return training->weights < QRES_TRAINING_COEFFICIENTS_MAX
+               ? training->weights
+               : QRES_TRAINING_COEFFICIENTS_MAX;
+}
 
 /* Returns 1 if members run qres/committee.h instead of qres_node. */
 static inline int

@@ -27,7 +27,7 @@ static int refuse_submission(struct fault *fault) {
 
 uint32_t model_host_length(const struct node_host *host) {
     return qres_policy_is_committee(&host->policy)
-               ? host->file.training.coefficients
+               ? qres_training_coefficients(&host->file.training)
                : qres_policy_length(&host->policy);
 }
 
