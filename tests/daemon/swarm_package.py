@@ -28,9 +28,7 @@ def find_python(module: str = "numpy") -> str:
 def install(directory: Path, addition: str = "") -> None:
     """Creates the package `qres` in `directory`; `addition` runs on import."""
     package = directory / "qres"
-    package.mkdir(parents=True)
-    for module in "swarm_client", "projection", "weights", "errors":
-        shutil.copy(ROOT / "bindings" / "python" / "qres" / f"{module}.py", package)
+    shutil.copytree(ROOT / "bindings" / "python" / "qres", package)
     (package / "__init__.py").write_text(
         "from .errors import *\n"
         "from .weights import load_weights, save_weights\n"

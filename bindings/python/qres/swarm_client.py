@@ -5,18 +5,12 @@ This module and those that it imports do not need the compiled extension.
 
 from __future__ import annotations
 
-import http.client
 import json
 import math
 import os
-import re
-import socket
-import ssl
 import time
-from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, TypeVar, cast
-from urllib.parse import urlsplit
 
 import numpy as np
 
@@ -28,19 +22,15 @@ from .errors import (
     notify,
 )
 from .projection import COEFFICIENT_MAX, Projection, digest
+from .recorder_http import RESTART_S, RETRY_INTERVAL_S, RecorderHttp, read_refusal
 from .weights import Array, SharedArrays, Vector, concatenate, flatten, unflatten
 
 Weights = TypeVar("Weights")
 
 LENGTH_MAX = 8192  # QRES_LENGTH_MAX
 TIMEOUT_MAX_S = 1e8  # the most that the recorder accepts
-RESPONSE_S = 30.0  # allowed for a response that is due
-RESTART_S = 60.0  # allowed for a restart if the call has no timeout
 CATCH_UP_S = 10.0  # allowed for the recorder to obtain its peers' model
 TIMEOUT_STEPS = 8  # the recorder's default timeout
-RETRY_INTERVAL_S = 0.25
-RETRY_INTERVAL_MAX_S = 5.0
-RESPONSE_SIZE_MAX = 1 << 20
 START_FIRST = "in a swarm created with --model, call start(initial_weights) first"
 
 
@@ -201,11 +191,12 @@ def check_timeout(timeout: float | None) -> float | None:
 class Swarm:
     """A client of the recorder that is this machine's member of a vector swarm.
 
-        swarm = qres.Swarm(url="http://localhost:7380", token=None, timeout=None)
+        swarm = qres.Swarm(url=None, token=None, timeout=None)
         weights = swarm.start(initial_weights)
         weights = swarm.average(train(weights))
 
-    `url` is the recorder's HTTP address, or that of a TLS proxy in front of it.
+    `url` is the recorder's HTTP address, or that of a TLS proxy in front of it. The
+    default is `$QRES_SWARM_URL`, which `qres swarm run` sets, or http://localhost:7380.
     `token` is the content of its token file. `timeout` is the default for `average`,
     in seconds; with None, the call waits for eight training steps and at least a
     minute. Proxy settings in the environment are ignored. Use one object per thread.
@@ -215,31 +206,11 @@ class Swarm:
         last: The `SwarmModel` that `start` or `average` last returned, or None.
     """
 
-    def __init__(self, url: str = "http://localhost:7380", token: str | None = None,
+    def __init__(self, url: str | None = None, token: str | None = None,
                  timeout: float | None = None) -> None:
-        try:
-            parts = urlsplit(url if "://" in url else f"http://{url}")
-            port = parts.port
-            is_valid = (parts.scheme in ("http", "https") and parts.hostname
-                        and not re.search(r"[^!-~]|[@?#]", url))
-        except (ValueError, TypeError):
-            is_valid = False
-        if not is_valid:
-            raise UsageError(f"invalid url {url!r}: expected http://HOST:PORT, as in "
-                             "http://localhost:7380")
-        self._headers = {"Content-Type": "application/json", "Connection": "close"}
-        if token is not None:
-            if not isinstance(token, str):
-                raise UsageError(f"token has type {type(token).__name__}: expected the "
-                                 "content of the token file as a str")
-            if not re.fullmatch(r"[!-~]+", token.strip()):
-                raise UsageError("invalid token: expected the content of the token "
-                                 "file, printable ASCII characters without spaces")
-            self._headers["Authorization"] = f"Bearer {token.strip()}"
-        self._is_tls = parts.scheme == "https"
-        self._address = (parts.hostname or "", port or (443 if self._is_tls else 80))
-        self._path = parts.path.rstrip("/") + "/api/v1/model"
-        self._was_reached = False
+        if url is None:
+            url = os.environ.get("QRES_SWARM_URL") or "http://localhost:7380"
+        self._http = RecorderHttp(url, token)
         self._policy: SwarmPolicy | None = None  # as of start()
         self._projected: ProjectedModel | None = None
         self.url = url
@@ -392,7 +363,7 @@ class Swarm:
             is_late = time.monotonic() >= deadline
             policy = self.policy()
             if policy is None or policy.current or is_late:
-                response = self._request("", None, self.timeout)
+                response = self._http.request("", None, self.timeout)
                 model = self._read_model(response, projected)
                 if model is not None and model.estimate:
                     model = None
@@ -422,7 +393,7 @@ class Swarm:
             self._projected.base = model._arrays
 
     def _request_policy(self, timeout: float | None) -> SwarmPolicy | None:
-        status, content = self._request("/policy", None, timeout)
+        status, content = self._http.request("/policy", None, timeout)
         if status == 404:
             return None
         fields = {"transition_proofs": False, **self._read_fields(status, content)}
@@ -441,73 +412,8 @@ class Swarm:
                              "start(initial_weights) again")
         if timeout is not None:
             timeout = max(timeout - (time.monotonic() - started), 0)
-        return self._read_model(self._request(query, body, timeout), self._projected)
-
-    def _request(self, query: str, body: bytes | None,
-                 timeout: float | None) -> tuple[int, bytes]:
-        """Repeats a request while the recorder is restarting or busy."""
-        interval_s = RETRY_INTERVAL_S
-        deadline = None if timeout is None else time.monotonic() + timeout
-        retry_until = deadline
-        while True:
-            started = time.monotonic()
-            wait_s: float | None = RESPONSE_S
-            if body is not None and deadline is not None:
-                remaining = max(deadline - started, 0)
-                query, wait_s = f"?timeout={remaining:.3f}", remaining + RESPONSE_S
-            elif body is not None:
-                wait_s = None
-            try:
-                status, content = self._exchange(query, body, wait_s)
-            except (OSError, http.client.HTTPException) as failure:
-                reason = getattr(failure, "strerror", None) or repr(failure)
-                if not self._was_reached or isinstance(failure, ssl.SSLError):
-                    raise SwarmConnectionError(
-                        f"{self.url}: cannot reach the recorder: {reason}; check that "
-                        "qresd is running with this --http address") from None
-            else:
-                message = read_refusal(content)[1]
-                # A proxy responds with 502 without its recorder, and with 504 if a
-                # step outlasts its own timeout.
-                is_cut_short = status == 504 and not message and deadline is not None
-                if status not in (429, 502, 503) and not is_cut_short:
-                    return status, content
-                reason = message or f"HTTP status {status}"
-            now = time.monotonic()
-            if deadline is None and (retry_until is None or now - started > RESTART_S):
-                retry_until = now + RESTART_S
-            if retry_until is not None and now >= retry_until:
-                raise SwarmTimeoutError(
-                    f"{self.url}: the recorder was still unavailable when the time "
-                    f"ran out: {reason}")
-            time.sleep(min(interval_s, (retry_until or math.inf) - now))
-            interval_s = min(1.1 * interval_s, RETRY_INTERVAL_MAX_S)
-
-    def _exchange(self, query: str, body: bytes | None,
-                  wait_s: float | None) -> tuple[int, bytes]:
-        kind = (http.client.HTTPSConnection if self._is_tls
-                else http.client.HTTPConnection)
-        connection = kind(*self._address, timeout=RESPONSE_S)
-        try:
-            connection.connect()
-            connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-            connection.sock.settimeout(wait_s)
-            # A refusal can arrive before the whole body has been sent.
-            with suppress(ConnectionError):
-                connection.request("GET" if body is None else "POST",
-                                   self._path + query, body, self._headers)
-            try:
-                response = connection.getresponse()
-            except ConnectionError:
-                self._was_reached = True
-                raise
-            content = response.read(RESPONSE_SIZE_MAX)
-            self._was_reached = True
-            if response.length and len(content) < RESPONSE_SIZE_MAX:
-                raise http.client.IncompleteRead(content)
-            return response.status, content
-        finally:
-            connection.close()
+        response = self._http.request(query, body, timeout)
+        return self._read_model(response, self._projected)
 
     def _read_model(self, response: tuple[int, bytes],
                     projected: ProjectedModel | None) -> SwarmModel | None:
@@ -543,7 +449,7 @@ class Swarm:
         if code in ("body", "initial") and self._policy is None:
             message = f"{message.partition(';')[0]}; {START_FIRST}"
         if status == 401:
-            problem = "wrong" if "Authorization" in self._headers else "missing"
+            problem = "wrong" if self._http.has_token else "missing"
             raise SwarmAccessError(f"{self.url}: {problem} token; pass the content of "
                                    "the recorder's token file as token=")
         if not message or status not in (400, 403, 409, 413, 504):
@@ -556,12 +462,3 @@ class Swarm:
         return SwarmConnectionError(
             f"{self.url}: unexpected response with HTTP status {status}; check that "
             "this is the --http address of a qresd that supports vector swarms")
-
-
-def read_refusal(content: bytes) -> tuple[str, str]:
-    """Returns the code and message of an error object, or empty strings."""
-    try:
-        fields = json.loads(content)
-        return str(fields["code"]), str(fields["message"])
-    except (ValueError, TypeError, KeyError):
-        return "", ""

@@ -1,0 +1,127 @@
+"""recorder_http.py: requests to a recorder's /api/v1/model, with retries."""
+
+from __future__ import annotations
+
+import http.client
+import json
+import math
+import re
+import socket
+import ssl
+import time
+from contextlib import suppress
+from urllib.parse import urlsplit
+
+from .errors import SwarmConnectionError, SwarmTimeoutError, UsageError
+
+RESPONSE_S = 30.0  # allowed for a response that is due
+RESTART_S = 60.0  # allowed for a restart if the call has no timeout
+RETRY_INTERVAL_S = 0.25
+RETRY_INTERVAL_MAX_S = 5.0
+RESPONSE_SIZE_MAX = 1 << 20
+
+
+class RecorderHttp:
+    """The address of a recorder. Each request uses a new connection."""
+
+    def __init__(self, url: str, token: str | None) -> None:
+        try:
+            parts = urlsplit(url if "://" in url else f"http://{url}")
+            port = parts.port
+            is_valid = (parts.scheme in ("http", "https") and parts.hostname
+                        and not re.search(r"[^!-~]|[@?#]", url))
+        except (ValueError, TypeError):
+            is_valid = False
+        if not is_valid:
+            raise UsageError(f"invalid url {url!r}: expected http://HOST:PORT, as in "
+                             "http://localhost:7380")
+        self._headers = {"Content-Type": "application/json", "Connection": "close"}
+        if token is not None:
+            if not isinstance(token, str):
+                raise UsageError(f"token has type {type(token).__name__}: expected the "
+                                 "content of the token file as a str")
+            if not re.fullmatch(r"[!-~]+", token.strip()):
+                raise UsageError("invalid token: expected the content of the token "
+                                 "file, printable ASCII characters without spaces")
+            self._headers["Authorization"] = f"Bearer {token.strip()}"
+        self._is_tls = parts.scheme == "https"
+        self._address = (parts.hostname or "", port or (443 if self._is_tls else 80))
+        self._path = parts.path.rstrip("/") + "/api/v1/model"
+        self._was_reached = False
+        self.url = url
+        self.has_token = token is not None
+
+    def request(self, query: str, body: bytes | None,
+                timeout: float | None) -> tuple[int, bytes]:
+        """Repeats a request while the recorder is restarting or busy."""
+        interval_s = RETRY_INTERVAL_S
+        deadline = None if timeout is None else time.monotonic() + timeout
+        retry_until = deadline
+        while True:
+            started = time.monotonic()
+            wait_s: float | None = RESPONSE_S
+            if body is not None and deadline is not None:
+                remaining = max(deadline - started, 0)
+                query, wait_s = f"?timeout={remaining:.3f}", remaining + RESPONSE_S
+            elif body is not None:
+                wait_s = None
+            try:
+                status, content = self.exchange(query, body, wait_s)
+            except (OSError, http.client.HTTPException) as failure:
+                reason = getattr(failure, "strerror", None) or repr(failure)
+                if not self._was_reached or isinstance(failure, ssl.SSLError):
+                    raise SwarmConnectionError(
+                        f"{self.url}: cannot reach the recorder: {reason}; check that "
+                        "qresd is running with this --http address") from None
+            else:
+                message = read_refusal(content)[1]
+                # A proxy responds with 502 without its recorder, and with 504 if a
+                # step outlasts its own timeout.
+                is_cut_short = status == 504 and not message and deadline is not None
+                if status not in (429, 502, 503) and not is_cut_short:
+                    return status, content
+                reason = message or f"HTTP status {status}"
+            now = time.monotonic()
+            if deadline is None and (retry_until is None or now - started > RESTART_S):
+                retry_until = now + RESTART_S
+            if retry_until is not None and now >= retry_until:
+                raise SwarmTimeoutError(
+                    f"{self.url}: the recorder was still unavailable when the time "
+                    f"ran out: {reason}")
+            time.sleep(min(interval_s, (retry_until or math.inf) - now))
+            interval_s = min(1.1 * interval_s, RETRY_INTERVAL_MAX_S)
+
+    def exchange(self, query: str, body: bytes | None,
+                 wait_s: float | None) -> tuple[int, bytes]:
+        kind = (http.client.HTTPSConnection if self._is_tls
+                else http.client.HTTPConnection)
+        connection = kind(*self._address, timeout=RESPONSE_S)
+        try:
+            connection.connect()
+            connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+            connection.sock.settimeout(wait_s)
+            # A refusal can arrive before the whole body has been sent.
+            with suppress(ConnectionError):
+                connection.request("GET" if body is None else "POST",
+                                   self._path + query, body, self._headers)
+            try:
+                response = connection.getresponse()
+            except ConnectionError:
+                self._was_reached = True
+                raise
+            content = response.read(RESPONSE_SIZE_MAX)
+            self._was_reached = True
+            if response.length and len(content) < RESPONSE_SIZE_MAX:
+                raise http.client.IncompleteRead(content)
+            return response.status, content
+        finally:
+            connection.close()
+
+
+def read_refusal(content: bytes) -> tuple[str, str]:
+    """Returns the code and message of an error object, or empty strings."""
+    try:
+        fields = json.loads(content)
+        return str(fields["code"]), str(fields["message"])
+    except (ValueError, TypeError, KeyError):
+        return "", ""
