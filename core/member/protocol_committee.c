@@ -31,7 +31,8 @@ static int plan_committee(struct qres_member *member) {
     size_t scratch = 0;
     struct qres_committee_sizes sizes;
 
-    if (join->policy.reserved != QRES_POLICY_COMMITTEE ||
+    if ((join->policy.reserved & ~QRES_POLICY_CHAINED) !=
+            QRES_POLICY_COMMITTEE ||
         join->training.is_masked) {
         return QRES_E_STATE;
     }
@@ -105,9 +106,11 @@ static void end_committee_event(struct qres_member *member, unsigned events) {
     uint8_t record[MEMBER_VOTE_SIZE];
 
     _Static_assert((int)QRES_COMMITTEE_MODEL == QRES_MEMBER_MODEL &&
-                       (int)QRES_COMMITTEE_INCLUDED == QRES_MEMBER_INCLUDED,
+                       (int)QRES_COMMITTEE_INCLUDED == QRES_MEMBER_INCLUDED &&
+                       (int)QRES_COMMITTEE_DROPPED == QRES_MEMBER_DROPPED,
                    "the events have the same bits");
-    member->events |= events & (QRES_MEMBER_MODEL | QRES_MEMBER_INCLUDED);
+    member->events |= events & (QRES_MEMBER_MODEL | QRES_MEMBER_INCLUDED |
+                                QRES_MEMBER_DROPPED);
     member->is_unsaved |= (events & QRES_COMMITTEE_UNSAVED) != 0;
     if (member->next_vote == 0) {
         return;

@@ -7,6 +7,7 @@
  */
 #include "qres/change.h"
 
+#include "contribution.h"
 #include "merge.h"
 #include "qres/fix.h"
 
@@ -198,7 +199,7 @@ int qres_change_is_valid(const struct qres_training *training,
 struct change_source {
     const struct qres_changes *changes;
     struct change_format format;
-    int32_t *is_confirmed; /* [count], in a masked swarm */
+    const uint32_t *weights; /* [count], or NULL */
 };
 
 static int32_t read_change(const void *context, size_t member, size_t index) {
@@ -209,14 +210,15 @@ static int32_t read_change(const void *context, size_t member, size_t index) {
                         index);
 }
 
-static uint16_t weigh_confirmed(const void *context, size_t member) {
+static uint16_t weigh_change(const void *context, size_t member) {
     const struct change_source *source = context;
 
-    return (uint16_t)source->is_confirmed[member];
+    return (uint16_t)source->weights[member];
 }
 
 /* Marks the changes that occur over `faults` times; 0 if there are none. */
-static int confirm_changes(struct change_source *source, size_t faults) {
+static int confirm_changes(const struct change_source *source, size_t faults,
+                           uint32_t *is_confirmed) {
     const struct qres_changes *changes = source->changes;
     size_t size = QRES_CHANGE_SIZE(source->format.count, source->format.bits);
     int has_any = 0;
@@ -228,7 +230,7 @@ static int confirm_changes(struct change_source *source, size_t faults) {
         for (size_t k = 0; k < changes->count && copies <= faults; k++) {
             copies += memcmp(own, changes->get(changes->context, k), size) == 0;
         }
-        source->is_confirmed[i] = copies > faults;
+        is_confirmed[i] = copies > faults;
         has_any |= copies > faults;
     }
     return has_any;
@@ -245,15 +247,16 @@ static void add_scaled_delta(size_t count, const uint8_t *delta, int64_t factor,
     }
 }
 
-int qres_change_aggregate(const struct qres_training *training,
-                          const struct qres_changes *changes,
-                          const uint8_t *previous, uint8_t *delta) {
+int qres_change_aggregate_weighted(const struct qres_training *training,
+                                   const struct qres_changes *changes,
+                                   const uint32_t *weights,
+                                   const uint8_t *previous, uint8_t *delta) {
     struct change_format format = {qres_training_coefficients(training),
                                    QRES_DELTA_BITS};
     int32_t *values = changes->work;
-    int32_t *scratch = values + format.count;
+    uint32_t *scratch = (uint32_t *)values + format.count;
     struct change_source source = {changes, change_format_of(training),
-                                   scratch};
+                                   weights};
     struct qres_updates updates = {.value = read_change,
                                    .context = &source,
                                    .count = changes->count,
@@ -261,19 +264,27 @@ int qres_change_aggregate(const struct qres_training *training,
     enum qres_rule rule = (enum qres_rule)training->rule;
 
     if (training->is_masked) {
-        if (!confirm_changes(&source, training->faults)) {
+        if (!confirm_changes(&source, training->faults, scratch)) {
             return QRES_E_STATE;
         }
-        updates.weight = weigh_confirmed;
+        source.weights = scratch;
         rule = QRES_RULE_MEAN;
     }
-    qres_merge_updates(&updates, rule, (uint32_t *)scratch,
+    updates.weight = source.weights != NULL ? weigh_change : NULL;
+    qres_merge_updates(&updates, rule, scratch,
                        (uint8_t *)(scratch + changes->count), values);
     if (previous != NULL) {
         add_scaled_delta(format.count, previous, training->momentum, values);
     }
     quantise_change(format, values, NULL, delta);
     return QRES_OK;
+}
+
+int qres_change_aggregate(const struct qres_training *training,
+                          const struct qres_changes *changes,
+                          const uint8_t *previous, uint8_t *delta) {
+    return qres_change_aggregate_weighted(training, changes, NULL, previous,
+                                          delta);
 }
 
 void qres_change_apply(const struct qres_training *training,

@@ -13,9 +13,9 @@ static size_t place_areas(const struct qres_committee_config *config,
     size_t has_seat = (config->certificate.roles & QRES_ROLE_AGGREGATOR) != 0;
     size_t peers = committee_peers_max(config);
     size_t capacity = committee_capacity(config);
-    size_t update = committee_update_size(training);
+    size_t update = committee_update_size(config);
     size_t result =
-        qres_committee_layout(training, QRES_TRAINING_MEMBERS_MAX).end;
+        qres_committee_layout(config, QRES_TRAINING_MEMBERS_MAX).end;
     const size_t sizes[AREA_COUNT] = {
         [AREA_PEERS] = peers * sizeof(struct committee_peer),
         [AREA_ROUTES] = (config->policy.fleet + config->contact_count) *
@@ -26,7 +26,7 @@ static size_t place_areas(const struct qres_committee_config *config,
         [AREA_ORDER] = peers * sizeof(uint16_t),
         [AREA_RESULT] = result,
         [AREA_CANDIDATE] =
-            has_seat * qres_committee_layout(training, capacity).end,
+            has_seat * qres_committee_layout(config, capacity).end,
         [AREA_DOWNLOAD] = result,
         [AREA_COEFFICIENTS] = training->coefficients * sizeof(int32_t),
         [AREA_WORK] = (training->coefficients + 2 * capacity) * sizeof(int32_t),
@@ -47,8 +47,9 @@ size_t qres_committee_size(const struct qres_committee_config *config) {
     QRES_ASSERT(committee_capacity(config) >= config->policy.fleet);
     QRES_ASSERT(config->contact_count <= QRES_COMMITTEE_CONTACTS_MAX);
     QRES_ASSERT(config->policy.datagram >= QRES_TRAINING_DATAGRAM_MIN);
-    QRES_ASSERT(config->training.faults >= 1 &&
-                config->training.faults <= QRES_TRAINING_FAULTS_MAX);
+    QRES_ASSERT(config->training.faults != 0 ||
+                qres_policy_is_chained(&config->policy));
+    QRES_ASSERT(config->training.faults <= QRES_TRAINING_FAULTS_MAX);
     QRES_ASSERT(committee_ranks(&config->training) <= config->policy.fleet);
     return place_areas(config, areas);
 }
@@ -216,10 +217,11 @@ unsigned qres_committee_receive(struct qres_committee *member, uint64_t now_us,
                                 const struct qres_address *from,
                                 const struct qres_certificate *sender,
                                 const uint8_t *bytes, size_t size) {
+    size_t header_size = committee_header_size(&member->config);
     struct committee_message message = {0};
 
     start_event(member, now_us);
-    if (qres_committee_is_datagram(bytes, size) &&
+    if (qres_committee_is_datagram(bytes, size) && size >= header_size &&
         size <= member->config.policy.datagram) {
         message.peer = qres_committee_admit(member, sender);
     }
@@ -233,8 +235,13 @@ unsigned qres_committee_receive(struct qres_committee *member, uint64_t now_us,
     message.depth = qres_load16(bytes + 3);
     message.is_same_step = member->peer_step == member->step.index;
     message.height = qres_load32(bytes + 5);
-    message.body = bytes + COMMITTEE_HEADER_SIZE;
-    message.size = size - COMMITTEE_HEADER_SIZE;
+    message.body = bytes + header_size;
+    message.size = size - header_size;
+    if (committee_is_chained(member)) {
+        message.depth |= (uint32_t)qres_load16(bytes + 9) << 16;
+    }
+    message.peer->is_ahead =
+        (uint8_t)committee_is_newer(member, message.depth, message.height);
     qres_committee_set_address(member, message.peer, from);
     qres_committee_mark_heard(member, message.peer);
     qres_committee_on_height(member, &message);

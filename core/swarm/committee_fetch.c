@@ -72,7 +72,8 @@ void qres_committee_announce(struct qres_committee *member, int is_proposer) {
         const struct committee_peer *peer = &peers[i];
 
         if (peer->heard == step->index + 1 &&
-            (qres_committee_rank(member, peer, step->index) != RANK_NONE
+            (shares == 0 ||
+                     qres_committee_rank(member, peer, step->index) != RANK_NONE
                  ? is_proposer
                  : 1 + peer->number % shares == step->rank)) {
             qres_committee_send_status(member, &peer->address);
@@ -177,7 +178,7 @@ static int check_download(struct qres_committee *member) {
 
     if (!qres_committee_is_well_formed(member, result, download->size) ||
         qres_load32(result) != member->download_height ||
-        !committee_is_newer(member, qres_load16(result + RESULT_AT_DEPTH),
+        !committee_is_newer(member, qres_committee_depth_of(member, result),
                             member->download_height)) {
         return 0;
     }

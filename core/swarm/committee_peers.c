@@ -146,10 +146,9 @@ void qres_committee_get_status(const struct qres_committee *member,
         .updates = updates > member->reported ? updates : member->reported,
         .rejected = member->rejected,
         .is_aggregator = step->rank != RANK_NONE,
-        .is_in_flight = member->has_submission &&
-                        member->submitted_height != 0 && step->has_update &&
-                        !committee_is_certified(member),
-        .has_submission = member->has_submission,
+        .is_in_flight = member->outcome == QRES_SUBMISSION_SENT &&
+                        step->has_update && !committee_is_certified(member),
+        .has_submission = (uint8_t)committee_has_submission(member),
         .is_current = member->has_peer && (member->download_height == 0 ||
                                            member->is_download_doubtful)};
     for (uint32_t i = 1; i < member->peer_count; i++) {
@@ -159,7 +158,7 @@ void qres_committee_get_status(const struct qres_committee *member,
         }
     }
     for (unsigned i = 0; i < committee_ranks(training); i++) {
-        status->acknowledged +=
-            step->ranks[i].acknowledged == committee_update_size(training);
+        status->acknowledged += step->ranks[i].acknowledged ==
+                                committee_update_size(&member->config);
     }
 }

@@ -4,19 +4,25 @@
  * Module: swarm. Spec: spec/committee.md 3.
  */
 #include "committee_state.h"
+#include "contribution.h"
 #include "merge.h"
 
 #define VOTE_CONTEXT "qres/1/committee-result"
 
-enum { RESULT_AT_PARENT = 4, RESULT_AT_ERROR = 8, RESULT_AT_RUNS = 10 };
+enum { RESULT_AT_ERROR = 8, RESULT_AT_RUNS = 10, RESULT_AT_DEPTH = 12 };
+
+/* In a chained swarm, the depth's high half and the loss precede the delta. */
+enum { EXTENSION_AT_LOSS = 2, EXTENSION_SIZE = 6 };
 
 /* ---- layout -------------------------------------------------------------- */
 
 struct committee_layout
-qres_committee_layout(const struct qres_training *training, size_t runs) {
+qres_committee_layout(const struct qres_committee_config *config, size_t runs) {
+    const struct qres_training *training = &config->training;
     struct committee_layout at;
 
-    at.delta = RESULT_HEADER_SIZE + runs * RESULT_RUN_SIZE;
+    at.delta = RESULT_HEADER_SIZE + runs * RESULT_RUN_SIZE +
+               (qres_policy_is_chained(&config->policy) ? EXTENSION_SIZE : 0);
     at.votes =
         at.delta + QRES_CHANGE_SIZE(training->coefficients, QRES_DELTA_BITS);
     at.coefficients =
@@ -28,8 +34,22 @@ qres_committee_layout(const struct qres_training *training, size_t runs) {
 struct committee_layout
 qres_committee_layout_of(const struct qres_committee *member,
                          const uint8_t *result) {
-    return qres_committee_layout(&member->config.training,
+    return qres_committee_layout(&member->config,
                                  qres_load16(result + RESULT_AT_RUNS));
+}
+
+static size_t extension_offset(const uint8_t *result) {
+    return RESULT_HEADER_SIZE +
+           (size_t)qres_load16(result + RESULT_AT_RUNS) * RESULT_RUN_SIZE;
+}
+
+uint32_t qres_committee_depth_of(const struct qres_committee *member,
+                                 const uint8_t *result) {
+    uint32_t high = committee_is_chained(member)
+                        ? qres_load16(result + extension_offset(result))
+                        : 0;
+
+    return high << 16 | qres_load16(result + RESULT_AT_DEPTH);
 }
 
 static uint32_t count_contributors(const uint8_t *result) {
@@ -134,6 +154,53 @@ static void write_contributors(struct qres_committee *member, size_t count,
     qres_store16(result + RESULT_AT_RUNS, runs);
 }
 
+static void write_depth(const struct qres_committee *member, uint8_t *result) {
+    uint32_t depth = member->depth + 1;
+
+    if (committee_is_chained(member)) {
+        qres_store16(result + extension_offset(result),
+                     (uint16_t)(depth >> 16));
+    } else if (depth > UINT16_MAX) {
+        depth = UINT16_MAX;
+    }
+    qres_store16(result + RESULT_AT_DEPTH, (uint16_t)depth);
+}
+
+/* Reads the u32 at one offset of each contributor's update. */
+static void gather_field(const struct qres_committee *member, size_t offset,
+                         uint32_t *values, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        values[i] = qres_load32(
+            qres_committee_update(member, ordered_peer(member, i)) + offset);
+    }
+}
+
+/* Returns the weights, at the end of AREA_WORK, or NULL if there are none. */
+static const uint32_t *weigh_contributors(struct qres_committee *member,
+                                          size_t count) {
+    const struct qres_training *training = &member->config.training;
+    uint32_t *weights = committee_area(member, AREA_WORK);
+
+    if (!committee_is_trusting(member)) {
+        return NULL;
+    }
+    weights += training->coefficients + count;
+    gather_field(member, committee_loss_offset(training) + 4, weights, count);
+    qres_contribution_weigh(weights, count);
+    return weights;
+}
+
+static void write_loss(struct qres_committee *member, const uint32_t *weights,
+                       size_t count, uint8_t *result) {
+    uint32_t *losses = committee_area(member, AREA_WORK);
+
+    gather_field(member, committee_loss_offset(&member->config.training),
+                 losses, count);
+    qres_store32(result + extension_offset(result) + EXTENSION_AT_LOSS,
+                 weights != NULL ? qres_loss_mean(losses, weights, count)
+                                 : qres_loss_median(losses, count));
+}
+
 int qres_committee_compute(struct qres_committee *member, size_t count,
                            uint8_t digest[QRES_BLAKE3_SIZE]) {
     const struct qres_changes changes = {.get = ordered_change,
@@ -147,15 +214,18 @@ int qres_committee_compute(struct qres_committee *member, size_t count,
             ? NULL
             : parent + qres_committee_layout_of(member, parent).delta;
     uint8_t *result = committee_area(member, AREA_CANDIDATE);
+    const uint32_t *weights = weigh_contributors(member, count);
 
     QRES_ASSERT(count >= 1 && count <= member->config.capacity);
     qres_store32(result, member->step.index + 1);
     qres_store32(result + RESULT_AT_PARENT, member->height);
-    qres_store16(result + RESULT_AT_DEPTH,
-                 (uint16_t)(member->depth + (member->depth != UINT16_MAX)));
     write_contributors(member, count, result);
-    if (qres_change_aggregate(
-            &member->config.training, &changes, previous,
+    write_depth(member, result);
+    if (committee_is_chained(member)) {
+        write_loss(member, weights, count, result);
+    }
+    if (qres_change_aggregate_weighted(
+            &member->config.training, &changes, weights, previous,
             result + qres_committee_layout_of(member, result).delta) !=
         QRES_OK) {
         return 0;
@@ -167,17 +237,36 @@ int qres_committee_compute(struct qres_committee *member, size_t count,
 
 /* ---- the member's result ------------------------------------------------- */
 
+/* Returns the event, if any, for a newer result that is not a known descendant. */
+static uint8_t classify_descent(const struct qres_committee *member,
+                                uint32_t parent, uint32_t depth) {
+    uint32_t steps = depth - member->depth;
+    int is_saturated = depth == UINT16_MAX && !committee_is_chained(member);
+
+    if (parent == member->height || member->height == 0) {
+        return 0;
+    }
+    if (parent < member->height ||
+        (!is_saturated && (steps < 2 || steps - 1 > parent - member->height))) {
+        return QRES_COMMITTEE_FORKED;
+    }
+    return QRES_COMMITTEE_SKIPPED;
+}
+
 void qres_committee_adopt(struct qres_committee *member,
                           const uint8_t *result) {
-    const struct committee_peer *self = committee_view(member, AREA_PEERS);
+    struct committee_peer *peers = committee_area(member, AREA_PEERS);
     struct committee_layout at = qres_committee_layout_of(member, result);
     struct committee_retry *examination = &member->step.proposal.retry;
     int32_t *coefficients = committee_area(member, AREA_COEFFICIENTS);
-    uint16_t depth = qres_load16(result + RESULT_AT_DEPTH);
+    uint32_t depth = qres_committee_depth_of(member, result);
 
     if (!committee_is_newer(member, depth, qres_load32(result))) {
         return;
     }
+    member->events |=
+        classify_descent(member, qres_load32(result + RESULT_AT_PARENT), depth);
+    qres_committee_resolve(member, result);
     memcpy(committee_area(member, AREA_RESULT), result, at.end);
     for (size_t i = 0; i < member->config.training.coefficients; i++) {
         coefficients[i] =
@@ -189,11 +278,11 @@ void qres_committee_adopt(struct qres_committee *member,
     member->download_height = 0;
     memset(examination, 0, sizeof *examination); /* it may await its parent */
     member->events |= QRES_COMMITTEE_MODEL | QRES_COMMITTEE_UNSAVED;
-    if (member->has_submission && member->submitted_height != 0 &&
-        member->submitted_height <= member->height &&
-        qres_committee_lists(result, self->number)) {
-        member->has_submission = 0;
-        member->events |= QRES_COMMITTEE_INCLUDED;
+    for (uint32_t i = 0; i < member->peer_count; i++) {
+        peers[i].is_ahead = 0;
+    }
+    if (!committee_is_certified(member) && !member->config.training.is_masked) {
+        qres_committee_discard_updates(member);
     }
 }
 
@@ -212,6 +301,18 @@ int qres_committee_get_model(const struct qres_committee *member,
     model->contributors = count_contributors(result);
     model->error = qres_load16(result + RESULT_AT_ERROR);
     return 1;
+}
+
+void qres_committee_get_lineage(const struct qres_committee *member,
+                                struct qres_committee_lineage *lineage) {
+    const uint8_t *result = committee_view(member, AREA_RESULT);
+
+    lineage->depth = member->depth;
+    lineage->parent_height = qres_load32(result + RESULT_AT_PARENT);
+    lineage->loss =
+        member->height != 0 && committee_is_chained(member)
+            ? qres_load32(result + extension_offset(result) + EXTENSION_AT_LOSS)
+            : QRES_LOSS_UNKNOWN;
 }
 
 uint32_t qres_committee_contributor(const struct qres_committee *member,

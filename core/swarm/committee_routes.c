@@ -347,7 +347,7 @@ void qres_committee_on_query(struct qres_committee *member,
     qres_store16(body, member->step.updates);
     qres_writer_init(&out, body + 2,
                      (size_t)member->config.policy.datagram -
-                         COMMITTEE_HEADER_SIZE - 2);
+                         committee_header_size(&member->config) - 2);
     for (size_t i = 0; i < message->size / QUERY_ENTRY_SIZE &&
                        message->peer->step.hinted < HINTED_SIZE_MAX;
          i++) {

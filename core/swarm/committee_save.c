@@ -13,24 +13,22 @@ enum {
 
 static const uint8_t committee_magic[4] = {'Q', 'R', 'C', 'S'};
 
-static size_t committee_saved_size(const struct qres_training *training,
+static size_t committee_saved_size(const struct qres_committee_config *config,
                                    size_t peers, size_t runs) {
     return SAVED_HEADER_SIZE + peers * SAVED_PEER_SIZE +
-           qres_committee_layout(training, runs).end + 4;
+           qres_committee_layout(config, runs).end + 4;
 }
 
 size_t qres_committee_saved_min(const struct qres_committee_config *config) {
     size_t members = committee_capacity(config);
-    size_t usual =
-        committee_saved_size(&config->training, members - 1, members);
-    size_t bare =
-        committee_saved_size(&config->training, 0, QRES_TRAINING_MEMBERS_MAX);
+    size_t usual = committee_saved_size(config, members - 1, members);
+    size_t bare = committee_saved_size(config, 0, QRES_TRAINING_MEMBERS_MAX);
 
     return usual > bare ? usual : bare;
 }
 
 size_t qres_committee_save_bound(const struct qres_committee *member) {
-    return committee_saved_size(&member->config.training,
+    return committee_saved_size(&member->config,
                                 committee_peers_max(&member->config),
                                 QRES_TRAINING_MEMBERS_MAX);
 }

@@ -46,9 +46,11 @@ enum committee_object {
 
 enum {
     COMMITTEE_HEADER_SIZE = 9,
+    CHAINED_HEADER_SIZE = 12,
+    TRUSTING_HEADER_SIZE = 16,
     COMMITTEE_VOTE_SIZE = 4 + QRES_SIGNATURE_SIZE,
     COMMITTEE_SIGNED_SIZE = 23 + QRES_BLAKE3_SIZE,
-    RESULT_AT_DEPTH = 12,
+    RESULT_AT_PARENT = 4,
     RESULT_HEADER_SIZE = 14,
     RESULT_RUN_SIZE = 5,
     PROPOSAL_HEADER_SIZE = QRES_BLAKE3_SIZE + 4,
@@ -62,14 +64,13 @@ struct committee_peer {
     struct qres_certificate certificate;
     struct qres_address address; /* zeros if it has sent nothing */
     uint8_t strikes;             /* failures as the source of a result */
-    uint8_t is_repeating;        /* its last two updates have the same change */
+    uint8_t is_ahead;            /* its last datagram showed a newer result */
     uint32_t number;
     uint32_t heard; /* step of its last datagram, plus 1 */
     struct {
         uint32_t served; /* bytes of objects */
         uint32_t hinted; /* bytes of addresses */
         uint16_t held;   /* bytes of its update, which is valid if complete */
-        uint16_t height; /* low bits, of the result that its author held */
         uint8_t is_timely;
         uint8_t is_wanted;  /* the update is being fetched from a proposer */
         uint8_t is_pinned;  /* the entry is in use */
@@ -146,6 +147,13 @@ struct committee_step {
     uint8_t has_peer;
 };
 
+/* The pace of the member's trainer. */
+struct committee_trainer {
+    uint64_t started_us;
+    uint64_t submitted_us; /* 0 until the first event after a submission */
+    uint64_t expected_us;  /* the swarm is asked to wait until this time */
+};
+
 /* The arrays that follow struct qres_committee in its memory. */
 enum committee_area {
     AREA_PEERS,
@@ -167,6 +175,7 @@ struct qres_committee {
     struct qres_committee_config config;
     struct committee_step step;
     struct committee_transfer download;
+    struct committee_trainer trainer;
     struct qres_blake3 hash;               /* scratch */
     struct qres_certificate unpacked;      /* scratch */
     uint8_t packed[QRES_CERTIFICATE_SIZE]; /* scratch */
@@ -188,11 +197,12 @@ struct qres_committee {
     uint32_t lookup_number;
     struct qres_address lookup_hint;
     struct qres_address queried[2]; /* the latest two that may send hints */
-    uint16_t reported;              /* of the previous step */
-    uint16_t depth;
+    uint32_t depth;
+    uint16_t reported;            /* of the previous step */
     uint8_t is_download_doubtful; /* its source has failed repeatedly */
     uint8_t is_looking_up;
-    uint8_t has_submission;
+    uint8_t outcome; /* enum qres_submission_outcome */
+    uint8_t age;     /* steps applied since the submission */
     uint8_t has_peer;
     uint8_t events;
 };
@@ -203,7 +213,7 @@ struct committee_message {
     const uint8_t *body;
     size_t size;
     uint32_t height;
-    uint16_t depth;
+    uint32_t depth;
     int is_same_step;
 };
 
@@ -236,10 +246,42 @@ static inline unsigned committee_quorum(const struct qres_training *training) {
     return 2u * training->faults + 1;
 }
 
+static inline int committee_is_chained(const struct qres_committee *member) {
+    return qres_policy_is_chained(&member->config.policy);
+}
+
+static inline int committee_is_trusting(const struct qres_committee *member) {
+    return member->config.training.faults == 0;
+}
+
 static inline size_t
-committee_update_size(const struct qres_training *training) {
-    return 2 + QRES_CHANGE_SIZE(training->coefficients, training->change_bits) +
+committee_header_size(const struct qres_committee_config *config) {
+    if (!qres_policy_is_chained(&config->policy)) {
+        return COMMITTEE_HEADER_SIZE;
+    }
+    return config->training.faults == 0 ? TRUSTING_HEADER_SIZE
+                                        : CHAINED_HEADER_SIZE;
+}
+
+/* The offset in an update of the loss, which the examples follow. */
+static inline size_t
+committee_loss_offset(const struct qres_training *training) {
+    return 2 + QRES_CHANGE_SIZE(training->coefficients, training->change_bits);
+}
+
+static inline size_t
+committee_update_size(const struct qres_committee_config *config) {
+    size_t loss = qres_policy_is_chained(&config->policy) ? 4 : 0;
+    size_t examples = config->training.faults == 0 ? 4 : 0;
+
+    return committee_loss_offset(&config->training) + loss + examples +
            QRES_SIGNATURE_SIZE;
+}
+
+static inline int
+committee_has_submission(const struct qres_committee *member) {
+    return member->outcome == QRES_SUBMISSION_WAITING ||
+           member->outcome == QRES_SUBMISSION_SENT;
 }
 
 static inline uint32_t
@@ -260,7 +302,7 @@ static inline int committee_is_certified(const struct qres_committee *member) {
 
 /* Whether a result takes precedence over the member's own (3). */
 static inline int committee_is_newer(const struct qres_committee *member,
-                                     uint16_t depth, uint32_t height) {
+                                     uint32_t depth, uint32_t height) {
     return depth != member->depth ? depth > member->depth
                                   : height > member->height;
 }
@@ -373,6 +415,12 @@ void qres_committee_on_query(struct qres_committee *member,
 void qres_committee_on_status(struct qres_committee *member,
                               const struct committee_message *message);
 
+/* ---- committee_submission.c ---------------------------------------------- */
+
+/* Decides the fate of the submission, just before `result` is adopted. */
+void qres_committee_resolve(struct qres_committee *member,
+                            const uint8_t *result);
+
 /* ---- committee_update.c -------------------------------------------------- */
 
 /* Returns the valid update of a peer, or NULL. */
@@ -382,9 +430,8 @@ const uint8_t *qres_committee_update(const struct qres_committee *member,
 int qres_committee_collect(struct qres_committee *member,
                            struct committee_peer *peer,
                            const struct committee_piece *piece);
-/* Whether the member's result may already include a peer's update (2.1). */
-int qres_committee_is_outdated(const struct qres_committee *member,
-                               const struct committee_peer *peer);
+/* Discards the updates of this step, because their parent was replaced. */
+void qres_committee_discard_updates(struct qres_committee *member);
 void qres_committee_run_update(struct qres_committee *member);
 void qres_committee_on_push(struct qres_committee *member,
                             const struct committee_message *message);
@@ -411,10 +458,12 @@ struct committee_layout {
 };
 
 struct committee_layout
-qres_committee_layout(const struct qres_training *training, size_t runs);
+qres_committee_layout(const struct qres_committee_config *config, size_t runs);
 struct committee_layout
 qres_committee_layout_of(const struct qres_committee *member,
                          const uint8_t *result);
+uint32_t qres_committee_depth_of(const struct qres_committee *member,
+                                 const uint8_t *result);
 int qres_committee_lists(const uint8_t *result, uint32_t contributor);
 /* Checks the header and the runs of a result, which may lack coefficients. */
 int qres_committee_is_well_formed(const struct qres_committee *member,

@@ -12,31 +12,38 @@ static size_t update_offset(const struct qres_committee *member,
     const struct committee_peer *peers = committee_view(member, AREA_PEERS);
 
     QRES_ASSERT(peer == peers || member->step.rank != RANK_NONE);
-    return (size_t)(peer - peers) *
-           committee_update_size(&member->config.training);
+    return (size_t)(peer - peers) * committee_update_size(&member->config);
 }
 
 const uint8_t *qres_committee_update(const struct qres_committee *member,
                                      const struct committee_peer *peer) {
     const uint8_t *updates = committee_view(member, AREA_UPDATES);
 
-    return peer->step.held == committee_update_size(&member->config.training)
+    return peer->step.held == committee_update_size(&member->config)
                ? updates + update_offset(member, peer)
                : NULL;
 }
 
-int qres_committee_is_outdated(const struct qres_committee *member,
-                               const struct committee_peer *peer) {
-    return !member->config.training.is_masked && peer->is_repeating &&
-           member->height != 0 &&
-           peer->step.height != (uint16_t)member->height &&
-           qres_committee_lists(committee_view(member, AREA_RESULT),
-                                peer->number);
+void qres_committee_discard_updates(struct qres_committee *member) {
+    struct committee_peer *peers = committee_area(member, AREA_PEERS);
+    struct committee_step *step = &member->step;
+
+    for (uint32_t i = 0; i < member->peer_count; i++) {
+        peers[i].step.held = 0;
+        peers[i].step.is_timely = 0;
+    }
+    for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
+        struct committee_rank *rank = &step->ranks[i];
+
+        *rank = (struct committee_rank){.seat = rank->seat,
+                                        .has_voted = rank->has_voted};
+    }
+    step->updates = 0;
+    step->has_update = 0;
 }
 
 static size_t unsigned_update_size(const struct qres_committee *member) {
-    return committee_update_size(&member->config.training) -
-           QRES_SIGNATURE_SIZE;
+    return committee_update_size(&member->config) - QRES_SIGNATURE_SIZE;
 }
 
 static void make_update_text(struct qres_committee *member, uint32_t author,
@@ -50,6 +57,9 @@ static void make_update_text(struct qres_committee *member, uint32_t author,
     qres_blake3_init(hash);
     qres_blake3_push(hash, member->config.policy.swarm, QRES_SWARM_ID_SIZE);
     qres_blake3_push(hash, numbers, sizeof numbers);
+    if (committee_is_chained(member)) {
+        qres_blake3_push(hash, member->digest, sizeof member->digest);
+    }
     qres_blake3_push(hash, update, unsigned_update_size(member));
     memcpy(text, UPDATE_CONTEXT, sizeof UPDATE_CONTEXT - 1);
     qres_blake3_pull(hash, 0, text + sizeof UPDATE_CONTEXT - 1,
@@ -58,29 +68,32 @@ static void make_update_text(struct qres_committee *member, uint32_t author,
 
 /* ---- as a contributor ---------------------------------------------------- */
 
-int qres_committee_submit(struct qres_committee *member, const int32_t *change,
-                          uint16_t error) {
-    uint8_t *submission = committee_area(member, AREA_SUBMISSION);
-    struct qres_rng rng = member->rng;
-    int result = qres_change_encode(&member->config.training, change,
-                                    qres_rng_u64(&rng), submission + 2);
+/* Whether an honest peer has a newer result, which may include the change. */
+static int is_behind(const struct qres_committee *member) {
+    const struct committee_peer *peers = committee_view(member, AREA_PEERS);
+    unsigned count = 0;
 
-    if (result != QRES_OK) {
-        return result;
+    for (uint32_t i = 1; i < member->peer_count; i++) {
+        count += peers[i].is_ahead && peers[i].heard - member->step.index <= 1;
     }
-    qres_store16(submission, error);
-    member->rng = rng;
-    member->has_submission = 1;
-    member->submitted_height =
-        member->config.training.is_masked ? member->step.index + 1 : 0;
-    member->due_us = 0;
-    return QRES_OK;
+    return count > member->config.training.faults;
 }
 
-/* In another step, a group's mean could count twice. */
-static int is_expired(const struct qres_committee *member) {
-    return member->config.training.is_masked &&
-           member->submitted_height != member->step.index + 1;
+static int may_sign(const struct qres_committee *member) {
+    const struct committee_step *step = &member->step;
+    int is_joining = member->height == 0 && member->download_height != 0 &&
+                     !member->is_download_doubtful;
+
+    if (!committee_has_submission(member) || step->has_update ||
+        step->may_have_signed || step->ballot != BALLOT_NONE ||
+        member->now_us >= qres_committee_time(member, PHASE_CLOSE)) {
+        return 0;
+    }
+    /* In another step, a group's mean could count twice. */
+    if (member->config.training.is_masked) {
+        return member->submitted_height == step->index + 1;
+    }
+    return member->has_peer && !is_joining && !is_behind(member);
 }
 
 static void sign_submission(struct qres_committee *member) {
@@ -91,12 +104,11 @@ static void sign_submission(struct qres_committee *member) {
     size_t size = unsigned_update_size(member);
     uint8_t text[COMMITTEE_SIGNED_SIZE];
 
-    self->is_repeating = member->submitted_height != 0;
+    member->outcome = QRES_SUBMISSION_SENT;
     memcpy(update, committee_view(member, AREA_SUBMISSION), size);
     make_update_text(member, self->number, update, text);
     signer->sign(signer->context, text, sizeof text, update + size);
     self->step.held = (uint16_t)(size + QRES_SIGNATURE_SIZE);
-    self->step.height = (uint16_t)member->height;
     self->step.is_timely = 1;
     step->has_update = 1;
     if (step->rank != RANK_NONE) {
@@ -114,7 +126,7 @@ static void push_update(struct qres_committee *member, const uint8_t *update,
     struct committee_rank *rank = &member->step.ranks[index];
     size_t count = qres_committee_piece_size(
         member, COMMITTEE_PUSH,
-        committee_update_size(&member->config.training) - rank->acknowledged);
+        committee_update_size(&member->config) - rank->acknowledged);
     /* The pieces of a long update have to share the time. */
     unsigned gap = rank->acknowledged != 0 ? 1 + rank->push.tries / 2
                    : rank->push.tries < 4  ? 4
@@ -140,16 +152,13 @@ void qres_committee_run_update(struct qres_committee *member) {
     if (committee_is_certified(member)) {
         return;
     }
-    if (member->has_submission && !is_expired(member) && !step->has_update &&
-        !step->may_have_signed && step->ballot == BALLOT_NONE &&
-        member->now_us < qres_committee_time(member, PHASE_CLOSE) &&
+    if (may_sign(member) &&
         qres_committee_is_due(member,
                               qres_committee_time(member, PHASE_SEND))) {
         sign_submission(member);
     }
     update = qres_committee_update(member, self);
-    if (!step->has_update || update == NULL ||
-        qres_committee_is_outdated(member, self)) {
+    if (!step->has_update || update == NULL) {
         return;
     }
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
@@ -159,7 +168,7 @@ void qres_committee_run_update(struct qres_committee *member) {
 
 void qres_committee_on_ack(struct qres_committee *member,
                            const struct committee_message *message) {
-    size_t size = committee_update_size(&member->config.training);
+    size_t size = committee_update_size(&member->config);
     unsigned index =
         qres_committee_rank(member, message->peer, member->step.index);
     uint16_t held = qres_load16(message->body);
@@ -196,21 +205,10 @@ static int is_valid_update(struct qres_committee *member,
                           sizeof text, update + unsigned_update_size(member));
 }
 
-/* Whether a piece equals the bytes that it replaces, except for a signature. */
-static int is_repeated_piece(const struct qres_committee *member,
-                             const uint8_t *update,
-                             const struct committee_piece *piece) {
-    size_t size = unsigned_update_size(member);
-    size_t rest = piece->offset < size ? size - piece->offset : 0;
-
-    return memcmp(update + piece->offset, piece->bytes,
-                  piece->count < rest ? piece->count : rest) == 0;
-}
-
 int qres_committee_collect(struct qres_committee *member,
                            struct committee_peer *peer,
                            const struct committee_piece *piece) {
-    size_t size = committee_update_size(&member->config.training);
+    size_t size = committee_update_size(&member->config);
     uint8_t *update = committee_area(member, AREA_UPDATES);
 
     if (piece->offset != peer->step.held ||
@@ -218,10 +216,6 @@ int qres_committee_collect(struct qres_committee *member,
         return 0;
     }
     update += update_offset(member, peer);
-    /* A proposer that serves an update must not be able to outdate it. */
-    peer->is_repeating = !peer->step.is_wanted &&
-                         (piece->offset == 0 || peer->is_repeating) &&
-                         is_repeated_piece(member, update, piece);
     memcpy(update + piece->offset, piece->bytes, piece->count);
     peer->step.held = (uint16_t)(piece->offset + piece->count);
     if (peer->step.held == size && !is_valid_update(member, peer, update)) {
@@ -237,24 +231,30 @@ int qres_committee_collect(struct qres_committee *member,
 
 void qres_committee_on_push(struct qres_committee *member,
                             const struct committee_message *message) {
-    size_t size = committee_update_size(&member->config.training);
+    size_t size = committee_update_size(&member->config);
     struct committee_peer *peer = message->peer;
     const struct committee_piece piece = {.bytes = message->body + 2,
                                           .count = message->size - 2,
                                           .offset = qres_load16(message->body)};
+    int has_other_parent =
+        message->height != member->height && !member->config.training.is_masked;
+    /*
+ * An author with two updates must not displace the proposed one. One that runs release 0.5 must not repeat a stale update under its next height.
+ */
+    int is_declined = peer->step.is_wanted || has_other_parent;
 
-    if (!message->is_same_step || member->step.rank == RANK_NONE) {
+    if (!message->is_same_step || member->step.rank == RANK_NONE ||
+        (has_other_parent &&
+         (peer->is_ahead || committee_is_chained(member)))) {
         qres_committee_send_status(member, &peer->address);
         return;
     }
-    /* An author with two updates must not displace the proposed one. */
-    if (!peer->step.is_wanted && qres_committee_collect(member, peer, &piece)) {
-        peer->step.height = (uint16_t)message->height;
+    if (!is_declined && qres_committee_collect(member, peer, &piece)) {
         peer->step.is_timely |=
             peer->step.held == size &&
             member->now_us < qres_committee_time(member, PHASE_TIMELY);
     }
     qres_store16(qres_committee_body(member),
-                 peer->step.is_wanted ? (uint16_t)size : peer->step.held);
+                 is_declined ? (uint16_t)size : peer->step.held);
     qres_committee_send(member, &peer->address, COMMITTEE_ACK, 2);
 }

@@ -10,10 +10,10 @@ enum { EXAMINE_REQUESTS_MAX = 16, EXAMINE_TRIES = 10, PROPOSE_TRIES = 12 };
 static uint64_t proposal_time(const struct qres_committee *member,
                               unsigned rank) {
     unsigned span = PHASE_PROPOSE_LAST - PHASE_PROPOSE;
+    unsigned faults = member->config.training.faults;
 
     return qres_committee_time(
-        /* NOLINTNEXTLINE(clang-analyzer-core.DivideZero): at least 1 */
-        member, PHASE_PROPOSE + span * rank / member->config.training.faults);
+        member, PHASE_PROPOSE + (faults == 0 ? 0 : span * rank / faults));
 }
 
 static uint8_t *proposal_entry(struct qres_committee *member, size_t index) {
@@ -25,7 +25,7 @@ static uint8_t *proposal_entry(struct qres_committee *member, size_t index) {
 /* The digest depends on the update, so an author cannot prepare a collision. */
 static uint32_t update_id(const struct qres_committee *member,
                           const uint8_t *update) {
-    size_t size = committee_update_size(&member->config.training);
+    size_t size = committee_update_size(&member->config);
     const struct qres_part parts[] = {
         {committee_view(member, AREA_PROPOSAL), QRES_BLAKE3_SIZE},
         {update + size - QRES_SIGNATURE_SIZE, QRES_SIGNATURE_SIZE}};
@@ -130,11 +130,6 @@ static int is_other_update(struct qres_committee *member,
                                  qres_load32(proposal_entry(member, index) + 4);
 }
 
-static int is_expected(const struct qres_committee *member,
-                       const struct committee_peer *peer) {
-    return peer->step.is_timely && !qres_committee_is_outdated(member, peer);
-}
-
 static int is_acceptable_list(struct qres_committee *member, size_t count) {
     const struct qres_training *training = &member->config.training;
     const struct committee_peer *peers = committee_view(member, AREA_PEERS);
@@ -150,11 +145,11 @@ static int is_acceptable_list(struct qres_committee *member, size_t count) {
             return 0;
         }
         previous = number;
-        listed += peer != NULL && is_expected(member, peer) &&
+        listed += peer != NULL && peer->step.is_timely &&
                   !is_other_update(member, peer, i);
     }
     for (uint32_t i = 0; i < member->peer_count; i++) {
-        timely += (size_t)is_expected(member, &peers[i]);
+        timely += peers[i].step.is_timely;
     }
     return count >= committee_quorum(training) &&
            timely - listed <= training->faults + timely / 8;
@@ -329,7 +324,7 @@ static size_t sort_authors(struct qres_committee *member) {
         size_t at = count;
 
         if (qres_committee_update(member, &peers[i]) == NULL ||
-            qres_committee_is_outdated(member, &peers[i]) ||
+
             qres_committee_is_revoked(member, peers[i].number)) {
             continue;
         }

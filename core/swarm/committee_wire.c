@@ -18,7 +18,7 @@ enum {
 uint8_t *qres_committee_body(struct qres_committee *member) {
     uint8_t *datagram = committee_area(member, AREA_DATAGRAM);
 
-    return datagram + COMMITTEE_HEADER_SIZE;
+    return datagram + committee_header_size(&member->config);
 }
 
 void qres_committee_send(struct qres_committee *member,
@@ -26,13 +26,16 @@ void qres_committee_send(struct qres_committee *member,
                          enum committee_type type, size_t body_size) {
     const struct qres_committee_port *port = &member->config.port;
     uint8_t *datagram = committee_area(member, AREA_DATAGRAM);
-    size_t size = COMMITTEE_HEADER_SIZE + body_size;
+    size_t size = committee_header_size(&member->config) + body_size;
 
     QRES_ASSERT(size <= member->config.policy.datagram);
     datagram[0] = (uint8_t)type;
     qres_store16(datagram + 1, (uint16_t)member->step.index);
-    qres_store16(datagram + 3, member->depth);
+    qres_store16(datagram + 3, (uint16_t)member->depth);
     qres_store32(datagram + 5, member->height);
+    if (committee_is_chained(member)) {
+        qres_store16(datagram + 9, (uint16_t)(member->depth >> 16));
+    }
     port->send(port->context, to, datagram, size);
 }
 
@@ -58,8 +61,8 @@ size_t qres_committee_piece_size(const struct qres_committee *member,
                                  enum committee_type type, size_t remaining) {
     size_t fields =
         type == COMMITTEE_PUSH ? PUSH_FIELDS_SIZE : PIECE_FIELDS_SIZE;
-    size_t room =
-        (size_t)member->config.policy.datagram - COMMITTEE_HEADER_SIZE - fields;
+    size_t room = (size_t)member->config.policy.datagram -
+                  committee_header_size(&member->config) - fields;
 
     return remaining < room ? remaining : room;
 }
@@ -112,7 +115,7 @@ static void find_object(struct qres_committee *member,
         piece->total = member->step.proposal.size;
     } else if (piece->object == OBJECT_UPDATE && may_examine && peer != NULL) {
         piece->bytes = qres_committee_update(member, peer);
-        piece->total = committee_update_size(&member->config.training);
+        piece->total = committee_update_size(&member->config);
     } else if (piece->object == OBJECT_CERTIFICATE && peer != NULL) {
         qres_certificate_pack(&peer->certificate, member->packed);
         piece->bytes = member->packed;
@@ -125,12 +128,12 @@ static size_t served_max(const struct qres_committee *member,
                          int is_aggregator) {
     const struct qres_training *training = &member->config.training;
     size_t size =
-        qres_committee_layout(training, QRES_TRAINING_MEMBERS_MAX).end +
+        qres_committee_layout(&member->config, QRES_TRAINING_MEMBERS_MAX).end +
         (size_t)committee_quorum(training) * QRES_CERTIFICATE_SIZE;
 
     if (is_aggregator) {
-        size += member->step.updates *
-                (committee_update_size(training) + QRES_CERTIFICATE_SIZE);
+        size += member->step.updates * (committee_update_size(&member->config) +
+                                        QRES_CERTIFICATE_SIZE);
     }
     return SERVED_COPIES_MAX * size;
 }
@@ -212,8 +215,8 @@ static void route_piece(struct qres_committee *member,
 
     if (piece->object == OBJECT_RESULT && is_source &&
         piece->subject == member->download_height) {
-        struct committee_layout largest = qres_committee_layout(
-            &member->config.training, QRES_TRAINING_MEMBERS_MAX);
+        struct committee_layout largest =
+            qres_committee_layout(&member->config, QRES_TRAINING_MEMBERS_MAX);
 
         (void)qres_committee_append(&member->download, piece,
                                     committee_area(member, AREA_DOWNLOAD),

@@ -10,6 +10,8 @@
 #define CONTEXT      "qres/1/policy"
 #define CONTEXT_SIZE (sizeof CONTEXT - 1)
 
+#define CHAINED_OPTIONS (QRES_POLICY_COMMITTEE | QRES_POLICY_CHAINED)
+
 enum {
     AT_SWARM = 8,
     AT_AUTHORITY = 40,
@@ -96,6 +98,11 @@ static int has_valid_options(const struct qres_swarm_policy *policy) {
         policy->reserved & (UINT16_MAX ^ QRES_POLICY_TRANSITIONS);
     uint32_t rule = options & (QRES_POLICY_CLIPPED | QRES_POLICY_MEAN);
 
+    if (qres_policy_is_chained(policy)) {
+        return policy->reserved == CHAINED_OPTIONS &&
+               policy->fleet <= QRES_TRAINING_MEMBERS_MAX &&
+               policy->datagram >= QRES_TRAINING_DATAGRAM_MIN;
+    }
     if (qres_policy_is_committee(policy)) {
         return options == QRES_POLICY_COMMITTEE && length == 0 &&
                fits(policy->fleet, QRES_TRAINING_SEATS_MIN,
@@ -119,7 +126,10 @@ static int has_valid_options(const struct qres_swarm_policy *policy) {
 }
 
 static int is_in_range(const struct qres_swarm_policy *policy) {
-    return policy->period_us >= 1000000 && policy->fleet >= 1 &&
+    uint32_t period_min_us =
+        qres_policy_is_chained(policy) ? QRES_CHAINED_PERIOD_MIN_US : 1000000;
+
+    return policy->period_us >= period_min_us && policy->fleet >= 1 &&
            fits(policy->speakers, 1, QRES_SPEAKERS_MAX) &&
            fits(policy->history, 8, QRES_HISTORY_MAX) &&
            fits(policy->authors, 5, QRES_AUTHORS_MAX) &&
@@ -132,10 +142,13 @@ static int is_in_range(const struct qres_swarm_policy *policy) {
            has_valid_options(policy);
 }
 
-/* Earlier releases report version 2 as unsupported rather than as corrupt. */
+/* Earlier releases report a later version as unsupported, not as corrupt. */
 static uint8_t policy_version(const struct qres_swarm_policy *policy) {
     int has_transitions = policy->reserved / QRES_POLICY_TRANSITIONS == 1;
 
+    if (policy->reserved == CHAINED_OPTIONS) {
+        return 3;
+    }
     return policy->reserved == QRES_POLICY_COMMITTEE || has_transitions ? 2 : 1;
 }
 

@@ -37,11 +37,20 @@ static int has_valid_encoding(const struct qres_training *training) {
            training->change_bits >= 2 && training->change_bits <= 8;
 }
 
+static int has_valid_trust(const struct qres_training *training,
+                           const struct qres_swarm_policy *policy) {
+    if (qres_policy_is_chained(policy)) {
+        return !training->is_masked &&
+               (training->faults != 0 || training->rule == QRES_RULE_MEAN);
+    }
+    return training->is_masked <= 1 && training->faults != 0;
+}
+
 static int is_valid_training(const struct qres_training *training,
                              const struct qres_swarm_policy *policy) {
     return qres_policy_is_committee(policy) && has_valid_projection(training) &&
            has_valid_encoding(training) && has_known_methods(training) &&
-           training->is_masked <= 1 && training->faults >= 1 &&
+           has_valid_trust(training, policy) &&
            training->faults <= QRES_TRAINING_FAULTS_MAX &&
            3u * training->faults + 1 <= policy->fleet;
 }

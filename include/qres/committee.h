@@ -19,6 +19,10 @@ extern "C" {
 #endif
 
 #define QRES_COMMITTEE_CONTACTS_MAX 4
+#define QRES_SUBMISSION_AGE_MAX     8 /* applied steps until a change expires */
+
+/* A loss is the bit pattern of a finite IEEE 754 binary32, or this NaN. */
+#define QRES_LOSS_UNKNOWN 0x7fc00000u
 
 /* A member, created by qres_committee_init(). */
 struct qres_committee;
@@ -63,7 +67,10 @@ struct qres_committee_config {
 enum qres_committee_event {
     QRES_COMMITTEE_MODEL = 1,    /* there is a newer certified model */
     QRES_COMMITTEE_INCLUDED = 2, /* that model includes the submission */
-    QRES_COMMITTEE_UNSAVED = 4   /* qres_committee_save() has new content */
+    QRES_COMMITTEE_UNSAVED = 4,  /* qres_committee_save() has new content */
+    QRES_COMMITTEE_DROPPED = 8,  /* the submission is now EXPIRED or UNKNOWN */
+    QRES_COMMITTEE_FORKED = 16,  /* the previous model is not an ancestor */
+    QRES_COMMITTEE_SKIPPED = 32  /* models were missed, so it may not be one */
 };
 
 /* Returns the bytes of memory that a member requires. */
@@ -133,7 +140,8 @@ QRES_API void qres_committee_stored(struct qres_committee *member,
 /*
  * Submits a change, replacing any earlier submission. It enters the current
  * step if less than half of that has passed and the member has sent no update
- * in it. It is sent again in each step until a certified model includes it.
+ * in it. It is sent again in each step until QRES_COMMITTEE_INCLUDED or
+ * QRES_COMMITTEE_DROPPED occurs, and counts at most once in any model.
  * In a masked swarm it is sent only in the step of the last tick or datagram.
  *
  *   change  in  [K]  in the units of the training policy
@@ -145,6 +153,54 @@ QRES_API void qres_committee_stored(struct qres_committee *member,
 QRES_MUST_CHECK QRES_API int
 qres_committee_submit(struct qres_committee *member, const int32_t *change,
                       uint16_t error);
+
+/* A change and what its author reports about it. */
+struct qres_committee_submission {
+    const int32_t *change; /* [K], in the units of the training policy */
+    uint32_t loss;         /* or QRES_LOSS_UNKNOWN; only in a chained swarm */
+    uint32_t examples;     /* its weight in a trusting swarm; 0 if unknown */
+    /*
+ * 0 for a new change. For a retry after a restart: 1 plus the first step in
+ * which it may have been sent. The member's model must not include it.
+ */
+    uint32_t sent_height;
+    uint16_t error; /* Q0.16; UINT16_MAX if unknown */
+};
+
+/* Like qres_committee_submit(), with a loss and a weight. */
+QRES_MUST_CHECK QRES_API int
+qres_committee_offer(struct qres_committee *member,
+                     const struct qres_committee_submission *submission);
+
+/* The state of the latest submission. */
+enum qres_submission_outcome {
+    QRES_SUBMISSION_NONE,
+    QRES_SUBMISSION_WAITING, /* it has not left the member */
+    QRES_SUBMISSION_SENT,
+    QRES_SUBMISSION_INCLUDED,
+    QRES_SUBMISSION_EXPIRED,  /* too many steps were applied without it */
+    QRES_SUBMISSION_UNKNOWN,  /* it may count, so do not submit it again */
+    QRES_SUBMISSION_WITHDRAWN /* before it left the member */
+};
+
+/* Returns the state of the latest submission. */
+QRES_API enum qres_submission_outcome
+qres_committee_get_outcome(const struct qres_committee *member);
+
+/*
+ * Ends a pending submission without an event. If it has been sent, it can still
+ * count in that step, and its outcome is QRES_SUBMISSION_UNKNOWN.
+ */
+QRES_API void qres_committee_withdraw(struct qres_committee *member);
+
+/*
+ * Asks a chained swarm to wait up to `duration_us` for this member's next
+ * change, replacing any earlier request; 0 ends the wait. When a model ends a
+ * submission, the member itself requests three times its last training time
+ * plus 10 s, and at most 10 minutes.
+ */
+QRES_API void qres_committee_expect(struct qres_committee *member,
+                                    uint64_t now_us, uint64_t duration_us);
 
 /* A global model that the aggregators have certified. */
 struct qres_committee_model {
@@ -161,6 +217,18 @@ struct qres_committee_model {
  */
 QRES_API int qres_committee_get_model(const struct qres_committee *member,
                                       struct qres_committee_model *model);
+
+/* The position of a model in the course of training. */
+struct qres_committee_lineage {
+    uint32_t depth;         /* applied steps; at most 65535 unless chained */
+    uint32_t parent_height; /* the parent's step plus 1; 0: the initial model */
+    uint32_t loss;          /* weighted mean if trusting, otherwise median */
+};
+
+/* Describes the newest certified model, or the initial one. */
+QRES_API void
+qres_committee_get_lineage(const struct qres_committee *member,
+                           struct qres_committee_lineage *lineage);
 
 /* Returns the node number of a contributor of that model, ascending. */
 QRES_API uint32_t

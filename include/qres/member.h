@@ -129,8 +129,9 @@ QRES_API void qres_member_receive(struct qres_member *member, uint64_t now_us,
 
 /* The flags that qres_member_poll() returns. */
 enum qres_member_event {
-    QRES_MEMBER_MODEL = 1,   /* there is a newer global model */
-    QRES_MEMBER_INCLUDED = 2 /* a global model has included the submission */
+    QRES_MEMBER_MODEL = 1,    /* there is a newer global model */
+    QRES_MEMBER_INCLUDED = 2, /* a global model has included the submission */
+    QRES_MEMBER_DROPPED = 8   /* it expired, or may have counted; train again */
 };
 
 /* Performs the work that is due, and returns the events since the last poll. */

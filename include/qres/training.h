@@ -15,10 +15,12 @@ extern "C" {
 #endif
 
 #define QRES_TRAINING_SIZE         160 /* bytes of a signed training policy */
-#define QRES_TRAINING_SEATS_MIN    4   /* lower limit of policy.fleet */
+#define QRES_TRAINING_SEATS_MIN    4   /* of policy.fleet, unless f is 0 */
 #define QRES_TRAINING_MEMBERS_MAX  256
 #define QRES_TRAINING_FAULTS_MAX   10
 #define QRES_TRAINING_DATAGRAM_MIN 256 /* lower limit of policy.datagram */
+
+#define QRES_CHAINED_PERIOD_MIN_US 50000 /* lower limit of policy.period_us */
 
 /*
  * As training.coefficients: one coefficient per weight, up to the limit below.
@@ -46,7 +48,7 @@ struct qres_training {
     uint8_t change_bits;   /* per coefficient of an update, 2 to 8 */
     uint8_t momentum;      /* Q0.8 */
     uint8_t rule;          /* enum qres_rule; unused if is_masked */
-    uint8_t faults;        /* f, at least 1, with 3 f + 1 <= policy.fleet */
+    uint8_t faults;        /* f, with 3 f + 1 <= policy.fleet; 0: trusting */
     uint8_t is_masked;     /* 1: updates are means from secure aggregation */
 };
 
@@ -65,6 +67,23 @@ qres_training_coefficients(const struct qres_training *training) {
 static inline int
 qres_policy_is_committee(const struct qres_swarm_policy *policy) {
     return (policy->reserved & QRES_POLICY_COMMITTEE) != 0;
+}
+
+/*
+ * Returns 1 if updates name their parent model and report a loss, and steps
+ * wait for members that are training. Only such a swarm can be trusting (f = 0).
+ */
+static inline int
+qres_policy_is_chained(const struct qres_swarm_policy *policy) {
+    return (policy->reserved & QRES_POLICY_CHAINED) != 0;
+}
+
+/* Returns the number of seats, and of contributors, that a step requires. */
+static inline uint32_t
+qres_training_quorum(const struct qres_training *training,
+                     const struct qres_swarm_policy *policy) {
+    return training->faults == 0 ? policy->fleet / 2 + 1
+                                 : 2u * training->faults + 1;
 }
 
 /*

@@ -59,14 +59,15 @@ struct qres_signer {
 #define QRES_RIPENING_MAX 63
 
 /* Options of a policy. Release 0.3 rejects all but the first. */
-#define QRES_POLICY_SHORT_STORMS 1u  /* members in a storm publish in Q8.8 */
-#define QRES_POLICY_CLIPPED      2u  /* aggregate by QRES_RULE_CLIPPED */
-#define QRES_POLICY_MEAN         4u  /* or by QRES_RULE_MEAN */
-#define QRES_POLICY_FRESHNESS    8u  /* with either: old updates weigh less */
-#define QRES_POLICY_FORECAST     16u /* the vector holds forecast weights */
-#define QRES_POLICY_COMMITTEE    32u /* a committee swarm: qres/committee.h */
-#define QRES_POLICY_TRANSITIONS  64u /* masked; proofs name the parent model */
-#define QRES_POLICY_LENGTH_SHIFT 16  /* bits 16 to 31: length of the vector */
+#define QRES_POLICY_SHORT_STORMS 1u   /* members in a storm publish in Q8.8 */
+#define QRES_POLICY_CLIPPED      2u   /* aggregate by QRES_RULE_CLIPPED */
+#define QRES_POLICY_MEAN         4u   /* or by QRES_RULE_MEAN */
+#define QRES_POLICY_FRESHNESS    8u   /* with either: old updates weigh less */
+#define QRES_POLICY_FORECAST     16u  /* the vector holds forecast weights */
+#define QRES_POLICY_COMMITTEE    32u  /* a committee swarm: qres/committee.h */
+#define QRES_POLICY_TRANSITIONS  64u  /* masked; proofs name the parent model */
+#define QRES_POLICY_CHAINED      128u /* committee; updates name their parent */
+#define QRES_POLICY_LENGTH_SHIFT 16   /* bits 16 to 31: length of the vector */
 
 #define QRES_LENGTH_MAX 8192 /* weights of a vector swarm */
 #define QRES_SHARDS_MAX 64   /* updates that carry one vector */

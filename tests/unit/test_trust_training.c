@@ -46,6 +46,7 @@ static void committee_policy_has_limits(void **state) {
     for (uint32_t option = 1; option != 0; option <<= 1) {
         assert_int_equal(sign_policy(4, QRES_POLICY_COMMITTEE | option, 1200),
                          option == QRES_POLICY_COMMITTEE ||
+                                 option == QRES_POLICY_CHAINED ||
                                  option == QRES_POLICY_TRANSITIONS
                              ? QRES_OK
                              : QRES_E_RANGE);

@@ -1,0 +1,109 @@
+/*
+ * committee_submission.c: follows a member's change until it counts or ends.
+ *
+ * Module: swarm. Spec: spec/committee.md 2.1.
+ *
+ * A submission stays pending only while neither the member's result nor any of
+ * its ancestors can include it. An update counts only in a child of the result
+ * for which it was signed, so no model includes a change twice.
+ */
+#include "committee_state.h"
+
+int qres_committee_offer(struct qres_committee *member,
+                         const struct qres_committee_submission *submission) {
+    const struct qres_training *training = &member->config.training;
+    uint8_t *update = committee_area(member, AREA_SUBMISSION);
+    uint8_t *loss = update + committee_loss_offset(training);
+    struct qres_rng rng = member->rng;
+    int result = qres_change_encode(training, submission->change,
+                                    qres_rng_u64(&rng), update + 2);
+
+    if (result != QRES_OK) {
+        return result;
+    }
+    qres_store16(update, submission->error);
+    if (committee_is_chained(member)) {
+        qres_store32(loss, submission->loss);
+    }
+    if (committee_is_trusting(member)) {
+        qres_store32(loss + 4, submission->examples);
+    }
+    member->rng = rng;
+    member->submitted_height =
+        training->is_masked ? member->step.index + 1 : submission->sent_height;
+    member->outcome = member->submitted_height == 0 ? QRES_SUBMISSION_WAITING
+                                                    : QRES_SUBMISSION_SENT;
+    member->age = 0;
+    member->trainer.submitted_us = 0;
+    member->due_us = 0;
+    return QRES_OK;
+}
+
+int qres_committee_submit(struct qres_committee *member, const int32_t *change,
+                          uint16_t error) {
+    const struct qres_committee_submission submission = {
+        .change = change, .loss = QRES_LOSS_UNKNOWN, .error = error};
+
+    return qres_committee_offer(member, &submission);
+}
+
+enum qres_submission_outcome
+qres_committee_get_outcome(const struct qres_committee *member) {
+    return (enum qres_submission_outcome)member->outcome;
+}
+
+void qres_committee_withdraw(struct qres_committee *member) {
+    if (committee_has_submission(member)) {
+        member->outcome = member->outcome == QRES_SUBMISSION_SENT
+                              ? QRES_SUBMISSION_UNKNOWN
+                              : QRES_SUBMISSION_WITHDRAWN;
+        member->due_us = 0;
+    }
+}
+
+void qres_committee_expect(struct qres_committee *member, uint64_t now_us,
+                           uint64_t duration_us) {
+    member->trainer.expected_us = now_us + duration_us;
+}
+
+static void end_submission(struct qres_committee *member,
+                           enum qres_submission_outcome outcome) {
+    member->outcome = (uint8_t)outcome;
+    member->events |= outcome == QRES_SUBMISSION_INCLUDED
+                          ? QRES_COMMITTEE_INCLUDED
+                          : QRES_COMMITTEE_DROPPED;
+}
+
+/* A result of equal depth also counts, because a depth can be saturated. */
+static void age_submission(struct qres_committee *member, uint32_t depth) {
+    uint32_t steps = depth == member->depth ? 1 : depth - member->depth;
+
+    if ((uint64_t)member->age + steps >= QRES_SUBMISSION_AGE_MAX) {
+        end_submission(member, QRES_SUBMISSION_EXPIRED);
+    } else {
+        member->age = (uint8_t)(member->age + steps);
+    }
+}
+
+void qres_committee_resolve(struct qres_committee *member,
+                            const uint8_t *result) {
+    const struct committee_peer *self = committee_view(member, AREA_PEERS);
+    uint32_t parent = qres_load32(result + RESULT_AT_PARENT);
+    int is_sent = member->outcome == QRES_SUBMISSION_SENT;
+
+    if (is_sent && qres_load32(result) >= member->submitted_height &&
+        qres_committee_lists(result, self->number)) {
+        end_submission(member, QRES_SUBMISSION_INCLUDED);
+        return;
+    }
+    if (!committee_has_submission(member) ||
+        member->config.training.is_masked) {
+        return;
+    }
+    if (is_sent && parent != member->height &&
+        parent >= member->submitted_height) {
+        end_submission(member, QRES_SUBMISSION_UNKNOWN);
+    } else {
+        age_submission(member, qres_committee_depth_of(member, result));
+    }
+}

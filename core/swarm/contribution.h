@@ -1,0 +1,28 @@
+/*
+ * contribution.h: weighs the contributors of a step, and combines their losses.
+ *
+ * Module: swarm. Spec: spec/change.md 5.
+ */
+#ifndef QRES_CONTRIBUTION_H
+#define QRES_CONTRIBUTION_H
+
+#include "qres/committee.h"
+
+/* Replaces numbers of examples, 0 if unknown, by weights from 1 to 65535. */
+void qres_contribution_weigh(uint32_t *examples, size_t count);
+
+/* These ignore losses that are not finite. The median overwrites its input. */
+uint32_t qres_loss_median(uint32_t *losses, size_t count);
+uint32_t qres_loss_mean(const uint32_t *losses, const uint32_t *weights,
+                        size_t count);
+
+/*
+ * qres_change_aggregate() with a weight per change, or NULL. Under
+ * QRES_RULE_MEAN, the weights may lie in changes->work after the first K words.
+ */
+int qres_change_aggregate_weighted(const struct qres_training *training,
+                                   const struct qres_changes *changes,
+                                   const uint32_t *weights,
+                                   const uint8_t *previous, uint8_t *delta);
+
+#endif
