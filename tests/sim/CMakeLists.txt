@@ -22,6 +22,11 @@ sim_test(deeds)
 sim_test(packing)
 sim_test(signatures)
 
+if(TARGET qres_host_masking) # as for sim/committee
+  add_executable(committee_trials committee_trials.c)
+  target_link_libraries(committee_trials PRIVATE qres_simulator qres_flags)
+endif()
+
 find_package(Python3 COMPONENTS Interpreter)
 
 # One run, one digest: gcc here, clang, and a processor of the other order.

@@ -1,0 +1,96 @@
+/*
+ * trial.h: runs a committee swarm through a list of faults, and audits its
+ * models.
+ *
+ * Simulator. Spec: spec/committee.md 4.
+ *
+ * Unlike the scenarios of committee_swarm.h, a trial has no Noise links and no
+ * attackers. It is cheap enough to run a thousand seeds. Times are in ticks of
+ * 1/128 step, and sets of members have one bit per member.
+ */
+#ifndef SIM_TRIAL_H
+#define SIM_TRIAL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+
+enum { TRIAL_STEP = 128, TRIAL_MEMBERS_MAX = 8, TRIAL_FAULTS_MAX = 32 };
+
+enum trial_policy {
+    TRIAL_RELEASED, /* that of release 0.5 */
+    TRIAL_TRUSTING,
+    TRIAL_UNTRUSTING,
+    TRIAL_POLICY_COUNT
+};
+
+enum trial_fault_kind {
+    /* These affect the datagrams from `members` to `others`. */
+    TRIAL_LOSS,       /* `amount` percent are lost */
+    TRIAL_LARGE_LOSS, /* those above `amount` bytes are lost */
+    TRIAL_DELAY,      /* by `amount` ticks */
+    TRIAL_RATE,       /* they share `amount` bytes per step */
+    /* These affect `members`. */
+    TRIAL_CLOCK,   /* is `amount` ticks ahead */
+    TRIAL_CRASH,   /* they start again at the end */
+    TRIAL_WIPE,    /* the same, without their stored state */
+    TRIAL_REPLACE, /* `others` have the revocation at once, the rest later */
+    TRIAL_FAULT_COUNT
+};
+
+struct trial_fault {
+    enum trial_fault_kind kind;
+    uint32_t members;
+    uint32_t others;
+    uint32_t start;
+    uint32_t end;
+    int32_t amount;
+};
+
+struct trial_plan {
+    uint32_t seed;
+    enum trial_policy policy;
+    uint32_t members;
+    uint32_t seats;        /* held by the first members */
+    uint32_t coefficients; /* at least one per change */
+    uint32_t datagram_size;
+    uint32_t training[TRIAL_MEMBERS_MAX]; /* ticks for one change */
+    uint32_t recovery; /* each member must contribute after this time */
+    uint32_t end;
+    uint32_t fault_count;
+    struct trial_fault faults[TRIAL_FAULTS_MAX];
+};
+
+enum trial_violation {
+    TRIAL_COUNTED_TWICE, /* a change, in the ancestry of one model */
+    TRIAL_COUNTED_LATE,  /* after it was withdrawn */
+    TRIAL_FALSE_RECEIPT, /* a change is reported as included, and is not */
+    TRIAL_SILENT_DISCARD,
+    TRIAL_TWO_RESULTS, /* of one step */
+    TRIAL_FORK,        /* in a trusting swarm */
+    TRIAL_FROM_ZERO,   /* training began again beside a trained model */
+    TRIAL_STALL,       /* a member did not contribute after the recovery */
+    TRIAL_VIOLATION_COUNT
+};
+
+struct trial_outcome {
+    uint32_t violations; /* one bit per enum trial_violation */
+    uint32_t models;
+    uint32_t discards;
+    uint32_t counted[TRIAL_MEMBERS_MAX]; /* changes of each member */
+    uint64_t sent_bytes;
+};
+
+/* Draws a swarm and its faults. Consecutive seeds alternate the policies. */
+void sim_trial_draw(uint32_t seed, struct trial_plan *plan);
+
+/* Adds a network fault in both directions. */
+void sim_trial_add_mutual(struct trial_plan *plan, struct trial_fault fault);
+
+void sim_trial_print(const struct trial_plan *plan, FILE *out);
+
+/* Returns 0 or QRES_E_MEMORY. Events go to `trace` unless it is NULL. */
+int sim_trial_run(const struct trial_plan *plan, FILE *trace,
+                  struct trial_outcome *outcome);
+
+#endif

@@ -1,0 +1,143 @@
+/*
+ * trial_audit.c: checks the models of a trial by their coefficients.
+ *
+ * Simulator. Spec: spec/committee.md 4.
+ */
+#include "trial_audit.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A seat that loses its state may have held the only copy of a model. */
+static bool loses_state(const struct trial_plan *plan) {
+    for (uint32_t i = 0; i < plan->fault_count; i++) {
+        if (plan->faults[i].kind >= TRIAL_WIPE &&
+            plan->faults[i].members % (1u << plan->seats) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void sim_audit_open(struct trial_audit *audit, const struct trial_plan *plan) {
+    *audit = (struct trial_audit){.plan = plan,
+                                  .may_fork = plan->policy != TRIAL_TRUSTING ||
+                                              loses_state(plan)};
+    audit->is_incomplete =
+        ARRAY_PAD(&audit->models, 1) != QRES_OK ||
+        ARRAY_RESERVE(&audit->changes, plan->coefficients) != QRES_OK;
+}
+
+void sim_audit_close(struct trial_audit *audit) {
+    for (size_t i = 0; i < audit->models.count; i++) {
+        free(audit->models.items[i].coefficients);
+    }
+    ARRAY_FREE(&audit->models);
+    ARRAY_FREE(&audit->changes);
+}
+
+void sim_audit_require(struct trial_audit *audit, bool condition,
+                       enum trial_violation violation) {
+    audit->outcome.violations |= (uint32_t)!condition << violation;
+}
+
+static uint32_t find_model(const struct trial_audit *audit,
+                           const uint8_t *digest) {
+    uint32_t index = (uint32_t)audit->models.count - 1;
+
+    while (index != 0 && memcmp(audit->models.items[index].digest, digest,
+                                QRES_BLAKE3_SIZE) != 0) {
+        index--;
+    }
+    return index;
+}
+
+void sim_audit_vote(struct trial_audit *audit, const uint8_t *digest,
+                    uint32_t held, uint32_t tick) {
+    struct audit_model model = {.parent = held, .proposed = tick};
+
+    if (find_model(audit, digest) == 0) {
+        memcpy(model.digest, digest, sizeof model.digest);
+        audit->is_incomplete |= ARRAY_PUSH(&audit->models, model) != QRES_OK;
+    }
+}
+
+static void check_changes(struct trial_audit *audit,
+                          const struct audit_model *model) {
+    const int32_t *parent = audit->models.items[model->parent].coefficients;
+
+    for (size_t i = 0; i < audit->changes.count; i++) {
+        const struct audit_change *change = &audit->changes.items[i];
+        int32_t before = parent != NULL ? parent[i] : 0;
+
+        if (model->coefficients[i] == before) {
+            continue;
+        }
+        sim_audit_require(audit, before == 0, TRIAL_COUNTED_TWICE);
+        sim_audit_require(audit, model->proposed <= change->deadline,
+                          TRIAL_COUNTED_LATE);
+        audit->outcome.counted[change->author]++;
+        if (change->submitted >= audit->plan->recovery) {
+            audit->recovered |= 1u << change->author;
+        }
+    }
+}
+
+static void check_lineage(struct trial_audit *audit,
+                          const struct audit_model *model) {
+    struct audit_model *parent = &audit->models.items[model->parent];
+
+    for (size_t i = 1; i < audit->models.count; i++) {
+        const struct audit_model *other = &audit->models.items[i];
+
+        if (other != model && other->coefficients != NULL) {
+            sim_audit_require(audit, other->step != model->step,
+                              TRIAL_TWO_RESULTS);
+            sim_audit_require(audit, model->parent != 0, TRIAL_FROM_ZERO);
+        }
+    }
+    sim_audit_require(audit, !parent->has_child || audit->may_fork, TRIAL_FORK);
+    parent->has_child = true;
+}
+
+uint32_t sim_audit_model(struct trial_audit *audit,
+                         const struct qres_committee *member) {
+    size_t size = audit->plan->coefficients * sizeof(int32_t);
+    struct qres_committee_model adopted;
+    struct audit_model *model;
+    uint32_t index;
+
+    if (!qres_committee_get_model(member, &adopted) || audit->is_incomplete) {
+        return 0;
+    }
+    index = find_model(audit, adopted.digest);
+    QRES_ASSERT(index != 0);
+    model = &audit->models.items[index];
+    if (model->coefficients == NULL) {
+        model->coefficients = malloc(size);
+        if (model->coefficients == NULL) {
+            audit->is_incomplete = true;
+            return 0;
+        }
+        memcpy(model->coefficients, adopted.coefficients, size);
+        model->step = adopted.step;
+        audit->outcome.models++;
+        check_changes(audit, model);
+        check_lineage(audit, model);
+    }
+    sim_audit_require(
+        audit, memcmp(model->coefficients, adopted.coefficients, size) == 0,
+        TRIAL_TWO_RESULTS);
+    return index;
+}
+
+void sim_audit_adoption(struct trial_audit *audit, uint32_t from, uint32_t to,
+                        bool is_discard_reported) {
+    while (to > from) {
+        to = audit->models.items[to].parent;
+    }
+    if (to != from) {
+        audit->outcome.discards++;
+        sim_audit_require(audit, is_discard_reported, TRIAL_SILENT_DISCARD);
+    }
+}

@@ -1,0 +1,61 @@
+/*
+ * trial_audit.h: checks the models of a trial by their coefficients.
+ *
+ * Simulator. Spec: spec/committee.md 4.
+ *
+ * Change i moves only coefficient i, and there is no momentum. A model's
+ * coefficients therefore show which changes it contains, whatever the protocol
+ * lists. Its parent is the model that its first voter held.
+ */
+#ifndef SIM_TRIAL_AUDIT_H
+#define SIM_TRIAL_AUDIT_H
+
+#include "base_collections.h"
+#include "qres/committee.h"
+#include "trial.h"
+
+struct audit_change {
+    uint32_t author;
+    uint32_t submitted; /* tick */
+    uint32_t deadline;  /* last tick for a first vote on it */
+};
+
+struct audit_model {
+    uint8_t digest[QRES_BLAKE3_SIZE];
+    int32_t *coefficients; /* NULL until a member adopts it */
+    uint32_t parent;       /* index */
+    uint32_t proposed;     /* tick */
+    uint32_t step;
+    bool has_child;
+};
+
+/* Models are identified by their index. The initial model has index 0. */
+struct trial_audit {
+    const struct trial_plan *plan;
+    ARRAY(struct audit_change) changes;
+    ARRAY(struct audit_model) models;
+    struct trial_outcome outcome;
+    uint32_t recovered; /* members that have contributed since the recovery */
+    bool may_fork;
+    bool is_incomplete; /* out of memory */
+};
+
+void sim_audit_open(struct trial_audit *audit, const struct trial_plan *plan);
+void sim_audit_close(struct trial_audit *audit);
+
+void sim_audit_require(struct trial_audit *audit, bool condition,
+                       enum trial_violation violation);
+
+/* Records that the holder of model `held` signed a digest. */
+void sim_audit_vote(struct trial_audit *audit, const uint8_t *digest,
+                    uint32_t held, uint32_t tick);
+
+/* Returns the index of a member's model, and checks it if it is new. */
+uint32_t sim_audit_model(struct trial_audit *audit,
+                         const struct qres_committee *member);
+
+/* Checks that a member may go from one model to another. */
+void sim_audit_adoption(struct trial_audit *audit, uint32_t from, uint32_t to,
+                        bool is_discard_reported);
+
+#endif

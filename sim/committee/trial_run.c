@@ -1,0 +1,496 @@
+/*
+ * trial_run.c: the hosts, trainers and network of a trial.
+ *
+ * Simulator. Hosts and faults advance once per tick; datagrams arrive between
+ * ticks, in the order of their arrival times.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "qres/fix.h"
+#include "queue.h"
+#include "swarm_crypto.h"
+#include "trial_audit.h"
+#include "world.h"
+
+#define TICK_US      UINT64_C(78125) /* a step lasts 10 s */
+#define NEVER        UINT32_MAX
+#define VOTE_CONTEXT "qres/1/committee-result"
+
+enum {
+    FIRST_STEP = 2000, /* leaves room for clocks that are behind */
+    CHANGE_VALUE = 1 << 16,
+    SAVE_TICKS = 2,
+    PATIENCE_TICKS = 12 * TRIAL_STEP, /* then a trainer abandons its change */
+    REVOCATION_TICKS = 2 * TRIAL_STEP,
+    NUMBERS_MAX = (TRIAL_FAULTS_MAX + 1) * TRIAL_MEMBERS_MAX * TRIAL_MEMBERS_MAX
+};
+
+/* A machine. A replacement inherits its address. */
+struct trial_host {
+    struct trial *trial;
+    struct qres_committee_config config; /* next_vote is on its disk */
+    struct modelled_signer keys;
+    struct qres_committee *member;
+    uint8_t *saved;
+    size_t saved_size;
+    int64_t clock_error_us;
+    uint32_t index;
+    uint32_t model;     /* in the audit */
+    uint32_t change;    /* that its trainer waits for, or NEVER */
+    uint32_t submit_at; /* tick */
+    uint32_t save_at;
+    uint32_t storing;  /* a value of next_vote, or 0 */
+    uint32_t voted_on; /* its model when it began to store that value */
+    bool is_running;
+};
+
+struct trial {
+    const struct trial_plan *plan;
+    struct trial_audit audit;
+    struct trial_host hosts[TRIAL_MEMBERS_MAX];
+    /* By node number. */
+    const struct trial_fault *revocations[NUMBERS_MAX + 1];
+    uint64_t busy_us[TRIAL_FAULTS_MAX]; /* of each TRIAL_RATE */
+    struct sim_queue datagrams;
+    struct qres_rng rng;
+    int32_t *change; /* zeros between submissions */
+    FILE *trace;
+    uint64_t now_us;
+    uint64_t sequence;
+    uint32_t tick;
+};
+
+static void trace_event(const struct trial_host *host, const char *event,
+                        uint32_t value) {
+    const struct trial *trial = host->trial;
+
+    if (trial->trace != NULL) {
+        (void)fprintf(trial->trace, "%u:%03u member %u %s %u%s\n",
+                      trial->tick / TRIAL_STEP, trial->tick % TRIAL_STEP,
+                      host->index, event, value,
+                      trial->audit.outcome.violations != 0 ? " !" : "");
+    }
+}
+
+static uint64_t read_clock(const struct trial_host *host) {
+    return SIM_EPOCH_US + host->trial->now_us + (uint64_t)host->clock_error_us;
+}
+
+static bool affects(const struct trial_fault *fault,
+                    const struct trial_host *host) {
+    return (fault->members >> host->index & 1) != 0 &&
+           host->trial->tick >= fault->start && host->trial->tick < fault->end;
+}
+
+/* ---- the network --------------------------------------------------------- */
+
+/* A limited link queues for up to half a step. Returns false if it is full. */
+static bool occupy_link(struct trial *trial, uint32_t fault, size_t size) {
+    uint64_t *busy_us = &trial->busy_us[fault];
+
+    if (*busy_us > trial->now_us + TRIAL_STEP / 2 * TICK_US) {
+        return false;
+    }
+    *busy_us = (*busy_us > trial->now_us ? *busy_us : trial->now_us) +
+               (size + SIM_WIRE_BYTES) * TRIAL_STEP * TICK_US /
+                   (uint64_t)trial->plan->faults[fault].amount;
+    return true;
+}
+
+/* Returns when a datagram arrives, or 0 if it is lost. Jitter reorders them. */
+static uint64_t draw_arrival(const struct trial_host *from, uint32_t to,
+                             size_t size) {
+    struct trial *trial = from->trial;
+    uint64_t time_us =
+        trial->now_us + TICK_US / 8 + qres_rng_below(&trial->rng, TICK_US / 8);
+
+    for (uint32_t i = 0; i < trial->plan->fault_count; i++) {
+        const struct trial_fault *fault = &trial->plan->faults[i];
+        uint64_t amount = (uint64_t)fault->amount;
+
+        if (!affects(fault, from) || (fault->others >> to & 1) == 0) {
+            continue;
+        }
+        if ((fault->kind == TRIAL_LOSS &&
+             qres_rng_below(&trial->rng, 100) < amount) ||
+            (fault->kind == TRIAL_LARGE_LOSS && size > amount) ||
+            (fault->kind == TRIAL_RATE && !occupy_link(trial, i, size))) {
+            return 0;
+        }
+        if (fault->kind == TRIAL_DELAY) {
+            time_us += amount * TICK_US;
+        } else if (fault->kind == TRIAL_RATE) {
+            time_us += trial->busy_us[i] - trial->now_us;
+        }
+    }
+    return time_us;
+}
+
+/* A message contains the sender's certificate, followed by the datagram. */
+static void on_send(void *context, const struct qres_address *to,
+                    const uint8_t *bytes, size_t size) {
+    const struct trial_host *host = context;
+    const struct qres_certificate *sender = &host->config.certificate;
+    struct trial *trial = host->trial;
+    struct sim_event event = {.host = sim_address_host(to),
+                              .source = host->index,
+                              .sequence = trial->sequence++};
+
+    QRES_ASSERT(event.host < trial->plan->members);
+    trial->audit.outcome.sent_bytes += size + SIM_WIRE_BYTES;
+    event.time_us = draw_arrival(host, event.host, size);
+    if (event.time_us == 0) {
+        return;
+    }
+    event.of.message = malloc(sizeof *event.of.message + sizeof *sender + size);
+    if (event.of.message == NULL ||
+        sim_queue_push(&trial->datagrams, &event) != QRES_OK) {
+        free(event.of.message);
+        trial->audit.is_incomplete = true;
+        return;
+    }
+    event.of.message->size = (uint16_t)size;
+    memcpy(event.of.message->bytes, sender, sizeof *sender);
+    memcpy(event.of.message->bytes + sizeof *sender, bytes, size);
+}
+
+/* ---- the other ports ----------------------------------------------------- */
+
+static void on_store(void *context, uint32_t next_vote) {
+    struct trial_host *host = context;
+
+    host->storing = next_vote;
+    host->voted_on = NEVER; /* this event may have brought the parent */
+}
+
+static int on_is_revoked(void *context, uint32_t number) {
+    const struct trial_host *host = context;
+    const struct trial_fault *fault = host->trial->revocations[number];
+
+    return fault != NULL &&
+           ((fault->others >> host->index & 1) != 0 ||
+            host->trial->tick >= fault->end + REVOCATION_TICKS);
+}
+
+static int on_verify(void *context, const uint8_t key[QRES_KEY_SIZE],
+                     const uint8_t *message, size_t size,
+                     const uint8_t signature[QRES_SIGNATURE_SIZE]) {
+    struct trial_host *host = context;
+
+    return modelled_signer_port(&host->keys)
+        .verify(&host->keys, key, message, size, signature);
+}
+
+static void on_sign(void *context, const uint8_t *message, size_t size,
+                    uint8_t signature[QRES_SIGNATURE_SIZE]) {
+    struct trial_host *host = context;
+    size_t prefix = sizeof VOTE_CONTEXT - 1;
+
+    modelled_signer_port(&host->keys)
+        .sign(&host->keys, message, size, signature);
+    if (memcmp(message, VOTE_CONTEXT, prefix) == 0) {
+        sim_audit_vote(&host->trial->audit, message + prefix, host->voted_on,
+                       host->trial->tick);
+        trace_event(host, "votes for a child of model", host->voted_on);
+    }
+}
+
+/* ---- the trainer --------------------------------------------------------- */
+
+static void start_training(struct trial_host *host) {
+    host->change = NEVER;
+    host->submit_at =
+        host->trial->tick + host->trial->plan->training[host->index];
+}
+
+static void submit_change(struct trial_host *host) {
+    struct trial *trial = host->trial;
+    struct trial_audit *audit = &trial->audit;
+    int result;
+
+    host->submit_at = NEVER;
+    if (audit->changes.count == trial->plan->coefficients) {
+        return;
+    }
+    host->change = (uint32_t)audit->changes.count++;
+    audit->changes.items[host->change] =
+        (struct audit_change){host->index, trial->tick, NEVER};
+    trial->change[host->change] = CHANGE_VALUE;
+    result = qres_committee_submit(host->member, trial->change, UINT16_MAX);
+    trial->change[host->change] = 0;
+    sim_audit_require(audit, result == QRES_OK, TRIAL_STALL);
+    trace_event(host, "submits change", host->change);
+}
+
+/* An update that has been sent can still count in its own step. */
+static void abandon_change(struct trial_host *host) {
+    struct trial *trial = host->trial;
+
+    trace_event(host, "abandons change", host->change);
+    trial->audit.changes.items[host->change].deadline =
+        trial->tick + 2 * TRIAL_STEP;
+    start_training(host);
+    host->submit_at += 4 * TRIAL_STEP;
+}
+
+static void run_trainer(struct trial_host *host) {
+    const struct trial *trial = host->trial;
+
+    if (trial->tick >= host->submit_at) {
+        submit_change(host);
+    } else if (host->change != NEVER && trial->tick < trial->plan->recovery &&
+               trial->tick >=
+                   trial->audit.changes.items[host->change].submitted +
+                       PATIENCE_TICKS) {
+        abandon_change(host);
+    }
+}
+
+static void handle_events(struct trial_host *host, unsigned events) {
+    struct trial_audit *audit = &host->trial->audit;
+
+    if ((events & QRES_COMMITTEE_UNSAVED) != 0 && host->save_at == NEVER) {
+        host->save_at = host->trial->tick + SAVE_TICKS;
+    }
+    if ((events & QRES_COMMITTEE_MODEL) != 0) {
+        uint32_t previous = host->model;
+
+        host->model = sim_audit_model(audit, host->member);
+        sim_audit_adoption(audit, previous, host->model, false);
+        trace_event(host, "adopts model", host->model);
+    }
+    if (host->storing != 0 && host->voted_on == NEVER) {
+        host->voted_on = host->model;
+    }
+    if ((events & QRES_COMMITTEE_INCLUDED) != 0 && host->change != NEVER) {
+        struct qres_committee_model model;
+
+        (void)qres_committee_get_model(host->member, &model);
+        sim_audit_require(audit, model.coefficients[host->change] != 0,
+                          TRIAL_FALSE_RECEIPT);
+        start_training(host);
+    }
+}
+
+/* ---- hosts --------------------------------------------------------------- */
+
+static void certify_host(struct trial_host *host, uint32_t number) {
+    struct qres_certificate *certificate = &host->config.certificate;
+    struct modelled_signer authority = {0};
+    struct qres_signer signer = modelled_signer_port(&authority);
+
+    *certificate = (struct qres_certificate){
+        .roles = host->index < host->trial->plan->seats
+                     ? QRES_ROLE_MEMBER | QRES_ROLE_AGGREGATOR
+                     : QRES_ROLE_MEMBER,
+        .serial = number,
+        .last_epoch = 1000000};
+    qres_store32(host->keys.key, number);
+    memcpy(certificate->key, host->keys.key, QRES_KEY_SIZE);
+    memcpy(certificate->swarm, host->config.policy.swarm, QRES_SWARM_ID_SIZE);
+    qres_certificate_sign(certificate, &signer);
+}
+
+static void start_host(struct trial_host *host) {
+    struct trial *trial = host->trial;
+
+    host->config.seed = qres_rng_u64(&trial->rng);
+    (void)qres_committee_init(host->member, &host->config, read_clock(host));
+    sim_audit_require(&trial->audit,
+                      host->saved_size == 0 ||
+                          qres_committee_restore(host->member, host->saved,
+                                                 host->saved_size) == QRES_OK,
+                      TRIAL_SILENT_DISCARD);
+    host->model = sim_audit_model(&trial->audit, host->member);
+    host->save_at = NEVER;
+    host->storing = 0;
+    start_training(host);
+    trace_event(host, "starts with model", host->model);
+}
+
+static void erase_host(struct trial_host *host,
+                       const struct trial_fault *fault) {
+    uint32_t number = (uint32_t)host->config.certificate.serial;
+
+    host->saved_size = 0;
+    host->config.next_vote = 0;
+    if (fault->kind == TRIAL_REPLACE) {
+        host->trial->revocations[number] = fault;
+        certify_host(host,
+                     number + host->trial->plan->seats * TRIAL_MEMBERS_MAX);
+    }
+}
+
+/* Returns true if the host's clock has been set. */
+static bool apply_faults(struct trial_host *host) {
+    const struct trial_plan *plan = host->trial->plan;
+    int64_t error_us = host->clock_error_us;
+    bool was_running = host->is_running;
+
+    host->is_running = true;
+    host->clock_error_us = 0;
+    for (uint32_t i = 0; i < plan->fault_count; i++) {
+        const struct trial_fault *fault = &plan->faults[i];
+
+        if (fault->kind < TRIAL_CLOCK || !affects(fault, host)) {
+            continue;
+        }
+        if (fault->kind == TRIAL_CLOCK) {
+            host->clock_error_us = fault->amount * (int64_t)TICK_US;
+        } else {
+            host->is_running = false;
+        }
+        if (fault->kind >= TRIAL_WIPE && fault->start == host->trial->tick) {
+            erase_host(host, fault);
+        }
+    }
+    if (host->is_running && !was_running) {
+        start_host(host);
+    }
+    return host->clock_error_us != error_us;
+}
+
+static void tick_host(struct trial_host *host) {
+    bool is_clock_set = apply_faults(host);
+
+    if (!host->is_running) {
+        return;
+    }
+    if (host->trial->tick >= host->save_at) {
+        host->saved_size = qres_committee_save(host->member, host->saved);
+        host->save_at = NEVER;
+    }
+    if (host->storing != 0) {
+        host->config.next_vote = host->storing;
+        qres_committee_stored(host->member, host->storing);
+        host->storing = 0;
+    }
+    run_trainer(host);
+    if (is_clock_set || qres_committee_due(host->member) <= read_clock(host)) {
+        handle_events(host,
+                      qres_committee_tick(host->member, read_clock(host)));
+    }
+}
+
+static void deliver_datagrams(struct trial *trial, uint64_t until_us) {
+    const struct sim_event *next;
+
+    while ((next = sim_queue_first(&trial->datagrams)) != NULL &&
+           next->time_us < until_us) {
+        struct trial_host *host = &trial->hosts[next->host];
+        struct qres_certificate sender;
+        struct qres_address from;
+        struct sim_event event;
+
+        sim_queue_pop(&trial->datagrams, &event);
+        trial->now_us = event.time_us;
+        sim_address(event.source, &from);
+        memcpy(&sender, event.of.message->bytes, sizeof sender);
+        if (host->is_running) {
+            handle_events(host,
+                          qres_committee_receive(
+                              host->member, read_clock(host), &from, &sender,
+                              event.of.message->bytes + sizeof sender,
+                              event.of.message->size));
+        }
+        free(event.of.message);
+    }
+    trial->now_us = until_us;
+}
+
+/* ---- the trial ----------------------------------------------------------- */
+
+static void configure_host(struct trial_host *host) {
+    const struct trial_plan *plan = host->trial->plan;
+    struct qres_committee_config *config = &host->config;
+
+    *config = (struct qres_committee_config){
+        .policy = {.start_us = SIM_EPOCH_US - TICK_US * TRIAL_STEP * FIRST_STEP,
+                   .period_us = TICK_US * TRIAL_STEP,
+                   .fleet = plan->seats,
+                   .datagram = (uint16_t)plan->datagram_size,
+                   .reserved = QRES_POLICY_COMMITTEE},
+        .training = {.weights = plan->coefficients,
+                     .norm = INT32_MAX,
+                     .coefficients = (uint16_t)plan->coefficients,
+                     .change_bits = 4,
+                     .rule = QRES_RULE_MEAN,
+                     .faults = 1},
+        .signer = {on_verify, on_sign, host},
+        .port = {.send = on_send,
+                 .store = on_store,
+                 .is_revoked = on_is_revoked,
+                 .context = host},
+        .capacity = 2 * TRIAL_MEMBERS_MAX};
+    qres_store32(config->policy.swarm, plan->seed);
+    for (uint32_t i = 0; i < 2; i++) {
+        if (i != host->index) {
+            sim_address(i, &config->contacts[config->contact_count++]);
+        }
+    }
+    certify_host(host, host->index + 1);
+}
+
+static bool open_trial(struct trial *trial) {
+    sim_audit_open(&trial->audit, trial->plan);
+    qres_rng_init(&trial->rng, trial->plan->seed, 1);
+    for (uint32_t i = 0; i < trial->plan->members; i++) {
+        struct trial_host *host = &trial->hosts[i];
+
+        *host = (struct trial_host){.trial = trial, .index = i};
+        configure_host(host);
+        host->member = malloc(qres_committee_size(&host->config));
+        if (host->member == NULL) {
+            return false;
+        }
+        host->saved = malloc(qres_committee_save_bound(
+            qres_committee_init(host->member, &host->config, 0)));
+        if (host->saved == NULL) {
+            return false;
+        }
+    }
+    trial->change = calloc(trial->plan->coefficients, sizeof *trial->change);
+    return trial->change != NULL && !trial->audit.is_incomplete;
+}
+
+static void close_trial(struct trial *trial) {
+    for (uint32_t i = 0; i < trial->plan->members; i++) {
+        trial->hosts[i].is_running = false;
+        free(trial->hosts[i].member);
+        free(trial->hosts[i].saved);
+    }
+    deliver_datagrams(trial, UINT64_MAX);
+    sim_queue_close(&trial->datagrams);
+    sim_audit_close(&trial->audit);
+    free(trial->change);
+}
+
+/* Whether every member has contributed again, and all hold one model. */
+static bool has_recovered(const struct trial *trial) {
+    for (uint32_t i = 0; i < trial->plan->members; i++) {
+        if ((trial->audit.recovered >> i & 1) == 0 ||
+            trial->hosts[i].model != trial->hosts[0].model) {
+            return false;
+        }
+    }
+    return true;
+}
+
+int sim_trial_run(const struct trial_plan *plan, FILE *trace,
+                  struct trial_outcome *outcome) {
+    struct trial trial = {.plan = plan, .trace = trace};
+    bool is_open = open_trial(&trial);
+
+    for (; is_open && trial.tick < plan->end && !has_recovered(&trial);
+         trial.tick++) {
+        for (uint32_t i = 0; i < plan->members; i++) {
+            tick_host(&trial.hosts[i]);
+        }
+        deliver_datagrams(&trial, trial.now_us + TICK_US);
+    }
+    sim_audit_require(&trial.audit, has_recovered(&trial), TRIAL_STALL);
+    *outcome = trial.audit.outcome;
+    close_trial(&trial);
+    return is_open && !trial.audit.is_incomplete ? QRES_OK : QRES_E_MEMORY;
+}

@@ -1,0 +1,54 @@
+/*
+ * committee_trials.c: audits committee swarms under seeded random faults.
+ *
+ * Usage: committee_trials FIRST_SEED [COUNT [STRIDE]]. Without COUNT, it prints
+ * the faults and events of that seed. A stride of 3 keeps to one policy.
+ */
+#include <stdlib.h>
+
+#include "committee/trial.h"
+
+static const char *const violations[TRIAL_VIOLATION_COUNT] = {
+    [TRIAL_COUNTED_TWICE] = "a change counted twice",
+    [TRIAL_COUNTED_LATE] = "a change counted after its withdrawal",
+    [TRIAL_FALSE_RECEIPT] = "a missing change was reported as included",
+    [TRIAL_SILENT_DISCARD] = "a model was discarded without a report",
+    [TRIAL_TWO_RESULTS] = "a step has two results",
+    [TRIAL_FORK] = "a trusting swarm forked",
+    [TRIAL_FROM_ZERO] = "training began again from the initial model",
+    [TRIAL_STALL] = "a member did not resume training"};
+
+int main(int argc, char **argv) {
+    uint32_t seed = argc > 1 ? (uint32_t)strtoul(argv[1], NULL, 10) : 0;
+    uint32_t count = argc > 2 ? (uint32_t)strtoul(argv[2], NULL, 10) : 1;
+    uint32_t stride = argc > 3 ? (uint32_t)strtoul(argv[3], NULL, 10) : 1;
+    FILE *trace = argc > 2 ? NULL : stdout;
+    uint32_t failures = 0;
+    uint32_t models = 0;
+    uint32_t discards = 0;
+
+    for (uint32_t i = 0; i < count; i++, seed += stride) {
+        struct trial_outcome outcome;
+        struct trial_plan plan;
+
+        sim_trial_draw(seed, &plan);
+        if (trace != NULL) {
+            sim_trial_print(&plan, trace);
+        }
+        if (sim_trial_run(&plan, trace, &outcome) != 0) {
+            puts("out of memory");
+            return 2;
+        }
+        for (unsigned k = 0; k < TRIAL_VIOLATION_COUNT; k++) {
+            if ((outcome.violations >> k & 1) != 0) {
+                printf("seed %u: %s\n", seed, violations[k]);
+            }
+        }
+        failures += outcome.violations != 0;
+        models += outcome.models;
+        discards += outcome.discards;
+    }
+    printf("%u of %u trials failed; %u models, %u discards\n", failures, count,
+           models, discards);
+    return failures != 0 || models == 0;
+}
