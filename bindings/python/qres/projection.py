@@ -46,7 +46,7 @@ def hash_range(count: int, a: int, b: int) -> Words:
 
 
 class Projection:
-    """The buckets and signs of one swarm, which occupy three bytes per weight.
+    """The buckets and signs of one swarm, which occupy up to five bytes per weight.
 
     A model is the sequence of its shared arrays. Coefficients are integers in units
     of 2**-fraction_bits.
@@ -59,9 +59,9 @@ class Projection:
         self.fraction_bits = fraction_bits
         self.blocks = -(-weights // coefficients)
         rotations = hash_range(self.blocks, *keys[:2]) % np.uint32(coefficients)
-        grid = (rotations.astype(np.uint16)[:, None]
-                + np.arange(coefficients, dtype=np.uint16)) % np.uint16(coefficients)
-        self.buckets = np.asarray(grid, dtype=np.uint16).ravel()[:weights]
+        index = np.min_scalar_type(2 * coefficients)
+        grid = rotations.astype(index)[:, None] + np.arange(coefficients, dtype=index)
+        self.buckets = grid.ravel()[:weights] % index.type(coefficients)
         self.sizes = np.bincount(self.buckets, minlength=coefficients)
         words = hash_range(-(-weights // 32), *keys[2:]).astype("<u4")
         bits = np.unpackbits(words.view(np.uint8), count=weights, bitorder="little")
@@ -94,9 +94,11 @@ class Projection:
                 raise UsageError(DIVERGED)
         sums = np.zeros(len(self.sizes), dtype=np.int64)
         np.add.at(sums, self.buckets, change.astype(np.int64) * self.signs)
-        # The products require up to 94 bits, so these are Python integers.
-        divisors = self.sizes.astype(object) << (40 - self.fraction_bits)
-        means = (np.abs(sums).astype(object) * self.gain + divisors // 2) // divisors
+        # The products can require 94 bits, but Python integers are slow.
+        largest = max(int(np.abs(sums).max()) * self.gain, self.blocks << 32)
+        wide = np.int64 if largest < 2**62 else object
+        divisors = self.sizes.astype(wide) << (40 - self.fraction_bits)
+        means = (np.abs(sums).astype(wide) * self.gain + divisors // 2) // divisors
         if means.max() > COEFFICIENT_MAX:
             raise UsageError(DIVERGED)
         return np.asarray(np.sign(sums) * means, dtype=np.int64)
