@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""run_federated.py: compares a vector swarm with Flower's FedAvg, and rules.
+"""run_federated.py: compares swarms with Flower's FedAvg.
 
 Usage: run_federated.py BUILD [--check] [--large [--seeds N] [--cache DIR]]
+       run_federated.py BUILD --defaults [TASK...] [--check] [--seeds N] [--cache DIR]
 
 Requires Linux and the Python packages scikit-learn and flwr; exits with code 77
 without them. Runs for about 15 minutes and writes bench/results/federated.md.
@@ -15,6 +16,12 @@ report judges the targets on more seeds.
 matplotlib and the dataset of federated/activity.py in $QRES_HAPT. Its page
 marks missed targets. With --check it starts no recorders, and fails only on the
 regression limits of federated/large_report.py.
+
+--defaults compares `qres swarm create` and `qres swarm run` with Flower and with
+each member alone, and writes swarm_accuracy.md. It requires flwr, torch and the
+datasets of federated/workloads.py. With task names, it only prints their results.
+With --check it requires neither Flower nor tuning, and fails unless the swarm
+beats every member alone and is within two points of FedAvg.
 """
 
 from __future__ import annotations
@@ -34,7 +41,7 @@ RESULTS = Path(__file__).parent / "results"
 def run_large(build: Path, options: argparse.Namespace) -> int:
     from federated import activity, large_report, large_runs
 
-    data = activity.find_data()
+    data = activity.find_data(options.hapt)
     with tempfile.TemporaryDirectory() as scratch:
         runner = large_runs.Runner(build, data, options.cache or Path(scratch))
         if options.check:
@@ -49,17 +56,50 @@ def run_large(build: Path, options: argparse.Namespace) -> int:
     return 0
 
 
-def main() -> int:
+def run_defaults(build: Path, options: argparse.Namespace) -> int:
+    from federated import comparison, comparison_report, workloads
+
+    names = options.defaults or list(workloads.WORKLOADS)
+    if unknown := set(names) - set(workloads.WORKLOADS):
+        sys.exit(f"unknown task {min(unknown)}: expected one of "
+                 f"{', '.join(workloads.WORKLOADS)}")
+    sources = workloads.Sources(options.fashion_mnist, options.hapt, options.fortunes)
+    for name in names:  # missing data must not end a run halfway
+        workloads.WORKLOADS[name].load(sources, 0)
+    with tempfile.TemporaryDirectory() as scratch:
+        tasks = [comparison.Comparison(build, sources, options.cache or Path(scratch),
+                                       name) for name in names]
+        if options.check:
+            return 0 if all(map(comparison_report.check, tasks)) else 1
+        text = comparison_report.write(tasks, options.seeds)
+    print(text)
+    if not options.defaults:
+        (RESULTS / "swarm_accuracy.md").write_text(text, encoding="utf-8")
+    return 0
+
+
+def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__.split("\n", 1)[0])
     parser.add_argument("build", type=Path)
     parser.add_argument("--check", action="store_true",
                         help="only check the targets, on one seed")
-    parser.add_argument("--large", action="store_true",
-                        help="train a convolutional network on sensor data")
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--large", action="store_true",
+                      help="train a convolutional network on sensor data")
+    mode.add_argument("--defaults", nargs="*", metavar="TASK",
+                      help="measure the defaults of `qres swarm create`")
+    parser.add_argument("--hapt", type=Path, metavar="DIR",
+                        help="the sensor data (default: $QRES_HAPT)")
+    parser.add_argument("--fashion-mnist", type=Path, metavar="DIR",
+                        default="/usr/share/datasets/fashion-mnist",
+                        help="the files of Debian's dataset-fashion-mnist")
+    parser.add_argument("--fortunes", type=Path, metavar="DIR",
+                        default="/usr/share/games/fortunes",
+                        help="the files of Debian's fortunes")
     parser.add_argument("--seeds", type=int, default=3, metavar="N",
-                        help="seeds per result of --large (default: 3)")
+                        help="seeds of --large and --defaults (default: 3)")
     parser.add_argument("--cache", type=Path, metavar="DIR",
-                        help="keep and reuse the finished runs of --large; "
+                        help="keep and reuse their finished runs; "
                         "empty it after changing the code")
     options = parser.parse_args()
     if not 1 <= options.seeds <= 100:  # seed 100 is reserved for tuning
@@ -67,11 +107,22 @@ def main() -> int:
     if options.cache and not options.cache.is_dir():
         parser.error(f"{options.cache} is not a directory; create it first")
     build = options.build.resolve()
-    for name in "qres", "qresd", "core/libqres.so":
+    libraries = ["core/libqres.so"] if options.defaults is None else []
+    for name in "qres", "qresd", *libraries:
         if not (build / name).is_file():
             parser.error(f"{build / name} not found; build the targets qres, "
                          "qresd and libqres_shared")
+    return options
+
+
+def main() -> int:
+    options = parse_options()
+    build = options.build.resolve()
     packages = LARGE_PACKAGES if options.large else PACKAGES
+    if options.defaults is not None:
+        packages = {"numpy": "numpy"} if options.check else {"flwr": "flwr"}
+        if not options.defaults or "lenet" in options.defaults:
+            packages["torch"] = "torch"
     missing = [package for module, package in packages.items()
                if importlib.util.find_spec(module) is None]
     if missing:
@@ -79,6 +130,8 @@ def main() -> int:
               file=sys.stderr)
         return 77
     os.environ["OMP_NUM_THREADS"] = "1"
+    if options.defaults is not None:
+        return run_defaults(build, options)
     if options.large:
         return run_large(build, options)
     from federated import report

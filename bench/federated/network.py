@@ -80,6 +80,9 @@ class Network:
             values = outputs.mean(axis=1, keepdims=True) if layer.is_pooled else outputs
         return values[:, 0], trace
 
+    def scores(self, weights: Floats, values: Floats) -> Floats:
+        return self.forward(weights, values)[0]
+
     def gradient(self, weights: Floats, values: Floats, labels: Labels) -> Floats:
         """The gradient of the mean cross-entropy."""
         scores, trace = self.forward(weights, values)

@@ -1,4 +1,4 @@
-"""with_flower.py: trains with a FedAvg server and 16 gRPC clients on loopback."""
+"""with_flower.py: trains with a FedAvg server and gRPC clients on loopback."""
 import contextlib
 import faulthandler
 import functools
@@ -11,7 +11,7 @@ import struct
 import threading
 import time
 import types
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import numpy as np
@@ -54,9 +54,9 @@ class Relay:
     connection if they have the same address.
     """
 
-    def __init__(self, server: tuple[str, int]) -> None:
+    def __init__(self, server: tuple[str, int], members: int) -> None:
         self.listeners = [socket.create_server(("127.0.0.1", 0))
-                          for _ in range(MEMBERS)]
+                          for _ in range(members)]
         self.links: list[tuple[socket.socket, socket.socket]] = []
         threading.Thread(target=self.accept, args=(server,), daemon=True).start()
 
@@ -91,26 +91,42 @@ class Relay:
                 end.close()
 
 
-def run_client(flwr: Any, update: Update, member: int, examples: int,
-               address: str) -> None:
-    def fit(_: Any, parameters: list[Array], config: Any) -> Any:
-        weights = update(member, parameters[0].astype(np.float64))
-        return [weights.astype(np.float32)], examples, {}
-
+def connect(flwr: Any, fit: Callable[..., Any], address: str) -> None:
+    """Runs a NumPyClient with this fit() until the server ends the training."""
     # Flower is optional, so the subclass cannot be declared at import time.
     client = types.new_class("Member", (flwr.client.NumPyClient,),
-                             exec_body=lambda body: body.update(fit=fit))
+                             exec_body=lambda body: body.update(fit=staticmethod(fit)))
     flwr.client.start_client(server_address=address, insecure=True,
                              client=client().to_client())
 
 
+def run_client(flwr: Any, update: Update, member: int, examples: int,
+               address: str) -> None:
+    def fit(parameters: list[Array], config: Any) -> Any:
+        weights = update(member, parameters[0].astype(np.float64))
+        return [weights.astype(np.float32)], examples, {}
+
+    connect(flwr, fit, address)
+
+
 def serve(flwr: Any, update: Update, examples: list[int], initial: Any, count: int,
           momentum: float = 0) -> list[Mark]:
-    """Returns a mark for each of the steps 0 to `count`. Call from the main thread."""
+    """As run_server(), with the clients in this process."""
+    return run_server(flwr, [functools.partial(run_client, flwr, update, member, size)
+                             for member, size in enumerate(examples)],
+                      initial, count, momentum)
+
+
+def run_server(flwr: Any, members: Sequence[Callable[[str], object]], initial: Any,
+               count: int, momentum: float = 0) -> list[Mark]:
+    """Returns a mark for each of the steps 0 to `count`. Call from the main thread.
+
+    Each of `members` is called in its own thread, with the server's address.
+    """
     with socket.create_server(("127.0.0.1", 0)) as probe:
         port = probe.getsockname()[1]
         # Opened meanwhile, so that no listener of the relay gets that port.
-        relay = Relay(("127.0.0.1", port))
+        relay = Relay(("127.0.0.1", port), len(members))
     marks: list[Mark] = []
 
     def note(step: int, parameters: list[Array], config: Any) -> None:
@@ -121,14 +137,12 @@ def serve(flwr: Any, update: Update, examples: list[int], initial: Any, count: i
     kind = (functools.partial(flwr.server.strategy.FedAvgM, server_momentum=momentum)
             if momentum else flwr.server.strategy.FedAvg)
     strategy = kind(
-        min_fit_clients=MEMBERS, min_available_clients=MEMBERS,
+        min_fit_clients=len(members), min_available_clients=len(members),
         fraction_evaluate=0, evaluate_fn=note, accept_failures=False,
         initial_parameters=flwr.common.ndarrays_to_parameters(
             [initial.astype(np.float32)]))
-    clients = [threading.Thread(target=run_client, daemon=True,
-                                args=(flwr, update, member, examples[member],
-                                      relay.address(member)))
-               for member in range(MEMBERS)]
+    clients = [threading.Thread(target=member, daemon=True, args=(relay.address(i),))
+               for i, member in enumerate(members)]
     handlers = {number: signal.getsignal(number)
                 for number in (signal.SIGINT, signal.SIGTERM, signal.SIGQUIT)}
     # numpy.load() uses Python's parser, which in 3.11 fails if a garbage

@@ -1,0 +1,30 @@
+"""client_process.py: trains one pickled client, in a swarm or under a Flower server.
+
+Usage: python -m federated.client_process DIRECTORY [MEMBER FLOWER_ADDRESS]
+"""
+import os
+import pickle
+import sys
+from pathlib import Path
+
+import numpy as np
+
+from . import with_flower
+from .changes import import_client
+
+
+def main() -> None:
+    directory, *flower = sys.argv[1:]
+    path = Path(directory, flower[0] if flower else os.environ["QRES_MEMBER"])
+    client, sent = pickle.loads(path.read_bytes()), 0
+    if flower:
+        with_flower.connect(with_flower.load(), client.fit, flower[1])
+    else:
+        import_client("flower").train_flower(client, steps=client.rounds)
+        sent = import_client("swarm_client").Swarm().policy().sent_bytes
+    np.savez(path.with_suffix(".npz"), times=client.times, models=client.models,
+             sent=sent)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,111 @@
+"""comparison_report.py: writes the page on the defaults of `qres swarm create`."""
+import os
+import platform
+
+import numpy as np
+
+from . import with_flower
+from .comparison import TIMED_STEPS, Comparison, Measurement
+from .local_training import FINAL_MODELS
+from .report import section, table
+
+ACCEPTED_LOSS = 2  # points
+LOSS_TARGET, BYTES_TARGET, TIME_TARGET = 1, 0.2, 2
+COLUMNS = {"flower": "Flower", "swarm": "QRES", "untrusted": "`--untrusted`"}
+
+INTRODUCTION = """# Default swarms beside Flower
+
+The same clients train under Flower's FedAvg and in swarms with the defaults of
+`qres swarm create`, through `qres swarm run`. Every client and recorder is a process.
+
+To write this page, install `flwr`, `torch` and Debian's `dataset-fashion-mnist` and
+`fortunes`, unpack the [sensor data](large_models.md#data-and-licence) into DIR, and run
+`bench/run_federated.py BUILD --defaults --hapt DIR --seeds {seeds}`.
+"""
+
+
+class Row:
+    """The measurements of one task. Swarms use the learning rate of FedAvg."""
+
+    def __init__(self, task: Comparison, seeds: int) -> None:
+        self.name, self.work = task.name, task.workload
+        self.rates = {"alone": task.tune("alone"),
+                      **dict.fromkeys(COLUMNS, task.tune("fedavg"))}
+        self.runs = {system: [task.measure(system, rate, seed) for seed in range(seeds)]
+                     for system, rate in self.rates.items()}
+        self.means = {system: Measurement(*np.mean(runs, axis=0))
+                      for system, runs in self.runs.items()}
+        self.swarm, self.flower = self.means["swarm"], self.means["flower"]
+
+    def accuracy(self, system: str) -> str:
+        values = [run.accuracy for run in self.runs[system]]
+        spread = f" ({min(values):.1f} to {max(values):.1f})" if values[1:] else ""
+        return f"{np.mean(values):.1f}{spread}"
+
+
+def judge(value: float, target: float) -> str:
+    return f"{value:.2f}: {'met' if value <= target else '**missed**'}"
+
+
+def write_accuracy(rows: list[Row]) -> str:
+    participation = min(run.participation for row in rows
+                        for runs in row.runs.values() for run in runs)
+    return section("Accuracy", f"""\
+Test accuracy in per cent, averaged over the last {FINAL_MODELS} models and the seeds.
+The target is to lose at most {LOSS_TARGET} point. Nobody attacks the untrusting swarm,
+whose members count equally. In every run, the members trained for at least
+{100 * participation:.0f} % of the steps.""") + table(
+        ["Task", "Best member alone", *COLUMNS.values(), "Points lost by QRES"],
+        ([row.name, *map(row.accuracy, row.runs),
+          judge(row.flower.accuracy - row.swarm.accuracy, LOSS_TARGET)] for row in rows))
+
+
+def write_costs(rows: list[Row]) -> str:
+    return section("Traffic", f"""\
+Bytes that all nodes sent, per member and step, with IP, UDP and TCP headers. Half of
+Flower's come from its server; it sends uncompressed float32 without TLS. The target
+is a ratio of {BYTES_TARGET}.""") + table(
+        ["Task", *COLUMNS.values(), "QRES / Flower"],
+        ([row.name, *(f"{row.means[system].sent:,.0f}" for system in COLUMNS),
+          judge(row.swarm.sent / row.flower.sent, BYTES_TARGET)] for row in rows)
+    ) + section("Wall time", f"""\
+Seconds for the {TIMED_STEPS} steps after the first, and in brackets for the whole run
+with the start of the clients and recorders. All processes share {os.cpu_count()}
+{platform.machine()} cores. The clients of Flower {with_flower.load().__version__}
+connect to `start_server` through a relay on loopback that counts their bytes. The
+target is a ratio of {TIME_TARGET}.""") + table(
+        ["Task", *COLUMNS.values(), "QRES / Flower"],
+        ([row.name, *(f"{row.means[system].timed_s:.1f} ({row.means[system].total_s:.0f})"
+                      for system in COLUMNS),
+          judge(row.swarm.timed_s / row.flower.timed_s, TIME_TARGET)] for row in rows))
+
+
+def write_tasks(rows: list[Row]) -> str:
+    return section("Tasks", """\
+Clients create their optimiser in each step and do not clip gradients; `momentum` is
+SGD with momentum 0.9. The learning rates of FedAvg and of members alone were doubled
+or halved until the validation accuracy of a separate seed fell. The swarms use the rate
+of FedAvg. The task `text` had no part in choosing the defaults.""") + table(
+        ["Task", "Weights", "Steps", "Batches per step", "Optimiser", "Rate", "Alone"],
+        ([f"{row.name}: {row.work.description}", f"{row.work.network.size:,}",
+          str(row.work.steps), f"{row.work.batches} of {row.work.batch_size}",
+          row.work.optimiser, f"{row.rates['flower']:g}", f"{row.rates['alone']:g}"]
+         for row in rows))
+
+
+def write(tasks: list[Comparison], seeds: int) -> str:
+    rows = [Row(task, seeds) for task in tasks]
+    return (INTRODUCTION.format(seeds=seeds) + write_accuracy(rows) + write_costs(rows) +
+            write_tasks(rows))
+
+
+def check(task: Comparison) -> bool:
+    """Whether both swarms beat every member alone and come close to FedAvg."""
+    def accuracy(system: str, factor: float = 1) -> float:
+        return task.measure(system, factor * task.workload.rate, 0).accuracy
+
+    swarm = min(accuracy("swarm"), accuracy("untrusted"))
+    alone, fedavg = max(accuracy("alone"), accuracy("alone", 0.5)), accuracy("fedavg")
+    print(f"{task.name}: swarms reach {swarm:.1f} %, expected over {alone:.1f} and at "
+          f"least {fedavg - ACCEPTED_LOSS:.1f}")
+    return swarm > alone and swarm >= fedavg - ACCEPTED_LOSS
