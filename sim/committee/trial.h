@@ -63,7 +63,7 @@ struct trial_plan {
 
 enum trial_violation {
     TRIAL_COUNTED_TWICE, /* a change, in the ancestry of one model */
-    TRIAL_COUNTED_LATE,  /* after it was withdrawn */
+    TRIAL_COUNTED_LATE,  /* after its withdrawal or age limit */
     TRIAL_FALSE_RECEIPT, /* a change is reported as included, and is not */
     TRIAL_SILENT_DISCARD,
     TRIAL_TWO_RESULTS, /* of one step */

@@ -54,7 +54,9 @@ static uint32_t find_model(const struct trial_audit *audit,
 
 void sim_audit_vote(struct trial_audit *audit, const uint8_t *digest,
                     uint32_t held, uint32_t tick) {
-    struct audit_model model = {.parent = held, .proposed = tick};
+    struct audit_model model = {.parent = held,
+                                .proposed = tick,
+                                .depth = audit->models.items[held].depth + 1};
 
     if (find_model(audit, digest) == 0) {
         memcpy(model.digest, digest, sizeof model.digest);
@@ -74,7 +76,10 @@ static void check_changes(struct trial_audit *audit,
             continue;
         }
         sim_audit_require(audit, before == 0, TRIAL_COUNTED_TWICE);
-        sim_audit_require(audit, model->proposed <= change->deadline,
+        sim_audit_require(audit,
+                          model->proposed <= change->deadline &&
+                              model->depth <=
+                                  change->depth + QRES_SUBMISSION_AGE_MAX,
                           TRIAL_COUNTED_LATE);
         audit->outcome.counted[change->author]++;
         if (change->submitted >= audit->plan->recovery) {

@@ -18,6 +18,7 @@ struct audit_change {
     uint32_t author;
     uint32_t submitted; /* tick */
     uint32_t deadline;  /* last tick for a first vote on it */
+    uint32_t depth;     /* of its author's model at the submission */
 };
 
 struct audit_model {
@@ -26,6 +27,7 @@ struct audit_model {
     uint32_t parent;       /* index */
     uint32_t proposed;     /* tick */
     uint32_t step;
+    uint32_t depth; /* its number of ancestors */
     bool has_child;
 };
 

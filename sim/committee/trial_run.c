@@ -161,7 +161,7 @@ static void on_store(void *context, uint32_t next_vote) {
     struct trial_host *host = context;
 
     host->storing = next_vote;
-    host->voted_on = NEVER; /* this event may have brought the parent */
+    host->voted_on = sim_audit_model(&host->trial->audit, host->member);
 }
 
 static int on_is_revoked(void *context, uint32_t number) {
@@ -190,6 +190,9 @@ static void on_sign(void *context, const uint8_t *message, size_t size,
     modelled_signer_port(&host->keys)
         .sign(&host->keys, message, size, signature);
     if (memcmp(message, VOTE_CONTEXT, prefix) == 0) {
+        if (host->trial->plan->policy == TRIAL_TRUSTING) { /* signs at once */
+            host->voted_on = sim_audit_model(&host->trial->audit, host->member);
+        }
         sim_audit_vote(&host->trial->audit, message + prefix, host->voted_on,
                        host->trial->tick);
         trace_event(host, "votes for a child of model", host->voted_on);
@@ -215,7 +218,8 @@ static void submit_change(struct trial_host *host) {
     }
     host->change = (uint32_t)audit->changes.count++;
     audit->changes.items[host->change] =
-        (struct audit_change){host->index, trial->tick, NEVER};
+        (struct audit_change){host->index, trial->tick, NEVER,
+                              audit->models.items[host->model].depth};
     trial->change[host->change] = CHANGE_VALUE;
     result = qres_committee_submit(host->member, trial->change, UINT16_MAX);
     trial->change[host->change] = 0;
@@ -227,6 +231,7 @@ static void submit_change(struct trial_host *host) {
 static void abandon_change(struct trial_host *host) {
     struct trial *trial = host->trial;
 
+    qres_committee_withdraw(host->member);
     trace_event(host, "abandons change", host->change);
     trial->audit.changes.items[host->change].deadline =
         trial->tick + 2 * TRIAL_STEP;
@@ -257,11 +262,14 @@ static void handle_events(struct trial_host *host, unsigned events) {
         uint32_t previous = host->model;
 
         host->model = sim_audit_model(audit, host->member);
-        sim_audit_adoption(audit, previous, host->model, false);
+        sim_audit_adoption(
+            audit, previous, host->model,
+            (events & (QRES_COMMITTEE_FORKED | QRES_COMMITTEE_SKIPPED)) != 0);
         trace_event(host, "adopts model", host->model);
     }
-    if (host->storing != 0 && host->voted_on == NEVER) {
-        host->voted_on = host->model;
+    if ((events & QRES_COMMITTEE_DROPPED) != 0 && host->change != NEVER) {
+        trace_event(host, "drops change", host->change);
+        start_training(host);
     }
     if ((events & QRES_COMMITTEE_INCLUDED) != 0 && host->change != NEVER) {
         struct qres_committee_model model;
@@ -410,13 +418,16 @@ static void configure_host(struct trial_host *host) {
                    .period_us = TICK_US * TRIAL_STEP,
                    .fleet = plan->seats,
                    .datagram = (uint16_t)plan->datagram_size,
-                   .reserved = QRES_POLICY_COMMITTEE},
+                   .reserved =
+                       plan->policy == TRIAL_RELEASED
+                           ? QRES_POLICY_COMMITTEE
+                           : QRES_POLICY_COMMITTEE | QRES_POLICY_CHAINED},
         .training = {.weights = plan->coefficients,
                      .norm = INT32_MAX,
                      .coefficients = (uint16_t)plan->coefficients,
                      .change_bits = 4,
                      .rule = QRES_RULE_MEAN,
-                     .faults = 1},
+                     .faults = plan->policy != TRIAL_TRUSTING},
         .signer = {on_verify, on_sign, host},
         .port = {.send = on_send,
                  .store = on_store,

@@ -10,7 +10,7 @@
 
 static const char *const violations[TRIAL_VIOLATION_COUNT] = {
     [TRIAL_COUNTED_TWICE] = "a change counted twice",
-    [TRIAL_COUNTED_LATE] = "a change counted after its withdrawal",
+    [TRIAL_COUNTED_LATE] = "a change counted after its withdrawal or age limit",
     [TRIAL_FALSE_RECEIPT] = "a missing change was reported as included",
     [TRIAL_SILENT_DISCARD] = "a model was discarded without a report",
     [TRIAL_TWO_RESULTS] = "a step has two results",
