@@ -146,7 +146,7 @@ void qres_committee_get_status(const struct qres_committee *member,
         .updates = updates > member->reported ? updates : member->reported,
         .rejected = member->rejected,
         .is_aggregator = step->rank != RANK_NONE,
-        .is_in_flight = member->outcome == QRES_SUBMISSION_SENT &&
+        .is_in_flight = member->outcome == QRES_OUTCOME_SENT &&
                         step->has_update && !committee_is_certified(member),
         .has_submission = (uint8_t)committee_has_submission(member),
         .is_current = member->has_peer && (member->download_height == 0 ||

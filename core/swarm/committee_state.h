@@ -280,8 +280,8 @@ committee_update_size(const struct qres_committee_config *config) {
 
 static inline int
 committee_has_submission(const struct qres_committee *member) {
-    return member->outcome == QRES_SUBMISSION_WAITING ||
-           member->outcome == QRES_SUBMISSION_SENT;
+    return member->outcome == QRES_OUTCOME_WAITING ||
+           member->outcome == QRES_OUTCOME_SENT;
 }
 
 static inline uint32_t

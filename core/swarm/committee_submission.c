@@ -31,8 +31,8 @@ int qres_committee_offer(struct qres_committee *member,
     member->rng = rng;
     member->submitted_height =
         training->is_masked ? member->step.index + 1 : submission->sent_height;
-    member->outcome = member->submitted_height == 0 ? QRES_SUBMISSION_WAITING
-                                                    : QRES_SUBMISSION_SENT;
+    member->outcome = member->submitted_height == 0 ? QRES_OUTCOME_WAITING
+                                                    : QRES_OUTCOME_SENT;
     member->age = 0;
     member->trainer.submitted_us = 0;
     member->due_us = 0;
@@ -54,9 +54,9 @@ qres_committee_get_outcome(const struct qres_committee *member) {
 
 void qres_committee_withdraw(struct qres_committee *member) {
     if (committee_has_submission(member)) {
-        member->outcome = member->outcome == QRES_SUBMISSION_SENT
-                              ? QRES_SUBMISSION_UNKNOWN
-                              : QRES_SUBMISSION_WITHDRAWN;
+        member->outcome = member->outcome == QRES_OUTCOME_SENT
+                              ? QRES_OUTCOME_UNKNOWN
+                              : QRES_OUTCOME_WITHDRAWN;
         member->due_us = 0;
     }
 }
@@ -69,9 +69,8 @@ void qres_committee_expect(struct qres_committee *member, uint64_t now_us,
 static void end_submission(struct qres_committee *member,
                            enum qres_submission_outcome outcome) {
     member->outcome = (uint8_t)outcome;
-    member->events |= outcome == QRES_SUBMISSION_INCLUDED
-                          ? QRES_COMMITTEE_INCLUDED
-                          : QRES_COMMITTEE_DROPPED;
+    member->events |= outcome == QRES_OUTCOME_INCLUDED ? QRES_COMMITTEE_INCLUDED
+                                                       : QRES_COMMITTEE_DROPPED;
 }
 
 /* A result of equal depth also counts, because a depth can be saturated. */
@@ -79,7 +78,7 @@ static void age_submission(struct qres_committee *member, uint32_t depth) {
     uint32_t steps = depth == member->depth ? 1 : depth - member->depth;
 
     if ((uint64_t)member->age + steps >= QRES_SUBMISSION_AGE_MAX) {
-        end_submission(member, QRES_SUBMISSION_EXPIRED);
+        end_submission(member, QRES_OUTCOME_EXPIRED);
     } else {
         member->age = (uint8_t)(member->age + steps);
     }
@@ -89,11 +88,11 @@ void qres_committee_resolve(struct qres_committee *member,
                             const uint8_t *result) {
     const struct committee_peer *self = committee_view(member, AREA_PEERS);
     uint32_t parent = qres_load32(result + RESULT_AT_PARENT);
-    int is_sent = member->outcome == QRES_SUBMISSION_SENT;
+    int is_sent = member->outcome == QRES_OUTCOME_SENT;
 
     if (is_sent && qres_load32(result) >= member->submitted_height &&
         qres_committee_lists(result, self->number)) {
-        end_submission(member, QRES_SUBMISSION_INCLUDED);
+        end_submission(member, QRES_OUTCOME_INCLUDED);
         return;
     }
     if (!committee_has_submission(member) ||
@@ -102,7 +101,7 @@ void qres_committee_resolve(struct qres_committee *member,
     }
     if (is_sent && parent != member->height &&
         parent >= member->submitted_height) {
-        end_submission(member, QRES_SUBMISSION_UNKNOWN);
+        end_submission(member, QRES_OUTCOME_UNKNOWN);
     } else {
         age_submission(member, qres_committee_depth_of(member, result));
     }

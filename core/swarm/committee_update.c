@@ -104,7 +104,7 @@ static void sign_submission(struct qres_committee *member) {
     size_t size = unsigned_update_size(member);
     uint8_t text[COMMITTEE_SIGNED_SIZE];
 
-    member->outcome = QRES_SUBMISSION_SENT;
+    member->outcome = QRES_OUTCOME_SENT;
     memcpy(update, committee_view(member, AREA_SUBMISSION), size);
     make_update_text(member, self->number, update, text);
     signer->sign(signer->context, text, sizeof text, update + size);

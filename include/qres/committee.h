@@ -174,13 +174,13 @@ qres_committee_offer(struct qres_committee *member,
 
 /* The state of the latest submission. */
 enum qres_submission_outcome {
-    QRES_SUBMISSION_NONE,
-    QRES_SUBMISSION_WAITING, /* it has not left the member */
-    QRES_SUBMISSION_SENT,
-    QRES_SUBMISSION_INCLUDED,
-    QRES_SUBMISSION_EXPIRED,  /* too many steps were applied without it */
-    QRES_SUBMISSION_UNKNOWN,  /* it may count, so do not submit it again */
-    QRES_SUBMISSION_WITHDRAWN /* before it left the member */
+    QRES_OUTCOME_NONE,
+    QRES_OUTCOME_WAITING, /* it has not left the member */
+    QRES_OUTCOME_SENT,
+    QRES_OUTCOME_INCLUDED,
+    QRES_OUTCOME_EXPIRED,  /* too many steps were applied without it */
+    QRES_OUTCOME_UNKNOWN,  /* it may count, so do not submit it again */
+    QRES_OUTCOME_WITHDRAWN /* before it left the member */
 };
 
 /* Returns the state of the latest submission. */
@@ -189,7 +189,7 @@ qres_committee_get_outcome(const struct qres_committee *member);
 
 /*
  * Ends a pending submission without an event. If it has been sent, it can still
- * count in that step, and its outcome is QRES_SUBMISSION_UNKNOWN.
+ * count in that step, and its outcome is QRES_OUTCOME_UNKNOWN.
  */
 QRES_API void qres_committee_withdraw(struct qres_committee *member);
 
