@@ -26,10 +26,16 @@ sys.path.insert(0, str(ROOT / "spec" / "reference"))
 import numpy as np  # noqa: E402
 import projected as reference  # noqa: E402
 import qres  # noqa: E402
-from qres.projection import Projection, digest  # noqa: E402
+from qres import array_roles  # noqa: E402
+from qres.projection import Projection  # noqa: E402
 from qres.weights import SharedArrays, flatten  # noqa: E402
 
 SEED = bytes(range(16))
+
+
+def digest(arrays: list) -> str:
+    return array_roles.digest(dict(enumerate(arrays)),
+                              [array_roles.Role.TRAINED] * len(arrays))
 
 
 def small_model() -> dict:

@@ -20,6 +20,7 @@ static void check_round_trip(struct model_file *model) {
     uint8_t digests[2][MODEL_DIGEST_SIZE];
     struct fault fault = {0};
     struct model_file again;
+    const struct model_change change = {model, model, &again};
     struct output out;
     int32_t value = 12345;
 
@@ -30,7 +31,7 @@ static void check_round_trip(struct model_file *model) {
     FUZZ_REQUIRE(model_file_parse(&again, out.memory, (size_t)out.size,
                                   &fault) == QRES_OK);
     FUZZ_REQUIRE(model_file_match(&again, model, &fault) == QRES_OK);
-    FUZZ_REQUIRE(model_file_project(&again, model, &training, &value, &fault) ==
+    FUZZ_REQUIRE(model_file_project(&change, &training, &value, &fault) ==
                  QRES_OK);
     FUZZ_REQUIRE(value == 0);
     model_file_digest(model, digests[0]);
@@ -46,6 +47,10 @@ static void check_file(const uint8_t *data, size_t size) {
 
     if (model_file_parse(&model, data, size, &fault) == QRES_OK) {
         check_round_trip(&model);
+        model_file_assign_roles(&model, MODEL_STATISTICS_AVERAGED);
+        if (model_file_match(&model, &model, &fault) == QRES_OK) {
+            check_round_trip(&model);
+        }
         model_file_free(&model);
     } else {
         FUZZ_REQUIRE(fault.reason[0] != '\0');
@@ -54,7 +59,7 @@ static void check_file(const uint8_t *data, size_t size) {
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     char name[] = "w.npy";
-    struct zip_member member = {name, fuzz_copy(data, size), size};
+    struct zip_member member = {name, fuzz_copy(data, size), size, ""};
     const struct zip_archive archive = {&member, 1, 1};
     struct fault fault = {0};
     struct output out;

@@ -21,6 +21,7 @@
 #include "base_json.h"
 #include "interrupt.h"
 #include "model_file.h"
+#include "model_notes.h"
 
 #define CATCH_UP_S 60.0 /* without --timeout */
 
@@ -84,7 +85,6 @@ static enum exit_code open_files(struct exchange *job) {
     struct model_file *models[] = {&job->initial, &job->base, &job->trained};
     bool overwrites =
         options->force || is_same_file(options->output, options->base);
-    uint8_t digest[MODEL_DIGEST_SIZE];
 
     for (size_t i = 0; i < 3 && paths[i] != NULL; i++) {
         if (model_file_read(models[i], paths[i], &job->fault) != QRES_OK ||
@@ -93,8 +93,6 @@ static enum exit_code open_files(struct exchange *job) {
             return say_input_fault(job, paths[i]);
         }
     }
-    model_file_digest(&job->initial, digest);
-    (void)scalar_put_hex(digest, sizeof digest, job->digest);
     if (interrupt_open(&job->out, options->output, overwrites, &job->fault) !=
         QRES_OK) {
         return fault_say(&job->fault, options->output);
@@ -107,6 +105,7 @@ static enum exit_code open_files(struct exchange *job) {
 
 static bool parse_policy(struct qres_training *training, const char *policy) {
     const char *seed = json_member(policy, "seed");
+    const char *initial = json_member(policy, "initial");
     const char *gain_text = json_member(policy, "gain");
     double gain = gain_text != NULL ? round(256 * strtod(gain_text, NULL)) : 0;
     long long weights = json_number(policy, "weights");
@@ -114,7 +113,8 @@ static bool parse_policy(struct qres_training *training, const char *policy) {
     long long bits = json_number(policy, "fraction_bits");
 
     if (!json_is(json_member(policy, "projection"), "fixed") || seed == NULL ||
-        *seed != '"' || !(gain >= 1 && gain <= UINT32_MAX) || count < 1 ||
+        *seed != '"' || initial == NULL || *initial != '"' ||
+        !(gain >= 1 && gain <= UINT32_MAX) || count < 1 ||
         count > QRES_LENGTH_MAX || weights < count || weights > UINT32_MAX ||
         bits < 8 || bits > 30) {
         return false;
@@ -124,8 +124,28 @@ static bool parse_policy(struct qres_training *training, const char *policy) {
     training->coefficients = (uint16_t)count;
     training->fraction_bits = (uint8_t)bits;
     training->gain = (uint32_t)gain;
+    (void)scalar_read_hex(initial + 1, training->initial, MODEL_DIGEST_SIZE);
     return scalar_read_hex(seed + 1, training->seed, sizeof training->seed) ==
            sizeof training->seed;
+}
+
+static enum exit_code identify_initial(struct exchange *job) {
+    if (model_file_identify(&job->initial, &job->training)) {
+        (void)scalar_put_hex(job->training.initial, MODEL_DIGEST_SIZE,
+                             job->digest);
+        return EXIT_CODE_DONE;
+    }
+    if (job->training.weights != job->initial.weights) {
+        say("%s: has %lu weights, but the swarm's model has %lu; use the file "
+            "with which the swarm was created",
+            job->options->model, (unsigned long)job->initial.weights,
+            (unsigned long)job->training.weights);
+    } else {
+        say("%s: differs from the swarm's initial weights; use the file with "
+            "which the swarm was created",
+            job->options->model);
+    }
+    return EXIT_CODE_DATA;
 }
 
 static enum exit_code read_policy(struct exchange *job) {
@@ -142,20 +162,7 @@ static enum exit_code read_policy(struct exchange *job) {
     if (!parse_policy(&job->training, policy)) {
         return model_client_unexpected(job->client, 200);
     }
-    if (job->training.weights != job->initial.weights) {
-        say("%s: has %lu weights, but the swarm's model has %lu; use the file "
-            "that was given to `qres swarm init --model`",
-            job->options->model, (unsigned long)job->initial.weights,
-            (unsigned long)job->training.weights);
-        return EXIT_CODE_DATA;
-    }
-    if (!json_is(json_member(policy, "initial"), job->digest)) {
-        say("%s: differs from the swarm's initial weights; use the file that "
-            "was given to `qres swarm init --model`",
-            job->options->model);
-        return EXIT_CODE_DATA;
-    }
-    return EXIT_CODE_DONE;
+    return identify_initial(job);
 }
 
 /* Only a recorder that has caught up knows that training has not started. */
@@ -257,18 +264,37 @@ static enum exit_code identify_parent(struct exchange *job) {
     return code;
 }
 
+/* Matches the files again, now that the roles of their arrays are known. */
+static enum exit_code project_change(struct exchange *job, int32_t *units) {
+    const struct model_change change = {&job->initial, &job->base,
+                                        &job->trained};
+
+    if (model_file_match(&job->base, &job->initial, &job->fault) != QRES_OK) {
+        return say_input_fault(job, job->options->base);
+    }
+    if (model_file_match(&job->trained, &job->initial, &job->fault) !=
+            QRES_OK ||
+        model_file_project(&change, &job->training, units, &job->fault) !=
+            QRES_OK) {
+        return say_input_fault(job, job->trained_path);
+    }
+    if (qres_training_coefficients(&job->training) < job->training.weights) {
+        warn_of_drift(&change);
+    }
+    return EXIT_CODE_DONE;
+}
+
 static enum exit_code submit_change(struct exchange *job) {
     static int32_t units[QRES_LENGTH_MAX];
     static double change[QRES_LENGTH_MAX];
     const struct qres_training *training = &job->training;
     enum exit_code code = read_policy(job);
 
+    if (code == EXIT_CODE_DONE) {
+        code = project_change(job, units);
+    }
     if (code != EXIT_CODE_DONE) {
         return code;
-    }
-    if (model_file_project(&job->trained, &job->base, training, units,
-                           &job->fault) != QRES_OK) {
-        return say_input_fault(job, job->trained_path);
     }
     for (size_t k = 0; k < training->coefficients; k++) {
         change[k] = ldexp(units[k], -training->fraction_bits);
@@ -304,6 +330,10 @@ static enum exit_code write_model(struct exchange *job) {
     if (model_file_write(model, &job->out, &job->fault) != QRES_OK ||
         output_commit(&job->out, &job->fault) != QRES_OK) {
         return fault_say(&job->fault, job->options->output);
+    }
+    warn_of_trained_variance(&job->initial);
+    if (has_model && job->trained_path == NULL) {
+        warn_of_untrained_export(&job->initial);
     }
     if (has_model) {
         model_client_describe(job->client);

@@ -5,7 +5,6 @@ Spec: spec/projection.md. Results equal those of qres/projection.h bit for bit.
 
 from __future__ import annotations
 
-import hashlib
 import struct
 from collections.abc import Sequence
 from typing import Any
@@ -23,16 +22,6 @@ COEFFICIENT_MAX = 2**31 - 1
 GAIN_ONE = 256
 DIVERGED = ("training changed the weights too much to submit them; check whether it "
             "has diverged, and lower the learning rate")
-
-
-def digest(arrays: Sequence[Array]) -> str:
-    """Returns the digest of a model's shared arrays, in hexadecimal."""
-    state = hashlib.sha256(b"qres weights 1")
-    for array in arrays:
-        state.update(struct.pack(f"<BB{array.ndim}Q", array.itemsize, array.ndim,
-                                 *array.shape))
-        state.update(array.astype(f"<f{array.itemsize}", copy=False).tobytes())
-    return state.hexdigest()
 
 
 def mix(x: Words) -> Words:

@@ -21,9 +21,9 @@ from .errors import (
     UsageError,
     notify,
 )
-from .projection import COEFFICIENT_MAX, Projection, digest
+from .projected_model import GlobalArrays, ProjectedModel, fill
 from .recorder_http import RESTART_S, RETRY_INTERVAL_S, RecorderHttp, read_refusal
-from .weights import Array, SharedArrays, Vector, concatenate, flatten, unflatten
+from .weights import Vector, concatenate, flatten, unflatten
 
 Weights = TypeVar("Weights")
 
@@ -105,7 +105,7 @@ class SwarmModel:
     weights: Vector
     peer: int | None = None
     certified: bool = False
-    _arrays: list[Array] | None = field(default=None, repr=False)  # if projected
+    _arrays: GlobalArrays | None = field(default=None, repr=False)  # if projected
 
     def weights_like(self, template: Weights) -> Weights:
         """Returns the weights with the structure, shapes and dtypes of `template`.
@@ -116,7 +116,7 @@ class SwarmModel:
             UsageError: The template has a different layout.
         """
         if self._arrays is not None:
-            return cast(Weights, SharedArrays(template).replace(self._arrays))
+            return cast(Weights, fill(template, self._arrays))
         count = len(flatten(template))
         if count != len(self.weights):
             raise UsageError(f"the template has {count} weights, but the model has "
@@ -126,49 +126,6 @@ class SwarmModel:
 
 class ChangeConsumed(UsageError):
     """Secure aggregation has already used this change, or its parent is outdated."""
-
-
-class ProjectedModel:
-    """A member's initial weights, and the global model from which it is training."""
-
-    def __init__(self, policy: SwarmPolicy, initial: SharedArrays) -> None:
-        if policy.projection != "fixed":
-            raise UsageError(f"swarm {policy.swarm} uses the unknown projection "
-                             f"{policy.projection!r}; upgrade the qres package")
-        self.digest = digest(initial.arrays)
-        if self.digest != policy.initial or initial.size != policy.weights:
-            problem = (f"got {initial.size} weights, expected {policy.weights}"
-                       if initial.size != policy.weights else
-                       f"values, shapes or dtypes differ (digest {self.digest:.16}, "
-                       f"expected {policy.initial:.16})")
-            raise UsageError(
-                f"these are not the initial weights of swarm {policy.swarm}: "
-                f"{problem}; use qres.load_weights() on the file that was given to "
-                "`qres swarm init --model`")
-        self.policy = policy
-        self.projection = Projection(
-            bytes.fromhex(policy.seed), policy.weights, policy.coefficients,
-            policy.gain, policy.fraction_bits)
-        # Training in place must not alter them.
-        self.initial = [array.copy() for array in initial.arrays]
-        self.reset()
-
-    def reset(self) -> None:
-        self.base = self.rebuild([0] * self.policy.coefficients)
-
-    def rebuild(self, coefficients: list[int]) -> list[Array]:
-        if len(coefficients) != self.policy.coefficients or not all(
-                isinstance(each, int) and ~COEFFICIENT_MAX <= each <= COEFFICIENT_MAX
-                for each in coefficients):
-            raise ValueError("invalid coefficients")
-        return self.projection.rebuild(self.initial, np.array(coefficients))
-
-    def make_submission(self, weights: Any) -> dict[str, Any]:
-        trained = SharedArrays(weights)
-        trained.check_layout(self.initial)
-        change = self.projection.project(trained.arrays, self.base)
-        return {"change": (change * 2.0**-self.policy.fraction_bits).tolist(),
-                "initial": self.digest}
 
 
 def make_vector_submission(weights: Any) -> dict[str, Any]:
@@ -249,9 +206,8 @@ class Swarm:
         wait_s = check_timeout(timeout)
         policy, projected = self.policy(), None
         if policy is not None and policy.projection != "none":
-            shared = SharedArrays(initial)
-            projected = ProjectedModel(policy, shared)
-            weights = shared.replace(projected.base)
+            projected = ProjectedModel(policy, initial)
+            weights = fill(initial, projected.base)
         else:
             vector = flatten(initial)
             if policy is not None and len(vector) != policy.weights:
@@ -285,7 +241,8 @@ class Swarm:
             weights: A floating-point NumPy array or PyTorch tensor of any shape, or
                 a list, tuple or dict of them or of numbers. Integer and boolean
                 arrays stay local: they are returned unchanged. With `--model`, so do
-                plain integers and the statistics of batch normalisation. With
+                plain integers, arrays that `save_weights` marked as local, and the
+                statistics of batch normalisation unless the swarm averages them. With
                 `--vector`, arrays are flattened in row-major order, and dicts in the
                 alphabetical order of their keys.
             error: The model's error, such as its misclassification rate. The swarm
@@ -384,7 +341,7 @@ class Swarm:
             return model.weights_like(weights)
         if self._projected:
             self._projected.reset()
-            return cast(Weights, SharedArrays(weights).replace(self._projected.base))
+            return cast(Weights, fill(weights, self._projected.base))
         return cast(Weights, unflatten(np.zeros_like(flatten(weights)), weights))
 
     def _continue_from(self, model: SwarmModel | None) -> None:
@@ -430,7 +387,8 @@ class Swarm:
                 fields["weights"] = np.array(fields["weights"], dtype=float).ravel()
             else:
                 fields["_arrays"] = projected.rebuild(fields["coefficients"])
-                fields["weights"] = concatenate(fields["_arrays"])
+                fields["weights"] = concatenate(
+                    [array for array in fields["_arrays"] if array is not None])
             return SwarmModel(**{name: fields[name]
                                  for name in SwarmModel.__dataclass_fields__})
         except (ValueError, TypeError, KeyError):

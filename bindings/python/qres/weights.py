@@ -12,12 +12,14 @@ import re
 import zipfile
 import zlib
 from collections import OrderedDict
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from fnmatch import fnmatchcase
+from typing import Any, Union
 
 import numpy as np
 from numpy.typing import NDArray
 
+from .array_roles import Role, is_unnamed, named_statistic
 from .errors import (
     DataError,
     FileError,
@@ -30,8 +32,11 @@ from .errors import (
 Array = NDArray[Any]
 Vector = NDArray[np.float64]
 Keys = tuple[Any, ...]  # the dict keys and list indices that lead to an entry
+Selection = Union[str, int, Iterable[Union[str, int]]]
 
-STATISTICS = ("running_mean", "running_var", "moving_mean", "moving_variance")
+# The comments of an .npz file's members.
+MARKS = {b"qres local": Role.LOCAL, b"qres frozen": Role.FROZEN}
+STATISTIC_MARK = b"qres statistic"
 
 
 def is_tensor(value: Any) -> bool:
@@ -147,13 +152,30 @@ def sort_key(name: str) -> tuple[bytes, bytes]:
     return re.sub(rb"[./]", b"\1", padded), name.encode()
 
 
+def selects(pattern: str, keys: Keys) -> bool:
+    """Whether the pattern matches an array, or a layer that contains it."""
+    name = ".".join(map(str, keys))
+    return (name in (pattern, f"arr_{pattern}") or fnmatchcase(name, pattern)
+            or fnmatchcase(name, f"{pattern}[./]*"))
+
+
+def integer_items(weights: Any) -> dict[str, Array]:
+    """Returns the integers of a list, without which its positions would shift."""
+    items = (weights.items() if isinstance(weights, Mapping) else
+             enumerate(weights) if isinstance(weights, (list, tuple)) else ())
+    return {str(key): np.asarray(item.cpu() if is_tensor(item) else item)
+            for key, item in items if is_unnamed(str(key))
+            and (is_integer_array(item) or isinstance(item, np.integer))}
+
+
 class SharedArrays:
-    """The arrays of a model that a projection covers, in their specified order.
+    """The floating-point arrays of a model, in their specified order.
 
     A tensor that appears under several names, as tied weights do, counts once.
+    Arrays that are named as statistics are included only on request.
     """
 
-    def __init__(self, weights: Any) -> None:
+    def __init__(self, weights: Any, statistics: bool = False) -> None:
         found: dict[str, tuple[Keys, Any]] = {}
         for keys, value in entries(weights):
             name = ".".join(map(str, keys))
@@ -161,7 +183,7 @@ class SharedArrays:
                 raise UsageError(f"{describe(found[name][0])} and {describe(keys)} "
                                  f"both have the name {name!r}; rename one of them")
             if not (isinstance(value, numbers.Integral)
-                    or re.split("[./]", name)[-1] in STATISTICS):
+                    or (named_statistic(name) and not statistics)):
                 found[name] = keys, value
         self.names: list[str] = []
         self.arrays: list[Array] = []
@@ -170,6 +192,12 @@ class SharedArrays:
         for name in sorted(found, key=sort_key):
             self._add(name, *found[name])
         self.size = sum(array.size for array in self.arrays)
+
+    @classmethod
+    def matching(cls, weights: Any, count: int) -> SharedArrays:
+        """Includes the named statistics if `count` arrays require them."""
+        shared = cls(weights)
+        return shared if len(shared.arrays) >= count else cls(weights, statistics=True)
 
     def _add(self, name: str, keys: Keys, value: Any) -> None:
         array = to_array(value, keys)
@@ -184,7 +212,31 @@ class SharedArrays:
             self.arrays.append(array)
         self._places.setdefault(identity, []).append((keys, value))
 
-    def check_layout(self, arrays: Sequence[Array]) -> None:
+    def select(self, option: str, selection: Selection) -> set[str]:
+        """Returns the names of the arrays that `local` or `frozen` selects."""
+        is_single = isinstance(selection, str) or not isinstance(selection, Iterable)
+        items: Any = [selection] if is_single else selection
+        return {name for item in items for name in self._find(option, item)}
+
+    def _find(self, option: str, item: Any) -> list[str]:
+        if isinstance(item, bool) or not isinstance(item, (str, numbers.Integral)):
+            raise UsageError(f"invalid {option} entry {item!r}: expected a name, a "
+                             "pattern such as 'encoder.*', or a list index")
+        pattern = str(item)
+        if not isinstance(item, str) and isinstance(self._weights, (list, tuple)):
+            index = int(item) + (len(self._weights) if item < 0 else 0)
+            if str(index) in integer_items(self._weights):
+                return []  # it stays local, but may lie within a range of indices
+            pattern = str(index)
+        names = [name for name, places in zip(self.names, self._places.values())
+                 if any(selects(pattern, keys) for keys, _ in places)]
+        if not names:
+            raise UsageError(
+                f"{option} entry {item!r} matches no floating-point array; their names "
+                f"run from {self.names[0]!r} to {self.names[-1]!r}")
+        return names
+
+    def check_layout(self, arrays: Sequence[Array | None]) -> None:
         """Requires that this model can hold the values of `arrays` exactly."""
         if len(arrays) != len(self.arrays):
             raise UsageError(
@@ -192,48 +244,93 @@ class SharedArrays:
                 f"{len(arrays)}; use the same model throughout")
         for index, places in enumerate(self._places.values()):
             own, other = self.arrays[index], arrays[index]
-            if own.shape != other.shape or own.itemsize < other.itemsize:
+            if other is not None and (own.shape != other.shape
+                                      or own.itemsize < other.itemsize):
                 raise UsageError(
                     f"{describe(places[0][0])} is {own.dtype} with shape {own.shape}, "
                     f"but the initial weights have {other.dtype} with shape "
                     f"{other.shape}; use the same model throughout")
 
-    def replace(self, arrays: Sequence[Array]) -> Any:
-        """Returns a copy of the model with the values of `arrays`."""
+    def replace(self, arrays: Sequence[Array | None]) -> Any:
+        """Returns a copy of the model with those values that are not None."""
         self.check_layout(arrays)
         new = {}
-        for index, places in enumerate(self._places.values()):
-            value = from_array(arrays[index], places[0][1])
+        for own, array, places in zip(self.arrays, arrays, self._places.values()):
+            value = from_array(own if array is None else array, places[0][1])
             new.update({keys: value for keys, _ in places})
         return replace_entries(self._weights, new)
 
 
-def save_weights(path: str | os.PathLike[str], weights: Any, *,
-                 replace: bool = False) -> None:
-    """Writes a model's initial weights to an .npz file for `qres swarm init --model`.
+class MarkedList(list[Any]):
+    """A list that accepts attributes."""
+
+
+def with_marks(weights: Any, marks: Mapping[str, Role]) -> Any:
+    """Attaches marks to a container, as PyTorch attaches its metadata."""
+    if not marks:
+        return weights
+    if isinstance(weights, list):
+        weights = MarkedList(weights)
+    elif isinstance(weights, tuple):  # it may be a named tuple
+        kind = type(type(weights).__name__, (type(weights),), {})
+        weights = tuple.__new__(kind, weights)
+    elif not isinstance(weights, Mapping):
+        raise UsageError("the only array is local or frozen: expected one to train")
+    elif not isinstance(weights, OrderedDict):
+        weights = OrderedDict(weights)
+    # Strings, because torch.load() refuses unknown classes.
+    weights._qres_marks = {name: role.name for name, role in marks.items()}
+    return weights
+
+
+def marks_of(weights: Any) -> dict[str, Role]:
+    return {name: Role[role]
+            for name, role in getattr(weights, "_qres_marks", {}).items()}
+
+
+def save_weights(path: str | os.PathLike[str], weights: Any, *, replace: bool = False,
+                 local: Selection = (), frozen: Selection = ()) -> None:
+    """Writes a model to an .npz file, such as that for `qres swarm create --model`.
+
+        qres.save_weights("initial.npz", model.state_dict(), frozen="encoder")
 
     Args:
         path: The file to write.
-        weights: As for `Swarm.average`. Entries that stay local are not written.
+        weights: As for `Swarm.average`. Integer arrays are written only as items of
+            a list. The marks of a result of `load_weights` are kept.
         replace: Whether to overwrite an existing file. A swarm's model cannot be
             rebuilt without its initial weights.
+        local: The arrays that each member keeps to itself: the name of an array or a
+            layer, a pattern such as "*.bias", a list index, or several of these.
+        frozen: The arrays that keep their initial bits on all members, in the same
+            form. Neither kind costs traffic. The file records both, and a swarm
+            refuses a member with other marks.
 
     Raises:
-        UsageError: There are no floating-point weights, or one is not finite.
+        UsageError: There are no weights to train, or one is not finite; an entry of
+            `local` or `frozen` matches nothing, or an array is in both.
         FileError: The file exists or cannot be written.
     """
-    shared = SharedArrays(weights)
+    shared = SharedArrays(weights, statistics=True)
     if shared.size == 0:
         raise UsageError("got 0 weights: expected floating-point arrays")
+    kept, fixed = shared.select("local", local), shared.select("frozen", frozen)
+    if kept & fixed:
+        raise UsageError(f"array {min(kept & fixed)!r} is both local and frozen; "
+                         "choose one")
+    marks = {**marks_of(weights), **dict.fromkeys(kept, Role.LOCAL),
+             **dict.fromkeys(fixed, Role.FROZEN)}
+    if all(name in marks or named_statistic(name) for name in shared.names):
+        raise UsageError("got 0 weights to train: every array is local, frozen or a "
+                         "statistic")
+    arrays = {**dict(zip(shared.names, shared.arrays)), **integer_items(weights)}
     if os.path.splitext(path)[1].lower() not in ("", ".npz", ".zip", ".tmp"):
         notify(f"{path}: written in the .npz format, despite its extension")
     try:
         # numpy.savez() would mistake an array named "file" for its own parameter.
         with zipfile.ZipFile(path, "w" if replace else "x") as archive:
-            for index, array in enumerate(shared.arrays):
-                name = f"{shared.names[index] or 'arr_0'}.npy"
-                with archive.open(name, "w", force_zip64=True) as member:
-                    np.save(member, array.astype(f"<f{array.itemsize}", order="C"))
+            for name in sorted(arrays, key=sort_key):
+                write_array(archive, name, arrays[name], marks.get(name))
     except FileExistsError:
         raise FileTakenError(
             f"{path}: file exists; pass replace=True to overwrite it") from None
@@ -241,14 +338,35 @@ def save_weights(path: str | os.PathLike[str], weights: Any, *,
         raise FileError(f"{path}: cannot write: {failure.strerror}") from None
 
 
+def write_array(archive: zipfile.ZipFile, name: str, array: Array,
+                mark: Role | None) -> None:
+    info = zipfile.ZipInfo(f"{name or 'arr_0'}.npy")
+    info.comment = next((text for text, role in MARKS.items() if role is mark),
+                        STATISTIC_MARK if named_statistic(name) else b"")
+    with archive.open(info, "w", force_zip64=True) as member:
+        np.save(member, array.astype(array.dtype.newbyteorder("<"), order="C"))
+
+
+def read_comments(archive: Any) -> dict[str, bytes]:
+    comments = {info.filename.removesuffix(".npy"): info.comment
+                for info in archive.zip.infolist() if info.comment.startswith(b"qres ")}
+    for name, text in comments.items():
+        if text not in (*MARKS, STATISTIC_MARK):
+            raise ValueError(f"array {name!r} has the unknown mark {text!r}")
+    return comments
+
+
 def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
     """Reads the weights in an .npz file, usually for `Swarm.start`.
+
+    The result carries the file's local and frozen marks, which a copy of it loses.
 
     Args:
         path: A file written by `save_weights` or `numpy.savez`.
         like: A model with the same layout, such as a `state_dict`. The result has its
             structure, dtypes and local entries. Without it, the result is a dict of
-            NumPy arrays.
+            NumPy arrays. Named statistics of batch normalisation count as local
+            unless `save_weights` wrote them or a swarm averaged them.
 
     Raises:
         UsageError: `like` has a different layout.
@@ -257,7 +375,7 @@ def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
     """
     try:
         with open(path, "rb") as file, np.lib.npyio.NpzFile(file) as archive:
-            arrays = dict(archive)
+            arrays, comments = dict(archive), read_comments(archive)
         if not all(isinstance(array, np.ndarray) for array in arrays.values()):
             raise ValueError("a member is not an array")
     except OSError as failure:
@@ -266,6 +384,16 @@ def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
     except (ValueError, EOFError, RuntimeError, zipfile.BadZipFile, zlib.error) as bad:
         raise DataError(f"{path}: not a valid .npz file ({bad}); write it with "
                         "qres.save_weights()") from None
+    marks = {name: MARKS[text] for name, text in comments.items() if text in MARKS}
     if like is None:
-        return arrays
-    return SharedArrays(like).replace(SharedArrays(arrays).arrays)
+        return with_marks(arrays, marks)
+    stored = SharedArrays(arrays, statistics=any(map(named_statistic, comments)))
+    target = SharedArrays.matching(like, len(stored.arrays))
+    if len(target.arrays) != len(stored.arrays):  # `like` may have no statistics
+        stored, target = SharedArrays(arrays), SharedArrays(like)
+    weights = target.replace([
+        None if marks.get(name) is Role.LOCAL
+        or (named_statistic(name) and name not in comments) else array
+        for name, array in zip(stored.names, stored.arrays)])
+    return with_marks(weights, {own: marks[name] for own, name
+                                in zip(target.names, stored.names) if name in marks})

@@ -11,127 +11,14 @@
 #include "base_collections.h"
 #include "fault.h"
 #include "input.h"
-#include "model_file.h"
+#include "model_array.h"
 #include "output.h"
-#include "qres/projection.h"
-#include "sample_array.h"
 
 #define DIGEST_PREFIX "qres weights 1"
 #define KEY_DIGITS    20
-#define CHUNK_COUNT   512
 #define LAYOUT_SIZE   48
 
-struct model_array {
-    char *name;
-    struct qres_buffer key; /* a string */
-    struct npy_header header;
-    uint8_t *elements; /* in the archive */
-    size_t width;      /* bytes per element */
-    bool is_local;
-    struct qres_weight_span span;
-};
-
-/* ---- elements ------------------------------------------------------------ */
-
-/* Consecutive weights of an array, in row-major order. */
-struct chunk {
-    struct qres_weight_span span;
-    uint8_t bytes[CHUNK_COUNT * sizeof(double)];
-};
-
-static bool is_host_big_endian(void) {
-    const uint16_t one = 1;
-
-    return *(const uint8_t *)&one == 0;
-}
-
-/* Locates an element by its row-major index. */
-static uint8_t *element_at(const struct model_array *array, uint32_t index) {
-    const struct npy_header *header = &array->header;
-    uint32_t position = header->is_fortran ? 0 : index;
-
-    for (unsigned axis = header->rank; header->is_fortran && axis-- > 0;) {
-        uint32_t length = (uint32_t)header->shape[axis];
-
-        position = position * length + index % length;
-        index /= length;
-    }
-    return array->elements + position * array->width;
-}
-
-/* XOR with this mask converts a byte's index to or from the file's order. */
-static size_t swap_mask(const struct model_array *array, bool is_big_endian) {
-    return (array->header.descr[0] == '>') == is_big_endian ? 0
-                                                            : array->width - 1;
-}
-
-static void load_chunk(const struct model_array *array, uint32_t from,
-                       bool is_big_endian, struct chunk *chunk) {
-    const size_t mask = swap_mask(array, is_big_endian);
-    const uint32_t left = array->span.count - from;
-
-    chunk->span = array->span;
-    chunk->span.first += from;
-    chunk->span.count = left < CHUNK_COUNT ? left : CHUNK_COUNT;
-    for (uint32_t i = 0; i < chunk->span.count; i++) {
-        const uint8_t *element = element_at(array, from + i);
-
-        for (size_t k = 0; k < array->width; k++) {
-            chunk->bytes[i * array->width + k] = element[k ^ mask];
-        }
-    }
-}
-
-static void store_chunk(struct model_array *array, uint32_t from,
-                        const struct chunk *chunk) {
-    const size_t mask = swap_mask(array, is_host_big_endian());
-
-    for (uint32_t i = 0; i < chunk->span.count; i++) {
-        uint8_t *element = element_at(array, from + i);
-
-        for (size_t k = 0; k < array->width; k++) {
-            element[k ^ mask] = chunk->bytes[i * array->width + k];
-        }
-    }
-}
-
 /* ---- reading ------------------------------------------------------------- */
-
-static int check_finite(const struct model_array *array, struct fault *fault) {
-    const size_t top = swap_mask(array, true);
-    /* The exponent lies within the two most significant bytes. */
-    const unsigned exponent = array->width == 2   ? 0x7c00
-                              : array->width == 4 ? 0x7f80
-                                                  : 0x7ff0;
-
-    for (uint32_t i = 0; i < array->span.count; i++) {
-        const uint8_t *element = element_at(array, i);
-
-        if (((element[top] * 256u + element[top ^ 1]) & exponent) == exponent) {
-            return fault_set(fault, QRES_E_DATA,
-                             "array '%.80s': element %u is not finite; check "
-                             "whether training has diverged",
-                             array->name, (unsigned)i);
-        }
-    }
-    return QRES_OK;
-}
-
-static bool is_statistic(const char *name) {
-    static const char *const names[] = {"running_mean", "running_var",
-                                        "moving_mean", "moving_variance"};
-    const char *last = name + strlen(name);
-
-    while (last != name && last[-1] != '.' && last[-1] != '/') {
-        last--;
-    }
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (strcmp(last, names[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static int make_key(const char *name, struct qres_buffer *key) {
     while (*name != '\0') {
@@ -169,7 +56,7 @@ static int read_type(struct model_array *array, struct fault *fault) {
             "integers or booleans; convert or omit it",
             array->name, descr);
     }
-    array->is_local = is_integer || is_statistic(array->name);
+    array->is_integer = is_integer;
     array->width = (size_t)(descr[2] - '0');
     array->span.type = array->width == 2   ? QRES_WEIGHT_F16
                        : array->width == 4 ? QRES_WEIGHT_F32
@@ -189,8 +76,8 @@ static uint32_t count_elements(const struct npy_header *header) {
     return count;
 }
 
-static int read_array(struct model_array *array,
-                      const struct zip_member *member, struct fault *fault) {
+static int read_array(struct model_array *array, struct zip_member *member,
+                      struct fault *fault) {
     const char *extension = strrchr(member->name, '.');
     const char *problem = NULL;
 
@@ -210,6 +97,7 @@ static int read_array(struct model_array *array,
                          problem);
     }
     RETURN_IF_ERROR(read_type(array, fault));
+    array->member = member;
     array->elements = member->bytes + array->header.size;
     array->span.count = count_elements(&array->header);
     if ((uint64_t)array->span.count * array->width !=
@@ -219,7 +107,10 @@ static int read_array(struct model_array *array,
                          "save the file again",
                          array->name);
     }
-    return array->is_local ? QRES_OK : check_finite(array, fault);
+    RETURN_IF_ERROR(array_roles_read(array, fault));
+    return array->is_integer || array->is_named_statistic
+               ? QRES_OK
+               : model_array_check_finite(array, fault);
 }
 
 static int compare_names(const void *left, const void *right) {
@@ -230,12 +121,11 @@ static int compare_names(const void *left, const void *right) {
     return order != 0 ? order : strcmp(a->name, b->name);
 }
 
-static int compare_shared_first(const void *left, const void *right) {
-    const struct model_array *a = left;
-    const struct model_array *b = right;
-
-    return a->is_local != b->is_local ? (a->is_local ? 1 : -1)
-                                      : compare_names(a, b);
+/* Returns the array of `model` that has the name of `other`, or NULL. */
+static struct model_array *find_array(const struct model_file *model,
+                                      const struct model_array *other) {
+    return bsearch(other, model->arrays.items, model->arrays.count,
+                   sizeof *other, compare_names);
 }
 
 static int number_weights(struct model_file *model, struct fault *fault) {
@@ -243,7 +133,7 @@ static int number_weights(struct model_file *model, struct fault *fault) {
 
     ARRAY_SORT(&model->arrays, compare_names);
     for (size_t i = 0; i < model->arrays.count; i++) {
-        struct model_array *array = &model->arrays.items[i];
+        const struct model_array *array = &model->arrays.items[i];
 
         if (i != 0 && compare_names(array - 1, array) == 0) {
             return fault_set(
@@ -251,11 +141,12 @@ static int number_weights(struct model_file *model, struct fault *fault) {
                 "two arrays are named '%.80s'; rename or remove one",
                 array->name);
         }
-        if (!array->is_local) {
-            array->span.first = (uint32_t)weights;
-            weights += array->span.count;
-            model->shared++;
-        }
+        weights += array->mark == ARRAY_TRAINED ? array->span.count : 0;
+    }
+    RETURN_IF_ERROR(fault_code(fault, array_roles_find_unnamed(model)));
+    if (weights <= UINT32_MAX) {
+        model_file_assign_roles(model, MODEL_STATISTICS_LOCAL_IF_NAMED);
+        weights = model->weights;
     }
     if (weights == 0 || weights > UINT32_MAX) {
         return fault_set(
@@ -263,8 +154,6 @@ static int number_weights(struct model_file *model, struct fault *fault) {
             "found %llu floating-point weights; expected 1 to 4294967295",
             (unsigned long long)weights);
     }
-    ARRAY_SORT(&model->arrays, compare_shared_first);
-    model->weights = (uint32_t)weights;
     return QRES_OK;
 }
 
@@ -327,14 +216,14 @@ static void hash_array(crypto_hash_sha256_state *hash,
     const size_t rank = array->header.rank;
     uint8_t layout[2 + 8 * NPY_RANK_MAX] = {(uint8_t)array->width,
                                             (uint8_t)rank};
-    struct chunk chunk;
+    struct model_chunk chunk;
 
     for (size_t axis = 0; axis < rank; axis++) {
         qres_store64(layout + 2 + 8 * axis, array->header.shape[axis]);
     }
     (void)crypto_hash_sha256_update(hash, layout, 2 + 8 * rank);
-    for (uint32_t at = 0; at < array->span.count; at += CHUNK_COUNT) {
-        load_chunk(array, at, false, &chunk);
+    for (uint32_t at = 0; at < array->span.count; at += MODEL_CHUNK_COUNT) {
+        model_array_load_little_endian(array, at, &chunk);
         (void)crypto_hash_sha256_update(hash, chunk.bytes,
                                         chunk.span.count * array->width);
     }
@@ -347,10 +236,44 @@ void model_file_digest(const struct model_file *model,
     (void)crypto_hash_sha256_init(&hash);
     (void)crypto_hash_sha256_update(&hash, (const uint8_t *)DIGEST_PREFIX,
                                     strlen(DIGEST_PREFIX));
-    for (size_t i = 0; i < model->shared; i++) {
-        hash_array(&hash, &model->arrays.items[i]);
+    for (size_t i = 0; i < model->arrays.count; i++) {
+        const struct model_array *array = &model->arrays.items[i];
+        const uint8_t role = (uint8_t)array->role;
+
+        if (role == ARRAY_LOCAL &&
+            (array->is_integer || array->is_named_statistic)) {
+            continue;
+        }
+        if (role != ARRAY_TRAINED) {
+            (void)crypto_hash_sha256_update(&hash, &role, 1);
+        }
+        if (role != ARRAY_LOCAL) {
+            hash_array(&hash, array);
+        }
     }
     (void)crypto_hash_sha256_final(&hash, digest);
+}
+
+bool model_file_identify(struct model_file *initial,
+                         const struct qres_training *training) {
+    static const enum model_statistics choices[] = {
+        MODEL_STATISTICS_AVERAGED, MODEL_STATISTICS_LOCAL,
+        MODEL_STATISTICS_LOCAL_IF_NAMED};
+    enum model_statistics closest = MODEL_STATISTICS_LOCAL_IF_NAMED;
+    uint8_t digest[MODEL_DIGEST_SIZE];
+
+    for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
+        model_file_assign_roles(initial, choices[i]);
+        if (initial->weights == training->weights) {
+            closest = choices[i];
+            model_file_digest(initial, digest);
+            if (memcmp(digest, training->initial, sizeof digest) == 0) {
+                return true;
+            }
+        }
+    }
+    model_file_assign_roles(initial, closest);
+    return false;
 }
 
 /* Formats the type and shape, as in "float32[3][4]". */
@@ -366,71 +289,172 @@ static const char *format_layout(const struct model_array *array,
     return text;
 }
 
-int model_file_match(const struct model_file *model,
-                     const struct model_file *initial, struct fault *fault) {
-    for (size_t i = 0; i < model->shared || i < initial->shared; i++) {
-        const struct model_array *found = model->arrays.items + i;
-        const struct model_array *expected = initial->arrays.items + i;
-        int order = i == model->shared     ? 1
-                    : i == initial->shared ? -1
-                                           : compare_names(found, expected);
-        char layouts[2][LAYOUT_SIZE];
+static int refuse_array(const char *problem, const struct model_array *array,
+                        struct fault *fault) {
+    return fault_set(fault, QRES_E_DATA,
+                     "%s floating-point array '%.80s'; save the same arrays as "
+                     "in the initial weights",
+                     problem, array->name);
+}
 
-        if (order != 0) {
-            return fault_set(fault, QRES_E_DATA,
-                             "%s floating-point array '%.80s'; save the same "
-                             "arrays as in the initial weights",
-                             order < 0 ? "unexpected" : "missing",
-                             order < 0 ? found->name : expected->name);
-        }
-        if (found->width != expected->width ||
-            found->header.rank != expected->header.rank ||
-            memcmp(found->header.shape, expected->header.shape,
-                   found->header.rank * sizeof(uint64_t)) != 0) {
-            return fault_set(fault, QRES_E_DATA,
-                             "array '%.60s' is %s; convert it to %s, as in the "
-                             "initial weights",
-                             found->name, format_layout(found, layouts[0]),
-                             format_layout(expected, layouts[1]));
+static int match_array(const struct model_array *found,
+                       const struct model_array *expected,
+                       struct fault *fault) {
+    char layouts[2][LAYOUT_SIZE];
+
+    if (found == NULL || found->is_integer) {
+        return refuse_array("missing", expected, fault);
+    }
+    if (found->width != expected->width ||
+        found->header.rank != expected->header.rank ||
+        memcmp(found->header.shape, expected->header.shape,
+               found->header.rank * sizeof(uint64_t)) != 0) {
+        return fault_set(
+            fault, QRES_E_DATA,
+            "array '%.60s' is %s; convert it to %s, as in the initial weights",
+            found->name, format_layout(found, layouts[0]),
+            format_layout(expected, layouts[1]));
+    }
+    for (uint32_t i = 0;
+         expected->role == ARRAY_VARIANCE && i < found->span.count; i++) {
+        if (model_array_get(found, i) < 0) {
+            return fault_set(
+                fault, QRES_E_DATA,
+                "array '%.50s' has a negative value, but the swarm averages it "
+                "as a variance; if it is not one, rename it for a new swarm",
+                found->name);
         }
     }
+    return found->is_named_statistic ? model_array_check_finite(found, fault)
+                                     : QRES_OK;
+}
+
+int model_file_match(struct model_file *model, const struct model_file *initial,
+                     struct fault *fault) {
+    for (size_t i = 0; i < initial->arrays.count; i++) {
+        const struct model_array *expected = &initial->arrays.items[i];
+
+        if (expected->role != ARRAY_LOCAL) {
+            RETURN_IF_ERROR(
+                match_array(find_array(model, expected), expected, fault));
+        }
+    }
+    for (size_t i = 0; i < model->arrays.count; i++) {
+        struct model_array *found = &model->arrays.items[i];
+        const struct model_array *expected = find_array(initial, found);
+
+        if (expected != NULL && !expected->is_integer) {
+            found->mark = expected->mark;
+            found->role = expected->role;
+            found->span.first = expected->span.first;
+        } else if (found->role != ARRAY_LOCAL) {
+            return refuse_array("unexpected", found, fault);
+        }
+    }
+    model->weights = initial->weights;
     return QRES_OK;
+}
+
+static bool is_same_in(const struct model_file *model,
+                       const struct model_array *array) {
+    const struct model_array *other = find_array(model, array);
+
+    for (uint32_t i = 0; i < array->span.count; i++) {
+        if (model_array_get(array, i) != model_array_get(other, i)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const char *model_file_find_drift(const struct model_change *change) {
+    const char *name = NULL;
+    bool has_trained = false;
+
+    for (size_t i = 0; i < change->base->arrays.count; i++) {
+        const struct model_array *array = &change->base->arrays.items[i];
+
+        if (array->role != ARRAY_TRAINED) {
+            continue;
+        }
+        if (!is_same_in(change->trained, array)) {
+            has_trained = true;
+        } else if (name == NULL && !is_same_in(change->initial, array)) {
+            name = array->name;
+        }
+    }
+    return has_trained ? name : NULL;
 }
 
 /* ---- projection ---------------------------------------------------------- */
 
-static int sum_changes(const struct model_file *model,
-                       const struct model_file *base,
+/* In the projection, a statistic is a binary64 weight that starts at 0. */
+static struct qres_weight_span statistic_span(const struct model_array *array,
+                                              uint32_t index) {
+    return (struct qres_weight_span){.first = array->span.first + index,
+                                     .count = 1,
+                                     .type = QRES_WEIGHT_F64};
+}
+
+static int sum_statistics(const struct model_change *change,
+                          const struct model_array *initial,
+                          const struct qres_training *training, int64_t *sums) {
+    const struct model_array *base = find_array(change->base, initial);
+    const struct model_array *trained = find_array(change->trained, initial);
+
+    for (uint32_t i = 0; i < initial->span.count; i++) {
+        const struct qres_weight_span span = statistic_span(initial, i);
+        const double before = 0;
+        const double after = batch_statistic_change(
+            initial->role, model_array_get(initial, i),
+            model_array_get(base, i), model_array_get(trained, i));
+
+        RETURN_IF_ERROR(
+            qres_projection_add(training, &span, &before, &after, sums));
+    }
+    return QRES_OK;
+}
+
+static int sum_weights(const struct model_change *change,
+                       const struct model_array *initial,
                        const struct qres_training *training, int64_t *sums) {
-    struct chunk before;
-    struct chunk after;
+    const struct model_array *base = find_array(change->base, initial);
+    const struct model_array *trained = find_array(change->trained, initial);
+    struct model_chunk before;
+    struct model_chunk after;
 
-    for (size_t i = 0; i < model->shared; i++) {
-        const struct model_array *array = &model->arrays.items[i];
+    for (uint32_t at = 0; at < initial->span.count; at += MODEL_CHUNK_COUNT) {
+        model_array_load(base, at, &before);
+        model_array_load(trained, at, &after);
+        RETURN_IF_ERROR(qres_projection_add(training, &after.span, before.bytes,
+                                            after.bytes, sums));
+    }
+    return QRES_OK;
+}
 
-        for (uint32_t at = 0; at < array->span.count; at += CHUNK_COUNT) {
-            load_chunk(&base->arrays.items[i], at, is_host_big_endian(),
-                       &before);
-            load_chunk(array, at, is_host_big_endian(), &after);
-            RETURN_IF_ERROR(qres_projection_add(
-                training, &after.span, before.bytes, after.bytes, sums));
+static int sum_changes(const struct model_change *change,
+                       const struct qres_training *training, int64_t *sums) {
+    for (size_t i = 0; i < change->initial->arrays.count; i++) {
+        const struct model_array *array = &change->initial->arrays.items[i];
+
+        if (array->role == ARRAY_TRAINED) {
+            RETURN_IF_ERROR(sum_weights(change, array, training, sums));
+        } else if (model_array_is_averaged(array)) {
+            RETURN_IF_ERROR(sum_statistics(change, array, training, sums));
         }
     }
     return QRES_OK;
 }
 
-int model_file_project(const struct model_file *model,
-                       const struct model_file *base,
-                       const struct qres_training *training, int32_t *change,
-                       struct fault *fault) {
+int model_file_project(const struct model_change *change,
+                       const struct qres_training *training,
+                       int32_t *coefficients, struct fault *fault) {
     int64_t *sums = calloc(training->coefficients, sizeof *sums);
-    int result;
+    int result =
+        sums != NULL ? sum_changes(change, training, sums) : QRES_E_MEMORY;
 
-    QRES_ASSERT(model->shared == base->shared);
-    result =
-        sums != NULL ? sum_changes(model, base, training, sums) : QRES_E_MEMORY;
     if (result == QRES_OK) {
-        result = qres_projection_finish(training, sums, change);
+        result = qres_projection_finish(training, sums, coefficients);
     }
     free(sums);
     return result != QRES_E_RANGE
@@ -440,24 +464,58 @@ int model_file_project(const struct model_file *model,
                            "whether training has diverged");
 }
 
+static int rebuild_statistics(struct model_array *array,
+                              const struct model_array *initial,
+                              const struct qres_training *training,
+                              const int32_t *coefficients) {
+    for (uint32_t i = 0; i < initial->span.count; i++) {
+        const struct qres_weight_span span = statistic_span(initial, i);
+        double offset = 0;
+
+        RETURN_IF_ERROR(qres_projection_rebuild(training, &span, &offset,
+                                                coefficients, &offset));
+        model_array_set(array, i,
+                        batch_statistic_rebuild(initial->role,
+                                                model_array_get(initial, i),
+                                                offset));
+    }
+    return QRES_OK;
+}
+
+static int rebuild_array(struct model_array *array,
+                         const struct model_array *initial,
+                         const struct qres_training *training,
+                         const int32_t *coefficients) {
+    struct model_chunk chunk;
+
+    if (model_array_is_averaged(initial)) {
+        return rebuild_statistics(array, initial, training, coefficients);
+    }
+    for (uint32_t at = 0; at < initial->span.count; at += MODEL_CHUNK_COUNT) {
+        model_array_load(initial, at, &chunk);
+        if (initial->role != ARRAY_FROZEN) {
+            RETURN_IF_ERROR(qres_projection_rebuild(
+                training, &chunk.span, chunk.bytes, coefficients, chunk.bytes));
+        }
+        model_array_store(array, at, &chunk);
+    }
+    return QRES_OK;
+}
+
 int model_file_rebuild(struct model_file *model,
                        const struct model_file *initial,
                        const struct qres_training *training,
                        const int32_t *coefficients, struct fault *fault) {
-    struct chunk chunk;
+    QRES_ASSERT(model->weights == initial->weights);
+    for (size_t i = 0; i < model->arrays.count; i++) {
+        struct model_array *array = &model->arrays.items[i];
 
-    QRES_ASSERT(model->shared == initial->shared);
-    for (size_t i = 0; i < model->shared; i++) {
-        const struct model_array *array = &initial->arrays.items[i];
+        array_roles_write(array);
+        if (array->role != ARRAY_LOCAL) {
+            int result = rebuild_array(array, find_array(initial, array),
+                                       training, coefficients);
 
-        for (uint32_t at = 0; at < array->span.count; at += CHUNK_COUNT) {
-            int result;
-
-            load_chunk(array, at, is_host_big_endian(), &chunk);
-            result = qres_projection_rebuild(training, &chunk.span, chunk.bytes,
-                                             coefficients, chunk.bytes);
             RETURN_IF_ERROR(fault_code(fault, result));
-            store_chunk(&model->arrays.items[i], at, &chunk);
         }
     }
     return QRES_OK;

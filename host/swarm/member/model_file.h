@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_MODEL_FILE_H
 #define QRES_HOST_MODEL_FILE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -19,10 +20,13 @@ struct output;
 
 /* Reads and writes the ZIP container of .npz files. */
 
+#define ZIP_COMMENT_SIZE 24
+
 struct zip_member {
     char *name;
     uint8_t *bytes;
     size_t size;
+    char comment[ZIP_COMMENT_SIZE]; /* a string; longer ones are truncated */
 };
 
 ARRAY_STRUCT(zip_archive, struct zip_member);
@@ -43,8 +47,30 @@ struct model_array;
 struct model_file {
     struct zip_archive archive;       /* all arrays, as in the file */
     ARRAY(struct model_array) arrays; /* in canonical order */
-    size_t shared;                    /* arrays, which precede the local ones */
-    uint32_t weights;                 /* in the shared arrays; at least 1 */
+    uint32_t weights;                 /* trained or averaged */
+};
+
+/* How a swarm treats the statistics of batch normalisation. */
+enum model_statistics {
+    MODEL_STATISTICS_LOCAL_IF_NAMED, /* after reading a file */
+    MODEL_STATISTICS_LOCAL,
+    MODEL_STATISTICS_AVERAGED
+};
+
+/* Counts of floating-point arrays. The names belong to the model, or are NULL. */
+struct model_summary {
+    size_t local;
+    size_t frozen;
+    size_t averaged;
+    const char *first_local;
+    const char *trained_variance; /* which can become negative */
+};
+
+/* One round of local training. */
+struct model_change {
+    const struct model_file *initial;
+    const struct model_file *base;
+    const struct model_file *trained;
 };
 
 /* Reads a file, or standard input for "-". On error the model is empty. */
@@ -57,18 +83,33 @@ void model_file_free(struct model_file *model);
 void model_file_digest(const struct model_file *model,
                        uint8_t digest[MODEL_DIGEST_SIZE]);
 
+/* Changes the number of weights and the digest, if there are statistics. */
+void model_file_assign_roles(struct model_file *model,
+                             enum model_statistics statistics);
+struct model_summary model_file_summarise(const struct model_file *model);
+
+/*
+ * Assigns the roles with which the model has the digest and the number of
+ * weights in `training`. Returns false if it is not that swarm's initial model.
+ */
+bool model_file_identify(struct model_file *initial,
+                         const struct qres_training *training);
+
 /*
  * Checks that the shared arrays have the names, shapes and types of those in
- * `initial`. The next two functions require this of their models.
+ * `initial`, and gives them its roles. The next three functions require this of
+ * their models.
  */
-int model_file_match(const struct model_file *model,
-                     const struct model_file *initial, struct fault *fault);
+int model_file_match(struct model_file *model, const struct model_file *initial,
+                     struct fault *fault);
 
-/* Computes the K coefficients of the change from `base` to `model`. */
-int model_file_project(const struct model_file *model,
-                       const struct model_file *base,
-                       const struct qres_training *training, int32_t *change,
-                       struct fault *fault);
+/* Names an array that the swarm has moved but training has not, or is NULL. */
+const char *model_file_find_drift(const struct model_change *change);
+
+/* Computes the K coefficients of a change. */
+int model_file_project(const struct model_change *change,
+                       const struct qres_training *training,
+                       int32_t *coefficients, struct fault *fault);
 
 /* Sets the shared arrays to the global model. `model` may be `initial`. */
 int model_file_rebuild(struct model_file *model,

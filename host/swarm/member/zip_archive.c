@@ -56,6 +56,8 @@ struct zip_reader {
 struct zip_entry {
     const char *name;
     size_t name_size;
+    const uint8_t *comment;
+    size_t comment_size;
     uint64_t size;
     uint64_t packed_size;
     uint64_t offset;
@@ -142,13 +144,15 @@ static bool read_entry(struct zip_reader *reader, struct zip_entry *entry) {
                                 .packed_size = qres_load32(record + 20),
                                 .size = qres_load32(record + 24),
                                 .name_size = qres_load16(record + 28),
+                                .comment_size = qres_load16(record + 32),
                                 .offset = qres_load32(record + 42)};
     extra_size = qres_load16(record + 30);
     reader->next_entry +=
-        ENTRY_SIZE + entry->name_size + extra_size + qres_load16(record + 32);
+        ENTRY_SIZE + entry->name_size + extra_size + entry->comment_size;
     if (reader->next_entry > reader->size) {
         return false;
     }
+    entry->comment = record + ENTRY_SIZE + entry->name_size + extra_size;
     read_extra_fields(entry, record + ENTRY_SIZE + entry->name_size,
                       extra_size);
     return memchr(entry->name, 0, entry->name_size) == NULL;
@@ -221,6 +225,9 @@ static int read_member(struct zip_reader *reader, struct zip_member *member) {
         return fault_set(fault, QRES_E_DATA,
                          "an array exceeds the limit of 4 GiB; split it");
     }
+    memcpy(member->comment, entry.comment,
+           entry.comment_size < ZIP_COMMENT_SIZE ? entry.comment_size
+                                                 : ZIP_COMMENT_SIZE - 1);
     member->size = (size_t)entry.size;
     member->name = strndup(entry.name, entry.name_size);
     member->bytes = malloc(member->size + 1);
@@ -265,6 +272,7 @@ static int write_member(const struct zip_member *member,
                         struct qres_buffer *directory, struct output *out,
                         struct fault *fault) {
     size_t name_size = strlen(member->name);
+    size_t comment_size = strlen(member->comment);
     uint8_t local[LOCAL_SIZE] = {0};
     uint8_t entry[ENTRY_SIZE] = {0};
 
@@ -279,9 +287,11 @@ static int write_member(const struct zip_member *member,
     qres_store32(entry, ENTRY_MAGIC);
     qres_store16(entry + 4, VERSION_2_0);
     memcpy(entry + 6, local + 4, LOCAL_SIZE - 4);
+    qres_store16(entry + 32, (uint16_t)comment_size);
     qres_store32(entry + 42, (uint32_t)out->size);
     if (qres_buffer_put(directory, entry, sizeof entry) != QRES_OK ||
-        qres_buffer_put(directory, member->name, name_size) != QRES_OK) {
+        qres_buffer_put(directory, member->name, name_size) != QRES_OK ||
+        qres_buffer_put(directory, member->comment, comment_size) != QRES_OK) {
         return fault_memory(fault);
     }
     RETURN_IF_ERROR(output_write(out, local, sizeof local, fault));

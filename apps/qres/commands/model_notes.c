@@ -1,0 +1,50 @@
+/*
+ * model_notes.c: messages about local and frozen arrays and statistics.
+ *
+ * Program: qres.
+ */
+#include "model_notes.h"
+
+#include "options.h"
+
+#ifdef QRES_HAVE_SODIUM
+
+#include "model_file.h"
+
+void warn_of_trained_variance(const struct model_file *initial) {
+    const char *name = model_file_summarise(initial).trained_variance;
+
+    if (name != NULL) {
+        say("warning: array '%.80s' looks like a variance of batch "
+            "normalisation, but this swarm trains it, so it can become "
+            "negative; make the swarm with `qres swarm create`, or mark the "
+            "statistics with qres.save_weights(..., local=[...])",
+            name);
+    }
+}
+
+void warn_of_untrained_export(const struct model_file *initial) {
+    const char *name = model_file_summarise(initial).first_local;
+
+    if (name != NULL) {
+        say("warning: local arrays such as '%.80s' are not part of the global "
+            "model, so an export has their initial values; for a complete "
+            "model, pass a member's weights to qres.save_weights(), or use its "
+            "output of `qres swarm average`",
+            name);
+    }
+}
+
+void warn_of_drift(const struct model_change *change) {
+    const char *name = model_file_find_drift(change);
+
+    if (name != NULL) {
+        say("warning: array '%.80s' moves although this member does not train "
+            "it, because it shares coefficients with others; to keep it "
+            "constant, make a new swarm from qres.save_weights(..., "
+            "frozen=[...])",
+            name);
+    }
+}
+
+#endif

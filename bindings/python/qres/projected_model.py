@@ -1,0 +1,136 @@
+"""projected_model.py: a member's model in a swarm that was created with --model.
+
+Spec: spec/projection.md.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Optional
+
+import numpy as np
+
+from .array_roles import (
+    Role,
+    Statistics,
+    assign_roles,
+    digest,
+    named_statistic,
+    unnamed_statistics,
+)
+from .batch_statistics import rebuild_statistic, statistic_change
+from .errors import UsageError, notify
+from .projection import COEFFICIENT_MAX, Projection
+from .weights import Array, SharedArrays, marks_of
+
+if TYPE_CHECKING:
+    from .swarm_client import SwarmPolicy
+
+GlobalArrays = list[Optional[Array]]  # None stands for a local array
+
+
+def fill(template: Any, arrays: GlobalArrays) -> Any:
+    """Returns a global model with the structure and local arrays of `template`."""
+    return SharedArrays.matching(template, len(arrays)).replace(arrays)
+
+
+def identify(policy: SwarmPolicy, initial: Any) -> tuple[dict[str, Array], list[Role]]:
+    """Returns the arrays of `initial` and the roles that give the swarm's digest."""
+    marks, sizes = marks_of(initial), []
+    for statistics in Statistics:
+        shared = SharedArrays(initial, statistics is Statistics.AVERAGED
+                              or any(map(named_statistic, marks)))
+        arrays = dict(zip(shared.names, shared.arrays))
+        roles = assign_roles(arrays, marks, statistics)
+        sizes.append(sum(array.size for array, role in zip(shared.arrays, roles)
+                         if role not in (Role.LOCAL, Role.FROZEN)))
+        if sizes[-1] == policy.weights and digest(arrays, roles) == policy.initial:
+            return arrays, roles
+    problem = ("values, shapes, dtypes or marks differ" if policy.weights in sizes else
+               f"got {sizes[0]} weights, expected {policy.weights}")
+    raise UsageError(
+        f"these are not the initial weights of swarm {policy.swarm}: {problem}; use "
+        "qres.load_weights() on the swarm's --model file, and pass its result "
+        "directly, because a copy loses the local and frozen marks")
+
+
+class ProjectedModel:
+    """A member's initial weights, and the global model from which it is training."""
+
+    def __init__(self, policy: SwarmPolicy, initial: Any) -> None:
+        if policy.projection != "fixed":
+            raise UsageError(f"swarm {policy.swarm} uses the unknown projection "
+                             f"{policy.projection!r}; upgrade the qres package")
+        arrays, self.roles = identify(policy, initial)
+        self.policy = policy
+        self.digest = policy.initial
+        self.projection = Projection(
+            bytes.fromhex(policy.seed), policy.weights, policy.coefficients,
+            policy.gain, policy.fraction_bits)
+        self.names = list(arrays)
+        # Training in place must not alter them.
+        self.initial = [array.copy() for array in arrays.values()]
+        self.trained = self._indices(Role.TRAINED)
+        self.averaged = self._indices(Role.MEAN, Role.VARIANCE)
+        self._zeros = [np.zeros(self.initial[i].shape) for i in self.averaged]
+        # With one coefficient per weight, an array moves only if a member trains it.
+        self._untouched = self.trained if policy.coefficients < policy.weights else []
+        self._warn_of_trained_variances(arrays)
+        self.reset()
+
+    def reset(self) -> None:
+        self.base = self.rebuild([0] * self.policy.coefficients)
+
+    def rebuild(self, coefficients: list[int]) -> GlobalArrays:
+        if len(coefficients) != self.policy.coefficients or not all(
+                isinstance(each, int) and ~COEFFICIENT_MAX <= each <= COEFFICIENT_MAX
+                for each in coefficients):
+            raise ValueError("invalid coefficients")
+        origin = [self.initial[i] for i in self.trained] + self._zeros
+        arrays = dict(zip(self.trained + self.averaged,
+                          self.projection.rebuild(origin, np.array(coefficients))))
+        for i in self.averaged:
+            arrays[i] = rebuild_statistic(self.roles[i], self.initial[i], arrays[i])
+        return [self.initial[i] if role is Role.FROZEN else arrays.get(i)
+                for i, role in enumerate(self.roles)]
+
+    def make_submission(self, weights: Any) -> dict[str, Any]:
+        shared = SharedArrays.matching(weights, len(self.base))
+        shared.check_layout(self.base)
+        new = shared.arrays
+        for i in self._indices(Role.VARIANCE):
+            if (new[i] < 0).any():
+                raise UsageError(
+                    f"array {self.names[i]!r} has a negative value, but the swarm "
+                    "averages it as a variance; if it is not one, make a new swarm "
+                    "from a dict that gives it another name")
+        base = {i: array for i, array in enumerate(self.base) if array is not None}
+        statistics = [statistic_change(self.roles[i], self.initial[i], base[i], new[i])
+                      for i in self.averaged]
+        change = self.projection.project([new[i] for i in self.trained] + statistics,
+                                         [base[i] for i in self.trained] + self._zeros)
+        if change.any():
+            self._warn_of_drift(base, new)
+        return {"change": (change * 2.0**-self.policy.fraction_bits).tolist(),
+                "initial": self.digest}
+
+    def _indices(self, *roles: Role) -> list[int]:
+        return [i for i, role in enumerate(self.roles) if role in roles]
+
+    def _warn_of_trained_variances(self, arrays: dict[str, Array]) -> None:
+        found = unnamed_statistics(arrays)
+        names = [self.names[i] for i in self.trained if self.names[i] in found]
+        if Role.VARIANCE in map(found.get, names):
+            notify(f"arrays {', '.join(names)} look like statistics of batch "
+                   "normalisation, but this swarm trains them, so a variance can "
+                   "become negative; make a new swarm with `qres swarm create`, or "
+                   f"from qres.save_weights(..., local={names})")
+
+    def _warn_of_drift(self, base: dict[int, Array], new: list[Array]) -> None:
+        self._untouched = [i for i in self._untouched if (new[i] == base[i]).all()]
+        names = [self.names[i] for i in self._untouched
+                 if (base[i] != self.initial[i]).any()]
+        if names:
+            self._untouched = []
+            notify("some arrays move although this member does not train them, because "
+                   "they share coefficients with others; to keep them constant, make a "
+                   f"new swarm from qres.save_weights(..., frozen={names})")

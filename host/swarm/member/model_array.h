@@ -1,0 +1,84 @@
+/*
+ * model_array.h: one array of a model file, and its role in training.
+ *
+ * Module: swarm/member, private. Spec: spec/projection.md 1 and 5.
+ */
+#ifndef QRES_HOST_MODEL_ARRAY_H
+#define QRES_HOST_MODEL_ARRAY_H
+
+#include "model_file.h"
+#include "qres/projection.h"
+#include "sample_array.h"
+
+/* The letters are part of the digest. */
+enum array_role {
+    ARRAY_TRAINED,
+    ARRAY_LOCAL = 'L',
+    ARRAY_FROZEN = 'F',
+    ARRAY_MEAN = 'M',
+    ARRAY_VARIANCE = 'V'
+};
+
+struct model_array {
+    char *name;
+    struct qres_buffer key; /* a string */
+    struct zip_member *member;
+    struct npy_header header;
+    uint8_t *elements; /* in `member` */
+    size_t width;      /* bytes per element */
+    bool is_integer;
+    bool is_named_statistic;
+    enum array_role mark;      /* local, frozen, or trained if it has none */
+    enum array_role statistic; /* mean, variance, or trained if it is neither */
+    enum array_role role;
+    struct qres_weight_span span;
+};
+
+static inline bool model_array_is_averaged(const struct model_array *array) {
+    return array->role == ARRAY_MEAN || array->role == ARRAY_VARIANCE;
+}
+
+/* ==== Elements (model_array.c) ============================================ */
+
+#define MODEL_CHUNK_COUNT 512
+
+/* Consecutive weights of an array, in row-major order. */
+struct model_chunk {
+    struct qres_weight_span span;
+    uint8_t bytes[MODEL_CHUNK_COUNT * sizeof(double)];
+};
+
+/* These two use the byte order of the processor. */
+void model_array_load(const struct model_array *array, uint32_t from,
+                      struct model_chunk *chunk);
+void model_array_store(struct model_array *array, uint32_t from,
+                       const struct model_chunk *chunk);
+void model_array_load_little_endian(const struct model_array *array,
+                                    uint32_t from, struct model_chunk *chunk);
+
+double model_array_get(const struct model_array *array, uint32_t index);
+/* Clamps the value to the array's type, and rounds it to nearest even. */
+void model_array_set(struct model_array *array, uint32_t index, double value);
+
+int model_array_check_finite(const struct model_array *array,
+                             struct fault *fault);
+
+/* ==== Roles (array_roles.c) =============================================== */
+
+/* Reads the array's mark, and recognises a statistic by its name. */
+int array_roles_read(struct model_array *array, struct fault *fault);
+/* Marks the array with its role, for the next reader of the file. */
+void array_roles_write(struct model_array *array);
+/* Recognises statistics among the sorted arrays of a list. */
+int array_roles_find_unnamed(struct model_file *model);
+
+/* ==== Statistics (batch_statistics.c) ===================================== */
+
+/* Returns the global value, whose weight in the projection is `offset`. */
+double batch_statistic_rebuild(enum array_role role, double initial,
+                               double offset);
+/* Returns the change of that weight. */
+double batch_statistic_change(enum array_role role, double initial, double base,
+                              double trained);
+
+#endif
