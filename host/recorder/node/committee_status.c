@@ -46,7 +46,7 @@ void committee_host_describe(const struct committee_host *committee,
     info->submissions = committee->submissions;
     info->vanished = committee->vanished;
     if (committee->stage == SUBMISSION_INCLUDED) {
-        info->submission = QRES_OUTCOME_INCLUDED;
+        info->submission = QRES_SUBMISSION_INCLUDED;
     } else if (committee->stage == SUBMISSION_RELEASED &&
                status.acknowledged != 0) {
         info->submission = QRES_SUBMISSION_PUBLISHED;
