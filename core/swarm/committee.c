@@ -28,8 +28,10 @@ static size_t place_areas(const struct qres_committee_config *config,
         [AREA_CANDIDATE] =
             has_seat * qres_committee_layout(config, capacity).end,
         [AREA_DOWNLOAD] = result,
-        [AREA_COEFFICIENTS] = training->coefficients * sizeof(int32_t),
-        [AREA_WORK] = (training->coefficients + 2 * capacity) * sizeof(int32_t),
+        [AREA_COEFFICIENTS] =
+            qres_training_coefficients(training) * sizeof(int32_t),
+        [AREA_WORK] = (qres_training_coefficients(training) + 2 * capacity) *
+                      sizeof(int32_t),
         [AREA_DATAGRAM] = config->policy.datagram};
     size_t offset = sizeof(struct qres_committee);
 
@@ -65,12 +67,11 @@ qres_committee_get_sizes(const struct qres_committee_config *config) {
 }
 
 void *qres_committee_scratch(struct qres_committee *member) {
-    if (member->download_height != 0 && member->download.held != 0) {
-        member->download.retry.due_us = 0;
+    if (member->download_height != 0 &&
+        (member->download.size != 0 || member->carry.parent != 0)) {
+        qres_committee_restart_download(member);
         member->due_us = 0;
     }
-    member->download.held = 0;
-    member->download.size = 0;
     return committee_area(member, AREA_DOWNLOAD);
 }
 
@@ -127,7 +128,9 @@ static void enter_step(struct qres_committee *member, uint32_t index) {
     }
     member->reported =
         step->updates > step->reported ? step->updates : step->reported;
-    member->download.retry.due_us = 0; /* the clock may have been set back */
+    if (index != step->index + 1) { /* the clock may have been set back */
+        member->download.retry.due_us = 0;
+    }
     member->is_looking_up = 0;
     memset(step, 0, sizeof *step);
     step->index = index;

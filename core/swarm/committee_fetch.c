@@ -9,7 +9,8 @@
 #include "committee_state.h"
 
 enum {
-    FETCH_TRIES = 10,
+    FETCH_TRIES = 14,
+    FETCH_RESULTS_MAX = 32, /* within which a source should deliver a model */
     FETCH_STALLED_TRIES = 6,
     STRIKES_DOUBTFUL = 2,
     STRIKES_INVALID = 16
@@ -28,13 +29,28 @@ static void abandon_download(struct qres_committee *member, unsigned strikes) {
     }
 }
 
+static int is_downloaded(const struct qres_committee *member) {
+    return member->download.size != 0 &&
+           member->download.window.held == member->download.size;
+}
+
+/* Continues with the source's next result. Returns 0 if it is too slow. */
+static int follow_source(struct qres_committee *member, uint32_t height) {
+    size_t gained = qres_committee_carry_over(member) / sizeof(int32_t);
+
+    member->download_height = height;
+    return gained * FETCH_RESULTS_MAX >=
+           qres_training_coefficients(&member->config.training);
+}
+
 static int replaces_source(struct qres_committee *member,
                            const struct committee_message *message) {
     const struct committee_peer *source =
         qres_committee_find(member, member->download.source);
 
     if (source == message->peer) {
-        return message->height > member->download_height;
+        return message->height > member->download_height &&
+               !is_downloaded(member);
     }
     return source == NULL || message->peer->strikes < source->strikes ||
            member->download.retry.tries >= FETCH_STALLED_TRIES;
@@ -49,13 +65,16 @@ void qres_committee_on_height(struct qres_committee *member,
         return;
     }
     if (member->download_height != 0) {
-        if (!replaces_source(member, message)) {
+        if (!replaces_source(member, message) ||
+            (peer->number == member->download.source &&
+             follow_source(member, message->height))) {
             return;
         }
         abandon_download(member, 1);
     }
     member->download = (struct committee_transfer){.from = peer->address,
                                                    .source = peer->number};
+    qres_committee_restart_download(member);
     member->download_height = message->height;
     member->is_download_doubtful = peer->strikes >= STRIKES_DOUBTFUL;
 }
@@ -205,15 +224,17 @@ void qres_committee_run_fetch(struct qres_committee *member) {
     struct committee_transfer *download = &member->download;
 
     if (member->download_height == 0 ||
-        !qres_committee_try(member, &download->retry,
-                            2u << download->retry.tries / 5)) {
+        !qres_committee_try(
+            member, &download->retry,
+            download->retry.tries == 0
+                ? qres_committee_patience(&member->download_batch)
+                : 2u << download->retry.tries / 5)) {
         return;
     }
     if (download->retry.tries > FETCH_TRIES) {
         abandon_download(member, 1);
-    } else if (download->size == 0 || download->held < download->size) {
-        qres_committee_send_get(member, &download->from, OBJECT_RESULT,
-                                member->download_height, download->held);
+    } else if (!is_downloaded(member)) {
+        qres_committee_request_pieces(member);
     } else if (!check_download(member)) {
         member->rejected++;
         abandon_download(member, STRIKES_INVALID);

@@ -158,7 +158,7 @@ void qres_committee_get_status(const struct qres_committee *member,
         }
     }
     for (unsigned i = 0; i < committee_ranks(training); i++) {
-        status->acknowledged += step->ranks[i].acknowledged ==
+        status->acknowledged += step->ranks[i].acknowledged.held ==
                                 committee_update_size(&member->config);
     }
 }

@@ -23,11 +23,11 @@ qres_committee_layout(const struct qres_committee_config *config, size_t runs) {
 
     at.delta = RESULT_HEADER_SIZE + runs * RESULT_RUN_SIZE +
                (qres_policy_is_chained(&config->policy) ? EXTENSION_SIZE : 0);
-    at.votes =
-        at.delta + QRES_CHANGE_SIZE(training->coefficients, QRES_DELTA_BITS);
+    at.votes = at.delta + QRES_CHANGE_SIZE(qres_training_coefficients(training),
+                                           QRES_DELTA_BITS);
     at.coefficients =
         at.votes + (size_t)committee_quorum(training) * COMMITTEE_VOTE_SIZE;
-    at.end = at.coefficients + (size_t)4 * training->coefficients;
+    at.end = at.coefficients + (size_t)4 * qres_training_coefficients(training);
     return at;
 }
 
@@ -111,9 +111,9 @@ void qres_committee_derive(struct qres_committee *member, uint8_t *result) {
     int32_t *work = committee_area(member, AREA_WORK);
 
     memcpy(work, committee_view(member, AREA_COEFFICIENTS),
-           training->coefficients * sizeof *work);
+           qres_training_coefficients(training) * sizeof *work);
     qres_change_apply(training, result + at.delta, work);
-    for (size_t i = 0; i < training->coefficients; i++) {
+    for (size_t i = 0; i < qres_training_coefficients(training); i++) {
         qres_store32(result + at.coefficients + 4 * i, (uint32_t)work[i]);
     }
 }
@@ -184,7 +184,7 @@ static const uint32_t *weigh_contributors(struct qres_committee *member,
     if (!committee_is_trusting(member)) {
         return NULL;
     }
-    weights += training->coefficients + count;
+    weights += qres_training_coefficients(training) + count;
     gather_field(member, committee_loss_offset(training) + 4, weights, count);
     qres_contribution_weigh(weights, count);
     return weights;
@@ -268,7 +268,8 @@ void qres_committee_adopt(struct qres_committee *member,
         classify_descent(member, qres_load32(result + RESULT_AT_PARENT), depth);
     qres_committee_resolve(member, result);
     memcpy(committee_area(member, AREA_RESULT), result, at.end);
-    for (size_t i = 0; i < member->config.training.coefficients; i++) {
+    for (size_t i = 0; i < qres_training_coefficients(&member->config.training);
+         i++) {
         coefficients[i] =
             qres_int32(qres_load32(result + at.coefficients + 4 * i));
     }

@@ -55,8 +55,33 @@ enum {
     RESULT_RUN_SIZE = 5,
     PROPOSAL_HEADER_SIZE = QRES_BLAKE3_SIZE + 4,
     PROPOSAL_ENTRY_SIZE = 8,
+    WINDOW_PIECES = 64,
     RANKS_MAX = 3 * QRES_TRAINING_FAULTS_MAX + 1,
     RANK_NONE = UINT8_MAX
+};
+
+/* The pieces of an object that have arrived. */
+struct committee_window {
+    uint64_t ahead; /* bit i: the piece that starts i pieces after `held` */
+    uint32_t held;  /* bytes without a gap */
+};
+
+/* Pieces that were sent or requested together. */
+struct committee_batch {
+    uint64_t sent_us;
+    uint32_t last; /* offset of its last piece */
+    uint16_t arrived;
+    uint8_t count;
+    uint8_t width;  /* limit on the count; 0 before the first batch */
+    uint8_t first;  /* phases until the first arrival */
+    uint8_t latest; /* and until the latest one */
+};
+
+/* Coefficients in AREA_DOWNLOAD that remain from a superseded download. */
+struct committee_carry {
+    uint32_t parent; /* its height; 0 once they are up to date */
+    uint32_t offset;
+    uint32_t size;
 };
 
 /* A node whose certificate is known. The first one is the member itself. */
@@ -68,9 +93,9 @@ struct committee_peer {
     uint32_t number;
     uint32_t heard; /* step of its last datagram, plus 1 */
     struct {
-        uint32_t served; /* bytes of objects */
-        uint32_t hinted; /* bytes of addresses */
-        uint16_t held;   /* bytes of its update, which is valid if complete */
+        struct committee_window update; /* valid if complete */
+        uint32_t served;                /* bytes of objects */
+        uint32_t hinted;                /* bytes of addresses */
         uint8_t is_timely;
         uint8_t is_wanted;  /* the update is being fetched from a proposer */
         uint8_t is_pinned;  /* the entry is in use */
@@ -99,9 +124,10 @@ struct committee_retry {
 
 struct committee_rank {
     struct committee_retry push;
+    struct committee_batch batch;
+    struct committee_window acknowledged; /* of the member's update */
     uint16_t seat;
-    uint16_t acknowledged; /* bytes of the member's update */
-    uint8_t has_voted;     /* on the member's proposal, for or against */
+    uint8_t has_voted; /* on the member's proposal, for or against */
 };
 
 enum committee_ballot {
@@ -117,8 +143,8 @@ struct committee_transfer {
     struct committee_retry retry;
     struct qres_address from;
     uint32_t source; /* node number */
-    uint16_t held;
-    uint16_t size;     /* 0 until the first piece */
+    struct committee_window window;
+    uint32_t size;     /* 0 until the first piece */
     uint16_t requests; /* unanswered, for objects that this one refers to */
 };
 
@@ -175,6 +201,8 @@ struct qres_committee {
     struct qres_committee_config config;
     struct committee_step step;
     struct committee_transfer download;
+    struct committee_batch download_batch;
+    struct committee_carry carry;
     struct committee_trainer trainer;
     struct qres_blake3 hash;               /* scratch */
     struct qres_certificate unpacked;      /* scratch */
@@ -263,10 +291,17 @@ committee_header_size(const struct qres_committee_config *config) {
                                         : CHAINED_HEADER_SIZE;
 }
 
+/* Of the offsets and sizes in PUSH, ACK, GET and PIECE. */
+static inline size_t
+committee_offset_size(const struct qres_committee *member) {
+    return committee_is_chained(member) ? 4 : 2;
+}
+
 /* The offset in an update of the loss, which the examples follow. */
 static inline size_t
 committee_loss_offset(const struct qres_training *training) {
-    return 2 + QRES_CHANGE_SIZE(training->coefficients, training->change_bits);
+    return 2 + QRES_CHANGE_SIZE(qres_training_coefficients(training),
+                                training->change_bits);
 }
 
 static inline size_t
@@ -366,8 +401,13 @@ size_t qres_committee_send_piece(struct qres_committee *member,
 /* Returns the bytes of an object that a PUSH or PIECE carries. */
 size_t qres_committee_piece_size(const struct qres_committee *member,
                                  enum committee_type type, size_t remaining);
-/* Appends the next piece of a transfer to `buffer`, or returns 0. */
-int qres_committee_append(struct committee_transfer *transfer,
+void qres_committee_store_offset(const struct qres_committee *member,
+                                 uint8_t *out, size_t offset);
+size_t qres_committee_load_offset(const struct qres_committee *member,
+                                  const uint8_t *in);
+/* Copies a missing piece of a transfer to `buffer`, or returns 0. */
+int qres_committee_append(const struct qres_committee *member,
+                          struct committee_transfer *transfer,
                           const struct committee_piece *piece, uint8_t *buffer,
                           size_t buffer_size);
 /* Counts the response to one of the transfer's `requests`. */
@@ -426,7 +466,7 @@ void qres_committee_resolve(struct qres_committee *member,
 /* Returns the valid update of a peer, or NULL. */
 const uint8_t *qres_committee_update(const struct qres_committee *member,
                                      const struct committee_peer *peer);
-/* Appends the next piece of a peer's update, or returns 0. */
+/* Stores a missing piece of a peer's update, or returns 0. */
 int qres_committee_collect(struct qres_committee *member,
                            struct committee_peer *peer,
                            const struct committee_piece *piece);
@@ -435,8 +475,57 @@ void qres_committee_discard_updates(struct qres_committee *member);
 void qres_committee_run_update(struct qres_committee *member);
 void qres_committee_on_push(struct qres_committee *member,
                             const struct committee_message *message);
+
+/* ---- committee_push.c ---------------------------------------------------- */
+
+/* Sends the pieces of the update that are due to the aggregator of a rank. */
+void qres_committee_push(struct qres_committee *member, const uint8_t *update,
+                         unsigned index);
+void qres_committee_send_ack(struct qres_committee *member,
+                             const struct qres_address *to,
+                             const struct committee_window *window);
+/* Whether the body of an ACK can have this size. */
+int qres_committee_is_ack(const struct qres_committee *member, size_t size);
 void qres_committee_on_ack(struct qres_committee *member,
                            const struct committee_message *message);
+
+/* ---- committee_window.c -------------------------------------------------- */
+
+/* `room` is the size of a full piece. Sets of pieces are like `ahead`. */
+
+/* Whether a missing piece within the window starts at `offset`. */
+int qres_committee_lacks(const struct committee_window *window, size_t offset,
+                         size_t room);
+/* Records the arrival of such a piece, or returns 0. */
+int qres_committee_mark(struct committee_window *window, size_t offset,
+                        size_t room, size_t total);
+/* Returns the first missing pieces that start before `end`. */
+uint64_t qres_committee_missing(const struct committee_window *window,
+                                size_t room, size_t end, unsigned count_max);
+/* Returns the pieces to send or request now that a try is due. */
+uint64_t qres_committee_next_batch(const struct qres_committee *member,
+                                   struct committee_batch *batch,
+                                   const struct committee_window *window,
+                                   size_t room, size_t end);
+/* Returns the phases after which a response is overdue. */
+unsigned qres_committee_patience(const struct committee_batch *batch);
+/* Counts a piece that has just been marked, and returns the next try. */
+struct committee_retry
+qres_committee_on_arrival(const struct qres_committee *member,
+                          struct committee_batch *batch,
+                          const struct committee_window *window, size_t room);
+
+/* ---- committee_download.c ------------------------------------------------ */
+
+void qres_committee_restart_download(struct qres_committee *member);
+/*
+ * Restarts for the source's next result, but keeps the coefficients. Returns
+ * the bytes of them that were gained since the last call.
+ */
+size_t qres_committee_carry_over(struct qres_committee *member);
+void qres_committee_request_pieces(struct qres_committee *member);
+void qres_committee_on_result(struct qres_committee *member,
+                              struct committee_piece piece);
 
 /* ---- committee_vote.c ---------------------------------------------------- */
 

@@ -19,7 +19,7 @@ const uint8_t *qres_committee_update(const struct qres_committee *member,
                                      const struct committee_peer *peer) {
     const uint8_t *updates = committee_view(member, AREA_UPDATES);
 
-    return peer->step.held == committee_update_size(&member->config)
+    return peer->step.update.held == committee_update_size(&member->config)
                ? updates + update_offset(member, peer)
                : NULL;
 }
@@ -29,7 +29,7 @@ void qres_committee_discard_updates(struct qres_committee *member) {
     struct committee_step *step = &member->step;
 
     for (uint32_t i = 0; i < member->peer_count; i++) {
-        peers[i].step.held = 0;
+        peers[i].step.update = (struct committee_window){0};
         peers[i].step.is_timely = 0;
     }
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
@@ -108,39 +108,16 @@ static void sign_submission(struct qres_committee *member) {
     memcpy(update, committee_view(member, AREA_SUBMISSION), size);
     make_update_text(member, self->number, update, text);
     signer->sign(signer->context, text, sizeof text, update + size);
-    self->step.held = (uint16_t)(size + QRES_SIGNATURE_SIZE);
+    self->step.update.held = (uint32_t)(size + QRES_SIGNATURE_SIZE);
     self->step.is_timely = 1;
     step->has_update = 1;
     if (step->rank != RANK_NONE) {
-        step->ranks[step->rank].acknowledged = self->step.held;
+        step->ranks[step->rank].acknowledged = self->step.update;
         step->updates++;
     }
     if (member->submitted_height == 0 ||
         member->submitted_height > step->index) {
         member->submitted_height = step->index + 1;
-    }
-}
-
-static void push_update(struct qres_committee *member, const uint8_t *update,
-                        unsigned index) {
-    struct committee_rank *rank = &member->step.ranks[index];
-    size_t count = qres_committee_piece_size(
-        member, COMMITTEE_PUSH,
-        committee_update_size(&member->config) - rank->acknowledged);
-    /* The pieces of a long update have to share the time. */
-    unsigned gap = rank->acknowledged != 0 ? 1 + rank->push.tries / 2
-                   : rank->push.tries < 4  ? 4
-                                           : 8;
-    uint8_t *body = qres_committee_body(member);
-
-    if (count != 0 &&
-        rank->push.tries < qres_committee_tries_max(member, index) &&
-        qres_committee_try(member, &rank->push, gap)) {
-        qres_store16(body, rank->acknowledged);
-        memcpy(body + 2, update + rank->acknowledged, count);
-        qres_committee_send(
-            member, qres_committee_use(member, committee_route(member, index)),
-            COMMITTEE_PUSH, 2 + count);
     }
 }
 
@@ -162,29 +139,7 @@ void qres_committee_run_update(struct qres_committee *member) {
         return;
     }
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
-        push_update(member, update, i);
-    }
-}
-
-void qres_committee_on_ack(struct qres_committee *member,
-                           const struct committee_message *message) {
-    size_t size = committee_update_size(&member->config);
-    unsigned index =
-        qres_committee_rank(member, message->peer, member->step.index);
-    uint16_t held = qres_load16(message->body);
-    struct committee_rank *rank;
-    size_t sent;
-
-    if (!message->is_same_step || index == RANK_NONE ||
-        !member->step.has_update) {
-        return;
-    }
-    rank = &member->step.ranks[index];
-    sent = qres_committee_piece_size(member, COMMITTEE_PUSH,
-                                     size - rank->acknowledged);
-    if (held <= size && held >= rank->acknowledged + sent) {
-        rank->acknowledged = held;
-        memset(&rank->push, 0, sizeof rank->push);
+        qres_committee_push(member, update, i);
     }
 }
 
@@ -210,20 +165,24 @@ int qres_committee_collect(struct qres_committee *member,
                            const struct committee_piece *piece) {
     size_t size = committee_update_size(&member->config);
     uint8_t *update = committee_area(member, AREA_UPDATES);
+    enum committee_type type =
+        peer->step.is_wanted ? COMMITTEE_PIECE : COMMITTEE_PUSH;
+    size_t room = qres_committee_piece_size(member, type, SIZE_MAX);
 
-    if (piece->offset != peer->step.held ||
-        piece->count > size - piece->offset) {
+    if (piece->count !=
+            qres_committee_piece_size(member, type, size - piece->offset) ||
+        !qres_committee_mark(&peer->step.update, piece->offset, room, size)) {
         return 0;
     }
     update += update_offset(member, peer);
     memcpy(update + piece->offset, piece->bytes, piece->count);
-    peer->step.held = (uint16_t)(piece->offset + piece->count);
-    if (peer->step.held == size && !is_valid_update(member, peer, update)) {
-        peer->step.held = 0;
+    if (peer->step.update.held == size &&
+        !is_valid_update(member, peer, update)) {
+        peer->step.update = (struct committee_window){0};
         member->rejected++;
         return 0;
     }
-    if (peer->step.held == size) {
+    if (peer->step.update.held == size) {
         member->step.updates++;
     }
     return 1;
@@ -233,9 +192,12 @@ void qres_committee_on_push(struct qres_committee *member,
                             const struct committee_message *message) {
     size_t size = committee_update_size(&member->config);
     struct committee_peer *peer = message->peer;
-    const struct committee_piece piece = {.bytes = message->body + 2,
-                                          .count = message->size - 2,
-                                          .offset = qres_load16(message->body)};
+    size_t field = committee_offset_size(member);
+    const struct committee_window complete = {.held = (uint32_t)size};
+    const struct committee_piece piece = {
+        .bytes = message->body + field,
+        .count = message->size - field,
+        .offset = qres_committee_load_offset(member, message->body)};
     int has_other_parent =
         message->height != member->height && !member->config.training.is_masked;
     /*
@@ -251,10 +213,9 @@ void qres_committee_on_push(struct qres_committee *member,
     }
     if (!is_declined && qres_committee_collect(member, peer, &piece)) {
         peer->step.is_timely |=
-            peer->step.held == size &&
+            peer->step.update.held == size &&
             member->now_us < qres_committee_time(member, PHASE_TIMELY);
     }
-    qres_store16(qres_committee_body(member),
-                 is_declined ? (uint16_t)size : peer->step.held);
-    qres_committee_send(member, &peer->address, COMMITTEE_ACK, 2);
+    qres_committee_send_ack(member, &peer->address,
+                            is_declined ? &complete : &peer->step.update);
 }

@@ -155,6 +155,25 @@ static int is_acceptable_list(struct qres_committee *member, size_t count) {
            timely - listed <= training->faults + timely / 8;
 }
 
+/* Until the proposer responds, a repeated request is for one piece only. */
+static void request_update(struct qres_committee *member,
+                           const struct committee_peer *author) {
+    struct committee_transfer *transfer = &member->step.proposal;
+    size_t room = qres_committee_piece_size(member, COMMITTEE_PIECE, SIZE_MAX);
+    size_t offset = author->step.update.held;
+    uint64_t pieces = qres_committee_missing(
+        &author->step.update, room, committee_update_size(&member->config),
+        transfer->retry.tries > 1 ? 1 : WINDOW_PIECES);
+
+    for (; pieces != 0; pieces >>= 1, offset += room) {
+        if ((pieces & 1) != 0) {
+            transfer->requests++;
+            qres_committee_send_get(member, &transfer->from, OBJECT_UPDATE,
+                                    author->number, offset);
+        }
+    }
+}
+
 /*
  * Enters a listed update in AREA_ORDER, or requests what is missing. Returns 0
  * if the proposer has supplied another update than it listed.
@@ -186,11 +205,9 @@ static int gather_update(struct qres_committee *member, size_t index) {
         member->step.updates =
             (uint16_t)(member->step.updates - (update != NULL));
         peer->step.is_wanted = 1;
-        peer->step.held = 0;
+        peer->step.update = (struct committee_window){0};
     }
-    transfer->requests++;
-    qres_committee_send_get(member, &transfer->from, OBJECT_UPDATE, number,
-                            peer->step.held);
+    request_update(member, peer);
     return 1;
 }
 
@@ -234,9 +251,9 @@ static void examine_proposal(struct qres_committee *member) {
                             1 + transfer->retry.tries / 3)) {
         return;
     }
-    if (transfer->held < transfer->size) {
+    if (transfer->window.held < transfer->size) {
         qres_committee_send_get(member, &transfer->from, OBJECT_PROPOSAL, 0,
-                                transfer->held);
+                                transfer->window.held);
     } else if (!check_proposal(member)) {
         member->step.ballot = BALLOT_REFUSED;
         qres_committee_send(member, &transfer->from, COMMITTEE_VOTE, 0);
@@ -301,7 +318,7 @@ void qres_committee_on_proposal(struct qres_committee *member,
     }
     if (step->ballot == BALLOT_EXAMINING &&
         step->proposal.source == peer->number &&
-        qres_committee_append(&step->proposal, piece,
+        qres_committee_append(member, &step->proposal, piece,
                               committee_area(member, AREA_PROPOSAL),
                               size_max)) {
         return;

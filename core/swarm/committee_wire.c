@@ -7,11 +7,37 @@
 #include "committee_state.h"
 
 enum {
-    PUSH_FIELDS_SIZE = 2,
-    GET_FIELDS_SIZE = 7,
-    PIECE_FIELDS_SIZE = 9,
-    SERVED_COPIES_MAX = 8 /* of everything that a peer can need in a step */
+    REQUEST_AT_OFFSET = 5, /* after the object and the subject */
+    SERVED_COPIES_MAX = 8  /* of everything that a peer can need in a step */
 };
+
+/* ---- fields -------------------------------------------------------------- */
+
+/* Returns the size of the fixed fields of a PUSH, GET or PIECE. */
+static size_t fields_size(const struct qres_committee *member,
+                          enum committee_type type) {
+    size_t offset = committee_offset_size(member);
+
+    if (type == COMMITTEE_PUSH) {
+        return offset;
+    }
+    return REQUEST_AT_OFFSET + (type == COMMITTEE_PIECE ? 2 * offset : offset);
+}
+
+void qres_committee_store_offset(const struct qres_committee *member,
+                                 uint8_t *out, size_t offset) {
+    if (committee_is_chained(member)) {
+        qres_store32(out, (uint32_t)offset);
+    } else {
+        QRES_ASSERT(offset <= UINT16_MAX);
+        qres_store16(out, (uint16_t)offset);
+    }
+}
+
+size_t qres_committee_load_offset(const struct qres_committee *member,
+                                  const uint8_t *in) {
+    return committee_is_chained(member) ? qres_load32(in) : qres_load16(in);
+}
 
 /* ---- sending ------------------------------------------------------------- */
 
@@ -53,14 +79,14 @@ void qres_committee_send_get(struct qres_committee *member,
 
     body[0] = (uint8_t)object;
     qres_store32(body + 1, subject);
-    qres_store16(body + 5, (uint16_t)offset);
-    qres_committee_send(member, to, COMMITTEE_GET, GET_FIELDS_SIZE);
+    qres_committee_store_offset(member, body + REQUEST_AT_OFFSET, offset);
+    qres_committee_send(member, to, COMMITTEE_GET,
+                        fields_size(member, COMMITTEE_GET));
 }
 
 size_t qres_committee_piece_size(const struct qres_committee *member,
                                  enum committee_type type, size_t remaining) {
-    size_t fields =
-        type == COMMITTEE_PUSH ? PUSH_FIELDS_SIZE : PIECE_FIELDS_SIZE;
+    size_t fields = fields_size(member, type);
     size_t room = (size_t)member->config.policy.datagram -
                   committee_header_size(&member->config) - fields;
 
@@ -74,22 +100,28 @@ size_t qres_committee_send_piece(struct qres_committee *member,
     size_t count = qres_committee_piece_size(member, COMMITTEE_PIECE,
                                              piece->total - piece->offset);
 
-    QRES_ASSERT(piece->offset < piece->total && piece->total <= UINT16_MAX);
+    QRES_ASSERT(piece->offset < piece->total);
     body[0] = piece->object;
     qres_store32(body + 1, piece->subject);
-    qres_store16(body + 5, (uint16_t)piece->offset);
-    qres_store16(body + 7, (uint16_t)piece->total);
-    memcpy(body + PIECE_FIELDS_SIZE, piece->bytes + piece->offset, count);
-    qres_committee_send(member, to, COMMITTEE_PIECE, PIECE_FIELDS_SIZE + count);
+    qres_committee_store_offset(member, body + REQUEST_AT_OFFSET,
+                                piece->offset);
+    qres_committee_store_offset(
+        member, body + fields_size(member, COMMITTEE_GET), piece->total);
+    memcpy(body + fields_size(member, COMMITTEE_PIECE),
+           piece->bytes + piece->offset, count);
+    qres_committee_send(member, to, COMMITTEE_PIECE,
+                        fields_size(member, COMMITTEE_PIECE) + count);
     return count;
 }
 
 /* ---- serving objects ----------------------------------------------------- */
 
-static struct committee_piece parse_request(const uint8_t *body) {
-    const struct committee_piece piece = {.object = body[0],
-                                          .subject = qres_load32(body + 1),
-                                          .offset = qres_load16(body + 5)};
+static struct committee_piece parse_request(const struct qres_committee *member,
+                                            const uint8_t *body) {
+    const struct committee_piece piece = {
+        .object = body[0],
+        .subject = qres_load32(body + 1),
+        .offset = qres_committee_load_offset(member, body + REQUEST_AT_OFFSET)};
 
     return piece;
 }
@@ -144,7 +176,7 @@ static void on_get(struct qres_committee *member,
     int is_aggregator =
         message->is_same_step &&
         qres_committee_rank(member, peer, member->step.index) != RANK_NONE;
-    struct committee_piece piece = parse_request(message->body);
+    struct committee_piece piece = parse_request(member, message->body);
 
     find_object(member, message, is_aggregator, &piece);
     if (piece.bytes == NULL || piece.offset >= piece.total) {
@@ -157,16 +189,20 @@ static void on_get(struct qres_committee *member,
 
 /* ---- receiving objects --------------------------------------------------- */
 
-int qres_committee_append(struct committee_transfer *transfer,
+int qres_committee_append(const struct qres_committee *member,
+                          struct committee_transfer *transfer,
                           const struct committee_piece *piece, uint8_t *buffer,
                           size_t buffer_size) {
-    if (piece->offset != transfer->held || piece->total > buffer_size ||
-        (transfer->size != 0 && piece->total != transfer->size)) {
+    size_t room = qres_committee_piece_size(member, COMMITTEE_PIECE, SIZE_MAX);
+
+    if (piece->total > buffer_size ||
+        (transfer->size != 0 && piece->total != transfer->size) ||
+        !qres_committee_mark(&transfer->window, piece->offset, room,
+                             piece->total)) {
         return 0;
     }
     memcpy(buffer + piece->offset, piece->bytes, piece->count);
-    transfer->held = (uint16_t)(piece->offset + piece->count);
-    transfer->size = (uint16_t)piece->total;
+    transfer->size = (uint32_t)piece->total;
     memset(&transfer->retry, 0, sizeof transfer->retry);
     return 1;
 }
@@ -215,12 +251,7 @@ static void route_piece(struct qres_committee *member,
 
     if (piece->object == OBJECT_RESULT && is_source &&
         piece->subject == member->download_height) {
-        struct committee_layout largest =
-            qres_committee_layout(&member->config, QRES_TRAINING_MEMBERS_MAX);
-
-        (void)qres_committee_append(&member->download, piece,
-                                    committee_area(member, AREA_DOWNLOAD),
-                                    largest.end);
+        qres_committee_on_result(member, *piece);
     } else if (piece->object == OBJECT_PROPOSAL) {
         qres_committee_on_proposal(member, message, piece);
     } else if (piece->object == OBJECT_UPDATE && is_proposer) {
@@ -240,11 +271,12 @@ static void route_piece(struct qres_committee *member,
 
 static void on_piece(struct qres_committee *member,
                      const struct committee_message *message) {
-    struct committee_piece piece = parse_request(message->body);
+    struct committee_piece piece = parse_request(member, message->body);
 
-    piece.total = qres_load16(message->body + GET_FIELDS_SIZE);
-    piece.bytes = message->body + PIECE_FIELDS_SIZE;
-    piece.count = message->size - PIECE_FIELDS_SIZE;
+    piece.total = qres_committee_load_offset(
+        member, message->body + fields_size(member, COMMITTEE_GET));
+    piece.bytes = message->body + fields_size(member, COMMITTEE_PIECE);
+    piece.count = message->size - fields_size(member, COMMITTEE_PIECE);
     if (piece.offset >= piece.total ||
         piece.count != qres_committee_piece_size(member, COMMITTEE_PIECE,
                                                  piece.total - piece.offset)) {
@@ -262,13 +294,16 @@ void qres_committee_dispatch(struct qres_committee *member, unsigned type,
         qres_committee_on_query(member, message);
     } else if (type == COMMITTEE_STATUS && size >= 2) {
         qres_committee_on_status(member, message);
-    } else if (type == COMMITTEE_PUSH && size > PUSH_FIELDS_SIZE) {
+    } else if (type == COMMITTEE_PUSH &&
+               size > fields_size(member, COMMITTEE_PUSH)) {
         qres_committee_on_push(member, message);
-    } else if (type == COMMITTEE_ACK && size == 2) {
+    } else if (type == COMMITTEE_ACK && qres_committee_is_ack(member, size)) {
         qres_committee_on_ack(member, message);
-    } else if (type == COMMITTEE_GET && size == GET_FIELDS_SIZE) {
+    } else if (type == COMMITTEE_GET &&
+               size == fields_size(member, COMMITTEE_GET)) {
         on_get(member, message);
-    } else if (type == COMMITTEE_PIECE && size > PIECE_FIELDS_SIZE) {
+    } else if (type == COMMITTEE_PIECE &&
+               size > fields_size(member, COMMITTEE_PIECE)) {
         on_piece(member, message);
     } else if (type == COMMITTEE_VOTE &&
                (size == 0 || size == QRES_SIGNATURE_SIZE)) {

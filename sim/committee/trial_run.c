@@ -424,7 +424,9 @@ static void configure_host(struct trial_host *host) {
                            : QRES_POLICY_COMMITTEE | QRES_POLICY_CHAINED},
         .training = {.weights = plan->coefficients,
                      .norm = INT32_MAX,
-                     .coefficients = (uint16_t)plan->coefficients,
+                     .coefficients = plan->coefficients > QRES_LENGTH_MAX
+                                         ? QRES_COEFFICIENTS_ALL
+                                         : (uint16_t)plan->coefficients,
                      .change_bits = 4,
                      .rule = QRES_RULE_MEAN,
                      .faults = plan->policy != TRIAL_TRUSTING},
