@@ -21,7 +21,13 @@ static int has_known_methods(const struct qres_training *training) {
            training->rule <= QRES_RULE_MEAN;
 }
 
-static int has_valid_projection(const struct qres_training *training) {
+static int has_valid_projection(const struct qres_training *training,
+                                const struct qres_swarm_policy *policy) {
+    if (training->coefficients == QRES_COEFFICIENTS_ALL) {
+        return qres_policy_is_chained(policy) &&
+               training->projection == QRES_PROJECTION_FIXED &&
+               training->weights != 0 && training->gain != 0;
+    }
     if (training->coefficients == 0 ||
         training->coefficients > QRES_LENGTH_MAX || training->gain == 0) {
         return 0;
@@ -48,7 +54,8 @@ static int has_valid_trust(const struct qres_training *training,
 
 static int is_valid_training(const struct qres_training *training,
                              const struct qres_swarm_policy *policy) {
-    return qres_policy_is_committee(policy) && has_valid_projection(training) &&
+    return qres_policy_is_committee(policy) &&
+           has_valid_projection(training, policy) &&
            has_valid_encoding(training) && has_known_methods(training) &&
            has_valid_trust(training, policy) &&
            training->faults <= QRES_TRAINING_FAULTS_MAX &&

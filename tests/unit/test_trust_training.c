@@ -146,6 +146,34 @@ static void training_belongs_to_one_swarm(void **state) {
                      QRES_E_DATA);
 }
 
+static void only_chained_policies_have_all_coefficients(void **state) {
+    struct qres_training all = example;
+    struct qres_training read;
+    uint8_t bytes[QRES_TRAINING_SIZE];
+
+    (void)state;
+    all.coefficients = QRES_COEFFICIENTS_ALL;
+    assert_int_equal(sign_policy(10, QRES_POLICY_COMMITTEE, 1200), QRES_OK);
+    assert_int_equal(qres_training_sign(&all, &swarm.policy, &signer, bytes),
+                     QRES_E_RANGE);
+    assert_int_equal(
+        sign_policy(10, QRES_POLICY_COMMITTEE | QRES_POLICY_CHAINED, 1200),
+        QRES_OK);
+    assert_int_equal(qres_training_sign(&all, &swarm.policy, &signer, bytes),
+                     QRES_OK);
+    assert_int_equal(qres_training_read(&read, &swarm.policy, &signer, bytes),
+                     QRES_OK);
+    assert_int_equal(qres_training_coefficients(&read), example.weights);
+    read.weights = UINT32_MAX;
+    assert_int_equal(qres_training_coefficients(&read), 1 << 20);
+    read.weights = 0;
+    assert_int_equal(qres_training_sign(&read, &swarm.policy, &signer, bytes),
+                     QRES_E_RANGE);
+    all.projection = QRES_PROJECTION_NONE;
+    assert_int_equal(qres_training_sign(&all, &swarm.policy, &signer, bytes),
+                     QRES_E_RANGE);
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -153,5 +181,6 @@ int main(void) {
     ROWS_TEST(&rows, committee_policy_has_version_2);
     ROWS_TABLE(&rows, edit_is_refused, edits);
     ROWS_TEST(&rows, training_belongs_to_one_swarm);
+    ROWS_TEST(&rows, only_chained_policies_have_all_coefficients);
     return rows_run("training", &rows);
 }

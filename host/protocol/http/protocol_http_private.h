@@ -35,7 +35,7 @@ void tls_session_free(struct tls_session *session);
 
 /* ==== HTTP client (http_client.c) ========================================= */
 
-#define HTTP_RESPONSE_MAX (1u << 20) /* bytes, with the headers */
+#define HTTP_RESPONSE_MAX (16u << 20) /* bytes, with the headers */
 
 /*
  * Sets `status` and `body` from `bytes`. `is_closed` tells that no more bytes

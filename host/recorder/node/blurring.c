@@ -175,7 +175,7 @@ static void warn_if_useless(struct blurring *blurring) {
         .is_training = blurring->training != NULL};
 
     if (fleet.is_training) {
-        fleet.terms.dimension = blurring->training->coefficients;
+        fleet.terms.dimension = qres_training_coefficients(blurring->training);
     }
     if (fleet.nodes != 0 && blurring->mode != BLURRING_SUSPENDED) {
         privacy_format_warning(&fleet, blurring->warning);
@@ -187,11 +187,11 @@ static void warn_if_useless(struct blurring *blurring) {
 
 static bool check_length(const struct blurring *blurring) {
     if (blurring->training != NULL &&
-        blurring->training->coefficients > CHANGE_LANES_MAX) {
+        qres_training_coefficients(blurring->training) > CHANGE_LANES_MAX) {
         news("`privacy` supports at most %d coefficients, but this swarm has "
              "%u; create one with `qres swarm init DIR --model FILE "
              "--coefficients %d`",
-             CHANGE_LANES_MAX, blurring->training->coefficients,
+             CHANGE_LANES_MAX, qres_training_coefficients(blurring->training),
              CHANGE_LANES_MAX);
         return false;
     }
@@ -373,7 +373,7 @@ bool blurring_submit(struct blurring *blurring, const int32_t *change) {
     double clip = ldexp(blurring->own.bound, training->fraction_bits);
     const struct change_lanes lanes = change_lanes_alone(
         &blurring->budget.price, (uint32_t)fmax(1, fmin(clip, training->norm)),
-        training->coefficients);
+        qres_training_coefficients(training));
     int32_t update[CHANGE_LANES_MAX];
 
     QRES_ASSERT(blurring->is_on && !blurring->is_masked);
