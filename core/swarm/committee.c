@@ -92,12 +92,16 @@ int qres_committee_is_due(struct qres_committee *member, uint64_t time_us) {
 
 int qres_committee_try(struct qres_committee *member,
                        struct committee_retry *retry, unsigned gap) {
+    uint64_t period_us = member->config.policy.period_us;
+    /* A shorter step does not make a busy peer respond sooner. */
+    uint64_t unit_us =
+        (period_us > 1000000 ? period_us : 1000000) / PHASE_COUNT;
+
     if (!qres_committee_is_due(member, retry->due_us)) {
         return 0;
     }
     retry->tries++;
-    retry->due_us =
-        member->now_us + member->config.policy.period_us / PHASE_COUNT * gap;
+    retry->due_us = member->now_us + unit_us * gap;
     (void)qres_committee_is_due(member, retry->due_us);
     return 1;
 }
@@ -123,11 +127,13 @@ static void enter_step(struct qres_committee *member, uint32_t index) {
     struct committee_step *step = &member->step;
 
     qres_committee_age_routes(member);
+    qres_committee_age_candidate(member);
     for (uint32_t i = 0; i < member->peer_count; i++) {
         memset(&peers[i].step, 0, sizeof peers[i].step);
     }
-    member->reported =
-        step->updates > step->reported ? step->updates : step->reported;
+    member->reported = committee_offers(step) > step->reported
+                           ? committee_offers(step)
+                           : step->reported;
     if (index != step->index + 1) { /* the clock may have been set back */
         member->download.retry.due_us = 0;
     }
@@ -162,6 +168,7 @@ qres_committee_init(void *memory, const struct qres_committee_config *config,
     member->now_us = now_us;
     enter_step(member, qres_committee_clock_step(member));
     member->next_vote = config->next_vote;
+    qres_committee_start_majority(member);
     qres_committee_assume_lost_vote(member);
     return member;
 }
@@ -174,6 +181,7 @@ void qres_committee_renew(struct qres_committee *member,
 static void start_event(struct qres_committee *member, uint64_t now_us) {
     uint32_t index;
 
+    qres_committee_time_trainer(member, now_us);
     member->now_us = now_us;
     member->events = 0;
     index = qres_committee_step_after(member, member->height);
@@ -196,8 +204,13 @@ static unsigned finish_event(struct qres_committee *member) {
     (void)qres_committee_is_due(member, member->step.start_us +
                                             member->config.policy.period_us);
     qres_committee_run_fetch(member);
+    qres_committee_run_pace(member);
     qres_committee_run_update(member);
-    qres_committee_run_vote(member);
+    if (committee_is_trusting(member)) {
+        qres_committee_run_majority(member);
+    } else {
+        qres_committee_run_vote(member);
+    }
     qres_committee_run_queries(member);
     return member->events;
 }
@@ -242,6 +255,8 @@ unsigned qres_committee_receive(struct qres_committee *member, uint64_t now_us,
     message.size = size - header_size;
     if (committee_is_chained(member)) {
         message.depth |= (uint32_t)qres_load16(bytes + 9) << 16;
+        qres_committee_learn(member, message.height);
+        qres_committee_on_pace(member, &message, bytes[11]);
     }
     message.peer->is_ahead =
         (uint8_t)committee_is_newer(member, message.depth, message.height);

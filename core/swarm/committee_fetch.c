@@ -43,6 +43,17 @@ static int follow_source(struct qres_committee *member, uint32_t height) {
            qres_training_coefficients(&member->config.training);
 }
 
+static void start_download(struct qres_committee *member,
+                           const struct committee_peer *source,
+                           uint32_t height) {
+    member->download = (struct committee_transfer){.from = source->address,
+                                                   .source = source->number};
+    qres_committee_restart_download(member);
+    member->download_height = height;
+    member->is_download_doubtful = source->strikes >= STRIKES_DOUBTFUL;
+    member->is_download_candidate = 0;
+}
+
 static int replaces_source(struct qres_committee *member,
                            const struct committee_message *message) {
     const struct committee_peer *source =
@@ -60,11 +71,14 @@ void qres_committee_on_height(struct qres_committee *member,
                               const struct committee_message *message) {
     const struct committee_peer *peer = message->peer;
 
+    if (message->height == member->download_height) {
+        member->is_download_candidate = 0;
+    }
     if (!committee_is_newer(member, message->depth, message->height) ||
         !qres_committee_may_follow(member, message) || peer->step.has_failed) {
         return;
     }
-    if (member->download_height != 0) {
+    if (member->download_height != 0 && !member->is_download_candidate) {
         if (!replaces_source(member, message) ||
             (peer->number == member->download.source &&
              follow_source(member, message->height))) {
@@ -72,11 +86,19 @@ void qres_committee_on_height(struct qres_committee *member,
         }
         abandon_download(member, 1);
     }
-    member->download = (struct committee_transfer){.from = peer->address,
-                                                   .source = peer->number};
-    qres_committee_restart_download(member);
-    member->download_height = message->height;
-    member->is_download_doubtful = peer->strikes >= STRIKES_DOUBTFUL;
+    start_download(member, peer, message->height);
+}
+
+void qres_committee_fetch_candidate(struct qres_committee *member,
+                                    const struct committee_peer *peer,
+                                    uint32_t height) {
+    if (member->download_height == 0 ||
+        (member->is_download_candidate &&
+         (member->download_height != height ||
+          member->download.retry.tries >= FETCH_STALLED_TRIES))) {
+        start_download(member, peer, height);
+        member->is_download_candidate = 1;
+    }
 }
 
 void qres_committee_announce(struct qres_committee *member, int is_proposer) {
@@ -84,7 +106,8 @@ void qres_committee_announce(struct qres_committee *member, int is_proposer) {
     const struct committee_step *step = &member->step;
     unsigned shares = committee_ranks(&member->config.training) - 1;
 
-    if (step->rank == RANK_NONE || member->height != step->index + 1) {
+    if (step->rank == RANK_NONE ||
+        (!is_proposer && member->height != step->index + 1)) {
         return;
     }
     for (uint32_t i = 1; i < member->peer_count; i++) {
@@ -214,6 +237,11 @@ static int check_download(struct qres_committee *member) {
     source = qres_committee_find(member, download->source);
     if (source != NULL && source->strikes != 0) {
         source->strikes--;
+    }
+    if (member->is_download_candidate) {
+        member->download_height = 0;
+        qres_committee_hold(member, result);
+        return 1;
     }
     qres_committee_adopt(member, result);
     qres_committee_announce(member, 0);

@@ -131,13 +131,28 @@ static int is_aggregating(const struct qres_committee *member,
     return qres_committee_rank(member, peer, member->step.index) != RANK_NONE;
 }
 
+/* A member of a trusting swarm meets each seat when either of them leads. */
+static uint32_t count_live_seats(const struct qres_committee *member) {
+    const struct committee_route *routes = committee_view(member, AREA_ROUTES);
+    uint32_t own =
+        qres_committee_seat_of(member, committee_view(member, AREA_PEERS));
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < member->config.policy.fleet; i++) {
+        count += i == own ||
+                 (routes[i].has_responded && routes[i].silent_steps == 0);
+    }
+    return count;
+}
+
 void qres_committee_get_status(const struct qres_committee *member,
                                struct qres_committee_status *status) {
     const struct qres_training *training = &member->config.training;
     const struct committee_peer *peers = committee_view(member, AREA_PEERS);
     const struct committee_step *step = &member->step;
-    uint32_t updates =
-        step->updates > step->reported ? step->updates : step->reported;
+    uint32_t updates = committee_offers(step) > step->reported
+                           ? committee_offers(step)
+                           : step->reported;
 
     *status = (struct qres_committee_status){
         .step = step->index,
@@ -150,12 +165,16 @@ void qres_committee_get_status(const struct qres_committee *member,
                         step->has_update && !committee_is_certified(member),
         .has_submission = (uint8_t)committee_has_submission(member),
         .is_current = member->has_peer && (member->download_height == 0 ||
-                                           member->is_download_doubtful)};
+                                           member->is_download_doubtful ||
+                                           member->is_download_candidate)};
     for (uint32_t i = 1; i < member->peer_count; i++) {
         if (is_active_peer(member, &peers[i])) {
             status->peers++;
             status->aggregators += (uint32_t)is_aggregating(member, &peers[i]);
         }
+    }
+    if (committee_is_trusting(member) && status->peers != 0) {
+        status->aggregators = count_live_seats(member);
     }
     for (unsigned i = 0; i < committee_ranks(training); i++) {
         status->acknowledged += step->ranks[i].acknowledged.held ==

@@ -276,6 +276,9 @@ void qres_committee_adopt(struct qres_committee *member,
     qres_committee_digest(member, result, member->digest);
     member->height = qres_load32(result);
     member->depth = depth;
+    member->trainer.progress_us = member->now_us;
+    member->awaited_height = 0;
+    qres_committee_drop_candidate(member);
     member->download_height = 0;
     memset(examination, 0, sizeof *examination); /* it may await its parent */
     member->events |= QRES_COMMITTEE_MODEL | QRES_COMMITTEE_UNSAVED;

@@ -90,11 +90,16 @@ void qres_committee_mark_heard(struct qres_committee *member,
 void qres_committee_age_routes(struct qres_committee *member) {
     struct committee_route *routes = committee_area(member, AREA_ROUTES);
     uint32_t count = member->config.policy.fleet + member->config.contact_count;
+    /* Every seat reports to the leader of a trusting swarm. */
+    int has_led = committee_is_trusting(member) && member->step.rank == 0 &&
+                  member->has_peer;
 
     for (uint32_t i = 0; i < count; i++) {
         struct committee_route *route = &routes[i];
 
-        if (route->step.is_needed && !route->step.is_heard) {
+        if ((route->step.is_needed ||
+             (has_led && i < member->config.policy.fleet)) &&
+            !route->step.is_heard) {
             route->silent_steps =
                 (uint8_t)(route->silent_steps % ROUTE_PROBE_STEPS + 1);
         }
@@ -172,12 +177,33 @@ static void send_query(struct qres_committee *member,
     qres_committee_send(member, to, COMMITTEE_QUERY, size);
 }
 
+/* A trusting step has one aggregator, so recent ones stand in for it. */
+static unsigned count_informants(const struct qres_committee *member) {
+    uint32_t seats = member->config.policy.fleet;
+
+    if (committee_is_trusting(member)) {
+        return seats < RANKS_MAX ? seats : RANKS_MAX;
+    }
+    return committee_ranks(&member->config.training);
+}
+
+static struct committee_route *informant_route(struct qres_committee *member,
+                                               unsigned index) {
+    const struct qres_swarm_policy *policy = &member->config.policy;
+    struct committee_route *routes = committee_area(member, AREA_ROUTES);
+
+    return committee_is_trusting(member) && index != 0
+               ? &routes[qres_committee_seat(policy, member->step.index,
+                                             policy->fleet - index)]
+               : committee_route(member, index);
+}
+
 /*
  * Queries a random node among the best. Aggregators are linked already and have
  * the result first, whereas contacts also know the members that are idle.
  */
 static void query_any(struct qres_committee *member, int prefers_contact) {
-    unsigned ranks = committee_ranks(&member->config.training);
+    unsigned ranks = count_informants(member);
     struct committee_route *best = NULL;
     uint32_t best_score = 0;
 
@@ -185,7 +211,7 @@ static void query_any(struct qres_committee *member, int prefers_contact) {
         int is_contact = i >= ranks;
         struct committee_route *route = is_contact
                                             ? contact_route(member, i - ranks)
-                                            : committee_route(member, i);
+                                            : informant_route(member, i);
         uint32_t is_responsive =
             route->silent_steps == 0 && route->unanswered < ROUTE_SUSPECT;
         uint32_t is_preferred =
@@ -344,7 +370,7 @@ void qres_committee_on_query(struct qres_committee *member,
     uint8_t *body = qres_committee_body(member);
     struct qres_writer out;
 
-    qres_store16(body, member->step.updates);
+    qres_store16(body, committee_offers(&member->step));
     qres_writer_init(&out, body + 2,
                      (size_t)member->config.policy.datagram -
                          committee_header_size(&member->config) - 2);

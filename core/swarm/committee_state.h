@@ -19,10 +19,13 @@
 /* Times within a step (2). They are part of the protocol. */
 enum {
     PHASE_SEND = 4,
+    PHASE_INVITE = 16,
+    PHASE_PROPOSE_EARLY = 32,
     PHASE_CLOSE = 64,
     PHASE_TIMELY = 72,
     PHASE_PROPOSE = 80,
     PHASE_POLL = 90,
+    PHASE_PROPOSE_LATE = 104,
     PHASE_PROPOSE_LAST = 116,
     PHASE_COUNT = 128
 };
@@ -37,6 +40,15 @@ enum committee_type {
     COMMITTEE_VOTE
 };
 
+/* What a member of a chained swarm reports. The last three have a change. */
+enum committee_activity {
+    ACTIVITY_IDLE,
+    ACTIVITY_TRAINING,
+    ACTIVITY_READY,
+    ACTIVITY_OVERDUE,  /* it waits only for members that are training */
+    ACTIVITY_IMPATIENT /* it waits for nobody */
+};
+
 enum committee_object {
     OBJECT_RESULT,
     OBJECT_PROPOSAL,
@@ -47,7 +59,7 @@ enum committee_object {
 enum {
     COMMITTEE_HEADER_SIZE = 9,
     CHAINED_HEADER_SIZE = 12,
-    TRUSTING_HEADER_SIZE = 16,
+    MAJORITY_VOTE_SIZE = 8,
     COMMITTEE_VOTE_SIZE = 4 + QRES_SIGNATURE_SIZE,
     COMMITTEE_SIGNED_SIZE = 23 + QRES_BLAKE3_SIZE,
     RESULT_AT_PARENT = 4,
@@ -90,6 +102,7 @@ struct committee_peer {
     struct qres_address address; /* zeros if it has sent nothing */
     uint8_t strikes;             /* failures as the source of a result */
     uint8_t is_ahead;            /* its last datagram showed a newer result */
+    uint8_t activity;            /* enum committee_activity, as last reported */
     uint32_t number;
     uint32_t heard; /* step of its last datagram, plus 1 */
     struct {
@@ -97,9 +110,11 @@ struct committee_peer {
         uint32_t served;                /* bytes of objects */
         uint32_t hinted;                /* bytes of addresses */
         uint8_t is_timely;
-        uint8_t is_wanted;  /* the update is being fetched from a proposer */
-        uint8_t is_pinned;  /* the entry is in use */
-        uint8_t has_failed; /* it sent an invalid result */
+        uint8_t is_present;  /* it has shown the same step and result */
+        uint8_t is_informed; /* that this step waits for a trainer */
+        uint8_t is_wanted;   /* the update is being fetched from a proposer */
+        uint8_t is_pinned;   /* the entry is in use */
+        uint8_t has_failed;  /* it sent an invalid result */
     } step;
 };
 
@@ -112,8 +127,11 @@ struct committee_route {
     uint8_t has_responded;
     uint8_t is_witness; /* its holder vouches for the result `witnessed` */
     struct {
+        uint32_t lost_ballot; /* in its promise */
         uint8_t is_needed;
         uint8_t is_heard;
+        uint8_t has_promised;
+        uint8_t has_accepted;
     } step;
 };
 
@@ -124,10 +142,13 @@ struct committee_retry {
 
 struct committee_rank {
     struct committee_retry push;
+    struct committee_retry report;
     struct committee_batch batch;
     struct committee_window acknowledged; /* of the member's update */
     uint16_t seat;
-    uint8_t has_voted; /* on the member's proposal, for or against */
+    uint8_t has_voted;  /* on the member's proposal, for or against */
+    uint8_t has_report; /* of the member's current activity */
+    uint8_t is_inviting;
 };
 
 enum committee_ballot {
@@ -148,6 +169,12 @@ struct committee_transfer {
     uint16_t requests; /* unanswered, for objects that this one refers to */
 };
 
+/* A result that a leader has proposed; zeros if there is none. */
+struct committee_candidate {
+    uint32_t ballot;
+    uint32_t height;
+};
+
 /* Cleared at the start of each step. */
 struct committee_step {
     uint64_t start_us;
@@ -157,15 +184,21 @@ struct committee_step {
     struct committee_retry lookup;
     struct committee_retry poll;
     struct committee_retry propose;
+    struct committee_retry invite;
+    struct committee_candidate chosen; /* for the vote of this step */
     struct committee_transfer proposal;
     uint8_t vote[QRES_SIGNATURE_SIZE];
     uint32_t index;
     uint16_t updates;  /* complete ones */
+    uint16_t ready;    /* members that have reported a change */
     uint16_t reported; /* most updates in a STATUS */
     uint8_t rank;      /* the member's own, or RANK_NONE */
     uint8_t proposer;  /* rank */
     uint8_t ballot;    /* enum committee_ballot */
     uint8_t votes;     /* in the candidate */
+    uint8_t activity;  /* that is being reported */
+    uint8_t is_reporting;
+    uint8_t is_awaiting; /* a trainer, as an aggregator */
     uint8_t has_update;
     uint8_t may_have_signed; /* an update, before a reset */
     uint8_t has_proposed;
@@ -178,6 +211,7 @@ struct committee_trainer {
     uint64_t started_us;
     uint64_t submitted_us; /* 0 until the first event after a submission */
     uint64_t expected_us;  /* the swarm is asked to wait until this time */
+    uint64_t progress_us;  /* last sign of a new result or an awaited trainer */
 };
 
 /* The arrays that follow struct qres_committee in its memory. */
@@ -204,6 +238,7 @@ struct qres_committee {
     struct committee_batch download_batch;
     struct committee_carry carry;
     struct committee_trainer trainer;
+    struct committee_candidate accepted;   /* in AREA_CANDIDATE, if trusting */
     struct qres_blake3 hash;               /* scratch */
     struct qres_certificate unpacked;      /* scratch */
     uint8_t packed[QRES_CERTIFICATE_SIZE]; /* scratch */
@@ -217,6 +252,9 @@ struct qres_committee {
     uint32_t download_height; /* 0: nothing is being fetched */
     uint32_t next_vote;
     uint32_t stored_vote;
+    uint32_t promised;       /* ballot */
+    uint32_t lost_ballot;    /* of a vote before the last start */
+    uint32_t awaited_height; /* last step that awaited a trainer, plus 1 */
     uint32_t lost_vote; /* step in which it may have voted before, plus 1 */
     uint32_t submitted_height; /* first result that can include it; 0: unsent */
     uint32_t peer_count;
@@ -226,8 +264,10 @@ struct qres_committee {
     struct qres_address lookup_hint;
     struct qres_address queried[2]; /* the latest two that may send hints */
     uint32_t depth;
-    uint16_t reported;            /* of the previous step */
-    uint8_t is_download_doubtful; /* its source has failed repeatedly */
+    uint16_t reported;             /* of the previous step */
+    uint16_t recovery_steps;       /* until lost_ballot is given up */
+    uint8_t is_download_candidate; /* it is not known to be certified */
+    uint8_t is_download_doubtful;  /* its source has failed repeatedly */
     uint8_t is_looking_up;
     uint8_t outcome; /* enum qres_submission_outcome */
     uint8_t age;     /* steps applied since the submission */
@@ -284,11 +324,8 @@ static inline int committee_is_trusting(const struct qres_committee *member) {
 
 static inline size_t
 committee_header_size(const struct qres_committee_config *config) {
-    if (!qres_policy_is_chained(&config->policy)) {
-        return COMMITTEE_HEADER_SIZE;
-    }
-    return config->training.faults == 0 ? TRUSTING_HEADER_SIZE
-                                        : CHAINED_HEADER_SIZE;
+    return qres_policy_is_chained(&config->policy) ? CHAINED_HEADER_SIZE
+                                                   : COMMITTEE_HEADER_SIZE;
 }
 
 /* Of the offsets and sizes in PUSH, ACK, GET and PIECE. */
@@ -333,6 +370,11 @@ committee_peers_max(const struct qres_committee_config *config) {
 static inline int committee_is_certified(const struct qres_committee *member) {
     return member->height > member->step.index ||
            member->step.votes == committee_quorum(&member->config.training);
+}
+
+/* The updates that an aggregator holds, or would receive if it invited them. */
+static inline uint16_t committee_offers(const struct committee_step *step) {
+    return step->ready > step->updates ? step->ready : step->updates;
 }
 
 /* Whether a result takes precedence over the member's own (3). */
@@ -461,6 +503,47 @@ void qres_committee_on_status(struct qres_committee *member,
 void qres_committee_resolve(struct qres_committee *member,
                             const uint8_t *result);
 
+/* ---- committee_pace.c ---------------------------------------------------- */
+
+/* Runs at the start of each event, before member->now_us changes. */
+void qres_committee_time_trainer(struct qres_committee *member,
+                                 uint64_t now_us);
+/* Assumes that the trainer continues, because its submission has ended. */
+void qres_committee_expect_next(struct qres_committee *member);
+/* Returns the last byte of a chained header. */
+uint8_t qres_committee_pace(const struct qres_committee *member);
+void qres_committee_on_pace(struct qres_committee *member,
+                            const struct committee_message *message,
+                            uint8_t pace);
+/* Whether the member's submission can enter this step now. */
+int qres_committee_is_open(const struct qres_committee *member);
+int qres_committee_may_push(const struct qres_committee *member, unsigned rank);
+int qres_committee_may_propose(struct qres_committee *member);
+void qres_committee_on_report(struct qres_committee *member,
+                              const struct committee_message *message);
+void qres_committee_on_receipt(struct qres_committee *member,
+                               const struct committee_message *message);
+void qres_committee_run_pace(struct qres_committee *member);
+
+/* ---- committee_majority.c ------------------------------------------------ */
+
+/* These run at the member's start, in each new step, and after an adoption. */
+void qres_committee_start_majority(struct qres_committee *member);
+void qres_committee_age_candidate(struct qres_committee *member);
+void qres_committee_drop_candidate(struct qres_committee *member);
+/* Keeps a verified candidate, unless the member has a later one. */
+void qres_committee_hold(struct qres_committee *member, const uint8_t *result);
+/* Adopts the member's candidate if it has this certified height. */
+void qres_committee_learn(struct qres_committee *member, uint32_t height);
+/* Returns 0, and sends nothing, if the member cannot vote in this step. */
+int qres_committee_send_promise(struct qres_committee *member,
+                                const struct qres_address *to);
+/* Whether the leader is free to propose a new result. */
+int qres_committee_may_extend(struct qres_committee *member);
+void qres_committee_on_candidate(struct qres_committee *member,
+                                 const struct committee_message *message);
+void qres_committee_run_majority(struct qres_committee *member);
+
 /* ---- committee_update.c -------------------------------------------------- */
 
 /* Returns the valid update of a peer, or NULL. */
@@ -529,6 +612,11 @@ void qres_committee_on_result(struct qres_committee *member,
 
 /* ---- committee_vote.c ---------------------------------------------------- */
 
+int qres_committee_may_vote(const struct qres_committee *member);
+/* Starts to store that the member has voted in this step. */
+void qres_committee_store_vote(struct qres_committee *member);
+/* Fills AREA_ORDER with the authors of the held updates, by node number. */
+size_t qres_committee_sort_authors(struct qres_committee *member);
 void qres_committee_run_vote(struct qres_committee *member);
 void qres_committee_on_proposal(struct qres_committee *member,
                                 const struct committee_message *message,
@@ -574,6 +662,10 @@ void qres_committee_adopt(struct qres_committee *member, const uint8_t *result);
 /* Considers the sender of a datagram as the source of a newer result. */
 void qres_committee_on_height(struct qres_committee *member,
                               const struct committee_message *message);
+/* Starts to fetch a peer's candidate for qres_committee_hold(). */
+void qres_committee_fetch_candidate(struct qres_committee *member,
+                                    const struct committee_peer *peer,
+                                    uint32_t height);
 /* Announces a result of this step to the peers that this member informs. */
 void qres_committee_announce(struct qres_committee *member, int is_proposer);
 void qres_committee_run_fetch(struct qres_committee *member);

@@ -61,13 +61,9 @@ void qres_committee_withdraw(struct qres_committee *member) {
     }
 }
 
-void qres_committee_expect(struct qres_committee *member, uint64_t now_us,
-                           uint64_t duration_us) {
-    member->trainer.expected_us = now_us + duration_us;
-}
-
 static void end_submission(struct qres_committee *member,
                            enum qres_submission_outcome outcome) {
+    qres_committee_expect_next(member);
     member->outcome = (uint8_t)outcome;
     member->events |= outcome == QRES_OUTCOME_INCLUDED ? QRES_COMMITTEE_INCLUDED
                                                        : QRES_COMMITTEE_DROPPED;

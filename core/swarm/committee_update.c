@@ -31,6 +31,7 @@ void qres_committee_discard_updates(struct qres_committee *member) {
     for (uint32_t i = 0; i < member->peer_count; i++) {
         peers[i].step.update = (struct committee_window){0};
         peers[i].step.is_timely = 0;
+        peers[i].step.is_present = 0;
     }
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
         struct committee_rank *rank = &step->ranks[i];
@@ -38,6 +39,7 @@ void qres_committee_discard_updates(struct qres_committee *member) {
         *rank = (struct committee_rank){.seat = rank->seat,
                                         .has_voted = rank->has_voted};
     }
+    step->invite = (struct committee_retry){0};
     step->updates = 0;
     step->has_update = 0;
 }
@@ -86,7 +88,7 @@ static int may_sign(const struct qres_committee *member) {
 
     if (!committee_has_submission(member) || step->has_update ||
         step->may_have_signed || step->ballot != BALLOT_NONE ||
-        member->now_us >= qres_committee_time(member, PHASE_CLOSE)) {
+        !qres_committee_is_open(member)) {
         return 0;
     }
     /* In another step, a group's mean could count twice. */
@@ -139,7 +141,9 @@ void qres_committee_run_update(struct qres_committee *member) {
         return;
     }
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
-        qres_committee_push(member, update, i);
+        if (qres_committee_may_push(member, i)) {
+            qres_committee_push(member, update, i);
+        }
     }
 }
 

@@ -37,15 +37,15 @@ static uint32_t update_id(const struct qres_committee *member,
 
 /* ---- the vote ------------------------------------------------------------ */
 
-static int may_vote(const struct qres_committee *member) {
+int qres_committee_may_vote(const struct qres_committee *member) {
     return member->step.index >= member->next_vote &&
            member->step.index + 1 != member->lost_vote;
 }
 
-static void commit_to_candidate(struct qres_committee *member) {
+void qres_committee_store_vote(struct qres_committee *member) {
     const struct qres_committee_port *port = &member->config.port;
 
-    QRES_ASSERT(may_vote(member));
+    QRES_ASSERT(qres_committee_may_vote(member));
     member->step.ballot = BALLOT_STORING;
     member->next_vote = member->step.index + 1;
     port->store(port->context, member->next_vote);
@@ -101,8 +101,9 @@ void qres_committee_on_vote(struct qres_committee *member,
     uint8_t text[COMMITTEE_SIGNED_SIZE];
 
     if (!message->is_same_step || step->ballot < BALLOT_STORING ||
-        committee_is_certified(member) || rank == RANK_NONE ||
-        rank == step->rank || step->ranks[rank].has_voted) {
+        committee_is_trusting(member) || committee_is_certified(member) ||
+        rank == RANK_NONE || rank == step->rank ||
+        step->ranks[rank].has_voted) {
         return;
     }
     step->ranks[rank].has_voted = 1;
@@ -239,7 +240,7 @@ static int check_proposal(struct qres_committee *member) {
         member->rejected++;
         return 0;
     }
-    commit_to_candidate(member);
+    qres_committee_store_vote(member);
     return 1;
 }
 
@@ -285,7 +286,7 @@ static void answer_proposer(struct qres_committee *member,
 
     if (is_chosen && step->ballot == BALLOT_CAST) {
         send_vote(member, to);
-    } else if ((!is_chosen && !may_vote(member)) ||
+    } else if ((!is_chosen && !qres_committee_may_vote(member)) ||
                (step->ballot == BALLOT_REFUSED && rank == step->proposer)) {
         qres_committee_send(member, to, COMMITTEE_VOTE, 0);
     } else {
@@ -310,7 +311,7 @@ void qres_committee_on_proposal(struct qres_committee *member,
         qres_committee_send_status(member, &peer->address);
         return;
     }
-    if (piece->offset == 0 && may_vote(member) &&
+    if (piece->offset == 0 && qres_committee_may_vote(member) &&
         (step->ballot == BALLOT_NONE || rank > step->proposer) &&
         member->now_us >= (rank == 0 ? qres_committee_time(member, PHASE_TIMELY)
                                      : proposal_time(member, rank))) {
@@ -330,8 +331,7 @@ void qres_committee_on_proposal(struct qres_committee *member,
 
 /* ---- proposing ----------------------------------------------------------- */
 
-/* Fills AREA_ORDER with the authors of the held updates, by node number. */
-static size_t sort_authors(struct qres_committee *member) {
+size_t qres_committee_sort_authors(struct qres_committee *member) {
     const struct committee_peer *peers = committee_view(member, AREA_PEERS);
     uint16_t *order = committee_area(member, AREA_ORDER);
     size_t count = 0;
@@ -358,7 +358,7 @@ static void make_proposal(struct qres_committee *member) {
     const struct committee_peer *peers = committee_view(member, AREA_PEERS);
     const uint16_t *order = committee_view(member, AREA_ORDER);
     uint8_t *proposal = committee_area(member, AREA_PROPOSAL);
-    size_t count = sort_authors(member);
+    size_t count = qres_committee_sort_authors(member);
 
     if (count < committee_quorum(&member->config.training) ||
         !qres_committee_compute(member, count, proposal)) {
@@ -375,7 +375,7 @@ static void make_proposal(struct qres_committee *member) {
     member->step.proposal.size =
         (uint16_t)(PROPOSAL_HEADER_SIZE + count * PROPOSAL_ENTRY_SIZE);
     member->step.proposer = member->step.rank;
-    commit_to_candidate(member);
+    qres_committee_store_vote(member);
 }
 
 static void request_votes(struct qres_committee *member) {
@@ -410,9 +410,11 @@ void qres_committee_run_vote(struct qres_committee *member) {
         examine_proposal(member);
     }
     if (step->rank <= member->config.training.faults && !step->has_proposed &&
-        qres_committee_is_due(member, proposal_time(member, step->rank))) {
+        qres_committee_is_due(member, proposal_time(member, step->rank)) &&
+        (step->ballot >= BALLOT_STORING ||
+         qres_committee_may_propose(member))) {
         step->has_proposed = 1;
-        if (may_vote(member)) {
+        if (qres_committee_may_vote(member)) {
             make_proposal(member);
         }
     }

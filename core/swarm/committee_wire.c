@@ -61,13 +61,14 @@ void qres_committee_send(struct qres_committee *member,
     qres_store32(datagram + 5, member->height);
     if (committee_is_chained(member)) {
         qres_store16(datagram + 9, (uint16_t)(member->depth >> 16));
+        datagram[11] = qres_committee_pace(member);
     }
     port->send(port->context, to, datagram, size);
 }
 
 void qres_committee_send_status(struct qres_committee *member,
                                 const struct qres_address *to) {
-    qres_store16(qres_committee_body(member), member->step.updates);
+    qres_store16(qres_committee_body(member), committee_offers(&member->step));
     qres_committee_send(member, to, COMMITTEE_STATUS, 2);
 }
 
@@ -134,9 +135,12 @@ static void find_object(struct qres_committee *member,
         qres_committee_find(member, piece->subject);
     int may_examine = is_aggregator && member->step.ballot >= BALLOT_STORING;
 
-    if (piece->object == OBJECT_RESULT && member->height != 0 &&
-        piece->subject == member->height) {
-        const uint8_t *result = committee_view(member, AREA_RESULT);
+    if (piece->object == OBJECT_RESULT && piece->subject != 0 &&
+        (piece->subject == member->height ||
+         piece->subject == member->accepted.height)) {
+        const uint8_t *result = committee_view(
+            member,
+            piece->subject == member->height ? AREA_RESULT : AREA_CANDIDATE);
         struct committee_layout at = qres_committee_layout_of(member, result);
         int has_parent = qres_load32(result + 4) == message->height;
 
@@ -252,7 +256,8 @@ static void route_piece(struct qres_committee *member,
     if (piece->object == OBJECT_RESULT && is_source &&
         piece->subject == member->download_height) {
         qres_committee_on_result(member, *piece);
-    } else if (piece->object == OBJECT_PROPOSAL) {
+    } else if (piece->object == OBJECT_PROPOSAL &&
+               !committee_is_trusting(member)) {
         qres_committee_on_proposal(member, message, piece);
     } else if (piece->object == OBJECT_UPDATE && is_proposer) {
         struct committee_peer *author =
@@ -289,11 +294,19 @@ static void on_piece(struct qres_committee *member,
 void qres_committee_dispatch(struct qres_committee *member, unsigned type,
                              const struct committee_message *message) {
     size_t size = message->size;
+    int is_report = size == 0 && committee_is_chained(member);
 
     if (type == COMMITTEE_QUERY) {
         qres_committee_on_query(member, message);
     } else if (type == COMMITTEE_STATUS && size >= 2) {
         qres_committee_on_status(member, message);
+    } else if (type == COMMITTEE_PUSH && is_report) {
+        qres_committee_on_report(member, message);
+    } else if (type == COMMITTEE_ACK && is_report) {
+        qres_committee_on_receipt(member, message);
+    } else if (type == COMMITTEE_VOTE && size == MAJORITY_VOTE_SIZE &&
+               committee_is_trusting(member)) {
+        qres_committee_on_candidate(member, message);
     } else if (type == COMMITTEE_PUSH &&
                size > fields_size(member, COMMITTEE_PUSH)) {
         qres_committee_on_push(member, message);

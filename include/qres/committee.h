@@ -197,10 +197,13 @@ QRES_API void qres_committee_withdraw(struct qres_committee *member);
  * Asks a chained swarm to wait up to `duration_us` for this member's next
  * change, replacing any earlier request; 0 ends the wait. When a model ends a
  * submission, the member itself requests three times its last training time
- * plus 10 s, and at most 10 minutes.
+ * plus 10 s, at most 10 minutes, unless a longer request is in force.
  */
 QRES_API void qres_committee_expect(struct qres_committee *member,
                                     uint64_t now_us, uint64_t duration_us);
+
+/* Returns 1 if steps are waiting for a member that is still training. */
+QRES_API int qres_committee_is_waiting(const struct qres_committee *member);
 
 /* A global model that the aggregators have certified. */
 struct qres_committee_model {
