@@ -153,12 +153,17 @@ struct qres_committee *
 qres_committee_init(void *memory, const struct qres_committee_config *config,
                     uint64_t now_us) {
     struct qres_committee *member = memory;
+    size_t size = qres_committee_size(config);
     struct committee_route *routes;
 
-    memset(memory, 0, qres_committee_size(config));
+    memset(member, 0, sizeof *member);
     member->config = *config;
     member->config.capacity = committee_capacity(config);
     (void)place_areas(&member->config, member->areas);
+    /* The updates of absent peers stay untouched, and so cost a host no RAM. */
+    memset(member + 1, 0, member->areas[AREA_UPDATES] - sizeof *member);
+    memset(committee_area(member, AREA_SUBMISSION), 0,
+           size - member->areas[AREA_SUBMISSION]);
     routes = committee_area(member, AREA_ROUTES);
     for (uint32_t i = 0; i < config->contact_count; i++) {
         routes[config->policy.fleet + i].address = config->contacts[i];

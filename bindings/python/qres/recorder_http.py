@@ -18,7 +18,7 @@ RESPONSE_S = 30.0  # allowed for a response that is due
 RESTART_S = 60.0  # allowed for a restart if the call has no timeout
 RETRY_INTERVAL_S = 0.25
 RETRY_INTERVAL_MAX_S = 5.0
-RESPONSE_SIZE_MAX = 1 << 20
+RESPONSE_SIZE_MAX = 16 << 20
 
 
 class RecorderHttp:
