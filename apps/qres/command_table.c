@@ -380,6 +380,10 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "--vector) averages the weights of your own model. For a large model "
          "(init --model), nodes exchange a few coefficients through rotating "
          "aggregators.\n"
+         "create\tcreate the directory FOLDER for a swarm that trains your "
+         "model, and print its guarantees and traffic. Requires --members and "
+         "--model; accepts --always-on, --untrusted, --daily-bytes, "
+         "--microcontrollers, --contacts and --round\n"
          "init\tcreate the directory NAME with the key of the certificate "
          "authority and one join file per node. A join file contains the "
          "node's secret key and the swarm's policy. The policy cannot be "
@@ -405,6 +409,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "FILE. With rotating aggregators, the new device inherits any seat, "
          "and FILE may have been lost",
          1, 2,
+         "qres swarm create trial --members 4 --model initial.npz\n"
+         "# Create a swarm for the recorders' built-in model\n"
          "qres swarm init greenhouse --nodes 8 --contacts 192.0.2.7:7300\n"
          "qres swarm add greenhouse --nodes 2\n"
          "qres swarm roster greenhouse\n"

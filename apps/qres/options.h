@@ -103,8 +103,13 @@ struct options {
     uint32_t pace;   /* ms */
     uint32_t format; /* lowest version that must read the output; 0: any */
     uint32_t nodes;
-    uint32_t network;        /* enum swarm_network + 1; 0: not given */
-    uint32_t round;          /* seconds */
+    uint32_t network;       /* enum swarm_network + 1; 0: not given */
+    uint32_t round;         /* seconds */
+    const char *round_text; /* as given to swarm; create accepts fractions */
+    uint32_t members;
+    uint32_t always_on;
+    bool untrusted;
+    bool microcontrollers;
     uint32_t audit;          /* percent */
     uint32_t releases;       /* of a member; 0: default */
     const char *norm;        /* limit of a vector swarm; NULL: the default */

@@ -19,28 +19,48 @@ static const struct cli_option swarm_option_table[] = {
      FIELD(repair), KNOWN_BY(CHECK), 0, OPTION_FLAG},
     {"accept-loss", NULL, NULL, "stop reporting missing files and lost rows",
      FIELD(accept_loss), KNOWN_BY(CHECK), 0, OPTION_FLAG},
+    {"members", "N", NULL,
+     "for create: number of members, from 2 to 256 (required)", FIELD(members),
+     KNOWN_BY(SWARM), 0, OPTION_COUNT},
+    {"always-on", "N", NULL,
+     "for create: members 1 to N stay online, have an open UDP port and "
+     "combine the changes; the others may be offline or behind NAT (default: "
+     "all)",
+     FIELD(always_on), KNOWN_BY(SWARM), 0, OPTION_COUNT},
+    {"untrusted", NULL, NULL,
+     "for create: withstand 1, 2 or 3 malicious members, which requires 4, 7 "
+     "or 10 always-on members and more traffic. All members then count equally",
+     FIELD(untrusted), KNOWN_BY(SWARM), 0, OPTION_FLAG},
+    {"microcontrollers", NULL, NULL,
+     "for create: fit members with 64 KB of RAM, by using at most 512 "
+     "coefficients and steps of at least 30 s",
+     FIELD(microcontrollers), KNOWN_BY(SWARM), 0, OPTION_FLAG},
     {"nodes", "N", NULL,
      "for init: number of nodes, from 1 to 1000, or from 3 to 16 with "
      "--neighbours (required). At most 256 with --model or --vector, and 64 "
      "with --forecast (default: 16). For add: number of new nodes (default: 1)",
      FIELD(nodes), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"contacts", "LIST", NULL,
-     "for init: up to 4 bootstrap addresses, as ADDRESS:PORT,... (default with "
-     "--model, --vector or --forecast: 127.0.0.1:7300, for a trial on one "
-     "machine)",
+     "up to 4 nodes that the others call first, as HOST:PORT,... with names or "
+     "IP addresses. For add and replace, they also apply to later join files "
+     "(default for create, and for init with --model, --vector or --forecast: "
+     "127.0.0.1:7300, for one machine)",
      FIELD(contacts), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"network", "KIND", "wifi=1 radio=2 bad=3",
      "for init: packet loss to tolerate: wifi (up to 50 %, default), radio (70 "
      "%) or bad (90 %)",
      FIELD(network), KNOWN_BY(SWARM), 0, OPTION_CHOICE},
     {"round", "SECONDS", NULL,
+     "for create: length of a step, at least 0.1 (default: from 0.2, or from "
+     "10 with --contacts, depending on the model and the members). Otherwise "
+     "the "
      "length of a round, at most 86400. For init, the default is 5, or 3600 "
      "with --forecast or --neighbours; the latter requires whole hours. With "
      "rotating aggregators, a round is a training step of up to 365 days "
      "(default: 10, or half the number of coefficients with --masked if that "
      "is more). For roster, it is the interval between secure "
      "aggregations, at least 4 (default: 86400)",
-     FIELD(round), KNOWN_BY(SWARM), 0, OPTION_COUNT},
+     FIELD(round_text), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"kinds", "LIST", NULL,
      "for init: numbers of consecutive nodes with the same kind of sensor, "
      "such as 6,2. Nodes then evaluate only peers of their own kind, and more "
@@ -57,6 +77,7 @@ static const struct cli_option swarm_option_table[] = {
      "model, from 1 to 8192",
      FIELD(vector), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"model", "FILE", NULL,
+     "for create: .npz file with the initial weights (required); "
      "for init: create a swarm with rotating aggregators that trains the model "
      "whose initial weights are in this .npz file; for average and model: the "
      "same file",
@@ -117,7 +138,9 @@ static const struct cli_option swarm_option_table[] = {
      "from 1 to 64, or all in a swarm of up to 128 nodes (default: 16)",
      FIELD(publishers), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"daily-bytes", "SIZE", NULL,
-     "for init: choose the round length and the publishers so that each node "
+     "for create: limit what a member sends per day, by longer steps and then "
+     "fewer coefficients. "
+     "For init: choose the round length and the publishers so that each node "
      "sends at most SIZE bytes on a calm day, as in 8000 or 1M. Tolerates 5 % "
      "packet loss unless --network is given. With rotating aggregators, which "
      "--vector uses if necessary, SIZE limits the mean per day",

@@ -124,7 +124,7 @@ static const struct cli_section help_sections[] = {
      "forward-ca-file forward-cert-file forward-key-file forward-secret-file "
      "site receive receive-secret-file"},
     {"Federated learning",
-     "join listen speaks first-estimate record-events events-size"},
+     "join listen contacts speaks first-estimate record-events events-size"},
     {"Privacy of model updates",
      "privacy privacy-delta privacy-releases privacy-bound privacy-days masked "
      "proofs-always"},

@@ -58,6 +58,18 @@ void qres_committee_set_address(struct qres_committee *member,
     }
 }
 
+void qres_committee_set_contact(struct qres_committee *member, uint32_t index,
+                                const struct qres_address *address) {
+    QRES_ASSERT(index < member->config.contact_count);
+    if (!is_same_address(&member->config.contacts[index], address)) {
+        member->config.contacts[index] = *address;
+        *contact_route(member, index) =
+            (struct committee_route){.address = *address};
+        member->step.greetings[index] = (struct committee_retry){0};
+        member->due_us = 0;
+    }
+}
+
 static void revive_route(struct committee_route *route) {
     memset(&route->hint, 0, sizeof route->hint);
     route->unanswered = 0;
@@ -251,7 +263,8 @@ static void greet_contacts(struct qres_committee *member) {
         struct committee_retry *retry = &member->step.greetings[i];
         unsigned tries = member->has_peer ? route_tries(route, 0) : ROUTE_TRIES;
 
-        if (route->has_responded || (member->has_peer && member->height != 0)) {
+        if (!has_address(route) || route->has_responded ||
+            (member->has_peer && member->height != 0)) {
             continue;
         }
         route->step.is_needed = 1;

@@ -9,6 +9,7 @@
 
 #include "qres/neighbourhood.h"
 
+/* Byte 5 announces named contacts, which are left to hosts with a resolver. */
 static int check_join_layout(const uint8_t *bytes, size_t size) {
     unsigned version;
     size_t rest;
@@ -16,9 +17,9 @@ static int check_join_layout(const uint8_t *bytes, size_t size) {
     if (size < QRES_JOIN_AT_CONTACTS + 4 || memcmp(bytes, "QRJ1", 4) != 0) {
         return QRES_E_DATA;
     }
-    version = qres_load16(bytes + 4);
+    version = bytes[4];
     if (version < QRES_JOIN_VERSION_PLAIN ||
-        version > QRES_JOIN_VERSION_TRAINING) {
+        version > QRES_JOIN_VERSION_TRAINING || bytes[5] > 1) {
         return QRES_E_VERSION;
     }
     rest = (size_t)bytes[6] * QRES_ADDRESS_SIZE +
@@ -26,7 +27,8 @@ static int check_join_layout(const uint8_t *bytes, size_t size) {
            (version == QRES_JOIN_VERSION_TRAINING ? QRES_TRAINING_SIZE : 0);
     if (bytes[6] > QRES_JOIN_CONTACTS_MAX || bytes[7] > QRES_JOIN_COLUMNS_MAX ||
         (bytes[7] != 0) != (version == QRES_JOIN_VERSION_COLUMNS) ||
-        size != QRES_JOIN_AT_CONTACTS + rest + 4) {
+        size < QRES_JOIN_AT_CONTACTS + rest + 4 ||
+        (size > QRES_JOIN_AT_CONTACTS + rest + 4) != bytes[5]) {
         return QRES_E_DATA;
     }
     return qres_load32(bytes + size - 4) == qres_crc32c(0, bytes, size - 4)

@@ -113,6 +113,14 @@ QRES_API void qres_committee_resume(struct qres_committee *member,
 QRES_API void qres_committee_renew(struct qres_committee *member,
                                    const struct qres_certificate *certificate);
 
+/*
+ * Replaces contact `index`, which is below config.contact_count, for example
+ * when its host name resolves. Until then, that contact may be all zeros.
+ */
+QRES_API void qres_committee_set_contact(struct qres_committee *member,
+                                         uint32_t index,
+                                         const struct qres_address *address);
+
 /* Returns the time of the next tick, which may be in the past. */
 QRES_API uint64_t qres_committee_due(const struct qres_committee *member);
 

@@ -96,6 +96,7 @@ void conform_committee(struct conform *c) {
         conform_i32(c, qres_committee_is_datagram(saved, size));
         net_start(added);
         conform_i32(c, qres_committee_restore(added->member, saved, size));
+        qres_committee_set_contact(added->member, 1, added->config.contacts);
         qres_committee_renew(added->member, &added->config.certificate);
         fold_member(c, added->member);
     }

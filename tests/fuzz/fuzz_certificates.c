@@ -52,10 +52,27 @@ static void check_ledger(const uint8_t *data, size_t size) {
     free(bytes);
 }
 
+static void check_contacts(const uint8_t *data, size_t size) {
+    char *text = strndup((const char *)data, size);
+    struct contact_list list;
+
+    FUZZ_REQUIRE(text != NULL);
+    if (contact_list_parse(&list, text) == NULL) {
+        struct join_file join = {.column_count = JOIN_COLUMNS};
+        uint8_t bytes[JOIN_FILE_SIZE_MAX];
+
+        join_file_set_contacts(&join, &list);
+        FUZZ_REQUIRE(join.contact_count + join.named.count == list.count);
+        FUZZ_REQUIRE(join_file_pack(&join, bytes) <= sizeof bytes);
+    }
+    free(text);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     if (size != 0) {
         check_certificates(data, size);
         check_ledger(data, size);
+        check_contacts(data, size);
     }
     return 0;
 }

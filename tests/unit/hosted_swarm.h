@@ -280,13 +280,13 @@ static inline void path_of(const char *swarm, const char *file, char out[200]) {
 static inline void found_kinds(const char *swarm, unsigned first,
                                unsigned count, unsigned alike) {
     char folder[200];
-    struct swarm_founding founding = {.name = folder,
-                                      .nodes = NODES,
-                                      .period_s = 1,
-                                      .start_us = START_US,
-                                      .contact_count = 1,
-                                      .contacts = {address_of(0)},
-                                      .kinds = {alike}};
+    struct swarm_founding founding = {
+        .name = folder,
+        .nodes = NODES,
+        .period_s = 1,
+        .start_us = START_US,
+        .contacts = {{{NET_HOST_IPV4, 7, "192.0.2.1"}}, 1},
+        .kinds = {alike}};
     struct fault fault = {0};
 
     path_of(swarm, "", folder);

@@ -40,8 +40,9 @@ static struct swarm_founding founding(void) {
                                  .nodes = NODES,
                                  .network = SWARM_RADIO,
                                  .start_us = UINT64_C(1800000000000000),
-                                 .contact_count = 2,
-                                 .contacts = {{{1}}, {{2}}}};
+                                 .contacts = {{{NET_HOST_IPV6, 7300, "100::"},
+                                               {NET_HOST_IPV6, 7300, "200::"}},
+                                              2}};
 
     (void)snprintf(name, sizeof name, "%s/swarm_%ld",
                    top != NULL ? top : "/tmp", (long)getpid());

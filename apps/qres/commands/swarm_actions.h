@@ -17,12 +17,19 @@ enum exit_code exchange_model_files(struct model_client *client,
                                     const char *trained);
 
 /* These exist only in a build with libsodium. */
+enum exit_code run_swarm_create(const struct options *options);
 enum exit_code run_swarm_init(const struct options *options);
 enum exit_code run_swarm_add(const struct options *options);
 enum exit_code run_swarm_replace(const struct options *options);
 
+struct qres_swarm_policy;
 struct roster_founding;
 struct roster_summary;
+struct swarm_founding;
+
+/* Shared by create and init: writes the directory, and reports problems. */
+enum exit_code write_swarm(const struct swarm_founding *founding,
+                           struct qres_swarm_policy *policy);
 
 /* Shared by roster and init. A period of 0 selects the default. */
 enum exit_code read_roster_options(const struct options *options,

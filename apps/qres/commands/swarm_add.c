@@ -17,6 +17,7 @@
 #include "certificate_file.h"
 #include "mask_storage.h"
 #include "query_time.h"
+#include "swarm_contacts.h"
 #include "swarm_founding.h"
 #include "swarm_growth.h"
 #include "swarm_traffic.h"
@@ -45,7 +46,7 @@ enum exit_code say_issuer_fault(const struct fault *fault, const char *name) {
 }
 
 /* Nodes are selected with a fixed probability, so updates grow with nodes. */
-static void warn_if_outgrown(const struct issuer *issuer) {
+static void warn_if_outgrown(const struct issuer *issuer, uint32_t added) {
     const struct qres_swarm_policy *policy = &issuer->policy;
     uint32_t planned = swarm_policy_nodes(policy);
     uint32_t active = swarm_active_nodes(issuer);
@@ -57,7 +58,7 @@ static void warn_if_outgrown(const struct issuer *issuer) {
         return;
     }
     if (qres_policy_is_committee(policy)) {
-        warn_of_seat_traffic(issuer, active);
+        warn_of_seat_traffic(issuer, active, added);
         return;
     }
     say("warning: the swarm has %" PRIu32 " nodes, but its policy is for "
@@ -106,6 +107,18 @@ static void report_added(const struct issuer *issuer,
     }
 }
 
+/* The ledger keeps new contacts for later join files. */
+static int open_with_contacts(struct issuer *issuer, const char *folder,
+                              const struct contact_list *contacts,
+                              struct fault *fault) {
+    RETURN_IF_ERROR(issuer_open(issuer, folder, fault));
+    if (contacts->count != 0) {
+        join_file_set_contacts(&issuer->join, contacts);
+        check_contacts(contacts, issuer->policy.period_us);
+    }
+    return QRES_OK;
+}
+
 static int add_nodes(struct issuer *issuer, const struct options *options,
                      struct swarm_issuance *issuance, struct fault *fault) {
     uint32_t count = options->nodes != 0 ? options->nodes : 1;
@@ -119,11 +132,12 @@ static int add_nodes(struct issuer *issuer, const struct options *options,
         }
     }
     if (result == QRES_OK && !options->quiet) {
+        report_named_contacts(&issuer->join.named, &issuer->policy);
         remind_of_roster(issuer);
     }
     if (result == QRES_OK) {
         (void)fflush(stdout);
-        warn_if_outgrown(issuer);
+        warn_if_outgrown(issuer, count);
     }
     return result;
 }
@@ -134,16 +148,18 @@ enum exit_code run_swarm_add(const struct options *options) {
     enum exit_code code = read_validity("swarm", options, &issuance.validity_s);
     struct issuer issuer = {0};
     struct fault fault = {0};
+    struct contact_list contacts;
 
-    if (code != EXIT_CODE_DONE) {
-        return code;
+    if (code != EXIT_CODE_DONE ||
+        read_contacts(&contacts, options->contacts) != EXIT_CODE_DONE) {
+        return EXIT_CODE_USAGE;
     }
     if (options->nodes > SWARM_NODES_MAX) {
         return say_usage("swarm",
                          "invalid --nodes value '%u': expected 1 to %d",
                          (unsigned)options->nodes, SWARM_NODES_MAX);
     }
-    if (issuer_open(&issuer, folder, &fault) != QRES_OK ||
+    if (open_with_contacts(&issuer, folder, &contacts, &fault) != QRES_OK ||
         add_nodes(&issuer, options, &issuance, &fault) != QRES_OK) {
         code = say_issuer_fault(&fault, folder);
     }
@@ -216,9 +232,11 @@ enum exit_code run_swarm_replace(const struct options *options) {
     char folder[ISSUER_PATH_SIZE];
     uint64_t replaced = 0;
     bool is_lost;
+    struct contact_list contacts;
 
-    if (code != EXIT_CODE_DONE) {
-        return code;
+    if (code != EXIT_CODE_DONE ||
+        read_contacts(&contacts, options->contacts) != EXIT_CODE_DONE) {
+        return EXIT_CODE_USAGE;
     }
     (void)snprintf(folder, sizeof folder, "%.*s",
                    slash == NULL ? 1 : (int)(slash - file),
@@ -226,7 +244,7 @@ enum exit_code run_swarm_replace(const struct options *options) {
     is_lost = access(file, F_OK) != 0 &&
               find_lost(folder, slash == NULL ? file : slash + 1, &old);
     if ((!is_lost && read_replaced(file, &old, &fault) != QRES_OK) ||
-        issuer_open(&issuer, folder, &fault) != QRES_OK ||
+        open_with_contacts(&issuer, folder, &contacts, &fault) != QRES_OK ||
         swarm_replace(&issuer, &old, options->force, &replaced, &issuance,
                       &fault) != QRES_OK) {
         code = say_issuer_fault(&fault, file);
@@ -237,6 +255,7 @@ enum exit_code run_swarm_replace(const struct options *options) {
             printf("it replaces node %" PRIu64 "\n", replaced);
         }
         report_seat(&issuer, replaced);
+        report_named_contacts(&issuer.join.named, &issuer.policy);
         remind_of_roster(&issuer);
     }
     issuer_close(&issuer);

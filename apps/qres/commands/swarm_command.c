@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base_collections.h"
 #include "swarm_actions.h"
 
 #ifdef QRES_HAVE_SODIUM
@@ -147,7 +148,15 @@ static enum exit_code make_roster(const struct options *options) {
 #define WITH_SODIUM(run) NULL
 #endif
 
-enum { INIT = 1, REPLACE = 2, ROSTER = 4, AVERAGE = 8, MODEL = 16, ADD = 32 };
+enum {
+    INIT = 1,
+    REPLACE = 2,
+    ROSTER = 4,
+    AVERAGE = 8,
+    MODEL = 16,
+    ADD = 32,
+    CREATE = 1024
+};
 
 struct action {
     const char *name;
@@ -174,10 +183,15 @@ static enum exit_code check_options(const struct options *options,
         unsigned actions;
         bool is_released; /* 0.3 ignored it, so scripts may still pass it */
     } uses[] = {
+        {"members", options->members != 0, CREATE, false},
+        {"always-on", options->always_on != 0, CREATE, false},
+        {"untrusted", options->untrusted, CREATE, false},
+        {"microcontrollers", options->microcontrollers, CREATE, false},
         {"nodes", options->nodes != 0, INIT | ADD, true},
-        {"contacts", options->contacts != NULL, INIT, true},
+        {"contacts", options->contacts != NULL, CREATE | INIT | ADD | REPLACE,
+         true},
         {"network", options->network != 0, INIT, true},
-        {"round", options->round != 0, INIT | ROSTER, true},
+        {"round", options->round_text != NULL, CREATE | INIT | ROSTER, true},
         {"kinds", options->kinds != NULL, INIT, true},
         {"neighbours", options->neighbours != NULL, INIT, true},
         {"vector", options->vector != 0, INIT, false},
@@ -187,8 +201,9 @@ static enum exit_code check_options(const struct options *options,
         {"no-freshness", options->no_freshness, INIT, false},
         {"short-storms", options->short_storms, INIT, false},
         {"publishers", options->publishers != NULL, INIT, false},
-        {"daily-bytes", options->daily_bytes != NULL, INIT, false},
-        {"model", options->model != NULL, INIT | AVERAGE | MODEL, false},
+        {"daily-bytes", options->daily_bytes != NULL, CREATE | INIT, false},
+        {"model", options->model != NULL, CREATE | INIT | AVERAGE | MODEL,
+         false},
         {"base", options->base != NULL, AVERAGE, false},
         {"output", options->output != NULL, AVERAGE | MODEL, false},
         {"coefficients", options->coefficients != 0, INIT, false},
@@ -226,7 +241,7 @@ static enum exit_code check_options(const struct options *options,
                              uses[i].name);
         }
         if (!uses[i].is_released ||
-            (action->bit & (AVERAGE | MODEL | ADD)) != 0) {
+            (action->bit & (AVERAGE | MODEL | ADD | CREATE)) != 0) {
             return say_usage("swarm", "--%s does not apply to %s; omit it",
                              uses[i].name, action->name);
         }
@@ -238,6 +253,7 @@ static enum exit_code check_options(const struct options *options,
 
 static enum exit_code run_action(const struct options *options,
                                  const struct action *action) {
+    struct options parsed = *options;
     enum exit_code code;
 
     if (action->run == NULL) {
@@ -254,12 +270,23 @@ static enum exit_code run_action(const struct options *options,
             "unexpected argument '%s': give the recorder's address with --url",
             options->operands[1]);
     }
+    if (options->round_text != NULL && action->bit != CREATE) {
+        parsed.round =
+            (uint32_t)scalar_parse_count(options->round_text, UINT32_MAX);
+        if (parsed.round == 0) {
+            return say_usage("swarm",
+                             "invalid --round value '%.200s': expected an "
+                             "integer of at least 1",
+                             options->round_text);
+        }
+    }
     code = check_options(options, action);
-    return code != EXIT_CODE_DONE ? code : action->run(options);
+    return code != EXIT_CODE_DONE ? code : action->run(&parsed);
 }
 
 enum exit_code run_swarm(const struct options *options) {
     static const struct action actions[] = {
+        {"create", CREATE, "FOLDER", WITH_SODIUM(run_swarm_create)},
         {"init", INIT, "NAME", WITH_SODIUM(run_swarm_init)},
         {"add", ADD, "FOLDER", WITH_SODIUM(run_swarm_add)},
         {"replace", REPLACE, "FILE", WITH_SODIUM(run_swarm_replace)},
@@ -273,8 +300,9 @@ enum exit_code run_swarm(const struct options *options) {
             return run_action(options, &actions[i]);
         }
     }
-    return say_usage("swarm",
-                     "unknown action '%s': expected init, add, average, model, "
-                     "replace or roster",
-                     options->operands[0]);
+    return say_usage(
+        "swarm",
+        "unknown action '%s': expected create, init, add, average, model, "
+        "replace or roster",
+        options->operands[0]);
 }

@@ -17,56 +17,20 @@
 #include "certificate_file.h"
 #include "day_files.h"
 #include "issuer.h"
-#include "link_udp.h"
 #include "mask_round.h"
 #include "qres/neighbourhood.h"
 #include "qres/watch.h"
+#include "swarm_contacts.h"
 #include "swarm_founding.h"
 #include "swarm_traffic.h"
 #include "swarm_training.h"
 
 #define STEP_USUAL 100000 /* millionths */
 
-/* The defaults of --nodes and --contacts in a vector swarm. */
-#define VECTOR_NODES   16
-#define VECTOR_CONTACT "127.0.0.1:7300"
+#define VECTOR_NODES 16 /* the default of --nodes in a vector swarm */
 
 /* By enum swarm_network. */
 static const char *const losses[] = {"50 %", "70 %", "90 %", "5 %"};
-
-/* "192.0.2.7:7300,[2001:db8::1]:7300" */
-static enum exit_code read_contacts(struct swarm_founding *founding,
-                                    const char *list) {
-    while (list != NULL && *list != '\0') {
-        struct qres_address *contact =
-            &founding->contacts[founding->contact_count];
-        size_t size = strcspn(list, ",");
-        char text[LINK_ADDRESS_TEXT];
-
-        (void)snprintf(text, sizeof text, "%.*s", (int)size, list);
-        if (founding->contact_count == JOIN_CONTACTS) {
-            return say_usage("swarm", "--contacts accepts at most %d addresses",
-                             JOIN_CONTACTS);
-        }
-        if (size >= sizeof text ||
-            link_address_read(contact, text) != QRES_OK) {
-            return say_usage("swarm",
-                             "invalid --contacts value '%s': expected "
-                             "IP_ADDRESS:PORT, as in 192.0.2.7:7300",
-                             text);
-        }
-        if (link_address_is_local(contact)) {
-            return say_usage("swarm",
-                             "invalid --contacts value '%s': a link-local "
-                             "address is not unique across networks; use an "
-                             "address that all nodes can reach",
-                             text);
-        }
-        founding->contact_count++;
-        list += size + (list[size] == ',');
-    }
-    return EXIT_CODE_DONE;
-}
 
 /* A number of millionths up to `end`; false: there is none. */
 static bool read_millionths(const char *text, const char *end,
@@ -385,6 +349,7 @@ static void report(const struct swarm_founding *founding,
         report_gossip(founding, policy);
     }
     report_traffic(founding, policy);
+    report_named_contacts(&founding->contacts, policy);
     if (founding->is_masked && !qres_policy_is_committee(policy)) {
         printf("warning: these figures exclude secure aggregation, which adds "
                "traffic\n");
@@ -397,12 +362,13 @@ static void report(const struct swarm_founding *founding,
     if (founding->column_count == 0 && founding->nodes < 5 &&
         !qres_policy_is_committee(policy)) {
         printf("warning: a global model requires at least 5 nodes; create the "
-               "swarm with --nodes 5 or more to get one\n");
+               "swarm with --nodes 5 or more to get one, or train your own "
+               "model on fewer with `qres swarm create`\n");
     }
-    if (options->contacts == NULL && founding->contact_count != 0) {
+    if (options->contacts == NULL && founding->contacts.count != 0) {
         printf("warning: without --contacts, nodes look for each other at %s, "
                "so they must all run on one machine\n",
-               VECTOR_CONTACT);
+               LOCAL_CONTACT);
     }
     printf("%s/authority.key: certificate authority key; do not copy it to the "
            "nodes\n",
@@ -482,6 +448,19 @@ static enum exit_code read_masks(struct swarm_founding *founding,
     return code;
 }
 
+enum exit_code write_swarm(const struct swarm_founding *founding,
+                           struct qres_swarm_policy *policy) {
+    struct fault fault = {0};
+
+    if (swarm_found(founding, &fault) != QRES_OK ||
+        swarm_founding_policy(founding, policy) != QRES_OK) {
+        return fault_say(&fault, founding->name);
+    }
+    warn_if_keys_exposed(founding->name);
+    check_contacts(&founding->contacts, policy->period_us);
+    return EXIT_CODE_DONE;
+}
+
 /* A masked swarm cannot run without its roster, so both are made or neither. */
 static enum exit_code create_swarm(const struct swarm_founding *founding,
                                    const struct roster_founding *roster,
@@ -490,17 +469,16 @@ static enum exit_code create_swarm(const struct swarm_founding *founding,
     struct qres_swarm_policy policy;
     struct roster_summary summary;
     struct fault fault = {0};
+    enum exit_code code = write_swarm(founding, &policy);
 
-    if (swarm_found(founding, &fault) != QRES_OK) {
-        return fault_say(&fault, founding->name);
+    if (code != EXIT_CODE_DONE) {
+        return code;
     }
     if (is_masked && roster_found(roster, &summary, &fault) != QRES_OK) {
         swarm_founding_undo(founding);
         return fault_say(&fault, founding->name);
     }
-    warn_if_keys_exposed(founding->name);
-    if (!options->quiet &&
-        swarm_founding_policy(founding, &policy) == QRES_OK) {
+    if (!options->quiet) {
         report(founding, &policy, options);
     }
     if (is_masked) {
@@ -551,9 +529,9 @@ enum exit_code run_swarm_init(const struct options *options) {
         code = read_traffic_options(&founding, options);
     }
     if (code == EXIT_CODE_DONE) {
-        code =
-            read_contacts(&founding, has_default_contact ? VECTOR_CONTACT
-                                                         : options->contacts);
+        code = read_contacts(&founding.contacts, has_default_contact
+                                                     ? LOCAL_CONTACT
+                                                     : options->contacts);
     }
     return code == EXIT_CODE_DONE ? create_swarm(&founding, &roster, options)
                                   : code;

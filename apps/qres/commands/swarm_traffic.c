@@ -17,7 +17,7 @@
 #include "base_collections.h"
 #include "mask_storage.h"
 
-enum { QUANTITY_SIZE = 32, REPORTED_STEPS = 30 };
+enum { REPORTED_STEPS = 30 };
 
 static enum exit_code read_publishers(struct swarm_founding *founding,
                                       const char *text) {
@@ -119,8 +119,7 @@ enum exit_code read_traffic_options(struct swarm_founding *founding,
                : read_publishers(founding, options->publishers);
 }
 
-/* Two or three significant digits, in powers of 1000. */
-static const char *format_bytes(double bytes, char out[QUANTITY_SIZE]) {
+const char *format_traffic(double bytes, char out[QUANTITY_SIZE]) {
     static const char *const units[] = {"KB", "MB", "GB"};
     double value = bytes / 1000;
     unsigned unit = 0;
@@ -133,8 +132,7 @@ static const char *format_bytes(double bytes, char out[QUANTITY_SIZE]) {
     return out;
 }
 
-/* Rounded up, in the largest unit of which there are at least three. */
-static const char *format_time(double seconds, char out[QUANTITY_SIZE]) {
+const char *format_duration(double seconds, char out[QUANTITY_SIZE]) {
     static const struct {
         const char *name;
         double seconds;
@@ -159,20 +157,21 @@ static void report_first_model(const struct swarm_founding *founding,
     if (founding->column_count != 0) {
         printf("first model: none in a neighbourhood; first hourly means "
                "within %s\n",
-               format_time(3.0 * founding->period_s, text));
+               format_duration(3.0 * founding->period_s, text));
         return;
     }
     if (late_s == 0) {
         printf("first model: never\n");
         return;
     }
-    printf("first model: within %s once %s", format_time(late_s, text),
+    printf("first model: within %s once %s", format_duration(late_s, text),
            founding->is_masked     ? "secure aggregation completes a sum"
            : founding->is_forecast ? "five nodes have that history"
            : founding->length != 0 ? "five nodes submit weights"
                                    : "all nodes run and have 64 readings");
     if (median_s < late_s) {
-        printf(" (99 %% of swarms; median %s)", format_time(median_s, text));
+        printf(" (99 %% of swarms; median %s)",
+               format_duration(median_s, text));
     }
     printf("\n");
 }
@@ -193,7 +192,8 @@ static void report_gossip_traffic(const struct swarm_founding *founding,
         }
     }
     printf("traffic per node and calm day: about %s, at most %s%s\n",
-           format_bytes(traffic.mean, mean), format_bytes(traffic.peak, peak),
+           format_traffic(traffic.mean, mean),
+           format_traffic(traffic.peak, peak),
            founding->length != 0 && !founding->is_forecast
                ? ", if all nodes submit in every step"
                : "");
@@ -213,15 +213,15 @@ static void report_committee_traffic(const struct swarm_founding *founding,
     char span[QUANTITY_SIZE];
 
     printf("traffic per node and step: mean %s, busiest step %s\n",
-           format_bytes(traffic.mean, mean),
-           format_bytes(traffic.busiest, most));
+           format_traffic(traffic.mean, mean),
+           format_traffic(traffic.busiest, most));
     printf("traffic per node and day: about %s, at most %s as a mean over %u "
            "steps\n",
-           format_bytes(traffic.mean * steps_per_day(policy), mean),
-           format_bytes(traffic.rotation * steps_per_day(policy), most),
+           format_traffic(traffic.mean * steps_per_day(policy), mean),
+           format_traffic(traffic.rotation * steps_per_day(policy), most),
            (unsigned)founding->nodes);
     printf("%d training steps take %s\n", REPORTED_STEPS,
-           format_time((double)REPORTED_STEPS * founding->period_s, span));
+           format_duration((double)REPORTED_STEPS * founding->period_s, span));
 }
 
 void report_traffic(const struct swarm_founding *founding,
@@ -251,22 +251,29 @@ static struct traffic_masks read_masks(const struct issuer *issuer) {
     return masks;
 }
 
-void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members) {
+void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members,
+                          uint32_t added) {
     const struct qres_swarm_policy *policy = &issuer->policy;
     const struct qres_training *training = &issuer->join.training;
     const struct traffic_masks masks = read_masks(issuer);
+    /* A chained policy does not record the number of founders. */
+    bool is_relative =
+        qres_policy_is_chained(policy) && members - added > policy->fleet;
     double planned =
-        traffic_per_step(policy, training, &masks, policy->fleet).rotation;
+        traffic_per_step(policy, training, &masks,
+                         is_relative ? members - added : policy->fleet)
+            .rotation;
     double grown = traffic_per_step(policy, training, &masks, members).rotation;
     char daily[QUANTITY_SIZE];
 
     if (grown > planned) {
         say("warning: %" PRIu32 " seat holders now aggregate for %" PRIu32
             " nodes, so each sends up to %s per day, %.0f %% more than "
-            "planned. Only a new swarm can have more seats or longer steps",
+            "%s. Only a new swarm can have more seats or longer steps",
             policy->fleet, members,
-            format_bytes(grown * steps_per_day(policy), daily),
-            ceil(100 * (grown / planned - 1)));
+            format_traffic(grown * steps_per_day(policy), daily),
+            ceil(100 * (grown / planned - 1)),
+            is_relative ? "before" : "planned");
     }
 }
 

@@ -13,6 +13,13 @@
 #include "issuer.h"
 #include "swarm_founding.h"
 
+enum { QUANTITY_SIZE = 32 };
+
+/* Two or three significant digits, in powers of 1000. */
+const char *format_traffic(double bytes, char out[QUANTITY_SIZE]);
+/* Rounded up, in the largest unit of which there are at least three. */
+const char *format_duration(double seconds, char out[QUANTITY_SIZE]);
+
 /* True if --daily-bytes is valid, but a gossiping swarm cannot meet it. */
 bool gossip_exceeds_budget(const struct swarm_founding *founding,
                            const struct options *options);
@@ -26,7 +33,8 @@ void report_traffic(const struct swarm_founding *founding,
                     const struct qres_swarm_policy *policy);
 
 /* Warns that added members raise the traffic of a committee's seat holders. */
-void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members);
+void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members,
+                          uint32_t added);
 
 #endif
 #endif

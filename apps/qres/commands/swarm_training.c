@@ -103,7 +103,9 @@ static enum exit_code check_counts(const struct options *options,
         {"coefficients", is_masked ? options->coefficients : 0, 1,
          CHANGE_LANES_MAX, " with secure aggregation"},
         {"nodes", nodes, QRES_TRAINING_SEATS_MIN, QRES_TRAINING_MEMBERS_MAX,
-         " in a swarm with rotating aggregators"},
+         nodes < QRES_TRAINING_SEATS_MIN
+             ? "; for 2 or 3 members, use `qres swarm create`"
+             : " in a swarm with rotating aggregators"},
         {"vector", options->vector, 1, QRES_LENGTH_MAX,
          " weights; use --model for more"},
         {"coefficients", options->coefficients, 1, QRES_LENGTH_MAX, ""},
@@ -132,6 +134,14 @@ static enum exit_code check_counts(const struct options *options,
     return EXIT_CODE_DONE;
 }
 
+void describe_model(struct qres_training *training,
+                    const struct model_file *model) {
+    model_file_digest(model, training->initial);
+    training->weights = model->weights;
+    training->projection = QRES_PROJECTION_FIXED;
+    node_keys_random(training->seed, sizeof training->seed);
+}
+
 static enum exit_code read_model(struct qres_training *training,
                                  const struct options *options) {
     uint32_t count = options->coefficients != 0 ? options->coefficients
@@ -148,18 +158,15 @@ static enum exit_code read_model(struct qres_training *training,
     if (model_file_read(&model, options->model, &fault) != QRES_OK) {
         return fault_say(&fault, options->model);
     }
-    model_file_digest(&model, training->initial);
-    training->weights = model.weights;
+    describe_model(training, &model);
     model_file_free(&model);
-    training->projection = QRES_PROJECTION_FIXED;
     training->coefficients =
         (uint16_t)(count < training->weights ? count : training->weights);
-    node_keys_random(training->seed, sizeof training->seed);
     return EXIT_CODE_DONE;
 }
 
 /* A large norm limit, given in Q16.16, requires coarser units. */
-static void choose_units(struct qres_training *training, uint32_t norm) {
+void choose_units(struct qres_training *training, uint32_t norm) {
     training->norm = norm != 0 ? norm : (uint32_t)DEFAULT_NORM << 16;
     training->fraction_bits = 16;
     while (training->fraction_bits < FRACTION_BITS &&
@@ -259,6 +266,13 @@ void report_training(const struct swarm_founding *founding) {
                training->weights, plural, (unsigned)training->coefficients,
                training->coefficients == 1 ? "" : "s",
                (double)training->gain / Q8_ONE);
+    }
+    if (training->coefficients < training->weights) {
+        printf(
+            "few coefficients cost accuracy%s\n",
+            training->is_masked
+                ? ""
+                : "; `qres swarm create` uses as many as the traffic allows");
     }
     printf("changes: %u bits per value, norm at most %.6g, momentum %.2g\n",
            (unsigned)training->change_bits,

@@ -12,6 +12,7 @@
 #include "anomaly_events.h"
 #include "base_cli.h"
 #include "base_collections.h"
+#include "contact_list.h"
 #include "setting_keys.h"
 #include "source_type.h"
 #include "uplink_receiver.h"
@@ -139,6 +140,14 @@ static bool check_listen(const char *value, char reason[REASON_SIZE]) {
     struct net_address ignored;
 
     return settings_parse_address(SOCKET_OF_NODE, value, &ignored, reason);
+}
+
+static bool check_contacts(const char *value, char reason[REASON_SIZE]) {
+    struct contact_list ignored;
+    const char *problem = contact_list_parse(&ignored, value);
+
+    return problem == NULL ||
+           setting_refuse(reason, "invalid contacts", value, problem);
 }
 
 static bool check_http(const char *value, char reason[REASON_SIZE]) {
@@ -427,6 +436,12 @@ const struct setting_key setting_keys[] = {
     {"dashboard", "DIR", TOPIC_HTTP, 6, TEXT("path"), OF(dashboard),
      .help = "serve the dashboard from DIR", .unset = "the installed one",
      .details = "Clients can read every file in it."},
+    {"contacts", "LIST", TOPIC_SWARM, TEXT("addresses"), OF(contacts),
+     .check = check_contacts, .unset = "those in the join file",
+     .help = "look for the swarm of the first join file at up to 4 addresses, "
+             "as HOST:PORT,...",
+     .details = "A host name is resolved in the background, and again while "
+                "its node does not answer."},
     {"first-estimate", "FILE", TOPIC_SWARM, TEXT("path"), OF(first_estimate),
      .help = "in a vector swarm, exchange an approximate global model with "
              "joining nodes, using the gene FILE from `qres gene "

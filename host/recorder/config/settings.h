@@ -132,9 +132,10 @@ struct settings {
     size_t join_count;
     char *listen; /* port of the node, or address and port; or NULL; the second
                      node has the next port */
-    char *speaks; /* "STREAM:COLUMN" that the node learns from; or NULL */
-    char *http;   /* where requests are answered; NULL: nowhere */
-    char *token_file;       /* what each of them must bring; or NULL */
+    char *contacts;   /* replace those of the first join file; or NULL */
+    char *speaks;     /* "STREAM:COLUMN" that the node learns from; or NULL */
+    char *http;       /* where requests are answered; NULL: nowhere */
+    char *token_file; /* what each of them must bring; or NULL */
     char *read_token_file;  /* a token that changes nothing; or NULL */
     char *write_token_file; /* a token that only adds rows; or NULL */
     char *tls_cert_file;    /* NULL: plain HTTP */

@@ -21,6 +21,9 @@ static bool check_members(const struct settings *settings,
         return refuse(reason,
                       "record-events requires a swarm: add --join FILE");
     }
+    if (settings->contacts != NULL && settings->join_count == 0) {
+        return refuse(reason, "contacts requires a swarm: add --join FILE");
+    }
     if (settings->first_estimate != NULL && settings->join_count == 0) {
         return refuse(reason, "first-estimate requires a vector swarm: add "
                               "--join FILE");

@@ -255,6 +255,9 @@ static void is_told(void *context, const struct qres_link_effect *effect) {
             return;
         }
     }
+    if (effect->kind == QRES_LINK_OPENED) {
+        node_contacts_check_peer(host, &effect->address);
+    }
     if (effect->kind == QRES_LINK_REVOKED) {
         tell_revoked(host, effect->serial);
         if (revocation_keep(host->state, effect->bytes, &fault) != QRES_OK) {
@@ -293,7 +296,7 @@ static void mark_own_contacts(const struct node_host *host,
             status->own_contacts |= (uint8_t)(1u << i);
         }
     }
-    if (status->own_contacts + 1u == 1u << count) {
+    if (status->own_contacts + 1u == 1u << (count + host->file.named.count)) {
         status->trouble = MEMBER_NO_CONTACT;
     }
 }
@@ -357,6 +360,7 @@ static void is_due(uv_timer_t *timer) {
     uint64_t now_ms = uv_now(timer->loop);
 
     node_validity_tend(host, now_us);
+    node_contacts_tick(host, now_ms);
     /* An early tick lets a committee member notice a clock that went back. */
     if (member_due(host->member) <= now_us || host->committee.node != NULL) {
         member_tick(host->member, now_us);
@@ -465,11 +469,18 @@ static bool open_link(struct node_host *host, const struct net_address *place,
     return result == 0;
 }
 
-static bool read_file(struct node_host *host, const char *path) {
+static bool read_file(struct node_host *host, const char *path,
+                      const struct settings *settings) {
+    struct contact_list contacts;
     int result = join_file_read(&host->file, &host->policy, path);
 
     if (result == QRES_OK) {
         host->number = node_number(host->file.certificate.serial);
+        if (settings->contacts != NULL &&
+            strcmp(path, settings->joins[0]) == 0 &&
+            contact_list_parse(&contacts, settings->contacts) == NULL) {
+            join_file_set_contacts(&host->file, &contacts);
+        }
         return lock_file(host, path);
     }
     news("%s: %s", path, join_file_problem(result));
@@ -562,7 +573,7 @@ bool node_host_open(struct node_host *host, const char *file,
     host->work.data = host;
     host->state = state;
     host->hook = hook;
-    if (!read_file(host, file) || !open_disk(host, state) ||
+    if (!read_file(host, file, settings) || !open_disk(host, state) ||
         !open_member(host, settings, state, hook) ||
         !open_masks(host, settings, file) || !open_log(host, settings) ||
         !open_link(host, place, hook->loop) ||
@@ -623,6 +634,7 @@ void node_host_free(struct node_host *host) {
     blurring_free(&host->blurring);
     masked_free(&host->masked);
     estimate_host_free(host);
+    node_contacts_free(&host->contacts);
     fleet_end(host);
     model_host_free(host);
     committee_host_free(&host->committee);

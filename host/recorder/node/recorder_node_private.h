@@ -19,6 +19,7 @@
 #include "mask_storage.h"
 #include "member_disk.h"
 #include "neighbouring.h"
+#include "node_contacts.h"
 #include "qres/committee.h"
 #include "recorder_node.h"
 #include "swarm_crypto.h"
@@ -655,6 +656,7 @@ struct node_host {
     struct qres_swarm_policy policy;
     uint64_t number; /* of this node, whichever certificate it uses */
     struct node_validity validity;
+    struct node_contacts contacts;
     const char *column;            /* that `speaks` names; or NULL */
     uint8_t regime;                /* of the column on which it trains */
     const char *state;             /* its folder */

@@ -74,8 +74,14 @@ uint64_t issuer_successor(const struct issuer *issuer, uint64_t number) {
 
 int issuer_import(struct issuer *issuer,
                   const struct qres_certificate *certificate) {
-    return ledger_add(&issuer->ledger, certificate,
-                      infer_replaced(issuer, node_number(certificate->serial)));
+    /* A node without a seat does not replace a seat holder. */
+    bool is_added = qres_policy_is_committee(&issuer->ledger.policy) &&
+                    (certificate->roles & QRES_ROLE_AGGREGATOR) == 0;
+
+    return ledger_add(
+        &issuer->ledger, certificate,
+        is_added ? 0
+                 : infer_replaced(issuer, node_number(certificate->serial)));
 }
 
 int issuer_certify(struct issuer *issuer, uint64_t serial, uint32_t replaces) {

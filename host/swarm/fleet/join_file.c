@@ -12,6 +12,7 @@
 
 #include "directories.h"
 #include "join_file.h"
+#include "link_udp.h"
 #include "swarm_crypto.h"
 
 /* Files of later versions may be larger, and must be recognised as such. */
@@ -19,6 +20,7 @@ enum { READ_SIZE_MAX = 8192 };
 
 _Static_assert(QRES_TRAINING_SIZE <= JOIN_COLUMN_SIZE * JOIN_COLUMNS,
                "a training policy takes the place of the columns");
+_Static_assert((int)CONTACTS_MAX == JOIN_CONTACTS, "every list fits");
 
 static size_t size_of(unsigned contacts, unsigned columns) {
     return QRES_JOIN_AT_CONTACTS + (size_t)contacts * QRES_ADDRESS_SIZE +
@@ -35,6 +37,51 @@ static void unpack_column(struct join_column *column, const uint8_t *in) {
     memcpy(column->name, in, JOIN_NAME_SIZE);
     column->step = qres_load32(in + JOIN_NAME_SIZE);
     column->middle = (int64_t)qres_load64(in + JOIN_NAME_SIZE + 4);
+}
+
+void join_file_set_contacts(struct join_file *join,
+                            const struct contact_list *contacts) {
+    memset(join->contacts, 0, sizeof join->contacts);
+    join->contact_count = 0;
+    join->named.count = 0;
+    for (unsigned i = 0; i < contacts->count; i++) {
+        const struct net_address *contact = &contacts->items[i];
+        struct net_endpoint endpoint;
+
+        if (contact->kind == NET_HOST_NAME) {
+            join->named.items[join->named.count++] = *contact;
+        } else if (net_address_resolve_one(contact, &endpoint) == NULL) {
+            link_address_take(&join->contacts[join->contact_count++],
+                              &endpoint.any);
+        }
+    }
+}
+
+static size_t pack_names(const struct contact_list *named, char *out) {
+    size_t size = 0;
+
+    for (unsigned i = 0; i < named->count; i++) {
+        if (i != 0) {
+            out[size++] = ',';
+        }
+        net_address_format(&named->items[i], out + size);
+        size += strlen(out + size);
+    }
+    return size;
+}
+
+static int unpack_names(struct join_file *join, const uint8_t *in,
+                        size_t size) {
+    char text[NET_TEXT_SIZE * JOIN_CONTACTS] = "";
+
+    if (size < sizeof text) {
+        memcpy(text, in, size);
+    }
+    return strlen(text) == size &&
+                   contact_list_parse(&join->named, text) == NULL &&
+                   join->contact_count + join->named.count <= JOIN_CONTACTS
+               ? QRES_OK
+               : QRES_E_DATA;
 }
 
 size_t join_file_pack(const struct join_file *join,
@@ -67,6 +114,8 @@ size_t join_file_pack(const struct join_file *join,
         memcpy(columns, join->training_bytes, QRES_TRAINING_SIZE);
         size += QRES_TRAINING_SIZE;
     }
+    bytes[5] = join->named.count != 0;
+    size += pack_names(&join->named, (char *)bytes + size - 4);
     qres_store32(bytes + size - 4, qres_crc32c(0, bytes, size - 4));
     return size;
 }
@@ -98,6 +147,7 @@ int join_file_parse_public(struct join_file *join,
     struct qres_signer verifier = node_keys_signer(NULL);
     struct qres_join_file parsed;
     const uint8_t *columns;
+    size_t fixed;
     int result = sodium_init() < 0
                      ? QRES_E_IO
                      : qres_join_file_parse(&parsed, &verifier, bytes, size);
@@ -120,10 +170,12 @@ int join_file_parse_public(struct join_file *join,
         unpack_column(&join->columns[i],
                       columns + (size_t)i * JOIN_COLUMN_SIZE);
     }
+    fixed = size_of(join->contact_count, join->column_count);
     if (qres_policy_is_committee(policy)) {
         memcpy(join->training_bytes, columns, QRES_TRAINING_SIZE);
+        fixed += QRES_TRAINING_SIZE;
     }
-    return QRES_OK;
+    return unpack_names(join, bytes + fixed - 4, size - fixed);
 }
 
 int join_file_read(struct join_file *join, struct qres_swarm_policy *policy,

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "contact_list.h"
 #include "qres/credentials.h"
 
 enum {
@@ -16,8 +17,7 @@ enum {
     JOIN_CONTACTS = QRES_JOIN_CONTACTS_MAX,
     JOIN_COLUMNS = QRES_JOIN_COLUMNS_MAX,
     JOIN_COLUMN_SIZE = QRES_JOIN_COLUMN_SIZE,
-    JOIN_FILE_SIZE_MAX = QRES_JOIN_AT_CONTACTS +
-                         QRES_ADDRESS_SIZE * JOIN_CONTACTS +
+    JOIN_FILE_SIZE_MAX = QRES_JOIN_AT_CONTACTS + NET_TEXT_SIZE * JOIN_CONTACTS +
                          JOIN_COLUMN_SIZE * JOIN_COLUMNS + 4
 };
 
@@ -35,6 +35,7 @@ struct join_file {
     char name[JOIN_NAME_SIZE + 1]; /* of the swarm */
     uint8_t contact_count;
     struct qres_address contacts[JOIN_CONTACTS]; /* where to begin */
+    struct contact_list named; /* further contacts; JOIN_CONTACTS in all */
     uint8_t column_count; /* of a neighbourhood; 0: the swarm shares weights */
     struct join_column columns[JOIN_COLUMNS];
     struct qres_training training; /* zeroed unless it is a committee swarm */
@@ -49,6 +50,10 @@ struct join_file {
 QRES_MUST_CHECK int join_file_read(struct join_file *join,
                                    struct qres_swarm_policy *policy,
                                    const char *path);
+
+/* Replaces all contacts by a list from contact_list_parse(). */
+void join_file_set_contacts(struct join_file *join,
+                            const struct contact_list *contacts);
 
 /* Describes an error of join_file_read() and its remedy. Uses errno. */
 const char *join_file_problem(int result);

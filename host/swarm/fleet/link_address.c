@@ -19,6 +19,16 @@ int link_address_is_local(const struct qres_address *address) {
     return address->bytes[0] == 0xfe && (address->bytes[1] & 0xc0) == 0x80;
 }
 
+int link_address_is_ipv4(const struct qres_address *address) {
+    return memcmp(address->bytes, mapped, sizeof mapped) == 0;
+}
+
+int link_address_is_loopback(const struct qres_address *address) {
+    return link_address_is_ipv4(address)
+               ? address->bytes[12] == 127
+               : memcmp(address->bytes, &in6addr_loopback, 16) == 0;
+}
+
 void link_address_take(struct qres_address *address,
                        const struct sockaddr *from) {
     uint8_t *bytes = address->bytes;
@@ -54,7 +64,7 @@ int link_address_give(const struct qres_address *address, int is_ipv4,
         memcpy(&four.sin_addr, bytes + 12, 4);
         memcpy(&four.sin_port, bytes + 16, 2);
         memcpy(to, &four, sizeof four);
-        return memcmp(bytes, mapped, sizeof mapped) == 0 ? 0 : QRES_E_RANGE;
+        return link_address_is_ipv4(address) ? 0 : QRES_E_RANGE;
     }
     memcpy(&six.sin6_addr, bytes, 16);
     memcpy(&six.sin6_port, bytes + 16, 2);
@@ -100,7 +110,7 @@ void link_address_write(const struct qres_address *address,
     uint8_t plain[16];
 
     memcpy(plain, bytes, sizeof plain);
-    if (memcmp(bytes, mapped, sizeof mapped) == 0) {
+    if (link_address_is_ipv4(address)) {
         (void)inet_ntop(AF_INET, bytes + 12, host, sizeof host);
         (void)snprintf(text, LINK_ADDRESS_TEXT, "%s:%u", host, port);
         return;

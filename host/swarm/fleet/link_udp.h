@@ -29,6 +29,8 @@ QRES_MUST_CHECK int link_address_read(struct qres_address *address,
 
 /* 1 if it means something on one network link of this machine only. */
 int link_address_is_local(const struct qres_address *address);
+int link_address_is_ipv4(const struct qres_address *address);
+int link_address_is_loopback(const struct qres_address *address);
 
 enum { LINK_ADDRESS_TEXT = 80 };
 

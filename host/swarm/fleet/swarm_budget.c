@@ -7,6 +7,8 @@
 
 #include <math.h>
 
+#include "swarm_fleet_private.h"
+
 enum { DAY_S = 24 * SWARM_HOUR_S };
 
 struct search {
@@ -16,8 +18,7 @@ struct search {
     struct swarm_founding best;
 };
 
-/* Whole seconds, then whole minutes, then whole hours. */
-static uint32_t next_period(uint32_t period_s) {
+uint32_t swarm_next_period(uint32_t period_s) {
     return period_s + (period_s < 600            ? 1
                        : period_s < SWARM_HOUR_S ? 60
                                                  : SWARM_HOUR_S);
@@ -37,7 +38,7 @@ static void try_periods(struct search *search,
                                   ? SWARM_HOUR_S
                                   : SWARM_PERIOD_S;
          candidate.period_s <= DAY_S;
-         candidate.period_s = next_period(candidate.period_s)) {
+         candidate.period_s = swarm_next_period(candidate.period_s)) {
         struct qres_swarm_policy policy;
         double peak;
         double first_s;
@@ -79,7 +80,7 @@ static int fit_committee(struct swarm_founding *founding, uint64_t daily_bytes,
         return QRES_E_RANGE;
     }
     while (step_bytes * DAY_S / period_s > (double)daily_bytes) {
-        period_s = next_period(period_s);
+        period_s = swarm_next_period(period_s);
     }
     founding->period_s = period_s;
     return QRES_OK;

@@ -83,6 +83,11 @@ QRES_MUST_CHECK int issuer_write_join(struct issuer *issuer, uint32_t number);
 /* Makes the ledger and the list of issued numbers durable. */
 QRES_MUST_CHECK int issuer_save(struct issuer *issuer, struct fault *fault);
 
+/* ==== Swarm budget (swarm_budget.c) ======================================= */
+
+/* Counts whole seconds, then whole minutes, then whole hours. */
+uint32_t swarm_next_period(uint32_t period_s);
+
 /* ==== Traffic model (traffic_model.c) ===================================== */
 
 /*

@@ -17,10 +17,25 @@
 #include "directories.h"
 #include "fault.h"
 #include "issuer.h"
+#include "output.h"
 #include "swarm_founding.h"
+#include "utf8.h"
 
 int swarm_founding_digits(uint32_t nodes) {
     return nodes > 99 ? 3 : 2;
+}
+
+/* issuer_open() must derive the same number from the policy. */
+static int count_digits(const struct swarm_founding *founding) {
+    return swarm_founding_digits(founding->seats != 0 ? founding->seats
+                                                      : founding->nodes);
+}
+
+/* With very short steps, certificates expire before the step numbers run out. */
+static uint64_t default_validity_s(const struct qres_swarm_policy *policy) {
+    return ISSUER_VALIDITY_S * 1000000 / policy->period_us < UINT32_MAX
+               ? ISSUER_VALIDITY_S
+               : ISSUER_VALIDITY_S / 2;
 }
 
 static int found_policy(const struct swarm_founding *founding,
@@ -32,8 +47,9 @@ static int found_policy(const struct swarm_founding *founding,
     if (result != QRES_OK) {
         return result;
     }
-    nursery->ledger.validity_s =
-        founding->validity_s != 0 ? founding->validity_s : ISSUER_VALIDITY_S;
+    nursery->ledger.validity_s = founding->validity_s != 0
+                                     ? founding->validity_s
+                                     : default_validity_s(policy);
     nursery->expiry_us =
         founding->start_us + nursery->ledger.validity_s * 1000000;
     memcpy(policy->authority, nursery->authority.sign_public, QRES_KEY_SIZE);
@@ -41,7 +57,6 @@ static int found_policy(const struct swarm_founding *founding,
     if (result != QRES_OK || !qres_policy_is_committee(policy)) {
         return result;
     }
-    nursery->has_seat = true;
     nursery->join.training = founding->training;
     return qres_training_sign(&founding->training, policy, &signer,
                               nursery->join.training_bytes);
@@ -75,9 +90,36 @@ static int fill(const struct swarm_founding *founding, struct issuer *nursery) {
             kind += alike != 0;
         }
         alike -= alike != 0;
+        nursery->has_seat = qres_policy_is_committee(&nursery->policy) &&
+                            i <= nursery->policy.fleet;
         result = issuer_write_join(nursery, i);
     }
     return result;
+}
+
+static int write_initial_model(const struct swarm_founding *founding,
+                               const struct issuer *nursery,
+                               struct fault *fault) {
+    char path[ISSUER_PATH_SIZE];
+    struct output output;
+    int result;
+
+    (void)snprintf(path, sizeof path, "%s/" SWARM_MODEL_NAME, nursery->folder);
+    result = output_open(&output, path, true, fault);
+    if (result == QRES_OK) {
+        result =
+            output_write(&output, founding->model, founding->model_size, fault);
+    }
+    return output_finish(&output, result, fault);
+}
+
+static void name_after_directory(struct join_file *join, const char *path) {
+    const char *slash = strrchr(path, '/');
+    const char *name = slash != NULL ? slash + 1 : path;
+
+    memcpy(
+        join->name, name,
+        utf8_prefix_size((const uint8_t *)name, strlen(name), JOIN_NAME_SIZE));
 }
 
 /* The whole folder gets its name, unless there is one of that name. */
@@ -107,18 +149,20 @@ static void clear(const struct swarm_founding *founding,
     (void)unlink(path);
     (void)snprintf(path, sizeof path, "%s/" LEDGER_NAME, nursery->folder);
     (void)unlink(path);
+    (void)snprintf(path, sizeof path, "%s/" SWARM_MODEL_NAME, nursery->folder);
+    (void)unlink(path);
     (void)rmdir(nursery->folder);
 }
 
 void swarm_founding_undo(const struct swarm_founding *founding) {
-    struct issuer issuer = {.digits = swarm_founding_digits(founding->nodes)};
+    struct issuer issuer = {.digits = count_digits(founding)};
 
     (void)snprintf(issuer.folder, sizeof issuer.folder, "%s", founding->name);
     clear(founding, &issuer);
 }
 
 int swarm_found(const struct swarm_founding *founding, struct fault *fault) {
-    struct issuer nursery = {.digits = swarm_founding_digits(founding->nodes)};
+    struct issuer nursery = {.digits = count_digits(founding)};
     int length = snprintf(nursery.folder, sizeof nursery.folder, "%s.XXXXXX",
                           founding->name);
     int result;
@@ -129,12 +173,12 @@ int swarm_found(const struct swarm_founding *founding, struct fault *fault) {
     }
     nursery.join.column_count = founding->column_count;
     memcpy(nursery.join.columns, founding->columns, sizeof founding->columns);
-    nursery.join.contact_count = founding->contact_count;
-    memcpy(nursery.join.contacts, founding->contacts,
-           sizeof founding->contacts);
-    memcpy(nursery.join.name, founding->name,
-           strnlen(founding->name, JOIN_NAME_SIZE));
+    join_file_set_contacts(&nursery.join, &founding->contacts);
+    name_after_directory(&nursery.join, founding->name);
     result = fill(founding, &nursery);
+    if (result == QRES_OK && founding->model != NULL) {
+        result = write_initial_model(founding, &nursery, fault);
+    }
     if (result == QRES_OK) {
         result = issuer_save(&nursery, fault);
     }

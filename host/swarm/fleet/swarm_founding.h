@@ -73,15 +73,17 @@ enum {
     SWARM_ALL_NODES_MAX = 2 * QRES_SPEAKERS_MAX, /* if all publish */
     SWARM_PERIOD_S = 5,
     SWARM_STEP_S = 10, /* default round of a committee swarm */
+    SWARM_NETWORK_STEP_MIN_US = 1000000, /* less suits only one machine */
     SWARM_STEP_MAX_S = 365 * 86400,
     SWARM_HOUR_S = 3600, /* neighbours speak each hour, or after some */
     SWARM_KINDS = 16
 };
 
+#define SWARM_MODEL_NAME     "initial.npz"
 #define SWARM_PUBLISHERS_ALL UINT32_MAX
 
 struct swarm_founding {
-    const char *name;  /* also of its folder, which is made */
+    const char *name;  /* path of its new directory, which names it */
     uint32_t nodes;    /* 1..SWARM_NODES_MAX */
     uint32_t network;  /* enum swarm_network: what its links lose */
     uint32_t period_s; /* length of a round, 1 or more; 0: SWARM_PERIOD_S, or
@@ -97,8 +99,7 @@ struct swarm_founding {
      * empty, all nodes have the kind QRES_KIND_UNSPECIFIED.
      */
     uint32_t kinds[SWARM_KINDS];
-    uint8_t contact_count;
-    struct qres_address contacts[JOIN_CONTACTS];
+    struct contact_list contacts;
     uint32_t length;      /* weights of a vector swarm; 0: any other swarm */
     uint32_t norm;        /* limit on their L2 norm, Q16.16; 0: the default */
     uint32_t aggregation; /* enum swarm_aggregation */
@@ -117,6 +118,14 @@ struct swarm_founding {
      */
     struct qres_training training;
     struct traffic_masks masks; /* of its roster, if it is masked */
+    /*
+     * With seats, the policy is chained, only that many of the nodes aggregate,
+     * and step_us replaces period_s.
+     */
+    uint32_t seats;
+    uint64_t step_us;
+    const uint8_t *model; /* the contents of SWARM_MODEL_NAME, or NULL */
+    size_t model_size;
 };
 
 /*

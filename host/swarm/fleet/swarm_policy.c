@@ -121,6 +121,11 @@ int swarm_founding_policy(const struct swarm_founding *founding,
         (founding->period_s != 0 ? founding->period_s : SWARM_PERIOD_S);
     policy->fleet = founding->nodes;
     policy->reserved = founding->is_masked ? QRES_POLICY_TRANSITIONS : 0;
+    if (founding->seats != 0) {
+        policy->reserved |= QRES_POLICY_CHAINED;
+        policy->fleet = founding->seats;
+        policy->period_us = founding->step_us;
+    }
     if (founding->training.coefficients != 0) {
         policy->reserved |= QRES_POLICY_COMMITTEE;
         return QRES_OK;

@@ -266,7 +266,7 @@ static struct transfer split(const struct qres_swarm_policy *policy,
 static struct step_traffic
 count_messages(const struct qres_swarm_policy *policy,
                const struct qres_training *training, uint32_t members) {
-    size_t count = training->coefficients;
+    size_t count = qres_training_coefficients(training);
     size_t votes = (2u * training->faults + 1) * (4 + QRES_SIGNATURE_SIZE);
     struct transfer update =
         split(policy,
@@ -295,7 +295,8 @@ count_messages(const struct qres_swarm_policy *policy,
     return (struct step_traffic){
         mean, mean + uneven / policy->fleet,
         contributor +
-            fmax(proposer, voter + ceil(members / voters) * delivery)};
+            fmax(proposer, voter + ceil(members / fmax(1, voters)) * delivery),
+        contributor};
 }
 
 /*

@@ -44,6 +44,7 @@ struct step_traffic {
     double mean;     /* over all seats and steps */
     double rotation; /* highest mean of a seat over policy->fleet steps */
     double busiest;  /* highest single step */
+    double unseated; /* mean of a member without a seat */
 };
 
 /* For a committee swarm with at least policy->fleet members. */

@@ -163,6 +163,10 @@ int member_refuses(const struct member *member, uint64_t serial);
 void member_renew(struct member *member,
                   const struct qres_certificate *certificate);
 
+/* Gives a started member an address for a named contact of its join file. */
+void member_locate_contact(struct member *member, uint64_t now_us,
+                           unsigned named, const struct qres_address *address);
+
 /* Where a log of events and its replay find the node. */
 struct member_inside {
     struct qres_node *node;

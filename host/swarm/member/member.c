@@ -56,7 +56,7 @@ static enum member_trouble find_trouble(const struct member *member,
     }
     if (status->report.open_count == 0) {
         return counts->foreign != member->foreign ? MEMBER_FOREIGN
-               : member->own_contacts + 1u == 1u << member->config.contact_count
+               : member->own_contacts + 1u == 1u << member->contact_count
                    ? MEMBER_NO_CONTACT
                    : MEMBER_NO_ANSWER;
     }
@@ -338,7 +338,7 @@ void member_link(struct member *member, uint64_t now_us,
 
     if (effect->kind == QRES_LINK_CLOSED &&
         effect->reason == QRES_LINK_ITSELF) {
-        for (unsigned i = 0; i < member->config.contact_count; i++) {
+        for (unsigned i = 0; i < member->contact_count; i++) {
             if (memcmp(&member->config.contacts[i], &effect->address,
                        sizeof effect->address) == 0) {
                 member->own_contacts |= (uint8_t)(1u << i);
@@ -400,6 +400,25 @@ void member_stored(struct member *member, uint64_t now_us, int result) {
 
 int member_refuses(const struct member *member, uint64_t serial) {
     return qres_drops_include(member->dropped, DROPPED, serial, member->now_us);
+}
+
+/* A gossiping node gets an event, so that its log can be replayed. */
+void member_locate_contact(struct member *member, uint64_t now_us,
+                           unsigned named, const struct qres_address *address) {
+    struct qres_node_event found = {.kind = QRES_EVENT_FOUND, .from = *address};
+    unsigned index = member->config.contact_count + named;
+
+    QRES_ASSERT(index < member->contact_count);
+    if (memcmp(&member->config.contacts[index], address, sizeof *address) !=
+        0) {
+        member->config.contacts[index] = *address;
+        member->own_contacts &= (uint8_t) ~(1u << index);
+    }
+    if (member->committee != NULL) {
+        qres_committee_set_contact(member->committee->core, index, address);
+    } else if ((member->own_contacts >> index & 1) == 0) {
+        step(member, &found, now_us);
+    }
 }
 
 struct qres_link_config *member_link_config(struct member *member) {
@@ -666,6 +685,7 @@ struct member *member_open(const struct join_file *file,
         .contact_count = file->contact_count,
         .relays = file->column_count == 0 || !has_sensor};
     memcpy(member->config.contacts, file->contacts, sizeof file->contacts);
+    member->contact_count = (uint8_t)(file->contact_count + file->named.count);
     if (!make_room(member) || !member_vector_open(&member->vector, policy)) {
         member_close(member);
         return NULL;

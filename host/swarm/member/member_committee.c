@@ -74,7 +74,7 @@ bool member_committee_open(struct member *member,
                  .store = on_store,
                  .is_revoked = on_is_revoked,
                  .context = member},
-        .contact_count = member->config.contact_count};
+        .contact_count = member->contact_count};
     struct member_committee *committee;
 
     _Static_assert(sizeof config.contacts == sizeof member->config.contacts,

@@ -18,11 +18,16 @@ static void name_contacts(const struct member_status *status,
     size_t size = (size_t)snprintf(out, MEMBER_WORDS_SIZE, "no answer from");
     const char *before = " ";
 
-    for (unsigned i = 0; i < file->contact_count; i++) {
-        char address[LINK_ADDRESS_TEXT];
+    for (unsigned i = 0; i < file->contact_count + file->named.count; i++) {
+        char address[NET_TEXT_SIZE];
 
         if ((status->own_contacts >> i & 1) == 0 && size < MEMBER_WORDS_SIZE) {
-            link_address_write(&file->contacts[i], address);
+            if (i < file->contact_count) {
+                link_address_write(&file->contacts[i], address);
+            } else {
+                net_address_format(&file->named.items[i - file->contact_count],
+                                   address);
+            }
             size += (size_t)snprintf(out + size, MEMBER_WORDS_SIZE - size,
                                      "%s%s", before, address);
             before = ", ";

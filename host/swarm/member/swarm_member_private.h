@@ -340,6 +340,8 @@ struct member {
     uint32_t spoken_size;
     uint32_t storing; /* bytes that are on their way to the disk */
     uint8_t has_sensor;
+    /* Of config.contacts, where named ones follow the config.contact_count. */
+    uint8_t contact_count;
     uint8_t own_contacts; /* bits of contacts that are its own addresses */
     uint8_t is_parked;    /* 1: it has to begin anew */
     uint32_t learned;     /* samples, also of replaced learners; saturating */

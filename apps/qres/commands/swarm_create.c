@@ -1,0 +1,309 @@
+/*
+ * swarm_create.c: qres swarm create: a training swarm from a few facts.
+ *
+ * Program: qres.
+ */
+#include "swarm_actions.h"
+
+#ifdef QRES_HAVE_SODIUM
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base_cli.h"
+#include "input.h"
+#include "model_file.h"
+#include "swarm_contacts.h"
+#include "swarm_plan.h"
+#include "swarm_traffic.h"
+#include "swarm_training.h"
+#include "wall_clock.h"
+
+#define CREATE_STEP_MIN_S 0.1
+
+/* ---- options ------------------------------------------------------------ */
+
+static enum exit_code check_member_counts(const struct swarm_facts *facts) {
+    unsigned members = facts->members;
+    unsigned always_on = facts->always_on;
+
+    if (members < 2 || members > QRES_TRAINING_MEMBERS_MAX) {
+        return say_usage("swarm",
+                         "invalid --members value '%u': expected 2 to %d",
+                         members, QRES_TRAINING_MEMBERS_MAX);
+    }
+    if (always_on > members) {
+        return say_usage("swarm",
+                         "invalid --always-on value '%u': expected 1 to %u, "
+                         "the number of members",
+                         always_on, members);
+    }
+    if (facts->is_untrusted && always_on < QRES_TRAINING_SEATS_MIN) {
+        return say_usage(
+            "swarm",
+            "--untrusted requires %d always-on members to outvote a malicious "
+            "one, not %u; raise %s, or omit --untrusted",
+            QRES_TRAINING_SEATS_MIN, always_on,
+            members < QRES_TRAINING_SEATS_MIN ? "--members" : "--always-on");
+    }
+    if (facts->has_microcontrollers && members > PLAN_DEVICE_MEMBERS_MAX &&
+        always_on >= PLAN_DEVICE_MEMBERS_MAX) {
+        return say_usage(
+            "swarm",
+            "a microcontroller can aggregate for %d members, not %u; run qresd "
+            "on up to %d of them, and give their number as --always-on",
+            PLAN_DEVICE_MEMBERS_MAX, members, PLAN_DEVICE_MEMBERS_MAX - 1);
+    }
+    return EXIT_CODE_DONE;
+}
+
+static enum exit_code read_facts(struct swarm_facts *facts,
+                                 const struct options *options) {
+    double step_s = 0;
+
+    *facts = (struct swarm_facts){
+        .members = options->members,
+        .always_on =
+            options->always_on != 0 ? options->always_on : options->members,
+        .is_untrusted = options->untrusted,
+        .has_microcontrollers = options->microcontrollers,
+        .is_one_machine = options->contacts == NULL};
+    if (options->members == 0 || options->model == NULL) {
+        return say_usage("swarm",
+                         "create requires --members N and --model FILE, an "
+                         ".npz file with the initial weights");
+    }
+    if (options->round_text != NULL &&
+        !scalar_parse_real(options->round_text, CREATE_STEP_MIN_S,
+                           SWARM_STEP_MAX_S, &step_s)) {
+        return say_usage(
+            "swarm", "invalid --round value '%s': expected %g to %d seconds",
+            options->round_text, CREATE_STEP_MIN_S, SWARM_STEP_MAX_S);
+    }
+    facts->step_us = 1000 * (uint64_t)llround(1000 * step_s);
+    if (options->daily_bytes != NULL &&
+        (!byte_size_read(options->daily_bytes, &facts->daily_bytes) ||
+         facts->daily_bytes == 0)) {
+        return say_usage("swarm", "invalid --daily-bytes value '%s': %s",
+                         options->daily_bytes, BYTE_SIZE_EXPECTED);
+    }
+    return check_member_counts(facts);
+}
+
+static enum exit_code read_first_contacts(struct contact_list *contacts,
+                                          const struct options *options) {
+    bool has_address = false;
+
+    if (read_contacts(contacts, options->contacts != NULL
+                                    ? options->contacts
+                                    : LOCAL_CONTACT) != EXIT_CODE_DONE) {
+        return EXIT_CODE_USAGE;
+    }
+    if (contacts->count == 0) {
+        return say_usage("swarm", "--contacts is empty; give HOST:PORT, or "
+                                  "omit the option for a swarm on one machine");
+    }
+    for (unsigned i = 0; i < contacts->count; i++) {
+        has_address |= contacts->items[i].kind != NET_HOST_NAME;
+    }
+    if (options->microcontrollers && !has_address) {
+        return say_usage("swarm", "microcontrollers do not resolve host names; "
+                                  "add an IP address to --contacts");
+    }
+    return EXIT_CODE_DONE;
+}
+
+/* ---- the summary -------------------------------------------------------- */
+
+static void print_availability(const struct swarm_founding *founding,
+                               const struct qres_swarm_policy *policy) {
+    unsigned quorum = qres_training_quorum(&founding->training, policy);
+    unsigned faults = founding->training.faults;
+    unsigned seats = founding->seats;
+
+    if (seats == 1) {
+        printf("online:   a step requires member 1");
+    } else {
+        printf(
+            "online:   a step requires %u of members 1 to %u, and %u changes",
+            faults != 0 ? seats - faults : quorum, seats, quorum);
+    }
+    puts(seats < founding->nodes ? "; the others may come and go" : "");
+}
+
+static void print_trust(const struct swarm_founding *founding) {
+    unsigned faults = founding->training.faults;
+
+    if (faults == 0) {
+        puts("trust:    one malicious member can control the model; "
+             "--untrusted prevents that");
+    } else {
+        printf("trust:    %u malicious member%s can delay steps and bias the "
+               "model, but not control it\n",
+               faults, faults == 1 ? "" : "s");
+    }
+    printf("privacy:  data stays local, but %s can see the others' changes\n",
+           founding->seats < founding->nodes ? "an always-on member"
+                                             : "every member");
+}
+
+static void print_costs(const struct swarm_founding *founding) {
+    const struct qres_training *training = &founding->training;
+    struct step_traffic traffic = swarm_plan_traffic(founding);
+    double rotation_s = (double)founding->step_us / 1e6 * founding->seats;
+    unsigned count = qres_training_coefficients(training);
+    bool has_others = founding->seats < founding->nodes;
+    char text[2][QUANTITY_SIZE];
+
+    printf("model:    %u weight%s", (unsigned)training->weights,
+           training->weights == 1 ? "" : "s");
+    if (count < training->weights) {
+        printf(" in %u coefficients, which costs accuracy", count);
+    }
+    printf("\ntraffic:  %s sends about %s per step, at most %s per day",
+           has_others ? "an always-on member" : "a member",
+           format_traffic(traffic.mean, text[0]),
+           format_traffic(swarm_plan_daily_bytes(founding), text[1]));
+    if (rotation_s > 86400) {
+        printf(" (mean over %s)", format_duration(rotation_s, text[0]));
+    }
+    if (has_others) {
+        printf("; the others %s per step",
+               format_traffic(traffic.unseated, text[0]));
+    }
+    putchar('\n');
+}
+
+static void print_next_steps(const struct swarm_founding *founding,
+                             const struct swarm_facts *facts) {
+    const char *directory = founding->name;
+    const char *quote =
+        strpbrk(directory, " \t\"$&()*;<>?[\\`|") != NULL ? "'" : "";
+    char contact[NET_TEXT_SIZE];
+
+    if (facts->has_microcontrollers &&
+        facts->members > PLAN_DEVICE_MEMBERS_MAX) {
+        puts("devices:  always-on members must run qresd; the others may be "
+             "microcontrollers");
+    } else if (facts->has_microcontrollers) {
+        printf("devices:  set qres_member_config.members to at least %u\n",
+               (unsigned)facts->members);
+    }
+    if (facts->is_one_machine) {
+        printf("next:     qres swarm run %s%s%s -- python train.py\n", quote,
+               directory, quote);
+        return;
+    }
+    net_address_format(&founding->contacts.items[0], contact);
+    printf("network:  %s\n",
+           facts->always_on < facts->members
+               ? "only always-on members need an open UDP port"
+               : "every member needs an open UDP port; with --always-on N, "
+                 "only N do");
+    printf(
+        "next:     copy " SWARM_MODEL_NAME
+        " and a different join file, but not authority.key, to each member.\n"
+        "          Start each as you start member 1 at %s:\n"
+        "          qresd --join node-%0*d.join --listen %u --http 7380\n",
+        contact, swarm_founding_digits(founding->seats), 1,
+        (unsigned)founding->contacts.items[0].port);
+}
+
+static void print_new_swarm(const struct swarm_founding *founding,
+                            const struct swarm_facts *facts,
+                            const struct qres_swarm_policy *policy) {
+    double step_s = (double)founding->step_us / 1e6;
+    char text[QUANTITY_SIZE];
+
+    (void)snprintf(text, sizeof text, "%g s", step_s);
+    printf("created swarm %s: %u members%s, steps of %s\n", founding->name,
+           (unsigned)facts->members,
+           facts->is_one_machine ? " on this machine (--contacts for several)"
+                                 : "",
+           step_s < 600 ? text : format_duration(step_s, text));
+    print_availability(founding, policy);
+    print_trust(founding);
+    print_costs(founding);
+    print_next_steps(founding, facts);
+}
+
+/* ---- the command -------------------------------------------------------- */
+
+static enum exit_code plan_and_write(struct swarm_founding *founding,
+                                     const struct swarm_facts *facts,
+                                     const struct options *options) {
+    struct qres_swarm_policy policy;
+    struct fault fault = {0};
+    struct model_file model;
+    enum exit_code code;
+    uint64_t needed_us;
+
+    if (model_file_parse(&model, founding->model, founding->model_size,
+                         &fault) != QRES_OK) {
+        return fault_say(&fault, options->model);
+    }
+    describe_model(&founding->training, &model);
+    choose_units(&founding->training, 0);
+    model_file_free(&model);
+    if (swarm_plan(founding, facts) != QRES_OK) {
+        return say_usage("swarm",
+                         "invalid --daily-bytes value '%s': too small for this "
+                         "swarm; use %.0f or more%s",
+                         options->daily_bytes, swarm_plan_daily_bytes(founding),
+                         facts->step_us != 0 ? ", or omit --round" : "");
+    }
+    code = write_swarm(founding, &policy);
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
+    needed_us = swarm_plan_step_us(founding, facts);
+    if (founding->step_us < needed_us) {
+        say("warning: steps shorter than %g s may not complete in this swarm; "
+            "if training stalls, create it again without --round",
+            (double)needed_us / 1e6);
+    }
+    if (!options->quiet) {
+        print_new_swarm(founding, facts, &policy);
+    }
+    return EXIT_CODE_DONE;
+}
+
+enum exit_code run_swarm_create(const struct options *options) {
+    const char *path = options->operands[1];
+    char directory[ISSUER_FOLDER_SIZE - sizeof ".XXXXXX"] = "";
+    struct swarm_founding founding = {
+        .name = directory, .start_us = (uint64_t)wall_clock_s() * 1000000};
+    size_t length = strlen(path);
+    struct swarm_facts facts;
+    struct fault fault = {0};
+    uint8_t *model = NULL;
+    enum exit_code code;
+
+    while (length > 1 && path[length - 1] == '/') {
+        length--;
+    }
+    if (length == 0 || length >= sizeof directory) {
+        return say_usage(
+            "swarm",
+            "invalid directory '%.200s': expected a path of 1 to %zu bytes",
+            path, sizeof directory - 1);
+    }
+    memcpy(directory, path, length);
+    if (read_facts(&facts, options) != EXIT_CODE_DONE ||
+        read_first_contacts(&founding.contacts, options) != EXIT_CODE_DONE) {
+        return EXIT_CODE_USAGE;
+    }
+    if (input_read_all(options->model, &model, &founding.model_size, &fault) ==
+        QRES_OK) {
+        founding.model = model;
+        code = plan_and_write(&founding, &facts, options);
+    } else {
+        code = fault_say(&fault, options->model);
+    }
+    free(model);
+    return code;
+}
+
+#endif

@@ -1,0 +1,46 @@
+/*
+ * swarm_plan.h: derives a training policy from facts about the members.
+ *
+ * Module: swarm/fleet. Requires libsodium.
+ */
+#ifndef QRES_HOST_SWARM_PLAN_H
+#define QRES_HOST_SWARM_PLAN_H
+
+#include "swarm_founding.h"
+
+enum {
+    PLAN_DEVICE_MEMBERS_MAX = 16, /* that a device with 64 KB of RAM can know */
+    PLAN_LINK_BITS_PER_S = 10000000 /* assumed between machines */
+};
+
+struct swarm_facts {
+    uint32_t members;     /* 2 to QRES_TRAINING_MEMBERS_MAX */
+    uint32_t always_on;   /* 1 to `members`; at least 4 if is_untrusted */
+    uint64_t daily_bytes; /* that a member may send; 0: no limit */
+    uint64_t step_us;     /* 0: derive it */
+    bool is_untrusted;
+    bool has_microcontrollers;
+    bool is_one_machine;
+};
+
+/*
+ * Sets the size, the step and the training parameters of `founding`, whose
+ * training.weights must be set. Returns 0, or QRES_E_RANGE if daily_bytes is
+ * too small; `founding` is then the plan with the least traffic.
+ */
+QRES_MUST_CHECK int swarm_plan(struct swarm_founding *founding,
+                               const struct swarm_facts *facts);
+
+/* The shortest step that leaves a planned swarm time for its work. */
+uint64_t swarm_plan_step_us(const struct swarm_founding *founding,
+                            const struct swarm_facts *facts);
+
+struct step_traffic swarm_plan_traffic(const struct swarm_founding *founding);
+
+/*
+ * The most that a member sends per day, with a reserve for retransmissions. If
+ * a rotation of the seats lasts longer than a day, this is its daily mean.
+ */
+double swarm_plan_daily_bytes(const struct swarm_founding *founding);
+
+#endif
