@@ -254,7 +254,8 @@ unsigned qres_committee_receive(struct qres_committee *member, uint64_t now_us,
     member->has_peer = 1;
     member->peer_step = expand_step(member, qres_load16(bytes + 1));
     message.depth = qres_load16(bytes + 3);
-    message.is_same_step = member->peer_step == member->step.index;
+    message.is_same_step = member->peer_step == member->step.index &&
+                           !qres_committee_is_replaced(member, message.peer);
     message.height = qres_load32(bytes + 5);
     message.body = bytes + header_size;
     message.size = size - header_size;
@@ -265,6 +266,7 @@ unsigned qres_committee_receive(struct qres_committee *member, uint64_t now_us,
     }
     message.peer->is_ahead =
         (uint8_t)committee_is_newer(member, message.depth, message.height);
+    message.peer->was_level |= !message.peer->is_ahead;
     qres_committee_set_address(member, message.peer, from);
     qres_committee_mark_heard(member, message.peer);
     qres_committee_on_height(member, &message);

@@ -191,6 +191,7 @@ static int has_quorum(struct qres_committee *member, const uint8_t *result) {
     uint8_t digest[QRES_BLAKE3_SIZE];
     uint8_t text[COMMITTEE_SIGNED_SIZE];
     uint32_t ranks = 0;
+    int needs_witnesses = !committee_is_trusting(member);
 
     qres_committee_digest(member, result, digest);
     qres_committee_vote_text(digest, text);
@@ -208,12 +209,15 @@ static int has_quorum(struct qres_committee *member, const uint8_t *result) {
             return 0;
         }
         ranks |= UINT32_C(1) << rank;
+        needs_witnesses &= !qres_committee_inherits_vote(member, voter);
     }
-    return has_witnesses(member, result, digest);
+    member->has_seen_quorum |= (uint8_t)needs_witnesses;
+    return !needs_witnesses || has_witnesses(member, result, digest);
 }
 
 /* Returns 0 if the complete download is invalid. */
 static int check_download(struct qres_committee *member) {
+    const struct committee_peer *self = committee_view(member, AREA_PEERS);
     struct committee_transfer *download = &member->download;
     uint8_t *result = committee_area(member, AREA_DOWNLOAD);
     struct committee_peer *source;
@@ -243,6 +247,11 @@ static int check_download(struct qres_committee *member) {
         qres_committee_hold(member, result);
         return 1;
     }
+    member->has_lost_state |=
+        member->height == 0 &&
+        (member->submitted_height == 0 ||
+         member->submitted_height > member->download_height) &&
+        qres_committee_lists(result, self->number);
     qres_committee_adopt(member, result);
     qres_committee_announce(member, 0);
     return 1;

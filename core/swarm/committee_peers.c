@@ -76,7 +76,30 @@ struct committee_peer *qres_committee_find_valid(struct qres_committee *member,
     return peer;
 }
 
-/* Seat holders stay, because joining members ask for their certificates. */
+static int has_signed_result(const struct qres_committee *member,
+                             uint32_t number) {
+    const uint8_t *result = committee_view(member, AREA_RESULT);
+    struct committee_layout at = qres_committee_layout_of(member, result);
+
+    for (; at.votes < at.coefficients; at.votes += COMMITTEE_VOTE_SIZE) {
+        if (qres_load32(result + at.votes) == number) {
+            return 1;
+        }
+    }
+    return 0;
+}
+
+static void note_holder(struct qres_committee *member,
+                        const struct committee_peer *peer) {
+    struct committee_route *routes = committee_area(member, AREA_ROUTES);
+    uint32_t seat = qres_committee_seat_of(member, peer);
+
+    if (seat != UINT32_MAX && peer->number > routes[seat].holder) {
+        routes[seat].holder = peer->number;
+    }
+}
+
+/* Joining members ask for the certificates of seat holders and voters. */
 static struct committee_peer *allocate_peer(struct qres_committee *member) {
     struct committee_peer *peers = committee_area(member, AREA_PEERS);
     struct committee_peer *oldest = NULL;
@@ -86,6 +109,7 @@ static struct committee_peer *allocate_peer(struct qres_committee *member) {
     }
     for (uint32_t i = 1; i < member->peer_count; i++) {
         if (!peers[i].step.is_pinned &&
+            !has_signed_result(member, peers[i].number) &&
             (oldest == NULL || peers[i].heard < oldest->heard) &&
             (qres_committee_seat_of(member, &peers[i]) == UINT32_MAX ||
              qres_committee_is_revoked(member, peers[i].number))) {
@@ -109,6 +133,7 @@ qres_committee_admit(struct qres_committee *member,
         memset(peer, 0, sizeof *peer);
         peer->number = number;
         peer->certificate = *certificate;
+        note_holder(member, peer);
         member->events |= QRES_COMMITTEE_UNSAVED;
     } else if (certificate->last_epoch > peer->certificate.last_epoch &&
                certificate->roles == peer->certificate.roles) {

@@ -5,7 +5,7 @@
  */
 #include "committee_state.h"
 
-enum { ACK_MASK_SIZE = 8 };
+enum { ACK_MASK_SIZE = 8, QUEUE_PHASES = 8 };
 
 static void send_push(struct qres_committee *member,
                       const struct qres_address *to, const uint8_t *update,
@@ -73,6 +73,22 @@ int qres_committee_is_ack(const struct qres_committee *member, size_t size) {
            (committee_is_chained(member) && size == field + ACK_MASK_SIZE);
 }
 
+/* On a slow uplink, the batches for later ranks are queued and not lost. */
+static void postpone_later_ranks(struct qres_committee *member,
+                                 struct committee_rank *rank) {
+    const struct committee_rank *end =
+        member->step.ranks + committee_ranks(&member->config.training);
+    uint64_t due_us = member->now_us + member->config.policy.period_us /
+                                           PHASE_COUNT * QUEUE_PHASES;
+
+    while (++rank != end) {
+        if (rank->batch.count > 1 && rank->batch.arrived == 0 &&
+            rank->push.due_us < due_us) {
+            rank->push.due_us = due_us;
+        }
+    }
+}
+
 static void acknowledge_piece(struct qres_committee *member,
                               struct committee_rank *rank, size_t offset,
                               size_t room) {
@@ -80,6 +96,9 @@ static void acknowledge_piece(struct qres_committee *member,
                             committee_update_size(&member->config))) {
         rank->push = qres_committee_on_arrival(member, &rank->batch,
                                                &rank->acknowledged, room);
+        if (rank->batch.latest > rank->batch.first) {
+            postpone_later_ranks(member, rank);
+        }
     }
 }
 

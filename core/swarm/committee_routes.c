@@ -53,7 +53,8 @@ void qres_committee_set_address(struct qres_committee *member,
         peer->address = *address;
         member->events |= QRES_COMMITTEE_UNSAVED;
     }
-    if (seat != UINT32_MAX && qres_address_is_set(address)) {
+    if (seat != UINT32_MAX && qres_address_is_set(address) &&
+        !qres_committee_is_replaced(member, peer)) {
         routes[seat].address = *address;
     }
 }
@@ -85,7 +86,7 @@ void qres_committee_mark_heard(struct qres_committee *member,
 
     peer->heard = member->step.index + 1;
     member->step.has_peer = 1;
-    if (seat != UINT32_MAX) {
+    if (seat != UINT32_MAX && !qres_committee_is_replaced(member, peer)) {
         revive_route(&routes[seat]);
     }
     for (uint32_t i = 0; i < member->config.contact_count; i++) {

@@ -103,6 +103,7 @@ struct committee_peer {
     uint8_t strikes;             /* failures as the source of a result */
     uint8_t is_ahead;            /* its last datagram showed a newer result */
     uint8_t activity;            /* enum committee_activity, as last reported */
+    uint8_t was_level; /* any of its datagrams showed no newer result */
     uint32_t number;
     uint32_t heard; /* step of its last datagram, plus 1 */
     struct {
@@ -122,6 +123,7 @@ struct committee_peer {
 struct committee_route {
     struct qres_address address; /* confirmed, or that of the contact */
     struct qres_address hint;
+    uint32_t holder;      /* the highest known node number with this seat */
     uint8_t unanswered;   /* requests since its last datagram */
     uint8_t silent_steps; /* in which it was needed and sent nothing */
     uint8_t has_responded;
@@ -268,6 +270,8 @@ struct qres_committee {
     uint16_t recovery_steps;       /* until lost_ballot is given up */
     uint8_t is_download_candidate; /* it is not known to be certified */
     uint8_t is_download_doubtful;  /* its source has failed repeatedly */
+    uint8_t has_seen_quorum;       /* for a result that lacked witnesses */
+    uint8_t has_lost_state;        /* its first result already listed it */
     uint8_t is_looking_up;
     uint8_t outcome; /* enum qres_submission_outcome */
     uint8_t age;     /* steps applied since the submission */
@@ -597,6 +601,25 @@ struct committee_retry
 qres_committee_on_arrival(const struct qres_committee *member,
                           struct committee_batch *batch,
                           const struct committee_window *window, size_t room);
+
+/* ---- committee_handover.c ------------------------------------------------ */
+
+/* Why a seat holder abstains (3.1). */
+enum committee_handover {
+    HANDOVER_DONE,
+    HANDOVER_SEATS, /* a seat that has not responded may hold a newer model */
+    HANDOVER_MODEL, /* the swarm has or had a model that this member lacks */
+    HANDOVER_REPLACED
+};
+
+enum committee_handover
+qres_committee_handover(const struct qres_committee *member);
+/* Whether a chained swarm has given the peer's seat to a later node. */
+int qres_committee_is_replaced(const struct qres_committee *member,
+                               const struct committee_peer *peer);
+/* Whether the member is still taking over the seat of this voter. */
+int qres_committee_inherits_vote(const struct qres_committee *member,
+                                 const struct committee_peer *voter);
 
 /* ---- committee_download.c ------------------------------------------------ */
 

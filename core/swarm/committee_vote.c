@@ -39,7 +39,8 @@ static uint32_t update_id(const struct qres_committee *member,
 
 int qres_committee_may_vote(const struct qres_committee *member) {
     return member->step.index >= member->next_vote &&
-           member->step.index + 1 != member->lost_vote;
+           member->step.index + 1 != member->lost_vote &&
+           qres_committee_handover(member) == HANDOVER_DONE;
 }
 
 void qres_committee_store_vote(struct qres_committee *member) {
@@ -222,6 +223,7 @@ static int check_proposal(struct qres_committee *member) {
     uint8_t digest[QRES_BLAKE3_SIZE];
 
     if ((parent < member->height && member->download_height == 0) ||
+        !qres_committee_may_vote(member) ||
         !is_acceptable_list(member, count)) {
         return 0;
     }
