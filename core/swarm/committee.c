@@ -138,6 +138,7 @@ static void enter_step(struct qres_committee *member, uint32_t index) {
         member->download.retry.due_us = 0;
     }
     member->is_looking_up = 0;
+    member->backlog = (uint8_t)(member->backlog * 7 / 8);
     memset(step, 0, sizeof *step);
     step->index = index;
     step->start_us = clock_step_start(member);

@@ -110,8 +110,8 @@ static void apply_carry(struct qres_committee *member) {
     member->download.retry.due_us = 0;
 }
 
-void qres_committee_on_result(struct qres_committee *member,
-                              struct committee_piece piece) {
+int qres_committee_on_result(struct qres_committee *member,
+                             struct committee_piece piece) {
     struct committee_transfer *download = &member->download;
     const struct committee_carry *carry = &member->carry;
     size_t size_max =
@@ -127,7 +127,7 @@ void qres_committee_on_result(struct qres_committee *member,
     if (!qres_committee_append(member, download, &piece,
                                committee_area(member, AREA_DOWNLOAD),
                                size_max)) {
-        return;
+        return 0;
     }
     download->retry =
         qres_committee_on_arrival(member, &member->download_batch,
@@ -135,4 +135,5 @@ void qres_committee_on_result(struct qres_committee *member,
     if (carry->parent != 0 && download->window.held >= carry->offset) {
         apply_carry(member);
     }
+    return 1;
 }

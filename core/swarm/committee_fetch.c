@@ -13,6 +13,7 @@ enum {
     FETCH_RESULTS_MAX = 32, /* within which a source should deliver a model */
     FETCH_STALLED_TRIES = 6,
     STRIKES_DOUBTFUL = 2,
+    STRIKES_CARRY = 4, /* forgiven, because another source would start again */
     STRIKES_INVALID = 16
 };
 
@@ -58,12 +59,14 @@ static int replaces_source(struct qres_committee *member,
                            const struct committee_message *message) {
     const struct committee_peer *source =
         qres_committee_find(member, member->download.source);
+    unsigned margin = member->carry.size != 0 ? STRIKES_CARRY : 0;
 
     if (source == message->peer) {
         return message->height > member->download_height &&
                !is_downloaded(member);
     }
-    return source == NULL || message->peer->strikes < source->strikes ||
+    return source == NULL ||
+           message->peer->strikes + margin < source->strikes ||
            member->download.retry.tries >= FETCH_STALLED_TRIES;
 }
 
@@ -259,13 +262,12 @@ static int check_download(struct qres_committee *member) {
 
 void qres_committee_run_fetch(struct qres_committee *member) {
     struct committee_transfer *download = &member->download;
+    unsigned gap = download->retry.tries == 0
+                       ? qres_committee_patience(&member->download_batch)
+                       : 2u << download->retry.tries / 5;
 
     if (member->download_height == 0 ||
-        !qres_committee_try(
-            member, &download->retry,
-            download->retry.tries == 0
-                ? qres_committee_patience(&member->download_batch)
-                : 2u << download->retry.tries / 5)) {
+        !qres_committee_try(member, &download->retry, gap + member->backlog)) {
         return;
     }
     if (download->retry.tries > FETCH_TRIES) {

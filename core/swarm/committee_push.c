@@ -38,7 +38,7 @@ void qres_committee_push(struct qres_committee *member, const uint8_t *update,
     if (offset == size ||
         rank->push.tries >= qres_committee_tries_max(member, index) ||
         !qres_committee_try(member, &rank->push,
-                            gap + rank->batch.first / 2u)) {
+                            gap + rank->batch.first / 2u + member->backlog)) {
         return;
     }
     to = qres_committee_use(member, route);
@@ -120,6 +120,10 @@ void qres_committee_on_ack(struct qres_committee *member,
         return;
     }
     rank = &member->step.ranks[index];
+    if (held == size && rank->acknowledged.held == size &&
+        message->height == member->height) {
+        qres_committee_on_duplicate(member);
+    }
     while (rank->acknowledged.held < held) {
         acknowledge_piece(member, rank, rank->acknowledged.held, room);
     }

@@ -272,6 +272,7 @@ struct qres_committee {
     uint8_t is_download_doubtful;  /* its source has failed repeatedly */
     uint8_t has_seen_quorum;       /* for a result that lacked witnesses */
     uint8_t has_lost_state;        /* its first result already listed it */
+    uint8_t backlog; /* phases by which the retries of transfers are delayed */
     uint8_t is_looking_up;
     uint8_t outcome; /* enum qres_submission_outcome */
     uint8_t age;     /* steps applied since the submission */
@@ -596,6 +597,8 @@ uint64_t qres_committee_next_batch(const struct qres_committee *member,
                                    size_t room, size_t end);
 /* Returns the phases after which a response is overdue. */
 unsigned qres_committee_patience(const struct committee_batch *batch);
+/* Notes a piece that was repeated although it had only been queued. */
+void qres_committee_on_duplicate(struct qres_committee *member);
 /* Counts a piece that has just been marked, and returns the next try. */
 struct committee_retry
 qres_committee_on_arrival(const struct qres_committee *member,
@@ -630,8 +633,9 @@ void qres_committee_restart_download(struct qres_committee *member);
  */
 size_t qres_committee_carry_over(struct qres_committee *member);
 void qres_committee_request_pieces(struct qres_committee *member);
-void qres_committee_on_result(struct qres_committee *member,
-                              struct committee_piece piece);
+/* Returns 0 if the download has no use for the piece. */
+int qres_committee_on_result(struct qres_committee *member,
+                             struct committee_piece piece);
 
 /* ---- committee_vote.c ---------------------------------------------------- */
 

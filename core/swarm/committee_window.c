@@ -15,7 +15,8 @@ enum {
     WIDTH_MIN = 2,
     BATCH_PHASES = 16, /* for which a batch should occupy a slow link */
     SILENCE_PHASES = 2,
-    SILENCE_PHASES_MAX = 32
+    SILENCE_PHASES_MAX = 32,
+    BACKLOG_PHASES_MAX = 12 /* low, because a peer can fake duplicates */
 };
 
 /* ---- windows ------------------------------------------------------------- */
@@ -114,6 +115,14 @@ unsigned qres_committee_patience(const struct committee_batch *batch) {
     return phases < SILENCE_PHASES_MAX ? phases : SILENCE_PHASES_MAX;
 }
 
+/* Short updates cannot fill a queue. */
+void qres_committee_on_duplicate(struct qres_committee *member) {
+    if (member->backlog < BACKLOG_PHASES_MAX &&
+        committee_update_size(&member->config) > QRES_DATAGRAM_MAX) {
+        member->backlog++;
+    }
+}
+
 struct committee_retry
 qres_committee_on_arrival(const struct qres_committee *member,
                           struct committee_batch *batch,
@@ -127,8 +136,9 @@ qres_committee_on_arrival(const struct qres_committee *member,
         batch->first = batch->latest;
     }
     if (qres_committee_lacks(window, batch->last, room)) {
-        next.due_us =
-            member->now_us + qres_committee_patience(batch) * phase_us(member);
+        next.due_us = member->now_us +
+                      (qres_committee_patience(batch) + member->backlog) *
+                          phase_us(member);
     } else if (window->held <= batch->last) { /* lost, or only overtaken */
         next.due_us =
             member->now_us + (phases == 0 ? elapsed_us : phase_us(member));

@@ -253,9 +253,11 @@ static void route_piece(struct qres_committee *member,
     int is_proposer = message->is_same_step && proposal->source == sender &&
                       member->step.ballot == BALLOT_EXAMINING;
 
-    if (piece->object == OBJECT_RESULT && is_source &&
-        piece->subject == member->download_height) {
-        qres_committee_on_result(member, *piece);
+    if (piece->object == OBJECT_RESULT) {
+        if (!is_source || piece->subject != member->download_height ||
+            !qres_committee_on_result(member, *piece)) {
+            qres_committee_on_duplicate(member);
+        }
     } else if (piece->object == OBJECT_PROPOSAL &&
                !committee_is_trusting(member)) {
         qres_committee_on_proposal(member, message, piece);

@@ -8,21 +8,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A seat that loses its state may have held the only copy of a model. */
-static bool loses_state(const struct trial_plan *plan) {
+/* Several lost states may have included every copy of a model. */
+static bool loses_states(const struct trial_plan *plan) {
+    int count = 0;
+
     for (uint32_t i = 0; i < plan->fault_count; i++) {
-        if (plan->faults[i].kind >= TRIAL_WIPE &&
-            plan->faults[i].members % (1u << plan->seats) != 0) {
-            return true;
+        if (plan->faults[i].kind >= TRIAL_WIPE) {
+            count += __builtin_popcount(plan->faults[i].members %
+                                        (1u << plan->seats));
         }
     }
-    return false;
+    return count > 1;
 }
 
 void sim_audit_open(struct trial_audit *audit, const struct trial_plan *plan) {
     *audit = (struct trial_audit){.plan = plan,
                                   .may_fork = plan->policy != TRIAL_TRUSTING ||
-                                              loses_state(plan)};
+                                              loses_states(plan)};
     audit->is_incomplete =
         ARRAY_PAD(&audit->models, 1) != QRES_OK ||
         ARRAY_RESERVE(&audit->changes, plan->coefficients) != QRES_OK;
