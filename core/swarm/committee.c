@@ -174,7 +174,7 @@ qres_committee_init(void *memory, const struct qres_committee_config *config,
     member->now_us = now_us;
     enter_step(member, qres_committee_clock_step(member));
     member->next_vote = config->next_vote;
-    qres_committee_start_majority(member);
+    member->lost_ballot = config->next_vote;
     qres_committee_assume_lost_vote(member);
     return member;
 }

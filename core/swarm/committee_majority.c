@@ -44,18 +44,28 @@ static void send_candidate(struct qres_committee *member,
 
 /* ---- the candidate ------------------------------------------------------- */
 
-void qres_committee_start_majority(struct qres_committee *member) {
-    member->lost_ballot = member->config.next_vote;
-    member->recovery_steps =
-        (uint16_t)(RECOVERY_STEPS +
-                   RECOVERY_US / member->config.policy.period_us);
+/* A majority had a wrong clock, and no result of that time has appeared. */
+static int has_future_ballot(const struct qres_committee *member) {
+    uint64_t limit = (uint64_t)current_ballot(member) + PROMISE_STEPS_MAX;
+
+    return committee_is_trusting(member) &&
+           member->height <= current_ballot(member) &&
+           (member->next_vote > limit || member->accepted.ballot > limit);
 }
 
+/* Waiting without a limit would trade a rare fork for a permanent stall. */
 void qres_committee_age_candidate(struct qres_committee *member) {
-    if (member->recovery_steps != 0) {
-        member->recovery_steps--;
-    } else {
+    uint64_t steps =
+        RECOVERY_STEPS + RECOVERY_US / member->config.policy.period_us;
+
+    if (member->lost_ballot != 0 && ++member->lost_steps > steps) {
         member->lost_ballot = 0;
+    }
+    if (!has_future_ballot(member)) {
+        member->future_steps = 0;
+    } else if (++member->future_steps > steps) {
+        member->next_vote = current_ballot(member);
+        qres_committee_drop_candidate(member);
     }
 }
 

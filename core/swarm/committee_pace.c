@@ -40,6 +40,7 @@ void qres_committee_expect(struct qres_committee *member, uint64_t now_us,
     }
     trainer->expected_us =
         now_us + limit_time(duration_us, UINT64_MAX - now_us);
+    trainer->is_requested = 1;
     member->due_us = 0;
 }
 
@@ -53,7 +54,8 @@ void qres_committee_expect_next(struct qres_committee *member) {
                    PACE_ESTIMATE_MAX_US);
 
     trainer->started_us = member->now_us;
-    if (expected_us > trainer->expected_us) {
+    if (!trainer->is_requested || expected_us > trainer->expected_us) {
+        trainer->is_requested = 0;
         trainer->expected_us = expected_us;
     }
 }

@@ -214,6 +214,7 @@ struct committee_trainer {
     uint64_t submitted_us; /* 0 until the first event after a submission */
     uint64_t expected_us;  /* the swarm is asked to wait until this time */
     uint64_t progress_us;  /* last sign of a new result or an awaited trainer */
+    uint8_t is_requested;  /* expected_us is from the host, not an estimate */
 };
 
 /* The arrays that follow struct qres_committee in its memory. */
@@ -259,6 +260,8 @@ struct qres_committee {
     uint32_t awaited_height; /* last step that awaited a trainer, plus 1 */
     uint32_t lost_vote; /* step in which it may have voted before, plus 1 */
     uint32_t submitted_height; /* first result that can include it; 0: unsent */
+    uint32_t signed_height;    /* step of its latest update, plus 1 */
+    uint32_t shared_height;    /* the same, where two submissions were signed */
     uint32_t peer_count;
     uint32_t peer_step;
     uint32_t rejected;
@@ -266,8 +269,9 @@ struct qres_committee {
     struct qres_address lookup_hint;
     struct qres_address queried[2]; /* the latest two that may send hints */
     uint32_t depth;
-    uint16_t reported;             /* of the previous step */
-    uint16_t recovery_steps;       /* until lost_ballot is given up */
+    uint16_t reported;     /* of the previous step */
+    uint16_t lost_steps;   /* since the start, while there is a lost_ballot */
+    uint16_t future_steps; /* in which a ballot from the future blocked votes */
     uint8_t is_download_candidate; /* it is not known to be certified */
     uint8_t is_download_doubtful;  /* its source has failed repeatedly */
     uint8_t has_seen_quorum;       /* for a result that lacked witnesses */
@@ -532,8 +536,7 @@ void qres_committee_run_pace(struct qres_committee *member);
 
 /* ---- committee_majority.c ------------------------------------------------ */
 
-/* These run at the member's start, in each new step, and after an adoption. */
-void qres_committee_start_majority(struct qres_committee *member);
+/* These run in each new step, and after an adoption. */
 void qres_committee_age_candidate(struct qres_committee *member);
 void qres_committee_drop_candidate(struct qres_committee *member);
 /* Keeps a verified candidate, unless the member has a later one. */

@@ -88,7 +88,12 @@ void qres_committee_resolve(struct qres_committee *member,
 
     if (is_sent && qres_load32(result) >= member->submitted_height &&
         qres_committee_lists(result, self->number)) {
-        end_submission(member, QRES_OUTCOME_INCLUDED);
+        /* A fork of that step may list the previous submission instead. */
+        int is_ambiguous = qres_load32(result) == member->shared_height &&
+                           parent != member->height;
+
+        end_submission(member, is_ambiguous ? QRES_OUTCOME_UNKNOWN
+                                            : QRES_OUTCOME_INCLUDED);
         return;
     }
     if (!committee_has_submission(member) ||

@@ -106,6 +106,11 @@ static void sign_submission(struct qres_committee *member) {
     size_t size = unsigned_update_size(member);
     uint8_t text[COMMITTEE_SIGNED_SIZE];
 
+    if (member->outcome == QRES_OUTCOME_WAITING &&
+        member->signed_height == step->index + 1) {
+        member->shared_height = member->signed_height;
+    }
+    member->signed_height = step->index + 1;
     member->outcome = QRES_OUTCOME_SENT;
     memcpy(update, committee_view(member, AREA_SUBMISSION), size);
     make_update_text(member, self->number, update, text);
