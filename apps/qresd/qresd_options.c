@@ -124,7 +124,8 @@ static const struct cli_section help_sections[] = {
      "forward-ca-file forward-cert-file forward-key-file forward-secret-file "
      "site receive receive-secret-file"},
     {"Federated learning",
-     "join listen contacts speaks first-estimate record-events events-size"},
+     "join listen contacts speaks first-estimate record-events events-size "
+     "model-history model-history-size submission-expiry"},
     {"Privacy of model updates",
      "privacy privacy-delta privacy-releases privacy-bound privacy-days masked "
      "proofs-always"},

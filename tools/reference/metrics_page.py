@@ -78,6 +78,9 @@ EVENTS = {
         "converged": "The global error has fallen below 0.01. In a vector swarm, this "
         "is the error that the training code reports. With the built-in model, it is "
         "the relative prediction error, for 256 consecutive rounds.",
+        "discarded": "The global model was replaced by one that was trained "
+        "separately, for example during a network partition. The text has the command "
+        "that exports the discarded model.",
         "expiring": "The node's certificate expires within four weeks. Repeats weekly, "
         "and daily in the last week.",
         "expired": "The node's certificate has expired. Recording continues.",

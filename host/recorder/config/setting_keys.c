@@ -454,6 +454,22 @@ const struct setting_key setting_keys[] = {
     {"events-size", "BYTES", TOPIC_SWARM, SIZE(put_size), OF(events_size),
      .initial = "64M", .is_shown = has_event_log,
      .help = "size limit of the event log"},
+    {"model-history", "N", TOPIC_SWARM, INTEGER(put_count), OF(model_history),
+     .initial = "128", .is_quiet = true,
+     .help = "number of past global models to keep",
+     .details =
+         "Half are the most recent ones; older ones are thinned. Up to a "
+         "quarter is reserved for discarded models. At least 4 are kept."},
+    {"model-history-size", "BYTES", TOPIC_SWARM, SIZE(put_size),
+     OF(model_history_size), .initial = "64M", .is_quiet = true,
+     .help = "size limit of the past global models",
+     .details = "A model requires 4 bytes per coefficient. At least 4 models "
+                "are kept."},
+    {"submission-expiry", "STEPS", TOPIC_SWARM, INTEGER(put_count),
+     OF(submission_expiry), .initial = "8", .is_quiet = true,
+     .help = "withdraw a change for which no client has waited in this many "
+             "training steps",
+     .details = "Applies to swarms with aggregators."},
     {"privacy", "EPSILON", TOPIC_PRIVACY, 1,
      TERM("number or `off`", TERMS_EPSILON), .alias = "epsilon",
      .help = "differential privacy budget for all model updates of the node; "

@@ -148,6 +148,9 @@ struct settings {
     char *first_estimate; /* file of a bottleneck gene; or NULL */
     char *record_events;  /* file for what happens to the node; or NULL */
     uint64_t events_size; /* that it may take */
+    uint64_t model_history_size;
+    unsigned model_history;       /* models */
+    unsigned submission_expiry;   /* steps */
     struct privacy_terms privacy; /* epsilon 0: what the node says is its model
                                      as it is */
     bool masked;                  /* it tells its model in masked sums only */

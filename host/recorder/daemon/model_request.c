@@ -5,6 +5,7 @@
  */
 #include "recorder_daemon_private.h"
 
+#include <float.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -88,6 +89,35 @@ static int read_error(struct model_request *request, struct json_token token,
                      excerpt_size(token.span), (const char *)token.span.text);
 }
 
+static int read_loss(struct model_request *request, struct json_token token,
+                     struct fault *fault) {
+    if (qres_cell_is(token.span, "null") ||
+        (read_number(token, &request->loss) &&
+         fabs(request->loss) <= (double)FLT_MAX)) {
+        return QRES_OK;
+    }
+    return fault_set(fault, QRES_E_DATA,
+                     "loss is %.*s: expected a number from -3.4e38 to 3.4e38; "
+                     "omit it if it is unknown",
+                     excerpt_size(token.span), (const char *)token.span.text);
+}
+
+static int read_examples(struct model_request *request, struct json_token token,
+                         struct fault *fault) {
+    double count = 0;
+
+    if (qres_cell_is(token.span, "null") ||
+        (read_number(token, &count) && count >= 1 && count <= UINT32_MAX &&
+         count == floor(count))) {
+        request->examples = (uint32_t)count;
+        return QRES_OK;
+    }
+    return fault_set(
+        fault, QRES_E_DATA,
+        "examples is %.*s: expected an integer from 1 to 4294967295",
+        excerpt_size(token.span), (const char *)token.span.text);
+}
+
 static int read_digest(const char *key, struct json_token token,
                        uint8_t digest[32], struct fault *fault) {
     const char *text = (const char *)token.span.text;
@@ -109,11 +139,13 @@ int model_request_parse(struct model_request *request, const void *body,
     struct json_token_member member;
     bool has_weights = false;
     bool has_error = false;
+    bool has_loss = false;
+    bool has_examples = false;
 
-    request->count = 0;
-    request->error = NAN;
-    request->has_initial = false;
-    request->has_parent = false;
+    *request = (struct model_request){.weights = request->weights,
+                                      .capacity = request->capacity,
+                                      .error = NAN,
+                                      .loss = NAN};
     while (json_token_member(&scanner, &member)) {
         bool is_change = qres_cell_is(member.key, "\"change\"");
         int result;
@@ -127,6 +159,12 @@ int model_request_parse(struct model_request *request, const void *body,
         } else if (!has_error && qres_cell_is(member.key, "\"error\"")) {
             has_error = true;
             result = read_error(request, member.value, fault);
+        } else if (!has_loss && qres_cell_is(member.key, "\"loss\"")) {
+            has_loss = true;
+            result = read_loss(request, member.value, fault);
+        } else if (!has_examples && qres_cell_is(member.key, "\"examples\"")) {
+            has_examples = true;
+            result = read_examples(request, member.value, fault);
         } else if (!request->has_initial &&
                    qres_cell_is(member.key, "\"initial\"")) {
             request->has_initial = true;
@@ -141,6 +179,7 @@ int model_request_parse(struct model_request *request, const void *body,
             result = fault_set(fault, QRES_E_DATA,
                                "unknown or repeated key %.*s: expected "
                                "\"weights\" or \"change\", and optionally "
+                               "\"loss\", \"examples\", "
                                "\"error\", \"initial\" and \"parent\"",
                                excerpt_size(member.key),
                                (const char *)member.key.text);

@@ -53,6 +53,8 @@ struct model_request {
     size_t capacity;
     size_t count;        /* in the body; only the first `capacity` are stored */
     double error;        /* NAN: absent or null */
+    double loss;         /* the same */
+    uint32_t examples;   /* 0: absent or null */
     uint8_t initial[32]; /* digest of the initial weights */
     uint8_t parent[32];  /* digest of the model from which training started */
     bool has_initial;
@@ -62,7 +64,8 @@ struct model_request {
 
 /*
  * Parses {"weights":[...],"error":NUMBER}, where "change" may replace "weights"
- * and "initial" and "parent" may be added. All returned numbers are finite.
+ * and "loss", "examples", "initial" and "parent" may be added. All returned
+ * numbers are finite.
  * Returns 0, or QRES_E_DATA with the reason in `fault`.
  */
 int model_request_parse(struct model_request *request, const void *body,
@@ -321,6 +324,8 @@ void web_ingest_close(struct web *web);
 /* web_model.c */
 web_page web_get_model;
 web_page web_get_model_policy;
+web_page web_get_model_history;
+web_page web_post_model_start;
 web_page web_post_model;
 void web_free_submission(struct web *web);
 

@@ -10,6 +10,8 @@
 
 #include "base_collections.h"
 #include "base_json.h"
+#include "hook.h"
+#include "model_history.h"
 #include "protocol_http.h"
 #include "recorder_node.h"
 #include "recorder_daemon_private.h"
@@ -39,58 +41,52 @@ struct web_submission {
     size_t result_size;
     const char *failure_code; /* instead of a result; or NULL */
     const char *failure;
-    double *weights; /* [QRES_LENGTH_MAX], in `memory` */
-    double *parsed;  /* the same, for the request in hand */
-    double memory[];
+    const char *notice; /* about fields that the swarm ignores; or NULL */
+    const char *logged_notice;
+    ARRAY(double) weights;
+    ARRAY(double) parsed; /* the same, for the request in hand */
 };
 
 /* ---- models ------------------------------------------------------------- */
 
-/* Returns allocated JSON, or NULL if memory runs out. */
-static char *format_model(const struct swarm_model *model, size_t *size) {
-    char *text = NULL;
-    struct json json = {.to = open_memstream(&text, size)};
+/* A JSON object in allocated memory. */
+struct model_text {
+    struct json json;
+    char *text; /* NULL if memory ran out */
+    size_t size;
+};
 
-    if (json.to == NULL) {
-        return NULL;
+static bool open_model_text(struct model_text *out) {
+    *out = (struct model_text){0};
+    out->json.to = open_memstream(&out->text, &out->size);
+    if (out->json.to != NULL) {
+        json_open_compact(&out->json, NULL, '{');
     }
-    json_open_compact(&json, NULL, '{');
-    json_text(&json, "swarm", model->swarm);
-    json_count(&json, "step", model->step);
-    json_count(&json, "round", model->round);
-    json_count(&json, "members", model->members);
-    json_open(&json, "contributors", '[');
-    for (uint32_t i = 0; !model->is_estimate && i < model->members; i++) {
-        json_count(&json, NULL, model->contributors[i]);
+    return out->json.to != NULL;
+}
+
+static void close_model_text(struct model_text *out) {
+    json_close(&out->json, '}');
+    if (fclose(out->json.to) != 0) {
+        free(out->text);
+        out->text = NULL;
     }
-    json_close(&json, ']');
-    json_hex(&json, "digest", model->is_estimate ? NULL : model->digest,
-             sizeof model->digest);
-    json_exact(&json, "error", model->error);
-    json_bool(&json, "converged", model->is_converged);
-    json_bool(&json, "estimate", model->is_estimate);
-    if (model->is_estimate) {
-        json_count(&json, "peer", model->peer);
-    }
-    if (model->is_certified) {
-        json_bool(&json, "certified", true);
-    }
-    json_open(&json, model->coefficients != NULL ? "coefficients" : "weights",
-              '[');
-    for (size_t i = 0; i < model->length; i++) {
-        if (model->coefficients != NULL) {
-            json_integer(&json, NULL, model->coefficients[i]);
-        } else {
-            json_exact(&json, NULL, model->weights[i]);
+}
+
+/* Returns allocated JSON, or NULL if memory runs out. */
+static char *format_model(const struct swarm_model *model, const char *notice,
+                          size_t *size) {
+    struct model_text out;
+
+    if (open_model_text(&out)) {
+        if (notice != NULL) {
+            json_text(&out.json, "notice", notice);
         }
+        swarm_model_write(model, &out.json);
+        close_model_text(&out);
     }
-    json_close(&json, ']');
-    json_close(&json, '}');
-    if (fclose(json.to) != 0) {
-        free(text);
-        return NULL;
-    }
-    return text;
+    *size = out.size;
+    return out.text;
 }
 
 static void answer_model(struct http_exchange *exchange, const char *text,
@@ -128,11 +124,79 @@ static void refuse_missing_model(struct http_exchange *exchange,
     char message[160];
 
     (void)snprintf(message, sizeof message,
-                   "there is no global model yet: it requires updates from %d "
+                   "there is no global model yet: it requires updates from %u "
                    "members; `qres node status` shows the progress",
-                   info->training != NULL ? 2 * info->training->faults + 1
-                                          : QRES_STATE_AUTHORS_MIN);
+                   info->quorum);
     http_refuse(exchange, 404, "model", message);
+}
+
+/* Returns NULL if the request was refused. */
+static const struct model_history *find_history(const struct web_call *call) {
+    const struct model_history *history =
+        membership_history(call->web->config.status->membership);
+    struct swarm_info info;
+
+    if (history == NULL && find_swarm(call->web, call->exchange, &info)) {
+        http_refuse(call->exchange, 409, "swarm",
+                    "a gossip swarm keeps only its newest model; for a "
+                    "history, use `qres swarm create`");
+    }
+    return history;
+}
+
+/* Returns false unless the query consists of `prefix` and a number. */
+static bool read_sole_number(const struct http_request *request,
+                             const char *prefix, int64_t *number) {
+    size_t size = strlen(prefix);
+
+    return request->word_count == 1 &&
+           strncmp(request->words[0], prefix, size) == 0 &&
+           scalar_parse_integer(request->words[0] + size, 0, UINT32_MAX,
+                                number);
+}
+
+void web_get_model_history(const struct web_call *call) {
+    const struct model_history *history = find_history(call);
+    int64_t limit = UINT32_MAX;
+    struct model_text out;
+
+    if (history == NULL) {
+        return;
+    }
+    if (call->request->word_count != 0 &&
+        !read_sole_number(call->request, "limit=", &limit)) {
+        http_refuse(call->exchange, 400, "query",
+                    "invalid query: expected limit=NUMBER");
+        return;
+    }
+    if (open_model_text(&out)) {
+        model_history_write(history, (size_t)limit, &out.json);
+        close_model_text(&out);
+    }
+    answer_model(call->exchange, out.text, out.size);
+    free(out.text);
+}
+
+static void answer_past_model(const struct web_call *call, uint64_t step) {
+    const struct model_history *history = find_history(call);
+    struct fault fault = {0};
+    struct model_text out;
+
+    if (history == NULL) {
+        return;
+    }
+    if (open_model_text(&out)) {
+        (void)model_history_write_model(history, step, &out.json, &fault);
+        close_model_text(&out);
+    }
+    if (fault.result == QRES_OK) {
+        answer_model(call->exchange, out.text, out.size);
+    } else if (fault.result == QRES_E_FOUND) {
+        http_refuse(call->exchange, 404, "step", fault.reason);
+    } else {
+        http_refuse(call->exchange, 500, "damaged", fault.reason);
+    }
+    free(out.text);
 }
 
 void web_get_model(const struct web_call *call) {
@@ -140,14 +204,20 @@ void web_get_model(const struct web_call *call) {
     struct swarm_info info;
     struct swarm_model model;
     size_t size = 0;
+    int64_t step;
     char *text;
 
+    if (read_sole_number(call->request, "step=", &step)) {
+        answer_past_model(call, (uint64_t)step);
+        return;
+    }
     for (unsigned i = 0; i < call->request->word_count; i++) {
         if (strcmp(call->request->words[i], "view=local") == 0) {
             view = SWARM_VIEW_LOCAL;
         } else if (strcmp(call->request->words[i], "view=global") != 0) {
             http_refuse(call->exchange, 400, "query",
-                        "invalid query: expected view=global or view=local");
+                        "invalid query: expected view=global or view=local, or "
+                        "step=NUMBER");
             return;
         }
     }
@@ -166,7 +236,7 @@ void web_get_model(const struct web_call *call) {
         refuse_missing_model(call->exchange, &info);
         return;
     }
-    text = format_model(&model, &size);
+    text = format_model(&model, NULL, &size);
     answer_model(call->exchange, text, size);
     free(text);
 }
@@ -203,6 +273,8 @@ static void write_policy(const struct swarm_info *info, struct json *json) {
     json_count(json, "bits", training->change_bits);
     json_bool(json, "masked", training->is_masked);
     json_bool(json, "transition_proofs", info->binds_parent);
+    json_bool(json, "carries_loss", info->carries_loss);
+    json_bool(json, "weighted", info->is_weighted);
     json_exact(json, "step_seconds", (double)info->step_us / 1e6);
     json_bool(json, "current", info->is_current);
     json_count(json, "sent_bytes", info->sent_bytes);
@@ -238,6 +310,10 @@ static void on_timer_closed(uv_handle_t *timer) {
     free(timer->data);
 }
 
+static void note_trainer(const struct web *web, enum trainer_event event) {
+    membership_note_trainer(web->config.status->membership, event);
+}
+
 /* Removes a waiter. Returns its exchange, which still needs an answer. */
 static struct http_exchange *release(struct waiter *waiter) {
     struct web_submission *submission = waiter->web->submission;
@@ -247,7 +323,9 @@ static struct http_exchange *release(struct waiter *waiter) {
         at = &(*at)->next;
     }
     *at = waiter->next;
-    submission->waiter_count--;
+    if (--submission->waiter_count == 0) {
+        note_trainer(waiter->web, TRAINER_LEFT);
+    }
     http_wait(waiter->exchange, &(struct http_worker){0});
     uv_close((uv_handle_t *)&waiter->timer, on_timer_closed);
     return waiter->exchange;
@@ -265,7 +343,7 @@ static void on_timeout(uv_timer_t *timer) {
     membership_explain_wait(waiter->web->config.status->membership, reason);
     (void)snprintf(message, sizeof message,
                    "no global model included the weights within %g s: %s. The "
-                   "submission stays; repeat it to continue waiting",
+                   "submission stays for now; repeat it to continue waiting",
                    waiter->timeout_s, reason);
     http_refuse(release(waiter), 504, "timeout", message);
 }
@@ -295,6 +373,7 @@ static void add_waiter(struct web *web, struct http_exchange *exchange,
                                               .context = waiter,
                                               .is_long_poll = true});
     http_extend_timeout(exchange, (unsigned)ceil(timeout_s));
+    note_trainer(web, TRAINER_WAITS);
 }
 
 /* ---- submissions -------------------------------------------------------- */
@@ -306,6 +385,15 @@ static void close_submission(struct web_submission *submission) {
     submission->is_open = false;
 }
 
+static void finish_submission(const struct web *web) {
+    close_submission(web->submission);
+    note_trainer(web, TRAINER_ANSWERED);
+}
+
+static void on_withdrawal(void *context) {
+    close_submission(((struct web *)context)->submission);
+}
+
 /* Like a result, a failure is kept until a client has received it. */
 static void on_failure(void *context, const char *code, const char *message) {
     const struct web *web = context;
@@ -315,7 +403,7 @@ static void on_failure(void *context, const char *code, const char *message) {
     submission->failure = message;
     while (submission->waiters != NULL) {
         http_refuse(release(submission->waiters), 409, code, message);
-        close_submission(submission);
+        finish_submission(web);
     }
 }
 
@@ -336,35 +424,39 @@ static void on_model(void *context, unsigned events) {
                                 SWARM_VIEW_GLOBAL, &model)) {
         bool is_awaited = submission->waiters != NULL;
 
-        submission->result = format_model(&model, &submission->result_size);
+        submission->result =
+            format_model(&model, submission->notice, &submission->result_size);
         while (submission->waiters != NULL) {
             answer_model(release(submission->waiters), submission->result,
                          submission->result_size);
         }
-        if (is_awaited || submission->result == NULL) {
+        if (submission->result == NULL) {
             close_submission(submission);
+        } else if (is_awaited) {
+            finish_submission(web);
         }
     }
 }
 
 /* Returns false if memory runs out. */
-static bool prepare_submission(struct web *web) {
+static bool prepare_submission(struct web *web, size_t length) {
     struct web_submission *submission = web->submission;
 
     if (submission == NULL) {
-        submission = calloc(1, sizeof *submission +
-                                   sizeof(double) * 2 * QRES_LENGTH_MAX);
+        submission = calloc(1, sizeof *submission);
         if (submission == NULL) {
             return false;
         }
-        submission->weights = submission->memory;
-        submission->parsed = submission->memory + QRES_LENGTH_MAX;
-        submission->watcher = (struct model_watcher){
-            .on_model = on_model, .on_failure = on_failure, .context = web};
+        submission->watcher =
+            (struct model_watcher){.on_model = on_model,
+                                   .on_failure = on_failure,
+                                   .on_withdrawal = on_withdrawal,
+                                   .context = web};
         web->submission = submission;
     }
     membership_watch(web->config.status->membership, &submission->watcher);
-    return true;
+    return ARRAY_RESIZE(&submission->weights, length) == QRES_OK &&
+           ARRAY_RESIZE(&submission->parsed, length) == QRES_OK;
 }
 
 /* Returns false unless the query is empty or a valid timeout. */
@@ -430,8 +522,13 @@ static bool check_model(const struct model_request *body,
 static bool pass_to_node(struct web *web, const struct model_request *body,
                          struct http_exchange *exchange) {
     const struct model_submission submission = {
-        body->weights, body->count, body->error, body->is_change,
-        body->has_parent ? body->parent : NULL};
+        .values = body->weights,
+        .count = body->count,
+        .error = body->error,
+        .is_change = body->is_change,
+        .parent = body->has_parent ? body->parent : NULL,
+        .loss = isnan(body->loss) ? body->error : body->loss,
+        .examples = body->examples};
     struct fault fault = {0};
     int result =
         membership_submit(web->config.status->membership, &submission, &fault);
@@ -445,13 +542,45 @@ static bool pass_to_node(struct web *web, const struct model_request *body,
     return result == QRES_OK;
 }
 
+/* Returns a warning if the swarm cannot use a field, otherwise NULL. */
+static const char *find_ignored_field(const struct model_request *body,
+                                      const struct swarm_info *info) {
+    if (!info->carries_loss && (!isnan(body->loss) || body->examples != 0)) {
+        return "loss and examples are ignored, and members count equally; both "
+               "require a swarm from `qres swarm create`, and a recorder "
+               "without `privacy`";
+    }
+    if (!info->is_weighted && body->examples != 0) {
+        return "examples is ignored: members that do not trust each other "
+               "count equally";
+    }
+    if (body->error >= 1 && info->carries_loss && isnan(body->loss)) {
+        return "an error of 1 or more is reported as the model's loss; submit "
+               "it as loss";
+    }
+    if (body->error >= 1) {
+        return "an error of 1 or more counts as unknown; report a rate below "
+               "1, or a loss in a swarm from `qres swarm create`";
+    }
+    return NULL;
+}
+
+static void set_notice(struct web_submission *submission, const char *notice,
+                       const char *swarm) {
+    submission->notice = notice;
+    if (notice != NULL && notice != submission->logged_notice) {
+        submission->logged_notice = notice;
+        news("swarm %s: in a submission, %s", swarm, notice);
+    }
+}
+
 /* Starts or joins a submission. Returns false if the request was refused. */
 static bool submit(struct web *web, const struct http_request *request,
                    const struct swarm_info *info,
                    struct http_exchange *exchange) {
     struct web_submission *submission = web->submission;
-    struct model_request body = {.weights = submission->parsed,
-                                 .capacity = QRES_LENGTH_MAX};
+    struct model_request body = {.weights = submission->parsed.items,
+                                 .capacity = info->length};
     size_t length = info->length;
     size_t size = length * sizeof *body.weights;
     struct fault fault = {0};
@@ -466,8 +595,8 @@ static bool submit(struct web *web, const struct http_request *request,
     }
     if (body.count == length && submission->is_open &&
         body.is_change == submission->is_change &&
-        memcmp((const void *)body.weights, (const void *)submission->weights,
-               size) == 0) {
+        memcmp((const void *)body.weights,
+               (const void *)submission->weights.items, size) == 0) {
         return true;
     }
     if (body.count == length && submission->waiters != NULL) {
@@ -480,8 +609,9 @@ static bool submit(struct web *web, const struct http_request *request,
         return false;
     }
     close_submission(submission);
-    memcpy(submission->weights, body.weights, size);
+    memcpy(submission->weights.items, body.weights, size);
     submission->is_change = body.is_change;
+    set_notice(submission, find_ignored_field(&body, info), info->name);
     submission->is_open = true;
     return true;
 }
@@ -504,26 +634,46 @@ void web_post_model(const struct web_call *call) {
         http_refuse(call->exchange, 400, "query",
                     "invalid query: expected timeout=SECONDS, from 0 to "
                     "100000000");
-    } else if (!prepare_submission(call->web)) {
+    } else if (!prepare_submission(call->web, info.length)) {
         http_refuse(call->exchange, 503, "memory", "out of memory");
     } else if (!submit(call->web, call->request, &info, call->exchange)) {
         return;
     } else if (call->web->submission->failure_code != NULL) {
         http_refuse(call->exchange, 409, call->web->submission->failure_code,
                     call->web->submission->failure);
-        close_submission(call->web->submission);
+        finish_submission(call->web);
     } else if (call->web->submission->result != NULL) {
         answer_model(call->exchange, call->web->submission->result,
                      call->web->submission->result_size);
-        close_submission(call->web->submission);
+        finish_submission(call->web);
     } else {
         add_waiter(call->web, call->exchange, timeout_s);
     }
 }
 
+/* A script that only reads models must not disturb a waiting trainer. */
+void web_post_model_start(const struct web_call *call) {
+    struct web_submission *submission = call->web->submission;
+    struct swarm_info info;
+
+    if (!find_swarm(call->web, call->exchange, &info)) {
+        return;
+    }
+    if (info.training != NULL &&
+        (submission == NULL || submission->waiters == NULL)) {
+        note_trainer(call->web, TRAINER_STARTS);
+        if (submission != NULL) {
+            close_submission(submission); /* its result may be outdated */
+        }
+    }
+    http_answer(call->exchange, 200, HTTP_JSON, "{}", 2);
+}
+
 void web_free_submission(struct web *web) {
     if (web->submission != NULL) {
         close_submission(web->submission);
+        ARRAY_FREE(&web->submission->weights);
+        ARRAY_FREE(&web->submission->parsed);
         free(web->submission);
     }
 }

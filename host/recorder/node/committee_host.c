@@ -9,6 +9,7 @@
 
 #ifdef QRES_HAVE_SODIUM
 
+#include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +19,7 @@
 #include "qres/committee.h"
 #include "recorder_node_private.h"
 
-#define CONVERGED_ERROR 0.01
+#define FIRST_TRAINING_US 10000000 /* that the swarm waits after a start */
 
 static struct qres_committee *core_of(const struct committee_host *committee) {
     return member_committee(committee->node->member);
@@ -55,7 +56,7 @@ static double measure_norm(const struct qres_training *training,
                            const double *values, const int32_t *base) {
     double norm = 0;
 
-    for (size_t i = 0; i < training->coefficients; i++) {
+    for (size_t i = 0; i < qres_training_coefficients(training); i++) {
         norm = hypot(norm, to_units(training, values, base, i));
     }
     return norm;
@@ -69,10 +70,10 @@ static void convert_submission(struct committee_host *committee) {
     double limit = training->norm * (1 - 1e-9);
     double shrink = norm > limit ? limit / norm : 1;
     /* Near the limit, only rounding towards 0 cannot exceed it. */
-    bool has_margin = norm + sqrt(training->coefficients) < limit;
+    bool has_margin = norm + sqrt(qres_training_coefficients(training)) < limit;
 
     committee->vanished = 0;
-    for (size_t i = 0; i < training->coefficients; i++) {
+    for (size_t i = 0; i < qres_training_coefficients(training); i++) {
         double units = to_units(training, committee->values, base, i) * shrink;
         double rounded = has_margin ? round(units) : trunc(units);
 
@@ -92,6 +93,43 @@ static void fail_submission(struct committee_host *committee, const char *code,
         if (watcher->on_failure != NULL) {
             watcher->on_failure(watcher->context, code, message);
         }
+    }
+}
+
+/* The code is the one on which clients of release 0.5 continue to train. */
+static void fail_dropped(struct committee_host *committee) {
+    fail_submission(
+        committee, "consumed",
+        committee->store.record.outcome == OUTCOME_EXPIRED
+            ? "this change has expired, because the swarm advanced too far "
+              "without it; train again from the current model"
+            : "this change may already have counted in a model that the node "
+              "missed, so it is not sent again; train again from the current "
+              "model");
+}
+
+static int offer_change(struct committee_host *committee,
+                        const int32_t *change) {
+    struct qres_committee_submission submission = {.change = change,
+                                                   .loss = QRES_LOSS_UNKNOWN,
+                                                   .sent_height =
+                                                       committee->sent_height,
+                                                   .error = QRES_ERROR_UNKNOWN};
+
+    if (!is_protected(committee)) {
+        submission.loss = committee->loss;
+        submission.examples = committee->examples;
+        submission.error = committee->error;
+    }
+    return qres_committee_offer(core_of(committee), &submission);
+}
+
+/* A group's mean is not this node's to withdraw. */
+static void stop_sending(struct committee_host *committee) {
+    if (committee->node->file.training.is_masked) {
+        masked_withdraw(&committee->node->masked);
+    } else {
+        qres_committee_withdraw(core_of(committee));
     }
 }
 
@@ -125,14 +163,13 @@ static void route_change(struct committee_host *committee) {
         if (!blurring_submit(&host->blurring, committee->change)) {
             fail_submission(committee, "privacy", BLURRING_NO_RANDOMNESS);
         }
-    } else if (qres_committee_submit(core_of(committee), committee->change,
-                                     committee->error) == QRES_OK) {
+    } else if (offer_change(committee, committee->change) == QRES_OK) {
         committee->stage = SUBMISSION_RELEASED;
     }
     node_host_schedule(host);
 }
 
-/* Weights become a change only relative to the newest model. */
+/* Weights refer to the newest model, and a retry may be included in it. */
 static void route_if_ready(struct committee_host *committee) {
     const char *refusal = find_refusal(committee);
     struct qres_committee_status status;
@@ -140,7 +177,8 @@ static void route_if_ready(struct committee_host *committee) {
     qres_committee_get_status(core_of(committee), &status);
     if (refusal != NULL) {
         fail_submission(committee, "privacy", refusal);
-    } else if (committee->is_change || status.is_current) {
+    } else if (status.is_current ||
+               (committee->is_change && !committee->is_retry)) {
         committee->routed_step = status.step;
         route_change(committee);
     }
@@ -152,12 +190,12 @@ static int check_submission(const struct committee_host *committee,
     const struct qres_training *training = &committee->node->file.training;
     double norm;
 
-    if (submission->count != training->coefficients) {
+    if (submission->count != qres_training_coefficients(training)) {
         return fault_set(
             fault, QRES_E_ARG,
             "wrong number of %s: expected %u (the swarm's %s), got %zu",
             submission->is_change ? "values in the change" : "weights",
-            training->coefficients,
+            qres_training_coefficients(training),
             training->projection == QRES_PROJECTION_NONE ? "--vector"
                                                          : "--coefficients",
             submission->count);
@@ -177,17 +215,48 @@ static int check_submission(const struct committee_host *committee,
     return QRES_OK;
 }
 
-int committee_host_submit(struct committee_host *committee,
-                          const struct model_submission *submission,
-                          struct fault *fault) {
-    const char *refusal = find_refusal(committee);
+/* In a masked swarm, the command's retry can name another parent. */
+static void hash_request(const struct committee_host *committee,
+                         const struct model_submission *submission,
+                         uint8_t fingerprint[QRES_BLAKE3_SIZE]) {
+    const uint8_t is_change = submission->is_change;
+    struct qres_blake3 hash;
 
-    if (check_submission(committee, submission, fault) != QRES_OK) {
-        return fault->result;
+    qres_blake3_init(&hash);
+    qres_blake3_push(&hash, submission->values,
+                     submission->count * sizeof *submission->values);
+    qres_blake3_push(&hash, &is_change, 1);
+    if (submission->parent != NULL &&
+        !committee->node->file.training.is_masked) {
+        qres_blake3_push(&hash, submission->parent, QRES_BLAKE3_SIZE);
     }
-    if (refusal != NULL) {
-        return fault_set(fault, QRES_E_STATE, "%s", refusal);
+    qres_blake3_pull(&hash, 0, fingerprint, QRES_BLAKE3_SIZE);
+}
+
+static void begin_record(struct committee_host *committee,
+                         const uint8_t fingerprint[QRES_BLAKE3_SIZE]) {
+    struct submission_record record = {.outcome = OUTCOME_OPEN};
+    struct qres_committee_status status;
+    struct swarm_model model;
+
+    qres_committee_get_status(core_of(committee), &status);
+    record.first_step = status.step;
+    memcpy(record.fingerprint, fingerprint, sizeof record.fingerprint);
+    if (committee_host_read(committee, &model)) {
+        submission_record_settle(&record, &model, OUTCOME_OPEN);
     }
+    submission_store_begin(&committee->store, &record);
+}
+
+static void hold_submission(struct committee_host *committee,
+                            const struct model_submission *submission) {
+    float loss = (float)submission->loss;
+
+    committee->loss = QRES_LOSS_UNKNOWN;
+    if (isfinite(loss)) {
+        memcpy(&committee->loss, &loss, sizeof loss);
+    }
+    committee->examples = submission->examples;
     memcpy(committee->values, submission->values,
            submission->count * sizeof *submission->values);
     committee->is_change = submission->is_change;
@@ -198,8 +267,34 @@ int committee_host_submit(struct committee_host *committee,
     committee->error = member_encode_error(submission->error);
     committee->expects_noise =
         committee->node->blurring.mode == BLURRING_SHARED;
-    committee->submissions++;
+    committee->abandoned_us = 0;
     committee->stage = SUBMISSION_HELD;
+}
+
+int committee_host_submit(struct committee_host *committee,
+                          const struct model_submission *submission,
+                          struct fault *fault) {
+    const struct submission_record *record = &committee->store.record;
+    const char *refusal = find_refusal(committee);
+    uint8_t fingerprint[QRES_BLAKE3_SIZE];
+    bool is_retry;
+
+    RETURN_IF_ERROR(check_submission(committee, submission, fault));
+    hash_request(committee, submission, fingerprint);
+    is_retry =
+        record->outcome != OUTCOME_NONE &&
+        memcmp(record->fingerprint, fingerprint, sizeof fingerprint) == 0;
+    if (refusal != NULL && !is_retry) {
+        return fault_set(fault, QRES_E_STATE, "%s", refusal);
+    }
+    hold_submission(committee, submission);
+    committee->is_retry = is_retry;
+    committee->sent_height = is_retry ? record->first_step + 1 : 0;
+    if (is_retry) {
+        return QRES_OK; /* see advance_retry() */
+    }
+    committee->submissions++;
+    begin_record(committee, fingerprint);
     route_if_ready(committee);
     return committee->stage == SUBMISSION_NONE
                ? fault_set(fault, QRES_E_STATE, BLURRING_NO_RANDOMNESS)
@@ -217,8 +312,7 @@ void committee_host_fail(struct committee_host *committee, const char *code,
 static void release_change(struct committee_host *committee,
                            const int32_t *change) {
     /* A protected change is within the policy's norm, so this cannot fail. */
-    (void)!qres_committee_submit(core_of(committee), change,
-                                 QRES_ERROR_UNKNOWN);
+    (void)!offer_change(committee, change);
     node_host_schedule(committee->node);
 }
 
@@ -227,11 +321,13 @@ static void on_noised(void *context, const int32_t *change) {
 
     if (committee->stage == SUBMISSION_PROTECTING) {
         committee->stage = SUBMISSION_RELEASED;
+        release_change(committee, change);
     }
-    release_change(committee, change);
 }
 
 static void fail_expired(struct committee_host *committee) {
+    committee->store.record.outcome = OUTCOME_UNKNOWN;
+    submission_store_save(&committee->store);
     fail_submission(committee, "consumed",
                     "this change entered a secure aggregation sum, but the "
                     "node has no certified model of that step that lists it; "
@@ -291,6 +387,137 @@ bool committee_host_locate(struct committee_host *committee, uint32_t number,
     return is_known != 0;
 }
 
+/* ---- retries and abandoned submissions ---------------------------------- */
+
+/* If so, the record decides the outcome, because the core has no submission. */
+static bool is_retry_unsent(const struct committee_host *committee) {
+    return committee->is_retry && (committee->stage == SUBMISSION_HELD ||
+                                   committee->stage == SUBMISSION_PROTECTING);
+}
+
+/* Answers a retry from the record, or resumes its submission. */
+static void advance_retry(struct committee_host *committee) {
+    struct submission_record *record = &committee->store.record;
+    struct qres_committee_status status;
+    struct swarm_model model;
+    bool is_behind = committee_host_read(committee, &model)
+                         ? submission_record_is_ahead(record, &model)
+                         : record->checked_height != 0;
+
+    qres_committee_get_status(core_of(committee), &status);
+    if (is_behind && !status.is_current) {
+        return;
+    }
+    if (is_behind) {
+        record->outcome = OUTCOME_UNKNOWN;
+    }
+    if (record->outcome == OUTCOME_INCLUDED &&
+        !committee->node->file.training.is_masked) {
+        committee->stage = SUBMISSION_INCLUDED;
+        model_host_notify(committee->node, QRES_AVERAGER_INCLUDED);
+    } else if (record->outcome != OUTCOME_OPEN) {
+        stop_sending(committee);
+        fail_dropped(committee);
+    } else if (committee->stage == SUBMISSION_HELD) {
+        route_if_ready(committee);
+    }
+}
+
+static bool is_pending(const struct committee_host *committee) {
+    return committee->stage != SUBMISSION_NONE &&
+           committee->stage != SUBMISSION_INCLUDED;
+}
+
+/* The record stays open, because an update may be on its way. */
+static void withdraw_submission(struct committee_host *committee) {
+    stop_sending(committee);
+    committee->stage = SUBMISSION_NONE;
+    for (struct model_watcher *watcher = committee->node->model.watchers;
+         watcher != NULL; watcher = watcher->next) {
+        if (watcher->on_withdrawal != NULL) {
+            watcher->on_withdrawal(watcher->context);
+        }
+    }
+}
+
+void committee_host_expire(struct committee_host *committee) {
+    const struct node_host *host = committee->node;
+
+    if (is_pending(committee) && committee->abandoned_us != 0 &&
+        (link_udp_now() - committee->abandoned_us) / host->policy.period_us >=
+            committee->expiry_steps) {
+        news("swarm %s: withdrew a change for which no client has waited "
+             "in %" PRIu32 " steps; see the setting submission-expiry",
+             host->file.name, committee->expiry_steps);
+        withdraw_submission(committee);
+    }
+}
+
+void committee_host_note_trainer(struct committee_host *committee,
+                                 enum trainer_event event) {
+    switch (event) {
+    case TRAINER_WAITS:
+        committee->abandoned_us = 0;
+        if (is_retry_unsent(committee)) {
+            advance_retry(committee);
+        }
+        break;
+    case TRAINER_LEFT:
+        committee->abandoned_us = link_udp_now();
+        break;
+    case TRAINER_ANSWERED:
+        /* With the same parent, equal values show that the answer was lost. */
+        if (!committee->has_parent ||
+            committee->store.record.outcome != OUTCOME_INCLUDED) {
+            submission_store_forget(&committee->store);
+        }
+        break;
+    case TRAINER_STARTS:
+        if (is_pending(committee)) {
+            news("swarm %s: withdrew the pending change, because the trainer "
+                 "has started again",
+                 committee->node->file.name);
+            withdraw_submission(committee);
+        }
+        qres_committee_expect(core_of(committee), link_udp_now(),
+                              FIRST_TRAINING_US);
+        node_host_schedule(committee->node);
+        break;
+    }
+}
+
+static enum submission_outcome
+read_outcome(const struct committee_host *committee, unsigned events) {
+    if (committee->stage != SUBMISSION_RELEASED) {
+        return OUTCOME_OPEN; /* the events concern an earlier submission */
+    }
+    if ((events & QRES_COMMITTEE_DROPPED) != 0) {
+        return qres_committee_get_outcome(core_of(committee)) ==
+                       QRES_OUTCOME_EXPIRED
+                   ? OUTCOME_EXPIRED
+                   : OUTCOME_UNKNOWN;
+    }
+    return (events & QRES_COMMITTEE_INCLUDED) != 0 ? OUTCOME_INCLUDED
+                                                   : OUTCOME_OPEN;
+}
+
+static void update_record(struct committee_host *committee,
+                          const struct swarm_model *model, unsigned events) {
+    struct submission_record *record = &committee->store.record;
+
+    if (record->outcome != OUTCOME_OPEN) {
+        return;
+    }
+    if (is_pending(committee) && !is_retry_unsent(committee)) {
+        submission_record_settle(record, model,
+                                 read_outcome(committee, events));
+    } else {
+        submission_record_follow(record, model, committee->node->number,
+                                 committee->expiry_steps);
+    }
+    submission_store_save(&committee->store);
+}
+
 /* ---- models ------------------------------------------------------------- */
 
 bool committee_host_digest(const struct committee_host *committee,
@@ -308,36 +535,18 @@ bool committee_host_digest(const struct committee_host *committee,
 
 bool committee_host_read(const struct committee_host *committee,
                          struct swarm_model *model) {
-    struct node_host *host = committee->node;
-    const struct qres_training *training = &host->file.training;
-    struct qres_committee_model certified;
+    const struct join_file *file = &committee->node->file;
 
-    if (!qres_committee_get_model(core_of(committee), &certified)) {
+    if (!member_read_model(core_of(committee), &file->training, model)) {
         return false;
     }
-    *model = (struct swarm_model){.step = certified.step,
-                                  .round = certified.step,
-                                  .members = certified.contributors,
-                                  .error = member_decode_error(certified.error),
-                                  .is_certified = true,
-                                  .length = training->coefficients};
-    model->is_converged = model->error < CONVERGED_ERROR;
-    memcpy(model->digest, certified.digest, sizeof model->digest);
-    for (uint32_t i = 0; i < model->members; i++) {
-        model->contributors[i] =
-            qres_committee_contributor(core_of(committee), i);
-    }
-    if (training->projection == QRES_PROJECTION_NONE) {
-        model_host_set_weights(host, certified.coefficients,
-                               training->fraction_bits, model);
-    } else {
-        model->coefficients = certified.coefficients;
-    }
+    model->swarm = file->name;
     return true;
 }
 
 static void take_model(struct committee_host *committee,
-                       const struct swarm_model *model, bool is_included) {
+                       const struct swarm_model *model,
+                       enum submission_outcome outcome) {
     unsigned events = QRES_AVERAGER_MODEL;
     struct qres_committee_status status;
 
@@ -353,13 +562,19 @@ static void take_model(struct committee_host *committee,
         events |= QRES_AVERAGER_CONVERGED;
     }
     committee->is_converged = model->is_converged;
-    if (committee->stage == SUBMISSION_RELEASED && is_included) {
+    if (outcome == OUTCOME_INCLUDED) {
         committee->stage = SUBMISSION_INCLUDED;
         committee->included = model->step + 1;
         events |= QRES_AVERAGER_INCLUDED;
+    } else if (outcome != OUTCOME_OPEN) {
+        fail_dropped(committee);
     } else if (committee->stage == SUBMISSION_RELEASED &&
                !committee->is_change && !is_protected(committee) &&
                !status.is_in_flight) {
+        if (qres_committee_get_outcome(core_of(committee)) ==
+            QRES_OUTCOME_SENT) {
+            committee->sent_height = committee->store.record.first_step + 1;
+        }
         route_change(committee); /* the same weights are now another change */
     }
     model_host_notify(committee->node, events);
@@ -390,9 +605,16 @@ void committee_host_update(struct committee_host *committee) {
     events = member_take_events(committee->node->member);
     if ((events & (QRES_COMMITTEE_MODEL | QRES_COMMITTEE_INCLUDED)) != 0 &&
         committee_host_read(committee, &model)) {
-        take_model(committee, &model, (events & QRES_COMMITTEE_INCLUDED) != 0);
+        update_record(committee, &model, events);
+        take_model(committee, &model, read_outcome(committee, events));
+        history_host_add(committee->node, &model,
+                         (events & QRES_COMMITTEE_FORKED) != 0);
     }
+    submission_store_tick(&committee->store);
     committee_host_expire_mean(committee);
+    if (is_retry_unsent(committee)) {
+        advance_retry(committee);
+    }
     if (committee->stage == SUBMISSION_HELD || is_charge_due(committee)) {
         route_if_ready(committee);
     }
@@ -426,9 +648,11 @@ static bool check_settings(const struct node_host *host,
 bool committee_host_open(struct node_host *host,
                          const struct settings *settings) {
     struct committee_host *committee = &host->committee;
-    size_t count = host->file.training.coefficients;
+    size_t count = qres_training_coefficients(&host->file.training);
 
     committee->node = host;
+    committee->expiry_steps = settings->submission_expiry;
+    submission_store_open(&committee->store, host->folder);
     committee->values = calloc(count, sizeof *committee->values);
     committee->change = calloc(count, sizeof *committee->change);
     if (committee->values == NULL || committee->change == NULL) {
@@ -442,7 +666,19 @@ bool committee_host_open(struct node_host *host,
     return check_settings(host, settings);
 }
 
+void committee_host_start(struct committee_host *committee) {
+    struct swarm_model model;
+
+    if (committee->node != NULL && committee_host_read(committee, &model)) {
+        update_record(committee, &model, 0);
+        history_host_add(committee->node, &model, false);
+    }
+}
+
 void committee_host_free(struct committee_host *committee) {
+    if (committee->node != NULL) {
+        submission_store_close(&committee->store);
+    }
     free(committee->values);
     free(committee->change);
 }

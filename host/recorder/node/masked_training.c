@@ -67,6 +67,10 @@ static void discard_change(struct masked_training *training) {
     training->is_in_round = false;
 }
 
+void masked_withdraw(struct masked_rounds *masked) {
+    discard_change(&masked->training);
+}
+
 static void fail_change(struct masked_training *training, const char *code,
                         const char *message) {
     discard_change(training);

@@ -144,6 +144,7 @@ static void count_model(struct node_host *node,
 
     counts->model_step = counts->model_members = NAN;
     counts->model_error = counts->model_converged = NAN;
+    counts->discarded_models = NAN;
     counts->submissions = counts->scale = counts->vanished = NAN;
     if (node->neighbours == NULL &&
         model_host_read(node, SWARM_VIEW_GLOBAL, &model) &&
@@ -168,6 +169,7 @@ static void count_committee(const struct node_host *node,
     struct qres_link_report links[MEMBER_LINKS_MAX];
 
     counts->peers = (double)member_links(node->member, status, links);
+    counts->discarded_models = (double)node->history.discarded;
     counts->submissions = (double)node->committee.submissions;
     if (node->committee.submissions != 0 && !node->file.training.is_masked &&
         !node->blurring.is_on) {

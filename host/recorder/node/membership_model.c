@@ -49,6 +49,9 @@ void model_host_describe(struct node_host *host, struct swarm_info *info) {
         .sent_bytes = host->link.sent_bytes,
         .is_current = status.trouble == MEMBER_WELL,
         .length = qres_policy_length(&host->policy),
+        .quorum = QRES_STATE_AUTHORS_MIN,
+        .carries_loss =
+            qres_policy_is_chained(&host->policy) && !host->blurring.is_on,
         .is_forecast = (host->policy.reserved & QRES_POLICY_FORECAST) != 0,
         .step_us =
             host->policy.period_us * qres_policy_step_rounds(&host->policy),
@@ -57,10 +60,13 @@ void model_host_describe(struct node_host *host, struct swarm_info *info) {
             host->policy.history / (2 * qres_policy_step_rounds(&host->policy)),
         .submissions = vector->submissions,
         .vanished = vector->vanished};
+    info->is_weighted = info->carries_loss && host->file.training.faults == 0;
     if (vector->averager != NULL) {
         info->submission = (enum qres_submission)vector->averager->submission;
         info->scale = vector->averager->monitor.scale;
     } else if (host->committee.node != NULL) {
+        info->quorum =
+            qres_training_quorum(&host->file.training, &host->policy);
         committee_host_describe(&host->committee, info);
     }
 }
@@ -91,6 +97,15 @@ int membership_submit(struct membership *membership,
     QRES_ASSERT(!submission->is_change);
     return member_vector_submit(member_vector(host->member), submission->values,
                                 submission->count, submission->error, fault);
+}
+
+void membership_note_trainer(struct membership *membership,
+                             enum trainer_event event) {
+    struct node_host *host = find_vector_node(membership);
+
+    if (host != NULL && host->committee.node != NULL) {
+        committee_host_note_trainer(&host->committee, event);
+    }
 }
 
 /* Members whose newest update is recent enough for the next global model. */
@@ -170,8 +185,9 @@ void membership_explain_wait(struct membership *membership,
 
 /* ---- models ------------------------------------------------------------- */
 
-void model_host_set_weights(struct node_host *host, const int32_t *values,
-                            int fraction, struct swarm_model *model) {
+static void model_host_set_weights(struct node_host *host,
+                                   const int32_t *values, int fraction,
+                                   struct swarm_model *model) {
     for (size_t i = 0; i < model->length; i++) {
         host->model.weights[i] = ldexp(values[i], -fraction);
     }
@@ -365,6 +381,12 @@ int membership_submit(struct membership *membership,
     (void)membership;
     (void)submission;
     return refuse_submission(fault);
+}
+
+void membership_note_trainer(struct membership *membership,
+                             enum trainer_event event) {
+    (void)membership;
+    (void)event;
 }
 
 void membership_explain_wait(struct membership *membership,

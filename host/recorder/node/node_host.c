@@ -85,8 +85,14 @@ static void write_all(uv_work_t *work) {
         host->slot_result =
             member_disk_speak(&host->disk, host->slot, host->slot_size);
     }
+    /* A discarded model is saved before its successor overwrites it. */
+    history_batch_save(&host->history.batch);
     host->save_result =
         host->is_saving ? save_all(host) : member_disk_save_model(&host->disk);
+    if (host->syncs_submission &&
+        folder_sync_file(host->committee.store.file) != 0) {
+        host->save_result = QRES_E_IO;
+    }
     if (host->has_hours) {
         neighbour_news_keep(&host->news);
     }
@@ -104,6 +110,9 @@ static void use_worker(struct node_host *host) {
     host->slot_result = QRES_OK;
     host->save_result = QRES_OK;
     member_disk_take_model(&host->disk, host->member);
+    model_history_take(&host->history.models, &host->history.batch);
+    host->syncs_submission = host->committee.store.is_unsynced;
+    host->committee.store.is_unsynced = false;
     host->has_hours = neighbour_news_take(&host->news);
     host->is_busy = uv_queue_work(host->timer.loop, &host->work, write_all,
                                   is_written) == 0;
@@ -129,6 +138,7 @@ static void is_written(uv_work_t *work, int result) {
 
     host->is_busy = false;
     host->is_saving = false;
+    history_host_finish(&host->history);
     if (has_failed != host->is_failing) {
         host->is_failing = has_failed;
         tell_disk_state(host);
@@ -143,7 +153,8 @@ static void is_written(uv_work_t *work, int result) {
     }
     /* The next tick retries, because a penalty may be unsaved. */
     host->must_save |= has_failed && host->masked.is_on;
-    if (host->next != NULL) {
+    if (host->next != NULL || host->committee.store.is_unsynced ||
+        member_has_unsaved_model(host->member)) {
         use_worker(host);
     }
 }
@@ -153,6 +164,7 @@ static void save_now_and_then(struct node_host *host, uint64_t now_ms) {
     bool is_time = host->must_save || now_ms - host->saved_ms >= SAVE_MS;
 
     if (!host->is_busy && (is_time || host->news.waiting.size != 0 ||
+                           host->committee.store.is_unsynced ||
                            member_has_unsaved_model(host->member))) {
         if (is_time) {
             host->saved_ms = now_ms;
@@ -266,9 +278,13 @@ static void is_told(void *context, const struct qres_link_effect *effect) {
                  fault.reason);
         }
     }
+    committee_host_expire(&host->committee);
     member_link(host->member, link_udp_now(), effect);
     if (effect->kind == QRES_LINK_DATAGRAM) {
         committee_host_update(&host->committee);
+    }
+    if (member_has_unsaved_model(host->member)) {
+        use_worker(host);
     }
     node_host_schedule(host);
 }
@@ -363,6 +379,7 @@ static void is_due(uv_timer_t *timer) {
     node_contacts_tick(host, now_ms);
     /* An early tick lets a committee member notice a clock that went back. */
     if (member_due(host->member) <= now_us || host->committee.node != NULL) {
+        committee_host_expire(&host->committee);
         member_tick(host->member, now_us);
         committee_host_update(&host->committee);
     }
@@ -555,6 +572,7 @@ static bool open_member(struct node_host *host, const struct settings *settings,
         return false;
     }
     if (qres_policy_is_committee(&host->policy)) {
+        history_host_open(host, settings);
         return committee_host_open(host, settings);
     }
     blurring_open(&host->blurring, settings, host->member, &host->file,
@@ -591,6 +609,7 @@ bool node_host_open(struct node_host *host, const char *file,
     news("node %" PRIu64 " of swarm %s: listening on UDP %s", host->number,
          host->file.name, text);
     member_start(host->member, link_udp_now(), &past);
+    committee_host_start(&host->committee);
     node_validity_note_stored_bans(host);
     masked_start(&host->masked, hook->loop);
     node_host_schedule(host);
@@ -613,6 +632,7 @@ void node_host_end(struct node_host *host) {
 }
 
 void node_host_free(struct node_host *host) {
+    history_host_close(&host->history);
     if (host->is_started) {
         take_all(host);
         if (save_all(host) != QRES_OK) {

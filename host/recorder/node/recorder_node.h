@@ -13,9 +13,11 @@
 #include "base_collections.h"
 #include "qres/averager.h"
 #include "qres/training.h"
+#include "swarm_model.h"
 
 struct hook;
 struct learner_node;
+struct model_history;
 struct settings;
 struct stream_monitor;
 
@@ -93,6 +95,7 @@ struct membership_counts {
     double model_members;
     double model_error; /* also NAN if it is unknown */
     double model_converged;
+    double discarded_models; /* NAN outside a committee swarm */
     /* Of a vector swarm; else NAN. The last two require a submission. */
     double submissions;
     double scale;
@@ -145,7 +148,10 @@ struct swarm_info {
     uint64_t sent_bytes;  /* with IP, UDP and link headers */
     bool is_current;      /* it has peers, and knows of no newer model */
     uint32_t length;      /* weights of a vector swarm; 0: the built-in model */
+    unsigned quorum;      /* members whose updates a model requires */
     bool binds_parent;    /* a change must start from the newest model */
+    bool carries_loss;    /* its models have the mean of the members' losses */
+    bool is_weighted;     /* by the members' numbers of examples */
     bool is_forecast;     /* the recorder submits the weights itself */
     uint64_t step_us;     /* duration of a training step, by the wall clock */
     uint64_t start_us;    /* when step 0 began */
@@ -167,6 +173,8 @@ struct model_submission {
     double error;          /* the model's error, 0 or more; NAN if unknown */
     bool is_change;        /* instead of weights; only in a committee swarm */
     const uint8_t *parent; /* [32] digest of the starting model; or NULL */
+    double loss;           /* NAN if unknown; only in a committee swarm */
+    uint32_t examples;     /* 0 if unknown */
 };
 
 /*
@@ -181,6 +189,17 @@ int membership_submit(struct membership *membership,
                       const struct model_submission *submission,
                       struct fault *fault);
 
+enum trainer_event {
+    TRAINER_WAITS,    /* for the outcome, which watchers may receive at once */
+    TRAINER_LEFT,     /* without the outcome, so the submission will expire */
+    TRAINER_ANSWERED, /* with the outcome */
+    TRAINER_STARTS    /* from the newest model, withdrawing the submission */
+};
+
+/* Reports the state of the client. Only a committee swarm uses it. */
+void membership_note_trainer(struct membership *membership,
+                             enum trainer_event event);
+
 /* Explains why no global model includes the submission yet. */
 void membership_explain_wait(struct membership *membership,
                              char reason[MEMBERSHIP_REASON_SIZE]);
@@ -190,26 +209,15 @@ enum swarm_view {
     SWARM_VIEW_LOCAL   /* weighted by this node's reputation scores */
 };
 
-struct swarm_model {
-    const char *swarm; /* its name */
-    uint64_t step;
-    uint64_t round;
-    uint8_t digest[QRES_BLAKE3_SIZE]; /* of the global model, in either view */
-    uint32_t members;
-    uint64_t contributors[QRES_TRAINING_MEMBERS_MAX]; /* serials, ascending */
-    double error; /* NAN: unknown, or 1 and above */
-    bool is_converged;
-    bool is_certified; /* by a committee */
-    bool is_estimate;  /* not computed from the members' updates */
-    uint64_t peer;     /* the serial of the node that sent an estimate */
-    size_t length;
-    const double *weights;       /* valid until the next membership_model() */
-    const int32_t *coefficients; /* with a projection, instead of `weights` */
-};
-
-/* Reads the newest model. Returns false if there is none yet. */
+/*
+ * Reads the newest model, whose values are valid until the next call or event.
+ * Returns false if there is none yet.
+ */
 bool membership_model(struct membership *membership, enum swarm_view view,
                       struct swarm_model *model);
+
+/* Returns the past models, or NULL outside a committee swarm. */
+const struct model_history *membership_history(struct membership *membership);
 
 /*
  * Reads the first estimate (spec/first_estimate.md), which has no digest and no
@@ -228,6 +236,8 @@ struct model_watcher {
     void (*on_model)(void *context, unsigned events);
     /* Optional: the node discarded the submission. Both strings are static. */
     void (*on_failure)(void *context, const char *code, const char *message);
+    /* Optional: the node stopped sending it; submitting it again resumes. */
+    void (*on_withdrawal)(void *context);
     void *context;
     struct model_watcher *next; /* private */
 };

@@ -18,10 +18,12 @@
 #include "mask_seat.h"
 #include "mask_storage.h"
 #include "member_disk.h"
+#include "model_history.h"
 #include "neighbouring.h"
 #include "node_contacts.h"
 #include "qres/committee.h"
 #include "recorder_node.h"
+#include "submission_record.h"
 #include "swarm_crypto.h"
 #include "swarm_proof.h"
 
@@ -130,6 +132,52 @@ double blurring_epsilon(const struct blurring *blurring);
 void blurring_write(const struct blurring *blurring, struct json *json,
                     const char *key);
 
+/* ==== History host (history_host.c) ======================================= */
+
+struct node_host;
+
+/* Stays zeroed outside a committee swarm. No failure here stops training. */
+struct history_host {
+    struct model_history models;
+    struct history_batch batch; /* the worker's */
+    uint64_t discarded;         /* since the start */
+    int64_t untraced_logged_s;
+    bool is_failing;
+};
+
+void history_host_open(struct node_host *host, const struct settings *settings);
+/* Adds the node's newest model, unless the history contains it. */
+void history_host_add(struct node_host *host, const struct swarm_model *model,
+                      bool has_forked);
+/* Call it when the worker has saved `batch`. */
+void history_host_finish(struct history_host *history);
+/* Saves the remaining models. The worker must be idle. */
+void history_host_close(struct history_host *history);
+
+/* ==== Submission store (submission_store.c) =============================== */
+
+/* Failures are logged, and do not stop training. */
+struct submission_store {
+    struct submission_record record;
+    const char *directory;
+    uint64_t delivered_ms; /* when it was forgotten; 0: the file is current */
+    int file;
+    bool is_unsynced; /* the worker has yet to sync a new submission */
+    bool is_failing;
+};
+
+void submission_store_open(struct submission_store *store,
+                           const char *directory);
+void submission_store_close(struct submission_store *store);
+/* Replaces the record. Call it before the change can leave the node. */
+void submission_store_begin(struct submission_store *store,
+                            const struct submission_record *record);
+/* Writes a modified record. */
+void submission_store_save(struct submission_store *store);
+/* Clears the record. A later tick clears the file, in case of a crash now. */
+void submission_store_forget(struct submission_store *store);
+void submission_store_tick(struct submission_store *store);
+
 /* ==== Committee host (committee_host.c) =================================== */
 
 /*
@@ -145,7 +193,7 @@ enum { COMMITTEE_GRACE_DIVISOR = 16 };
 
 enum submission_stage {
     SUBMISSION_NONE,
-    SUBMISSION_HELD,       /* weights, until the node has the newest model */
+    SUBMISSION_HELD,       /* weights or a retry, until the node is current */
     SUBMISSION_PROTECTING, /* it receives noise, or waits for a masked sum */
     SUBMISSION_RELEASED,   /* to qres_committee */
     SUBMISSION_INCLUDED
@@ -158,11 +206,18 @@ struct committee_host {
     uint64_t submissions;   /* accepted since the start */
     uint64_t included;      /* the last step that included one, plus 1 */
     enum submission_stage stage;
+    struct submission_store store;
+    uint64_t abandoned_us; /* when the last client left; 0: one is waiting */
+    uint32_t expiry_steps;
+    uint32_t sent_height; /* as in struct qres_committee_submission */
+    uint32_t loss;
+    uint32_t examples;
     uint32_t vanished;    /* values rounded to 0; 0 if they are protected */
     uint32_t routed_step; /* in which route_change() last ran */
     uint32_t mean_step;   /* of the last masked mean */
     uint8_t parent[QRES_BLAKE3_SIZE]; /* from which it was trained */
     uint16_t error;
+    bool is_retry;      /* after a restart or a withdrawal */
     bool has_parent;    /* the client named it */
     bool expects_noise; /* the roster had noise when it was accepted */
     bool is_change;     /* false: `values` are weights */
@@ -173,12 +228,19 @@ struct committee_host {
 /* Requires the member. Returns false, and logs why, if the node cannot run. */
 bool committee_host_open(struct node_host *host,
                          const struct settings *settings);
+/* Examines the model that the member has restored. */
+void committee_host_start(struct committee_host *committee);
 void committee_host_free(struct committee_host *committee);
 
 /* membership_submit() for this node. */
 int committee_host_submit(struct committee_host *committee,
                           const struct model_submission *submission,
                           struct fault *fault);
+
+void committee_host_note_trainer(struct committee_host *committee,
+                                 enum trainer_event event);
+/* Withdraws an abandoned submission. Call it before each tick and datagram. */
+void committee_host_expire(struct committee_host *committee);
 
 /*
  * Passes the mean of a step's masked round to the aggregators, unless the step
@@ -495,6 +557,8 @@ bool masked_excludes(const struct masked_rounds *masked, uint8_t position);
  */
 void masked_submit(struct masked_rounds *masked, const int32_t *change,
                    const double *submitted, bool expects_noise);
+/* Keeps the change out of later rounds. */
+void masked_withdraw(struct masked_rounds *masked);
 /* Fails a waiting change if the global model is no longer its parent. */
 void masked_discard_if_stale(struct masked_rounds *masked);
 /* Explains why the change is in no sum yet, or returns NULL. */
@@ -538,9 +602,6 @@ bool model_host_open(struct node_host *host, const struct settings *settings);
 uint32_t model_host_length(const struct node_host *host);
 /* membership_describe() for this node. */
 void model_host_describe(struct node_host *host, struct swarm_info *info);
-/* Sets model->weights from model->length values with `fraction` bits. */
-void model_host_set_weights(struct node_host *host, const int32_t *values,
-                            int fraction, struct swarm_model *model);
 /* Passes a set of enum qres_averager_event to the watchers of a node. */
 void model_host_notify(void *context, unsigned events);
 /* membership_model() for this node, which is not in a neighbourhood. */
@@ -665,6 +726,7 @@ struct node_host {
     struct fleet_host fleet;       /* of a swarm that shares models */
     struct model_host model;
     struct committee_host committee;
+    struct history_host history;
     struct estimate_host estimate;
     const uint8_t *next; /* slot to be stored; NULL: nothing */
     const uint8_t *slot; /* the worker's */
@@ -686,13 +748,14 @@ struct node_host {
     int lock;      /* the join file */
     bool is_busy;  /* the worker is */
     bool is_saving;
-    bool must_save;   /* without waiting for the next regular save */
-    bool has_hours;   /* of neighbours, that it writes */
-    bool is_failing;  /* that was said */
-    bool is_alone;    /* that was said */
-    bool is_lossy;    /* that was said: its links */
-    bool is_unlogged; /* that was said: of its events */
-    bool is_open;     /* its handles are */
+    bool syncs_submission; /* the worker does */
+    bool must_save;        /* without waiting for the next regular save */
+    bool has_hours;        /* of neighbours, that it writes */
+    bool is_failing;       /* that was said */
+    bool is_alone;         /* that was said */
+    bool is_lossy;         /* that was said: its links */
+    bool is_unlogged;      /* that was said: of its events */
+    bool is_open;          /* its handles are */
     bool is_started;
 };
 

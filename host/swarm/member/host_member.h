@@ -19,6 +19,7 @@ struct fault;
 struct join_file;
 struct neighbours;
 struct qres_committee;
+struct swarm_model;
 
 /* ==== Delivery times (member.c) =========================================== */
 
@@ -230,6 +231,13 @@ bool member_has_unsaved_model(const struct member *member);
 struct qres_committee *member_committee(const struct member *member);
 /* Returns the set of enum qres_committee_event since the last call. */
 unsigned member_take_events(struct member *member);
+/*
+ * Reads the newest certified model, except for the name of its swarm. Returns
+ * false if there is none. Its coefficients are valid until `core` changes.
+ */
+bool member_read_model(const struct qres_committee *core,
+                       const struct qres_training *training,
+                       struct swarm_model *model);
 
 const struct delivery *member_delivery(const struct member *member);
 

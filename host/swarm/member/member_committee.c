@@ -8,6 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "swarm_model.h"
+
+#define CONVERGED_ERROR 0.01
+
 enum { VOTE_RECORD_SIZE = 4 }; /* next_vote, in the journal */
 
 /* An idle member polls only a few times per step, and all may be lost. */
@@ -166,6 +170,38 @@ unsigned member_take_events(struct member *member) {
 
 struct qres_committee *member_committee(const struct member *member) {
     return member->committee == NULL ? NULL : member->committee->core;
+}
+
+bool member_read_model(const struct qres_committee *core,
+                       const struct qres_training *training,
+                       struct swarm_model *model) {
+    struct qres_committee_model certified;
+    struct qres_committee_lineage lineage;
+    float loss;
+
+    if (!qres_committee_get_model(core, &certified)) {
+        return false;
+    }
+    qres_committee_get_lineage(core, &lineage);
+    memcpy(&loss, &lineage.loss, sizeof loss);
+    *model =
+        (struct swarm_model){.step = certified.step,
+                             .round = certified.step,
+                             .members = certified.contributors,
+                             .error = member_decode_error(certified.error),
+                             .is_certified = true,
+                             .length = qres_training_coefficients(training),
+                             .training = training,
+                             .coefficients = certified.coefficients,
+                             .applied_steps = lineage.depth,
+                             .parent_height = lineage.parent_height,
+                             .loss = (double)loss};
+    model->is_converged = model->error < CONVERGED_ERROR;
+    memcpy(model->digest, certified.digest, sizeof model->digest);
+    for (uint32_t i = 0; i < model->members; i++) {
+        model->contributors[i] = qres_committee_contributor(core, i);
+    }
+    return true;
 }
 
 size_t member_committee_links(struct member *member,

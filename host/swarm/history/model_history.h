@@ -1,0 +1,94 @@
+/*
+ * model_history.h: the past models that a member of a committee swarm keeps.
+ *
+ * Module: swarm/history. Spec: spec/model_history.md.
+ *
+ * Only history_batch_save() writes to the disk, and it may run on another
+ * thread. Models that are not saved yet are served from memory.
+ */
+#ifndef QRES_HOST_MODEL_HISTORY_H
+#define QRES_HOST_MODEL_HISTORY_H
+
+#include "fault.h"
+#include "history_entry.h"
+
+enum { HISTORY_MODELS_MIN = 4 }; /* whatever the limits are */
+
+/* The pointers must outlive the history. */
+struct history_config {
+    const char *directory; /* of the member */
+    const char *swarm;     /* its name */
+    const struct qres_training *training;
+    size_t models_max;
+    uint64_t size_max; /* of all files together */
+};
+
+struct model_history {
+    struct history_config config;
+    ARRAY(struct history_entry) entries; /* oldest first */
+    struct u64_array removed;            /* numbers of files to delete */
+    uint64_t next_number;
+    unsigned damaged; /* files that were skipped when opening */
+};
+
+/*
+ * Reads the stored entries. Returns 0, also if there are none, QRES_E_IO or
+ * QRES_E_MEMORY. The history is usable, and must be closed, in either case.
+ */
+int model_history_open(struct model_history *history,
+                       const struct history_config *config,
+                       struct fault *fault);
+void model_history_close(struct model_history *history);
+
+/* Returns the model that was added last, without its values, or NULL. */
+const struct swarm_model *
+model_history_newest(const struct model_history *history);
+bool model_history_contains(const struct model_history *history,
+                            const struct swarm_model *model);
+
+/*
+ * Copies a certified model, and removes entries beyond the limits. `previous`
+ * is the fate of the newest entry so far. Returns 0 or QRES_E_MEMORY.
+ */
+int model_history_add(struct model_history *history,
+                      const struct swarm_model *model, int64_t time_s,
+                      enum model_fate previous);
+
+/* Adds the fields of `ModelHistory` for the newest `limit` entries. */
+void model_history_write(const struct model_history *history, size_t limit,
+                         struct json *json);
+
+/*
+ * Adds the fields of `Model` for a step. Returns 0, QRES_E_FOUND, QRES_E_DATA
+ * if its file is damaged, QRES_E_IO or QRES_E_MEMORY.
+ */
+int model_history_write_model(const struct model_history *history,
+                              uint64_t step, struct json *json,
+                              struct fault *fault);
+
+/* ---- saving ------------------------------------------------------------- */
+
+enum { HISTORY_BATCH_MAX = 4 };
+
+struct history_batch {
+    const char *directory;
+    struct u64_array removed;
+    struct history_file {
+        struct qres_buffer bytes;
+        uint64_t number;
+        enum model_fate fate;
+    } files[HISTORY_BATCH_MAX];
+    size_t count;
+    size_t saved;
+    struct fault fault; /* why `saved` is less than `count` */
+};
+
+/* Collects pending writes. Each call requires one of model_history_finish(). */
+void model_history_take(struct model_history *history,
+                        struct history_batch *batch);
+void history_batch_save(struct history_batch *batch);
+/* Frees the batch. A later one repeats the writes that failed. */
+void model_history_finish(struct model_history *history,
+                          struct history_batch *batch);
+
+#endif
