@@ -59,6 +59,8 @@ struct options {
     const char *prior;
     const char *bound;
     const char *loss;
+    const char *join_file;
+    const char *step;
     const char *period;
     const char *udp;
     const char *link;
@@ -122,6 +124,7 @@ struct options {
     const char *gain;
     const char *momentum;
     uint32_t coefficients;
+    uint32_t examples;
     uint32_t bits;   /* per coefficient of a change */
     uint32_t faults; /* faulty aggregators to tolerate */
     bool masked;

@@ -146,11 +146,11 @@ static const struct cli_option swarm_option_table[] = {
      "--vector uses if necessary, SIZE limits the mean per day",
      FIELD(daily_bytes), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"url", "URL", NULL,
-     "for average and model: HTTP address of the recorder (default: "
+     "for average, model and history: HTTP address of the recorder (default: "
      "http://localhost:7380)",
      FIELD(url), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"token-file", "FILE", NULL,
-     "for average and model: file with the recorder's HTTP token",
+     "for average, model and history: file with the recorder's HTTP token",
      FIELD(token_file), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"base", "FILE", NULL,
      "for average with --model: the global model from which this training step "
@@ -169,6 +169,25 @@ static const struct cli_option swarm_option_table[] = {
      "for average: the error of your model, from which the swarm detects "
      "convergence",
      FIELD(error), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"loss", "X", NULL,
+     "for average: your training loss, which the global model reports as a "
+     "mean or median (default: --error)",
+     FIELD(loss), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"examples", "N", NULL,
+     "for average: your number of training examples, which is your weight if "
+     "the members trust each other",
+     FIELD(examples), KNOWN_BY(SWARM), 0, OPTION_COUNT},
+    {"step", "N", NULL,
+     "for model: a step that history lists (default: the newest)", FIELD(step),
+     KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"state", "DIR", NULL,
+     "for model and history: read this state directory instead of contacting "
+     "its recorder, which may be stopped",
+     FIELD(state), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"join", "FILE", NULL,
+     "with --state of release 0.5: any join file of the swarm (default: one in "
+     "DIR or in the current directory)",
+     FIELD(join_file), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"local", NULL, NULL,
      "for model: print this node's reputation-weighted view instead",
      FIELD(local), KNOWN_BY(SWARM), 0, OPTION_FLAG},

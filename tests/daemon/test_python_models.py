@@ -286,8 +286,6 @@ def million_weights_survive_a_restart() -> None:
             client.start(initial, timeout=HANG_LIMIT_S)
         swarm.kill(1)
         swarm.start(1, port=port)
-        # A retry after the step that included the change would be a new submission.
-        wait_until(lambda: swarm.metric(1, "qres_model_submissions_total"), "the retry")
         swarm.wait_rounds(1, round(first.policy().step_seconds))
         waiting += [pool.submit(client.average, trained) for client in clients]
         results = [each.result() for each in waiting]

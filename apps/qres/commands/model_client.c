@@ -5,6 +5,7 @@
  */
 #include "model_client.h"
 
+#include <float.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,14 +56,43 @@ static enum exit_code read_token(struct model_client *client,
     return EXIT_CODE_DONE;
 }
 
+static enum exit_code read_selection(struct model_client *client) {
+    const struct options *options = client->options;
+
+    if (options->step != NULL &&
+        !scalar_parse_integer(options->step, 0, UINT32_MAX, &client->step)) {
+        return say_usage("swarm",
+                         "invalid --step value '%s': expected a step that "
+                         "`qres swarm history` lists",
+                         options->step);
+    }
+    if (options->local && (options->step != NULL || options->state != NULL)) {
+        return say_usage("swarm",
+                         "stored models have no local view; omit --local");
+    }
+    if (options->state != NULL &&
+        (options->url != NULL || options->token_file != NULL)) {
+        return say_usage("swarm", "--state reads files instead of contacting a "
+                                  "recorder; omit --url and --token-file");
+    }
+    if (options->join_file != NULL && options->state == NULL) {
+        return say_usage("swarm", "--join requires --state DIR");
+    }
+    return EXIT_CODE_DONE;
+}
+
 enum exit_code model_client_open(struct model_client *client,
                                  const struct options *options) {
+    enum exit_code code;
+
     *client = (struct model_client){
         .options = options,
         .url = options->url != NULL ? options->url : URL_DEFAULT,
         .call = {.target = client->target, .wait_s = RESPONSE_S},
         .timeout_s = INFINITY,
-        .error = NAN};
+        .error = NAN,
+        .loss = NAN,
+        .step = -1};
     if (!http_url_parse(&client->call.address, client->url)) {
         return say_usage(
             "swarm",
@@ -86,8 +116,18 @@ enum exit_code model_client_open(struct model_client *client,
             "invalid --error value '%s': expected a finite number, 0 or more",
             options->error);
     }
-    return options->token_file != NULL ? read_token(client, options->token_file)
-                                       : EXIT_CODE_DONE;
+    if (options->loss != NULL &&
+        !scalar_parse_real(options->loss, -(double)FLT_MAX, (double)FLT_MAX,
+                           &client->loss)) {
+        return say_usage("swarm",
+                         "invalid --loss value '%s': expected a number from "
+                         "-3.4e38 to 3.4e38",
+                         options->loss);
+    }
+    code = read_selection(client);
+    return code == EXIT_CODE_DONE && options->token_file != NULL
+               ? read_token(client, options->token_file)
+               : code;
 }
 
 enum exit_code model_client_unexpected(const struct model_client *client,
@@ -98,10 +138,15 @@ enum exit_code model_client_unexpected(const struct model_client *client,
     return EXIT_CODE_IO;
 }
 
+static bool has_code(const struct http_response *response, const char *code) {
+    return response->status >= 400 && response->body != NULL &&
+           json_is(json_member(response->body, "code"), code);
+}
+
 static enum exit_code report(const struct model_client *client,
                              const struct http_response *response) {
     const char *message = json_member(response->body, "message");
-    bool has_no_model = json_is(json_member(response->body, "code"), "model");
+    bool has_no_model = has_code(response, "model");
     unsigned status = response->status;
 
     if (status == 200 ||
@@ -113,7 +158,12 @@ static enum exit_code report(const struct model_client *client,
             client->url, client->call.token != NULL ? "wrong" : "missing");
         return EXIT_CODE_IO;
     }
-    if (message == NULL || (status == 404 && !has_no_model)) {
+    if (status == 404 && strstr(client->target, "/history") != NULL) {
+        say("%s: the recorder keeps no history; upgrade it", client->url);
+        return EXIT_CODE_IO;
+    }
+    if (message == NULL ||
+        (status == 404 && !has_no_model && !has_code(response, "step"))) {
         return model_client_unexpected(client, status);
     }
     (void)fprintf(stderr, "qres: %s: ", client->url);
@@ -209,12 +259,39 @@ static char *format_submission(const struct model_client *client,
     if (!isnan(client->error)) {
         json_exact(&json, "error", client->error);
     }
+    if (!isnan(client->loss)) {
+        json_exact(&json, "loss", client->loss);
+    }
+    if (client->options->examples != 0) {
+        json_count(&json, "examples", client->options->examples);
+    }
     json_close(&json, '}');
     if (fclose(json.to) != 0) {
         free(text);
         return NULL;
     }
     return text;
+}
+
+/* With secure aggregation, scripts rely on the refusal's exit status. */
+static enum exit_code continue_without_change(struct model_client *client,
+                                              enum exit_code refusal) {
+    if (model_client_get(client, "/policy") != EXIT_CODE_DONE ||
+        !json_is(json_member(client->response.body, "masked"), "false")) {
+        return refusal;
+    }
+    say("warning: continuing from the current global model");
+    return model_client_get(client, "");
+}
+
+static void print_notice(const struct http_response *response) {
+    const char *notice = json_member(response->body, "notice");
+
+    if (notice != NULL) {
+        (void)fputs("qres: warning: ", stderr);
+        json_print(notice, stderr);
+        (void)fputc('\n', stderr);
+    }
 }
 
 enum exit_code model_client_submit(struct model_client *client,
@@ -231,6 +308,12 @@ enum exit_code model_client_submit(struct model_client *client,
     code = request(client, "");
     client->call.body = NULL;
     free(body);
+    if (code == EXIT_CODE_DONE) {
+        print_notice(&client->response);
+    } else if (has_code(&client->response, "consumed")) {
+        client->accepts_no_model = initial != NULL;
+        code = continue_without_change(client, code);
+    }
     return code;
 }
 
@@ -238,6 +321,29 @@ enum exit_code model_client_get(struct model_client *client,
                                 const char *suffix) {
     client->call.wait_s = RESPONSE_S;
     return request(client, suffix);
+}
+
+enum exit_code model_client_get_chosen(struct model_client *client) {
+    char query[32];
+
+    if (client->step < 0) {
+        return model_client_get(client,
+                                client->options->local ? "?view=local" : "");
+    }
+    (void)snprintf(query, sizeof query, "?step=%lld", (long long)client->step);
+    return model_client_get(client, query);
+}
+
+static void print_training_progress(const char *model) {
+    const char *loss = json_member(model, "loss");
+
+    if (json_member(model, "applied_steps") != NULL) {
+        (void)fprintf(stderr, "applied steps %lld, ",
+                      json_number(model, "applied_steps"));
+    }
+    if (loss != NULL && !json_is(loss, "null")) {
+        (void)fprintf(stderr, "loss %.4g, ", strtod(loss, NULL));
+    }
 }
 
 void model_client_describe(const struct model_client *client) {
@@ -252,11 +358,13 @@ void model_client_describe(const struct model_client *client) {
                       "%lld, from node %lld\n",
                       json_number(model, "step"), json_number(model, "peer"));
     } else if (!client->options->quiet) {
-        (void)fprintf(stderr, "%s of step %lld from %lld members, digest ",
+        (void)fprintf(stderr, "%s of step %lld from %lld members, ",
                       client->options->local ? "local view of the global model"
                                              : "global model",
                       json_number(model, "step"),
                       json_number(model, "members"));
+        print_training_progress(model);
+        (void)fputs("digest ", stderr);
         json_print(json_member(model, "digest"), stderr);
         (void)fputc('\n', stderr);
     }

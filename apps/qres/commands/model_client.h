@@ -18,6 +18,8 @@ struct model_client {
     struct http_response response; /* to the last request */
     double timeout_s;              /* INFINITY: not given */
     double error;                  /* of the submitted model; NAN: not given */
+    double loss;                   /* the same */
+    int64_t step;                  /* of the model to export; -1: the newest */
     bool accepts_no_model; /* status 404 for a missing model is a success */
     char token[MODEL_TOKEN_MAX + 1];
     char target[64];
@@ -33,9 +35,13 @@ void model_client_close(struct model_client *client);
 enum exit_code model_client_get(struct model_client *client,
                                 const char *suffix);
 
+/* Requests the model that --step or --local selects, or the newest one. */
+enum exit_code model_client_get_chosen(struct model_client *client);
+
 /*
  * Submits weights and waits for the global model. With `initial`, the digest of
  * the initial weights in hexadecimal, the values are a projected change.
+ * If the change has expired or may have counted, it gets the newest model.
  */
 enum exit_code model_client_submit(struct model_client *client,
                                    const double *values, size_t count,

@@ -10,11 +10,19 @@
 
 enum exit_code run_swarm_average(const struct options *options);
 enum exit_code run_swarm_model(const struct options *options);
+enum exit_code run_swarm_history(const struct options *options);
 
 /* Both with --model. `trained` names the weights to submit, or is NULL. */
 struct model_client;
 enum exit_code exchange_model_files(struct model_client *client,
                                     const char *trained);
+/*
+ * Puts the chosen model from --state into the client's response, as a recorder
+ * would send it. Also reads the training policy, unless `training` is NULL.
+ */
+struct qres_training;
+enum exit_code read_stored_model(struct model_client *client,
+                                 struct qres_training *training);
 
 /* These exist only in a build with libsodium. */
 enum exit_code run_swarm_create(const struct options *options);

@@ -155,6 +155,7 @@ enum {
     AVERAGE = 8,
     MODEL = 16,
     ADD = 32,
+    HISTORY = 512,
     CREATE = 1024
 };
 
@@ -173,16 +174,42 @@ bool is_masked_init(const struct options *options) {
     return options->masked || has_shared_noise(options);
 }
 
+struct option_use { /* NOLINT(clang-analyzer-optin.*.Padding): few exist */
+    const char *name;
+    bool is_given;
+    unsigned actions;
+    bool is_released; /* 0.3 ignored it, so scripts may still pass it */
+};
+
+static enum exit_code check_uses(const struct options *options,
+                                 const struct action *action,
+                                 const struct option_use *uses, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        if (!uses[i].is_given || (uses[i].actions & action->bit) != 0) {
+            continue;
+        }
+        if (!uses[i].is_released && action->bit == INIT &&
+            uses[i].actions == ROSTER && options->epsilon == NULL &&
+            (options->model != NULL || options->vector != 0)) {
+            return say_usage("swarm", "--%s requires --masked or --epsilon E",
+                             uses[i].name);
+        }
+        if (!uses[i].is_released ||
+            (action->bit & (AVERAGE | MODEL | HISTORY | ADD | CREATE)) != 0) {
+            return say_usage("swarm", "--%s does not apply to %s; omit it",
+                             uses[i].name, action->name);
+        }
+        say("warning: --%s does not apply to %s and is ignored", uses[i].name,
+            action->name);
+    }
+    return EXIT_CODE_DONE;
+}
+
 /* Reports an option that the action would ignore. */
 static enum exit_code check_options(const struct options *options,
                                     const struct action *action) {
     unsigned masking = is_masked_init(options) ? INIT | ROSTER : ROSTER;
-    const struct { /* NOLINT(clang-analyzer-optin.*.Padding): few exist */
-        const char *name;
-        bool is_given;
-        unsigned actions;
-        bool is_released; /* 0.3 ignored it, so scripts may still pass it */
-    } uses[] = {
+    const struct option_use uses[] = {
         {"members", options->members != 0, CREATE, false},
         {"always-on", options->always_on != 0, CREATE, false},
         {"untrusted", options->untrusted, CREATE, false},
@@ -219,36 +246,24 @@ static enum exit_code check_options(const struct options *options,
         {"bound", options->bound != NULL, masking, false},
         {"days", options->days != NULL, masking, false},
         {"group", options->group != 0, masking, false},
-        {"url", options->url != NULL, AVERAGE | MODEL, false},
-        {"token-file", options->token_file != NULL, AVERAGE | MODEL, false},
-        {"json", options->json, AVERAGE | MODEL, false},
+        {"url", options->url != NULL, AVERAGE | MODEL | HISTORY, false},
+        {"token-file", options->token_file != NULL, AVERAGE | MODEL | HISTORY,
+         false},
+        {"json", options->json, AVERAGE | MODEL | HISTORY, false},
         {"timeout", options->timeout != NULL, AVERAGE | MODEL, false},
         {"error", options->error != NULL, AVERAGE, false},
+        {"loss", options->loss != NULL, AVERAGE, false},
+        {"examples", options->examples != 0, AVERAGE, false},
+        {"step", options->step != NULL, MODEL, false},
+        {"state", options->state != NULL, MODEL | HISTORY, false},
+        {"join", options->join_file != NULL, MODEL | HISTORY, false},
         {"validity", options->validity != NULL, INIT | ADD | REPLACE, false},
         {"like", options->like != 0, ADD, false},
         {"force", options->force, REPLACE | AVERAGE | MODEL, false},
         {"local", options->local, MODEL, false},
     };
 
-    for (size_t i = 0; i < sizeof uses / sizeof uses[0]; i++) {
-        if (!uses[i].is_given || (uses[i].actions & action->bit) != 0) {
-            continue;
-        }
-        if (!uses[i].is_released && action->bit == INIT &&
-            uses[i].actions == ROSTER && options->epsilon == NULL &&
-            (options->model != NULL || options->vector != 0)) {
-            return say_usage("swarm", "--%s requires --masked or --epsilon E",
-                             uses[i].name);
-        }
-        if (!uses[i].is_released ||
-            (action->bit & (AVERAGE | MODEL | ADD | CREATE)) != 0) {
-            return say_usage("swarm", "--%s does not apply to %s; omit it",
-                             uses[i].name, action->name);
-        }
-        say("warning: --%s does not apply to %s and is ignored", uses[i].name,
-            action->name);
-    }
-    return EXIT_CODE_DONE;
+    return check_uses(options, action, uses, sizeof uses / sizeof uses[0]);
 }
 
 static enum exit_code run_action(const struct options *options,
@@ -264,11 +279,11 @@ static enum exit_code run_action(const struct options *options,
         return say_usage("swarm", "%s requires %s", action->name,
                          action->operand);
     }
-    if (action->bit == MODEL && options->operand_count > 1) {
-        return say_usage(
-            "swarm",
-            "unexpected argument '%s': give the recorder's address with --url",
-            options->operands[1]);
+    if ((action->bit & (MODEL | HISTORY)) != 0 && options->operand_count > 1) {
+        return say_usage("swarm",
+                         "unexpected argument '%s': give the recorder's "
+                         "address with --url, or its directory with --state",
+                         options->operands[1]);
     }
     if (options->round_text != NULL && action->bit != CREATE) {
         parsed.round =
@@ -293,6 +308,7 @@ enum exit_code run_swarm(const struct options *options) {
         {"roster", ROSTER, "FOLDER", WITH_SODIUM(make_roster)},
         {"average", AVERAGE, NULL, run_swarm_average},
         {"model", MODEL, NULL, run_swarm_model},
+        {"history", HISTORY, NULL, run_swarm_history},
     };
 
     for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++) {
@@ -303,6 +319,6 @@ enum exit_code run_swarm(const struct options *options) {
     return say_usage(
         "swarm",
         "unknown action '%s': expected create, init, add, average, model, "
-        "replace or roster",
+        "history, replace or roster",
         options->operands[0]);
 }

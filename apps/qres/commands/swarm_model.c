@@ -85,9 +85,9 @@ static enum exit_code exchange(struct model_client *client, const char *path) {
                          "add --model INITIAL.npz",
                          unused, options->operands[0]);
     }
-    code = path != NULL
-               ? submit_list(client, path)
-               : model_client_get(client, options->local ? "?view=local" : "");
+    code = path != NULL             ? submit_list(client, path)
+           : options->state != NULL ? read_stored_model(client, NULL)
+                                    : model_client_get_chosen(client);
     return code != EXIT_CODE_DONE ? code : print_model(client);
 }
 

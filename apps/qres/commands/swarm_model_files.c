@@ -148,6 +148,11 @@ static enum exit_code identify_initial(struct exchange *job) {
     return EXIT_CODE_DATA;
 }
 
+static enum exit_code refuse_model_option(void) {
+    return say_usage("swarm", "this swarm was created with --vector and "
+                              "exchanges a list of numbers; omit --model");
+}
+
 static enum exit_code read_policy(struct exchange *job) {
     enum exit_code code = model_client_get(job->client, "/policy");
     const char *policy = job->client->response.body;
@@ -156,13 +161,23 @@ static enum exit_code read_policy(struct exchange *job) {
         return code;
     }
     if (json_is(json_member(policy, "projection"), "none")) {
-        return say_usage("swarm", "this swarm was created with --vector and "
-                                  "exchanges a list of numbers; omit --model");
+        return refuse_model_option();
     }
     if (!parse_policy(&job->training, policy)) {
         return model_client_unexpected(job->client, 200);
     }
     return identify_initial(job);
+}
+
+static enum exit_code load_model(struct exchange *job) {
+    enum exit_code code = read_stored_model(job->client, &job->training);
+
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
+    return job->training.projection == QRES_PROJECTION_NONE
+               ? refuse_model_option()
+               : identify_initial(job);
 }
 
 /* Only a recorder that has caught up knows that training has not started. */
@@ -178,6 +193,9 @@ static enum exit_code fetch_model(struct exchange *job) {
         code = read_policy(job);
         if (code != EXIT_CODE_DONE) {
             return code;
+        }
+        if (client->step >= 0) {
+            return model_client_get_chosen(client);
         }
         is_current =
             json_is(json_member(client->response.body, "current"), "true");
@@ -356,7 +374,9 @@ enum exit_code exchange_model_files(struct model_client *client,
         problem != NULL ? say_usage("swarm", "%s", problem) : open_files(&job);
 
     if (code == EXIT_CODE_DONE) {
-        code = trained != NULL ? submit_change(&job) : fetch_model(&job);
+        code = trained != NULL              ? submit_change(&job)
+               : job.options->state != NULL ? load_model(&job)
+                                            : fetch_model(&job);
     }
     if (code == EXIT_CODE_DONE) {
         code = write_model(&job);

@@ -32,7 +32,7 @@ from .errors import (
 from .fields import Field
 from .merging import Merged, merge
 from .polars_scan import scan_polars
-from .swarm_client import Swarm, SwarmModel, SwarmPolicy
+from .swarm_client import Swarm, SwarmHistoryEntry, SwarmModel, SwarmPolicy
 from .tables import Rows, Table
 from .tables import open_table as open
 from .watching import Event, Watched, watch
@@ -49,7 +49,8 @@ __all__ = [
     "Anomalies", "Anomaly", "AnomalyEvent",
     "ColumnError", "Converted", "DataError", "Event", "Field", "FileError",
     "FileTakenError", "Merged", "MissingFileError", "Notice", "QresError", "Rows",
-    "SpaceError", "Swarm", "SwarmAccessError", "SwarmConnectionError", "SwarmModel",
+    "SpaceError", "Swarm", "SwarmAccessError", "SwarmConnectionError",
+    "SwarmHistoryEntry", "SwarmModel",
     "SwarmPolicy", "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies",
     "append", "compress", "compress_adaptive", "connect_duckdb", "convert",
     "decompress", "decompress_adaptive", "duckdb_extension", "load_weights", "merge",

@@ -7,9 +7,13 @@ from __future__ import annotations
 
 import json
 import math
+import operator
 import os
 import time
+from contextlib import suppress
 from dataclasses import dataclass, field
+from datetime import datetime
+from http.client import HTTPException
 from typing import Any, TypeVar, cast
 
 import numpy as np
@@ -22,7 +26,13 @@ from .errors import (
     notify,
 )
 from .projected_model import GlobalArrays, ProjectedModel, fill
-from .recorder_http import RESTART_S, RETRY_INTERVAL_S, RecorderHttp, read_refusal
+from .recorder_http import (
+    RESPONSE_S,
+    RESTART_S,
+    RETRY_INTERVAL_S,
+    RecorderHttp,
+    read_refusal,
+)
 from .weights import Vector, concatenate, flatten, unflatten
 
 Weights = TypeVar("Weights")
@@ -53,6 +63,9 @@ class SwarmPolicy:
         current: Whether the recorder has caught up with its peers.
         sent_bytes: The bytes that it has sent to them, including all headers.
         transition_proofs: Whether a change must be trained from the newest model.
+        carries_loss: Whether the `loss` given to `average` enters the model. None if
+            the recorder runs QRES 0.5.
+        weighted: Whether members count in proportion to their `examples`.
     """
 
     swarm: str
@@ -69,6 +82,8 @@ class SwarmPolicy:
     current: bool = field(compare=False)
     sent_bytes: int = field(compare=False)
     transition_proofs: bool = False
+    carries_loss: bool | None = field(default=None, compare=False)
+    weighted: bool = field(default=False, compare=False)
 
 
 @dataclass(frozen=True, eq=False)
@@ -91,6 +106,10 @@ class SwarmModel:
         peer: The number of the node that sent an estimate, or None.
         certified: Whether a quorum of aggregators signed the model. It is false in a
             gossip swarm, where a network partition can produce two models.
+        applied_steps: The number of steps that changed the model, whereas `step` also
+            counts idle ones. None in a gossip swarm or with a recorder of QRES 0.5.
+        loss: The weighted mean of the contributors' losses, or None. It is the median
+            if the members do not trust each other.
     """
 
     swarm: str
@@ -106,6 +125,8 @@ class SwarmModel:
     peer: int | None = None
     certified: bool = False
     _arrays: GlobalArrays | None = field(default=None, repr=False)  # if projected
+    applied_steps: int | None = None
+    loss: float | None = None
 
     def weights_like(self, template: Weights) -> Weights:
         """Returns the weights with the structure, shapes and dtypes of `template`.
@@ -124,8 +145,50 @@ class SwarmModel:
         return cast(Weights, unflatten(self.weights, template))
 
 
+@dataclass(frozen=True)
+class SwarmHistoryEntry:
+    """A global model that a recorder keeps. `Swarm.model(step)` returns its weights.
+
+    Attributes:
+        step: The training step that produced the model.
+        applied_steps: The number of steps that changed the model until then.
+        time: When the recorder obtained it, in UTC.
+        digest: 64 hexadecimal digits.
+        contributors: The node numbers of the members whose changes the step included.
+        loss: As in `SwarmModel`.
+        error: As in `SwarmModel`.
+        discarded: Whether a separately trained model replaced it, as after a network
+            partition. None if the recorder missed the steps that would show this.
+    """
+
+    step: int
+    applied_steps: int
+    time: datetime
+    digest: str
+    contributors: tuple[int, ...]
+    loss: float | None
+    error: float | None
+    discarded: bool | None
+
+
 class ChangeConsumed(UsageError):
-    """Secure aggregation has already used this change, or its parent is outdated."""
+    """This change is outdated, or may already have counted."""
+
+
+def check_integer(name: str, value: Any, minimum: int) -> int:
+    with suppress(TypeError):
+        if not isinstance(value, bool) and minimum <= operator.index(value) < 2**32:
+            return operator.index(value)
+    raise UsageError(f"invalid {name} {value!r}: expected an integer from {minimum} "
+                     f"to {2**32 - 1}")
+
+
+def check_loss(loss: Any) -> float:
+    with suppress(TypeError, ValueError, RuntimeError):  # PyTorch raises the last
+        value = float(loss.item() if hasattr(loss, "item") else loss)
+        if math.isfinite(value):
+            return value
+    raise UsageError(f"invalid loss {loss!r}: expected one finite number, or None")
 
 
 def make_vector_submission(weights: Any) -> dict[str, Any]:
@@ -137,6 +200,11 @@ def make_vector_submission(weights: Any) -> dict[str, Any]:
         raise UsageError(f"got {len(vector)} weights, but a swarm created with "
                          f"--vector has at most {LENGTH_MAX}; {START_FIRST}")
     return {"weights": vector.tolist()}
+
+
+def tracks_submissions(policy: SwarmPolicy) -> bool:
+    """Whether the recorder withdraws changes and recognises retries by their parent."""
+    return policy.protocol == "committee" and policy.carries_loss is not None
 
 
 def check_timeout(timeout: float | None) -> float | None:
@@ -170,6 +238,7 @@ class Swarm:
         self._http = RecorderHttp(url, token)
         self._policy: SwarmPolicy | None = None  # as of start()
         self._projected: ProjectedModel | None = None
+        self._notices: set[str] = set()
         self.url = url
         self.timeout = check_timeout(timeout)
         self.last: SwarmModel | None = None
@@ -181,7 +250,8 @@ class Swarm:
         """Checks the initial weights and returns the model from which to train.
 
         A swarm created with `--model` requires this call before `average` and `model`.
-        Call it again to catch up after a pause. It submits nothing.
+        Call it again to catch up after a pause. It submits nothing, and withdraws a
+        change that an earlier `average` left pending.
 
         Args:
             initial: The weights that were given to `qres swarm init --model`, in any
@@ -215,6 +285,10 @@ class Swarm:
                                  f"has {policy.weights}; use the same model on all "
                                  "members")
             weights = unflatten(vector, initial)
+        if policy is not None and tracks_submissions(policy):
+            # A client without write access is refused, but may still read models.
+            with suppress(OSError, HTTPException):
+                self._http.exchange("/start", b"{}", RESPONSE_S)
         model = self._catch_up(projected, CATCH_UP_S if wait_s is None else wait_s)
         if model is not None:
             weights = model.weights_like(initial)
@@ -223,15 +297,17 @@ class Swarm:
         return cast(Weights, weights)
 
     def average(self, weights: Weights, error: float | None = None,
-                timeout: float | None = None) -> Weights:
+                timeout: float | None = None, *, loss: float | None = None,
+                examples: int | None = None) -> Weights:
         """Submits weights and waits for the first global model that includes them.
 
         In a swarm created with `--model`, it submits the projected change since the
         weights that `start` or `average` last returned, so train from those.
 
-        Secure aggregation uses a change only once. If its round fails, or the global
-        model has advanced during training, the call issues a `Notice` and returns the
-        current global model, without the change.
+        With aggregators, a change counts at most once. If it has expired or may
+        already have counted, the call issues a `Notice` and returns the current global
+        model. So it does with secure aggregation if the round fails, or the global
+        model has advanced during training.
 
         If a recorder that this object has reached restarts, the call submits the
         weights again, until the timeout. Without a timeout or a call of `start`, it
@@ -248,6 +324,9 @@ class Swarm:
             error: The model's error, such as its misclassification rate. The swarm
                 reports convergence when the members' errors fall below 0.01.
             timeout: Seconds to wait, instead of the object's default.
+            loss: The training loss, which enters `last.loss`. The default is `error`.
+            examples: The number of training examples, as this member's weight. If the
+                swarm cannot use this or `loss`, the first call issues a `Notice`.
 
         Returns:
             The global model in the structure, shapes and dtypes of `weights`, which
@@ -259,16 +338,19 @@ class Swarm:
                 norm is over the limit; the recorder is not in a vector swarm or has
                 spent its privacy budget; or another client is waiting with different
                 weights. A `ValueError`.
-            SwarmTimeoutError: The time ran out. The submission remains, so a call
-                with the same weights continues to wait for it.
+            SwarmTimeoutError: The time ran out. A call with the same weights continues
+                to wait. Without one, a swarm with aggregators withdraws the change
+                after eight steps.
             SwarmAccessError: The token is missing or wrong, or the recorder is
                 read-only.
             SwarmConnectionError: The recorder cannot be reached.
         """
         body = (make_vector_submission(weights) if self._projected is None
                 else self._projected.make_submission(weights))
-        if self._policy is not None and self._policy.transition_proofs:
+        if self._policy is not None and (self._policy.transition_proofs
+                                         or tracks_submissions(self._policy)):
             body["parent"] = self.last.digest if self.last else "0" * 64
+        body.update(self._make_report(loss, examples))
         if error is not None:
             body["error"] = float(error)
             if not 0 <= body["error"] < math.inf:
@@ -292,14 +374,41 @@ class Swarm:
         self._continue_from(model)
         return result
 
-    def model(self) -> SwarmModel | None:
+    def model(self, step: int | None = None) -> SwarmModel | None:
         """Returns the newest global model, or None if there is none yet.
 
         It submits nothing, and raises the same exceptions as `average`. A joining node
         with the setting `first-estimate` may return a model whose `estimate` is true.
         To continue training from the newest model, use `start` instead.
+
+        Args:
+            step: Selects a past model. A step that `history` does not list raises
+                `UsageError`.
         """
-        return self._request_model("", None, self.timeout)
+        query = "" if step is None else f"?step={check_integer('step', step, 0)}"
+        return self._request_model(query, None, self.timeout)
+
+    def history(self) -> list[SwarmHistoryEntry]:
+        """Lists the global models that the recorder keeps, oldest first.
+
+        These are the recent ones, a selection of older ones, and discarded ones; see
+        the setting `model-history`. The call does not require `start`.
+
+        Raises:
+            UsageError: The recorder is in a gossip swarm, or runs QRES 0.5 or earlier.
+        """
+        status, content = self._http.request("/history", None, self.timeout)
+        if status == 404:
+            raise UsageError(f"{self.url}: the recorder keeps no history; upgrade it")
+        fields = self._read_fields(status, content)
+        try:
+            return [SwarmHistoryEntry(
+                each["step"], each["applied_steps"],
+                datetime.strptime(each["time"], "%Y-%m-%dT%H:%M:%S%z"), each["digest"],
+                tuple(each["contributors"]), each["loss"], each["error"],
+                each["discarded"]) for each in fields["models"]]
+        except (ValueError, TypeError, KeyError):
+            raise self._unexpected(status) from None
 
     def local_view(self) -> SwarmModel | None:
         """Returns this node's reputation-weighted view, or None if there is no model.
@@ -312,6 +421,22 @@ class Swarm:
     def policy(self) -> SwarmPolicy | None:
         """Returns the swarm's parameters, or None if the recorder runs QRES 0.4."""
         return self._request_policy(self.timeout)
+
+    def _notify_once(self, message: str) -> None:
+        if message not in self._notices:
+            self._notices.add(message)
+            notify(message)
+
+    def _make_report(self, loss: float | None, examples: int | None) -> dict[str, Any]:
+        report: dict[str, Any] = {}
+        if loss is not None:
+            report["loss"] = check_loss(loss)
+        if examples is not None:
+            report["examples"] = check_integer("examples", examples, 1)
+        if report and self._policy is not None and self._policy.carries_loss is None:
+            self._notify_once("a recorder of QRES 0.5 ignores loss and examples")
+            return {}
+        return report
 
     def _catch_up(self, projected: ProjectedModel | None,
                   wait_s: float) -> SwarmModel | None:
@@ -353,7 +478,8 @@ class Swarm:
         status, content = self._http.request("/policy", None, timeout)
         if status == 404:
             return None
-        fields = {"transition_proofs": False, **self._read_fields(status, content)}
+        fields = {"transition_proofs": False, "carries_loss": None, "weighted": False,
+                  **self._read_fields(status, content)}
         try:
             return SwarmPolicy(**{name: fields[name]
                                   for name in SwarmPolicy.__dataclass_fields__})
@@ -378,7 +504,10 @@ class Swarm:
         if status == 404 and read_refusal(content)[0] == "model":
             return None
         fields: dict[str, Any] = {"peer": None, "certified": False,
+                                  "applied_steps": None, "loss": None,
                                   **self._read_fields(status, content), "_arrays": None}
+        if "notice" in fields:
+            self._notify_once(str(fields["notice"]))
         if projected is None and "coefficients" in fields and "weights" not in fields:
             raise UsageError(START_FIRST)
         try:
@@ -404,6 +533,8 @@ class Swarm:
         code, message = read_refusal(content)
         if code in ("consumed", "parent"):
             raise ChangeConsumed(message)
+        if code in ("step", "damaged"):
+            raise UsageError(message)
         if code in ("body", "initial") and self._policy is None:
             message = f"{message.partition(';')[0]}; {START_FIRST}"
         if status == 401:

@@ -1,0 +1,201 @@
+/*
+ * swarm_history.c: qres swarm history, and models from a state directory.
+ *
+ * Program: qres.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base_json.h"
+#include "model_client.h"
+#include "swarm_actions.h"
+
+/* ---- --state ------------------------------------------------------------ */
+
+#ifdef QRES_HAVE_SODIUM
+
+#include "stored_models.h"
+
+static enum exit_code open_stored(struct stored_models *models,
+                                  const struct options *options) {
+    const char *path = options->join_file;
+    struct qres_swarm_policy policy;
+    struct fault fault = {0};
+    struct join_file join;
+    int result = path == NULL ? QRES_OK : join_file_read(&join, &policy, path);
+
+    if (result != QRES_OK) {
+        say("%s: %s", path, join_file_problem(result));
+        return EXIT_CODE_IO;
+    }
+    if (stored_models_open(models, options->state, path == NULL ? NULL : &join,
+                           &fault) != QRES_OK) {
+        say("%s: %s", options->state, fault.reason);
+        return EXIT_CODE_IO;
+    }
+    if (models->history.damaged != 0) {
+        say("warning: %s: damaged models were skipped: %u", options->state,
+            models->history.damaged);
+    }
+    return EXIT_CODE_DONE;
+}
+
+static int write_chosen_model(const struct model_client *client,
+                              const struct model_history *history,
+                              struct json *json, struct fault *fault) {
+    const struct swarm_model *newest = model_history_newest(history);
+
+    if (newest == NULL) {
+        return fault_set(fault, QRES_E_FOUND,
+                         "this recorder has stored no global model");
+    }
+    return model_history_write_model(
+        history, client->step < 0 ? newest->step : (uint64_t)client->step, json,
+        fault);
+}
+
+static enum exit_code respond_from(struct model_client *client,
+                                   const struct model_history *history,
+                                   bool is_list) {
+    char *text = NULL;
+    size_t size = 0;
+    struct json json = {.to = open_memstream(&text, &size)};
+    struct fault fault = {0};
+
+    if (json.to != NULL) {
+        json_open_compact(&json, NULL, '{');
+        if (is_list) {
+            model_history_write(history, SIZE_MAX, &json);
+        } else {
+            (void)write_chosen_model(client, history, &json, &fault);
+        }
+        json_close(&json, '}');
+    }
+    if (json.to == NULL || fclose(json.to) != 0) {
+        (void)fault_memory(&fault);
+    }
+    client->response = (struct http_response){
+        .status = 200, .bytes = {(uint8_t *)text, size, size}, .body = text};
+    if (fault.result == QRES_E_FOUND) {
+        say("%s: %s", client->options->state, fault.reason);
+        return EXIT_CODE_NO;
+    }
+    return fault.result == QRES_OK ? EXIT_CODE_DONE
+                                   : fault_say(&fault, client->options->state);
+}
+
+static enum exit_code read_state(struct model_client *client, bool is_list,
+                                 struct qres_training *training) {
+    struct stored_models models = {0};
+    enum exit_code code = open_stored(&models, client->options);
+
+    if (code == EXIT_CODE_DONE) {
+        code = respond_from(client, &models.history, is_list);
+    }
+    if (training != NULL) {
+        *training = models.training;
+    }
+    stored_models_close(&models);
+    return code;
+}
+
+#else
+
+static enum exit_code read_state(struct model_client *client, bool is_list,
+                                 struct qres_training *training) {
+    (void)client;
+    (void)is_list;
+    (void)training;
+    return say_usage("swarm", "--state requires a build with libsodium");
+}
+
+#endif
+
+enum exit_code read_stored_model(struct model_client *client,
+                                 struct qres_training *training) {
+    return read_state(client, false, training);
+}
+
+/* ---- the list ----------------------------------------------------------- */
+
+/* Prints the first `width` characters of a string. */
+static void print_prefix(const char *model, const char *key, int width) {
+    const char *value = json_member(model, key);
+
+    printf("  %-*.*s", width, width,
+           value != NULL && *value == '"' ? value + 1 : "-");
+}
+
+/* Prints runs of numbers, as in 1-3,5. */
+static void print_contributors(const char *list) {
+    const char *item = json_next(list, NULL);
+
+    for (const char *separator = "  "; item != NULL; separator = ",") {
+        unsigned long first = strtoul(item, NULL, 10);
+        unsigned long last = first;
+
+        while ((item = json_next(list, item)) != NULL &&
+               strtoul(item, NULL, 10) == last + 1) {
+            last++;
+        }
+        printf("%s%lu", separator, first);
+        if (last != first) {
+            printf("-%lu", last);
+        }
+    }
+}
+
+static void print_history_row(const char *model) {
+    const char *loss = json_member(model, "loss");
+    const char *discarded = json_member(model, "discarded");
+
+    printf("%9lld  %7lld", json_number(model, "step"),
+           json_number(model, "applied_steps"));
+    print_prefix(model, "time", 20);
+    print_prefix(model, "digest", 8);
+    if (loss == NULL || json_is(loss, "null")) {
+        printf("  %10s", "-");
+    } else {
+        printf("  %10.4g", strtod(loss, NULL));
+    }
+    printf("  %-9s", json_is(discarded, "true")    ? "yes"
+                     : json_is(discarded, "false") ? "no"
+                                                   : "unknown");
+    print_contributors(json_member(model, "contributors"));
+    printf("\n");
+}
+
+static enum exit_code print_history(const struct model_client *client) {
+    const char *models = json_member(client->response.body, "models");
+
+    if (models == NULL) {
+        return model_client_unexpected(client, 200);
+    }
+    if (client->options->json) {
+        model_client_describe(client);
+        return EXIT_CODE_DONE;
+    }
+    printf("%9s  %7s  %-20s  %-8s  %10s  %-9s  %s\n", "step", "applied", "time",
+           "digest", "loss", "discarded", "contributors");
+    for (const char *model = json_next(models, NULL); model != NULL;
+         model = json_next(models, model)) {
+        print_history_row(model);
+    }
+    return EXIT_CODE_DONE;
+}
+
+enum exit_code run_swarm_history(const struct options *options) {
+    struct model_client client;
+    enum exit_code code = model_client_open(&client, options);
+
+    if (code == EXIT_CODE_DONE) {
+        code = options->state != NULL ? read_state(&client, true, NULL)
+                                      : model_client_get(&client, "/history");
+    }
+    if (code == EXIT_CODE_DONE) {
+        code = print_history(&client);
+    }
+    model_client_close(&client);
+    return code;
+}
