@@ -16,8 +16,12 @@ static size_t place_areas(const struct qres_committee_config *config,
     size_t update = committee_update_size(config);
     size_t result =
         qres_committee_layout(config, QRES_TRAINING_MEMBERS_MAX).end;
+    size_t work =
+        (qres_training_coefficients(training) + 2 * capacity) * sizeof(int32_t);
     const size_t sizes[AREA_COUNT] = {
         [AREA_PEERS] = peers * sizeof(struct committee_peer),
+        [AREA_RANKS] =
+            committee_ranks(training) * sizeof(struct committee_rank),
         [AREA_ROUTES] = (config->policy.fleet + config->contact_count) *
                         sizeof(struct committee_route),
         [AREA_UPDATES] = (has_seat ? peers : 1) * update,
@@ -30,8 +34,9 @@ static size_t place_areas(const struct qres_committee_config *config,
         [AREA_DOWNLOAD] = result,
         [AREA_COEFFICIENTS] =
             qres_training_coefficients(training) * sizeof(int32_t),
-        [AREA_WORK] = (qres_training_coefficients(training) + 2 * capacity) *
-                      sizeof(int32_t),
+        [AREA_WORK] = work > sizeof(struct qres_blake3)
+                          ? work
+                          : sizeof(struct qres_blake3),
         [AREA_DATAGRAM] = config->policy.datagram};
     size_t offset = sizeof(struct qres_committee);
 
@@ -143,7 +148,8 @@ static void enter_step(struct qres_committee *member, uint32_t index) {
     step->index = index;
     step->start_us = clock_step_start(member);
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
-        step->ranks[i].seat = (uint16_t)qres_committee_seat(policy, index, i);
+        *committee_rank_at(member, i) = (struct committee_rank){
+            .seat = (uint16_t)qres_committee_seat(policy, index, i)};
     }
     step->rank = (uint8_t)qres_committee_rank(member, &peers[0], index);
 }

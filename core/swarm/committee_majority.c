@@ -168,7 +168,7 @@ void qres_committee_on_candidate(struct qres_committee *member,
     const struct committee_candidate candidate = {
         qres_load32(message->body), qres_load32(message->body + 4)};
     uint32_t seat = qres_committee_seat_of(member, message->peer);
-    int is_from_leader = seat == member->step.ranks[0].seat;
+    int is_from_leader = seat == committee_rank_at(member, 0)->seat;
     int is_leading = member->step.rank == 0;
 
     if (!message->is_same_step || seat == UINT32_MAX ||

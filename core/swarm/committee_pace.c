@@ -133,7 +133,8 @@ void qres_committee_on_pace(struct qres_committee *member,
     peer->activity = pace & PACE_ACTIVITY_MASK;
     peer->step.is_present = message->height == member->height;
     if (rank != RANK_NONE && peer->step.is_present) {
-        member->step.ranks[rank].is_inviting |= (pace & PACE_INVITING) != 0;
+        committee_rank_at(member, rank)->is_inviting |=
+            (pace & PACE_INVITING) != 0;
         if ((pace & PACE_AWAITING) != 0) {
             note_awaited_trainer(member);
         }
@@ -153,7 +154,8 @@ static int needs_invitation(const struct qres_committee *member) {
 
 int qres_committee_may_push(const struct qres_committee *member,
                             unsigned rank) {
-    return !needs_invitation(member) || member->step.ranks[rank].is_inviting;
+    return !needs_invitation(member) ||
+           committee_rank_view(member, rank)->is_inviting;
 }
 
 int qres_committee_is_open(const struct qres_committee *member) {
@@ -161,7 +163,7 @@ int qres_committee_is_open(const struct qres_committee *member) {
         return member->now_us < qres_committee_time(member, PHASE_CLOSE);
     }
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
-        if (member->step.ranks[i].is_inviting) {
+        if (committee_rank_view(member, i)->is_inviting) {
             return find_activity(member) >= ACTIVITY_READY;
         }
     }
@@ -169,7 +171,7 @@ int qres_committee_is_open(const struct qres_committee *member) {
 }
 
 static void send_report(struct qres_committee *member, unsigned index) {
-    struct committee_rank *rank = &member->step.ranks[index];
+    struct committee_rank *rank = committee_rank_at(member, index);
     const struct qres_address *to;
 
     if (index == member->step.rank || rank->has_report ||
@@ -199,8 +201,8 @@ static void report_activity(struct qres_committee *member,
     }
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
         if (is_changed) {
-            step->ranks[i].report = (struct committee_retry){0};
-            step->ranks[i].has_report = 0;
+            committee_rank_at(member, i)->report = (struct committee_retry){0};
+            committee_rank_at(member, i)->has_report = 0;
         }
         send_report(member, i);
     }
@@ -212,7 +214,7 @@ void qres_committee_on_receipt(struct qres_committee *member,
         qres_committee_rank(member, message->peer, member->step.index);
 
     if (message->is_same_step && rank != RANK_NONE) {
-        member->step.ranks[rank].has_report = 1;
+        committee_rank_at(member, rank)->has_report = 1;
         /* A leader announces its result to everyone who has reported. */
         member->step.has_polled |= committee_is_trusting(member) &&
                                    (!committee_has_submission(member) ||
@@ -334,7 +336,7 @@ static void invite_updates(struct qres_committee *member) {
         !qres_committee_try(member, &step->invite, 4)) {
         return;
     }
-    step->ranks[step->rank].is_inviting = 1;
+    committee_rank_at(member, step->rank)->is_inviting = 1;
     for (uint32_t i = 1; i < member->peer_count; i++) {
         if (peers[i].step.is_present && peers[i].activity >= ACTIVITY_READY &&
             peers[i].step.update.held == 0) {

@@ -34,7 +34,7 @@ unsigned qres_committee_rank(const struct qres_committee *member,
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
         if (seat ==
             (step == member->step.index
-                 ? member->step.ranks[i].seat
+                 ? committee_rank_view(member, i)->seat
                  : qres_committee_seat(&member->config.policy, step, i))) {
             return i;
         }
@@ -202,7 +202,8 @@ void qres_committee_get_status(const struct qres_committee *member,
         status->aggregators = count_live_seats(member);
     }
     for (unsigned i = 0; i < committee_ranks(training); i++) {
-        status->acknowledged += step->ranks[i].acknowledged.held ==
-                                committee_update_size(&member->config);
+        status->acknowledged +=
+            committee_rank_view(member, i)->acknowledged.held ==
+            committee_update_size(&member->config);
     }
 }

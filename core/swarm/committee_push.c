@@ -23,7 +23,7 @@ static void send_push(struct qres_committee *member,
 
 void qres_committee_push(struct qres_committee *member, const uint8_t *update,
                          unsigned index) {
-    struct committee_rank *rank = &member->step.ranks[index];
+    struct committee_rank *rank = committee_rank_at(member, index);
     struct committee_route *route = committee_route(member, index);
     size_t room = qres_committee_piece_size(member, COMMITTEE_PUSH, SIZE_MAX);
     size_t size = committee_update_size(&member->config);
@@ -77,7 +77,7 @@ int qres_committee_is_ack(const struct qres_committee *member, size_t size) {
 static void postpone_later_ranks(struct qres_committee *member,
                                  struct committee_rank *rank) {
     const struct committee_rank *end =
-        member->step.ranks + committee_ranks(&member->config.training);
+        committee_rank_at(member, committee_ranks(&member->config.training));
     uint64_t due_us = member->now_us + member->config.policy.period_us /
                                            PHASE_COUNT * QUEUE_PHASES;
 
@@ -119,7 +119,7 @@ void qres_committee_on_ack(struct qres_committee *member,
         (held != size && held % room != 0)) {
         return;
     }
-    rank = &member->step.ranks[index];
+    rank = committee_rank_at(member, index);
     if (held == size && rank->acknowledged.held == size &&
         message->height == member->height) {
         qres_committee_on_duplicate(member);

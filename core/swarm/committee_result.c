@@ -88,7 +88,7 @@ int qres_committee_is_well_formed(const struct qres_committee *member,
 void qres_committee_digest(struct qres_committee *member, const uint8_t *result,
                            uint8_t digest[QRES_BLAKE3_SIZE]) {
     struct committee_layout at = qres_committee_layout_of(member, result);
-    struct qres_blake3 *hash = &member->hash;
+    struct qres_blake3 *hash = committee_area(member, AREA_WORK);
 
     qres_blake3_init(hash);
     qres_blake3_push(hash, member->config.policy.swarm, QRES_SWARM_ID_SIZE);
@@ -273,7 +273,8 @@ void qres_committee_adopt(struct qres_committee *member,
         coefficients[i] =
             qres_int32(qres_load32(result + at.coefficients + 4 * i));
     }
-    qres_committee_digest(member, result, member->digest);
+    qres_committee_digest(member, committee_view(member, AREA_RESULT),
+                          member->digest);
     member->height = qres_load32(result);
     member->depth = depth;
     member->trainer.progress_us = member->now_us;

@@ -181,7 +181,7 @@ static void send_query(struct qres_committee *member,
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
         if (needs_hint(committee_route(member, i))) {
             body[size] = QUERY_SEAT;
-            qres_store32(body + size + 1, member->step.ranks[i].seat);
+            qres_store32(body + size + 1, committee_rank_at(member, i)->seat);
             size += QUERY_ENTRY_SIZE;
         }
     }
@@ -407,7 +407,7 @@ static void apply_hint(struct qres_committee *member, const uint8_t *entry,
         member->is_looking_up = 0;
     }
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
-        struct committee_rank *rank = &member->step.ranks[i];
+        struct committee_rank *rank = committee_rank_at(member, i);
         struct committee_route *route = committee_route(member, i);
 
         if (entry[0] != QUERY_SEAT || rank->seat != value ||
@@ -446,7 +446,7 @@ void qres_committee_on_status(struct qres_committee *member,
 
     /* An aggregator whose clock is two steps off will not accept the update. */
     if (rank != RANK_NONE && member->peer_step - step->index + 1 > 2) {
-        step->ranks[rank].push.tries = ROUTE_TRIES;
+        committee_rank_at(member, rank)->push.tries = ROUTE_TRIES;
     }
     if (!redeem_query(member, from)) {
         return;

@@ -100,15 +100,16 @@ int qres_committee_restore(struct qres_committee *member, const uint8_t *in,
         memcmp(in + 8, member->config.policy.swarm, QRES_SWARM_ID_SIZE) != 0) {
         return QRES_E_DATA;
     }
-    if (at < size) {
-        if (!qres_committee_is_well_formed(member, in + at, size - at) ||
-            qres_committee_layout_of(member, in + at).end != size - at) {
-            return QRES_E_DATA;
-        }
-        qres_committee_adopt(member, in + at);
+    if (at < size &&
+        (!qres_committee_is_well_formed(member, in + at, size - at) ||
+         qres_committee_layout_of(member, in + at).end != size - at)) {
+        return QRES_E_DATA;
     }
     for (size_t i = SAVED_HEADER_SIZE; i < at; i += SAVED_PEER_SIZE) {
         restore_peer(member, in + i);
+    }
+    if (at < size) { /* last, because it overwrites `in` if that is scratch */
+        qres_committee_adopt(member, in + at);
     }
     return QRES_OK;
 }

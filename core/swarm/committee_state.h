@@ -180,7 +180,6 @@ struct committee_candidate {
 /* Cleared at the start of each step. */
 struct committee_step {
     uint64_t start_us;
-    struct committee_rank ranks[RANKS_MAX];
     struct committee_retry greetings[QRES_COMMITTEE_CONTACTS_MAX];
     struct committee_retry search;
     struct committee_retry lookup;
@@ -220,6 +219,7 @@ struct committee_trainer {
 /* The arrays that follow struct qres_committee in its memory. */
 enum committee_area {
     AREA_PEERS,
+    AREA_RANKS,   /* cleared at the start of each step */
     AREA_ROUTES,  /* the seats, then the contacts */
     AREA_UPDATES, /* one per peer; only the first without a seat */
     AREA_SUBMISSION,
@@ -229,7 +229,7 @@ enum committee_area {
     AREA_CANDIDATE,
     AREA_COEFFICIENTS,
     AREA_DOWNLOAD, /* from here on: qres_committee_scratch() */
-    AREA_WORK,
+    AREA_WORK,     /* for arithmetic or hashing, never both */
     AREA_DATAGRAM,
     AREA_COUNT
 };
@@ -242,7 +242,6 @@ struct qres_committee {
     struct committee_carry carry;
     struct committee_trainer trainer;
     struct committee_candidate accepted;   /* in AREA_CANDIDATE, if trusting */
-    struct qres_blake3 hash;               /* scratch */
     struct qres_certificate unpacked;      /* scratch */
     uint8_t packed[QRES_CERTIFICATE_SIZE]; /* scratch */
     struct qres_rng rng;
@@ -313,6 +312,17 @@ static inline void *committee_area(struct qres_committee *member,
 static inline const void *committee_view(const struct qres_committee *member,
                                          enum committee_area area) {
     return (const uint8_t *)member + member->areas[area];
+}
+
+static inline struct committee_rank *
+committee_rank_at(struct qres_committee *member, unsigned rank) {
+    return (struct committee_rank *)committee_area(member, AREA_RANKS) + rank;
+}
+
+static inline const struct committee_rank *
+committee_rank_view(const struct qres_committee *member, unsigned rank) {
+    return (const struct committee_rank *)committee_view(member, AREA_RANKS) +
+           rank;
 }
 
 static inline unsigned committee_ranks(const struct qres_training *training) {
@@ -397,7 +407,7 @@ static inline struct committee_route *
 committee_route(struct qres_committee *member, unsigned rank) {
     struct committee_route *routes = committee_area(member, AREA_ROUTES);
 
-    return &routes[member->step.ranks[rank].seat];
+    return &routes[committee_rank_at(member, rank)->seat];
 }
 
 /* ---- committee.c --------------------------------------------------------- */

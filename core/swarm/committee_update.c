@@ -34,7 +34,7 @@ void qres_committee_discard_updates(struct qres_committee *member) {
         peers[i].step.is_present = 0;
     }
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
-        struct committee_rank *rank = &step->ranks[i];
+        struct committee_rank *rank = committee_rank_at(member, i);
 
         *rank = (struct committee_rank){.seat = rank->seat,
                                         .has_voted = rank->has_voted};
@@ -51,7 +51,7 @@ static size_t unsigned_update_size(const struct qres_committee *member) {
 static void make_update_text(struct qres_committee *member, uint32_t author,
                              const uint8_t *update,
                              uint8_t text[COMMITTEE_SIGNED_SIZE]) {
-    struct qres_blake3 *hash = &member->hash;
+    struct qres_blake3 *hash = committee_area(member, AREA_WORK);
     uint8_t numbers[8];
 
     qres_store32(numbers, member->step.index);
@@ -83,8 +83,9 @@ static int is_behind(const struct qres_committee *member) {
 
 static int may_sign(const struct qres_committee *member) {
     const struct committee_step *step = &member->step;
-    int is_joining = member->height == 0 && member->download_height != 0 &&
-                     !member->is_download_doubtful;
+    int is_joining = member->height == 0 &&
+                     (!member->has_peer || (member->download_height != 0 &&
+                                            !member->is_download_doubtful));
 
     if (!committee_has_submission(member) || step->has_update ||
         step->may_have_signed || step->ballot != BALLOT_NONE ||
@@ -95,7 +96,7 @@ static int may_sign(const struct qres_committee *member) {
     if (member->config.training.is_masked) {
         return member->submitted_height == step->index + 1;
     }
-    return member->has_peer && !is_joining && !is_behind(member);
+    return !is_joining && !is_behind(member);
 }
 
 static void sign_submission(struct qres_committee *member) {
@@ -119,7 +120,7 @@ static void sign_submission(struct qres_committee *member) {
     self->step.is_timely = 1;
     step->has_update = 1;
     if (step->rank != RANK_NONE) {
-        step->ranks[step->rank].acknowledged = self->step.update;
+        committee_rank_at(member, step->rank)->acknowledged = self->step.update;
         step->updates++;
     }
     if (member->submitted_height == 0 ||

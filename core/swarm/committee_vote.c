@@ -68,7 +68,7 @@ static void count_vote(struct qres_committee *member, unsigned rank,
                     (size_t)step->votes * COMMITTEE_VOTE_SIZE;
 
     QRES_ASSERT(step->votes < committee_quorum(training));
-    step->ranks[rank].has_voted = 1;
+    committee_rank_at(member, rank)->has_voted = 1;
     qres_store32(vote, number);
     memcpy(vote + 4, signature, QRES_SIGNATURE_SIZE);
     if (++step->votes < committee_quorum(training)) {
@@ -104,10 +104,10 @@ void qres_committee_on_vote(struct qres_committee *member,
     if (!message->is_same_step || step->ballot < BALLOT_STORING ||
         committee_is_trusting(member) || committee_is_certified(member) ||
         rank == RANK_NONE || rank == step->rank ||
-        step->ranks[rank].has_voted) {
+        committee_rank_at(member, rank)->has_voted) {
         return;
     }
-    step->ranks[rank].has_voted = 1;
+    committee_rank_at(member, rank)->has_voted = 1;
     if (message->size == 0) {
         return;
     }
@@ -393,7 +393,7 @@ static void request_votes(struct qres_committee *member) {
         return;
     }
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
-        if (i != step->rank && !step->ranks[i].has_voted &&
+        if (i != step->rank && !committee_rank_at(member, i)->has_voted &&
             qres_committee_tries_max(member, i) != 0) {
             (void)qres_committee_send_piece(
                 member, qres_committee_use(member, committee_route(member, i)),

@@ -97,8 +97,8 @@ qres_committee_get_sizes(const struct qres_committee_config *config);
 
 /*
  * Lends the end of the member's memory, aligned for uint64_t, until the next
- * tick or datagram. It may hold a change to submit or a saved state. A download
- * of a model that is in progress starts again.
+ * tick, datagram or restore. It may hold a change to submit or a saved state.
+ * A download of a model that is in progress starts again.
  */
 QRES_API void *qres_committee_scratch(struct qres_committee *member);
 
