@@ -20,7 +20,7 @@ def main() -> None:
     if flower:
         with_flower.connect(with_flower.load(), client.fit, flower[1])
     else:
-        import_client("flower").train_flower(client, steps=client.rounds)
+        import_client("flower_training").train_flower(client, steps=client.rounds)
         sent = import_client("swarm_client").Swarm().policy().sent_bytes
     np.savez(path.with_suffix(".npz"), times=client.times, models=client.models,
              sent=sent)

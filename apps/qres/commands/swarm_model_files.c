@@ -34,6 +34,8 @@ struct exchange {
     struct model_file trained;
     struct qres_training training; /* only the fields of the projection */
     char digest[2 * MODEL_DIGEST_SIZE + 1];
+    ARRAY(int32_t) units; /* of the change, then of the global model */
+    ARRAY(double) change;
     struct output out;
     struct fault fault;
 };
@@ -114,19 +116,20 @@ static bool parse_policy(struct qres_training *training, const char *policy) {
 
     if (!json_is(json_member(policy, "projection"), "fixed") || seed == NULL ||
         *seed != '"' || initial == NULL || *initial != '"' ||
-        !(gain >= 1 && gain <= UINT32_MAX) || count < 1 ||
-        count > QRES_LENGTH_MAX || weights < count || weights > UINT32_MAX ||
-        bits < 8 || bits > 30) {
+        !(gain >= 1 && gain <= UINT32_MAX) || count < 1 || weights < count ||
+        weights > UINT32_MAX || bits < 8 || bits > 30) {
         return false;
     }
     training->projection = QRES_PROJECTION_FIXED;
     training->weights = (uint32_t)weights;
-    training->coefficients = (uint16_t)count;
+    training->coefficients =
+        count > QRES_LENGTH_MAX ? QRES_COEFFICIENTS_ALL : (uint16_t)count;
     training->fraction_bits = (uint8_t)bits;
     training->gain = (uint32_t)gain;
     (void)scalar_read_hex(initial + 1, training->initial, MODEL_DIGEST_SIZE);
-    return scalar_read_hex(seed + 1, training->seed, sizeof training->seed) ==
-           sizeof training->seed;
+    return qres_training_coefficients(training) == count &&
+           scalar_read_hex(seed + 1, training->seed, sizeof training->seed) ==
+               sizeof training->seed;
 }
 
 static enum exit_code identify_initial(struct exchange *job) {
@@ -213,36 +216,55 @@ static enum exit_code fetch_model(struct exchange *job) {
 
 static bool parse_coefficients(const char *model, int32_t *out, size_t count) {
     const char *list = json_member(model, "coefficients");
-    const char *item = json_next(list, NULL);
-    size_t found = 0;
+    struct json_scanner scanner = {
+        .input = {(const uint8_t *)list, list != NULL ? strlen(list) : 0}};
 
-    for (; item != NULL && found < count; item = json_next(list, item)) {
-        char *end;
-        double value = strtod(item, &end);
+    if (list == NULL || json_token_next(&scanner).kind != JSON_TOKEN_ARRAY) {
+        return false;
+    }
+    for (size_t k = 0; k < count; k++) {
+        double value;
 
-        if (end == item || value != floor(value) || value < INT32_MIN ||
-            value > INT32_MAX) {
+        if (!scalar_read_real(json_token_next(&scanner).span, &value) ||
+            value != floor(value) || value < INT32_MIN || value > INT32_MAX ||
+            json_token_next(&scanner).kind !=
+                (k + 1 < count ? JSON_TOKEN_COMMA : JSON_TOKEN_ARRAY_END)) {
             return false;
         }
-        out[found++] = (int32_t)value;
+        out[k] = (int32_t)value;
     }
-    return item == NULL && found == count &&
-           json_member(model, "digest") != NULL;
+    return json_member(model, "digest") != NULL;
+}
+
+/* Sizes job->units and job->change for the policy, and zeroes the units. */
+static enum exit_code prepare_values(struct exchange *job) {
+    size_t count = qres_training_coefficients(&job->training);
+
+    if (ARRAY_RESIZE(&job->units, count) != QRES_OK ||
+        ARRAY_RESIZE(&job->change, count) != QRES_OK) {
+        say("swarm: out of memory");
+        return EXIT_CODE_INTERNAL;
+    }
+    memset(job->units.items, 0, count * sizeof *job->units.items);
+    return EXIT_CODE_DONE;
 }
 
 /* Sets the shared arrays of `model` to the global model in the response. */
 static enum exit_code rebuild_model(struct exchange *job,
                                     struct model_file *model) {
     const struct http_response *response = &job->client->response;
-    int32_t coefficients[QRES_LENGTH_MAX] = {0};
+    enum exit_code code = prepare_values(job);
 
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
     if (response->status == 200 &&
-        !parse_coefficients(response->body, coefficients,
-                            job->training.coefficients)) {
+        !parse_coefficients(response->body, job->units.items,
+                            job->units.count)) {
         return model_client_unexpected(job->client, 200);
     }
     return model_file_rebuild(model, &job->initial, &job->training,
-                              coefficients, &job->fault) == QRES_OK
+                              job->units.items, &job->fault) == QRES_OK
                ? EXIT_CODE_DONE
                : fault_say(&job->fault, job->options->output);
 }
@@ -303,19 +325,21 @@ static enum exit_code project_change(struct exchange *job, int32_t *units) {
 }
 
 static enum exit_code submit_change(struct exchange *job) {
-    static int32_t units[QRES_LENGTH_MAX];
-    static double change[QRES_LENGTH_MAX];
     const struct qres_training *training = &job->training;
     enum exit_code code = read_policy(job);
 
     if (code == EXIT_CODE_DONE) {
-        code = project_change(job, units);
+        code = prepare_values(job);
+    }
+    if (code == EXIT_CODE_DONE) {
+        code = project_change(job, job->units.items);
     }
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    for (size_t k = 0; k < training->coefficients; k++) {
-        change[k] = ldexp(units[k], -training->fraction_bits);
+    for (size_t k = 0; k < job->change.count; k++) {
+        job->change.items[k] =
+            ldexp(job->units.items[k], -training->fraction_bits);
     }
     if (json_is(json_member(job->client->response.body, "transition_proofs"),
                 "true")) {
@@ -324,8 +348,8 @@ static enum exit_code submit_change(struct exchange *job) {
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    code = model_client_submit(job->client, change, training->coefficients,
-                               job->digest);
+    code = model_client_submit(job->client, job->change.items,
+                               job->change.count, job->digest);
     if (job->client->response.status == 409 &&
         json_is(json_member(job->client->response.body, "code"), "parent")) {
         say("--base must contain the current model, unmodified; fetch it with "
@@ -382,6 +406,8 @@ enum exit_code exchange_model_files(struct model_client *client,
         code = write_model(&job);
     }
     output_close(&job.out);
+    ARRAY_FREE(&job.units);
+    ARRAY_FREE(&job.change);
     model_file_free(&job.initial);
     model_file_free(&job.base);
     model_file_free(&job.trained);

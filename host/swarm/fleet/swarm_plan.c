@@ -28,7 +28,8 @@ static void plan_learning(struct qres_training *training, uint32_t limit,
     training->coefficients = (uint16_t)(is_small ? training->weights : limit);
     ratio = (double)training->weights / qres_training_coefficients(training);
     training->change_bits = is_small && !is_frugal ? 8 : 4;
-    training->gain = (uint32_t)lround(256 * sqrt(ratio));
+    /* The unbiased gain, `ratio`, amplifies the noise of Adam and momentum. */
+    training->gain = (uint32_t)lround(256 * pow(ratio, 0.75));
     training->momentum = ratio > 1 ? 128 : 0;
 }
 

@@ -449,7 +449,7 @@ static int sum_changes(const struct model_change *change,
 int model_file_project(const struct model_change *change,
                        const struct qres_training *training,
                        int32_t *coefficients, struct fault *fault) {
-    int64_t *sums = calloc(training->coefficients, sizeof *sums);
+    int64_t *sums = calloc(qres_training_coefficients(training), sizeof *sums);
     int result =
         sums != NULL ? sum_changes(change, training, sums) : QRES_E_MEMORY;
 
