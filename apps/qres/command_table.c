@@ -373,7 +373,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres restore --state restored copy\n"
          "qres restore --state data copy oven --from 2016-02-01\n"},
     [COMMAND_SWARM] =
-        {"swarm", "ACTION [NAME|FILE|FOLDER]",
+        {"swarm", "ACTION [NAME|FILE|FOLDER] [-- COMMAND...]",
          "create a swarm, or average a model through it" POSIX_NOTE,
          "A swarm is a group of recorders that train a model together, or "
          "check each other's sensors, without a server. A vector swarm (init "
@@ -384,6 +384,13 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "model, and print its guarantees and traffic. Requires --members and "
          "--model; accepts --always-on, --untrusted, --daily-bytes, "
          "--microcontrollers, --contacts and --round\n"
+         "run\ttrain the swarm in FOLDER on this machine: start a recorder and "
+         "a copy of COMMAND for each member, with QRES_MEMBER (from 0), "
+         "QRES_MEMBERS, QRES_SWARM_URL and QRES_INITIAL (the initial weights) "
+         "set. Training ends when the first copy exits. Saves "
+         "FOLDER/model.npz, also after Ctrl-C, and renames an earlier one. The "
+         "next run continues, unless you delete FOLDER/run. Exits with status "
+         "1 if a copy fails or nothing is trained\n"
          "init\tcreate the directory NAME with the key of the certificate "
          "authority and one join file per node. A join file contains the "
          "node's secret key and the swarm's policy. The policy cannot be "
@@ -410,8 +417,9 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "the join file FILE. authority.key must be in the same directory as "
          "FILE. With rotating aggregators, the new device inherits any seat, "
          "and FILE may have been lost",
-         1, 2,
+         1, SIZE_MAX,
          "qres swarm create trial --members 4 --model initial.npz\n"
+         "qres swarm run trial -- python train.py\n"
          "# Create a swarm for the recorders' built-in model\n"
          "qres swarm init greenhouse --nodes 8 --contacts 192.0.2.7:7300\n"
          "qres swarm add greenhouse --nodes 2\n"

@@ -36,6 +36,7 @@ struct uplink_options {
 
 /* What the command line said; zeroed or as the defaults below. */
 struct options {
+    const char *program;         /* argv[0] */
     const char *const *operands; /* files */
     size_t operand_count;
     const char *output; /* NULL: beside the input */

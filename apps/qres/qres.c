@@ -34,8 +34,8 @@ static enum exit_code close_output(enum exit_code code) {
     return fault_say(&fault, "standard output");
 }
 
-static enum exit_code run_command(enum command_id command, size_t word_count,
-                                  const char **words) {
+static enum exit_code run_command(const char *program, enum command_id command,
+                                  size_t word_count, const char **words) {
     struct string_array paths = {0};
     struct options options;
     enum exit_code code;
@@ -55,6 +55,7 @@ static enum exit_code run_command(enum command_id command, size_t word_count,
         cli_print_command_help(&qres_program, command);
         return EXIT_CODE_DONE;
     }
+    options.program = program;
     code = wildcards_expand(&options, command, &paths);
     if (code == EXIT_CODE_DONE) {
         code = output_guard_command(&options, command);
@@ -99,6 +100,6 @@ int main(int argc, const char **argv) {
         heap_use_huge_pages();
     }
 #endif
-    return (int)close_output(
-        run_command((enum command_id)line.command, (size_t)argc - 2, argv + 2));
+    return (int)close_output(run_command(argv[0], (enum command_id)line.command,
+                                         (size_t)argc - 2, argv + 2));
 }

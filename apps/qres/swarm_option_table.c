@@ -80,7 +80,7 @@ static const struct cli_option swarm_option_table[] = {
      "for create: .npz file with the initial weights (required); "
      "for init: create a swarm with rotating aggregators that trains the model "
      "whose initial weights are in this .npz file; for average and model: the "
-     "same file",
+     "same file; for run: the same (default: FOLDER/initial.npz)",
      FIELD(model), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"coefficients", "K", NULL,
      "for init with --model: number of values that nodes exchange instead of "
@@ -147,7 +147,7 @@ static const struct cli_option swarm_option_table[] = {
      FIELD(daily_bytes), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"url", "URL", NULL,
      "for average, model and history: HTTP address of the recorder (default: "
-     "http://localhost:7380)",
+     "$QRES_SWARM_URL, otherwise http://localhost:7380)",
      FIELD(url), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"token-file", "FILE", NULL,
      "for average, model and history: file with the recorder's HTTP token",
@@ -158,11 +158,13 @@ static const struct cli_option swarm_option_table[] = {
      FIELD(base), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"output", "OUT", NULL,
      "for average and model with --model: write the global model to this .npz "
-     "file, which may be the --base file (required)",
+     "file, which may be the --base file (required); for run: the file for the "
+     "trained model (default: FOLDER/model.npz)",
      FIELD(output), KNOWN_BY(SWARM), 'o', OPTION_TEXT},
     {"timeout", "SECONDS", NULL,
      "for average: time to wait for the global model (default: eight training "
-     "steps, and at least 60); for model with --model: time to wait for the "
+     "steps, and at least 60, extended while other members train); for model "
+     "with --model: time to wait for the "
      "recorder to catch up (default: 60)",
      FIELD(timeout), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"error", "X", NULL,
@@ -207,7 +209,7 @@ static const struct cli_option swarm_option_table[] = {
      FIELD(like), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"force", NULL, NULL,
      "for replace: if the node was replaced before, replace its successor; for "
-     "average and model: overwrite OUT",
+     "run, average and model: overwrite OUT",
      FIELD(force), KNOWN_BY(SWARM), 0, OPTION_FLAG},
     {"validity", "SPAN", NULL,
      "for renew: time to add after the current expiry, or after now if that "

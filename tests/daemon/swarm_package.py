@@ -31,6 +31,7 @@ def install(directory: Path, addition: str = "") -> None:
     shutil.copytree(ROOT / "bindings" / "python" / "qres", package)
     (package / "__init__.py").write_text(
         "from .errors import *\n"
+        "from .flower_training import train_flower\n"
         "from .weights import load_weights, save_weights\n"
         f"from .swarm_client import Swarm, SwarmModel, SwarmPolicy\n{addition}")
 

@@ -81,13 +81,19 @@ static enum exit_code read_selection(struct model_client *client) {
     return EXIT_CODE_DONE;
 }
 
+static const char *default_url(void) {
+    const char *url = getenv("QRES_SWARM_URL");
+
+    return url != NULL && *url != '\0' ? url : URL_DEFAULT;
+}
+
 enum exit_code model_client_open(struct model_client *client,
                                  const struct options *options) {
     enum exit_code code;
 
     *client = (struct model_client){
         .options = options,
-        .url = options->url != NULL ? options->url : URL_DEFAULT,
+        .url = options->url != NULL ? options->url : default_url(),
         .call = {.target = client->target, .wait_s = RESPONSE_S},
         .timeout_s = INFINITY,
         .error = NAN,
@@ -96,8 +102,9 @@ enum exit_code model_client_open(struct model_client *client,
     if (!http_url_parse(&client->call.address, client->url)) {
         return say_usage(
             "swarm",
-            "invalid --url value '%s': expected http://HOST:PORT, as in %s%s",
-            client->url, URL_DEFAULT,
+            "invalid %s value '%s': expected http://HOST:PORT, as in %s%s",
+            options->url != NULL ? "--url" : "QRES_SWARM_URL", client->url,
+            URL_DEFAULT,
             strncmp(client->url, "https:", 6) == 0
                 ? "; for HTTPS, use curl or the Python package"
                 : "");
@@ -308,6 +315,11 @@ enum exit_code model_client_submit(struct model_client *client,
     code = request(client, "");
     client->call.body = NULL;
     free(body);
+    if (client->response.status == 409 &&
+        json_is(json_member(client->response.body, "code"), "ended")) {
+        client->accepts_no_model = initial != NULL;
+        return model_client_get(client, "");
+    }
     if (code == EXIT_CODE_DONE) {
         print_notice(&client->response);
     } else if (has_code(&client->response, "consumed")) {

@@ -27,6 +27,7 @@ enum exit_code read_stored_model(struct model_client *client,
 /* These exist only in a build with libsodium. */
 enum exit_code run_swarm_create(const struct options *options);
 enum exit_code run_swarm_init(const struct options *options);
+enum exit_code run_swarm_trial(const struct options *options);
 enum exit_code run_swarm_add(const struct options *options);
 enum exit_code run_swarm_replace(const struct options *options);
 

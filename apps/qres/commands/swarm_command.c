@@ -156,6 +156,7 @@ enum {
     MODEL = 16,
     ADD = 32,
     HISTORY = 512,
+    RUN = 512,
     CREATE = 1024
 };
 
@@ -194,8 +195,8 @@ static enum exit_code check_uses(const struct options *options,
             return say_usage("swarm", "--%s requires --masked or --epsilon E",
                              uses[i].name);
         }
-        if (!uses[i].is_released ||
-            (action->bit & (AVERAGE | MODEL | HISTORY | ADD | CREATE)) != 0) {
+        if (!uses[i].is_released || (action->bit & (AVERAGE | MODEL | HISTORY |
+                                                    ADD | CREATE | RUN)) != 0) {
             return say_usage("swarm", "--%s does not apply to %s; omit it",
                              uses[i].name, action->name);
         }
@@ -229,10 +230,10 @@ static enum exit_code check_options(const struct options *options,
         {"short-storms", options->short_storms, INIT, false},
         {"publishers", options->publishers != NULL, INIT, false},
         {"daily-bytes", options->daily_bytes != NULL, CREATE | INIT, false},
-        {"model", options->model != NULL, CREATE | INIT | AVERAGE | MODEL,
+        {"model", options->model != NULL, RUN | CREATE | INIT | AVERAGE | MODEL,
          false},
         {"base", options->base != NULL, AVERAGE, false},
-        {"output", options->output != NULL, AVERAGE | MODEL, false},
+        {"output", options->output != NULL, RUN | AVERAGE | MODEL, false},
         {"coefficients", options->coefficients != 0, INIT, false},
         {"gain", options->gain != NULL, INIT, false},
         {"momentum", options->momentum != NULL, INIT, false},
@@ -259,7 +260,7 @@ static enum exit_code check_options(const struct options *options,
         {"join", options->join_file != NULL, MODEL | HISTORY, false},
         {"validity", options->validity != NULL, INIT | ADD | REPLACE, false},
         {"like", options->like != 0, ADD, false},
-        {"force", options->force, REPLACE | AVERAGE | MODEL, false},
+        {"force", options->force, RUN | REPLACE | AVERAGE | MODEL, false},
         {"local", options->local, MODEL, false},
     };
 
@@ -285,6 +286,11 @@ static enum exit_code run_action(const struct options *options,
                          "address with --url, or its directory with --state",
                          options->operands[1]);
     }
+    if (action->bit != RUN && options->operand_count > 2) {
+        return say_usage("swarm",
+                         "unexpected argument '%.200s': %s accepts only one",
+                         options->operands[2], action->name);
+    }
     if (options->round_text != NULL && action->bit != CREATE) {
         parsed.round =
             (uint32_t)scalar_parse_count(options->round_text, UINT32_MAX);
@@ -302,6 +308,7 @@ static enum exit_code run_action(const struct options *options,
 enum exit_code run_swarm(const struct options *options) {
     static const struct action actions[] = {
         {"create", CREATE, "FOLDER", WITH_SODIUM(run_swarm_create)},
+        {"run", RUN, "FOLDER", WITH_SODIUM(run_swarm_trial)},
         {"init", INIT, "NAME", WITH_SODIUM(run_swarm_init)},
         {"add", ADD, "FOLDER", WITH_SODIUM(run_swarm_add)},
         {"replace", REPLACE, "FILE", WITH_SODIUM(run_swarm_replace)},
@@ -318,7 +325,7 @@ enum exit_code run_swarm(const struct options *options) {
     }
     return say_usage(
         "swarm",
-        "unknown action '%s': expected create, init, add, average, model, "
+        "unknown action '%s': expected create, run, init, add, average, model, "
         "history, replace or roster",
         options->operands[0]);
 }

@@ -30,6 +30,7 @@ from .errors import (
                      UsageError,
 )
 from .fields import Field
+from .flower_training import FlowerResult, FlowerStep, train_flower
 from .merging import Merged, merge
 from .polars_scan import scan_polars
 from .swarm_client import Swarm, SwarmHistoryEntry, SwarmModel, SwarmPolicy
@@ -46,13 +47,12 @@ compress_adaptive = compress
 decompress_adaptive = decompress
 
 __all__ = [
-    "Anomalies", "Anomaly", "AnomalyEvent",
-    "ColumnError", "Converted", "DataError", "Event", "Field", "FileError",
-    "FileTakenError", "Merged", "MissingFileError", "Notice", "QresError", "Rows",
-    "SpaceError", "Swarm", "SwarmAccessError", "SwarmConnectionError",
-    "SwarmHistoryEntry", "SwarmModel",
+    "Anomalies", "Anomaly", "AnomalyEvent", "ColumnError", "Converted", "DataError",
+    "Event", "Field", "FileError", "FileTakenError", "FlowerResult", "FlowerStep",
+    "Merged", "MissingFileError", "Notice", "QresError", "Rows", "SpaceError", "Swarm",
+    "SwarmAccessError", "SwarmConnectionError", "SwarmHistoryEntry", "SwarmModel",
     "SwarmPolicy", "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies",
     "append", "compress", "compress_adaptive", "connect_duckdb", "convert",
     "decompress", "decompress_adaptive", "duckdb_extension", "load_weights", "merge",
     "open", "read_dask", "save_weights", "scan_polars", "sink_polars", "to_qres",
-    "watch", "write"]
+    "train_flower", "watch", "write"]

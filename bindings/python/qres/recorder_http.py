@@ -59,14 +59,16 @@ class RecorderHttp:
         retry_until = deadline
         while True:
             started = time.monotonic()
+            target = query
             wait_s: float | None = RESPONSE_S
             if body is not None and deadline is not None:
                 remaining = max(deadline - started, 0)
-                query, wait_s = f"?timeout={remaining:.3f}", remaining + RESPONSE_S
+                target += f"{'&' if query else '?'}timeout={remaining:.3f}"
+                wait_s = remaining + RESPONSE_S
             elif body is not None:
                 wait_s = None
             try:
-                status, content = self.exchange(query, body, wait_s)
+                status, content = self.exchange(target, body, wait_s)
             except (OSError, http.client.HTTPException) as failure:
                 reason = getattr(failure, "strerror", None) or repr(failure)
                 if not self._was_reached or isinstance(failure, ssl.SSLError):

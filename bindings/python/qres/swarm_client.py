@@ -10,6 +10,8 @@ import math
 import operator
 import os
 import time
+import weakref
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -33,7 +35,8 @@ from .recorder_http import (
     RecorderHttp,
     read_refusal,
 )
-from .weights import Vector, concatenate, flatten, unflatten
+from .trainer_lease import TrainerLease
+from .weights import Vector, concatenate, flatten, load_weights, unflatten
 
 Weights = TypeVar("Weights")
 
@@ -41,6 +44,11 @@ LENGTH_MAX = 8192  # QRES_LENGTH_MAX
 TIMEOUT_MAX_S = 1e8  # the most that the recorder accepts
 CATCH_UP_S = 10.0  # allowed for the recorder to obtain its peers' model
 TIMEOUT_STEPS = 8  # the recorder's default timeout
+OVERRUN_S = 20.0  # for which a script may go on submitting after training has ended
+# A swarm waits for a living process for three times its last training time, or for:
+FIRST_LEASE_S = 600.0  # after start()
+LOOP_LEASE_S = 86400.0  # in steps(), which knows that a change will follow
+LEASE_S = 10.0  # after average(), which may have been the last call
 START_FIRST = "in a swarm created with --model, call start(initial_weights) first"
 
 
@@ -66,6 +74,8 @@ class SwarmPolicy:
         carries_loss: Whether the `loss` given to `average` enters the model. None if
             the recorder runs QRES 0.5.
         weighted: Whether members count in proportion to their `examples`.
+        paced: Whether steps wait for members that are training.
+        waiting: Whether they do so now, or `qres swarm run` supervises this member.
     """
 
     swarm: str
@@ -84,6 +94,8 @@ class SwarmPolicy:
     transition_proofs: bool = False
     carries_loss: bool | None = field(default=None, compare=False)
     weighted: bool = field(default=False, compare=False)
+    paced: bool = field(default=False, compare=False)
+    waiting: bool = field(default=False, compare=False)
 
 
 @dataclass(frozen=True, eq=False)
@@ -175,6 +187,14 @@ class ChangeConsumed(UsageError):
     """This change is outdated, or may already have counted."""
 
 
+class TrainingEnded(UsageError):
+    """The recorder has the final model, and accepts no further change."""
+
+
+def initial_path() -> str:
+    return os.environ.get("QRES_INITIAL") or "initial.npz"
+
+
 def check_integer(name: str, value: Any, minimum: int) -> int:
     with suppress(TypeError):
         if not isinstance(value, bool) and minimum <= operator.index(value) < 2**32:
@@ -214,17 +234,19 @@ def check_timeout(timeout: float | None) -> float | None:
 
 
 class Swarm:
-    """A client of the recorder that is this machine's member of a vector swarm.
+    """A client of the recorder that is this machine's member of a swarm.
 
         swarm = qres.Swarm(url=None, token=None, timeout=None)
-        weights = swarm.start(initial_weights)
-        weights = swarm.average(train(weights))
+        weights = swarm.start()
+        for step in swarm.steps(20):
+            weights = swarm.average(train(weights))
 
     `url` is the recorder's HTTP address, or that of a TLS proxy in front of it. The
     default is `$QRES_SWARM_URL`, which `qres swarm run` sets, or http://localhost:7380.
     `token` is the content of its token file. `timeout` is the default for `average`,
     in seconds; with None, the call waits for eight training steps and at least a
-    minute. Proxy settings in the environment are ignored. Use one object per thread.
+    minute, and longer while steps wait for members that are training. Proxy settings
+    in the environment are ignored. Use one object per thread.
     See [Train your own model](../guides/train-your-own-model.md).
 
     Attributes:
@@ -239,6 +261,12 @@ class Swarm:
         self._policy: SwarmPolicy | None = None  # as of start()
         self._projected: ProjectedModel | None = None
         self._notices: set[str] = set()
+        self._lease = TrainerLease(self._http)
+        weakref.finalize(self, self._lease.release)
+        self._last_step: int | None = None  # of the running steps() loop
+        self._submissions = 0
+        self._training_since = time.monotonic()
+        self._ended_at: float | None = None
         self.url = url
         self.timeout = check_timeout(timeout)
         self.last: SwarmModel | None = None
@@ -246,7 +274,8 @@ class Swarm:
     def __repr__(self) -> str:
         return f"qres.Swarm({self.url!r})"
 
-    def start(self, initial: Weights, timeout: float | None = None) -> Weights:
+    def start(self, initial: Weights | None = None, timeout: float | None = None, *,
+              like: Weights | None = None) -> Weights:
         """Checks the initial weights and returns the model from which to train.
 
         A swarm created with `--model` requires this call before `average` and `model`.
@@ -256,11 +285,14 @@ class Swarm:
         Args:
             initial: The weights that were given to `qres swarm init --model`, in any
                 form that `average` accepts; see `load_weights`. In a swarm created
-                with `--vector`, only their number is checked.
+                with `--vector`, only their number is checked. By default, they are read
+                from `$QRES_INITIAL`, which `qres swarm run` sets, or from initial.npz.
             timeout: Seconds to wait for the recorder to catch up with its peers, 10
                 by default. After that, the call issues a `Notice` and uses the model
                 that the recorder has, because the first member has no peers. In a
                 gossip swarm without a model, the call always waits this long.
+            like: Instead of `initial`, a model such as a `state_dict` that gives the
+                file's weights their structure. The default is a dict of arrays.
 
         Returns:
             The newest global model in the structure of `initial`, or a copy of
@@ -270,6 +302,10 @@ class Swarm:
             UsageError: The swarm has other initial weights. For the remaining
                 exceptions, see `average`.
         """
+        if initial is None:
+            initial = load_weights(initial_path(), like)
+        elif like is not None:
+            raise UsageError("got both initial and like; pass only one of them")
         if isinstance(initial, (str, os.PathLike)):
             raise UsageError(f"expected weights, not a path; pass "
                              f"qres.load_weights({str(initial)!r})")
@@ -294,7 +330,41 @@ class Swarm:
             weights = model.weights_like(initial)
         self._policy, self._projected = policy, projected
         self._continue_from(model)
+        self._ended_at = None
+        self._hold_lease(FIRST_LEASE_S)
         return cast(Weights, weights)
+
+    def steps(self, count: int) -> Iterator[int]:
+        """Yields step numbers from 1 until the global model has `count` applied steps.
+
+        Call `start` first, and `average` in each iteration. All members leave the loop
+        with the same model: one that joins late or restarts skips the completed steps.
+        Under `qres swarm run`, steps count from the start of that run, and the loop
+        also ends when another member's script exits.
+
+        Raises:
+            UsageError: `start` or `average` was not called, or the swarm does not count
+                applied steps, as with gossip or a recorder of QRES 0.5.
+        """
+        if self._policy is None or not tracks_submissions(self._policy):
+            raise UsageError("steps() requires a swarm from `qres swarm create`, and a "
+                             "call of start() first")
+        first = int(os.environ.get("QRES_START_STEP") or 0)
+        last = first + check_integer("number of steps", count, 0)
+        if count and self._applied_steps() >= last:
+            notify(f"nothing to train: {self._applied_steps() - first} steps are "
+                   f"already applied; ask for more than {count} to continue")
+        try:
+            while self._applied_steps() < last and self._ended_at is None:
+                self._last_step, submissions = last, self._submissions
+                self._hold_lease(LOOP_LEASE_S)
+                yield self._applied_steps() - first + 1
+                if self._submissions == submissions:
+                    raise UsageError("expected a call of average() in each iteration "
+                                     "of steps()")
+        finally:
+            self._last_step = None
+            self._lease.release()
 
     def average(self, weights: Weights, error: float | None = None,
                 timeout: float | None = None, *, loss: float | None = None,
@@ -308,6 +378,9 @@ class Swarm:
         already have counted, the call issues a `Notice` and returns the current global
         model. So it does with secure aggregation if the round fails, or the global
         model has advanced during training.
+
+        Under `qres swarm run`, training ends when the first script exits. Later calls
+        return the final model at once, and after 20 s they raise `SystemExit(0)`.
 
         If a recorder that this object has reached restarts, the call submits the
         weights again, until the timeout. Without a timeout or a call of `start`, it
@@ -357,16 +430,17 @@ class Swarm:
                 raise UsageError(f"invalid error {body['error']}: expected a finite "
                                  "number, 0 or more, or None")
         timeout = self.timeout if timeout is None else check_timeout(timeout)
-        if timeout is None and self._policy is not None:
-            # A step can last days, and so can an outage that costs no step.
-            timeout = check_timeout(
-                max(RESTART_S, TIMEOUT_STEPS * self._policy.step_seconds))
+        training_s = time.monotonic() - self._training_since
+        self._submissions += 1
         try:
-            model = self._request_model(
-                "", json.dumps(body, separators=(",", ":")).encode(), timeout)
+            model = self._submit(body, timeout)
+        except TrainingEnded:
+            return self._finish_training(weights)
         except ChangeConsumed as refusal:
             notify(f"continuing from the current global model: {refusal}")
             return self._discard_change(weights)
+        finally:
+            self._hold_lease(max(3 * training_s, LEASE_S))
         if model is None or ("weights" in body
                              and len(model.weights) != len(body["weights"])):
             raise self._unexpected(200)
@@ -385,6 +459,8 @@ class Swarm:
             step: Selects a past model. A step that `history` does not list raises
                 `UsageError`.
         """
+        if self._submissions == 0 and self._last_step is None:
+            self._lease.release()  # this client may only read models
         query = "" if step is None else f"?step={check_integer('step', step, 0)}"
         return self._request_model(query, None, self.timeout)
 
@@ -421,6 +497,43 @@ class Swarm:
     def policy(self) -> SwarmPolicy | None:
         """Returns the swarm's parameters, or None if the recorder runs QRES 0.4."""
         return self._request_policy(self.timeout)
+
+    def _applied_steps(self) -> int:
+        return (self.last.applied_steps or 0) if self.last else 0
+
+    def _hold_lease(self, limit_s: float) -> None:
+        self._training_since = time.monotonic()
+        if self._policy is not None and self._policy.paced:
+            self._lease.hold(limit_s)
+
+    def _submit(self, body: dict[str, Any], timeout: float | None) -> SwarmModel | None:
+        content = json.dumps(body, separators=(",", ":")).encode()
+        query = f"?last_step={self._last_step}" if self._last_step else ""
+        if timeout is not None or self._policy is None:
+            return self._request_model(query, content, timeout)
+        # A step can last days, and so can an outage that costs no step.
+        timeout = max(RESTART_S, TIMEOUT_STEPS * self._policy.step_seconds)
+        while True:
+            try:
+                return self._request_model(query, content, check_timeout(timeout))
+            except SwarmTimeoutError:
+                policy = self._request_policy(0)
+                if policy is None or not policy.waiting:
+                    raise
+
+    def _finish_training(self, weights: Weights) -> Weights:
+        final = self._discard_change(weights)
+        if self._last_step and self._applied_steps() >= self._last_step:
+            return final
+        if self._ended_at is None:
+            self._ended_at = time.monotonic()
+            notify("training has ended, because another member's script has finished; "
+                   "average() now returns the final model")
+        elif time.monotonic() - self._ended_at > OVERRUN_S:
+            notify("exiting, because this loop outlasts the training; loop over "
+                   "Swarm.steps() to end with the other members")
+            raise SystemExit(0)
+        return final
 
     def _notify_once(self, message: str) -> None:
         if message not in self._notices:
@@ -479,6 +592,7 @@ class Swarm:
         if status == 404:
             return None
         fields = {"transition_proofs": False, "carries_loss": None, "weighted": False,
+                  "paced": False, "waiting": False,
                   **self._read_fields(status, content)}
         try:
             return SwarmPolicy(**{name: fields[name]
@@ -533,6 +647,8 @@ class Swarm:
         code, message = read_refusal(content)
         if code in ("consumed", "parent"):
             raise ChangeConsumed(message)
+        if code == "ended":
+            raise TrainingEnded(message)
         if code in ("step", "damaged"):
             raise UsageError(message)
         if code in ("body", "initial") and self._policy is None:

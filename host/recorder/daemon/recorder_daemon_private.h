@@ -326,6 +326,7 @@ web_page web_get_model;
 web_page web_get_model_policy;
 web_page web_get_model_history;
 web_page web_post_model_start;
+web_page web_post_model_trainer;
 web_page web_post_model;
 void web_free_submission(struct web *web);
 

@@ -69,6 +69,8 @@ static const struct route {
     {HTTP_GET, "/api/v1/model/policy", .page = web_get_model_policy},
     {HTTP_POST, "/api/v1/model", .page = web_post_model, .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/model/history", .page = web_get_model_history},
+    {HTTP_POST, "/api/v1/model/trainer", .page = web_post_model_trainer,
+     .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/model/start", .page = web_post_model_start,
      .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/events", .page = listen_to_events},

@@ -22,19 +22,29 @@
 #define TIMEOUT_DEFAULT_S 60.0
 #define TIMEOUT_MAX_S     1e8
 
+#define ENDED_MESSAGE "training has ended, so no further change is accepted"
+
+/* The query of a POST. */
+struct wait_limits {
+    double timeout_s;
+    bool is_default;   /* the timeout is; it is extended while members train */
+    int64_t last_step; /* the applied steps at which training ends; or 0 */
+};
+
 /* A POST that has no answer yet. */
 struct waiter {
     struct waiter *next;
     struct web *web;
     struct http_exchange *exchange;
     uv_timer_t timer;
-    double timeout_s;
+    struct wait_limits limits;
 };
 
 struct web_submission {
     struct model_watcher watcher;
     struct waiter *waiters;
     unsigned waiter_count;
+    bool has_ended; /* training has, until the recorder restarts */
     bool is_open;   /* its result has not been delivered */
     bool is_change; /* `weights` holds a change */
     char *result;   /* the first model that included it, as JSON; or NULL */
@@ -276,6 +286,8 @@ static void write_policy(const struct swarm_info *info, struct json *json) {
     json_bool(json, "carries_loss", info->carries_loss);
     json_bool(json, "weighted", info->is_weighted);
     json_exact(json, "step_seconds", (double)info->step_us / 1e6);
+    json_bool(json, "paced", info->is_paced);
+    json_bool(json, "waiting", info->is_waiting);
     json_bool(json, "current", info->is_current);
     json_count(json, "sent_bytes", info->sent_bytes);
 }
@@ -339,17 +351,26 @@ static void on_timeout(uv_timer_t *timer) {
     struct waiter *waiter = timer->data;
     char reason[MEMBERSHIP_REASON_SIZE];
     char message[MEMBERSHIP_REASON_SIZE + 160];
+    struct swarm_info info;
 
+    if (waiter->limits.is_default &&
+        membership_describe(waiter->web->config.status->membership, &info) &&
+        info.is_waiting) {
+        http_extend_timeout(waiter->exchange,
+                            (unsigned)ceil(waiter->limits.timeout_s));
+        return; /* the timer repeats */
+    }
     membership_explain_wait(waiter->web->config.status->membership, reason);
     (void)snprintf(message, sizeof message,
                    "no global model included the weights within %g s: %s. The "
                    "submission stays for now; repeat it to continue waiting",
-                   waiter->timeout_s, reason);
+                   waiter->limits.timeout_s, reason);
     http_refuse(release(waiter), 504, "timeout", message);
 }
 
 static void add_waiter(struct web *web, struct http_exchange *exchange,
-                       double timeout_s) {
+                       const struct wait_limits *limits) {
+    const uint64_t timeout_ms = (uint64_t)(limits->timeout_s * 1000);
     struct web_submission *submission = web->submission;
     struct waiter *waiter =
         submission->waiter_count < WAITERS_MAX ? malloc(sizeof *waiter) : NULL;
@@ -362,17 +383,16 @@ static void add_waiter(struct web *web, struct http_exchange *exchange,
     *waiter = (struct waiter){.next = submission->waiters,
                               .web = web,
                               .exchange = exchange,
-                              .timeout_s = timeout_s};
+                              .limits = *limits};
     submission->waiters = waiter;
     submission->waiter_count++;
     (void)uv_timer_init(web->config.loop, &waiter->timer);
     waiter->timer.data = waiter;
-    (void)uv_timer_start(&waiter->timer, on_timeout,
-                         (uint64_t)(timeout_s * 1000), 0);
+    (void)uv_timer_start(&waiter->timer, on_timeout, timeout_ms, timeout_ms);
     http_wait(exchange, &(struct http_worker){.stop = on_disconnect,
                                               .context = waiter,
                                               .is_long_poll = true});
-    http_extend_timeout(exchange, (unsigned)ceil(timeout_s));
+    http_extend_timeout(exchange, (unsigned)ceil(limits->timeout_s));
     note_trainer(web, TRAINER_WAITS);
 }
 
@@ -407,6 +427,26 @@ static void on_failure(void *context, const char *code, const char *message) {
     }
 }
 
+static bool has_training_ended(const struct web *web,
+                               const struct wait_limits *limits) {
+    struct swarm_model model;
+
+    return web->submission->has_ended ||
+           (limits->last_step != 0 &&
+            membership_model(web->config.status->membership, SWARM_VIEW_GLOBAL,
+                             &model) &&
+            model.applied_steps >= (uint64_t)limits->last_step);
+}
+
+static void end_submission(const struct web *web) {
+    while (web->submission->waiters != NULL) {
+        http_refuse(release(web->submission->waiters), 409, "ended",
+                    ENDED_MESSAGE);
+    }
+    note_trainer(web, TRAINER_ENDS);
+    close_submission(web->submission);
+}
+
 static void on_model(void *context, unsigned events) {
     struct web *web = context;
     struct web_submission *submission = web->submission;
@@ -435,6 +475,9 @@ static void on_model(void *context, unsigned events) {
         } else if (is_awaited) {
             finish_submission(web);
         }
+    } else if (submission->waiters != NULL &&
+               has_training_ended(web, &submission->waiters->limits)) {
+        end_submission(web);
     }
 }
 
@@ -459,17 +502,26 @@ static bool prepare_submission(struct web *web, size_t length) {
            ARRAY_RESIZE(&submission->parsed, length) == QRES_OK;
 }
 
-/* Returns false unless the query is empty or a valid timeout. */
-static bool read_timeout(const struct http_request *request,
-                         const struct swarm_info *info, double *timeout_s) {
+/* Returns false unless the query is valid. */
+static bool read_wait_limits(const struct http_request *request,
+                             const struct swarm_info *info,
+                             struct wait_limits *limits) {
+    static const char last[] = "last_step=";
     static const char key[] = "timeout=";
     double step_s = (double)info->step_us / 1e6 / wall_clock_speed();
 
-    *timeout_s =
-        fmin(fmax(TIMEOUT_STEPS * step_s, TIMEOUT_DEFAULT_S), TIMEOUT_MAX_S);
+    *limits = (struct wait_limits){
+        .timeout_s = fmin(fmax(TIMEOUT_STEPS * step_s, TIMEOUT_DEFAULT_S),
+                          TIMEOUT_MAX_S),
+        .is_default = true};
     for (unsigned i = 0; i < request->word_count; i++) {
         const char *text = request->words[i];
 
+        if (strncmp(text, last, sizeof last - 1) == 0 &&
+            scalar_parse_integer(text + sizeof last - 1, 1, UINT32_MAX,
+                                 &limits->last_step)) {
+            continue;
+        }
         if (strncmp(text, key, sizeof key - 1) != 0) {
             return false;
         }
@@ -477,9 +529,10 @@ static bool read_timeout(const struct http_request *request,
         if (!json_is_number((const uint8_t *)text, strlen(text))) {
             return false;
         }
-        *timeout_s = strtod(text, NULL);
+        limits->timeout_s = strtod(text, NULL);
+        limits->is_default = false;
     }
-    return *timeout_s >= 0 && *timeout_s <= TIMEOUT_MAX_S;
+    return limits->timeout_s >= 0 && limits->timeout_s <= TIMEOUT_MAX_S;
 }
 
 /* Returns false, and refuses the request, unless it is for this model. */
@@ -618,7 +671,7 @@ static bool submit(struct web *web, const struct http_request *request,
 
 void web_post_model(const struct web_call *call) {
     struct swarm_info info;
-    double timeout_s;
+    struct wait_limits limits;
 
     if (!find_swarm(call->web, call->exchange, &info)) {
         return;
@@ -630,12 +683,14 @@ void web_post_model(const struct web_call *call) {
                     "this is a forecast swarm, whose recorders submit their "
                     "own weights; create another swarm with `qres swarm init "
                     "--vector N`");
-    } else if (!read_timeout(call->request, &info, &timeout_s)) {
+    } else if (!read_wait_limits(call->request, &info, &limits)) {
         http_refuse(call->exchange, 400, "query",
                     "invalid query: expected timeout=SECONDS, from 0 to "
-                    "100000000");
+                    "100000000, or last_step=NUMBER");
     } else if (!prepare_submission(call->web, info.length)) {
         http_refuse(call->exchange, 503, "memory", "out of memory");
+    } else if (has_training_ended(call->web, &limits)) {
+        http_refuse(call->exchange, 409, "ended", ENDED_MESSAGE);
     } else if (!submit(call->web, call->request, &info, call->exchange)) {
         return;
     } else if (call->web->submission->failure_code != NULL) {
@@ -647,7 +702,7 @@ void web_post_model(const struct web_call *call) {
                      call->web->submission->result_size);
         finish_submission(call->web);
     } else {
-        add_waiter(call->web, call->exchange, timeout_s);
+        add_waiter(call->web, call->exchange, &limits);
     }
 }
 
@@ -665,6 +720,57 @@ void web_post_model_start(const struct web_call *call) {
         if (submission != NULL) {
             close_submission(submission); /* its result may be outdated */
         }
+    }
+    http_answer(call->exchange, 200, HTTP_JSON, "{}", 2);
+}
+
+static bool read_trainer_state(const struct http_request *request,
+                               enum trainer_event *event) {
+    static const struct {
+        const char *query;
+        enum trainer_event event;
+    } states[] = {{"state=working", TRAINER_WORKS},
+                  {"state=idle", TRAINER_IDLES},
+                  {"state=supervised", TRAINER_SUPERVISED},
+                  {"state=ended", TRAINER_ENDS}};
+
+    for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
+        if (request->word_count == 1 &&
+            strcmp(request->words[0], states[i].query) == 0) {
+            *event = states[i].event;
+            return true;
+        }
+    }
+    return false;
+}
+
+void web_post_model_trainer(const struct web_call *call) {
+    struct swarm_info info;
+    enum trainer_event event;
+
+    if (!find_swarm(call->web, call->exchange, &info)) {
+        return;
+    }
+    if (info.training == NULL) {
+        http_refuse(call->exchange, 409, "swarm",
+                    "a gossip swarm does not wait for trainers; use `qres "
+                    "swarm create`");
+        return;
+    }
+    if (!read_trainer_state(call->request, &event)) {
+        http_refuse(
+            call->exchange, 400, "query",
+            "invalid query: expected state=working, idle, supervised or ended");
+        return;
+    }
+    if (event != TRAINER_ENDS) {
+        note_trainer(call->web, event);
+    } else if (prepare_submission(call->web, info.length)) {
+        call->web->submission->has_ended = true;
+        end_submission(call->web);
+    } else {
+        http_refuse(call->exchange, 503, "memory", "out of memory");
+        return;
     }
     http_answer(call->exchange, 200, HTTP_JSON, "{}", 2);
 }

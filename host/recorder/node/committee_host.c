@@ -19,7 +19,7 @@
 #include "qres/committee.h"
 #include "recorder_node_private.h"
 
-#define FIRST_TRAINING_US 10000000 /* that the swarm waits after a start */
+#define TRAINER_LEASE_US 10000000 /* that the swarm waits after a start */
 
 static struct qres_committee *core_of(const struct committee_host *committee) {
     return member_committee(committee->node->member);
@@ -453,6 +453,13 @@ void committee_host_expire(struct committee_host *committee) {
     }
 }
 
+static void expect_trainer(struct committee_host *committee,
+                           uint64_t duration_us) {
+    qres_committee_expect(core_of(committee), link_udp_now(),
+                          committee->is_supervised ? UINT64_MAX : duration_us);
+    node_host_schedule(committee->node);
+}
+
 void committee_host_note_trainer(struct committee_host *committee,
                                  enum trainer_event event) {
     switch (event) {
@@ -479,9 +486,23 @@ void committee_host_note_trainer(struct committee_host *committee,
                  committee->node->file.name);
             withdraw_submission(committee);
         }
-        qres_committee_expect(core_of(committee), link_udp_now(),
-                              FIRST_TRAINING_US);
-        node_host_schedule(committee->node);
+        expect_trainer(committee, TRAINER_LEASE_US);
+        break;
+    case TRAINER_SUPERVISED:
+        committee->is_supervised = true;
+        expect_trainer(committee, UINT64_MAX);
+        break;
+    case TRAINER_WORKS:
+        expect_trainer(committee, TRAINER_LEASE_US);
+        break;
+    case TRAINER_IDLES:
+        expect_trainer(committee, 0);
+        break;
+    case TRAINER_ENDS:
+        if (is_pending(committee)) {
+            withdraw_submission(committee);
+        }
+        expect_trainer(committee, 0);
         break;
     }
 }

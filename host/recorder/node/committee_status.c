@@ -42,6 +42,10 @@ void committee_host_describe(const struct committee_host *committee,
     info->step_us = host->policy.period_us;
     info->valid_steps = 1;
     info->binds_parent = (host->policy.reserved & QRES_POLICY_TRANSITIONS) != 0;
+    info->is_paced = qres_policy_is_chained(&host->policy);
+    info->is_waiting =
+        committee->is_supervised ||
+        qres_committee_is_waiting(member_committee(host->member));
     info->is_current = status.is_current;
     info->submissions = committee->submissions;
     info->vanished = committee->vanished;

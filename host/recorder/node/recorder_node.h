@@ -151,6 +151,8 @@ struct swarm_info {
     unsigned quorum;      /* members whose updates a model requires */
     bool binds_parent;    /* a change must start from the newest model */
     bool carries_loss;    /* its models have the mean of the members' losses */
+    bool is_paced;        /* steps wait for members that are training */
+    bool is_waiting;      /* they do so now, or the trainer is supervised */
     bool is_weighted;     /* by the members' numbers of examples */
     bool is_forecast;     /* the recorder submits the weights itself */
     uint64_t step_us;     /* duration of a training step, by the wall clock */
@@ -193,7 +195,11 @@ enum trainer_event {
     TRAINER_WAITS,    /* for the outcome, which watchers may receive at once */
     TRAINER_LEFT,     /* without the outcome, so the submission will expire */
     TRAINER_ANSWERED, /* with the outcome */
-    TRAINER_STARTS    /* from the newest model, withdrawing the submission */
+    TRAINER_STARTS,   /* from the newest model, withdrawing the submission */
+    TRAINER_WORKS,    /* so steps wait for it a little longer */
+    TRAINER_IDLES,    /* so steps do not wait for it */
+    TRAINER_SUPERVISED, /* steps wait for it until the node stops */
+    TRAINER_ENDS        /* without the outcome, withdrawing the submission */
 };
 
 /* Reports the state of the client. Only a committee swarm uses it. */

@@ -217,6 +217,7 @@ struct committee_host {
     uint32_t mean_step;   /* of the last masked mean */
     uint8_t parent[QRES_BLAKE3_SIZE]; /* from which it was trained */
     uint16_t error;
+    bool is_supervised; /* see TRAINER_SUPERVISED */
     bool is_retry;      /* after a restart or a withdrawal */
     bool has_parent;    /* the client named it */
     bool expects_noise; /* the roster had noise when it was accepted */

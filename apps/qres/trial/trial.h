@@ -1,0 +1,105 @@
+/*
+ * trial.h: the parts of qres swarm run, which runs a swarm on one machine.
+ *
+ * Program: qres. The functions print their own errors.
+ */
+#ifndef QRES_APP_TRIAL_H
+#define QRES_APP_TRIAL_H
+
+#include <stdio.h>
+
+#include "options.h"
+#include "process_tree.h"
+#include "protocol_http.h"
+#include "qres/training.h"
+
+#define TRIAL_MEMBERS_MAX QRES_TRAINING_MEMBERS_MAX
+#define TRIAL_PATH_SIZE   1024 /* issuer_open() limits the directory to less */
+#define TRIAL_LINE_SIZE   16384
+#define TRIAL_POLL_MS     5 /* during short waits for the recorders */
+
+/* The standard output or error of a script. */
+struct script_stream {
+    FILE *to; /* NULL: closed */
+    int from;
+    size_t size;
+    char line[TRIAL_LINE_SIZE];
+};
+
+struct trial_member {
+    unsigned index; /* $QRES_MEMBER */
+    uint32_t node;
+    char join[TRIAL_PATH_SIZE];
+    char log[TRIAL_PATH_SIZE];
+    char address[24]; /* of the recorder, for both UDP and HTTP */
+    char url[32];
+    struct process_tree recorder;
+    struct process_tree script;
+    struct script_stream streams[2];
+};
+
+struct trial {
+    const struct options *options;
+    const char *directory;
+    char work[TRIAL_PATH_SIZE / 4 * 3]; /* for states and logs */
+    char *initial;                      /* an absolute path */
+    double step_s;
+    uint32_t port_seed;
+    struct trial_member *members;
+    unsigned member_count;
+    struct http_response response; /* to the last request */
+    long long start_steps;         /* applied in earlier runs */
+    long long shown_steps;
+    double progress_s; /* when training last advanced */
+    double patience_s; /* how much later the wait is explained */
+};
+
+/* ==== Recorders (trial_recorders.c) ======================================= */
+
+/* Returns when all accept requests. Stop them even after an error. */
+enum exit_code trial_start_recorders(struct trial *trial);
+void trial_stop_recorders(struct trial *trial);
+/* Reports a recorder that has ended. */
+enum exit_code trial_check_recorders(struct trial *trial);
+
+/*
+ * Sends a GET, or with `body` a POST. Returns the response, which is valid
+ * until the next request, or NULL after any failure.
+ */
+const char *trial_request(struct trial *trial,
+                          const struct trial_member *member, const char *target,
+                          const char *body);
+
+/* The applied steps of the running recorders' models. */
+struct trial_models {
+    const struct trial_member *newest; /* NULL: no recorder responds */
+    long long steps;                   /* of that member */
+    bool are_equal;
+};
+struct trial_models trial_compare_models(struct trial *trial);
+
+/* ==== Scripts (trial_scripts.c) =========================================== */
+
+enum exit_code trial_start_scripts(struct trial *trial);
+/* Returns when all have ended and their output is printed. */
+void trial_stop_scripts(struct trial *trial);
+unsigned trial_count_scripts(struct trial *trial);
+/* Waits for output or a signal, and prints each line with its member. */
+void trial_relay_output(struct trial *trial, int timeout_ms);
+
+/* ==== Progress (trial_progress.c) ========================================= */
+
+void trial_show_start(struct trial *trial);
+/* Prints the steps that `member` has applied since the last call. */
+void trial_show_steps(struct trial *trial, const struct trial_member *member);
+/* Explains a long wait for the next step, at growing intervals. */
+void trial_show_wait(struct trial *trial);
+
+/* ==== Result (trial_result.c) ============================================= */
+
+/* Refuses an unusable -o before any time is spent on training. */
+enum exit_code trial_check_output(const struct trial *trial);
+enum exit_code trial_save_model(const struct trial *trial,
+                                const struct trial_models *models);
+
+#endif
