@@ -13,6 +13,9 @@
 #define YOUNG_US UINT64_C(3600000000)
 enum { YOUNG_STEPS = 16 };
 
+/* A larger swarm cannot wait for every seat before its first step. */
+enum { FIRST_STEP_SEATS_MAX = 16 };
+
 /* Numbers of other members. */
 struct roll_call {
     uint32_t ahead;    /* that last showed a newer result */
@@ -61,7 +64,7 @@ static int holds_other_vote(const struct qres_committee *member,
 
     return seat != UINT32_MAX && seat != qres_committee_seat_of(member, self) &&
            !qres_committee_is_replaced(member, peer) &&
-           (committee_is_trusting(member) ||
+           (member->height == 0 || committee_is_trusting(member) ||
             qres_committee_rank(member, peer, member->step.index) != RANK_NONE);
 }
 
@@ -115,7 +118,8 @@ qres_committee_handover(const struct qres_committee *member) {
     if (!is_new && (!committee_is_chained(member) || is_young_swarm(member))) {
         return HANDOVER_DONE;
     }
-    if (count.level + 1 < voters) {
+    if (count.level + 1 < config->policy.fleet &&
+        count.level + 1 < FIRST_STEP_SEATS_MAX) {
         return HANDOVER_SEATS;
     }
     return is_new && count.veterans == 0 ? HANDOVER_MODEL : HANDOVER_DONE;

@@ -273,7 +273,7 @@ struct qres_committee {
     uint16_t future_steps; /* in which a ballot from the future blocked votes */
     uint8_t is_download_candidate; /* it is not known to be certified */
     uint8_t is_download_doubtful;  /* its source has failed repeatedly */
-    uint8_t has_seen_quorum;       /* for a result that lacked witnesses */
+    uint8_t has_seen_quorum;       /* for a result, with or without witnesses */
     uint8_t has_lost_state;        /* its first result already listed it */
     uint8_t backlog; /* phases by which the retries of transfers are delayed */
     uint8_t is_looking_up;

@@ -64,6 +64,31 @@ def only_a_replacement_fills_a_seat():
         assert trains(swarm, [1, 4, 6, 7, 9])
 
 
+def replacements_of_a_quorum_keep_the_model():
+    """They know the revocations, and meet each other before the last founder."""
+    with running() as swarm:
+        assert trains(swarm, [2, 3, 4])
+        swarm.advance(swarm.now_s + 2 * swarm.round_s)  # node 1 saves the model
+        trained = swarm.get(1, "/api/v1/model")
+        for number in swarm.numbers:
+            swarm.kill(number)
+        for old in (2, 3, 4):
+            swarm.qres("swarm", "replace", f"fleet/node-{old:02}.join")
+            swarm.qres("cert", "revoke", "fleet", str(old))
+        contact = f"--contacts=127.0.0.1:{swarm.udp[5]}"
+        for new in (6, 7, 8):
+            swarm.start(new, contact)
+            for old in (2, 3, 4):
+                assert install(swarm, new, "revoked", of=old).returncode == 0
+        assert not trains(swarm, [6, 7, 8])
+        swarm.start(1, contact)
+        assert trains(swarm, [6, 7, 8])
+        model = swarm.get(6, "/api/v1/model")
+        assert model["applied_steps"] == trained["applied_steps"] + 1
+        last = swarm.run("qres", "swarm", "replace", "fleet/node-01.join")
+        assert last.returncode == 0 and "no founding aggregator" in last.stderr
+
+
 def renewed_nodes_keep_their_seats():
     """Certificates for 30 days are valid for one epoch, which is 192 days."""
     with running() as swarm:
@@ -83,5 +108,6 @@ def renewed_nodes_keep_their_seats():
 
 
 if __name__ == "__main__":
-    CASES = (only_a_replacement_fills_a_seat, renewed_nodes_keep_their_seats)
+    CASES = (only_a_replacement_fills_a_seat, replacements_of_a_quorum_keep_the_model,
+             renewed_nodes_keep_their_seats)
     sys.exit(tap.run([(case.__name__, case) for case in CASES], NAMES))

@@ -25,6 +25,10 @@ sim_test(signatures)
 if(TARGET qres_host_masking) # as for sim/committee
   add_executable(committee_trials committee_trials.c)
   target_link_libraries(committee_trials PRIVATE qres_simulator qres_flags)
+  qres_test(sim.committee_trials GROUP main COMMAND committee_trials 0 45)
+  qres_test(long.committee_trials LABELS long:training
+    COMMAND committee_trials 0 1000)
+  sim_test(committee_recovery)
 endif()
 
 find_package(Python3 COMPONENTS Interpreter)

@@ -221,6 +221,24 @@ static void report_seat(const struct issuer *issuer, uint64_t replaced) {
     }
 }
 
+/* The directory cannot tell which earlier replacements have the model. */
+static void warn_of_last_founder(const struct issuer *issuer) {
+    if (!qres_policy_is_committee(&issuer->policy) || !issuer->has_seat) {
+        return;
+    }
+    for (uint32_t number = 1; number <= issuer->policy.fleet; number++) {
+        if (issuer_successor(issuer, number) == 0 &&
+            !issuer_is_revoked(issuer, number)) {
+            return;
+        }
+    }
+    (void)fflush(stdout);
+    say("warning: no founding aggregator remains, and replacements never train "
+        "from the initial weights. Before you stop or revoke the old node, "
+        "check with `qres swarm model` that a remaining member has the model; "
+        "`qres swarm model --state DIR` exports it from a stopped one");
+}
+
 enum exit_code run_swarm_replace(const struct options *options) {
     const char *file = options->operands[1];
     const char *slash = strrchr(file, '/');
@@ -257,6 +275,9 @@ enum exit_code run_swarm_replace(const struct options *options) {
         report_seat(&issuer, replaced);
         report_named_contacts(&issuer.join.named, &issuer.policy);
         remind_of_roster(&issuer);
+    }
+    if (code == EXIT_CODE_DONE) {
+        warn_of_last_founder(&issuer);
     }
     issuer_close(&issuer);
     return code;
