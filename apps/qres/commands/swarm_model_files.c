@@ -216,24 +216,21 @@ static enum exit_code fetch_model(struct exchange *job) {
 
 static bool parse_coefficients(const char *model, int32_t *out, size_t count) {
     const char *list = json_member(model, "coefficients");
-    struct json_scanner scanner = {
-        .input = {(const uint8_t *)list, list != NULL ? strlen(list) : 0}};
+    const char *item = json_next(list, NULL);
+    size_t found = 0;
 
-    if (list == NULL || json_token_next(&scanner).kind != JSON_TOKEN_ARRAY) {
-        return false;
-    }
-    for (size_t k = 0; k < count; k++) {
-        double value;
+    for (; item != NULL && found < count; item = json_next(list, item)) {
+        char *end;
+        double value = strtod(item, &end);
 
-        if (!scalar_read_real(json_token_next(&scanner).span, &value) ||
-            value != floor(value) || value < INT32_MIN || value > INT32_MAX ||
-            json_token_next(&scanner).kind !=
-                (k + 1 < count ? JSON_TOKEN_COMMA : JSON_TOKEN_ARRAY_END)) {
+        if (end == item || value != floor(value) || value < INT32_MIN ||
+            value > INT32_MAX) {
             return false;
         }
-        out[k] = (int32_t)value;
+        out[found++] = (int32_t)value;
     }
-    return json_member(model, "digest") != NULL;
+    return item == NULL && found == count &&
+           json_member(model, "digest") != NULL;
 }
 
 /* Sizes job->units and job->change for the policy, and zeroes the units. */
