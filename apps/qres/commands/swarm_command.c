@@ -156,8 +156,8 @@ enum {
     MODEL = 16,
     ADD = 32,
     HISTORY = 512,
-    RUN = 512,
-    CREATE = 1024
+    CREATE = 1024,
+    RUN = 2048
 };
 
 struct action {
