@@ -159,7 +159,7 @@ endif()
 if(sodium AND http_server)
   recorder_tests(main anomalies incidents training)
   recorder_tests(extended alerts first_estimate forecast model_api monitor silence
-    operations python_models swarm_clients traffic)
+    array_roles operations python_models swarm_clients traffic)
   recorder_test(model_files GROUP extended)
   recorder_test(learner GROUP extended ARGS ${CMAKE_C_COMPILER})
   recorder_tests(extended committee committee_acceptance)

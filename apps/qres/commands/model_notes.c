@@ -9,7 +9,19 @@
 
 #ifdef QRES_HAVE_SODIUM
 
+#include <stdio.h>
+
 #include "model_file.h"
+
+void print_array_roles(const struct model_file *initial) {
+    struct model_summary arrays = model_file_summarise(initial);
+
+    if (arrays.frozen + arrays.local + arrays.averaged != 0) {
+        printf("arrays:   %zu frozen, %zu local, %zu averaged as statistics of "
+               "batch normalisation\n",
+               arrays.frozen, arrays.local, arrays.averaged);
+    }
+}
 
 void warn_of_trained_variance(const struct model_file *initial) {
     const char *name = model_file_summarise(initial).trained_variance;

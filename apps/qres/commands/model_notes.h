@@ -10,6 +10,7 @@ struct model_change;
 struct model_file;
 
 /* Each prints nothing if it does not apply to the model. */
+void print_array_roles(const struct model_file *initial);
 void warn_of_trained_variance(const struct model_file *initial);
 void warn_of_untrained_export(const struct model_file *initial);
 void warn_of_drift(const struct model_change *change);

@@ -15,6 +15,7 @@
 #include "base_cli.h"
 #include "input.h"
 #include "model_file.h"
+#include "model_notes.h"
 #include "swarm_contacts.h"
 #include "swarm_plan.h"
 #include "swarm_traffic.h"
@@ -226,38 +227,57 @@ static void print_new_swarm(const struct swarm_founding *founding,
     print_availability(founding, policy);
     print_trust(founding);
     print_costs(founding);
-    print_next_steps(founding, facts);
 }
 
 /* ---- the command -------------------------------------------------------- */
 
+/* Statistics are averaged only with one coefficient each, and not by firmware. */
+static int plan_for_model(struct swarm_founding *founding,
+                          const struct swarm_facts *facts,
+                          struct model_file *model) {
+    struct qres_training *training = &founding->training;
+
+    choose_units(training, 0);
+    model_file_assign_roles(model, MODEL_STATISTICS_AVERAGED);
+    describe_model(training, model);
+    if (!facts->has_microcontrollers &&
+        swarm_plan(founding, facts) == QRES_OK &&
+        qres_training_coefficients(training) == training->weights) {
+        return QRES_OK;
+    }
+    model_file_assign_roles(model, MODEL_STATISTICS_LOCAL);
+    if (model->weights == 0) { /* a list that only looks like statistics */
+        model_file_assign_roles(model, MODEL_STATISTICS_LOCAL_IF_NAMED);
+    }
+    describe_model(training, model);
+    return swarm_plan(founding, facts);
+}
+
 static enum exit_code plan_and_write(struct swarm_founding *founding,
                                      const struct swarm_facts *facts,
+                                     struct model_file *model,
                                      const struct options *options) {
     struct qres_swarm_policy policy;
     struct fault fault = {0};
-    struct model_file model;
     enum exit_code code;
     uint64_t needed_us;
 
-    if (model_file_parse(&model, founding->model, founding->model_size,
-                         &fault) != QRES_OK) {
-        return fault_say(&fault, options->model);
-    }
-    describe_model(&founding->training, &model);
-    choose_units(&founding->training, 0);
-    model_file_free(&model);
-    if (swarm_plan(founding, facts) != QRES_OK) {
+    if (plan_for_model(founding, facts, model) != QRES_OK) {
         return say_usage("swarm",
                          "invalid --daily-bytes value '%s': too small for this "
                          "swarm; use %.0f or more%s",
                          options->daily_bytes, swarm_plan_daily_bytes(founding),
                          facts->step_us != 0 ? ", or omit --round" : "");
     }
+    if (model_file_match(model, model, &fault) !=
+        QRES_OK) { /* the statistics */
+        return fault_say(&fault, options->model);
+    }
     code = write_swarm(founding, &policy);
     if (code != EXIT_CODE_DONE) {
         return code;
     }
+    warn_of_untrained_export(model);
     needed_us = swarm_plan_step_us(founding, facts);
     if (founding->step_us < needed_us) {
         say("warning: steps shorter than %g s may not complete in this swarm; "
@@ -266,6 +286,8 @@ static enum exit_code plan_and_write(struct swarm_founding *founding,
     }
     if (!options->quiet) {
         print_new_swarm(founding, facts, &policy);
+        print_array_roles(model);
+        print_next_steps(founding, facts);
     }
     return EXIT_CODE_DONE;
 }
@@ -278,6 +300,7 @@ enum exit_code run_swarm_create(const struct options *options) {
     size_t length = strlen(path);
     struct swarm_facts facts;
     struct fault fault = {0};
+    struct model_file parsed;
     uint8_t *model = NULL;
     enum exit_code code;
 
@@ -296,9 +319,12 @@ enum exit_code run_swarm_create(const struct options *options) {
         return EXIT_CODE_USAGE;
     }
     if (input_read_all(options->model, &model, &founding.model_size, &fault) ==
-        QRES_OK) {
+            QRES_OK &&
+        model_file_parse(&parsed, model, founding.model_size, &fault) ==
+            QRES_OK) {
         founding.model = model;
-        code = plan_and_write(&founding, &facts, options);
+        code = plan_and_write(&founding, &facts, &parsed, options);
+        model_file_free(&parsed);
     } else {
         code = fault_say(&fault, options->model);
     }

@@ -14,6 +14,7 @@
 
 #include "base_collections.h"
 #include "model_file.h"
+#include "model_notes.h"
 #include "swarm_privacy.h"
 
 enum {
@@ -159,6 +160,7 @@ static enum exit_code read_model(struct qres_training *training,
         return fault_say(&fault, options->model);
     }
     describe_model(training, &model);
+    warn_of_trained_variance(&model);
     model_file_free(&model);
     training->coefficients =
         (uint16_t)(count < training->weights ? count : training->weights);
