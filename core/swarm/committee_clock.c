@@ -35,7 +35,8 @@ uint32_t qres_committee_step_after(const struct qres_committee *member,
     uint64_t step = (uint64_t)height - 1 - FUTURE_STEPS_MAX;
 
     if (!is_far_ahead(height, clock) || member->config.training.is_masked ||
-        lead <= MIXED_WAIT_US / member->config.policy.period_us) {
+        (!committee_is_chained(member) &&
+         lead <= MIXED_WAIT_US / member->config.policy.period_us)) {
         return clock;
     }
     step += (clock - step) % STEP_CYCLE;

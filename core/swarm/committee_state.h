@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#include "internal/committee_progress.h"
 #include "qres/bits.h"
 #include "qres/committee.h"
 #include "qres/fix.h"
@@ -619,14 +620,6 @@ qres_committee_on_arrival(const struct qres_committee *member,
                           const struct committee_window *window, size_t room);
 
 /* ---- committee_handover.c ------------------------------------------------ */
-
-/* Why a seat holder abstains (3.1). */
-enum committee_handover {
-    HANDOVER_DONE,
-    HANDOVER_SEATS, /* a seat that has not responded may hold a newer model */
-    HANDOVER_MODEL, /* the swarm has or had a model that this member lacks */
-    HANDOVER_REPLACED
-};
 
 enum committee_handover
 qres_committee_handover(const struct qres_committee *member);

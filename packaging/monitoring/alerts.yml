@@ -133,12 +133,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: no peer in swarm {{ $labels.swarm }} is reachable"
       - alert: QresNodeUnhealthy
-        expr: qres_node_healthy == 0 and qres_peers > 0
+        expr: qres_node_healthy == 0 and qres_peers > 0 unless qres_training_stalled == 1
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: the node of swarm {{ $labels.swarm }} is not healthy"
           description: "Run `qres node status --check` on it."
+      - alert: QresTrainingStalled
+        expr: qres_training_stall_info and on (instance, swarm) min_over_time(qres_training_stalled[5m]) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: training in swarm {{ $labels.swarm }} is stalled: {{ $labels.cause }}{{ with $labels.members }} (nodes {{ . }}){{ end }}"
+          description: "`qres node status --check` on it gives the remedy."
       - alert: QresNodeRevoked
         expr: qres_node_revoked == 1
         labels: {severity: warning}

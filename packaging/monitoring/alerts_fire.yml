@@ -166,3 +166,18 @@ tests:
           - {labels: '{alertname="QresDevicesSilent"}', value: 1}
           - {labels: '{alertname="QresSilent"}', value: 1}
           - {labels: '{alertname="QresCannotWrite"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'qres_training_stalled{instance="hut", swarm="hill"}', values: '0x9 1x79 0x9'}
+      - {series: 'qres_training_stall_info{instance="hut", swarm="hill", cause="unreachable", members="3,4"}', values: '_x10 1x79'}
+      - {series: 'qres_node_healthy{instance="hut", swarm="hill"}', values: '1x9 0x79 1x9'}
+      - {series: 'qres_peers{instance="hut", swarm="hill"}', values: '1x99'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertstate="firing"})'
+        eval_time: 12m
+      - expr: 'count(ALERTS{alertstate="firing"}) by (alertname, cause, members)'
+        eval_time: 80m
+        exp_samples:
+          - {labels: '{alertname="QresTrainingStalled", cause="unreachable", members="3,4"}', value: 1}
+      - expr: 'count(ALERTS{alertstate="firing"})'
+        eval_time: 91m

@@ -81,6 +81,10 @@ EVENTS = {
         "discarded": "The global model was replaced by one that was trained "
         "separately, for example during a network partition. The text has the command "
         "that exports the discarded model.",
+        "stalled": "Training makes no progress on this node. The text names the "
+        "missing members, the wrong clock or the failing download. Raised again if "
+        "the cause changes.",
+        "resumed": "The stall has ended.",
         "expiring": "The node's certificate expires within four weeks. Repeats weekly, "
         "and daily in the last week.",
         "expired": "The node's certificate has expired. Recording continues.",
@@ -213,6 +217,7 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
             label("state", literals(initialiser(code, "states"))),
         ],
         "qres_damage_reports": [label("kind", ["damaged", "missing", "lost"])],
+        "qres_training_stall_info": ["`swarm`", "`cause`", "`members`"],
         "qres_slot_delivery_seconds": ["`swarm`"],
         "qres_mqtt_skipped_total": [label("reason", mqtt_skip_reasons(root))],
     }

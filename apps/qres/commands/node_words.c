@@ -425,6 +425,21 @@ static void print_committee(const char *committee, long long coefficients) {
                      : "",
                  json_number(committee, "quorum"));
     json_print(json_member(committee, "step_ends"), stdout);
+    if (json_number(committee, "skipped_steps") != 0) {
+        (void)printf("\n  clock: the model is from a future step; training "
+                     "continues from it, %lld step numbers ahead of the clock",
+                     json_number(committee, "skipped_steps"));
+    }
+}
+
+/* Continues the line of a committee swarm's model. */
+static void print_progress(const char *committee) {
+    const char *loss = json_member(committee, "loss");
+
+    print_count(committee, "applied_steps", "applied step", "");
+    if (loss != NULL && !json_is(loss, "null")) {
+        (void)printf(", loss %.4g", strtod(loss, NULL));
+    }
 }
 
 /* Ends the first line of a node in a vector swarm, and adds its progress. */
@@ -448,6 +463,7 @@ static void print_vector(const char *vector, const char *committee,
         (void)printf("  global model %.8s of step %lld, from %lld members",
                      json_member(model, "digest") + 1,
                      json_number(model, "step"), json_number(model, "members"));
+        print_progress(committee);
         if (!json_is(error, "null")) {
             (void)printf(", error %.4f", strtod(error, NULL));
         }
@@ -479,6 +495,7 @@ static bool has_link(const char *node) {
 static void print_node(const char *node) {
     const char *model = json_member(node, "model");
     const char *vector = json_member(node, "vector");
+    const char *stall = json_member(json_member(node, "committee"), "stall");
     long long alive = json_number(node, "alive_bytes");
 
     print_name(node);
@@ -498,9 +515,10 @@ static void print_node(const char *node) {
     }
     print_fleet(node);
     print_healer(node);
-    print_trouble(node, vector != NULL           ? "isolated"
-                        : json_is(model, "null") ? "no global model"
-                                                 : "warning");
+    print_trouble(node, stall != NULL && *stall == '{' ? "stalled"
+                        : vector != NULL               ? "isolated"
+                        : json_is(model, "null")       ? "no global model"
+                                                       : "warning");
     print_expiry(node);
     print_excluded(node);
     print_privacy(node);

@@ -66,6 +66,18 @@ static const struct swarm_metric {
      .offset = SWARM_VALUE(bans)},
     {"qres_model_step", "gauge", "Training step of the newest global model.",
      .offset = SWARM_VALUE(model_step)},
+    {"qres_model_applied_steps", "gauge",
+     "Steps that were applied in the newest global model.",
+     .offset = SWARM_VALUE(applied_steps)},
+    {"qres_model_loss", "gauge",
+     "Loss that the contributors of the newest global model report.",
+     .offset = SWARM_VALUE(loss)},
+    {"qres_training_stalled", "gauge",
+     "1 if training is stalled on this node, else 0.",
+     .offset = SWARM_VALUE(is_stalled)},
+    {"qres_training_clock_offset_seconds", "gauge",
+     "During a stall, how far the wrong clock, model or vote is ahead.",
+     .offset = SWARM_VALUE(stall_ahead_s)},
     {"qres_model_contributors", "gauge",
      "Members whose updates are in the newest global model.",
      .offset = SWARM_VALUE(model_members)},
@@ -151,6 +163,33 @@ static void write_swarms(struct membership *membership,
     }
 }
 
+static void write_stalls(struct membership *membership,
+                         const struct unique_names *swarms, FILE *out) {
+    struct membership_counts counts;
+
+    metric_begin(out, "qres_training_stall_info", "gauge",
+                 "1 during a stall, with its cause and the numbers of the "
+                 "nodes involved.");
+    for (size_t k = 0; membership_count(membership, k, &counts); k++) {
+        char members[QRES_TRAINING_MEMBERS_MAX * sizeof ",4294967295"] = "";
+        size_t size = 0;
+
+        for (uint32_t i = 0; i < counts.stall_member_count; i++) {
+            size += (size_t)snprintf(members + size, sizeof members - size,
+                                     "%s%u", i == 0 ? "" : ",",
+                                     (unsigned)counts.stall_members[i]);
+        }
+        if (counts.stall_cause != NULL) {
+            struct metric_label labels[] = {
+                label_of("swarm", swarms, k),
+                {"cause", counts.stall_cause, strlen(counts.stall_cause)},
+                {"members", members, size}};
+
+            metric_put(out, "qres_training_stall_info", labels, 3, 1);
+        }
+    }
+}
+
 /* A swarm has one node here, and a neighbourhood has no such counts. */
 static void write_fleet(struct membership *membership,
                         const struct unique_names *swarms, bool asks,
@@ -223,6 +262,7 @@ static void write_membership(struct membership *membership, bool asks,
     }
     if (has_names && unique_names_finish(&swarms)) {
         write_swarms(membership, &swarms, out);
+        write_stalls(membership, &swarms, out);
         write_fleet(membership, &swarms, asks, out);
         write_delivery(membership, &swarms, out);
     }

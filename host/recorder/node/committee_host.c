@@ -639,6 +639,7 @@ void committee_host_update(struct committee_host *committee) {
     if (committee->stage == SUBMISSION_HELD || is_charge_due(committee)) {
         route_if_ready(committee);
     }
+    stall_report_update(committee->node, events);
 }
 
 /* ---- open and close ----------------------------------------------------- */
@@ -672,6 +673,8 @@ bool committee_host_open(struct node_host *host,
     size_t count = qres_training_coefficients(&host->file.training);
 
     committee->node = host;
+    stall_watch_init(&host->stall.watch, core_of(committee), &host->policy,
+                     &host->file.training);
     committee->expiry_steps = settings->submission_expiry;
     submission_store_open(&committee->store, host->folder);
     committee->values = calloc(count, sizeof *committee->values);

@@ -9,7 +9,7 @@
 
 #ifdef QRES_HAVE_SODIUM
 
-#include <inttypes.h>
+#include <math.h>
 
 #include "host_member.h"
 #include "qres/committee.h"
@@ -22,11 +22,10 @@ static struct qres_committee_status read_status(const struct node_host *host) {
     return status;
 }
 
-static uint32_t quorum_of(const struct node_host *host) {
-    return 2u * host->file.training.faults + 1;
-}
+static int64_t step_end_s(const struct node_host *host) {
+    uint64_t step =
+        qres_committee_get_progress(member_committee(host->member)).clock_step;
 
-static int64_t step_end_s(const struct node_host *host, uint64_t step) {
     return (
         int64_t)((host->policy.start_us + (step + 1) * host->policy.period_us) /
                  1000000);
@@ -79,52 +78,24 @@ static const char *explain_local_wait(const struct committee_host *committee) {
 void committee_host_explain_wait(const struct committee_host *committee,
                                  char reason[MEMBERSHIP_REASON_SIZE]) {
     const struct node_host *host = committee->node;
-    const struct qres_committee_status status = read_status(host);
     const char *local = explain_local_wait(committee);
-    const char *end = UTC_TEXT(step_end_s(host, status.step), SECOND);
-    uint32_t quorum = quorum_of(host);
-    struct qres_committee_model model;
-    bool has_model =
-        qres_committee_get_model(member_committee(host->member), &model);
+    struct stall_diagnosis diagnosis;
+    char text[STALL_TEXT_SIZE];
 
+    stall_watch_diagnose(&host->stall.watch, &diagnosis);
+    stall_describe(&host->stall.watch, &diagnosis, text);
     if (local != NULL) {
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE, "%s", local);
-    } else if (has_model && model.step > status.step) {
-        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
-                       "the model is from a future step, so training is "
-                       "suspended until %s; check the clocks",
-                       UTC_TEXT(step_end_s(host, model.step), SECOND));
-    } else if (has_model && model.step == status.step) {
+    } else if (diagnosis.cause >= STALL_NOT_SUBMITTING &&
+               host->stall.watch.height == read_status(host).step + 1) {
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
                        "this step is already certified; the change enters the "
                        "next one, which begins at %s",
-                       end);
-    } else if (status.acknowledged == 0) {
-        (void)snprintf(
-            reason, MEMBERSHIP_REASON_SIZE,
-            "no aggregator holds the change yet; it is sent in the "
-            "first half of each step, and the next step begins at "
-            "%s; if this lasts, check the clocks and the founding nodes",
-            end);
-    } else if (status.aggregators < quorum) {
-        (void)snprintf(
-            reason, MEMBERSHIP_REASON_SIZE,
-            "only %" PRIu32 " of the required %" PRIu32
-            " aggregators respond; start more of the swarm's %u "
-            "founding nodes, and check that their UDP ports are open",
-            status.aggregators, quorum, (unsigned)host->policy.fleet);
-    } else if (status.updates < quorum) {
-        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
-                       "only %" PRIu32 " of the required %" PRIu32
-                       " members are known to have submitted in the step that "
-                       "ends at %s; submit on more members",
-                       status.updates, quorum, end);
+                       UTC_TEXT(step_end_s(host), SECOND));
     } else {
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
-                       "waiting for %" PRIu32 " aggregators to certify step "
-                       "%" PRIu32 ", which ends at %s; if this lasts several "
-                       "steps, run `qres node status` on the founding nodes",
-                       quorum, status.step, end);
+                       "%s; the next step begins at %s", text,
+                       UTC_TEXT(step_end_s(host), SECOND));
     }
 }
 
@@ -132,19 +103,26 @@ void committee_host_write(const struct committee_host *committee,
                           struct json *json) {
     const struct node_host *host = committee->node;
     const struct qres_committee_status status = read_status(host);
+    const struct qres_training *training = &host->file.training;
+    struct swarm_model model = {.loss = NAN};
 
+    (void)committee_host_read(committee, &model);
     json_open(json, "committee", '{');
     json_count(json, "weights", host->file.training.weights);
-    json_count(json, "size", 3u * host->file.training.faults + 1);
-    json_count(json, "quorum", quorum_of(host));
+    json_count(json, "size",
+               training->faults == 0 ? host->policy.fleet
+                                     : 3u * training->faults + 1);
+    json_count(json, "quorum", qres_training_quorum(training, &host->policy));
     json_count(json, "responding", status.aggregators);
     json_count(json, "acknowledged", status.acknowledged);
     json_count(json, "updates", status.updates);
     json_count(json, "rejected", status.rejected);
     json_bool(json, "is_aggregator", status.is_aggregator);
     json_bool(json, "is_current", status.is_current);
-    json_text(json, "step_ends",
-              UTC_TEXT(step_end_s(host, status.step), SECOND));
+    json_text(json, "step_ends", UTC_TEXT(step_end_s(host), SECOND));
+    json_count(json, "applied_steps", model.applied_steps);
+    json_exact(json, "loss", model.loss);
+    stall_report_write(host, json);
     json_close(json, '}');
 }
 

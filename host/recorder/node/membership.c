@@ -145,6 +145,8 @@ static void count_model(struct node_host *node,
     counts->model_step = counts->model_members = NAN;
     counts->model_error = counts->model_converged = NAN;
     counts->discarded_models = NAN;
+    counts->applied_steps = counts->loss = NAN;
+    counts->is_stalled = counts->stall_ahead_s = NAN;
     counts->submissions = counts->scale = counts->vanished = NAN;
     if (node->neighbours == NULL &&
         model_host_read(node, SWARM_VIEW_GLOBAL, &model) &&
@@ -167,7 +169,12 @@ static void count_committee(const struct node_host *node,
                             const struct member_status *status,
                             struct membership_counts *counts) {
     struct qres_link_report links[MEMBER_LINKS_MAX];
+    struct swarm_model model = {.loss = NAN};
 
+    (void)committee_host_read(&node->committee, &model);
+    counts->applied_steps = (double)model.applied_steps;
+    counts->loss = model.loss;
+    stall_report_count(node, counts);
     counts->peers = (double)member_links(node->member, status, links);
     counts->discarded_models = (double)node->history.discarded;
     counts->submissions = (double)node->committee.submissions;

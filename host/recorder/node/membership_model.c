@@ -145,16 +145,20 @@ static const char *explain_progress(const struct node_host *host) {
 void model_host_explain_wait(struct node_host *host,
                              char reason[MEMBERSHIP_REASON_SIZE]) {
     struct member_status status;
-    char words[MEMBER_WORDS_SIZE];
+    char words[MEMBERSHIP_REASON_SIZE];
     const char *progress;
     uint32_t count;
 
     node_host_look(host, &status);
     count = count_submitters(host, status.report.round);
     if (status.trouble != MEMBER_WELL) {
-        member_words(&status, &host->file, words);
-        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE, "%s%.280s",
-                       status.report.open_count == 0 ? "no peers: " : "",
+        node_host_explain(host, &status, words);
+        (void)snprintf(reason, MEMBERSHIP_REASON_SIZE, "%s%.560s",
+                       status.report.open_count == 0 &&
+                               status.trouble != MEMBER_STALLED &&
+                               status.trouble != MEMBER_CLOCK
+                           ? "no peers: "
+                           : "",
                        words);
     } else if (host->committee.node != NULL) {
         committee_host_explain_wait(&host->committee, reason);

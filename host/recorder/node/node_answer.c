@@ -25,7 +25,6 @@ static const char *regime_name(uint8_t regime) {
 static void write_peer(const struct node_host *host,
                        const struct qres_link_report *link, struct json *json) {
     char address[LINK_ADDRESS_TEXT];
-    int64_t period_s = (int64_t)(host->policy.period_us / 1000000);
 
     link_address_write(&link->peer, address);
     json_open(json, NULL, '{');
@@ -37,7 +36,8 @@ static void write_peer(const struct node_host *host,
         (link->loss_in > link->loss_out ? link->loss_in : link->loss_out) /
             256.0,
         2);
-    json_integer(json, "ahead_s", link->ahead * period_s);
+    json_integer(json, "ahead_s",
+                 link->ahead * (int64_t)(host->policy.period_us / 1000) / 1000);
     json_text(json, "regime",
               host->committee.node != NULL ? NULL : regime_name(link->regime));
     json_close(json, '}');
@@ -214,7 +214,9 @@ static void write_learning(struct node_host *host, struct json *json) {
 
 unsigned node_host_trouble(const struct node_host *host,
                            const struct member_status *status) {
-    return status->trouble == MEMBER_WELL && host->is_failing
+    return (status->trouble == MEMBER_WELL ||
+            status->trouble == MEMBER_STALLED) &&
+                   host->is_failing
                ? FLEET_UNWRITTEN
                : (unsigned)status->trouble;
 }
@@ -223,7 +225,7 @@ void node_host_write(struct node_host *host, uint64_t stamp,
                      struct json *json) {
     struct member_status status;
     const struct qres_report *report = &status.report;
-    char words[MEMBER_WORDS_SIZE];
+    char words[MEMBERSHIP_REASON_SIZE];
 
     node_host_look(host, &status);
     json_count(json, "serial", host->number);
@@ -240,7 +242,7 @@ void node_host_write(struct node_host *host, uint64_t stamp,
     if (status.trouble == MEMBER_WELL) {
         json_null(json, "trouble");
     } else {
-        member_words(&status, &host->file, words);
+        node_host_explain(host, &status, words);
         json_text(json, "trouble", words);
     }
     json_text(json, "state",
@@ -263,7 +265,7 @@ void node_host_write(struct node_host *host, uint64_t stamp,
         committee_host_write(&host->committee, json);
     }
     if (model_host_length(host) != 0) {
-        write_vector(host, report->round, json);
+        write_vector(host, report->round + stall_report_skipped(host), json);
     }
     if (host->neighbours != NULL) {
         write_places(host, json);

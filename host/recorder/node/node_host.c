@@ -280,7 +280,10 @@ static void is_told(void *context, const struct qres_link_effect *effect) {
     }
     committee_host_expire(&host->committee);
     member_link(host->member, link_udp_now(), effect);
-    if (effect->kind == QRES_LINK_DATAGRAM) {
+    if (effect->kind == QRES_LINK_DATAGRAM && host->committee.node != NULL) {
+        stall_watch_receive(&host->stall.watch,
+                            (uint32_t)node_number(effect->serial),
+                            effect->bytes, effect->size);
         committee_host_update(&host->committee);
     }
     if (member_has_unsaved_model(host->member)) {
@@ -323,6 +326,7 @@ void node_host_look(struct node_host *host, struct member_status *status) {
     status->report.regime = host->regime;
     if (host->committee.node != NULL) {
         status->report.spoken = host->committee.included;
+        stall_report_amend(host, status);
     }
     if (qres_link_is_self_revoked(&host->link.session)) {
         status->trouble = MEMBER_REVOKED;
@@ -342,7 +346,7 @@ static void tell_trouble(struct node_host *host, uint64_t now_ms) {
 
     node_host_look(host, &status);
     fleet_look(host, &status);
-    if (status.trouble == MEMBER_WELL) {
+    if (status.trouble == MEMBER_WELL || host->stall.raised != 0) {
         host->joined_ms = now_ms;
         host->is_alone = false;
     } else if (!host->is_alone && now_ms - host->joined_ms >= ALONE_MS) {

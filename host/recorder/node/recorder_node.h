@@ -100,6 +100,14 @@ struct membership_counts {
     double submissions;
     double scale;
     double vanished;
+    /* Of a committee swarm; else NAN or NULL. */
+    double applied_steps;
+    double loss;
+    double is_stalled;
+    double stall_ahead_s;
+    const char *stall_cause;
+    const uint32_t *stall_members;
+    uint32_t stall_member_count;
     /* What members said and the node heard, by seconds since its round began:
      * up to each bound, but not to the one before, and above all. */
     const double *bounds;
@@ -138,7 +146,7 @@ void membership_free(struct membership *membership);
  * recorder's loop only.
  */
 
-#define MEMBERSHIP_REASON_SIZE 320
+#define MEMBERSHIP_REASON_SIZE 576
 
 /* The swarm whose model the recorder shares. A neighbourhood is not one. */
 struct swarm_info {

@@ -24,6 +24,7 @@
 #include "qres/committee.h"
 #include "recorder_node.h"
 #include "submission_record.h"
+#include "stall_watch.h"
 #include "swarm_crypto.h"
 #include "swarm_proof.h"
 
@@ -695,6 +696,31 @@ int64_t node_validity_expiry_s(const struct node_host *host);
 /* Adds "certificate" to the open JSON object. */
 void node_validity_write(const struct node_host *host, struct json *json);
 
+/* ==== Stalls (stall_report.c) ============================================= */
+
+/* Zeroed outside a committee swarm. */
+struct stall_report {
+    struct stall_watch watch;
+    unsigned raised;  /* one bit per cause that had an event in this stall */
+    bool is_skipping; /* steps; that was logged */
+};
+
+/* Raises events, after a tick or datagram that returned `events`. */
+void stall_report_update(struct node_host *host, unsigned events);
+/* Sets status->trouble during a stall, unless it names a deeper problem. */
+void stall_report_amend(const struct node_host *host,
+                        struct member_status *status);
+/* Returns the current step minus that of the clock (spec/committee.md 2.4). */
+uint32_t stall_report_skipped(const struct node_host *host);
+/* Adds "stall" and "skipped_steps" to the open JSON object. */
+void stall_report_write(const struct node_host *host, struct json *json);
+void stall_report_count(const struct node_host *host,
+                        struct membership_counts *counts);
+/* Describes status->trouble and any stall, in every kind of swarm. */
+void node_host_explain(const struct node_host *host,
+                       const struct member_status *status,
+                       char reason[MEMBERSHIP_REASON_SIZE]);
+
 /* ==== Node host (node_host.c) ============================================= */
 
 /*
@@ -727,6 +753,7 @@ struct node_host {
     struct fleet_host fleet;       /* of a swarm that shares models */
     struct model_host model;
     struct committee_host committee;
+    struct stall_report stall;
     struct history_host history;
     struct estimate_host estimate;
     const uint8_t *next; /* slot to be stored; NULL: nothing */

@@ -287,7 +287,8 @@ enum member_trouble {
     /* These values are sent in a census, where 9 is FLEET_UNWRITTEN. */
     MEMBER_REVOKED = 10, /* set by the host */
     MEMBER_BANNED,
-    MEMBER_DISAGREES /* most publishers report another model */
+    MEMBER_DISAGREES, /* most publishers report another model */
+    MEMBER_STALLED    /* set by the host: stall_watch.h */
 };
 
 struct member_status {

@@ -83,7 +83,9 @@ static enum member_trouble find_trouble(const struct member *member,
 static void member_diagnose(const struct member *member,
                             const struct qres_link_counts *counts,
                             struct member_status *status) {
-    status->clock_us = clock_off(member, &status->report);
+    /* In a committee swarm, stall_watch.h compares the clocks. */
+    status->clock_us =
+        member->committee != NULL ? 0 : clock_off(member, &status->report);
     status->trouble = find_trouble(member, counts, status);
 }
 

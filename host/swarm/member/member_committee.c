@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "internal/committee_progress.h"
+
 #include "swarm_model.h"
 
 #define CONVERGED_ERROR 0.01
@@ -15,7 +17,7 @@
 enum { VOTE_RECORD_SIZE = 4 }; /* next_vote, in the journal */
 
 /* An idle member polls only a few times per step, and all may be lost. */
-enum { RECENT_STEPS = 4 };
+enum { RECENT_STEPS = 4, RECENT_US = 4000000 };
 
 /* ---- the port ----------------------------------------------------------- */
 
@@ -204,6 +206,14 @@ bool member_read_model(const struct qres_committee *core,
     return true;
 }
 
+/* Trusting members meet only when one of them leads. */
+static uint64_t recent_steps(const struct qres_committee_config *config) {
+    uint64_t steps = RECENT_US / config->policy.period_us;
+
+    return (steps > RECENT_STEPS ? steps : RECENT_STEPS) +
+           (config->training.faults == 0 ? config->policy.fleet : 0);
+}
+
 size_t member_committee_links(struct member *member,
                               struct qres_link_report *links, size_t limit) {
     struct member_committee *committee = member->committee;
@@ -216,7 +226,7 @@ size_t member_committee_links(struct member *member,
         struct qres_link_peer *peer = &committee->peers[i];
 
         if (peer->is_used && peer->serial == last->serial &&
-            status.step - last->step <= RECENT_STEPS) {
+            status.step - last->step <= recent_steps(&committee->config)) {
             links[count++] = (struct qres_link_report){
                 .serial = peer->serial,
                 .peer = peer->address,
@@ -235,9 +245,11 @@ void member_committee_report(struct member *member,
     unsigned loss = 0;
 
     qres_committee_get_status(member->committee->core, &status);
-    *report = (struct qres_report){.round = status.step,
-                                   .refused = status.rejected,
-                                   .authors = (uint16_t)model->contributors};
+    *report = (struct qres_report){
+        .round =
+            qres_committee_get_progress(member->committee->core).clock_step,
+        .refused = status.rejected,
+        .authors = (uint16_t)model->contributors};
     memcpy(report->digest, model->digest, sizeof report->digest);
     report->link_count =
         (uint8_t)member_committee_links(member, report->links, QRES_ACTIVE_MAX);

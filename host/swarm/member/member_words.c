@@ -70,6 +70,7 @@ void member_words(const struct member_status *status,
     out[0] = '\0';
     switch (status->trouble) {
     case MEMBER_WELL:
+    case MEMBER_STALLED: /* see stall_describe() */
         break;
     case MEMBER_EXPIRED:
         (void)snprintf(out, MEMBER_WORDS_SIZE,
@@ -151,7 +152,9 @@ const char *member_trouble_words(unsigned trouble) {
         [MEMBER_REVOKED] = "revoked; it needs a new join file",
         [MEMBER_BANNED] = "banned; it needs a new join file",
         [MEMBER_DISAGREES] =
-            "most nodes report another model; check `qres node peers` on it"};
+            "most nodes report another model; check `qres node peers` on it",
+        [MEMBER_STALLED] =
+            "training is stalled; `qres node status` on it gives the reason"};
 
     return trouble < sizeof words / sizeof words[0]
                ? words[trouble]
@@ -171,7 +174,8 @@ const char *member_state_name(unsigned trouble) {
                                         [FLEET_UNWRITTEN] = "cannot_write",
                                         [MEMBER_REVOKED] = "revoked",
                                         [MEMBER_BANNED] = "banned",
-                                        [MEMBER_DISAGREES] = "disagreeing"};
+                                        [MEMBER_DISAGREES] = "disagreeing",
+                                        [MEMBER_STALLED] = "stalled"};
 
     QRES_ASSERT(trouble < sizeof names / sizeof names[0]);
     return names[trouble];

@@ -1,0 +1,68 @@
+/*
+ * committee_progress.c: reads the facts that explain why a member waits.
+ *
+ * Module: swarm. Spec: spec/committee.md.
+ */
+#include "internal/committee_progress.h"
+
+#include "committee_state.h"
+
+struct committee_progress
+qres_committee_get_progress(const struct qres_committee *member) {
+    return (struct committee_progress){
+        .download = {.height = member->is_download_candidate
+                                   ? 0
+                                   : member->download_height,
+                     .source = member->download.source,
+                     .held = member->download.window.held},
+        .now_us = member->now_us,
+        .clock_step = qres_committee_clock_step(member),
+        .height = member->height,
+        .next_vote = member->next_vote};
+}
+
+enum committee_handover
+qres_committee_get_handover(const struct qres_committee *member) {
+    return (member->config.certificate.roles & QRES_ROLE_AGGREGATOR) != 0
+               ? qres_committee_handover(member)
+               : HANDOVER_DONE;
+}
+
+struct committee_seat_state
+qres_committee_get_seat_state(const struct qres_committee *member,
+                              uint32_t seat) {
+    const struct committee_peer *peers = committee_view(member, AREA_PEERS);
+    const struct committee_route *routes = committee_view(member, AREA_ROUTES);
+    struct committee_seat_state state = {
+        .holder = seat + 1,
+        .is_voting = (uint8_t)committee_is_trusting(member)};
+
+    QRES_ASSERT(seat < member->config.policy.fleet);
+    for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
+        state.is_voting |= qres_committee_seat(&member->config.policy,
+                                               member->step.index, i) == seat;
+    }
+    for (uint32_t i = 0; i < member->peer_count; i++) {
+        if (peers[i].number > state.holder &&
+            qres_committee_seat_of(member, &peers[i]) == seat) {
+            state.holder = peers[i].number;
+        }
+    }
+    state.is_silent = state.holder != peers[0].number &&
+                      (routes[seat].silent_steps != 0 || !member->has_peer);
+    return state;
+}
+
+struct committee_peer_state
+qres_committee_get_peer_state(struct qres_committee *member, uint32_t number) {
+    const struct committee_peer *peer = qres_committee_find(member, number);
+
+    if (peer == NULL) {
+        return (struct committee_peer_state){0};
+    }
+    return (struct committee_peer_state){
+        .has_change =
+            peer->activity >= ACTIVITY_READY || peer->step.update.held != 0,
+        .is_training = peer->activity == ACTIVITY_TRAINING,
+        .has_newer_result = peer->is_ahead};
+}

@@ -1,0 +1,216 @@
+/*
+ * stall_text.c: describes why a committee member waits, and the remedy.
+ *
+ * Module: swarm/member.
+ */
+#include "stall_watch.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base_platform.h"
+#include "wall_clock.h"
+
+enum { NAMED_NODES_MAX = 8 };
+
+const char *stall_cause_name(enum stall_cause cause) {
+    static const char *const names[] = {[STALL_NONE] = "none",
+                                        [STALL_EARLY_CLOCK] = "clock",
+                                        [STALL_OWN_CLOCK] = "clock",
+                                        [STALL_FUTURE_MODEL] = "future_model",
+                                        [STALL_FUTURE_VOTE] = "future_vote",
+                                        [STALL_DOWNLOAD] = "download",
+                                        [STALL_MASKING] = "secure_aggregation",
+                                        [STALL_UNREACHABLE] = "unreachable",
+                                        [STALL_PEER_CLOCK] = "peer_clock",
+                                        [STALL_TRAINING] = "still_training",
+                                        [STALL_NOT_SUBMITTING] =
+                                            "not_submitting",
+                                        [STALL_HANDOVER] = "handover",
+                                        [STALL_NO_RESULT] = "no_result"};
+
+    return names[cause];
+}
+
+PRINTF_LIKE(2, 3) static void add_phrase(char *text, const char *format, ...) {
+    size_t length = strlen(text);
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(text + length, STALL_TEXT_SIZE - length, format, arguments);
+    va_end(arguments);
+}
+
+/* "node 3" or "nodes 3, 4" */
+static void add_nodes(char *text, const struct stall_nodes *nodes) {
+    add_phrase(text, nodes->count == 1 ? "node" : "nodes");
+    for (uint32_t i = 0; i < nodes->count && i < NAMED_NODES_MAX; i++) {
+        add_phrase(text, "%s %" PRIu32, i == 0 ? "" : ",", nodes->numbers[i]);
+    }
+    if (nodes->count > NAMED_NODES_MAX) {
+        add_phrase(text, " and %" PRIu32 " more",
+                   nodes->count - NAMED_NODES_MAX);
+    }
+}
+
+/* "; nodes 3, 4 are STATE", unless there are none. */
+static void add_node_state(char *text, const struct stall_nodes *nodes,
+                           const char *state) {
+    if (nodes->count != 0) {
+        add_phrase(text, "; ");
+        add_nodes(text, nodes);
+        add_phrase(text, " %s %s", nodes->count == 1 ? "is" : "are", state);
+    }
+}
+
+static void add_span(char *text, int64_t span_us) {
+    double seconds = fabs((double)span_us) / 1e6;
+
+    if (seconds >= 2 * 86400) {
+        add_phrase(text, "%.1f days", seconds / 86400);
+    } else {
+        add_phrase(text, "%.*f s", seconds < 10, seconds);
+    }
+}
+
+static void add_offset(char *text, const struct stall_watch *watch,
+                       const struct stall_diagnosis *diagnosis) {
+    add_phrase(text, "about ");
+    add_span(text, diagnosis->ahead_us);
+    if (diagnosis->is_ambiguous) {
+        add_phrase(text, " (modulo ");
+        add_span(text, (int64_t)watch->policy->period_us * 65536);
+        add_phrase(text, ")");
+    }
+    add_phrase(text, diagnosis->ahead_us < 0 ? " behind " : " ahead of ");
+}
+
+static void describe_clock(const struct stall_watch *watch,
+                           const struct stall_diagnosis *diagnosis,
+                           char *text) {
+    add_phrase(text, "this node's clock is ");
+    add_offset(text, watch, diagnosis);
+    if (diagnosis->cause == STALL_EARLY_CLOCK) {
+        add_phrase(text, "the creation of the swarm");
+    } else {
+        add_nodes(text, &diagnosis->members);
+    }
+    add_phrase(text, ", and shows %s; synchronise the clocks",
+               UTC_TEXT((int64_t)(watch->now_us / 1000000), SECOND));
+}
+
+static void describe_future(const struct stall_watch *watch,
+                            const struct stall_diagnosis *diagnosis,
+                            char *text) {
+    bool is_model = diagnosis->cause == STALL_FUTURE_MODEL;
+    int64_t end_s = ((int64_t)watch->now_us + diagnosis->ahead_us) / 1000000;
+
+    add_phrase(text, "%s a future step, ",
+               is_model ? "the model is from" : "this node has voted in");
+    add_span(text, diagnosis->ahead_us);
+    add_phrase(text,
+               " ahead of this node's clock, so %s is suspended until %s; "
+               "check the clocks",
+               is_model ? "training" : "its voting", UTC_TEXT(end_s, MINUTE));
+    if (!is_model) {
+        add_phrase(
+            text, watch->training->faults == 0
+                      ? "; a trusting swarm gives up such a vote after a minute"
+                      : ", then wait or use `qres swarm replace`");
+    } else if (watch->training->is_masked) {
+        add_phrase(text, ", then wait, or export the model with `qres swarm "
+                         "model -o` and create a new swarm from it");
+    }
+}
+
+static void describe_download(const struct committee_download *download,
+                              char *text) {
+    add_phrase(text,
+               "the download of the model of step %" PRIu32
+               " from node %" PRIu32 " has not advanced beyond %" PRIu32
+               " bytes; if this lasts, "
+               "check the link for loss of large UDP datagrams (MTU)",
+               download->height - 1, download->source, download->held);
+}
+
+static const struct {
+    const char *reason;
+    const char *remedy;
+} handovers[] = {
+    [HANDOVER_SEATS] =
+        {"an aggregator that it has not heard may hold a newer model",
+         "start or replace the other aggregators"},
+    [HANDOVER_MODEL] = {"it lacks the swarm's trained model",
+                        "start a member that has it"},
+    [HANDOVER_REPLACED] = {"it has been replaced", "stop this node"}};
+
+static void describe_wait(const struct stall_watch *watch,
+                          const struct stall_diagnosis *diagnosis, char *text) {
+    uint32_t quorum = qres_training_quorum(watch->training, watch->policy);
+    const char *remedy = "if this lasts, run `qres node status` on the others";
+
+    if (diagnosis->cause == STALL_UNREACHABLE) {
+        add_phrase(text,
+                   "only %" PRIu32 " of the required %" PRIu32
+                   " aggregators respond",
+                   diagnosis->present, quorum);
+        remedy = "start qresd there, and check that its UDP port is open";
+    } else if (diagnosis->cause == STALL_PEER_CLOCK) {
+        add_phrase(text, "too few aggregators agree on the time");
+        add_node_state(text, &diagnosis->members, "");
+        add_offset(text, watch, diagnosis);
+        add_phrase(text, "this node's clock");
+        remedy = "synchronise the clocks";
+    } else if (diagnosis->cause == STALL_TRAINING) {
+        add_phrase(text, "the step waits for the changes of other members");
+        add_node_state(text, &diagnosis->members, "still training");
+        remedy = "wait longer, or stop a trainer that hangs";
+    } else if (diagnosis->cause == STALL_NOT_SUBMITTING) {
+        add_phrase(text,
+                   "only %" PRIu32 " of the required %" PRIu32
+                   " members are known to have submitted",
+                   diagnosis->present, quorum);
+        add_node_state(text, &diagnosis->members,
+                       "reachable but not submitting");
+        remedy = "submit on more members";
+    } else if (diagnosis->cause == STALL_MASKING) {
+        add_phrase(text, "the change is in no secure aggregation sum yet");
+    } else if (diagnosis->cause == STALL_HANDOVER) {
+        add_phrase(text, "this node does not vote, because %s",
+                   handovers[diagnosis->handover].reason);
+        remedy = handovers[diagnosis->handover].remedy;
+    } else if (watch->missed > 1) {
+        add_phrase(text,
+                   "%" PRIu32
+                   " models were certified without this node's change",
+                   watch->missed);
+        remedy = "check its clock, and that its large UDP datagrams arrive "
+                 "within half a step";
+    } else {
+        add_phrase(text,
+                   "waiting for %" PRIu32 " aggregator%s to certify a step",
+                   quorum, quorum == 1 ? "" : "s");
+    }
+    add_node_state(text, &diagnosis->silent, "unreachable");
+    add_phrase(text, "; %s", remedy);
+}
+
+void stall_describe(const struct stall_watch *watch,
+                    const struct stall_diagnosis *diagnosis,
+                    char text[STALL_TEXT_SIZE]) {
+    enum stall_cause cause = diagnosis->cause;
+
+    text[0] = '\0';
+    if (cause == STALL_EARLY_CLOCK || cause == STALL_OWN_CLOCK) {
+        describe_clock(watch, diagnosis, text);
+    } else if (cause == STALL_FUTURE_MODEL || cause == STALL_FUTURE_VOTE) {
+        describe_future(watch, diagnosis, text);
+    } else if (cause == STALL_DOWNLOAD) {
+        describe_download(&diagnosis->download, text);
+    } else if (cause != STALL_NONE) {
+        describe_wait(watch, diagnosis, text);
+    }
+}

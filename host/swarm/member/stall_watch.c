@@ -1,0 +1,498 @@
+/*
+ * stall_watch.c: finds out why a committee member waits, and whether the wait
+ * is a stall.
+ *
+ * Module: swarm/member.
+ */
+#include "stall_watch.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "qres/bits.h"
+
+enum {
+    GRACE_STEPS = 5,
+    GRACE_S = 15,
+    PATIENCE_FACTOR = 4, /* times the recent duration of local training */
+    PATIENCE_S = 60,
+    PATIENCE_FIRST_S = 300,     /* while that duration is unknown */
+    PATIENCE_TRAINING_S = 3600, /* for members that report their training */
+    CYCLE_MAX_S = 6 * 3600,     /* a longer pause is not local training */
+    MEMORY_STEPS = 10,          /* in addition to one rotation of the seats */
+    NEAR_STEPS = 256,           /* unlikely by chance, modulo 65536 */
+    DELAY_US = 200000,          /* of a datagram on a busy machine */
+    DELAY_MAX_S = 60,
+    DATAGRAM_AT_HEIGHT = 5
+};
+
+/* ---- time ---------------------------------------------------------------- */
+
+static uint64_t longer_of(uint64_t a_us, uint64_t b_us) {
+    return a_us > b_us ? a_us : b_us;
+}
+
+/* Steps last from milliseconds to days, so every limit has both units. */
+static uint64_t span_of(const struct stall_watch *watch, uint64_t steps,
+                        uint64_t seconds) {
+    return longer_of(steps * watch->policy->period_us, seconds * 1000000);
+}
+
+static uint64_t age_of(const struct stall_watch *watch, uint64_t time_us) {
+    return watch->elapsed_us - time_us;
+}
+
+static bool is_remembered(const struct stall_watch *watch, uint64_t time_us) {
+    return time_us != 0 &&
+           age_of(watch, time_us) <=
+               span_of(watch, MEMORY_STEPS + watch->policy->fleet, 5);
+}
+
+/* A trusting swarm skips the steps of absent seats, up to half in a row. */
+static uint64_t grace_of(const struct stall_watch *watch) {
+    uint32_t skipped =
+        watch->training->faults == 0 ? watch->policy->fleet / 2 : 0;
+
+    return span_of(watch, GRACE_STEPS + skipped, GRACE_S);
+}
+
+static void advance_watch(struct stall_watch *watch) {
+    uint64_t now_us = qres_committee_get_progress(watch->member).now_us;
+
+    if (now_us - watch->now_us <= span_of(watch, 2, 5)) {
+        watch->elapsed_us += now_us - watch->now_us;
+    } else { /* the clock was set, or the process was suspended */
+        watch->peer_count = 0;
+    }
+    watch->now_us = now_us;
+}
+
+/* ---- peers --------------------------------------------------------------- */
+
+static struct stall_peer *track_peer(struct stall_watch *watch,
+                                     uint32_t number) {
+    struct stall_peer *entry = watch->peers;
+
+    for (uint32_t i = 0; i < watch->peer_count; i++) {
+        if (watch->peers[i].number == number) {
+            return &watch->peers[i];
+        }
+        if (watch->peers[i].heard_us < entry->heard_us) {
+            entry = &watch->peers[i];
+        }
+    }
+    if (watch->peer_count < STALL_PEERS_MAX) {
+        entry = &watch->peers[watch->peer_count++];
+    }
+    *entry = (struct stall_peer){.number = number};
+    return entry;
+}
+
+/*
+ * A datagram shows its sender's step modulo 65536, which bounds the sender's
+ * clock to one step. The height of a recent result supplies the upper bits.
+ */
+static struct stall_clock
+sample_clock(const struct stall_watch *watch,
+             const struct qres_committee_status *status, uint32_t height) {
+    uint64_t period_us = watch->policy->period_us;
+    uint64_t phase_us = (watch->now_us - watch->policy->start_us) % period_us;
+    uint16_t lag = (uint16_t)(status->peer_step + 1 - height);
+    int64_t steps = (int64_t)status->peer_step - status->step;
+    struct stall_clock sample = {.is_ambiguous = llabs(steps) > NEAR_STEPS};
+
+    if (sample.is_ambiguous && height != 0 && height <= status->step &&
+        lag <= NEAR_STEPS &&
+        qres_committee_get_progress(watch->member).clock_step == status->step) {
+        steps = (int64_t)height - 1 + lag - status->step;
+        sample.is_ambiguous = false;
+    }
+    sample.low_us = steps * (int64_t)period_us - (int64_t)phase_us;
+    sample.high_us = sample.low_us + (int64_t)period_us;
+    return sample;
+}
+
+static bool differs_by(const struct stall_clock *clock, uint64_t least_us) {
+    return clock->low_us > (int64_t)least_us ||
+           clock->high_us < -(int64_t)least_us;
+}
+
+/* Intersects the bounds, or starts again if they contradict each other. */
+static void narrow_clock(const struct stall_watch *watch,
+                         struct stall_clock *clock, struct stall_clock sample) {
+    uint64_t period_us = watch->policy->period_us;
+    int64_t low_us =
+        sample.low_us > clock->low_us ? sample.low_us : clock->low_us;
+    int64_t high_us =
+        sample.high_us < clock->high_us ? sample.high_us : clock->high_us;
+    bool was_doubted = is_remembered(watch, clock->last_us);
+
+    if (was_doubted && low_us - high_us <= (int64_t)period_us / 8) {
+        clock->low_us = low_us;
+        clock->high_us = high_us;
+    } else {
+        sample.first_us = clock->first_us;
+        *clock = sample;
+    }
+    if (differs_by(&sample, longer_of(period_us / 4, DELAY_US))) {
+        clock->first_us = was_doubted ? clock->first_us : watch->elapsed_us;
+        clock->last_us = watch->elapsed_us;
+    }
+}
+
+/* A delayed datagram resembles a slow clock, but does not persist. */
+static bool is_skewed(const struct stall_watch *watch,
+                      const struct stall_clock *clock) {
+    return is_remembered(watch, clock->last_us) &&
+           (clock->last_us - clock->first_us >= span_of(watch, 2, 3) ||
+            differs_by(clock, span_of(watch, 1, DELAY_MAX_S)));
+}
+
+void stall_watch_receive(struct stall_watch *watch, uint32_t sender,
+                         const uint8_t *datagram, size_t size) {
+    struct committee_peer_state state =
+        qres_committee_get_peer_state(watch->member, sender);
+    struct qres_committee_status status;
+    struct stall_peer *peer;
+
+    if (!qres_committee_is_datagram(datagram, size)) {
+        return;
+    }
+    advance_watch(watch);
+    qres_committee_get_status(watch->member, &status);
+    peer = track_peer(watch, sender);
+    peer->heard_us = watch->elapsed_us;
+    peer->has_newer_model = state.has_newer_result;
+    narrow_clock(watch, &peer->clock,
+                 sample_clock(watch, &status,
+                              qres_load32(datagram + DATAGRAM_AT_HEIGHT)));
+    if (state.has_change) {
+        peer->work = WORK_SUBMITTED;
+        peer->submitted_us = watch->elapsed_us;
+    } else if (qres_policy_is_chained(watch->policy) ||
+               (status.is_aggregator &&
+                age_of(watch, peer->submitted_us) > span_of(watch, 2, 0))) {
+        peer->work = state.is_training ? WORK_TRAINING : WORK_IDLE;
+    }
+}
+
+/* ---- the diagnosis ------------------------------------------------------- */
+
+/* The peers that were heard recently and still respond. */
+struct peer_survey {
+    struct stall_nodes skewed;
+    struct stall_nodes by_work[WORK_SUBMITTED + 1]; /* the others */
+    struct stall_clock clocks[STALL_PEERS_MAX];     /* of `skewed`, sorted */
+    uint32_t count;
+    uint32_t newer; /* with a newer model */
+};
+
+static void insert_node(struct stall_nodes *nodes, uint32_t number) {
+    uint32_t at = nodes->count++;
+
+    for (; at > 0 && nodes->numbers[at - 1] > number; at--) {
+        nodes->numbers[at] = nodes->numbers[at - 1];
+    }
+    nodes->numbers[at] = number;
+}
+
+static bool lists_node(const struct stall_nodes *nodes, uint32_t number) {
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        if (nodes->numbers[i] == number) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int compare_clocks(const void *first, const void *second) {
+    const struct stall_clock *a = first;
+    const struct stall_clock *b = second;
+
+    return (a->low_us > b->low_us) - (a->low_us < b->low_us);
+}
+
+static void survey_seats(const struct stall_watch *watch,
+                         struct stall_nodes *voters,
+                         struct stall_nodes *silent) {
+    for (uint32_t i = 0; i < watch->policy->fleet; i++) {
+        struct committee_seat_state seat =
+            qres_committee_get_seat_state(watch->member, i);
+
+        if (seat.is_silent) {
+            insert_node(silent, seat.holder);
+        } else if (seat.is_voting) {
+            insert_node(voters, seat.holder);
+        }
+    }
+}
+
+static void survey_peers(const struct stall_watch *watch,
+                         const struct stall_nodes *silent,
+                         struct peer_survey *survey) {
+    for (uint32_t i = 0; i < watch->peer_count; i++) {
+        const struct stall_peer *peer = &watch->peers[i];
+
+        if (!is_remembered(watch, peer->heard_us) ||
+            lists_node(silent, peer->number)) {
+            continue;
+        }
+        survey->count++;
+        survey->newer += peer->has_newer_model;
+        if (is_skewed(watch, &peer->clock)) {
+            survey->clocks[survey->skewed.count] = peer->clock;
+            insert_node(&survey->skewed, peer->number);
+        } else {
+            insert_node(&survey->by_work[peer->work], peer->number);
+        }
+    }
+    qsort(survey->clocks, survey->skewed.count, sizeof survey->clocks[0],
+          compare_clocks);
+}
+
+/* `sign` is 1 if the peers are wrong, and -1 if the member is. */
+static void report_clocks(const struct peer_survey *survey, int sign,
+                          struct stall_diagnosis *diagnosis) {
+    const struct stall_clock *median =
+        &survey->clocks[survey->skewed.count / 2];
+
+    diagnosis->members = survey->skewed;
+    diagnosis->ahead_us = sign * (median->low_us + median->high_us) / 2;
+    diagnosis->is_ambiguous = median->is_ambiguous;
+}
+
+static enum stall_cause find_own_fault(const struct stall_watch *watch,
+                                       const struct peer_survey *survey,
+                                       uint32_t step,
+                                       struct stall_diagnosis *diagnosis) {
+    struct committee_progress own = qres_committee_get_progress(watch->member);
+    int64_t period_us = (int64_t)watch->policy->period_us;
+    uint32_t skewed = survey->skewed.count;
+
+    if (watch->now_us + span_of(watch, 1, 1) < watch->policy->start_us) {
+        diagnosis->ahead_us =
+            -(int64_t)(watch->policy->start_us - watch->now_us);
+        return STALL_EARLY_CLOCK;
+    }
+    if (skewed != 0 &&
+        (skewed == survey->count || 2 * skewed > survey->count + 1)) {
+        report_clocks(survey, -1, diagnosis);
+        return STALL_OWN_CLOCK;
+    }
+    if (own.height > (uint64_t)step + 2) {
+        diagnosis->ahead_us = (own.height - 1 - step) * period_us;
+        return STALL_FUTURE_MODEL;
+    }
+    if (own.next_vote > (uint64_t)step + MEMORY_STEPS) {
+        diagnosis->ahead_us = (own.next_vote - 1 - step) * period_us;
+        return STALL_FUTURE_VOTE;
+    }
+    /* A faulty peer can announce a model that does not exist. */
+    if (watch->download.height != 0 && survey->newer != 0 &&
+        (survey->newer > watch->training->faults ||
+         survey->newer == survey->count)) {
+        insert_node(&diagnosis->members, watch->download.source);
+        diagnosis->download = watch->download;
+        return STALL_DOWNLOAD;
+    }
+    return STALL_NONE;
+}
+
+static enum stall_cause find_wait(const struct stall_watch *watch,
+                                  const struct peer_survey *survey,
+                                  const struct stall_nodes *voters,
+                                  uint32_t updates,
+                                  struct stall_diagnosis *diagnosis) {
+    uint32_t quorum = qres_training_quorum(watch->training, watch->policy);
+    uint32_t changes = survey->by_work[WORK_SUBMITTED].count + 1;
+    uint32_t timely = 0;
+
+    if (watch->change == CHANGE_MASKING) {
+        return STALL_MASKING;
+    }
+    if (voters->count < quorum) {
+        diagnosis->members = diagnosis->silent;
+        diagnosis->present = voters->count;
+        return STALL_UNREACHABLE;
+    }
+    for (uint32_t i = 0; i < voters->count; i++) {
+        timely += !lists_node(&survey->skewed, voters->numbers[i]);
+    }
+    if (timely < quorum) {
+        report_clocks(survey, 1, diagnosis);
+        return STALL_PEER_CLOCK;
+    }
+    if (qres_committee_is_waiting(watch->member)) {
+        diagnosis->members = survey->by_work[WORK_TRAINING];
+        return STALL_TRAINING;
+    }
+    diagnosis->present = updates > changes ? updates : changes;
+    if (diagnosis->present < quorum && watch->missed < GRACE_STEPS) {
+        diagnosis->members = survey->by_work[WORK_IDLE];
+        return STALL_NOT_SUBMITTING;
+    }
+    diagnosis->members = diagnosis->silent;
+    diagnosis->handover = qres_committee_get_handover(watch->member);
+    return diagnosis->handover != HANDOVER_DONE ? STALL_HANDOVER
+                                                : STALL_NO_RESULT;
+}
+
+void stall_watch_diagnose(const struct stall_watch *watch,
+                          struct stall_diagnosis *diagnosis) {
+    struct peer_survey survey = {.count = 0};
+    struct stall_nodes voters = {0};
+    struct qres_committee_status status;
+
+    memset(diagnosis, 0, sizeof *diagnosis);
+    qres_committee_get_status(watch->member, &status);
+    survey_seats(watch, &voters, &diagnosis->silent);
+    survey_peers(watch, &diagnosis->silent, &survey);
+    diagnosis->cause = find_own_fault(watch, &survey, status.step, diagnosis);
+    if (diagnosis->cause == STALL_NONE) {
+        diagnosis->cause =
+            find_wait(watch, &survey, &voters, status.updates, diagnosis);
+    }
+}
+
+/* ---- from a wait to a stall ---------------------------------------------- */
+
+/* Whether other members may simply need longer for their local training. */
+static bool is_ordinary(enum stall_cause cause) {
+    return cause == STALL_TRAINING || cause == STALL_NOT_SUBMITTING ||
+           cause == STALL_MASKING;
+}
+
+static uint64_t patience_for(const struct stall_watch *watch,
+                             enum stall_cause cause) {
+    uint64_t usual_us =
+        longer_of(watch->cycle_us, watch->wait_first_us - watch->included_us);
+    uint64_t limit_us = span_of(watch, GRACE_STEPS, CYCLE_MAX_S);
+    unsigned least_s = cause == STALL_TRAINING   ? PATIENCE_TRAINING_S
+                       : watch->included_us == 0 ? PATIENCE_FIRST_S
+                                                 : PATIENCE_S;
+
+    return longer_of(span_of(watch, GRACE_STEPS, least_s),
+                     PATIENCE_FACTOR *
+                         (usual_us < limit_us ? usual_us : limit_us));
+}
+
+static bool is_stall(const struct stall_watch *watch,
+                     const struct stall_diagnosis *diagnosis) {
+    enum stall_cause cause = diagnosis->cause;
+    uint64_t waited_us =
+        watch->wait_first_us == 0 ? 0 : age_of(watch, watch->wait_first_us);
+
+    if (cause == STALL_OWN_CLOCK) { /* a fraction of a step may do no harm */
+        return waited_us >= span_of(watch, GRACE_STEPS, 0) ||
+               (uint64_t)llabs(diagnosis->ahead_us) >=
+                   watch->policy->period_us / 3 * 2;
+    }
+    if (cause < STALL_DOWNLOAD) {
+        return true;
+    }
+    if (cause == STALL_DOWNLOAD) {
+        return age_of(watch, watch->fetch_first_us) >= grace_of(watch);
+    }
+    if (waited_us < grace_of(watch)) {
+        return false;
+    }
+    if (watch->stall.cause != STALL_NONE && cause != STALL_TRAINING) {
+        return true; /* it has only changed its cause */
+    }
+    return is_ordinary(cause)
+               ? waited_us >= patience_for(watch, cause)
+               : age_of(watch, watch->ordinary_us) >= grace_of(watch);
+}
+
+static void judge_wait(struct stall_watch *watch) {
+    struct stall_diagnosis diagnosis;
+
+    stall_watch_diagnose(watch, &diagnosis);
+    if (is_ordinary(diagnosis.cause) || diagnosis.cause == STALL_DOWNLOAD) {
+        watch->ordinary_us = watch->elapsed_us;
+    }
+    /* A missing quorum outlasts a trainer that has given up. */
+    if (age_of(watch, watch->wait_last_us) > span_of(watch, 2, 5) &&
+        diagnosis.cause != STALL_UNREACHABLE &&
+        diagnosis.cause != STALL_PEER_CLOCK) {
+        watch->wait_first_us = 0;
+    }
+    if (is_stall(watch, &diagnosis)) {
+        if (watch->stall.cause == STALL_NONE) {
+            watch->stall_first_us = watch->elapsed_us;
+        } else if (diagnosis.cause != watch->stall.cause &&
+                   age_of(watch, watch->stall_last_us) < span_of(watch, 3, 3)) {
+            return; /* a recovery passes through other causes */
+        }
+        watch->stall = diagnosis;
+        watch->stall_last_us = watch->elapsed_us;
+    } else if (age_of(watch, watch->stall_last_us) >= span_of(watch, 2, 1)) {
+        watch->stall.cause = STALL_NONE;
+    }
+}
+
+static void track_models(struct stall_watch *watch) {
+    struct committee_progress own = qres_committee_get_progress(watch->member);
+
+    if (own.height != watch->height) {
+        watch->height = own.height;
+        watch->missed++;
+        watch->download.height = 0;
+        for (uint32_t i = 0; i < watch->peer_count; i++) {
+            watch->peers[i].work = WORK_UNKNOWN;
+            watch->peers[i].has_newer_model = false;
+        }
+    }
+    if (own.download.height == 0) {
+        if (!is_remembered(watch, watch->fetch_last_us)) {
+            watch->download.height = 0;
+        }
+        return;
+    }
+    watch->fetch_last_us = watch->elapsed_us;
+    if (watch->download.height == 0 ||
+        own.download.held > watch->download.held) {
+        watch->fetch_first_us = watch->elapsed_us;
+        watch->download.held = own.download.held;
+    }
+    watch->download.height = own.download.height;
+    watch->download.source = own.download.source;
+}
+
+void stall_watch_update(struct stall_watch *watch, unsigned events,
+                        enum stall_change change) {
+    advance_watch(watch);
+    track_models(watch);
+    if ((events & QRES_COMMITTEE_INCLUDED) != 0) {
+        if (watch->stall.cause == STALL_NONE) {
+            watch->cycle_us = age_of(watch, watch->included_us);
+        }
+        watch->included_us = watch->elapsed_us;
+        watch->wait_first_us = 0;
+        if (watch->stall.cause >= STALL_DOWNLOAD) {
+            watch->stall.cause = STALL_NONE;
+        }
+    }
+    watch->change = change;
+    if (change != CHANGE_NONE) {
+        watch->wait_last_us = watch->elapsed_us;
+        if (watch->wait_first_us == 0) {
+            watch->wait_first_us = watch->elapsed_us;
+            watch->missed = 0;
+        }
+    }
+    if (age_of(watch, watch->judged_us) >= DELAY_US) {
+        watch->judged_us = watch->elapsed_us;
+        judge_wait(watch);
+    }
+}
+
+void stall_watch_init(struct stall_watch *watch, struct qres_committee *member,
+                      const struct qres_swarm_policy *policy,
+                      const struct qres_training *training) {
+    memset(watch, 0, sizeof *watch);
+    watch->member = member;
+    watch->policy = policy;
+    watch->training = training;
+    watch->elapsed_us = 1;
+}

@@ -1,0 +1,131 @@
+/*
+ * stall_watch.h: finds out why a committee member waits, and whether the wait
+ * is a stall.
+ *
+ * Module: swarm/member.
+ *
+ * The watch only observes. It sends nothing and changes no decision of the
+ * member, and it judges each peer by that peer's own datagrams.
+ */
+#ifndef QRES_HOST_STALL_WATCH_H
+#define QRES_HOST_STALL_WATCH_H
+
+#include <stdbool.h>
+
+#include "internal/committee_progress.h"
+
+enum { STALL_TEXT_SIZE = 320, STALL_PEERS_MAX = QRES_TRAINING_MEMBERS_MAX };
+
+/* The first one that applies is reported. */
+enum stall_cause {
+    STALL_NONE,
+    /* Faults of this member, whether or not a change waits. */
+    STALL_EARLY_CLOCK, /* it precedes the creation of the swarm */
+    STALL_OWN_CLOCK,
+    STALL_FUTURE_MODEL,
+    STALL_FUTURE_VOTE,
+    STALL_DOWNLOAD,
+    /* Reasons why a change waits. */
+    STALL_MASKING,
+    STALL_UNREACHABLE,
+    STALL_PEER_CLOCK,
+    STALL_TRAINING,
+    STALL_NOT_SUBMITTING,
+    STALL_HANDOVER,
+    STALL_NO_RESULT
+};
+
+/* Node numbers, ascending. */
+struct stall_nodes {
+    uint32_t count;
+    uint32_t numbers[STALL_PEERS_MAX];
+};
+
+struct stall_diagnosis {
+    enum stall_cause cause;
+    struct stall_nodes members; /* that the cause refers to */
+    struct stall_nodes silent;  /* seat holders that do not respond */
+    struct committee_download download;
+    enum committee_handover handover;
+    uint32_t present;  /* aggregators or changes, of the quorum */
+    int64_t ahead_us;  /* of the wrong clock, the model or the vote */
+    bool is_ambiguous; /* ahead_us is known modulo 65536 steps */
+};
+
+/* Bounds on a peer's clock minus the member's. */
+struct stall_clock {
+    int64_t low_us;
+    int64_t high_us;
+    uint64_t first_us; /* the first and last proof of a difference; or 0 */
+    uint64_t last_us;
+    bool is_ambiguous;
+};
+
+enum stall_work { WORK_UNKNOWN, WORK_IDLE, WORK_TRAINING, WORK_SUBMITTED };
+
+struct stall_peer {
+    struct stall_clock clock;
+    uint64_t heard_us;
+    uint64_t submitted_us;
+    uint32_t number;
+    enum stall_work work;
+    bool has_newer_model;
+};
+
+/* Where the member's change is. */
+enum stall_change { CHANGE_NONE, CHANGE_MASKING, CHANGE_WAITING };
+
+/* Times are values of `elapsed_us`, which ignores jumps of the clock. */
+struct stall_watch {
+    struct qres_committee *member;
+    const struct qres_swarm_policy *policy;
+    const struct qres_training *training;
+    struct stall_peer peers[STALL_PEERS_MAX];
+    uint32_t peer_count;
+    uint32_t height;
+    uint32_t missed; /* models since the wait began */
+    uint64_t now_us; /* by the clock */
+    uint64_t elapsed_us;
+    uint64_t judged_us;
+    uint64_t included_us;   /* 0: no change of this member has counted yet */
+    uint64_t cycle_us;      /* between the last two that counted */
+    uint64_t wait_first_us; /* 0: no change has waited since then */
+    uint64_t wait_last_us;
+    uint64_t ordinary_us;    /* when the wait last had an ordinary reason */
+    uint64_t fetch_first_us; /* when `download` last advanced */
+    uint64_t fetch_last_us;
+    uint64_t stall_first_us;
+    uint64_t stall_last_us;
+    struct committee_download download; /* the furthest attempt */
+    enum stall_change change;
+    struct stall_diagnosis stall; /* STALL_NONE unless training is stalled */
+};
+
+/* The arguments must outlive the watch. */
+void stall_watch_init(struct stall_watch *watch, struct qres_committee *member,
+                      const struct qres_swarm_policy *policy,
+                      const struct qres_training *training);
+
+/* Call it after qres_committee_receive(), with the sender's node number. */
+void stall_watch_receive(struct stall_watch *watch, uint32_t sender,
+                         const uint8_t *datagram, size_t size);
+
+/* Updates watch->stall after a tick or datagram that returned `events`. */
+void stall_watch_update(struct stall_watch *watch, unsigned events,
+                        enum stall_change change);
+
+/* Finds why a change would wait now, however briefly. Never STALL_NONE. */
+void stall_watch_diagnose(const struct stall_watch *watch,
+                          struct stall_diagnosis *diagnosis);
+
+/* ---- stall_text.c -------------------------------------------------------- */
+
+/* Returns the stable name of a cause, such as "unreachable". */
+const char *stall_cause_name(enum stall_cause cause);
+
+/* Writes the problem and its remedy. */
+void stall_describe(const struct stall_watch *watch,
+                    const struct stall_diagnosis *diagnosis,
+                    char text[STALL_TEXT_SIZE]);
+
+#endif
