@@ -23,6 +23,9 @@
 #define RESTART_S     60.0 /* allowed for a restart without --timeout */
 #define RETRY_NS      250000000
 
+/* These resolve 30 fraction bits, and 2^20 values fit the default max-body. */
+#define UNIT_DECIMALS 10
+
 static enum exit_code read_token(struct model_client *client,
                                  const char *path) {
     struct fault fault = {0};
@@ -260,7 +263,11 @@ static char *format_submission(const struct model_client *client,
     }
     json_open(&json, initial != NULL ? "change" : "weights", '[');
     for (size_t i = 0; i < count; i++) {
-        json_exact(&json, NULL, values[i]);
+        if (count > QRES_LENGTH_MAX) {
+            json_real(&json, NULL, values[i], UNIT_DECIMALS);
+        } else {
+            json_exact(&json, NULL, values[i]);
+        }
     }
     json_close(&json, ']');
     if (!isnan(client->error)) {

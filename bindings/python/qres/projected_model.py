@@ -5,6 +5,7 @@ Spec: spec/projection.md.
 
 from __future__ import annotations
 
+import base64
 from typing import TYPE_CHECKING, Any, Optional
 
 import numpy as np
@@ -27,10 +28,22 @@ if TYPE_CHECKING:
 
 GlobalArrays = list[Optional[Array]]  # None stands for a local array
 
+LISTED_MAX = 8192  # coefficients; more are packed, which QRES 0.5 does not support
+
 
 def fill(template: Any, arrays: GlobalArrays) -> Any:
     """Returns a global model with the structure and local arrays of `template`."""
     return SharedArrays.matching(template, len(arrays)).replace(arrays)
+
+
+def read_coefficients(model: dict[str, Any]) -> Array:
+    """Returns the coefficients in a recorder's response, or raises ValueError."""
+    if "packed_coefficients" in model:
+        return np.frombuffer(base64.b64decode(model["packed_coefficients"]), "<i4")
+    if not all(isinstance(each, int) and ~COEFFICIENT_MAX <= each <= COEFFICIENT_MAX
+               for each in model["coefficients"]):
+        raise ValueError("invalid coefficients")
+    return np.array(model["coefficients"])
 
 
 def identify(policy: SwarmPolicy, initial: Any) -> tuple[dict[str, Array], list[Role]]:
@@ -78,16 +91,14 @@ class ProjectedModel:
         self.reset()
 
     def reset(self) -> None:
-        self.base = self.rebuild([0] * self.policy.coefficients)
+        self.base = self.rebuild(np.zeros(self.policy.coefficients, dtype=np.int64))
 
-    def rebuild(self, coefficients: list[int]) -> GlobalArrays:
-        if len(coefficients) != self.policy.coefficients or not all(
-                isinstance(each, int) and ~COEFFICIENT_MAX <= each <= COEFFICIENT_MAX
-                for each in coefficients):
+    def rebuild(self, coefficients: Array) -> GlobalArrays:
+        if len(coefficients) != self.policy.coefficients:
             raise ValueError("invalid coefficients")
         origin = [self.initial[i] for i in self.trained] + self._zeros
         arrays = dict(zip(self.trained + self.averaged,
-                          self.projection.rebuild(origin, np.array(coefficients))))
+                          self.projection.rebuild(origin, coefficients)))
         for i in self.averaged:
             arrays[i] = rebuild_statistic(self.roles[i], self.initial[i], arrays[i])
         return [self.initial[i] if role is Role.FROZEN else arrays.get(i)
@@ -110,6 +121,9 @@ class ProjectedModel:
                                          [base[i] for i in self.trained] + self._zeros)
         if change.any():
             self._warn_of_drift(base, new)
+        if len(change) > LISTED_MAX:
+            packed = base64.b64encode(change.astype("<i4").tobytes())
+            return {"packed_change": packed.decode(), "initial": self.digest}
         return {"change": (change * 2.0**-self.policy.fraction_bits).tolist(),
                 "initial": self.digest}
 

@@ -27,7 +27,7 @@ from .errors import (
     UsageError,
     notify,
 )
-from .projected_model import GlobalArrays, ProjectedModel, fill
+from .projected_model import GlobalArrays, ProjectedModel, fill, read_coefficients
 from .recorder_http import (
     RESPONSE_S,
     RESTART_S,
@@ -629,7 +629,7 @@ class Swarm:
             if projected is None:
                 fields["weights"] = np.array(fields["weights"], dtype=float).ravel()
             else:
-                fields["_arrays"] = projected.rebuild(fields["coefficients"])
+                fields["_arrays"] = projected.rebuild(read_coefficients(fields))
                 fields["weights"] = concatenate(
                     [array for array in fields["_arrays"] if array is not None])
             return SwarmModel(**{name: fields[name]

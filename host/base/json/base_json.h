@@ -299,6 +299,9 @@ void json_bool(struct json *json, const char *key, int value);
 void json_text(struct json *json, const char *key, const char *text);
 void json_hex(struct json *json, const char *key, const uint8_t *bytes,
               size_t size);
+/* Little-endian integers as one string of padded base64. */
+void json_packed(struct json *json, const char *key, const int32_t *values,
+                 size_t count);
 /* A string of `size` bytes, never null. */
 void json_bytes(struct json *json, const char *key, const void *text,
                 size_t size);

@@ -11,7 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base64.h"
 #include "base_collections.h"
+#include "qres/bits.h"
 #include "qres/base.h"
 
 #define JSON_DECIMALS_MAX 400 /* more than the smallest double needs */
@@ -151,6 +153,26 @@ void json_hex(struct json *json, const char *key, const uint8_t *bytes,
     for (size_t i = 0; i < size; i++) {
         emit_word(json, HEX_TEXT(bytes + i, 1));
     }
+    emit_word(json, "\"");
+}
+
+void json_packed(struct json *json, const char *key, const int32_t *values,
+                 size_t count) {
+    enum { PIECE_COUNT = 3 * 128 }; /* fills whole groups of base64 digits */
+    uint8_t bytes[4 * PIECE_COUNT];
+    uint8_t digits[BASE64_ENCODED_SIZE(sizeof bytes)];
+
+    emit_item(json, key, "\"");
+    for (size_t i = 0; i < count;) {
+        size_t size = 0;
+
+        for (; i < count && size < sizeof bytes; size += 4) {
+            qres_store32(bytes + size, (uint32_t)values[i++]);
+        }
+        base64_encode((struct qres_cell){bytes, size}, digits);
+        emit_bytes(json, (const char *)digits, BASE64_ENCODED_SIZE(size));
+    }
+    emit_bytes(json, "==", (3 - count % 3) % 3);
     emit_word(json, "\"");
 }
 

@@ -10,8 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base64.h"
 #include "base_collections.h"
 #include "base_json.h"
+#include "qres/bits.h"
+#include "qres/fix.h"
 
 #define NUMBER_SIZE_MAX 400 /* "%f" prints up to 317 characters */
 #define QUOTED_MAX      24  /* bytes of the input that a message repeats */
@@ -33,6 +36,52 @@ static bool read_number(struct json_token token, double *value) {
            token.span.size < NUMBER_SIZE_MAX &&
            json_is_number(token.span.text, token.span.size) &&
            scalar_read_real(token.span, value) && isfinite(*value);
+}
+
+static void append_weight(struct model_request *request, double value) {
+    if (request->count < request->capacity) {
+        request->weights[request->count] = value;
+    }
+    request->count++;
+}
+
+/* Returns false unless the string is base64 of whole 32-bit integers. */
+static bool unpack_change(struct model_request *request,
+                          struct qres_cell string) {
+    enum { DIGITS_MAX = 16 * 256 }; /* 16 digits hold three integers */
+    const double unit = ldexp(1, -request->fraction_bits);
+    uint8_t bytes[BASE64_DECODED_SIZE(DIGITS_MAX)];
+    size_t end = string.size - 1;
+
+    while (string.text[end - 1] == '=') {
+        end--;
+    }
+    for (size_t at = 1; at < end; at += DIGITS_MAX) {
+        struct qres_cell digits = {
+            string.text + at, end - at < DIGITS_MAX ? end - at : DIGITS_MAX};
+        size_t size = BASE64_DECODED_SIZE(digits.size);
+
+        if (size % 4 != 0 || !base64_decode(digits, bytes)) {
+            return false;
+        }
+        for (size_t i = 0; i < size; i += 4) {
+            append_weight(request, unit * qres_int32(qres_load32(bytes + i)));
+        }
+    }
+    return true;
+}
+
+static int read_packed_change(struct model_request *request,
+                              struct json_token token, struct fault *fault) {
+    request->is_change = true;
+    request->is_packed = true;
+    if (token.kind == JSON_TOKEN_STRING && unpack_change(request, token.span)) {
+        return QRES_OK;
+    }
+    return fault_set(fault, QRES_E_DATA,
+                     "packed_change is %.*s: expected base64 of little-endian "
+                     "32-bit integers, without escapes or line breaks",
+                     excerpt_size(token.span), (const char *)token.span.text);
 }
 
 /* `offset` is that of the array in the body. */
@@ -66,10 +115,7 @@ static int read_weights(struct model_request *request, struct qres_cell array,
                 (const char *)token.span.text,
                 token.kind == JSON_TOKEN_ARRAY ? "; flatten the array" : "");
         }
-        if (request->count < request->capacity) {
-            request->weights[request->count] = value;
-        }
-        request->count++;
+        append_weight(request, value);
         token = json_token_next(&scanner);
     } while (token.kind == JSON_TOKEN_COMMA);
     return token.kind == JSON_TOKEN_ARRAY_END
@@ -144,6 +190,7 @@ int model_request_parse(struct model_request *request, const void *body,
 
     *request = (struct model_request){.weights = request->weights,
                                       .capacity = request->capacity,
+                                      .fraction_bits = request->fraction_bits,
                                       .error = NAN,
                                       .loss = NAN};
     while (json_token_member(&scanner, &member)) {
@@ -156,6 +203,10 @@ int model_request_parse(struct model_request *request, const void *body,
             has_weights = true;
             result = read_weights(request, member.value.span,
                                   scanner.at - member.value.span.size, fault);
+        } else if (!has_weights &&
+                   qres_cell_is(member.key, "\"packed_change\"")) {
+            has_weights = true;
+            result = read_packed_change(request, member.value, fault);
         } else if (!has_error && qres_cell_is(member.key, "\"error\"")) {
             has_error = true;
             result = read_error(request, member.value, fault);

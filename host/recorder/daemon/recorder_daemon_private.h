@@ -51,6 +51,7 @@ void forward_status_write_metrics(const struct status *status, FILE *out);
 struct model_request {
     double *weights; /* [capacity], the caller's */
     size_t capacity;
+    int fraction_bits;   /* of the integers in "packed_change" */
     size_t count;        /* in the body; only the first `capacity` are stored */
     double error;        /* NAN: absent or null */
     double loss;         /* the same */
@@ -59,13 +60,14 @@ struct model_request {
     uint8_t parent[32];  /* digest of the model from which training started */
     bool has_initial;
     bool has_parent;
-    bool is_change; /* `weights` holds the array "change" */
+    bool is_change; /* `weights` holds a change */
+    bool is_packed; /* it came from "packed_change" */
 };
 
 /*
- * Parses {"weights":[...],"error":NUMBER}, where "change" may replace "weights"
- * and "loss", "examples", "initial" and "parent" may be added. All returned
- * numbers are finite.
+ * Parses {"weights":[...],"error":NUMBER}, where "change" or "packed_change"
+ * may replace "weights" and "loss", "examples", "initial" and "parent" may be
+ * added. All returned numbers are finite.
  * Returns 0, or QRES_E_DATA with the reason in `fault`.
  */
 int model_request_parse(struct model_request *request, const void *body,

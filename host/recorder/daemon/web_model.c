@@ -47,6 +47,7 @@ struct web_submission {
     bool has_ended; /* training has, until the recorder restarts */
     bool is_open;   /* its result has not been delivered */
     bool is_change; /* `weights` holds a change */
+    bool is_packed; /* so is its result */
     char *result;   /* the first model that included it, as JSON; or NULL */
     size_t result_size;
     const char *failure_code; /* instead of a result; or NULL */
@@ -464,6 +465,7 @@ static void on_model(void *context, unsigned events) {
                                 SWARM_VIEW_GLOBAL, &model)) {
         bool is_awaited = submission->waiters != NULL;
 
+        model.is_packed = submission->is_packed;
         submission->result =
             format_model(&model, submission->notice, &submission->result_size);
         while (submission->waiters != NULL) {
@@ -632,8 +634,11 @@ static bool submit(struct web *web, const struct http_request *request,
                    const struct swarm_info *info,
                    struct http_exchange *exchange) {
     struct web_submission *submission = web->submission;
-    struct model_request body = {.weights = submission->parsed.items,
-                                 .capacity = info->length};
+    struct model_request body = {
+        .weights = submission->parsed.items,
+        .capacity = info->length,
+        .fraction_bits =
+            info->training != NULL ? info->training->fraction_bits : 0};
     size_t length = info->length;
     size_t size = length * sizeof *body.weights;
     struct fault fault = {0};
@@ -664,6 +669,7 @@ static bool submit(struct web *web, const struct http_request *request,
     close_submission(submission);
     memcpy(submission->weights.items, body.weights, size);
     submission->is_change = body.is_change;
+    submission->is_packed = body.is_packed;
     set_notice(submission, find_ignored_field(&body, info), info->name);
     submission->is_open = true;
     return true;

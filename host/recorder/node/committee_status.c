@@ -37,7 +37,7 @@ void committee_host_describe(const struct committee_host *committee,
     const struct qres_committee_status status = read_status(host);
 
     info->training = &host->file.training;
-    info->length = info->training->coefficients;
+    info->length = qres_training_coefficients(info->training);
     info->step_us = host->policy.period_us;
     info->valid_steps = 1;
     info->binds_parent = (host->policy.reserved & QRES_POLICY_TRANSITIONS) != 0;

@@ -32,6 +32,11 @@ static void write_model_values(const struct swarm_model *model,
     bool is_projected = model->is_certified &&
                         model->training->projection != QRES_PROJECTION_NONE;
 
+    if (is_projected && model->is_packed) {
+        json_packed(json, "packed_coefficients", model->coefficients,
+                    model->length);
+        return;
+    }
     json_open(json, is_projected ? "coefficients" : "weights", '[');
     for (size_t i = 0; i < model->length; i++) {
         if (is_projected) {

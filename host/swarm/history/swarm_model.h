@@ -33,6 +33,7 @@ struct swarm_model {
     /* Only in a certified model: */
     const struct qres_training *training;
     const int32_t *coefficients; /* [length] */
+    bool is_packed;              /* JSON has the coefficients in base64 */
     uint32_t applied_steps;
     uint32_t parent_height; /* the parent's step plus 1; 0: the initial model */
     double loss;            /* NAN: unknown */
