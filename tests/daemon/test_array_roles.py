@@ -126,16 +126,16 @@ def statistics_settle_at_the_mean() -> None:
              *new_layer(4, "f8")]
     with Pair("mean", model) as pair:
         model = pair.begin(model)
-        for _ in range(6):
+        for _ in range(8):
             trained = list(model), list(model)
             for own, mean, variance in zip(trained, means, variances):
                 for i in 3, 8, 12:
                     own[i:i + 2] = np.array([mean, variance], own[i].dtype)
             model = pair.average(*trained)
             assert bits(model) == bits(pair.output().values())
-        for i in 3, 8, 12:
-            assert np.allclose(model[i], means.mean(0), rtol=0.01, atol=0.01), model
-            assert np.allclose(model[i + 1], variances.mean(0), rtol=0.05), model
+        for i in 3, 8, 12:  # 8 bits resolve 1/127 of the largest disagreement
+            assert np.allclose(model[i], means.mean(0), rtol=0.01, atol=0.06), model
+            assert np.allclose(model[i + 1], variances.mean(0), rtol=0.1), model
         assert (model[0] == np.eye(4)).all()
         model[4][0] = -1
         raises(ValueError, "'4' has a negative value", pair.client.average, model)

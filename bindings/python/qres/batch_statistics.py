@@ -43,5 +43,6 @@ def statistic_change(role: Role, initial: Array, base: Array, trained: Array) ->
         # Tangents cancel at the members' arithmetic mean. Levels would cancel at the
         # geometric mean, which one member with a constant channel pulls to zero.
         tangent = np.ldexp(after - before, 1 - np.frexp(before + 1)[1])
-        change = np.where(base == initial, change, np.minimum(tangent, change + 1))
+        limited = np.minimum(tangent, np.maximum(change, 0) + 1)
+        change = np.where(base == initial, change, limited)
     return np.asarray(change / OCTAVES_PER_UNIT[role])

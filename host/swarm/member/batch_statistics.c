@@ -58,7 +58,8 @@ double batch_statistic_change(enum array_role role, double initial, double base,
      * the geometric mean, which one member with a constant channel pulls to 0.
      */
     if (role == ARRAY_VARIANCE && base != initial) {
-        change = fmin(ldexp(after - before, -ilogb(before + 1)), change + 1);
+        change = fmin(ldexp(after - before, -ilogb(before + 1)),
+                      fmax(change, 0) + 1);
     }
     return change / octaves_per_unit(role);
 }
