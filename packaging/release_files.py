@@ -13,6 +13,7 @@ import tarfile
 import zipfile
 from pathlib import Path
 
+import recorder_libraries
 from zig_toolchain import ZIG_HOME, make_toolchain
 
 TREE = Path(__file__).resolve().parents[1]
@@ -21,6 +22,7 @@ WORK = TREE / "build/dist"
 VERSION = re.findall(r'(?m)^version = "(.*)"',
                      (PACKAGE / "pyproject.toml").read_text("utf-8"))[0]
 WHEEL_SIZE_MAX = 4_000_000
+RECORDER_WHEEL_SIZE_MAX = 8_000_000
 GLIBC_MINOR = 28
 NOTICES = "THIRD-PARTY-NOTICES.txt"
 
@@ -33,8 +35,8 @@ ZIG_WHEELS = {
     "macos-x86_64": ("macosx_11_0_x86_64", "x86_64-macos.11.0"),
     "macos-arm64": ("macosx_11_0_arm64", "aarch64-macos.11.0"),
 }
-TARGETS = ("sdist", *ZIG_WHEELS, "windows", "static", "debian-amd64", "debian-arm64",
-           "debian-armhf")
+TARGETS = ("sdist", *ZIG_WHEELS, "linux-recorder", "windows", "static", "debian-amd64",
+           "debian-arm64", "debian-armhf")
 LICENCES = {
     "cffi (generated code in the wheels)":
         next(ZIG_HOME.parent.glob("cffi-*.dist-info/licenses/LICENSE")),
@@ -43,6 +45,7 @@ LICENCES = {
     "zlib (Windows and the static command)": Path("/usr/share/doc/zlib1g/copyright"),
     "The MinGW-w64 runtime (Windows)":
         Path("/usr/share/doc/mingw-w64-common/copyright"),
+    **recorder_libraries.LICENCES,
 }
 
 
@@ -60,23 +63,38 @@ def run_backend(output: Path, *options: str) -> None:
         PACKAGE)
 
 
-def build_wheel(output: Path, target: str, tag: str, toolchain: Path) -> Path:
+def build_wheel(output: Path, target: str, tag: str, toolchain: Path,
+                *options: str, size_max: int = WHEEL_SIZE_MAX) -> Path:
     run_backend(output, "--wheel", f"-Cbuild-dir={WORK / target}",
                 f"-Cwheel.tags=cp39-abi3-{tag}", f"-Ccmake.toolchain-file={toolchain}",
                 "-Cbuild.tool-args=--quiet",
                 "-Ccmake.define.CMAKE_EXE_LINKER_FLAGS=-s",
                 "-Ccmake.define.CMAKE_SHARED_LINKER_FLAGS=-s",
-                f"-Ccmake.define.QRES_NOTICES={output / NOTICES}")
+                f"-Ccmake.define.QRES_NOTICES={output / NOTICES}", *options)
     wheel = output / f"qres-{VERSION}-cp39-abi3-{tag}.whl"
-    if (size := wheel.stat().st_size) > WHEEL_SIZE_MAX:
-        sys.exit(f"{wheel}: {size:,} bytes exceed the limit of {WHEEL_SIZE_MAX:,}")
+    if (size := wheel.stat().st_size) > size_max:
+        sys.exit(f"{wheel}: {size:,} bytes exceed the limit of {size_max:,}")
     if tag.startswith("manylinux"):
         report = run(sys.executable, "-m", "auditwheel", "show", wheel)
         found = re.search(r'platform\s+tag:\s+"(manylinux_2_(\d+)\w+)', report)
-        if not found or int(found[2]) > GLIBC_MINOR:
+        if not found or int(found[2]) > int(tag.split("_")[2]):
             sys.exit(f"auditwheel rejects the tag {tag}: {report}")
         print(f"auditwheel: consistent with {found[1]}")
     return wheel
+
+
+def build_recorder_wheel(output: Path, target: str) -> None:
+    """pip prefers it to the other x86-64 wheel wherever its newer glibc is present."""
+    minor, directory = recorder_libraries.GLIBC_MINOR, WORK / "zig" / target
+    toolchain = make_toolchain(directory, f"x86_64-linux-gnu.2.{minor}")
+    libraries = recorder_libraries.add_libraries(directory / "root/usr")
+    shared = ";".join(map(str, libraries))
+    wheel = build_wheel(output, target, f"manylinux_2_{minor}_x86_64", toolchain,
+                        f"-Ccmake.define.QRES_BUNDLED_LIBRARIES={shared}",
+                        size_max=RECORDER_WHEEL_SIZE_MAX)
+    if not zipfile.Path(wheel, f"qres-{VERSION}.data/data/bin/qresd").exists():
+        sys.exit(f"{wheel}: qresd is missing; add its libraries to "
+                 "packaging/recorder_libraries.py")
 
 
 def read_licences(output: Path) -> dict[str, bytes]:
@@ -115,6 +133,8 @@ def build_target(output: Path, target: str) -> None:
     if target in ZIG_WHEELS:
         tag, triple = ZIG_WHEELS[target]
         build_wheel(output, target, tag, make_toolchain(WORK / "zig" / target, triple))
+    elif target == "linux-recorder":
+        build_recorder_wheel(output, target)
     elif target == "windows":
         build_windows(output)
     elif target == "static":

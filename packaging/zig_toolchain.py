@@ -42,9 +42,9 @@ def add_zlib(root: Path, compiler: Path, triple: str) -> None:
         return
     symbols = subprocess.check_output(["nm", "-D", ZLIB.with_suffix(".so")], text=True)
     stub = root / "zlib_stub.c"
-    # The symbols without a version exist in every release.
-    stub.write_text("".join(f"void {name}(void) {{}}\n"
-                            for name in re.findall(r"(?m) T (\w+)$", symbols)))
+    # These symbols exist in every release since 2003.
+    names = re.findall(r"(?m) T (\w+)(?:@@ZLIB_1\.2\.0)?$", symbols)
+    stub.write_text("".join(f"void {name}(void) {{}}\n" for name in names))
     name, option = (("libz.dylib", "-install_name,/usr/lib/libz.1.dylib")
                     if "macos" in triple else ("libz.so", "-soname,libz.so.1"))
     subprocess.run([compiler, "-O2", "-s", "-shared", f"-Wl,{option}", stub,

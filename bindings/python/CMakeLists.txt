@@ -4,6 +4,8 @@ project(qres_wheel LANGUAGES C)
 
 set(QRES_REUSE_BUILD "" CACHE PATH
     "a finished build of the tree, whose libraries and command are reused")
+set(QRES_BUNDLED_LIBRARIES "" CACHE STRING
+    "shared libraries of qresd to include, each named by its SONAME")
 
 set(tree ${PROJECT_SOURCE_DIR}/tree) # in a source distribution
 if(NOT EXISTS ${tree})
@@ -19,7 +21,7 @@ if(WIN32 AND NOT MINGW)
                       "the win_amd64 wheel of a release instead")
 endif()
 
-# The wheel has three binaries, each with only the code that it can reach.
+# Each binary of the wheel has only the code that it can reach.
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_VISIBILITY_PRESET hidden)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
@@ -100,4 +102,31 @@ if(SKBUILD)
   # QRES_NOTICES has the licences of the toolchain's static libraries.
   install(FILES ${tree}/LICENSE ${QRES_NOTICES}
           DESTINATION ${SKBUILD_METADATA_DIR}/licenses)
+endif()
+
+# The recorder is included if it can be a member of a training swarm.
+if(TARGET qres_host_member AND TARGET qres_host_http)
+  get_target_property(http qres_host_http INTERFACE_COMPILE_DEFINITIONS)
+endif()
+if(NOT http MATCHES QRES_HAVE_HTTP)
+  message(STATUS "libsodium or the HTTP server not found: the wheel has no qresd")
+elseif(SKBUILD)
+  if(QRES_REUSE_BUILD)
+    set(recorder ${PROJECT_BINARY_DIR}/qresd)
+    add_custom_target(recorder ALL VERBATIM
+      COMMAND ${CMAKE_STRIP} -o ${recorder} ${QRES_REUSE_BUILD}/qresd)
+  else()
+    set(recorder $<TARGET_FILE:qresd>)
+    add_dependencies(command qresd)
+  endif()
+  # It finds its files relative to itself, so they share one directory tree.
+  install(PROGRAMS ${recorder} DESTINATION ${SKBUILD_DATA_DIR}/bin)
+  install(DIRECTORY ${tree}/web/dist/
+          DESTINATION ${SKBUILD_DATA_DIR}/share/qres/dashboard)
+  if(QRES_BUNDLED_LIBRARIES)
+    set_target_properties(qresd PROPERTIES INSTALL_RPATH $ORIGIN/../lib/qres
+                          BUILD_WITH_INSTALL_RPATH ON)
+    install(FILES ${QRES_BUNDLED_LIBRARIES}
+            DESTINATION ${SKBUILD_DATA_DIR}/lib/qres)
+  endif()
 endif()

@@ -1,7 +1,7 @@
 """test_release.py: each way to install the Python package, and the release files.
 
-Usage: test_release.py [CASE...]. The cases linux and arm64 require root. Release
-files are built as needed, unless $QRES_RELEASE names a directory that has them.
+Usage: test_release.py [CASE...]. The cases linux, training and arm64 require root.
+Release files are built as needed, unless $QRES_RELEASE names a directory that has them.
 """
 
 import gzip
@@ -18,6 +18,7 @@ from cross_builds import ROOT, run, run_cases
 
 PACKAGE = ROOT / "bindings/python"
 FIRST_USE = PACKAGE / "tests/first_use.py"
+FIRST_TRAINING = PACKAGE / "tests/first_training.py"
 LIBRARIES = re.findall(r"(?m)^(?:cffi|duckdb|numpy|pandas)==.*",
                        (PACKAGE / "tests/requirements.txt").read_text())
 UNOPTIMISED = dict(os.environ, SKBUILD_CMAKE_BUILD_TYPE="None")
@@ -53,15 +54,24 @@ def check_handover(work, own):
 
 
 def checkout(work):
-    install_and_use(work, "./bindings/python", cwd=ROOT)
+    run(install_and_use(work, "./bindings/python", cwd=ROOT), FIRST_TRAINING)
+
+
+def build_sdist(work):
+    run(sys.executable, "-c", "import sys, scikit_build_core.build as backend; "
+        "backend.build_sdist(sys.argv[1])", work, cwd=PACKAGE)
+    return next(work.glob("*.tar.gz"))
 
 
 def sdist(work):
-    run(sys.executable, "-c", "import sys, scikit_build_core.build as backend; "
-        "backend.build_sdist(sys.argv[1])", work, cwd=PACKAGE)
-    python = install_and_use(work, *work.glob("*.tar.gz"),
+    python = install_and_use(work, build_sdist(work),
                              env=dict(UNOPTIMISED, CMAKE_ARGS="-DSODIUM_LIBRARY=OFF"))
     check_handover(work, python.parent)
+    assert not python.with_name("qresd").exists()
+
+
+def sdist_with_recorder(work):
+    run(install_and_use(work, build_sdist(work), env=UNOPTIMISED), FIRST_TRAINING)
 
 
 def git_url(work):
@@ -85,16 +95,26 @@ def release_file(work, target, pattern):
     return path
 
 
-def linux(work):
-    wheel = release_file(work, "linux-x86_64", "*manylinux*x86_64.whl")
+def use_in_minimal_root(work, wheel, script, *libraries):
     run(sys.executable, "-m", "pip", "download", "-d", work / "wheels", wheel,
-        *LIBRARIES)
+        *libraries)
     run(ROOT / "tools/in-minimal-root",
         "apt-get update -q && apt-get install -qy --no-install-recommends python3-venv "
         "tzdata && ! command -v cc && ! command -v gcc && python3 -m venv /venv && "
         "/venv/bin/pip install --no-compile --no-index /srv/files/*.whl && "
-        f"/venv/bin/python {shlex.quote(str(FIRST_USE.relative_to(ROOT)))} .",
+        f"/venv/bin/python {shlex.quote(str(script.relative_to(ROOT)))} .",
         env=dict(os.environ, ROOT_FILES=work / "wheels"))
+
+
+def linux(work):
+    wheel = release_file(work, "linux-x86_64", "*manylinux_2_28_x86_64.whl")
+    use_in_minimal_root(work, wheel, FIRST_USE, *LIBRARIES)
+
+
+def training(work):
+    wheel = release_file(work, "linux-recorder", "*manylinux_2_34_x86_64.whl")
+    run(install_and_use(work, wheel).with_name("qresd"), "--version")
+    use_in_minimal_root(work, wheel, FIRST_TRAINING)
 
 
 def arm64(work):
@@ -163,6 +183,7 @@ def cpu_features(work):
 
 
 CASES = {**{case.__name__: case for case in (
-    checkout, sdist, git_url, editable, linux, arm64, static, cpu_features)},
+    checkout, sdist, sdist_with_recorder, git_url, editable, linux, training, arm64,
+    static, cpu_features)},
     **{f"macos-{cpu}": partial(macos, cpu) for cpu in ("arm64", "x86_64")}}
 sys.exit(run_cases(CASES, ()))

@@ -273,7 +273,10 @@ static enum exit_code run_action(const struct options *options,
     enum exit_code code;
 
     if (action->run == NULL) {
-        say("swarm: this command requires a build with libsodium");
+        say("swarm: this command requires a build with libsodium; install the "
+            "manylinux_2_34 wheel or the Debian packages, or build again with "
+            "libsodium-dev, libuv1-dev, libhttp-parser-dev, libwslay-dev, "
+            "libmd-dev and zlib1g-dev");
         return EXIT_CODE_INTERNAL;
     }
     if (action->operand != NULL && options->operand_count < 2) {

@@ -13,7 +13,12 @@ endif()
 set(tests ${CMAKE_CURRENT_SOURCE_DIR})
 set(compat ${PROJECT_SOURCE_DIR}/tests/compat)
 set(venv ${PROJECT_BINARY_DIR}/python)
-qres_test(python.wheel GROUP python COMMAND ${tests}/install_wheel.sh
+set(recorder)
+if(TARGET qresd)
+  set(recorder NEEDS qresd)
+endif()
+qres_test(python.wheel GROUP python ${recorder}
+  COMMAND ${tests}/install_wheel.sh
   ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} ${venv})
 set_tests_properties(python.wheel PROPERTIES FIXTURES_SETUP wheel)
 
@@ -26,6 +31,9 @@ endfunction()
 
 python_test(sdist ${PROJECT_SOURCE_DIR}/tests/portability/test_release.py sdist)
 python_test(wheel_size ${tests}/wheel_size.py)
+if(sodium AND http_server)
+  python_test(first_training ${tests}/first_training.py)
+endif()
 python_test(inventory ${compat}/inventory.py python)
 file(GLOB scripts CONFIGURE_DEPENDS ${compat}/client_*.py)
 foreach(script ${scripts})
