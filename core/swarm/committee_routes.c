@@ -254,9 +254,21 @@ static void hasten_greeting(struct qres_committee *member,
     }
 }
 
+/* Whether so many seats are silent that they may have formed another group. */
+static int may_be_split(const struct qres_committee *member) {
+    const struct committee_route *routes = committee_view(member, AREA_ROUTES);
+    uint32_t silent = 0;
+
+    for (uint32_t i = 0; i < member->config.policy.fleet; i++) {
+        silent += routes[i].silent_steps != 0;
+    }
+    return 3 * silent >= member->config.policy.fleet;
+}
+
 /*
  * Every contact must learn of the member, or groups that started with different
- * contacts might never meet. Once a model exists, they have.
+ * contacts might never meet. Once a model exists, they have, unless their
+ * addresses change.
  */
 static void greet_contacts(struct qres_committee *member) {
     for (uint32_t i = 0; i < member->config.contact_count; i++) {
@@ -265,7 +277,8 @@ static void greet_contacts(struct qres_committee *member) {
         unsigned tries = member->has_peer ? route_tries(route, 0) : ROUTE_TRIES;
 
         if (!has_address(route) || route->has_responded ||
-            (member->has_peer && member->height != 0)) {
+            (member->has_peer && member->height != 0 &&
+             !may_be_split(member))) {
             continue;
         }
         route->step.is_needed = 1;
