@@ -12,10 +12,12 @@
 #define HISTORY 24
 #ifdef GOSSIP
 #define HORIZON     2
-#define MEMORY_SIZE 59200 /* for 6 members */
+#define MEMORY_SIZE 59200
+#define MEMBERS_MAX 6
 #else
 #define HORIZON     24
-#define MEMORY_SIZE 58000 /* for 16 members */
+#define MEMORY_SIZE 58000
+#define MEMBERS_MAX 16
 #endif
 #define WEIGHT_COUNT (HORIZON * HISTORY)
 #define RATE         0.03f
@@ -142,7 +144,7 @@ static struct qres_member *open_member(void) {
 
     device_open(&config);
     describe_model(&config);
-    /* Set config.members if nodes will be added to the swarm. */
+    config.members = MEMBERS_MAX;
     result = qres_member_open(&member, &config, memory, &size, device_now_us());
     if (result == QRES_OK) {
         /* Install renewed certificates here, with qres_member_renew(). */

@@ -52,12 +52,12 @@ class Policy(NamedTuple):
 class SteppedSwarm(Swarm):
     """Creates a swarm in `directory`. Times are simulated seconds since then."""
 
-    @staticmethod
-    def create(build: Path, directory: Path, nodes: int,
+    @classmethod
+    def create(cls, build: Path, directory: Path, nodes: int,
                *options: str) -> tuple[str, Policy]:
         """Returns what `swarm init` printed, and the policy that it chose."""
         report = subprocess.run(
-            [build / "qres", "swarm", "init", "fleet", "--nodes", str(nodes), *options],
+            [build / "qres", "swarm", *cls.creation, str(nodes), *options],
             cwd=directory, text=True, capture_output=True, check=True).stdout
         policy = next(directory.glob("fleet/*.join")).read_bytes().partition(b"QRP1")[2]
         return report, Policy(*struct.unpack_from("<QI4H", policy, 76))

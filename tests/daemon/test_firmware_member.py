@@ -19,6 +19,7 @@ from pathlib import Path
 
 from committee_swarm import CommitteeSwarm
 from harness import BUILD, HANG_LIMIT_S, NAMES, swarm_directory, tap, wait_until
+from test_swarm_create import RealTimeSwarm
 from vector_swarm import free_ports
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -226,6 +227,22 @@ def model_requires_the_boards_data_and_vote(directory):
             assert (error := trainers.finish(board)) < 0.8, error
 
 
+def joins_swarms_created_for_microcontrollers(directory):
+    """The board is one of two trusting members, and then a member without a seat."""
+    np.savez(directory.parent / "w.npz", w=np.zeros((24, 24), "float32"))
+    common = ("--microcontrollers", "--round", "2", f"--model={directory.parent}/w.npz")
+    for count, *options in [(2,), (5, "--untrusted", "--always-on=4")]:
+        path = directory.with_name(str(count))
+        with RealTimeSwarm(BUILD, path, count, *common, *options) as swarm:
+            for number in swarm.numbers[:-1]:
+                swarm.start(number)
+            with Board(swarm, COMMITTEE) as board:
+                Trainers(swarm).train_with(board, 3)
+    with (RealTimeSwarm(BUILD, directory, 16, *common, "--untrusted") as swarm,
+          Board(swarm, COMMITTEE) as board):
+        assert board.latest().number == 16
+
+
 def refuses_other_swarms(directory):
     def expect_refusal(join, message, *options):
         done = subprocess.run(
@@ -298,6 +315,7 @@ CASES = [
     gossip,
     model_requires_the_boards_data_and_vote,
     host_build,
+    joins_swarms_created_for_microcontrollers,
     refuses_other_swarms,
     sixteen_members_fit,
     demonstration,

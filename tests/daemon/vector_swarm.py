@@ -26,6 +26,8 @@ MODEL = "/api/v1/model"
 class Swarm(RecorderGroup):
     """Creates a swarm in `directory`. Its members are numbered from 1."""
 
+    creation = ("init", "fleet", "--nodes")
+
     def __init__(self, build: Path, directory: Path, nodes: int, *options: str,
                  speed: int = 10) -> None:
         """`speed` is the number of one-second rounds per real second."""
@@ -41,7 +43,7 @@ class Swarm(RecorderGroup):
         contacts = ",".join(f"127.0.0.1:{port}" for port in self.public_ports()[:2])
         if "--round" not in options and "--daily-bytes" not in options:
             options += ("--round", "1")
-        self.run("qres", "swarm", "init", "fleet", "--nodes", str(nodes),
+        self.run("qres", "swarm", *self.creation, str(nodes),
                  "--contacts", contacts, *options, check=True)
 
     def public_ports(self) -> list[int]:

@@ -125,13 +125,19 @@ static void print_availability(const struct swarm_founding *founding,
     unsigned seats = founding->seats;
 
     if (seats == 1) {
-        printf("online:   a step requires member 1");
+        puts("online:   training requires member 1 and any other member");
+        return;
+    }
+    if (quorum == seats) {
+        printf("online:   members 1 and 2 must both run");
     } else {
         printf(
-            "online:   a step requires %u of members 1 to %u, and %u changes",
-            faults != 0 ? seats - faults : quorum, seats, quorum);
+            "online:   start members 1 to %u; then %u of them may be offline",
+            seats, faults != 0 ? faults : seats - quorum);
     }
-    puts(seats < founding->nodes ? "; the others may come and go" : "");
+    printf("%s. A step requires %u changes\n",
+           seats < founding->nodes ? ", and the others may come and go" : "",
+           quorum);
 }
 
 static void print_trust(const struct swarm_founding *founding) {

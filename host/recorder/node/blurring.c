@@ -44,7 +44,7 @@ void blurring_open_committee(struct blurring *blurring,
                              const struct qres_swarm_policy *policy,
                              uv_loop_t *loop) {
     take_settings(blurring, settings, file, loop);
-    blurring->own.standing_s = policy->period_us / 1000000;
+    blurring->own.standing_s = (policy->period_us + 999999) / 1000000;
     blurring->policy = policy;
     blurring->training = &file->training;
     blurring->is_masked = file->training.is_masked != 0;

@@ -235,6 +235,8 @@ double traffic_first_model_s(const struct qres_swarm_policy *policy,
 enum {
     LINK_HEADERS = UDP_HEADERS + QRES_LINK_OVERHEAD,
     COMMITTEE_HEAD = 9,
+    CHAINED_HEAD = 12,
+    CONTROL_BYTES = LINK_HEADERS + CHAINED_HEAD + 6, /* on average */
     PUSH_HEAD = COMMITTEE_HEAD + 2,
     PIECE_HEAD = COMMITTEE_HEAD + 9,
     ACK_BYTES = LINK_HEADERS + COMMITTEE_HEAD + 2,
@@ -294,9 +296,51 @@ count_messages(const struct qres_swarm_policy *policy,
 
     return (struct step_traffic){
         mean, mean + uneven / policy->fleet,
-        contributor +
-            fmax(proposer, voter + ceil(members / fmax(1, voters)) * delivery),
+        contributor + fmax(proposer, voter + ceil(members / voters) * delivery),
         contributor};
+}
+
+/*
+ * The same for a chained policy (7), which also has a report per step. Trusting
+ * members have no voters, so they all fetch the result from the proposer.
+ */
+static struct step_traffic
+count_chained_messages(const struct qres_swarm_policy *policy,
+                       const struct qres_training *training, uint32_t members) {
+    size_t count = qres_training_coefficients(training);
+    size_t votes = (2u * training->faults + 1) * (4 + QRES_SIGNATURE_SIZE);
+    struct transfer update =
+        split(policy,
+              10 + QRES_CHANGE_SIZE(count, training->change_bits) +
+                  QRES_SIGNATURE_SIZE,
+              CHAINED_HEAD + 4);
+    struct transfer result =
+        split(policy, 25 + QRES_CHANGE_SIZE(count, QRES_DELTA_BITS) + votes,
+              CHAINED_HEAD + 13);
+    double ranks = 3.0 * training->faults + 1;
+    double seats = policy->fleet;
+    double offers = ranks == 1 || update.pieces > 1;
+    double upload = update.bytes + offers * CONTROL_BYTES;
+    double receipt = (update.pieces + 2 * offers) * CONTROL_BYTES;
+    double delivery = CONTROL_BYTES + result.bytes;
+    double ballots =
+        ranks == 1
+            ? (seats - 1) * 2 * CONTROL_BYTES
+            : (ranks - 1) *
+                  (split(policy, 36 + 8 * members, CHAINED_HEAD + 13).bytes +
+                   VOTE_BYTES);
+    double contributor = ranks * upload + result.pieces * CONTROL_BYTES;
+    double aggregator = (members - 1) * receipt - upload;
+    double mean =
+        contributor +
+        (ranks * aggregator + ballots + (members - 1) * delivery) / seats;
+    double uneven = members > ranks ? (ranks - 1) * delivery : 0;
+    double served =
+        ranks == 1 ? members - 1 : fmax(ranks - 1, ceil(members / (ranks - 1)));
+
+    return (struct step_traffic){
+        mean, mean + uneven / seats,
+        contributor + aggregator + ballots + served * delivery, contributor};
 }
 
 /*
@@ -315,6 +359,7 @@ static void add_handshakes(struct step_traffic *traffic, double seats,
     traffic->mean += peers * REKEY_BYTES / QRES_EPOCH_ROUNDS;
     traffic->rotation += epochs * all / seats;
     traffic->busiest += all;
+    traffic->unseated += seats * (1 - unused) * REKEY_BYTES / QRES_EPOCH_ROUNDS;
 }
 
 /* A round carries the proofs of two random audits, and may have many. */
@@ -350,7 +395,10 @@ struct step_traffic traffic_per_step(const struct qres_swarm_policy *policy,
                                      const struct qres_training *training,
                                      const struct traffic_masks *masks,
                                      uint32_t members) {
-    struct step_traffic traffic = count_messages(policy, training, members);
+    struct step_traffic traffic =
+        qres_policy_is_chained(policy)
+            ? count_chained_messages(policy, training, members)
+            : count_messages(policy, training, members);
 
     QRES_ASSERT(qres_policy_is_committee(policy) && members >= policy->fleet);
     add_handshakes(&traffic, policy->fleet, 3.0 * training->faults + 1,
