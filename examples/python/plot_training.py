@@ -1,7 +1,7 @@
 """plot_training.py: plots accuracy against bytes from train_network.py's output.
 
-Usage: plot_training.py PLOT.svg LOG..., with one log per member. Prints the plot too.
-Each point is the mean over the members after the same number of steps.
+Usage: plot_training.py PLOT.svg LOG, with the output of `qres swarm run`. Prints the
+plot too. Each point is the mean over the members after the same number of steps.
 """
 
 import math
@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-LINE = re.compile(r"step (?P<step>\S+): alone (?P<alone>\S+)%, "
+LINE = re.compile(r"\[(?P<member>\d+)\] step (?P<step>\S+): alone (?P<alone>\S+)%, "
                   r"together (?P<together>\S+)%, sent (?P<sent>\d+) bytes, "
                   r"(?P<weights>\d+) weights with hash (?P<hash>\w+)\n")
 X_LABEL = "KB sent per member, with all headers"
@@ -91,13 +91,15 @@ def draw_svg(points: list[Point], title: str) -> str:
     return "\n".join([*parts, "</svg>\n"])
 
 
-def main(plot: Path, paths: list[str]) -> None:
-    logs = [list(LINE.finditer(Path(path).read_text())) for path in paths]
-    steps = min(len(log) for log in logs) - 1
+def main(plot: Path, path: Path) -> None:
+    lines = list(LINE.finditer(path.read_text()))
+    logs = [[line for line in lines if line["member"] == member]
+            for member in sorted({line["member"] for line in lines})]
+    steps = min(map(len, logs), default=0) - 1
     if steps < 1:
         sys.exit("plot_training.py: a member has not completed a step; train longer")
     hashes: dict[str, str] = {}
-    for line in (line for log in logs for line in log):
+    for line in lines:
         if hashes.setdefault(line["step"], line["hash"]) != line["hash"]:
             sys.exit(f"plot_training.py: members differ in step {line['step']}")
     table = [[(int(line["sent"]) / 1000, float(line["together"]), float(line["alone"]))
@@ -114,6 +116,6 @@ def main(plot: Path, paths: list[str]) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 3:
+    if len(sys.argv) != 3:
         sys.exit(__doc__)
-    main(Path(sys.argv[1]), sys.argv[2:])
+    main(Path(sys.argv[1]), Path(sys.argv[2]))

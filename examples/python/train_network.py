@@ -1,12 +1,13 @@
 """train_network.py: trains a neural network of 57,288 weights with a swarm.
 
-    train_network.py initial.npz                     writes the initial weights
-    train_network.py initial.npz URL MEMBER MEMBERS  trains until it is interrupted
-
-Create the swarm with --model initial.npz. run_swarm.sh does all this on one machine.
+    python train_network.py initial.npz
+    qres swarm create weather --members 6 --model initial.npz
+    qres swarm run weather -- python train_network.py >training.log
+    python plot_training.py training.svg training.log
 """
 
 import hashlib
+import os
 import sys
 from typing import Any
 
@@ -18,7 +19,8 @@ from weather_data import HISTORY, PERIODS, Dataset, load_station
 Array = NDArray[Any]
 Network = list[Array]  # the matrix and the biases of each layer
 
-BATCHES = 4  # per step
+STEPS = 20
+BATCHES = 24  # per step
 BATCH_SIZE = 16
 RATE = 0.015
 
@@ -41,13 +43,16 @@ def predict(network: Network, x: Array) -> tuple[list[Array], Array]:
     return inputs, inputs[-1] @ network[-2] + network[-1]
 
 
-def train(network: Network, data: Dataset, random: np.random.RandomState) -> None:
-    """Runs stochastic gradient descent on the cross-entropy, in place."""
+def train(network: Network, data: Dataset, random: np.random.RandomState,
+          batches: int = 4) -> float:
+    """Runs stochastic gradient descent in place, and returns the cross-entropy."""
     x, y = data
-    for batch in random.randint(len(y), size=(BATCHES, BATCH_SIZE)):
+    loss = 0.0
+    for batch in random.randint(len(y), size=(batches, BATCH_SIZE)):
         inputs, scores = predict(network, x[batch])
         odds = np.exp(scores - scores.max(axis=1, keepdims=True))
         errors = odds / odds.sum(axis=1, keepdims=True)
+        loss -= np.log(errors[np.arange(BATCH_SIZE), y[batch]] + 1e-12).mean()
         errors[np.arange(BATCH_SIZE), y[batch]] -= 1
         errors *= RATE / BATCH_SIZE
         for layer in reversed(range(len(inputs))):
@@ -55,20 +60,22 @@ def train(network: Network, data: Dataset, random: np.random.RandomState) -> Non
             network[2 * layer] -= inputs[layer].T @ errors
             network[2 * layer + 1] -= errors.sum(axis=0)
             errors = earlier
+    return float(loss) / batches
 
 
 def accuracy(network: Network, data: Dataset) -> float:
     return float(np.mean(predict(network, data[0])[1].argmax(axis=1) == data[1]))
 
 
-def run_member(path: str, url: str, member: int, members: int) -> None:
+def run_member(member: int, members: int) -> None:
     """Prints one line for the starting model and one for each step."""
     data, test = load_station(member, members)
     random = np.random.RandomState(member)
-    alone = list(qres.load_weights(path).values())
-    swarm = qres.Swarm(url, timeout=600)
-    together = swarm.start(alone)
-    while True:
+    swarm = qres.Swarm()
+    alone = create_network()
+    together = swarm.start(like=alone)
+
+    def report() -> None:
         policy = swarm.policy()
         assert policy is not None
         digest = hashlib.sha256(b"".join(array.tobytes() for array in together))
@@ -78,15 +85,19 @@ def run_member(path: str, url: str, member: int, members: int) -> None:
               f"sent {policy.sent_bytes} bytes, "
               f"{policy.weights} weights with hash {digest.hexdigest():.16}",
               flush=True)
-        train(alone, data, random)
-        train(together, data, random)
-        together = swarm.average(together)
+
+    report()
+    for _ in swarm.steps(STEPS):
+        train(alone, data, random, BATCHES)
+        loss = train(together, data, random, BATCHES)
+        together = swarm.average(together, loss=loss, examples=len(data[1]))
+        report()
 
 
 if __name__ == "__main__":
     if len(sys.argv) == 2:
         qres.save_weights(sys.argv[1], create_network())
-    elif len(sys.argv) == 5:
-        run_member(sys.argv[1], sys.argv[2], int(sys.argv[3]), int(sys.argv[4]))
+    elif "QRES_MEMBER" in os.environ:
+        run_member(int(os.environ["QRES_MEMBER"]) + 1, int(os.environ["QRES_MEMBERS"]))
     else:
         sys.exit(__doc__)

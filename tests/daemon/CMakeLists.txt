@@ -201,8 +201,14 @@ if(sodium AND http_server)
     long_recorder_test(training.${example} training test_training.py ${example} 16)
   endforeach()
   long_recorder_test(training.pytorch training test_pytorch.py)
-  recorder_test(example_script GROUP extended ARGS network_is_plotted)
-  long_recorder_test(training.script training test_example_script.py)
+  recorder_tests(extended example_script flower_training swarm_run swarm_steps)
+  if(NOT QRES_SANITIZE) # daemon.flower_training covers the same code
+    qres_test(daemon.flower_training.flwr GROUP peers
+      COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
+              ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR}/flower
+              tests/daemon/flower_packages.txt
+              tests/daemon/test_flower_training.py ${PROJECT_BINARY_DIR})
+  endif()
 endif()
 
 if(openssl AND curl)

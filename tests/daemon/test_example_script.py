@@ -1,37 +1,32 @@
 #!/usr/bin/env python3
-"""test_example_script.py: examples/python/run_swarm.sh, as ./demo runs it.
+"""test_example_script.py: examples/python/train_network.py, as ./demo runs it.
 
 Usage: test_example_script.py BUILD [CASE...]. Prints TAP.
 """
 
 from __future__ import annotations
 
-import os
 import re
-import subprocess
 import sys
-import tempfile
-from pathlib import Path
 from xml.etree import ElementTree
 
-import swarm_package
-from harness import BUILD, NAMES, free_ports, tap
-
-PYTHON = swarm_package.find_python()
+from harness import NAMES, ROOT, tap
+from trial_runs import Trial, temporary_trial
 
 
-def run_script(*arguments: str, **environment: str) -> str:
-    return subprocess.check_output(
-        [swarm_package.ROOT / "examples/python/run_swarm.sh", *arguments], text=True,
-        env={**os.environ, "PATH": f"{BUILD}:{os.environ['PATH']}", "PYTHON": PYTHON,
-             "BASE_PORT": str(free_ports(1, width=7)[0]), **environment})
+def example(name: str) -> list[str]:
+    return [sys.executable, "-B", str(ROOT / "examples" / "python" / name)]
 
 
-def network_is_plotted() -> None:
-    with tempfile.TemporaryDirectory() as directory:
-        plot = Path(directory, "plot.svg")
-        output = run_script(PLOT=str(plot))
-        points = ElementTree.parse(plot).findall("{*}circle")
+def network_is_plotted(trial: Trial) -> None:
+    trial.call(*example("train_network.py"), "initial.npz").check_returncode()
+    trial.create(6)
+    trial.start(example("train_network.py"))
+    for step in 5, 10, 15:
+        trial.await_message(f"step {step}:")
+    trial.finish()
+    output = trial.call(*example("plot_training.py"), "plot.svg", "out").stdout
+    points = ElementTree.parse(trial.directory / "plot.svg").findall("{*}circle")
     assert "6 members trained 57,288 weights for 20 steps" in output, output
     together, alone = re.search(r"(\S+) % together, (\S+) % alone", output).groups()
     assert float(together) > float(alone) + 5, output
@@ -39,10 +34,5 @@ def network_is_plotted() -> None:
     assert len(x) == 21 and x == sorted(set(x)) and y[-1] < y[0], (x, y)
 
 
-def classifier_reports_each_member() -> None:
-    output = run_script("classifier")
-    assert re.findall(r"member (\d): alone", output) == list("123456"), output
-
-
 if __name__ == "__main__":
-    sys.exit(tap.run((network_is_plotted, classifier_reports_each_member), NAMES))
+    sys.exit(tap.run((network_is_plotted,), NAMES, fixture=temporary_trial))

@@ -51,19 +51,30 @@ def traced(self, weights, average=Swarm.average):
 Swarm.average = traced
 """
 
-# Without momentum and with few steps, the smaller network requires more batches.
-CREATE_SMALL = """
+CREATE = f"""
 import qres, train_network
-qres.save_weights("initial.npz", train_network.create_network((128,)))
+hidden = {(128,) if EXAMPLE == "shards" else (256, 192)}
+qres.save_weights("initial.npz", train_network.create_network(hidden))
 """
-TRAIN_SMALL = """
-import sys, train_network
-train_network.BATCHES = 100
-train_network.run_member("initial.npz", sys.argv[1], *map(int, sys.argv[2:]))
+# Without momentum and with few steps, the smaller network requires more batches.
+TRAIN = f"""
+import sys, numpy, qres
+from train_network import accuracy, load_station, train
+
+data, test = load_station(*map(int, sys.argv[2:]))
+random = numpy.random.RandomState(int(sys.argv[2]))
+alone = list(qres.load_weights("initial.npz").values())
+swarm = qres.Swarm(sys.argv[1], timeout=600)
+together = swarm.start(alone)
+while True:
+    scores = [100 * accuracy(network, test) for network in (alone, together)]
+    print("alone %.1f%%, together %.1f%%" % tuple(scores), flush=True)
+    for network in alone, together:
+        train(network, data, random, {100 if EXAMPLE == "shards" else 4})
+    together = swarm.average(together)
 """
-COMMAND = {"classifier": [EXAMPLES / "train_together.py"],
-           "network": [EXAMPLES / "train_network.py", "initial.npz"],
-           "shards": ["-c", TRAIN_SMALL]}[EXAMPLE]
+COMMAND = ([Path(__file__).resolve().with_name("gossip_classifier.py")]
+           if EXAMPLE == "classifier" else ["-c", TRAIN])
 
 
 class Training(Swarm):
@@ -75,8 +86,8 @@ class Training(Swarm):
             **os.environ, "PYTHONPATH": f"{directory}:{EXAMPLES}",
             "OMP_NUM_THREADS": "1"}}
         if EXAMPLE != "classifier":
-            create = COMMAND if EXAMPLE == "network" else ["-c", CREATE_SMALL]
-            subprocess.run([PYTHON, "-B", *create], check=True, **self.process_options)
+            subprocess.run([PYTHON, "-B", "-c", CREATE], check=True,
+                           **self.process_options)
         ports = free_ports(NODES)
         self.network = FaultyNetwork("127.0.0.1", ports, Faults(loss=0.3), seed=1)
         contacts = ",".join(f"127.0.0.1:{port}" for port in self.network.ports[:2])

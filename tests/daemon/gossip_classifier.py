@@ -1,7 +1,7 @@
-"""train_together.py: trains a weather classifier alone, and then with a swarm.
+"""gossip_classifier.py: trains a weather classifier alone, and then with a swarm.
 
-Usage: train_together.py URL MEMBER MEMBERS, on each member of a swarm that was created
-with --vector 52. `run_swarm.sh classifier` does that on one machine.
+Usage: gossip_classifier.py URL MEMBER MEMBERS. test_training.py runs it on each member
+of a swarm that was created with --vector 52.
 """
 
 import sys
