@@ -123,6 +123,17 @@ def committee_model(build, work):
         assert_close(model["coefficients"], swarm.answers["next coefficients"], 5000)
 
 
+def stopped_member(build, work):
+    """A join file supplies the training policy, which the state lacks."""
+    with StoredSwarm(build, work, "projected") as swarm:
+        words = ("swarm", "model", "--state", "state1", "-o", "global.npz",
+                 "--model", str(STORED / "python/weights.npz"))
+        assert "add --join" in swarm.run("qres", *words).stderr
+        swarm.qres(*words, "--join", "fleet/node-02.join")
+        assert read_arrays(swarm.directory / "global.npz") == read_arrays(
+            swarm.stored / "global.npz")
+
+
 def committee_votes(build, work):
     """Members that have lost their model do not vote again in its step."""
     with StoredSwarm(build, work, "projected", steps=-2) as swarm:
@@ -162,4 +173,5 @@ def shared_noise(build, work):
             assert submit(swarm, number, [0.5] * 2) == 409
 
 
-CASES = (committee_model, committee_votes, privacy_budgets, shared_noise)
+CASES = (committee_model, stopped_member, committee_votes, privacy_budgets,
+         shared_noise)

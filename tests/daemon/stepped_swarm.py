@@ -132,8 +132,9 @@ class SteppedSwarm(Swarm):
         assert found, self.report
         return float(found[1]) * units[found[2]]
 
-    def start(self, number: int, *options: str, qresd: Path | None = None) -> None:
-        super().start(number, *options, qresd=qresd)
+    def start(self, number: int, *options: str, qresd: Path | None = None,
+              port: int = 0) -> None:
+        super().start(number, *options, qresd=qresd, port=port)
         self.controls[number] = self.listener.accept()[0]
         self.controls[number].settimeout(HANG_LIMIT_S)
         self.settle([number])

@@ -25,7 +25,7 @@ list(APPEND of_host mqtt forward)
 list(APPEND of_host predictive)
 list(APPEND of_host learner)
 list(APPEND of_host databases)
-list(APPEND of_host npz)
+list(APPEND of_host model_history npz)
 list(APPEND of_host roster scan)
 
 # link_target(program library)

@@ -29,12 +29,17 @@ static void require_round_trip(const struct model_request *request) {
     }
     json_close(&json, ']');
     json_exact(&json, "error", request->error);
+    json_exact(&json, "loss", request->loss);
+    json_count_or_null(&json, "examples", request->examples != 0,
+                       request->examples);
     if (request->has_parent) {
         json_hex(&json, "parent", request->parent, sizeof request->parent);
     }
     json_close(&json, '}');
     FUZZ_REQUIRE(model_request_parse(&again, text, json.size, &fault) == 0);
     FUZZ_REQUIRE(again.count == count);
+    FUZZ_REQUIRE(again.examples == request->examples);
+    FUZZ_REQUIRE(isnan(request->loss) || again.loss == request->loss);
     FUZZ_REQUIRE(again.has_parent == request->has_parent);
     FUZZ_REQUIRE(memcmp(again.parent, request->parent, sizeof again.parent) ==
                  0);

@@ -464,12 +464,19 @@ def seed_model_requests():
         "spaced": b' { "error" : null ,\r\n "weights" : [ ] }\n',
         "change": b'{"change":[0.5,-1],"initial":"' + b"0aF9" * 16 + b'"}',
         "parent": b'{"change":[0.5,-1],"parent":"' + b"0aF9" * 16 + b'"}',
+        "report": b'{"change":[1],"loss":-2.5,"examples":600}',
         "long": b'{"weights":[1,2,3,4,5,6,7,8,9]}',
         "not-finite": b'{"weights":[1e999,NaN,-Infinity]}',
         "nested": b'{"weights":[[1,2],{"a":"]"}],"loss":true}',
         "truncated": b'{"weights":[1,2',
     }.items():
         put("model_request", name, body)
+
+
+def seed_model_history():
+    header = struct.pack("<4sBBH4Iq2d32x", b"QRH1", 1, 0, 2, 3, 9, 8, 5, 10**9, 0.5, 2)
+    put("model_history", "entry", header + struct.pack("<5i4x", 1, 2, -7, 0, 7))
+    put("model_history", "submission", struct.pack("<4s4I36x", b"QRO1", 1, 9, 8, 5))
 
 
 def seed_committees():
@@ -531,6 +538,7 @@ def main():
     seed_proofs()
     seed_http()
     seed_model_requests()
+    seed_model_history()
 
 
 if __name__ == "__main__":

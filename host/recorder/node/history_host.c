@@ -89,8 +89,8 @@ static void report_fate(struct node_host *host,
                   STATE_PATH("%.*s", HOOK_TEXT_SIZE - 1, text));
     } else if (news_is_due(&host->history.untraced_logged_s, 60)) {
         news("swarm %s: this node missed the models between steps %" PRIu64
-             " and %" PRIu64 "; if a network partition has discarded the "
-             "earlier one, export it with `%s`",
+             " and %" PRIu64 "; in case training did not continue from the "
+                             "earlier one, export it with `%s`",
              model->swarm, previous->step, model->step, command);
     }
 }
@@ -106,6 +106,8 @@ void history_host_add(struct node_host *host, const struct swarm_model *model,
     }
     if (fate != MODEL_CONTINUED) {
         report_fate(host, previous, model, fate);
+    } else { /* only a node that keeps missing models logs less */
+        host->history.untraced_logged_s = 0;
     }
     if (model_history_add(models, model, wall_clock_s(), fate) != QRES_OK) {
         news("out of memory: the model history lacks step %" PRIu64,

@@ -1,0 +1,210 @@
+#!/usr/bin/env python3
+"""test_model_submissions.py: retries, abandoned changes, losses and examples.
+
+Usage: test_model_submissions.py BUILD [CASE...]. Prints TAP.
+"""
+
+from __future__ import annotations
+
+import sys
+import warnings
+
+import swarm_package
+from harness import BUILD, NAMES, free_ports, swarm_directory, tap
+from swarm_package import raises
+from vector_swarm import MODEL, receive
+
+swarm_package.prepare_import()
+
+import numpy as np  # noqa: E402
+import qres  # noqa: E402
+from training_swarm import RELEASED, TRUSTING, UNTRUSTING, TrainingSwarm  # noqa: E402
+
+OTHERS = 1, 2, 3
+
+
+def swarms(directory, *policies):
+    directory.mkdir()
+    for index, policy in enumerate(policies):
+        yield TrainingSwarm(BUILD, directory / str(index), 4, *policy)
+
+
+def times_listed(swarm, number):
+    return sum(number in model["contributors"] for model in swarm.history(1))
+
+
+def start_client(swarm, number):
+    client = qres.Swarm(swarm.url(number), timeout=0)
+    client.start({"w": np.zeros(3)})
+    return client
+
+
+def run_average(swarm, number, *options):
+    np.savez(swarm.directory / "trained.npz", w=np.ones(3))
+    return swarm.run("qres", "swarm", "average", "trained.npz", "--model",
+                     "initial.npz", "--base", "initial.npz", "-o", "out.npz", "--force",
+                     "--timeout", "0", "--url", swarm.url(number), *options)
+
+
+def notices_of(call, *arguments, **keywords):
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always", qres.Notice)
+        call(*arguments, **keywords)
+    return " ".join(str(each.message) for each in caught)
+
+
+def a_retry_after_a_crash_counts_once(directory):
+    for swarm in swarms(directory, RELEASED, TRUSTING):
+        with swarm:
+            swarm.connect(swarm.numbers)
+            for count, moment in enumerate((0, 0.3, 0.7, 1.1), 1):
+                swarm.pass_steps(1 - swarm.now_s / swarm.round_s % 1)
+                for number in 2, 3, 4:
+                    assert swarm.submit(number, count)[0] == 504
+                swarm.pass_steps(moment)
+                swarm.kill(4)
+                swarm.pass_steps(count % 2)
+                swarm.start(4)
+                swarm.apply((2, 3, 4), count)
+                swarm.apply(OTHERS)
+                assert times_listed(swarm, 4) == count, moment
+
+
+def a_retry_after_a_restart_returns_the_model(directory):
+    with TrainingSwarm(BUILD, directory, 4, *RELEASED) as swarm:
+        swarm.connect(swarm.numbers)
+        assert run_average(swarm, 4).returncode == 1
+        for _ in range(3):
+            model = swarm.apply(OTHERS)
+        swarm.terminate(4)
+        swarm.connect([4])
+        done = run_average(swarm, 4)
+        assert done.returncode == 0 and model["digest"] in done.stderr, done
+        swarm.apply(OTHERS)
+        assert times_listed(swarm, 4) == 1
+
+        # Once the result has been delivered, equal values are a new change.
+        swarm.pass_steps(4)
+        swarm.kill(4)
+        swarm.connect([4])
+        assert run_average(swarm, 4).returncode == 1
+
+
+def a_parent_identifies_a_retry_after_a_lost_response(directory):
+    with TrainingSwarm(BUILD, directory, 4, *RELEASED) as swarm:
+        swarm.connect(swarm.numbers)
+        swarm.submit(4, 1, parent="0" * 64)
+        model = swarm.apply(OTHERS)
+        for _ in range(2):
+            assert swarm.submit(4, 1, parent="0" * 64) == (200, model)
+        assert swarm.submit(4, 1, parent=model["digest"])[0] == 504
+
+
+def clients_continue_after_an_unknown_outcome(directory):
+    port, = free_ports(1)
+
+    def miss_models():
+        swarm.kill(4)
+        models = [swarm.apply(OTHERS, 1) for _ in range(2)]
+        swarm.start(4, port=port)
+        swarm.pass_steps(2)
+        return models[-1]
+
+    with TrainingSwarm(BUILD, directory, 4, *RELEASED) as swarm:
+        swarm.connect(swarm.numbers)
+        run_average(swarm, 4)
+        miss_models()
+        done = run_average(swarm, 4)
+        assert done.returncode == 0 and "may already have" in done.stderr, done
+        assert np.allclose(abs(np.load(directory / "out.npz")["w"]), 2, atol=0.3)
+
+        client, trained = start_client(swarm, 4), {"w": np.ones(3)}
+        raises(TimeoutError, "", client.average, trained)
+        model = miss_models()
+        assert "may already have" in notices_of(client.average, trained)
+        assert client.last.digest == model["digest"]
+
+
+def only_abandoned_changes_expire(directory):
+    for swarm in swarms(directory, RELEASED, TRUSTING):
+        with swarm:
+            swarm.connect(swarm.numbers)
+            waiting = swarm.send(1, f"{MODEL}?timeout=1e6", swarm.body(1, 0))
+            swarm.submit(4, 50)
+            swarm.pass_steps(10)
+            assert "withdrew" in swarm.log(4) and "withdrew" not in swarm.log(1)
+            model = swarm.apply((2, 3))
+            assert receive(waiting) == (200, model) and not any(model["coefficients"])
+            swarm.pass_steps(1)
+            status, answer = swarm.submit(4, 50)
+            assert (status, answer["code"]) == (409, "consumed"), answer
+            assert "expired" in answer["message"]
+
+            # Unless the model has moved on, a late retry resumes the change.
+            swarm.submit(4, 1)
+            swarm.pass_steps(10)
+            assert swarm.apply((2, 3, 4), 1)["contributors"] == [2, 3, 4]
+
+
+def start_withdraws_unless_a_client_waits(directory):
+    with TrainingSwarm(BUILD, directory, 4, *TRUSTING) as swarm:
+        swarm.connect(swarm.numbers)
+        waiting = swarm.send(1, f"{MODEL}?timeout=1e6", swarm.body(1, 0))
+        swarm.submit(4, 50)
+        swarm.pass_steps(1)
+        assert swarm.ask(1, "/start", "{}")[0] == 200
+        start_client(swarm, 4)
+        swarm.pass_steps(1)
+        model = swarm.apply((2, 3))
+        assert receive(waiting) == (200, model) and model["contributors"] == [1, 2, 3]
+
+
+def loss_and_examples_count_or_cause_a_notice(directory):
+    expected = (4.5, ""), (3, "examples is ignored"), (None, "loss and examples")
+    for swarm, (loss, notice) in zip(swarms(directory, TRUSTING, UNTRUSTING, RELEASED),
+                                     expected):
+        with swarm:
+            swarm.connect(swarm.numbers)
+            client, trained = start_client(swarm, 1), {"w": np.ones(3)}
+            report = {"loss": np.float32(6), "examples": np.int64(5)}
+            options = "--loss", "3", "--examples", "1"
+            raises(TimeoutError, "", client.average, trained, **report)
+            run_average(swarm, 2, *options)
+            swarm.submit(3, 0, error=1.5, examples=2)
+            swarm.pass_steps(3)
+            notices = notices_of(client.average, trained, **report)
+            assert notice in notices and bool(notices) == bool(notice), notices
+            assert (client.last.loss, client.last.applied_steps) == (loss, 1)
+            assert notice in run_average(swarm, 2, *options).stderr
+            assert "notice" in swarm.submit(3, 0)[1]
+            if not notice:
+                assert np.allclose(client.last.weights, 6 / 8, atol=0.02)
+
+
+def invalid_reports_are_refused(directory):
+    with TrainingSwarm(BUILD, directory, 4, *TRUSTING) as swarm:
+        swarm.connect((1, 2))
+        client = start_client(swarm, 1)
+        for name, values in (("loss", (float("nan"), 1e39, "x", [1, 2])),
+                             ("examples", (0, -1, 1.5, 2**32, True))):
+            for value in values:
+                status, answer = swarm.submit(1, 0, **{name: value})
+                assert status == 400 and name in answer["message"], answer
+                raises(ValueError, name, client.average, {"w": np.ones(3)},
+                       **{name: value})
+                assert run_average(swarm, 1, f"--{name}={value}").returncode == 2
+
+
+CASES = [
+    a_retry_after_a_crash_counts_once,
+    a_retry_after_a_restart_returns_the_model,
+    a_parent_identifies_a_retry_after_a_lost_response,
+    clients_continue_after_an_unknown_outcome,
+    only_abandoned_changes_expire,
+    start_withdraws_unless_a_client_waits,
+    loss_and_examples_count_or_cause_a_notice,
+    invalid_reports_are_refused,
+]
+
+if __name__ == "__main__":
+    sys.exit(tap.run(CASES, NAMES, fixture=swarm_directory))
