@@ -87,7 +87,7 @@ find_activity(const struct qres_committee *member) {
             (member->height == 0 ? PACE_START_US : PACE_GRACE_US),
         PACE_PATIENCE_MAX_US);
 
-    if (!committee_has_submission(member) ||
+    if (!committee_has_submission(member) || member->step.may_have_signed ||
         trainer->submitted_us >= qres_committee_time(member, PHASE_CLOSE)) {
         return trainer->expected_us > member->now_us ? ACTIVITY_TRAINING
                                                      : ACTIVITY_IDLE;

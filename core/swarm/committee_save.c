@@ -108,6 +108,10 @@ int qres_committee_restore(struct qres_committee *member, const uint8_t *in,
     for (size_t i = SAVED_HEADER_SIZE; i < at; i += SAVED_PEER_SIZE) {
         restore_peer(member, in + i);
     }
+    /* A result of this step could list an update from before the restart. */
+    member->step.may_have_signed |=
+        committee_is_chained(member) &&
+        member->now_us >= qres_committee_time(member, PHASE_SEND);
     if (at < size) { /* last, because it overwrites `in` if that is scratch */
         qres_committee_adopt(member, in + at);
     }

@@ -34,6 +34,7 @@ int qres_committee_offer(struct qres_committee *member,
     member->outcome = member->submitted_height == 0 ? QRES_OUTCOME_WAITING
                                                     : QRES_OUTCOME_SENT;
     member->age = 0;
+    member->drop_events = QRES_COMMITTEE_DROPPED;
     member->trainer.submitted_us = 0;
     member->due_us = 0;
     return QRES_OK;
@@ -43,8 +44,13 @@ int qres_committee_submit(struct qres_committee *member, const int32_t *change,
                           uint16_t error) {
     const struct qres_committee_submission submission = {
         .change = change, .loss = QRES_LOSS_UNKNOWN, .error = error};
+    int result = qres_committee_offer(member, &submission);
 
-    return qres_committee_offer(member, &submission);
+    /* A program for release 0.5 would otherwise wait forever. */
+    if (result == QRES_OK && !committee_is_chained(member)) {
+        member->drop_events |= QRES_COMMITTEE_INCLUDED;
+    }
+    return result;
 }
 
 enum qres_submission_outcome
@@ -66,12 +72,19 @@ static void end_submission(struct qres_committee *member,
     qres_committee_expect_next(member);
     member->outcome = (uint8_t)outcome;
     member->events |= outcome == QRES_OUTCOME_INCLUDED ? QRES_COMMITTEE_INCLUDED
-                                                       : QRES_COMMITTEE_DROPPED;
+                                                       : member->drop_events;
 }
 
-/* A result of equal depth also counts, because a depth can be saturated. */
+/*
+ * A result of equal depth also counts, because a depth can be saturated.
+ * Firmware for release 0.5 may wake up and submit before it has caught up.
+ */
 static void age_submission(struct qres_committee *member, uint32_t depth) {
-    uint32_t steps = depth == member->depth ? 1 : depth - member->depth;
+    int is_waking = !committee_is_chained(member) &&
+                    member->now_us - member->trainer.submitted_us <
+                        member->config.policy.period_us;
+    uint32_t steps =
+        depth == member->depth || is_waking ? 1 : depth - member->depth;
 
     if ((uint64_t)member->age + steps >= QRES_SUBMISSION_AGE_MAX) {
         end_submission(member, QRES_OUTCOME_EXPIRED);

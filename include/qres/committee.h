@@ -150,6 +150,8 @@ QRES_API void qres_committee_stored(struct qres_committee *member,
  * step if less than half of that has passed and the member has sent no update
  * in it. It is sent again in each step until QRES_COMMITTEE_INCLUDED or
  * QRES_COMMITTEE_DROPPED occurs, and counts at most once in any model.
+ * Unless the swarm is chained, INCLUDED accompanies DROPPED, so that programs
+ * that know only the former continue; test for DROPPED first.
  * In a masked swarm it is sent only in the step of the last tick or datagram.
  *
  *   change  in  [K]  in the units of the training policy
@@ -175,7 +177,10 @@ struct qres_committee_submission {
     uint16_t error; /* Q0.16; UINT16_MAX if unknown */
 };
 
-/* Like qres_committee_submit(), with a loss and a weight. */
+/*
+ * Like qres_committee_submit(), with a loss and a weight. A dropped submission
+ * never raises QRES_COMMITTEE_INCLUDED.
+ */
 QRES_MUST_CHECK QRES_API int
 qres_committee_offer(struct qres_committee *member,
                      const struct qres_committee_submission *submission);

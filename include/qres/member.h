@@ -131,7 +131,11 @@ QRES_API void qres_member_receive(struct qres_member *member, uint64_t now_us,
 enum qres_member_event {
     QRES_MEMBER_MODEL = 1,    /* there is a newer global model */
     QRES_MEMBER_INCLUDED = 2, /* a global model has included the submission */
-    QRES_MEMBER_DROPPED = 8   /* it expired, or may have counted; train again */
+    /*
+ * The submission expired, or may have counted; train again. Unless the swarm is
+ * chained, QRES_MEMBER_INCLUDED is also set, for older firmware.
+ */
+    QRES_MEMBER_DROPPED = 8
 };
 
 /* Performs the work that is due, and returns the events since the last poll. */

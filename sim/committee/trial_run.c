@@ -207,6 +207,21 @@ static void start_training(struct trial_host *host) {
         host->trial->tick + host->trial->plan->training[host->index];
 }
 
+/* Under the policy of 0.5, catching up after a submission does not age it. */
+static uint32_t find_base_depth(const struct trial_host *host) {
+    const struct trial_audit *audit = &host->trial->audit;
+    uint32_t depth = audit->models.items[host->model].depth;
+
+    for (size_t i = 0;
+         audit->plan->policy == TRIAL_RELEASED && i < audit->models.count;
+         i++) {
+        if (audit->models.items[i].depth > depth) {
+            depth = audit->models.items[i].depth;
+        }
+    }
+    return depth;
+}
+
 static void submit_change(struct trial_host *host) {
     struct trial *trial = host->trial;
     struct trial_audit *audit = &trial->audit;
@@ -217,9 +232,8 @@ static void submit_change(struct trial_host *host) {
         return;
     }
     host->change = (uint32_t)audit->changes.count++;
-    audit->changes.items[host->change] =
-        (struct audit_change){host->index, trial->tick, NEVER,
-                              audit->models.items[host->model].depth};
+    audit->changes.items[host->change] = (struct audit_change){
+        host->index, trial->tick, NEVER, find_base_depth(host)};
     trial->change[host->change] = CHANGE_VALUE;
     result = qres_committee_submit(host->member, trial->change, UINT16_MAX);
     trial->change[host->change] = 0;
