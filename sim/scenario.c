@@ -277,6 +277,11 @@ static const char *committee_problem(const struct sim_scenario *scenario) {
         return "a committee swarm requires world.nodes up to 256 and "
                "swarm.fleet up to world.nodes";
     }
+    if (committee->faults == 0 &&
+        (!committee->is_chained || scenario->swarm.rule != QRES_RULE_MEAN)) {
+        return "committee.faults = 0 requires committee.chained = yes and "
+               "swarm.aggregation = mean";
+    }
     if (seats <= 3 * committee->faults || seats <= committee->attackers) {
         return "the number of seats (swarm.fleet or world.nodes) must exceed "
                "both 3 times committee.faults and committee.attackers";

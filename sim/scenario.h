@@ -237,6 +237,7 @@ enum sim_committee_attack {
 struct sim_committee_part {
     uint32_t coefficients; /* 0: nodes gossip */
     uint32_t bits;
+    uint32_t is_chained;
     uint32_t faults;
     uint32_t attackers;
     uint32_t attack; /* enum sim_committee_attack */

@@ -18,18 +18,13 @@ enum { STATUS = 2, PUSH = 3, GET = 5, PIECE = 6, VOTE = 7 };
 enum { RESULT, PROPOSAL };
 
 /* Offsets in a datagram. */
-enum {
-    AT_STEP = 1,
-    AT_DEPTH = 3,
-    AT_HEIGHT = 5,
-    AT_BODY = 9,
-    AT_SUBJECT = 10,
-    AT_HINTS = 11,
-    AT_OFFSET = 14,
-    AT_PIECE = 18
-};
+enum { AT_STEP = 1, AT_DEPTH = 3, AT_HEIGHT = 5, AT_EXTENSION = 9 };
+
+/* Offsets in its body. */
+enum { AT_SUBJECT = 1, AT_HINTS = 2, AT_OFFSET = 5 };
 
 enum {
+    EXTENSION_SIZE = 3, /* of the header in a chained swarm */
     HINT_SIZE = 6 + QRES_ADDRESS_SIZE,
     SECOND_REPLICA = 0x80, /* in the type, between attackers */
     PHASE_PROPOSE = 80,
@@ -51,16 +46,30 @@ static uint64_t phase_of(const struct sim_committee *swarm) {
     return swarm->time_us % period_us / (period_us / PHASE_COUNT);
 }
 
+static size_t body_offset(const struct sim_trainer *trainer) {
+    return qres_policy_is_chained(&trainer->config.policy)
+               ? AT_EXTENSION + EXTENSION_SIZE
+               : AT_EXTENSION;
+}
+
+/* The bytes of a PIECE follow its offset and its total size. */
+static size_t piece_offset(const struct sim_trainer *trainer) {
+    return body_offset(trainer) + AT_OFFSET +
+           (qres_policy_is_chained(&trainer->config.policy) ? 8 : 4);
+}
+
 static int is_about(const struct sim_plaintext *datagram, uint8_t type,
                     uint8_t object) {
-    return datagram->size >= AT_OFFSET + 2 && datagram->bytes[0] == type &&
-           datagram->bytes[AT_BODY] == object;
+    return datagram->size >= body_offset(datagram->peer) + AT_OFFSET + 2 &&
+           datagram->bytes[0] == type &&
+           datagram->bytes[body_offset(datagram->peer)] == object;
 }
 
 static int is_first_piece(const struct sim_plaintext *datagram,
                           uint8_t object) {
     return is_about(datagram, PIECE, object) &&
-           qres_load16(datagram->bytes + AT_OFFSET) == 0;
+           qres_load16(datagram->bytes + body_offset(datagram->peer) +
+                       AT_OFFSET) == 0;
 }
 
 static void add_to_field(uint8_t *field, uint32_t amount) {
@@ -102,19 +111,22 @@ static void forge_result(struct qres_rng *rng, struct sim_plaintext *datagram) {
     if (!is_about(datagram, PIECE, RESULT)) {
         return;
     }
-    add_to_field(bytes + AT_SUBJECT, lead);
+    add_to_field(bytes + body_offset(datagram->peer) + AT_SUBJECT, lead);
     if (lead == 0) {
-        bytes[AT_PIECE + qres_rng_below(rng, datagram->size - AT_PIECE)] ^= 1;
+        bytes[piece_offset(datagram->peer) +
+              qres_rng_below(rng, datagram->size -
+                                      piece_offset(datagram->peer))] ^= 1;
     } else if (is_first_piece(datagram, RESULT)) {
-        add_to_field(bytes + AT_PIECE, lead);
+        add_to_field(bytes + piece_offset(datagram->peer), lead);
     }
 }
 
 static void forge_vote(struct sim_plaintext *datagram) {
-    if (datagram->bytes[0] == VOTE && datagram->size > AT_BODY) {
-        datagram->bytes[AT_BODY] ^= 1;
+    if (datagram->bytes[0] == VOTE &&
+        datagram->size > body_offset(datagram->peer)) {
+        datagram->bytes[body_offset(datagram->peer)] ^= 1;
     } else if (is_first_piece(datagram, PROPOSAL)) {
-        datagram->bytes[AT_PIECE] ^= 1;
+        datagram->bytes[piece_offset(datagram->peer)] ^= 1;
     }
 }
 
@@ -123,7 +135,7 @@ static void forge_addresses(struct sim_trainer *trainer,
                             struct sim_plaintext *datagram) {
     uint64_t nodes = trainer->swarm->scenario->world.nodes;
 
-    for (size_t end = AT_HINTS + HINT_SIZE;
+    for (size_t end = body_offset(datagram->peer) + AT_HINTS + HINT_SIZE;
          datagram->bytes[0] == STATUS && end <= datagram->size;
          end += HINT_SIZE) {
         struct qres_address address;
@@ -142,7 +154,7 @@ static void corrupt(struct qres_rng *rng, struct sim_plaintext *datagram) {
     if (kind == 0) {
         datagram->size = at + 1;
     } else if (kind < 4) {
-        datagram->bytes[kind == 1 ? at % AT_PIECE : at] ^=
+        datagram->bytes[kind == 1 ? at % piece_offset(datagram->peer) : at] ^=
             (uint8_t)(1u << qres_rng_below(rng, 8));
     }
 }
@@ -192,7 +204,7 @@ static int tamper(struct sim_replica *sender, struct sim_plaintext *datagram) {
 uint64_t sim_committee_announce(struct sim_trainer *trainer) {
     const struct sim_scenario *scenario = trainer->swarm->scenario;
     uint32_t step = (uint32_t)sim_round(scenario, trainer->swarm->time_us);
-    uint8_t status[AT_HINTS] = {STATUS};
+    uint8_t status[AT_EXTENSION + EXTENSION_SIZE + AT_HINTS] = {STATUS};
 
     if (!is_attacking(trainer) ||
         scenario->committee.attack != SIM_COMMITTEE_STALL) {
@@ -210,7 +222,7 @@ uint64_t sim_committee_announce(struct sim_trainer *trainer) {
         if (!trainer->swarm->trainers[i].is_attacker) {
             sim_address(i, &to);
             qres_link_send(&trainer->link, trainer->now_us, &to, status,
-                           sizeof status);
+                           body_offset(trainer) + AT_HINTS);
         }
     }
     trainer->announce_us = trainer->now_us + scenario->swarm.period_us / 32;
@@ -253,7 +265,8 @@ int sim_committee_filter_in(const struct sim_replica *receiver,
         return side == 0 || type != PUSH;
     case SIM_COMMITTEE_FORGE_RESULTS:
         if (is_about(datagram, GET, RESULT)) {
-            add_to_field(datagram->bytes + AT_SUBJECT,
+            add_to_field(datagram->bytes + body_offset(datagram->peer) +
+                             AT_SUBJECT,
                          0 - forged_lead(datagram->peer));
         }
         return 1;

@@ -123,7 +123,7 @@ static void handle_events(struct sim_replica *replica, unsigned events) {
         !replica->trainer->is_attacker) {
         sim_committee_record_model(replica->trainer);
     }
-    if ((events & QRES_COMMITTEE_INCLUDED) != 0) {
+    if ((events & (QRES_COMMITTEE_INCLUDED | QRES_COMMITTEE_DROPPED)) != 0) {
         (void)train(replica);
     }
 }
@@ -267,7 +267,9 @@ static void configure_trainer(struct sim_trainer *trainer) {
         .signer = {on_verify, on_sign, trainer},
         .port = {.send = on_send, .reconnect = on_reconnect, .store = on_store},
         .capacity = scenario->world.nodes};
-    config->policy.reserved = QRES_POLICY_COMMITTEE;
+    config->policy.reserved =
+        QRES_POLICY_COMMITTEE |
+        (scenario->committee.is_chained ? QRES_POLICY_CHAINED : 0);
     *link = (struct qres_link_config){.policy = &config->policy,
                                       .certificate = certificate,
                                       .signer = config->signer,

@@ -213,6 +213,7 @@ if "$sim" list --quiet | grep -qx ghost; then # it needs libsodium
     check masked-bytes 1 run ghost --only calm --nodes 9 --time '1 rounds' \
         --set check.bytes_day=2000
 fi
+# shellcheck disable=SC2086
 if "$sim" list --quiet | grep -qx committee; then # it needs libsodium
     check committee 0 run committee --only nodes-16 --time '4 rounds' \
         --set swarm.signatures=ed25519 --json c.json --html c.html
@@ -221,6 +222,14 @@ if "$sim" list --quiet | grep -qx committee; then # it needs libsodium
     check committee-large-256 0 run committee --only nodes-256 --time '4 rounds'
     check committee-large-faults 0 run committee-faults
     check committee-large-attacks 0 run committee-attack
+    chained='--set committee.chained=yes'
+    trusting="$chained --set committee.faults=0 --set swarm.aggregation=mean"
+    check committee-chained 0 run committee --only nodes-16 $chained \
+        --time '4 rounds'
+    check committee-large-trusting 0 run committee --only nodes-256 $trusting \
+        --time '4 rounds'
+    check committee-large-chained 0 run committee-attack --only twins $chained
+    check committee-unchained-trust 2 run committee --set committee.faults=0
     control four-twins 'honest nodes adopted both in [1-9]' committee-attack \
         --only twins --set committee.attackers=4
     control forgotten-votes 'cast [1-9][0-9]* double votes' committee-attack \
