@@ -149,6 +149,28 @@ static inline void net_open(struct committee_net *net, unsigned count) {
     }
 }
 
+/* Like net_open(), with a chained policy and no momentum. */
+static inline void net_open_chained(struct committee_net *net, unsigned count,
+                                    unsigned seats, uint8_t faults) {
+    net_open(net, 0);
+    for (unsigned i = 0; i < NET_NODES_MAX; i++) {
+        struct qres_committee_config *config = &net->nodes[i].config;
+
+        config->policy.reserved |= QRES_POLICY_CHAINED;
+        config->policy.fleet = seats;
+        config->training.faults = faults;
+        config->training.momentum = 0;
+        config->certificate.roles =
+            i < seats ? QRES_ROLE_MEMBER | QRES_ROLE_AGGREGATOR
+                      : QRES_ROLE_MEMBER;
+        config->certificate.last_epoch = UINT16_MAX;
+        net_certify(&net->nodes[i]);
+        if (i < count) {
+            net_start(&net->nodes[i]);
+        }
+    }
+}
+
 /* Submits a change in which every coefficient is `value`. */
 static inline int net_submit(struct net_node *node, int32_t value) {
     int32_t change[NET_COEFFICIENTS];

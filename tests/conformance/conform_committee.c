@@ -71,6 +71,46 @@ static void fold_member(struct conform *c, struct qres_committee *member) {
     conform_i32(c, qres_committee_locate(member, 1, 0, &address));
 }
 
+static void fold_offer(struct conform *c, struct qres_committee *member) {
+    int32_t change[NET_COEFFICIENTS];
+    struct qres_committee_submission submission = {.change = change};
+
+    submission.loss = 0x40000000 | ((uint32_t)conform_wild(c) & 0x83ffffff);
+    submission.examples = (uint32_t)conform_wild(c);
+    for (unsigned k = 0; k < NET_COEFFICIENTS; k++) {
+        change[k] = (int32_t)((uint32_t)conform_wild(c) % 2001) - 1000;
+    }
+    conform_i32(c, qres_committee_offer(member, &submission));
+}
+
+/* The last member trains for two steps, and the others wait for it. */
+static void fold_chained(struct conform *c, struct committee_net *net,
+                         uint8_t faults) {
+    struct qres_committee_lineage lineage;
+    struct qres_committee *slow;
+
+    net_open_chained(net, NET_SEATS + 1, NET_SEATS, faults);
+    slow = net->nodes[NET_SEATS].member;
+    qres_committee_expect(slow, net->now_us, UINT64_MAX);
+    net_run(net, NET_STEP);
+    for (unsigned depth = 0; depth < 3; depth++) {
+        for (unsigned i = 0; i < NET_SEATS; i++) {
+            fold_offer(c, net->nodes[i].member);
+        }
+        net_run(net, 2 * NET_STEP);
+        conform_i32(c, qres_committee_is_waiting(net->nodes[0].member));
+        fold_offer(c, slow);
+        net_run(net, NET_STEP);
+        fold_member(c, slow);
+        qres_committee_get_lineage(slow, &lineage);
+        conform_u32(c, lineage.depth);
+        conform_u32(c, lineage.loss);
+    }
+    fold_offer(c, slow);
+    qres_committee_withdraw(slow);
+    conform_u32(c, qres_committee_get_outcome(slow));
+}
+
 void conform_committee(struct conform *c) {
     struct committee_net *net = (void *)conform_scratch;
     struct net_node *added = &net->nodes[5];
@@ -100,4 +140,7 @@ void conform_committee(struct conform *c) {
         qres_committee_renew(added->member, &added->config.certificate);
         fold_member(c, added->member);
     }
+    conform_section(c, "committee.chained");
+    fold_chained(c, net, 0);
+    fold_chained(c, net, 1);
 }

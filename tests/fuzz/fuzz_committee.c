@@ -109,15 +109,24 @@ static void act(struct dice *dice) {
     }
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+static void run_script(const uint8_t *data, size_t size) {
     struct dice dice = {data, size};
 
     memset(&script, 0, sizeof script);
-    net_open(&net, NODE_COUNT);
     net.filter = filter;
     for (unsigned i = 0; i < ACTIONS_MAX && dice.size != 0; i++) {
         act(&dice);
-        check_results();
+        /* A trusting swarm promises only memory safety against node 0. */
+        if (net.nodes[0].config.training.faults != 0) {
+            check_results();
+        }
     }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    net_open(&net, NODE_COUNT);
+    run_script(data, size);
+    net_open_chained(&net, NODE_COUNT, NET_SEATS, (uint8_t)(size % 2));
+    run_script(data, size);
     return 0;
 }

@@ -48,6 +48,8 @@ qres_test(golden.projection GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/projected.py --check)
 qres_test(golden.change GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/change.py --check)
+qres_test(golden.contribution GROUP extended LABELS golden check
+  COMMAND ${Python3_EXECUTABLE} spec/reference/contribution.py --check)
 qres_test(golden.uplink GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/uplink_vectors.py --check)
 

@@ -31,7 +31,7 @@ set_tests_properties(model.odds PROPERTIES PASS_REGULAR_EXPRESSION
   "mean 100, median 69, 99th percentile 459\n")
 
 if(NOT QRES_SANITIZE)
-  foreach(part joins faults window)
+  foreach(part joins faults window majority)
     qres_test(model.spin.${part} GROUP models COMMAND ${Python3_EXECUTABLE}
       tests/model/run_spin.py ${part} $<TARGET_FILE:explore_join>)
   endforeach()

@@ -7,6 +7,7 @@ Usage: run_spin.py PART [EXPLORE_JOIN], with PART one of
            the number of worlds is that of the explorer in C
   faults   six planted errors, which have to be found
   window   what nodes hold, likewise, with one planted error
+  majority a trusting swarm keeps one chain, with two planted errors
 
 Prints TAP. Exit code 77 if spin or a compiler is missing.
 """
@@ -96,6 +97,14 @@ def check_window(report):
     report.row(errors > 0, "finds: drop evidence")
 
 
+def check_majority(report):
+    errors, _ = search("Majority.pml", [], False)
+    report.row(errors == 0, "a result has one certified child")
+    for define in ("FRESH", "AMNESIA"):
+        errors, _ = search("Majority.pml", [define], False)
+        report.row(errors > 0, f"finds: {define}")
+
+
 def main():
     if not shutil.which("spin") or not shutil.which("cc"):
         print("1..0 # SKIP no spin or no compiler")
@@ -105,6 +114,8 @@ def main():
         check_joins(report, Path(sys.argv[2]).resolve())
     elif sys.argv[1] == "faults":
         check_faults(report)
+    elif sys.argv[1] == "majority":
+        check_majority(report)
     else:
         check_window(report)
     return report.end()

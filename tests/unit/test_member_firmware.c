@@ -77,6 +77,25 @@ static void sixteen_members_take_turns(void **state) {
     assert_int_equal(status_of(&net.devices[0]).erases, 2);
 }
 
+static void members_train_under_chained_policies(void **state) {
+    (void)state;
+    for (uint8_t faults = 0; faults <= 1; faults++) {
+        open_swarm(16, 0);
+        net.policy.reserved |= QRES_POLICY_CHAINED;
+        net.training.faults = faults;
+        for (unsigned i = 0; i < 16; i++) {
+            assert_int_equal(device_issue(&net.devices[i]), QRES_OK);
+            assert_int_equal(device_reset(&net.devices[i]), QRES_OK);
+        }
+        assert_in_range(device->size, 1, 60000);
+        device_net_run(&net, 2 * DEVICE_TICKS);
+        for (unsigned step = 0; step < 6; step++) {
+            train(1);
+            expect_agreement(16);
+        }
+    }
+}
+
 /* Each member calls nine aggregators at once, and has two entries for that. */
 static void offline_peers_do_not_block_handshakes(void **state) {
     (void)state;
@@ -480,6 +499,7 @@ static void errors_identify_their_cause(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sixteen_members_take_turns),
+        cmocka_unit_test(members_train_under_chained_policies),
         cmocka_unit_test(offline_peers_do_not_block_handshakes),
         cmocka_unit_test(members_train_despite_loss_and_resets),
         cmocka_unit_test(arrays_follow_the_projection),

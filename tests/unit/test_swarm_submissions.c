@@ -116,6 +116,55 @@ static void proposer_cannot_outdate_an_update(void **state) {
     assert_int_equal(contributors_of(2), 0x7f);
 }
 
+static void member_without_results_counts_once(void **state) {
+    (void)state;
+    withhold_first_result(0x10);
+    for (unsigned step = 1; step < 6; step++) {
+        net_run(&net, NET_STEP);
+        assert_int_equal(model_of(0).step, step);
+        assert_int_equal(contributors_of(0), 0x6f);
+        for (unsigned i = 0; i < 7; i++) {
+            assert_true(i == 4 || net_submit(&nodes[i], 12) == 0);
+        }
+    }
+    drop(0, 0, 0);
+    net_run(&net, 2 * NET_STEP);
+    expect_result(6, 0x6f);
+    assert_true(nodes[4].events & QRES_COMMITTEE_DROPPED);
+    assert_int_equal(qres_committee_get_outcome(nodes[4].member),
+                     QRES_OUTCOME_UNKNOWN);
+}
+
+static void undelivered_change_expires(void **state) {
+    (void)state;
+    open_swarm(5);
+    drop(PUSH, 0x10, ALL);
+    assert_int_equal(net_submit(&nodes[4], 50), 0);
+    for (unsigned step = 0; step < QRES_SUBMISSION_AGE_MAX; step++) {
+        assert_true(status_of(4).has_submission);
+        for (unsigned i = 0; i < 4; i++) {
+            assert_int_equal(net_submit(&nodes[i], 1), 0);
+        }
+        net_run(&net, NET_STEP);
+    }
+    assert_int_equal(qres_committee_get_outcome(nodes[4].member),
+                     QRES_OUTCOME_EXPIRED);
+    assert_true(nodes[4].events & QRES_COMMITTEE_INCLUDED); /* as 0.5 awaits */
+}
+
+static void withdrawn_change_does_not_count(void **state) {
+    (void)state;
+    open_swarm(4);
+    assert_int_equal(net_submit(&nodes[3], 50), 0);
+    net_run(&net, NET_STEP);
+    qres_committee_withdraw(nodes[3].member);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(net_submit(&nodes[i], 1), 0);
+    }
+    net_run(&net, NET_STEP);
+    expect_result(1, 0x07);
+}
+
 static void open_masked_swarm(unsigned count) {
     open_swarm(0);
     for (unsigned i = 0; i < count; i++) {
@@ -173,6 +222,9 @@ int main(void) {
     ROWS_TEST(&rows, new_change_of_a_late_member_counts);
     ROWS_TEST(&rows, outdated_update_is_not_retransmitted);
     ROWS_TEST(&rows, proposer_cannot_outdate_an_update);
+    ROWS_TEST(&rows, member_without_results_counts_once);
+    ROWS_TEST(&rows, undelivered_change_expires);
+    ROWS_TEST(&rows, withdrawn_change_does_not_count);
     ROWS_TEST(&rows, masked_step_needs_equal_changes);
     ROWS_TEST(&rows, masked_mean_counts_once);
     ROWS_TEST(&rows, late_result_includes_a_masked_mean);

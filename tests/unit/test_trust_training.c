@@ -65,7 +65,7 @@ static void committee_policy_has_version_2(void **state) {
     assert_int_equal(qres_policy_read(&read, &signer, policy_bytes),
                      QRES_E_DATA);
     policy_bytes[4] = 2;
-    policy_bytes[108] |= 128; /* an option of a later release */
+    policy_bytes[108] |= 128; /* an option of a later version */
     assert_int_equal(qres_policy_read(&read, &signer, policy_bytes),
                      QRES_E_VERSION);
 }
@@ -174,11 +174,39 @@ static void only_chained_policies_have_all_coefficients(void **state) {
                      QRES_E_RANGE);
 }
 
+static int sign_training(uint8_t faults, uint8_t rule, uint8_t is_masked) {
+    struct qres_training training = example;
+    uint8_t bytes[QRES_TRAINING_SIZE];
+
+    training.faults = faults;
+    training.rule = rule;
+    training.is_masked = is_masked;
+    return qres_training_sign(&training, &swarm.policy, &signer, bytes);
+}
+
+static void only_chained_policies_can_be_trusting(void **state) {
+    const uint32_t chained = QRES_POLICY_COMMITTEE | QRES_POLICY_CHAINED;
+    struct qres_swarm_policy read;
+
+    (void)state;
+    assert_int_equal(sign_policy(4, QRES_POLICY_CHAINED, 1200), QRES_E_RANGE);
+    assert_int_equal(sign_policy(4, QRES_POLICY_COMMITTEE, 1200), QRES_OK);
+    assert_int_equal(sign_training(0, QRES_RULE_MEAN, 0), QRES_E_RANGE);
+    assert_int_equal(sign_policy(2, chained, 1200), QRES_OK);
+    assert_int_equal(policy_bytes[4], 3);
+    assert_int_equal(qres_policy_read(&read, &signer, policy_bytes), QRES_OK);
+    assert_int_equal(sign_training(0, QRES_RULE_MEAN, 0), QRES_OK);
+    assert_int_equal(sign_training(1, QRES_RULE_MEAN, 0), QRES_E_RANGE);
+    assert_int_equal(sign_training(0, QRES_RULE_CLIPPED, 0), QRES_E_RANGE);
+    assert_int_equal(sign_training(0, QRES_RULE_MEAN, 1), QRES_E_RANGE);
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, committee_policy_has_limits);
     ROWS_TEST(&rows, committee_policy_has_version_2);
+    ROWS_TEST(&rows, only_chained_policies_can_be_trusting);
     ROWS_TABLE(&rows, edit_is_refused, edits);
     ROWS_TEST(&rows, training_belongs_to_one_swarm);
     ROWS_TEST(&rows, only_chained_policies_have_all_coefficients);
