@@ -12,7 +12,7 @@
 
 #include "base_collections.h"
 #include "qres/committee.h"
-#include "trial.h"
+#include "fault_trial.h"
 
 struct audit_change {
     uint32_t author;

@@ -3,7 +3,7 @@
  *
  * Simulator.
  */
-#include "trial.h"
+#include "fault_trial.h"
 
 #include "qres/committee.h"
 #include "qres/fix.h"

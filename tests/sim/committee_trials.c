@@ -6,7 +6,7 @@
  */
 #include <stdlib.h>
 
-#include "committee/trial.h"
+#include "committee/fault_trial.h"
 
 static const char *const violations[TRIAL_VIOLATION_COUNT] = {
     [TRIAL_COUNTED_TWICE] = "a change counted twice",

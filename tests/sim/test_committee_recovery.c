@@ -6,7 +6,7 @@
  */
 #include "rows.h"
 
-#include "committee/trial.h"
+#include "committee/fault_trial.h"
 
 enum { EVERYONE = 0xff, LAST_STEP = 60 };
 

@@ -1,5 +1,5 @@
 /*
- * trial.h: runs a committee swarm through a list of faults, and audits its
+ * fault_trial.h: runs a committee swarm through a list of faults, and audits its
  * models.
  *
  * Simulator. Spec: spec/committee.md 4.
@@ -8,8 +8,8 @@
  * attackers. It is cheap enough to run a thousand seeds. Times are in ticks of
  * 1/128 step, and sets of members have one bit per member.
  */
-#ifndef SIM_TRIAL_H
-#define SIM_TRIAL_H
+#ifndef SIM_FAULT_TRIAL_H
+#define SIM_FAULT_TRIAL_H
 
 #include <stdbool.h>
 #include <stdint.h>
