@@ -193,6 +193,25 @@ static void waiting_members_send_no_updates(void **state) {
 
 /* ---- one chain ----------------------------------------------------------- */
 
+/* Node 5 replaces node 2, which keeps running and is never revoked. */
+static void replaced_holder_forms_no_second_majority(void **state) {
+    static const unsigned phases[NET_NODES_MAX] = {1, 1, 1, 0, 0, 1};
+    uint32_t depth;
+
+    (void)state;
+    open_chained(3, 3, TRUSTING);
+    net_step(&net);
+    nodes[5].config.certificate.roles |= QRES_ROLE_AGGREGATOR;
+    net_certify(&nodes[5]);
+    net_start(&nodes[5]);
+    net_run(&net, 6 * NET_STEP);
+    depth = lineage_of(1).depth;
+    scene.side = 0x06;
+    train(phases, 16);
+    assert_true(lineage_of(5).depth > depth);
+    assert_int_equal(lineage_of(1).depth, depth);
+}
+
 static void only_a_majority_of_seats_trains(void **state) {
     const unsigned phases[NET_NODES_MAX] = {9, 9, 9, 9, 9, 9, 9, 9};
 
@@ -328,6 +347,7 @@ int main(void) {
     ROWS_TABLE(&rows, check_pace, pace_cases);
     ROWS_TABLE(&rows, check_departure, departure_cases);
     ROWS_TEST(&rows, waiting_members_send_no_updates);
+    ROWS_TEST(&rows, replaced_holder_forms_no_second_majority);
     ROWS_TEST(&rows, only_a_majority_of_seats_trains);
     ROWS_TEST(&rows, majority_completes_a_hidden_result);
     ROWS_TEST(&rows, lost_candidate_is_awaited_for_a_minute);

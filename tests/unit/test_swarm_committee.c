@@ -470,6 +470,26 @@ static void result_of_revoked_voters_is_refused(void **state) {
     assert_int_not_equal(status_of(4).rejected, 0);
 }
 
+/* Node 5 succeeds a voter, and holds the parent. Only node 0 is a witness. */
+static void replacement_needs_witnesses_once_it_has_voted(void **state) {
+    (void)state;
+    for (uint32_t has_voted = 0; has_voted <= 1; has_voted++) {
+        size_t size;
+
+        open_swarm(3);
+        net_step(&net);
+        size = qres_committee_save(nodes[1].member, saved);
+        net_step(&net);
+        net.revoked = 0x06;
+        nodes[5].config.certificate.roles |= QRES_ROLE_AGGREGATOR;
+        nodes[5].config.next_vote = has_voted;
+        net_certify(&nodes[5]);
+        assert_int_equal(restart_from_saved(5, size), 0);
+        net_run(&net, NET_STEP);
+        assert_int_equal(model_of(5).step, has_voted ? 0 : 1);
+    }
+}
+
 static void replacements_of_most_voters_keep_the_model(void **state) {
     (void)state;
     open_swarm(4);
@@ -764,6 +784,7 @@ int main(void) {
     ROWS_TEST(&rows, joining_node_verifies_certificates);
     ROWS_TEST(&rows, replacement_inherits_the_seat);
     ROWS_TEST(&rows, result_of_revoked_voters_is_refused);
+    ROWS_TEST(&rows, replacement_needs_witnesses_once_it_has_voted);
     ROWS_TEST(&rows, replacements_of_most_voters_keep_the_model);
     ROWS_TEST(&rows, deeper_result_prevails);
     ROWS_TEST(&rows, false_heights_do_not_suspend_a_member);
