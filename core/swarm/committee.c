@@ -263,6 +263,8 @@ unsigned qres_committee_receive(struct qres_committee *member, uint64_t now_us,
     message.depth = qres_load16(bytes + 3);
     message.is_same_step = member->peer_step == member->step.index &&
                            !qres_committee_is_replaced(member, message.peer);
+    message.peer->step.has_other_clock =
+        member->peer_step - member->step.index + 1 > 2;
     message.height = qres_load32(bytes + 5);
     message.body = bytes + header_size;
     message.size = size - header_size;

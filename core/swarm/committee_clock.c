@@ -8,6 +8,7 @@
 
 enum {
     FUTURE_STEPS_MAX = 8,
+    GAP_STEPS_MIN = QRES_TRAINING_MEMBERS_MAX, /* more than any rotation */
     STEP_CYCLE = 1 << 16 /* datagrams carry the step modulo this */
 };
 
@@ -72,9 +73,48 @@ void qres_committee_assume_lost_vote(struct qres_committee *member) {
 
 /* The lost vote may belong to the step of either clock, so both are skipped. */
 void qres_committee_revise_lost_vote(struct qres_committee *member) {
-    int has_voted = member->config.next_vote != 0 || member->stored_vote != 0;
-
-    if (!has_voted && is_far_ahead(member->next_vote, member->step.index)) {
+    if (!committee_has_voted(member) &&
+        is_far_ahead(member->next_vote, member->step.index)) {
         member->next_vote = member->step.index + 1;
     }
+}
+
+/* The ballots of a trusting swarm must ascend, so it uses no gap. */
+int qres_committee_is_unvoted(const struct qres_committee *member) {
+    uint32_t step = member->step.index;
+
+    return step + 1 != member->lost_vote &&
+           (step >= member->next_vote ||
+            (step >= member->gap.first && step < member->gap.end &&
+             is_far_ahead(member->next_vote, step) &&
+             !committee_is_trusting(member)));
+}
+
+void qres_committee_mark_voted(struct qres_committee *member) {
+    uint32_t step = member->step.index;
+    uint32_t first = committee_has_voted(member) ? member->next_vote : 0;
+
+    if (step < member->gap.end) {
+        member->gap.first = step + 1;
+    }
+    if (step < member->next_vote) {
+        return;
+    }
+    if (step - first >= GAP_STEPS_MIN) {
+        member->gap.first = first;
+        member->gap.end = step;
+    }
+    member->next_vote = step + 1;
+}
+
+int qres_committee_is_out_of_step(const struct qres_committee *member) {
+    const struct committee_peer *peers = committee_view(member, AREA_PEERS);
+    uint32_t step = member->step.index;
+    unsigned count = 0;
+
+    for (uint32_t i = 1; i < member->peer_count; i++) {
+        count += peers[i].step.has_other_clock &&
+                 qres_committee_rank(member, &peers[i], step) != RANK_NONE;
+    }
+    return count > member->config.training.faults;
 }

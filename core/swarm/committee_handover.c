@@ -23,10 +23,6 @@ struct roll_call {
     uint32_t veterans; /* founders and contributors among those voters */
 };
 
-static int has_ever_voted(const struct qres_committee *member) {
-    return member->config.next_vote != 0 || member->stored_vote != 0;
-}
-
 static int is_founder(const struct qres_committee *member,
                       const struct committee_peer *peer) {
     return peer->number <= member->config.policy.fleet;
@@ -51,7 +47,7 @@ int qres_committee_inherits_vote(const struct qres_committee *member,
                                  const struct committee_peer *voter) {
     const struct committee_peer *self = committee_view(member, AREA_PEERS);
 
-    return (!has_ever_voted(member) || member->height == 0) &&
+    return (!committee_has_voted(member) || member->height == 0) &&
            voter->number <= self->number &&
            qres_committee_seat_of(member, voter) ==
                qres_committee_seat_of(member, self);
@@ -103,7 +99,7 @@ qres_committee_handover(const struct qres_committee *member) {
     if (qres_committee_is_replaced(member, self)) {
         return HANDOVER_REPLACED;
     }
-    if (member->height != 0 && (!is_new || has_ever_voted(member))) {
+    if (member->height != 0 && (!is_new || committee_has_voted(member))) {
         return HANDOVER_DONE;
     }
     count = call_roll(member);

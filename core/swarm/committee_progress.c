@@ -9,6 +9,10 @@
 
 struct committee_progress
 qres_committee_get_progress(const struct qres_committee *member) {
+    uint32_t step = member->step.index;
+    int is_in_gap = !committee_is_trusting(member) &&
+                    step + 1 >= member->gap.first && step < member->gap.end;
+
     return (struct committee_progress){
         .download = {.height = member->is_download_candidate
                                    ? 0
@@ -18,7 +22,7 @@ qres_committee_get_progress(const struct qres_committee *member) {
         .now_us = member->now_us,
         .clock_step = qres_committee_clock_step(member),
         .height = member->height,
-        .next_vote = member->next_vote};
+        .next_vote = is_in_gap ? member->gap.first : member->next_vote};
 }
 
 enum committee_handover

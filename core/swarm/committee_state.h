@@ -116,7 +116,8 @@ struct committee_peer {
         uint8_t is_informed; /* that this step waits for a trainer */
         uint8_t is_wanted;   /* the update is being fetched from a proposer */
         uint8_t is_pinned;   /* the entry is in use */
-        uint8_t has_failed;  /* it sent an invalid result */
+        uint8_t has_other_clock; /* by two steps or more */
+        uint8_t has_failed;      /* it sent an invalid result */
     } step;
 };
 
@@ -259,6 +260,10 @@ struct qres_committee {
     uint32_t lost_ballot;    /* of a vote before the last start */
     uint32_t awaited_height; /* last step that awaited a trainer, plus 1 */
     uint32_t lost_vote; /* step in which it may have voted before, plus 1 */
+    struct {
+        uint32_t first;
+        uint32_t end;
+    } gap; /* steps below next_vote in which it has not voted (2.3) */
     uint32_t submitted_height; /* first result that can include it; 0: unsent */
     uint32_t signed_height;    /* step of its latest update, plus 1 */
     uint32_t shared_height;    /* the same, where two submissions were signed */
@@ -388,6 +393,10 @@ committee_peers_max(const struct qres_committee_config *config) {
     return committee_capacity(config) + committee_quorum(&config->training);
 }
 
+static inline int committee_has_voted(const struct qres_committee *member) {
+    return member->config.next_vote != 0 || member->stored_vote != 0;
+}
+
 static inline int committee_is_certified(const struct qres_committee *member) {
     return member->height > member->step.index ||
            member->step.votes == committee_quorum(&member->config.training);
@@ -439,6 +448,11 @@ uint32_t qres_committee_epoch_of(const struct qres_committee *member,
 void qres_committee_assume_lost_vote(struct qres_committee *member);
 /* Keeps that assumption from blocking votes after the clock is set back. */
 void qres_committee_revise_lost_vote(struct qres_committee *member);
+/* Whether the member is known not to have voted in this step. */
+int qres_committee_is_unvoted(const struct qres_committee *member);
+void qres_committee_mark_voted(struct qres_committee *member);
+/* Whether too many aggregators have other clocks for a quorum in this step. */
+int qres_committee_is_out_of_step(const struct qres_committee *member);
 
 /* ---- committee_save.c ---------------------------------------------------- */
 

@@ -38,8 +38,7 @@ static uint32_t update_id(const struct qres_committee *member,
 /* ---- the vote ------------------------------------------------------------ */
 
 int qres_committee_may_vote(const struct qres_committee *member) {
-    return member->step.index >= member->next_vote &&
-           member->step.index + 1 != member->lost_vote &&
+    return qres_committee_is_unvoted(member) &&
            qres_committee_handover(member) == HANDOVER_DONE;
 }
 
@@ -48,7 +47,7 @@ void qres_committee_store_vote(struct qres_committee *member) {
 
     QRES_ASSERT(qres_committee_may_vote(member));
     member->step.ballot = BALLOT_STORING;
-    member->next_vote = member->step.index + 1;
+    qres_committee_mark_voted(member);
     port->store(port->context, member->next_vote);
 }
 
@@ -416,7 +415,8 @@ void qres_committee_run_vote(struct qres_committee *member) {
         (step->ballot >= BALLOT_STORING ||
          qres_committee_may_propose(member))) {
         step->has_proposed = 1;
-        if (qres_committee_may_vote(member)) {
+        if (qres_committee_may_vote(member) &&
+            !qres_committee_is_out_of_step(member)) {
             make_proposal(member);
         }
     }

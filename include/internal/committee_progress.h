@@ -28,7 +28,7 @@ struct committee_progress {
     uint64_t now_us;     /* of the last tick or datagram */
     uint32_t clock_step; /* below the member's step if it has skipped (2.4) */
     uint32_t height;
-    uint32_t next_vote;
+    uint32_t next_vote; /* the first step in which it may vote again */
 };
 
 struct committee_seat_state {

@@ -184,7 +184,7 @@ if(sodium AND http_server)
     COMMAND ${Python3_EXECUTABLE} tests/daemon/test_private_training.py
             ${PROJECT_BINARY_DIR} activity 32 16)
   long_recorder_test(traffic.committees traffic test_traffic.py committees)
-  recorder_tests(extended committee_seats swarm_create contacts)
+  recorder_tests(extended committee_stalls committee_seats swarm_create contacts)
   long_recorder_test(swarm_create traffic test_swarm_create.py long)
   recorder_test(firmware_member GROUP firmware
     NEEDS firmware_member device_crypto)

@@ -1,0 +1,405 @@
+/*
+ * test_member_stalls.c: stalls of a committee swarm are diagnosed, and end with
+ * their cause.
+ *
+ * Tests: module swarm/member, and spec/committee.md 2.4.
+ */
+#include <stdlib.h>
+
+#include "committee_fixture.h"
+#include "stall_watch.h"
+
+enum policy_kind { RELEASED, UNTRUSTING, TRUSTING, KIND_COUNT };
+
+#define STEP_US ((int64_t)NET_STEP * NET_PHASE_US)
+#define HOUR_US INT64_C(3600000000)
+#define YEAR_US (8760 * HOUR_US)
+
+static struct {
+    struct stall_watch watch;
+    int64_t ahead_us;
+    unsigned included;
+    unsigned causes; /* one bit for each that was reported */
+} hosts[NET_SEATS];
+
+static uint64_t true_us;
+static unsigned trainers; /* one bit per node that always has a change */
+
+/* ---- a swarm in which each node has its own clock ------------------------ */
+
+static struct net_node *select_clock(unsigned node) {
+    net.now_us = true_us + (uint64_t)hosts[node].ahead_us;
+    return &nodes[node];
+}
+
+static void start_node(unsigned node) {
+    struct net_node *own = select_clock(node);
+
+    net_start(own);
+    stall_watch_init(&hosts[node].watch, own->member, &own->config.policy,
+                     &own->config.training);
+}
+
+static void restart_node(unsigned node) {
+    uint8_t saved[NET_SAVED_SIZE];
+    size_t size = qres_committee_save(nodes[node].member, saved);
+
+    start_node(node);
+    assert_int_equal(qres_committee_restore(nodes[node].member, saved, size),
+                     0);
+}
+
+/* The certificates last two years. */
+static void open_kind(unsigned kind, unsigned count) {
+    open_swarm(0);
+    if (kind != RELEASED) {
+        net_open_chained(&net, 0, NET_SEATS, kind == UNTRUSTING);
+        net.filter = apply_fault;
+    }
+    memset(hosts, 0, sizeof hosts);
+    true_us = 2 * YEAR_US + 1000 * STEP_US;
+    trainers = ALL;
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        nodes[i].config.policy.start_us = 2 * YEAR_US;
+        nodes[i].config.certificate.last_epoch =
+            2 * YEAR_US / STEP_US / QRES_EPOCH_ROUNDS;
+        net_certify(&nodes[i]);
+        if (i < count) {
+            start_node(i);
+        }
+    }
+}
+
+static void tick_node(unsigned node) {
+    struct net_node *own = select_clock(node);
+    bool has_change;
+
+    net_tick(own);
+    own->events |= qres_committee_tick(own->member, net.now_us);
+    has_change = status_of(node).has_submission;
+    stall_watch_update(&hosts[node].watch, own->events,
+                       has_change ? CHANGE_WAITING : CHANGE_NONE);
+    hosts[node].included += (own->events & QRES_COMMITTEE_INCLUDED) != 0;
+    hosts[node].causes |= (1u << hosts[node].watch.stall.cause) & ~1u;
+    own->events = 0;
+    if (!has_change && (trainers >> node & 1) != 0) {
+        assert_int_equal(net_submit(own, 12), 0);
+    }
+}
+
+static void run_steps(unsigned steps) {
+    for (unsigned phase = 0; phase < steps * NET_STEP; phase++) {
+        for (unsigned i = 0; i < NET_SEATS; i++) {
+            if (nodes[i].member != NULL) {
+                tick_node(i);
+            }
+        }
+        while (net.delivered != net.sent) {
+            struct net_datagram next =
+                net.queue[net.delivered++ % NET_QUEUE_COUNT];
+
+            if (select_clock(next.to)->member != NULL &&
+                net.filter(NULL, &next)) {
+                net_deliver(&net, &next);
+                stall_watch_receive(&hosts[next.to].watch, next.from + 1u,
+                                    next.bytes, next.size);
+            }
+        }
+        true_us += NET_PHASE_US;
+    }
+}
+
+static void set_clocks(unsigned set, int64_t ahead_us) {
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        hosts[i].ahead_us = (set >> i & 1) != 0 ? ahead_us : 0;
+    }
+}
+
+static void expect_stall(unsigned node, const char *part) {
+    char text[STALL_TEXT_SIZE];
+
+    stall_describe(&hosts[node].watch, &hosts[node].watch.stall, text);
+    if (strstr(text, part) == NULL) {
+        fail_msg("policy %x, f = %u: \"%s\" lacks \"%s\"",
+                 nodes[0].config.policy.reserved,
+                 nodes[0].config.training.faults, text, part);
+    }
+}
+
+/* Soon, every member contributes to every step and none reports a stall. */
+static void expect_training(void) {
+    trainers = ALL;
+    run_steps(16);
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        hosts[i].included = 0;
+    }
+    run_steps(4);
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        assert_int_equal(hosts[i].included, 4);
+        assert_int_equal(hosts[i].watch.stall.cause, STALL_NONE);
+    }
+}
+
+static void expect_no_report(unsigned set) {
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        assert_int_equal((set >> i & 1) * hosts[i].causes, 0);
+    }
+}
+
+/* ---- missing members ----------------------------------------------------- */
+
+static void unreachable_members_are_named(void **state) {
+    (void)state;
+    for (unsigned kind = 0; kind < KIND_COUNT; kind++) {
+        open_kind(kind, 2);
+        run_steps(20);
+        expect_stall(0, "3 aggregators respond; nodes 3, 4 are unreachable");
+        trainers = 0x3;
+        start_node(2);
+        run_steps(12);
+        expect_stall(
+            0, "node 3 is reachable but not submitting; node 4 is unreachable");
+        start_node(3);
+        expect_training();
+    }
+}
+
+static void members_that_stop_submitting_are_named(void **state) {
+    (void)state;
+    for (unsigned kind = 0; kind < KIND_COUNT; kind++) {
+        open_kind(kind, 4);
+        expect_training();
+        trainers = 0x5;
+        run_steps(40);
+        expect_no_report(ALL);
+        run_steps(20);
+        expect_stall(0, "nodes 2, 4 are reachable but not submitting");
+        expect_no_report(0xa);
+        expect_training();
+    }
+}
+
+static void idling_and_slow_training_are_no_stall(void **state) {
+    (void)state;
+    for (unsigned kind = 0; kind < KIND_COUNT; kind++) {
+        open_kind(kind, 2);
+        trainers = 0;
+        run_steps(30);
+        start_node(2);
+        start_node(3);
+        for (unsigned round = 0; round < 3; round++) {
+            for (unsigned i = 0; i < NET_SEATS; i++) {
+                assert_int_equal(net_submit(&nodes[i], 12), 0);
+                run_steps(40);
+            }
+        }
+        assert_true(hosts[0].included >= 3);
+        expect_no_report(ALL);
+    }
+}
+
+static void failing_download_is_named(void **state) {
+    (void)state;
+    for (unsigned kind = 0; kind < KIND_COUNT; kind++) {
+        open_kind(kind, 4);
+        expect_training();
+        drop(PIECE, ALL, 0x8);
+        run_steps(20);
+        expect_stall(3, "the download of the model of step");
+        expect_no_report(0x7);
+        drop(0, 0, 0);
+        expect_training();
+    }
+}
+
+/* ---- clocks -------------------------------------------------------------- */
+
+static const struct skew_case {
+    const char *name;
+    int64_t ahead_us;
+} skew_cases[] = {
+    {"a clock is half a step ahead", STEP_US / 2},
+    {"a clock is half a step behind", -STEP_US / 2},
+    {"a clock is 5/8 of a step behind", -STEP_US / 8 * 5},
+    {"a clock is 3/4 of a step ahead", STEP_US / 4 * 3},
+    {"a clock is 3/4 of a step behind", -STEP_US / 4 * 3},
+    {"a clock is a step ahead", STEP_US},
+    {"a clock is a step behind", -STEP_US},
+    {"a clock is five steps behind", -5 * STEP_US},
+    {"a clock is 20 minutes behind", -HOUR_US / 3},
+    {"a clock is an hour ahead", HOUR_US},
+    {"a clock is a year ahead", YEAR_US},
+};
+
+/* The member either still contributes, or reports its offset. */
+static void check_skew(void **state) {
+    const struct skew_case *row = *state;
+    const struct stall_diagnosis *stall = &hosts[3].watch.stall;
+
+    for (unsigned kind = 0; kind < KIND_COUNT; kind++) {
+        open_kind(kind, 4);
+        expect_training();
+        set_clocks(0x8, row->ahead_us);
+        run_steps(8);
+        hosts[3].included = 0;
+        run_steps(12);
+        if (hosts[3].included == 0) {
+            expect_stall(3, "this node's clock is");
+            assert_true(llabs(stall->ahead_us - row->ahead_us) <= STEP_US / 2);
+        }
+        expect_no_report(0x7);
+        set_clocks(0, 0);
+        expect_training();
+    }
+}
+
+static void clock_before_the_creation_is_named(void **state) {
+    (void)state;
+    open_kind(RELEASED, 4);
+    set_clocks(0x8, -YEAR_US);
+    run_steps(2);
+    expect_stall(3, "365.0 days behind the creation");
+    set_clocks(0, 0);
+    expect_training();
+}
+
+static void late_start_in_the_future_blocks_no_later_vote(void **state) {
+    (void)state;
+    for (unsigned kind = 0; kind < KIND_COUNT; kind++) {
+        open_kind(kind, 2);
+        set_clocks(0xc, 200 * STEP_US + STEP_US / 4 * 3);
+        start_node(2);
+        start_node(3);
+        run_steps(24);
+        expect_stall(0, "nodes 3, 4 are about 257 s ahead");
+        set_clocks(0, 0);
+        expect_training();
+
+        /* They may have voted in the step of their start, and still skip it. */
+        true_us += (200 - 44) * STEP_US;
+        run_steps(1);
+        assert_int_equal(status_of(2).step, 1200);
+        assert_true(nodes[2].config.next_vote <= 1200);
+    }
+}
+
+static const struct future_case {
+    const char *name;
+    int64_t ahead_us;
+    unsigned wrong; /* one bit per node */
+    bool restarts;
+} future_cases[] = {
+    {"all clocks are set back by an hour", HOUR_US, ALL, false},
+    {"all clocks are set back by a year", YEAR_US, ALL, false},
+    {"all nodes restart a year earlier", YEAR_US, ALL, true},
+    {"a member with the right time follows the others", YEAR_US, 0xe, false},
+    {"the new step is beyond the certificates", 2 * YEAR_US - HOUR_US, ALL,
+     true},
+};
+
+static void check_future_model(void **state) {
+    const struct future_case *row = *state;
+
+    for (unsigned kind = 0; kind < KIND_COUNT; kind++) {
+        uint32_t next_vote;
+        int32_t trained;
+
+        open_kind(kind, 4);
+        expect_training();
+        set_clocks(row->wrong, row->ahead_us);
+        run_steps(12);
+        assert_true(model_of(3).step > row->ahead_us / STEP_US);
+        trained = model_of(3).coefficients[0];
+        next_vote = nodes[3].config.next_vote;
+        set_clocks(0, 0);
+        for (unsigned i = 0; i < NET_SEATS && row->restarts; i++) {
+            restart_node(i);
+        }
+        expect_training();
+        assert_true(model_of(0).coefficients[0] > trained);
+        assert_true(nodes[3].config.next_vote > next_vote);
+    }
+}
+
+static void released_policy_waits_for_a_near_future(void **state) {
+    (void)state;
+    open_kind(RELEASED, 4);
+    set_clocks(ALL, 40 * STEP_US);
+    expect_training();
+    set_clocks(0, 0);
+    run_steps(30);
+    expect_stall(0, "the model is from a future step");
+    expect_training();
+    assert_int_equal(model_of(0).step, 1069);
+}
+
+static void vote_without_a_result_blocks_no_earlier_step(void **state) {
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        uint32_t stored;
+
+        open_kind(i % 2 == 0 ? RELEASED : UNTRUSTING, 4);
+        expect_training();
+        drop(VOTE, ALL, ALL);
+        set_clocks(ALL, i < 2 ? HOUR_US : -HOUR_US / 3);
+        run_steps(4);
+        stored = nodes[0].config.next_vote;
+        assert_true(stored > 3000);
+        set_clocks(0, 0);
+        run_steps(3);
+
+        /* They have now voted in these steps, and do not vote there again. */
+        drop(0, 0, 0);
+        true_us -= 2 * STEP_US;
+        run_steps(2);
+        assert_int_equal(model_of(0).step, 1019);
+        expect_training();
+        assert_int_equal(nodes[0].config.next_vote, stored);
+        restart_node(0);
+        run_steps(1);
+        expect_stall(0, "has voted in a future step");
+    }
+}
+
+/* ---- a Byzantine member -------------------------------------------------- */
+
+static int claim_the_future(void *context, struct net_datagram *datagram) {
+    (void)context;
+    if (datagram->from == 3) {
+        qres_store16(datagram->bytes + 3, 60000);
+        qres_store32(datagram->bytes + 5, 20000000);
+    }
+    return 1;
+}
+
+static void one_member_causes_no_skip_and_no_report(void **state) {
+    (void)state;
+    for (unsigned kind = RELEASED; kind <= UNTRUSTING; kind++) {
+        open_kind(kind, 4);
+        expect_training();
+        net.filter = claim_the_future;
+        run_steps(20);
+        assert_in_range(model_of(0).step, 1036, 1039);
+        trainers = 0;
+        run_steps(30);
+        assert_int_equal(status_of(0).step, 1069);
+        expect_no_report(0x7);
+    }
+}
+
+int main(void) {
+    static struct rows rows;
+
+    ROWS_TEST(&rows, unreachable_members_are_named);
+    ROWS_TEST(&rows, members_that_stop_submitting_are_named);
+    ROWS_TEST(&rows, idling_and_slow_training_are_no_stall);
+    ROWS_TEST(&rows, failing_download_is_named);
+    ROWS_TABLE(&rows, check_skew, skew_cases);
+    ROWS_TEST(&rows, clock_before_the_creation_is_named);
+    ROWS_TEST(&rows, late_start_in_the_future_blocks_no_later_vote);
+    ROWS_TABLE(&rows, check_future_model, future_cases);
+    ROWS_TEST(&rows, released_policy_waits_for_a_near_future);
+    ROWS_TEST(&rows, vote_without_a_result_blocks_no_earlier_step);
+    ROWS_TEST(&rows, one_member_causes_no_skip_and_no_report);
+    return rows_run("stalls", &rows);
+}
