@@ -237,7 +237,7 @@ static void print_new_swarm(const struct swarm_founding *founding,
 
 /* ---- the command -------------------------------------------------------- */
 
-/* Statistics are averaged only with one coefficient each, and not by firmware. */
+/* Averaging statistics requires one coefficient each, and no firmware. */
 static int plan_for_model(struct swarm_founding *founding,
                           const struct swarm_facts *facts,
                           struct model_file *model) {

@@ -57,7 +57,7 @@ enum model_statistics {
     MODEL_STATISTICS_AVERAGED
 };
 
-/* Counts of floating-point arrays. The names belong to the model, or are NULL. */
+/* Counts of floating-point arrays. Names point into the model, or are NULL. */
 struct model_summary {
     size_t local;
     size_t frozen;
