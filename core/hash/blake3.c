@@ -40,8 +40,8 @@ static uint32_t rotate(uint32_t x, unsigned n) {
     return x >> n | x << (32 - n);
 }
 
-static void mix(uint32_t v[16], unsigned a, unsigned b, unsigned c, unsigned d,
-                const uint32_t m[2]) {
+static inline void mix(uint32_t v[16], unsigned a, unsigned b, unsigned c,
+                       unsigned d, const uint32_t m[2]) {
     v[a] += v[b] + m[0];
     v[d] = rotate(v[d] ^ v[a], 16);
     v[c] += v[d];

@@ -17,7 +17,9 @@
 #define ERASES_DEFAULT   96
 #define INTERVAL_DEFAULT 5000000u
 #define SECOND_US        1000000u
-#define PIECE_SIZE       64u
+
+/* Bytes of stack for reading back. On a host, each piece is a system call. */
+#define PIECE_SIZE (SIZE_MAX > UINT32_MAX ? 4096u : 64u)
 
 /* Where the fields of a head stand. */
 enum {

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #define CHANGE_BLOCK_COUNT 32 /* values that share a scale */
+#define CHANGE_CACHED_MAX  16 /* addresses that fit a small stack frame */
 
 _Static_assert(QRES_TRAINING_MEMBERS_MAX <= MERGE_COUNT_MAX,
                "all members can contribute");
@@ -46,7 +47,7 @@ static size_t change_block_end(struct change_format format, size_t block) {
 }
 
 /* The distance between two levels; below 2^34. */
-static uint64_t scale_spacing(unsigned scale) {
+static inline uint64_t scale_spacing(unsigned scale) {
     return scale < 8 ? scale : (uint64_t)(8 + scale % 8) << (scale / 8 - 1);
 }
 
@@ -200,14 +201,18 @@ struct change_source {
     const struct qres_changes *changes;
     struct change_format format;
     const uint32_t *weights; /* [count], or NULL */
+    const uint8_t
+        *cached[CHANGE_CACHED_MAX]; /* get() is slower than decoding */
 };
 
 static int32_t read_change(const void *context, size_t member, size_t index) {
     const struct change_source *source = context;
     const struct qres_changes *changes = source->changes;
+    const uint8_t *encoded = member < CHANGE_CACHED_MAX
+                                 ? source->cached[member]
+                                 : changes->get(changes->context, member);
 
-    return decode_level(changes->get(changes->context, member), source->format,
-                        index);
+    return decode_level(encoded, source->format, index);
 }
 
 static uint16_t weigh_change(const void *context, size_t member) {
@@ -255,14 +260,17 @@ int qres_change_aggregate_weighted(const struct qres_training *training,
                                    QRES_DELTA_BITS};
     int32_t *values = changes->work;
     uint32_t *scratch = (uint32_t *)values + format.count;
-    struct change_source source = {changes, change_format_of(training),
-                                   weights};
+    struct change_source source = {
+        changes, change_format_of(training), weights, {NULL}};
     struct qres_updates updates = {.value = read_change,
                                    .context = &source,
                                    .count = changes->count,
                                    .length = format.count};
     enum qres_rule rule = (enum qres_rule)training->rule;
 
+    for (size_t i = 0; i < changes->count && i < CHANGE_CACHED_MAX; i++) {
+        source.cached[i] = changes->get(changes->context, i);
+    }
     if (training->is_masked) {
         if (!confirm_changes(&source, training->faults, scratch)) {
             return QRES_E_STATE;

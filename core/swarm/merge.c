@@ -35,7 +35,10 @@ void qres_merge_sort(int32_t *values, size_t count) {
 }
 
 int64_t qres_merge_divide(int64_t sum, uint64_t count) {
-    uint64_t size = qres_abs64(sum) / count;
+    /* Many processors divide 32 bits several times as fast. */
+    uint64_t size = (qres_abs64(sum) | count) <= UINT32_MAX
+                        ? (uint32_t)qres_abs64(sum) / (uint32_t)count
+                        : qres_abs64(sum) / count;
     uint64_t rest = qres_abs64(sum) - size * count;
 
     size += 2 * rest + (size & 1) > count;

@@ -47,19 +47,22 @@ static const int32_t *find_base(const struct committee_host *committee,
 static double to_units(const struct qres_training *training,
                        const double *values, const int32_t *base,
                        size_t index) {
-    double units = ldexp(values[index], training->fraction_bits);
+    double units = values[index] * (1 << training->fraction_bits);
 
-    return fmax(fmin(units, 1e300), -1e300) - (base == NULL ? 0 : base[index]);
+    return (fabs(units) < 1e150 ? units : copysign(1e150, units)) -
+           (base == NULL ? 0 : base[index]);
 }
 
 static double measure_norm(const struct qres_training *training,
                            const double *values, const int32_t *base) {
-    double norm = 0;
+    double squares = 0;
 
     for (size_t i = 0; i < qres_training_coefficients(training); i++) {
-        norm = hypot(norm, to_units(training, values, base, i));
+        double units = to_units(training, values, base, i);
+
+        squares += units * units;
     }
-    return norm;
+    return sqrt(squares);
 }
 
 /* Computes committee->change, scaled down to the swarm's norm if necessary. */
