@@ -146,9 +146,11 @@ class CommitteeSwarm(Swarm):
     def submit_anew(
         self, number: int, change: Sequence[float], error: float | None
     ) -> tuple[int, Any]:
-        """A repeated change first collects the result of the earlier submission."""
+        """A repeated change first collects the outcome of the earlier submission."""
         answer = self.submit(number, change, error, 0)
-        return self.submit(number, change, error, 0) if answer[0] == 200 else answer
+        if answer[0] == 200 or answer[1]["code"] == "consumed":
+            return self.submit(number, change, error, 0)
+        return answer
 
     def common_model(
         self, numbers: Iterable[int], after: int = -1, limit_s: float = HANG_LIMIT_S

@@ -136,7 +136,7 @@ def rejects_invalid_requests(swarm):
             (body(1e308, 1e308, 0), "norm", "is 1.41421356e+308"),
             ('{"weights":[1,2,3],"error":-1}', "body", "error is -1"),
             ('{"weights":[1,2,3],"error":NaN}', "body", "error is NaN"),
-            ('{"weights":[1,2,3],"loss":1}', "body", 'key "loss"'),
+            ('{"weights":[1,2,3],"rate":1}', "body", 'key "rate"'),
             ('{"weights":[1,2,3],"weights":[1,2,3]}', "body", "repeated"),
             ('{"weights":7}', "body", "expected an array"),
             *((text, "body", "invalid JSON") for text in (

@@ -436,12 +436,6 @@ const struct setting_key setting_keys[] = {
     {"dashboard", "DIR", TOPIC_HTTP, 6, TEXT("path"), OF(dashboard),
      .help = "serve the dashboard from DIR", .unset = "the installed one",
      .details = "Clients can read every file in it."},
-    {"contacts", "LIST", TOPIC_SWARM, TEXT("addresses"), OF(contacts),
-     .check = check_contacts, .unset = "those in the join file",
-     .help = "look for the swarm of the first join file at up to 4 addresses, "
-             "as HOST:PORT,...",
-     .details = "A host name is resolved in the background, and again while "
-                "its node does not answer."},
     {"first-estimate", "FILE", TOPIC_SWARM, TEXT("path"), OF(first_estimate),
      .help = "in a vector swarm, exchange an approximate global model with "
              "joining nodes, using the gene FILE from `qres gene "
@@ -454,22 +448,6 @@ const struct setting_key setting_keys[] = {
     {"events-size", "BYTES", TOPIC_SWARM, SIZE(put_size), OF(events_size),
      .initial = "64M", .is_shown = has_event_log,
      .help = "size limit of the event log"},
-    {"model-history", "N", TOPIC_SWARM, INTEGER(put_count), OF(model_history),
-     .initial = "128", .is_quiet = true,
-     .help = "number of past global models to keep",
-     .details =
-         "Half are the most recent ones; older ones are thinned. Up to a "
-         "quarter is reserved for discarded models. At least 4 are kept."},
-    {"model-history-size", "BYTES", TOPIC_SWARM, SIZE(put_size),
-     OF(model_history_size), .initial = "64M", .is_quiet = true,
-     .help = "size limit of the past global models",
-     .details = "A model requires 4 bytes per coefficient. At least 4 models "
-                "are kept."},
-    {"submission-expiry", "STEPS", TOPIC_SWARM, INTEGER(put_count),
-     OF(submission_expiry), .initial = "8", .is_quiet = true,
-     .help = "withdraw a change for which no client has waited in this many "
-             "training steps",
-     .details = "Applies to swarms with aggregators."},
     {"privacy", "EPSILON", TOPIC_PRIVACY, 1,
      TERM("number or `off`", TERMS_EPSILON), .alias = "epsilon",
      .help = "differential privacy budget for all model updates of the node; "
@@ -766,6 +744,28 @@ const struct setting_key setting_keys[] = {
              "whose default becomes 5s)",
      .details = "See [Reduce flash wear]"
                 "(../concepts/durability.md#reduce-flash-wear)."},
+    {"contacts", "LIST", TOPIC_SWARM, TEXT("addresses"), OF(contacts),
+     .check = check_contacts, .unset = "those in the join file",
+     .help = "look for the swarm of the first join file at up to 4 addresses, "
+             "as HOST:PORT,...",
+     .details = "A host name is resolved in the background, and again while "
+                "its node does not answer."},
+    {"model-history", "N", TOPIC_SWARM, INTEGER(put_count), OF(model_history),
+     .initial = "128", .is_quiet = true,
+     .help = "number of past global models to keep",
+     .details =
+         "Half are the most recent ones; older ones are thinned. Up to a "
+         "quarter is reserved for discarded models. At least 4 are kept."},
+    {"model-history-size", "BYTES", TOPIC_SWARM, SIZE(put_size),
+     OF(model_history_size), .initial = "64M", .is_quiet = true,
+     .help = "size limit of the past global models",
+     .details = "A model requires 4 bytes per coefficient. At least 4 models "
+                "are kept."},
+    {"submission-expiry", "STEPS", TOPIC_SWARM, INTEGER(put_count),
+     OF(submission_expiry), .initial = "8", .is_quiet = true,
+     .help = "withdraw a change for which no client has waited in this many "
+             "training steps",
+     .details = "Applies to swarms with aggregators."},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,

@@ -700,6 +700,12 @@ void committee_host_start(struct committee_host *committee) {
         update_record(committee, &model, 0);
         history_host_add(committee->node, &model, false);
     }
+    /* A second update in this step could be mistaken for the first. */
+    if (committee->node != NULL &&
+        committee->store.record.outcome == OUTCOME_OPEN &&
+        !committee->node->file.training.is_masked) {
+        qres_committee_resume(core_of(committee), link_udp_now());
+    }
 }
 
 void committee_host_free(struct committee_host *committee) {

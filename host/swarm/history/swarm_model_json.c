@@ -1,5 +1,5 @@
 /*
- * swarm_model.c: writes a global model as JSON.
+ * swarm_model_json.c: writes a global model as JSON.
  *
  * Module: swarm/history.
  */
