@@ -20,7 +20,7 @@
 /* Below the ports that systems assign to outgoing connections. */
 #define TRIAL_PORT_MIN   10000
 #define TRIAL_PORT_COUNT 10000
-#define TRIAL_RESPONSE_S 5.0
+#define TRIAL_RESPONSE_S 20.0
 #define TRIAL_STARTUP_S  60.0
 
 const char *trial_request(struct trial *trial,

@@ -26,10 +26,17 @@ bool recorder_check_files(const struct settings *settings,
            receiver_link_check(settings, reason);
 }
 
+static void is_second(uv_timer_t *timer);
+
 void recorder_stop(struct recorder *recorder) {
     recorder->is_ending = true;
     continuous_timer_stop(&recorder->continuous);
     source_set_close(&recorder->set);
+    /* A swarm node without streams has no rows to wait for. */
+    if (recorder->joined != NULL && recorder->set.count == 0 &&
+        uv_is_active((uv_handle_t *)&recorder->timer)) {
+        (void)uv_timer_start(&recorder->timer, is_second, 0, 0);
+    }
 }
 
 /* A failing stream with rows that exist only in memory, or NULL. */

@@ -18,6 +18,7 @@
 #include "link_udp.h"
 #include "qres/committee.h"
 #include "recorder_node_private.h"
+#include "wall_clock.h"
 
 #define TRAINER_LEASE_US 10000000 /* that the swarm waits after a start */
 
@@ -495,8 +496,8 @@ void committee_host_note_trainer(struct committee_host *committee,
         committee->is_supervised = true;
         expect_trainer(committee, UINT64_MAX);
         break;
-    case TRAINER_WORKS:
-        expect_trainer(committee, TRAINER_LEASE_US);
+    case TRAINER_WORKS: /* it renews the lease by the real clock */
+        expect_trainer(committee, TRAINER_LEASE_US * wall_clock_speed());
         break;
     case TRAINER_IDLES:
         expect_trainer(committee, 0);
