@@ -20,7 +20,7 @@ Array = NDArray[Any]
 Network = list[Array]  # the matrix and the biases of each layer
 
 STEPS = 20
-BATCHES = 24  # per step
+BATCHES = 12  # per step
 BATCH_SIZE = 16
 RATE = 0.015
 

@@ -60,6 +60,9 @@ uint64_t swarm_plan_step_us(const struct swarm_founding *founding,
     if (!facts->is_one_machine) { /* a transfer gets a quarter of the step */
         step_s = ceil(step_s + 4 * 8 * swarm_plan_traffic(founding).busiest /
                                    PLAN_LINK_BITS_PER_S);
+    } else if (training->faults == 0) {
+        /* No voter has to recompute the result. */
+        step_s = fmax(step_s / 2, 0.2);
     }
     return (uint64_t)ceil(10 * step_s) * (PLAN_SECOND_US / 10);
 }
