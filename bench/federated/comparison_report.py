@@ -42,6 +42,9 @@ class Row:
         spread = f" ({min(values):.1f} to {max(values):.1f})" if values[1:] else ""
         return f"{np.mean(values):.1f}{spread}"
 
+    def seconds(self, system: str) -> str:
+        return f"{self.means[system].timed_s:.1f} ({self.means[system].total_s:.0f})"
+
 
 def judge(value: float, target: float) -> str:
     return f"{value:.2f}: {'met' if value <= target else '**missed**'}"
@@ -53,11 +56,12 @@ def write_accuracy(rows: list[Row]) -> str:
     return section("Accuracy", f"""\
 Test accuracy in per cent, averaged over the last {FINAL_MODELS} models and the seeds.
 The target is to lose at most {LOSS_TARGET} point. Nobody attacks the untrusting swarm,
-whose members count equally. In every run, the members trained for at least
-{100 * participation:.0f} % of the steps.""") + table(
+whose members count equally. In the run with the lowest participation, members trained
+for {100 * participation:.0f} % of the steps.""") + table(
         ["Task", "Best member alone", *COLUMNS.values(), "Points lost by QRES"],
         ([row.name, *map(row.accuracy, row.runs),
-          judge(row.flower.accuracy - row.swarm.accuracy, LOSS_TARGET)] for row in rows))
+          judge(row.flower.accuracy - row.swarm.accuracy, LOSS_TARGET)]
+         for row in rows))
 
 
 def write_costs(rows: list[Row]) -> str:
@@ -75,8 +79,7 @@ with the start of the clients and recorders. All processes share {os.cpu_count()
 connect to `start_server` through a relay on loopback that counts their bytes. The
 target is a ratio of {TIME_TARGET}.""") + table(
         ["Task", *COLUMNS.values(), "QRES / Flower"],
-        ([row.name, *(f"{row.means[system].timed_s:.1f} ({row.means[system].total_s:.0f})"
-                      for system in COLUMNS),
+        ([row.name, *map(row.seconds, COLUMNS),
           judge(row.swarm.timed_s / row.flower.timed_s, TIME_TARGET)] for row in rows))
 
 
@@ -95,8 +98,8 @@ of FedAvg. The task `text` had no part in choosing the defaults.""") + table(
 
 def write(tasks: list[Comparison], seeds: int) -> str:
     rows = [Row(task, seeds) for task in tasks]
-    return (INTRODUCTION.format(seeds=seeds) + write_accuracy(rows) + write_costs(rows) +
-            write_tasks(rows))
+    return (INTRODUCTION.format(seeds=seeds) + write_accuracy(rows) +
+            write_costs(rows) + write_tasks(rows))
 
 
 def check(task: Comparison) -> bool:

@@ -34,7 +34,8 @@ class LeNet(Network):
 
     def gradient(self, weights: Floats, values: Floats, labels: Labels) -> Floats:
         torch = importlib.import_module("torch")
-        arrays = [torch.tensor(each, requires_grad=True) for each in self.split(weights)]
+        arrays = [torch.tensor(each, requires_grad=True)
+                  for each in self.split(weights)]
         torch.nn.functional.cross_entropy(self.apply(torch, arrays, values),
                                           torch.tensor(labels)).backward()
         return np.asarray(torch.cat([array.grad.flatten() for array in arrays]))

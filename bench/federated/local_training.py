@@ -58,7 +58,8 @@ class Client:
         self.models.append(parameters[0])
         work, (inputs, labels) = self.workload, self.examples
         weights, direction = parameters[0].copy(), OPTIMISERS[work.optimiser]()
-        for rows in self.rng.integers(len(labels), size=(work.batches, work.batch_size)):
+        batches = self.rng.integers(len(labels), size=(work.batches, work.batch_size))
+        for rows in batches:
             gradient = work.network.gradient(weights, inputs[rows], labels[rows])
             weights -= self.rate * direction(gradient)
         return [weights], len(labels), {}
