@@ -1,12 +1,12 @@
 /*
- * trial_command.c: qres swarm run: trains with all members on this machine.
+ * swarm_run.c: qres swarm run: trains with all members on this machine.
  *
  * Program: qres.
  *
  * Steps wait for every script, and training ends when the first script exits,
  * so that all members finish with the model that is saved.
  */
-#include "commands/swarm_actions.h"
+#include "swarm_actions.h"
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -20,7 +20,7 @@
 #include "directories.h"
 #include "link_udp.h"
 #include "swarm_growth.h"
-#include "trial.h"
+#include "swarm_run.h"
 #include "wall_clock.h"
 
 #define PROGRESS_INTERVAL_MS 200

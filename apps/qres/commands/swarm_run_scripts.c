@@ -1,9 +1,9 @@
 /*
- * trial_scripts.c: runs the user's script for each member and labels its output.
+ * swarm_run_scripts.c: runs the user's script for each member and labels its output.
  *
  * Program: qres.
  */
-#include "trial.h"
+#include "swarm_run.h"
 
 #include <errno.h>
 #include <fcntl.h>

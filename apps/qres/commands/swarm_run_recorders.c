@@ -1,9 +1,9 @@
 /*
- * trial_recorders.c: runs one recorder per member on the loopback interface.
+ * swarm_run_recorders.c: runs one recorder per member on the loopback interface.
  *
  * Program: qres.
  */
-#include "trial.h"
+#include "swarm_run.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

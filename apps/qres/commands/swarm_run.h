@@ -1,10 +1,10 @@
 /*
- * trial.h: the parts of qres swarm run, which runs a swarm on one machine.
+ * swarm_run.h: the parts of a trial, which runs a swarm on one machine.
  *
  * Program: qres. The functions print their own errors.
  */
-#ifndef QRES_APP_TRIAL_H
-#define QRES_APP_TRIAL_H
+#ifndef QRES_APP_SWARM_RUN_H
+#define QRES_APP_SWARM_RUN_H
 
 #include <stdio.h>
 
@@ -54,7 +54,7 @@ struct trial {
     double patience_s; /* how much later the wait is explained */
 };
 
-/* ==== Recorders (trial_recorders.c) ======================================= */
+/* ==== Recorders (swarm_run_recorders.c) =================================== */
 
 /* Returns when all accept requests. Stop them even after an error. */
 enum exit_code trial_start_recorders(struct trial *trial);
@@ -78,7 +78,7 @@ struct trial_models {
 };
 struct trial_models trial_compare_models(struct trial *trial);
 
-/* ==== Scripts (trial_scripts.c) =========================================== */
+/* ==== Scripts (swarm_run_scripts.c) ======================================= */
 
 enum exit_code trial_start_scripts(struct trial *trial);
 /* Returns when all have ended and their output is printed. */
@@ -87,7 +87,7 @@ unsigned trial_count_scripts(struct trial *trial);
 /* Waits for output or a signal, and prints each line with its member. */
 void trial_relay_output(struct trial *trial, int timeout_ms);
 
-/* ==== Progress (trial_progress.c) ========================================= */
+/* ==== Progress (swarm_run_progress.c) ===================================== */
 
 void trial_show_start(struct trial *trial);
 /* Prints the steps that `member` has applied since the last call. */
@@ -95,7 +95,7 @@ void trial_show_steps(struct trial *trial, const struct trial_member *member);
 /* Explains a long wait for the next step, at growing intervals. */
 void trial_show_wait(struct trial *trial);
 
-/* ==== Result (trial_result.c) ============================================= */
+/* ==== Result (swarm_run_result.c) ========================================= */
 
 /* Refuses an unusable -o before any time is spent on training. */
 enum exit_code trial_check_output(const struct trial *trial);

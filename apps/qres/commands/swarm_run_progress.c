@@ -1,10 +1,10 @@
 /*
- * trial_progress.c: reports the steps of qres swarm run, and why it waits.
+ * swarm_run_progress.c: reports the steps of qres swarm run, and why it waits.
  *
  * Program: qres. Whole lines on standard error suit a terminal and a log alike,
  * and do not disturb the output of the scripts.
  */
-#include "trial.h"
+#include "swarm_run.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -1,14 +1,14 @@
 /*
- * trial_result.c: saves the model of qres swarm run without replacing a file.
+ * swarm_run_result.c: saves the model of qres swarm run without replacing a file.
  *
  * Program: qres.
  */
-#include "trial.h"
+#include "swarm_run.h"
 
 #include <errno.h>
 
 #include "base_platform.h"
-#include "commands/swarm_actions.h"
+#include "swarm_actions.h"
 #include "directories.h"
 #include "output.h"
 #include "output_guard.h"
