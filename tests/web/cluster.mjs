@@ -26,10 +26,10 @@ export class Cluster {
   #processes = new Map();
   #http = [];
 
-  constructor(ports) {
+  constructor(ports, creation = ["init", "fleet", "--nodes"]) {
     this.peers = ports.map((port) => `127.0.0.1:${port}`);
     const contacts = this.peers.slice(0, 2).join();
-    this.qres("swarm", "init", "fleet", "--nodes", ports.length, "--round", 1, "--contacts", contacts);
+    this.qres("swarm", ...creation, ports.length, "--round", 1, "--contacts", contacts);
   }
 
   qres(...words) {

@@ -200,7 +200,12 @@ export interface Node {
   /** In a vector swarm; `model` above is then only the digest of the window. */
   vector?: { length: number; model: { step: number; members: number; digest: string } | null };
   /** In a committee swarm, where `shown` and `same` are always 0. */
-  committee?: { weights: number };
+  committee?: {
+    weights: number;
+    applied_steps?: number;
+    loss?: number | null;
+    stall?: { cause: string; text: string; members: number[] } | null;
+  };
 }
 
 export interface Status {

@@ -5,7 +5,7 @@
   import { zone } from "../zone.svelte";
   import { roundedLabel } from "./appearance";
   import { nearest } from "./lines";
-  import { alertsOf, type Data } from "./loader.svelte";
+  import { alertsOf, type Plotted } from "./loader.svelte";
   import type { Panel } from "./panels";
   import { createPlot, layersOf, opacityOf, type Scene } from "./plot";
   import ScaleControl from "./ScaleControl.svelte";
@@ -15,7 +15,7 @@
   import type { yRange } from "./y_range";
 
   interface Props extends Pick<Scene, "range" | "gutter" | "hasBands" | "focus"> {
-    data: Data;
+    data: Plotted;
     panel: Panel;
     vertical: ReturnType<typeof yRange>;
     hasLabels: boolean;

@@ -5,7 +5,7 @@
   import { count } from "../words";
   import Chart from "./Chart.svelte";
   import Legend from "./Legend.svelte";
-  import { shownRange, type Data } from "./loader.svelte";
+  import { shownRange, type Plotted } from "./loader.svelte";
   import { arrange, type Panel } from "./panels";
   import ResultTable from "./ResultTable.svelte";
   import { unique, type Range } from "./series";
@@ -13,7 +13,7 @@
   import { yRange } from "./y_range";
 
   interface Props {
-    data: Data;
+    data: Plotted;
     view: View;
     cursor?: number | undefined;
     onchange: (change: Partial<View>) => void;

@@ -15,8 +15,9 @@ export interface Trace {
   forecast?: Overlay | undefined;
 }
 
-export interface Data {
-  source: Source;
+/** The input of the charts. */
+export interface Plotted {
+  source: Pick<Source, "axis">;
   range: Range;
   step: number;
   traces: Trace[];
@@ -24,6 +25,10 @@ export interface Data {
   /** Of a query: its tables, and the number of series that exceed the limit. */
   sheets?: Sheet[];
   omitted?: number;
+}
+
+export interface Data extends Plotted {
+  source: Source;
 }
 
 /** Refreshes take at most a fifth of the time. */
@@ -36,7 +41,7 @@ const overlaps = (alert: Alert, from: number, to: number | null): boolean =>
   alert.start_ms < (to ?? Infinity) && (alert.end_ms ?? Infinity) >= from;
 
 /** Recorded alerts, and other faults that were found with the estimates; newest first. */
-export function alertsOf({ alerts, range }: Data, traces: Trace[]): Alert[] {
+export function alertsOf({ alerts, range }: Plotted, traces: Trace[]): Alert[] {
   const further = traces.flatMap(({ series, estimates }) =>
     (estimates?.faults ?? []).filter(({ kind, start_ms, end_ms }) =>
       alerts.every((a) => !(a.kind === kind && concerns(a, series) && overlaps(a, start_ms, end_ms))),
@@ -49,7 +54,7 @@ export function alertsOf({ alerts, range }: Data, traces: Trace[]): Alert[] {
 }
 
 /** A range that follows the data also includes the forecasts. */
-export function shownRange({ range, traces }: Data, view: View): Range {
+export function shownRange({ range, traces }: Plotted, view: View): Range {
   const ends = traces.flatMap(({ forecast }) => forecast?.points.at(-1)?.[0] ?? []);
   const follows = typeof view.range === "string" || view.range.to === "now";
   return follows && ends.length > 0 ? { from: range.from, to: Math.max(range.to, ...ends) } : range;

@@ -3,6 +3,7 @@
   import { untrack } from "svelte";
   import { address } from "../address.svelte";
   import { connection } from "../connection.svelte";
+  import { roundedLabel } from "../explore/appearance";
   import { frame } from "../frame.svelte";
   import { activeProblems, affected, groupProblems } from "../health/alerts";
   import { groupBy } from "../health/group";
@@ -18,6 +19,7 @@
   import { buildGraph } from "./graph";
   import GraphView from "./GraphView.svelte";
   import Inspector from "./Inspector.svelte";
+  import Training from "./Training.svelte";
   import Trend from "./Trend.svelte";
 
   let { said: latest }: { said: Said } = $props();
@@ -30,6 +32,7 @@
   const isLive = $derived(connection.state === "live");
   const node = $derived(said.status.node ?? said.status.neighbourhood);
   const learning = $derived(node?.learning);
+  const committee = $derived(node?.committee);
   const problems = $derived(groupProblems(activeProblems(said), said.incidents));
   const graph = $derived(buildGraph(said, problems));
   const mark = $derived(address.get("mark")?.replace(/^place (\d+).*/s, "node $1"));
@@ -65,7 +68,14 @@
     answer={problems.length > 0 ? some(problems.length, "active alert") : "No active alerts"}
     reason={problems.length > 0 ? `on ${affected(problems)}` : ""}
   />
-  {#if learning}
+  {#if learning && committee?.applied_steps}
+    {@const loss = typeof committee.loss === "number" ? `loss ${roundedLabel(committee.loss)}, ` : ""}
+    <Answer
+      question="Federated learning"
+      answer="{committee.stall ? 'Stalled, ' : learning.converged ? 'Converged, ' : ''}{some(committee.applied_steps, 'applied step')}"
+      reason="{loss}global model from {some(learning.members, 'node')}"
+    />
+  {:else if learning}
     <Answer
       question="Federated learning"
       answer="{learning.converged ? 'Converged' : 'Training'}, {node?.vector ? 'step' : 'round'} {count(learning.step)}"
@@ -75,6 +85,9 @@
     <Answer question="Federated learning" answer="No global model yet" reason="waiting for model updates" />
   {/if}
 </div>
+{#if node && committee}
+  <Training {node} members={said.members?.map(({ serial }) => serial) ?? []} isLive={isLive && !paused} />
+{/if}
 <div class="middle">
   <div class="panel view">
     <GraphView
@@ -118,8 +131,10 @@
 </div>
 <div class="summary">
   {#if said.status.node}
-    <Trend title="Model error" {samples} field="error" format={(value) => decimal(value, 4)} />
-    {#if !said.status.node.committee}
+    {#if !committee || typeof learning?.error === "number"}
+      <Trend title="Model error" {samples} field="error" format={(value) => decimal(value, 4)} />
+    {/if}
+    {#if !committee}
       <Trend title="Identical model" {samples} field="agreeing" format={(value) => some(value, "node")} />
     {/if}
   {/if}
