@@ -31,7 +31,7 @@ static int count_digits(const struct swarm_founding *founding) {
                                                       : founding->nodes);
 }
 
-/* With very short steps, certificates expire before the step numbers run out. */
+/* With very short steps, certificates expire before step numbers run out. */
 static uint64_t default_validity_s(const struct qres_swarm_policy *policy) {
     return ISSUER_VALIDITY_S * 1000000 / policy->period_us < UINT32_MAX
                ? ISSUER_VALIDITY_S
