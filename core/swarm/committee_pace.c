@@ -345,7 +345,7 @@ static void invite_updates(struct qres_committee *member) {
     }
 }
 
-/* Members that reported before the trainer did learn here why the step waits. */
+/* Members that reported before the trainer learn here why the step waits. */
 static void explain_wait(struct qres_committee *member) {
     struct committee_peer *peers = committee_area(member, AREA_PEERS);
 

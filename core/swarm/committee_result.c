@@ -237,7 +237,7 @@ int qres_committee_compute(struct qres_committee *member, size_t count,
 
 /* ---- the member's result ------------------------------------------------- */
 
-/* Returns the event, if any, for a newer result that is not a known descendant. */
+/* Returns the event, if any, for a newer result that may not descend. */
 static uint8_t classify_descent(const struct qres_committee *member,
                                 uint32_t parent, uint32_t depth) {
     uint32_t steps = depth - member->depth;

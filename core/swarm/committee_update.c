@@ -211,7 +211,8 @@ void qres_committee_on_push(struct qres_committee *member,
     int has_other_parent =
         message->height != member->height && !member->config.training.is_masked;
     /*
- * An author with two updates must not displace the proposed one. One that runs release 0.5 must not repeat a stale update under its next height.
+ * An author with two updates must not displace the proposed one. One that
+     * runs release 0.5 must not repeat a stale update under its next height.
  */
     int is_declined = peer->step.is_wanted || has_other_parent;
 

@@ -71,7 +71,7 @@ qres_policy_is_committee(const struct qres_swarm_policy *policy) {
 
 /*
  * Returns 1 if updates name their parent model and report a loss, and steps
- * wait for members that are training. Only such a swarm can be trusting (f = 0).
+ * wait for members that are training. Only such a swarm permits f = 0.
  */
 static inline int
 qres_policy_is_chained(const struct qres_swarm_policy *policy) {

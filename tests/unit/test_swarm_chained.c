@@ -291,7 +291,7 @@ static void forge_depth(unsigned node, uint16_t depth) {
                      0);
 }
 
-/* Three of four nodes roll back by three steps, and apply one without node 3. */
+/* Three nodes roll back by three steps, and apply one without node 3. */
 static void fork_beyond_16_bits(void) {
     static uint8_t backups[3][NET_SAVED_SIZE];
     size_t sizes[3];
