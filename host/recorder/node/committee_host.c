@@ -105,8 +105,7 @@ static void fail_dropped(struct committee_host *committee) {
     fail_submission(
         committee, "consumed",
         committee->store.record.outcome == OUTCOME_EXPIRED
-            ? "this change has expired, because the swarm advanced too far "
-              "without it; train again from the current model"
+            ? stall_report_explain_expiry(committee->node)
             : "this change may already have counted in a model that the node "
               "missed, so it is not sent again; train again from the current "
               "model");

@@ -248,7 +248,7 @@ struct model_watcher {
      * ended; the watcher is then no longer registered.
      */
     void (*on_model)(void *context, unsigned events);
-    /* Optional: the node discarded the submission. Both strings are static. */
+    /* Optional: the node discarded the submission. The strings stay valid. */
     void (*on_failure)(void *context, const char *code, const char *message);
     /* Optional: the node stopped sending it; submitting it again resumes. */
     void (*on_withdrawal)(void *context);

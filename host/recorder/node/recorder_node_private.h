@@ -701,6 +701,7 @@ void node_validity_write(const struct node_host *host, struct json *json);
 /* Zeroed outside a committee swarm. */
 struct stall_report {
     struct stall_watch watch;
+    char expiry[MEMBERSHIP_REASON_SIZE];
     unsigned raised;  /* one bit per cause that had an event in this stall */
     bool is_skipping; /* steps; that was logged */
 };
@@ -712,6 +713,8 @@ void stall_report_amend(const struct node_host *host,
                         struct member_status *status);
 /* Returns the current step minus that of the clock (spec/committee.md 2.4). */
 uint32_t stall_report_skipped(const struct node_host *host);
+/* Returns the message for an expired change, which the next call replaces. */
+const char *stall_report_explain_expiry(struct node_host *host);
 /* Adds "stall" and "skipped_steps" to the open JSON object. */
 void stall_report_write(const struct node_host *host, struct json *json);
 void stall_report_count(const struct node_host *host,

@@ -138,6 +138,18 @@ void node_host_explain(const struct node_host *host,
                    words[0] != '\0' && stall[0] != '\0' ? "; " : "", stall);
 }
 
+const char *stall_report_explain_expiry(struct node_host *host) {
+    struct stall_report *report = &host->stall;
+    char stall[STALL_TEXT_SIZE];
+
+    stall_describe(&report->watch, &report->watch.stall, stall);
+    (void)snprintf(report->expiry, sizeof report->expiry,
+                   "this change has expired, because the swarm advanced too "
+                   "far without it; %s%strain again from the current model",
+                   stall, stall[0] != '\0' ? "; then " : "");
+    return report->expiry;
+}
+
 static void write_node_numbers(struct json *json, const char *key,
                                const struct stall_nodes *nodes) {
     json_open(json, key, '[');

@@ -63,6 +63,9 @@ static void advance_watch(struct stall_watch *watch) {
         watch->elapsed_us += now_us - watch->now_us;
     } else { /* the clock was set, or the process was suspended */
         watch->peer_count = 0;
+        if (watch->stall.cause < STALL_DOWNLOAD) {
+            watch->stall.cause = STALL_NONE;
+        }
     }
     watch->now_us = now_us;
 }
@@ -383,9 +386,13 @@ static bool is_stall(const struct stall_watch *watch,
         watch->wait_first_us == 0 ? 0 : age_of(watch, watch->wait_first_us);
 
     if (cause == STALL_OWN_CLOCK) { /* a fraction of a step may do no harm */
-        return waited_us >= span_of(watch, GRACE_STEPS, 0) ||
-               (uint64_t)llabs(diagnosis->ahead_us) >=
-                   watch->policy->period_us / 3 * 2;
+        uint64_t least_us = span_of(watch, GRACE_STEPS, 0);
+
+        return waited_us >= least_us ||
+               ((uint64_t)llabs(diagnosis->ahead_us) >=
+                    watch->policy->period_us / 3 * 2 &&
+                (watch->included_us == 0 ||
+                 age_of(watch, watch->included_us) >= least_us));
     }
     if (cause < STALL_DOWNLOAD) {
         return true;
@@ -404,6 +411,18 @@ static bool is_stall(const struct stall_watch *watch,
                : age_of(watch, watch->ordinary_us) >= grace_of(watch);
 }
 
+/*
+ * A missing quorum outlasts a trainer that has given up. A trainer whose change
+ * has expired needs time for the next one.
+ */
+static bool is_abandoned(const struct stall_watch *watch,
+                         enum stall_cause cause) {
+    unsigned pause_s = watch->missed >= GRACE_STEPS ? PATIENCE_S : 5;
+
+    return cause != STALL_UNREACHABLE && cause != STALL_PEER_CLOCK &&
+           age_of(watch, watch->wait_last_us) > span_of(watch, 2, pause_s);
+}
+
 static void judge_wait(struct stall_watch *watch) {
     struct stall_diagnosis diagnosis;
 
@@ -411,10 +430,7 @@ static void judge_wait(struct stall_watch *watch) {
     if (is_ordinary(diagnosis.cause) || diagnosis.cause == STALL_DOWNLOAD) {
         watch->ordinary_us = watch->elapsed_us;
     }
-    /* A missing quorum outlasts a trainer that has given up. */
-    if (age_of(watch, watch->wait_last_us) > span_of(watch, 2, 5) &&
-        diagnosis.cause != STALL_UNREACHABLE &&
-        diagnosis.cause != STALL_PEER_CLOCK) {
+    if (is_abandoned(watch, diagnosis.cause)) {
         watch->wait_first_us = 0;
     }
     if (is_stall(watch, &diagnosis)) {
@@ -436,7 +452,7 @@ static void track_models(struct stall_watch *watch) {
 
     if (own.height != watch->height) {
         watch->height = own.height;
-        watch->missed++;
+        watch->missed += watch->change != CHANGE_NONE;
         watch->download.height = 0;
         for (uint32_t i = 0; i < watch->peer_count; i++) {
             watch->peers[i].work = WORK_UNKNOWN;
@@ -469,7 +485,7 @@ void stall_watch_update(struct stall_watch *watch, unsigned events,
         }
         watch->included_us = watch->elapsed_us;
         watch->wait_first_us = 0;
-        if (watch->stall.cause >= STALL_DOWNLOAD) {
+        if (watch->stall.cause != STALL_FUTURE_VOTE) {
             watch->stall.cause = STALL_NONE;
         }
     }

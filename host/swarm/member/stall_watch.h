@@ -83,7 +83,7 @@ struct stall_watch {
     struct stall_peer peers[STALL_PEERS_MAX];
     uint32_t peer_count;
     uint32_t height;
-    uint32_t missed; /* models since the wait began */
+    uint32_t missed; /* models that were certified during the wait */
     uint64_t now_us; /* by the clock */
     uint64_t elapsed_us;
     uint64_t judged_us;
