@@ -324,6 +324,9 @@ static void start_host(struct trial_host *host) {
                           qres_committee_restore(host->member, host->saved,
                                                  host->saved_size) == QRES_OK,
                       TRIAL_SILENT_DISCARD);
+    if (host->saved_size != 0 && host->change != NEVER) { /* as qresd does */
+        qres_committee_resume(host->member, read_clock(host));
+    }
     host->model = sim_audit_model(&trial->audit, host->member);
     host->save_at = NEVER;
     host->storing = 0;
