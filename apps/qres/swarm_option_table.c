@@ -180,8 +180,9 @@ static const struct cli_option swarm_option_table[] = {
      "the members trust each other",
      FIELD(examples), KNOWN_BY(SWARM), 0, OPTION_COUNT},
     {"step", "N", NULL,
-     "for model: a step that history lists (default: the newest)", FIELD(step),
-     KNOWN_BY(SWARM), 0, OPTION_TEXT},
+     "for model: a number in the step column of history, which also counts "
+     "idle steps (default: the newest)",
+     FIELD(step), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"state", "DIR", NULL,
      "for model and history: read this state directory instead of contacting "
      "its recorder, which may be stopped",

@@ -143,7 +143,8 @@ static int find_member(struct stored_models *models, const char *state,
     if (result == QRES_OK && models->directory == NULL) {
         return fault_set(fault, QRES_E_FOUND,
                          "contains no member of a swarm with aggregators; "
-                         "expected the --state directory of its recorder");
+                         "expected the --state directory of its recorder, such "
+                         "as DIR/run/node-01 after `qres swarm run DIR`");
     }
     return result;
 }
