@@ -1,5 +1,5 @@
 /*
- * swarm_run_recorders.c: runs one recorder per member on the loopback interface.
+ * swarm_run_recorders.c: runs a recorder per member on loopback ports.
  *
  * Program: qres.
  */
@@ -81,7 +81,7 @@ static bool is_port_free(int type, unsigned port) {
     return is_free;
 }
 
-/* Recorders remember their peers, so a swarm prefers the same ports each time. */
+/* Recorders remember their peers, so each run prefers the same ports. */
 static bool assign_ports(struct trial *trial) {
     unsigned count = 0;
 

@@ -1,5 +1,5 @@
 /*
- * swarm_run_result.c: saves the model of qres swarm run without replacing a file.
+ * swarm_run_result.c: saves the trained model without replacing a file.
  *
  * Program: qres.
  */

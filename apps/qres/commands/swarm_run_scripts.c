@@ -1,5 +1,5 @@
 /*
- * swarm_run_scripts.c: runs the user's script for each member and labels its output.
+ * swarm_run_scripts.c: runs a script per member and labels its output.
  *
  * Program: qres.
  */
