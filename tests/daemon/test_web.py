@@ -84,6 +84,7 @@ def says_what_is_documented() -> None:
                 check_answer("GET", path, answer)
                 assert answer.status == {"/api/v1/events": 426, "/api/v1/model": 409,
                                          "/api/v1/model/policy": 409,
+                                         "/api/v1/model/history": 409,
                                          "/api/v1/query": 400,
                                          **dict.fromkeys(OF_MEMBERS, 404),
                                          **dict.fromkeys(OF_INFLUX, 404)
