@@ -406,7 +406,8 @@ void qres_committee_on_query(struct qres_committee *member,
          i++) {
         write_hint(member, message->body + i * QUERY_ENTRY_SIZE, to, &out);
     }
-    message->peer->step.hinted += (uint32_t)out.position;
+    message->peer->step.hinted =
+        (uint16_t)(message->peer->step.hinted + out.position);
     qres_committee_send(member, to, COMMITTEE_STATUS, 2 + out.position);
 }
 

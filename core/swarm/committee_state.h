@@ -10,6 +10,7 @@
 #ifndef QRES_COMMITTEE_STATE_H
 #define QRES_COMMITTEE_STATE_H
 
+#include <stdbool.h>
 #include <string.h>
 
 #include "internal/committee_progress.h"
@@ -110,14 +111,14 @@ struct committee_peer {
     struct {
         struct committee_window update; /* valid if complete */
         uint32_t served;                /* bytes of objects */
-        uint32_t hinted;                /* bytes of addresses */
-        uint8_t is_timely;
-        uint8_t is_present;  /* it has shown the same step and result */
-        uint8_t is_informed; /* that this step waits for a trainer */
-        uint8_t is_wanted;   /* the update is being fetched from a proposer */
-        uint8_t is_pinned;   /* the entry is in use */
-        uint8_t has_other_clock; /* by two steps or more */
-        uint8_t has_failed;      /* it sent an invalid result */
+        uint16_t hinted;                /* bytes of addresses */
+        bool is_timely : 1;
+        bool is_present : 1;  /* it has shown the same step and result */
+        bool is_informed : 1; /* that this step waits for a trainer */
+        bool is_wanted : 1;   /* the update is being fetched from a proposer */
+        bool is_pinned : 1;   /* the entry is in use */
+        bool has_other_clock : 1; /* by two steps or more */
+        bool has_failed : 1;      /* it sent an invalid result */
     } step;
 };
 
@@ -243,9 +244,11 @@ struct qres_committee {
     struct committee_batch download_batch;
     struct committee_carry carry;
     struct committee_trainer trainer;
-    struct committee_candidate accepted;   /* in AREA_CANDIDATE, if trusting */
-    struct qres_certificate unpacked;      /* scratch */
-    uint8_t packed[QRES_CERTIFICATE_SIZE]; /* scratch */
+    struct committee_candidate accepted; /* in AREA_CANDIDATE, if trusting */
+    union {                              /* scratch */
+        struct qres_certificate unpacked;
+        uint8_t packed[QRES_CERTIFICATE_SIZE];
+    };
     struct qres_rng rng;
     uint64_t now_us;
     uint64_t due_us;

@@ -85,7 +85,7 @@ static void each_machine_has_a_file(void **state) {
         assert_int_equal(file->certificate.serial, i + 1);
         assert_int_equal(file->contact_count, 2);
         assert_int_equal(file->contacts[1].bytes[0], 2);
-        assert_memory_equal(file->name, name, JOIN_NAME_SIZE);
+        assert_string_equal(file->name, strrchr(name, '/') + 1);
         for (unsigned k = 0; k < i; k++) {
             assert_true(memcmp(files[k].secret, file->secret,
                                sizeof file->secret) != 0);
