@@ -67,7 +67,7 @@ uint32_t qres_loss_median(uint32_t *losses, size_t count) {
     return flip_loss(losses[known / 2]);
 }
 
-/* The significand, with guard bits, at an exponent of at least its own. */
+/* The significand with guard bits, at its own or a higher exponent. */
 static int64_t align_loss(uint32_t loss, unsigned exponent) {
     uint64_t significand = loss % LOSS_HIDDEN + LOSS_HIDDEN;
     unsigned shift = exponent - loss_exponent(loss);
