@@ -1,6 +1,6 @@
 /*
- * fault_trial.h: runs a committee swarm through a list of faults, and audits its
- * models.
+ * fault_trial.h: runs a committee swarm through a list of faults, and audits
+ * its models.
  *
  * Simulator. Spec: spec/committee.md 4.
  *
