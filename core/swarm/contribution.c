@@ -61,7 +61,7 @@ uint32_t qres_loss_median(uint32_t *losses, size_t count) {
         }
     }
     if (2 * known <= count) {
-        return QRES_LOSS_UNKNOWN; /* all reports may be from Byzantine members */
+        return QRES_LOSS_UNKNOWN; /* all reports may be Byzantine */
     }
     qres_merge_sort((int32_t *)losses, known);
     return flip_loss(losses[known / 2]);
