@@ -37,6 +37,7 @@ SETUP = {
                     r"printf 'time,t\n2016-02-01T00:00:00Z,1\n' >oven.csv; "
                     "qres compress oven.csv -o data/archive/oven/2016-02-01.qres; "
                     "qres backup --state data copy",
+    "qres swarm": "cp w0.npz initial.npz",
     "qres cert": "qres swarm init greenhouse --nodes 8",
     "qresd": "cp day1.csv oven.csv; "
              r"printf '[stream oven]\nfollow = oven.csv\n' >qresd.ini",
@@ -47,7 +48,7 @@ SETUP = {
 PARSED_ONLY = {
     r"qres node |qres cert install |qres-sim soak |qres-sim run (agree$|.*--view)":
         "--help",
-    r"qres swarm (average|model) ": "--help",
+    r"qres swarm (average|history|model|run)\b": "--help",
     r"qresd --(follow|mqtt|http|udp) ": "--show",
 }
 
@@ -115,7 +116,8 @@ def check_examples(name: str, text: str, build: Path, work: Path) -> None:
     for line in map(str.strip, found[1].splitlines()):
         suffix = [option for pattern, option in PARSED_ONLY.items()
                   if re.match(pattern, line)]
-        shell(" ".join([line, *suffix]), build, work)
+        own, dashes, command = line.partition(" -- ")
+        shell(" ".join([own, *suffix]) + dashes + command, build, work)
 
 
 def check_choices(name: str, text: str, choices: Choices, build: Path,
