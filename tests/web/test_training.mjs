@@ -54,13 +54,14 @@ test("discarded models are reported, and count neither for the loss nor for part
   const others = answering(swarm(30, 0));
   const answer = (address) => {
     const body = address.includes("model/history") ? { models } : others(address);
-    if (body.node) body.node.committee = { weights: 3, stall: { text: "node 3 is unreachable", members: [3] } };
+    if (body.node) body.node.committee = { weights: 3, stall: { text: "node 3 is unreachable", members: [3], unreachable: [3] } };
     return body;
   };
   return open(
     "hive",
     async (page) => {
       await shows(region(page, "Discarded models"), /1 discarded model.*--step 6/s);
+      await shows(page.locator(".answer"), "29 of 30 nodes");
       await shows(rows(page).first(), /Node 3\s+0 of 3/);
       await shows(rows(page), /Node 2\s+1 of 3/);
       assert.deepEqual(await curve(page), [[1, 2, 3], [3, 2, 1]]);

@@ -33,6 +33,7 @@ export class Members {
   /** Returns whether there is more to ask for at once. */
   take({ pid, node }: Status, time: number): boolean {
     const { fleet, members = [], revoked = [] } = node ?? {};
+    const unreachable = node?.committee?.stall?.unreachable ?? [];
     if (pid !== this.#pid) this.#known.clear(); // another run
     this.#pid = pid;
     if (this.#stamp === 0) {
@@ -40,9 +41,11 @@ export class Members {
       this.#isWhole = false;
     }
     for (const one of members) {
-      const since_s = one.is_silent || one.is_overdue ? one.heard_s : one.since_s;
+      // A stalled node knows this before the census does.
+      const is_overdue = one.is_overdue || unreachable.includes(one.serial);
+      const since_s = one.is_silent || is_overdue ? one.heard_s : one.since_s;
       const since = since_s === null ? undefined : time - 1000 * since_s;
-      this.#known.set(one.serial, { ...one, told: time, since });
+      this.#known.set(one.serial, { ...one, is_overdue, told: time, since });
     }
     for (const serial of revoked) this.#known.delete(serial);
     this.#stamp = fleet?.stamp ?? 0;

@@ -204,7 +204,7 @@ export interface Node {
     weights: number;
     applied_steps?: number;
     loss?: number | null;
-    stall?: { cause: string; text: string; members: number[] } | null;
+    stall?: { cause: string; text: string; members: number[]; unreachable: number[] } | null;
   };
 }
 

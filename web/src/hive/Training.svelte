@@ -76,7 +76,6 @@
     display: flex;
     flex-direction: column;
     gap: 8px;
-    min-height: 220px;
   }
   ul {
     max-height: 192px;
