@@ -187,6 +187,7 @@ def check_traffic(directory, members, seats, weights, budget, *options):
         start_s = swarm.now_s
         for _ in range(64):
             assert swarm.train_once(swarm.numbers)
+        assert not any("stalled" in swarm.log(number) for number in swarm.numbers)
         sent = swarm.bytes_sent(start_s, swarm.now_s)
         steps = (swarm.now_s - start_s) / swarm.round_s
         mean = sum(sent[number + 1] for number in range(seats)) / seats / steps
