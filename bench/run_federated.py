@@ -19,7 +19,7 @@ regression limits of federated/large_report.py.
 
 --defaults compares `qres swarm create` and `qres swarm run` with Flower and with
 each member alone, and writes swarm_accuracy.md. It requires flwr, torch and the
-datasets of federated/workloads.py. With task names, it only prints their results.
+datasets of federated/learning_tasks.py. With task names, it only prints their results.
 With --check it requires neither Flower nor tuning, and fails unless the swarm
 beats every member alone and is within two points of FedAvg.
 """
@@ -57,15 +57,16 @@ def run_large(build: Path, options: argparse.Namespace) -> int:
 
 
 def run_defaults(build: Path, options: argparse.Namespace) -> int:
-    from federated import comparison, comparison_report, workloads
+    from federated import comparison, comparison_report
+    from federated.learning_tasks import WORKLOADS, Sources
 
-    names = options.defaults or list(workloads.WORKLOADS)
-    if unknown := set(names) - set(workloads.WORKLOADS):
+    names = options.defaults or list(WORKLOADS)
+    if unknown := set(names) - set(WORKLOADS):
         sys.exit(f"unknown task {min(unknown)}: expected one of "
-                 f"{', '.join(workloads.WORKLOADS)}")
-    sources = workloads.Sources(options.fashion_mnist, options.hapt, options.fortunes)
+                 f"{', '.join(WORKLOADS)}")
+    sources = Sources(options.fashion_mnist, options.hapt, options.fortunes)
     for name in names:  # missing data must not end a run halfway
-        workloads.WORKLOADS[name].load(sources, 0)
+        WORKLOADS[name].load(sources, 0)
     with tempfile.TemporaryDirectory() as scratch:
         tasks = [comparison.Comparison(build, sources, options.cache or Path(scratch),
                                        name) for name in names]

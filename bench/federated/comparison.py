@@ -14,9 +14,9 @@ import numpy as np
 
 from . import with_flower
 from .large_runs import TUNING_SEED
+from .learning_tasks import WORKLOADS, Examples, Sources
 from .local_training import Client
 from .network import Floats
-from .workloads import WORKLOADS, Examples, Sources
 
 TIMED_STEPS = 20
 CLIENT = (sys.executable, "-m", "federated.client_process")

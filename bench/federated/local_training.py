@@ -6,8 +6,8 @@ from typing import Any
 
 import numpy as np
 
+from .learning_tasks import Examples, Workload
 from .network import Floats
-from .workloads import Examples, Workload
 
 FINAL_MODELS = 5  # over which the accuracy is averaged
 

@@ -1,4 +1,4 @@
-"""workloads.py: the tasks on which the defaults of `qres swarm create` are measured."""
+"""learning_tasks.py: the data, networks and local work of the comparison."""
 import functools
 import gzip
 import sys
