@@ -179,6 +179,7 @@ qres_committee_init(void *memory, const struct qres_committee_config *config,
     (void)qres_committee_admit(member, &config->certificate);
     member->now_us = now_us;
     enter_step(member, qres_committee_clock_step(member));
+    member->step.is_partial = now_us >= qres_committee_time(member, PHASE_SEND);
     member->next_vote = config->next_vote;
     member->lost_ballot = config->next_vote;
     qres_committee_assume_lost_vote(member);

@@ -110,8 +110,7 @@ int qres_committee_restore(struct qres_committee *member, const uint8_t *in,
     }
     /* A result of this step could list an update from before the restart. */
     member->step.may_have_signed |=
-        committee_is_chained(member) &&
-        member->now_us >= qres_committee_time(member, PHASE_SEND);
+        committee_is_chained(member) && member->step.is_partial;
     if (at < size) { /* last, because it overwrites `in` if that is scratch */
         qres_committee_adopt(member, in + at);
     }

@@ -205,6 +205,7 @@ struct committee_step {
     uint8_t is_awaiting; /* a trainer, as an aggregator */
     uint8_t has_update;
     uint8_t may_have_signed; /* an update, before a reset */
+    uint8_t is_partial;      /* the member started after PHASE_SEND */
     uint8_t has_proposed;
     uint8_t has_polled;
     uint8_t has_peer;

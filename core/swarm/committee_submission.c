@@ -47,7 +47,7 @@ int qres_committee_submit(struct qres_committee *member, const int32_t *change,
     int result = qres_committee_offer(member, &submission);
 
     /* A program for release 0.5 would otherwise wait forever. */
-    if (result == QRES_OK && !committee_is_chained(member)) {
+    if (result == QRES_OK) {
         member->drop_events |= QRES_COMMITTEE_INCLUDED;
     }
     return result;
@@ -99,6 +99,10 @@ void qres_committee_resolve(struct qres_committee *member,
     uint32_t parent = qres_load32(result + RESULT_AT_PARENT);
     int is_sent = member->outcome == QRES_OUTCOME_SENT;
 
+    /* A member without a result may have been erased during this step. */
+    member->step.may_have_signed |=
+        member->step.is_partial && member->height == 0 &&
+        (committee_is_chained(member) || member->has_lost_state);
     if (is_sent && qres_load32(result) >= member->submitted_height &&
         qres_committee_lists(result, self->number)) {
         /* A fork of that step may list the previous submission instead. */

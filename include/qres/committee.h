@@ -150,8 +150,8 @@ QRES_API void qres_committee_stored(struct qres_committee *member,
  * step if less than half of that has passed and the member has sent no update
  * in it. It is sent again in each step until QRES_COMMITTEE_INCLUDED or
  * QRES_COMMITTEE_DROPPED occurs, and counts at most once in any model.
- * Unless the swarm is chained, INCLUDED accompanies DROPPED, so that programs
- * that know only the former continue; test for DROPPED first.
+ * INCLUDED accompanies DROPPED, so that programs that know only the former
+ * continue; test for DROPPED first.
  * In a masked swarm it is sent only in the step of the last tick or datagram.
  *
  *   change  in  [K]  in the units of the training policy

@@ -132,9 +132,9 @@ enum qres_member_event {
     QRES_MEMBER_MODEL = 1,    /* there is a newer global model */
     QRES_MEMBER_INCLUDED = 2, /* a global model has included the submission */
     /*
- * The submission expired, or may have counted; train again. Unless the swarm is
- * chained, QRES_MEMBER_INCLUDED is also set, for older firmware.
- */
+     * The submission expired, or may have counted; train again.
+     * QRES_MEMBER_INCLUDED is also set, for older firmware.
+     */
     QRES_MEMBER_DROPPED = 8
 };
 
