@@ -132,7 +132,7 @@ static void enter_step(struct qres_committee *member, uint32_t index) {
     struct committee_step *step = &member->step;
 
     qres_committee_age_routes(member);
-    qres_committee_age_candidate(member);
+    qres_committee_age_candidate(member, index);
     for (uint32_t i = 0; i < member->peer_count; i++) {
         memset(&peers[i].step, 0, sizeof peers[i].step);
     }

@@ -11,7 +11,8 @@
 
 enum {
     MAJORITY_TRIES = 16,
-    PROMISE_STEPS_MAX = 8, /* a later promise was made by a wrong clock */
+    PAUSE_STEPS = 2,     /* so that one whole step passes */
+    BALLOT_LEAD_MAX = 8, /* steps; a later ballot is from a wrong clock */
     RECOVERY_STEPS = 4
 };
 
@@ -29,16 +30,26 @@ static uint32_t majority_size(const struct qres_committee *member) {
 static int may_accept(struct qres_committee *member) {
     return (member->config.certificate.roles & QRES_ROLE_AGGREGATOR) != 0 &&
            qres_committee_may_vote(member) &&
-           member->promised - current_ballot(member) - 1 >= PROMISE_STEPS_MAX;
+           member->accepted.ballot <= current_ballot(member) &&
+           (member->promised <= current_ballot(member) || member->pause == 0);
+}
+
+/* Returns a ballot whose vote it has lost or whose promise it breaks, or 0. */
+static uint32_t doubtful_ballot(const struct qres_committee *member) {
+    if (member->promised > current_ballot(member)) {
+        return member->promised;
+    }
+    return member->lost_ballot > member->accepted.ballot ? member->lost_ballot
+                                                         : 0;
 }
 
 static void send_candidate(struct qres_committee *member,
                            const struct qres_address *to) {
-    int is_lost = member->lost_ballot > member->accepted.ballot;
+    uint32_t doubtful = doubtful_ballot(member);
     uint8_t *body = qres_committee_body(member);
 
-    qres_store32(body, is_lost ? member->lost_ballot : member->accepted.ballot);
-    qres_store32(body + 4, is_lost ? 0 : member->accepted.height);
+    qres_store32(body, doubtful != 0 ? doubtful : member->accepted.ballot);
+    qres_store32(body + 4, doubtful != 0 ? 0 : member->accepted.height);
     qres_committee_send(member, to, COMMITTEE_VOTE, MAJORITY_VOTE_SIZE);
 }
 
@@ -46,24 +57,33 @@ static void send_candidate(struct qres_committee *member,
 
 /* A majority had a wrong clock, and no result of that time has appeared. */
 static int has_future_ballot(const struct qres_committee *member) {
-    uint64_t limit = (uint64_t)current_ballot(member) + PROMISE_STEPS_MAX;
+    uint64_t limit = (uint64_t)current_ballot(member) + BALLOT_LEAD_MAX;
 
     return committee_is_trusting(member) &&
            member->height <= current_ballot(member) &&
            (member->next_vote > limit || member->accepted.ballot > limit);
 }
 
-/* Waiting without a limit would trade a rare fork for a permanent stall. */
-void qres_committee_age_candidate(struct qres_committee *member) {
+void qres_committee_age_candidate(struct qres_committee *member,
+                                  uint32_t next_step) {
     uint64_t steps =
         RECOVERY_STEPS + RECOVERY_US / member->config.policy.period_us;
 
-    if (member->lost_ballot != 0 && ++member->lost_steps > steps) {
-        member->lost_ballot = 0;
+    if (next_step < member->step.index) {
+        member->pause = PAUSE_STEPS;
+    } else if (member->pause != 0) {
+        member->pause--;
+    }
+    /* Most votes are decided within their step, and saved with the result. */
+    if (member->step.ballot != BALLOT_NONE && member->step.chosen.height != 0) {
+        member->events |= QRES_COMMITTEE_UNSAVED;
     }
     if (!has_future_ballot(member)) {
         member->future_steps = 0;
     } else if (++member->future_steps > steps) {
+        if (member->lost_ballot < member->next_vote) {
+            member->lost_ballot = member->next_vote;
+        }
         member->next_vote = current_ballot(member);
         qres_committee_drop_candidate(member);
     }
@@ -72,6 +92,13 @@ void qres_committee_age_candidate(struct qres_committee *member) {
 void qres_committee_drop_candidate(struct qres_committee *member) {
     member->accepted = (struct committee_candidate){0};
     member->step.chosen = (struct committee_candidate){0};
+    member->is_in_doubt = 0;
+}
+
+int qres_committee_can_hold(const struct qres_committee *member,
+                            const uint8_t *result) {
+    return qres_committee_layout_of(member, result).end <=
+           member->areas[AREA_CANDIDATE + 1] - member->areas[AREA_CANDIDATE];
 }
 
 /*
@@ -86,7 +113,8 @@ void qres_committee_hold(struct qres_committee *member, const uint8_t *result) {
 
     if (qres_load32(result + RESULT_AT_PARENT) == member->height &&
         ballot >= member->accepted.ballot &&
-        member->step.ballot == BALLOT_NONE) {
+        member->step.ballot == BALLOT_NONE &&
+        qres_committee_can_hold(member, result)) {
         memcpy(committee_area(member, AREA_CANDIDATE), result,
                qres_committee_layout_of(member, result).end);
         member->accepted = (struct committee_candidate){ballot, height};
@@ -124,7 +152,9 @@ int qres_committee_send_promise(struct qres_committee *member,
         member->accepted.ballot >= current_ballot(member)) {
         return 0;
     }
-    member->promised = current_ballot(member);
+    if (member->promised < current_ballot(member)) {
+        member->promised = current_ballot(member);
+    }
     send_candidate(member, to);
     return 1;
 }
@@ -148,7 +178,7 @@ static void on_seat(struct qres_committee *member,
                     struct committee_route *seat) {
     struct committee_step *step = &member->step;
 
-    if (candidate.ballot >= current_ballot(member)) {
+    if (candidate.ballot >= current_ballot(member) && candidate.height != 0) {
         seat->step.has_accepted |= step->ballot == BALLOT_CAST &&
                                    candidate.height == step->chosen.height;
         return;
@@ -190,23 +220,28 @@ latest_candidate(const struct qres_committee *member) {
 }
 
 /*
- * A candidate that was lost in a restart may have been certified. Such a
- * promise counts only if something as late is known, or if no seat is absent.
+ * A doubtful ballot may have been certified, unless something as late is known.
+ * Every majority must therefore contain a reliable seat, or no seat be absent.
  */
-static int has_promises(const struct qres_committee *member) {
+static int has_promises(struct qres_committee *member) {
+    uint32_t seats = member->config.policy.fleet;
     const struct committee_route *routes = committee_view(member, AREA_ROUTES);
     struct committee_candidate latest = latest_candidate(member);
     uint32_t known = latest.height != 0 ? latest.ballot : member->height;
-    uint32_t reliable = member->lost_ballot <= known;
+    uint32_t reliable = doubtful_ballot(member) <= known;
     uint32_t present = 1;
 
-    for (uint32_t i = 0; i < member->config.policy.fleet; i++) {
+    for (uint32_t i = 0; i < seats; i++) {
         present += routes[i].step.has_promised;
         reliable +=
             routes[i].step.has_promised && routes[i].step.lost_ballot <= known;
     }
-    return reliable >= majority_size(member) ||
-           present == member->config.policy.fleet;
+    if (present < majority_size(member)) {
+        return 0;
+    }
+    member->is_in_doubt =
+        present < seats && seats - reliable >= majority_size(member);
+    return !member->is_in_doubt;
 }
 
 int qres_committee_may_extend(struct qres_committee *member) {
@@ -295,6 +330,7 @@ void qres_committee_run_majority(struct qres_committee *member) {
         step->ballot = BALLOT_CAST;
         member->accepted = step->chosen;
         member->lost_ballot = 0;
+        member->promised = current_ballot(member);
         if (step->rank != 0) {
             send_candidate(member, &committee_route(member, 0)->address);
         }

@@ -11,12 +11,22 @@ enum {
     SAVED_PEER_SIZE = QRES_CERTIFICATE_SIZE + QRES_ADDRESS_SIZE
 };
 
+/* The vote of a trusting member, which its candidate follows. */
+enum { SAVED_AT_BALLOT = 4, SAVED_AT_SIZE = 8, SAVED_VOTE_SIZE = 12 };
+
 static const uint8_t committee_magic[4] = {'Q', 'R', 'C', 'S'};
+
+static size_t saved_vote_size(const struct qres_committee_config *config) {
+    return config->training.faults == 0 ? SAVED_VOTE_SIZE : 0;
+}
 
 static size_t committee_saved_size(const struct qres_committee_config *config,
                                    size_t peers, size_t runs) {
-    return SAVED_HEADER_SIZE + peers * SAVED_PEER_SIZE +
-           qres_committee_layout(config, runs).end + 4;
+    struct committee_layout at = qres_committee_layout(config, runs);
+    size_t candidate = config->training.faults == 0 ? at.coefficients : 0;
+
+    return SAVED_HEADER_SIZE + saved_vote_size(config) + candidate +
+           peers * SAVED_PEER_SIZE + at.end + 4;
 }
 
 size_t qres_committee_saved_min(const struct qres_committee_config *config) {
@@ -33,6 +43,24 @@ size_t qres_committee_save_bound(const struct qres_committee *member) {
                                 QRES_TRAINING_MEMBERS_MAX);
 }
 
+/* Returns the bytes written. */
+static size_t save_vote(const struct qres_committee *member, uint8_t *out) {
+    const uint8_t *candidate = committee_view(member, AREA_CANDIDATE);
+    size_t size =
+        member->accepted.height == 0
+            ? 0
+            : qres_committee_layout_of(member, candidate).coefficients;
+    int is_complete = member->lost_ballot <= member->accepted.ballot &&
+                      (member->step.ballot != BALLOT_STORING ||
+                       member->step.chosen.height == 0);
+
+    qres_store32(out, is_complete ? member->next_vote : 0);
+    qres_store32(out + SAVED_AT_BALLOT, member->accepted.ballot);
+    qres_store32(out + SAVED_AT_SIZE, (uint32_t)size);
+    memcpy(out + SAVED_VOTE_SIZE, candidate, size);
+    return SAVED_VOTE_SIZE + size;
+}
+
 size_t qres_committee_save_within(const struct qres_committee *member,
                                   uint8_t *out, size_t size) {
     const struct committee_peer *peers = committee_view(member, AREA_PEERS);
@@ -42,6 +70,9 @@ size_t qres_committee_save_within(const struct qres_committee *member,
     size_t at = SAVED_HEADER_SIZE;
     uint16_t count = 1;
 
+    if (committee_is_trusting(member)) {
+        at += save_vote(member, out + at);
+    }
     QRES_ASSERT(at + result_size + 4 <= size);
     for (; count < member->peer_count &&
            at + SAVED_PEER_SIZE + result_size + 4 <= size;
@@ -79,8 +110,49 @@ static void restore_peer(struct qres_committee *member, const uint8_t *in) {
     }
 }
 
+/* Returns the offset of the peers, or 0 if the vote is malformed. */
+static size_t skip_vote(const struct qres_committee *member, const uint8_t *in,
+                        size_t size) {
+    size_t at = SAVED_HEADER_SIZE + saved_vote_size(&member->config);
+    size_t count;
+
+    if (at > size) {
+        return 0;
+    }
+    count = committee_is_trusting(member)
+                ? qres_load32(in + SAVED_HEADER_SIZE + SAVED_AT_SIZE)
+                : 0;
+    return count == 0 || (count <= size - at &&
+                          qres_committee_is_well_formed(member, in + at, count))
+               ? at + count
+               : 0;
+}
+
+/* Copies the saved candidate, without its coefficients, and returns it. */
+static struct committee_candidate restore_vote(struct qres_committee *member,
+                                               const uint8_t *in) {
+    const uint8_t *candidate = in + SAVED_VOTE_SIZE;
+    size_t size = qres_load32(in + SAVED_AT_SIZE);
+    struct committee_candidate restored = {0};
+
+    if (size != 0) {
+        if (!qres_committee_can_hold(member, candidate)) {
+            return restored;
+        }
+        memcpy(committee_area(member, AREA_CANDIDATE), candidate, size);
+        restored.ballot = qres_load32(in + SAVED_AT_BALLOT);
+        restored.height = qres_load32(candidate);
+    }
+    if (qres_load32(in) == member->lost_ballot) {
+        member->lost_ballot = 0;
+    }
+    return restored;
+}
+
 int qres_committee_restore(struct qres_committee *member, const uint8_t *in,
                            size_t size) {
+    struct committee_candidate candidate = {0};
+    size_t peers;
     size_t at;
 
     QRES_ASSERT(member->height == 0);
@@ -95,8 +167,9 @@ int qres_committee_restore(struct qres_committee *member, const uint8_t *in,
     if (qres_load32(in + size) != qres_crc32c(0, in, size)) {
         return QRES_E_CHECKSUM;
     }
-    at = SAVED_HEADER_SIZE + (size_t)qres_load16(in + 6) * SAVED_PEER_SIZE;
-    if (at > size ||
+    peers = skip_vote(member, in, size);
+    at = peers + (size_t)qres_load16(in + 6) * SAVED_PEER_SIZE;
+    if (peers == 0 || at > size ||
         memcmp(in + 8, member->config.policy.swarm, QRES_SWARM_ID_SIZE) != 0) {
         return QRES_E_DATA;
     }
@@ -105,7 +178,10 @@ int qres_committee_restore(struct qres_committee *member, const uint8_t *in,
          qres_committee_layout_of(member, in + at).end != size - at)) {
         return QRES_E_DATA;
     }
-    for (size_t i = SAVED_HEADER_SIZE; i < at; i += SAVED_PEER_SIZE) {
+    if (committee_is_trusting(member)) {
+        candidate = restore_vote(member, in + SAVED_HEADER_SIZE);
+    }
+    for (size_t i = peers; i < at; i += SAVED_PEER_SIZE) {
         restore_peer(member, in + i);
     }
     /* A result of this step could list an update from before the restart. */
@@ -113,6 +189,10 @@ int qres_committee_restore(struct qres_committee *member, const uint8_t *in,
         committee_is_chained(member) && member->step.is_partial;
     if (at < size) { /* last, because it overwrites `in` if that is scratch */
         qres_committee_adopt(member, in + at);
+    }
+    if (candidate.height != 0) {
+        qres_committee_derive(member, committee_area(member, AREA_CANDIDATE));
+        member->accepted = candidate;
     }
     return QRES_OK;
 }

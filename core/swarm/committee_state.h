@@ -261,7 +261,7 @@ struct qres_committee {
     uint32_t next_vote;
     uint32_t stored_vote;
     uint32_t promised;       /* ballot */
-    uint32_t lost_ballot;    /* of a vote before the last start */
+    uint32_t lost_ballot;    /* of a vote whose candidate is gone */
     uint32_t awaited_height; /* last step that awaited a trainer, plus 1 */
     uint32_t lost_vote; /* step in which it may have voted before, plus 1 */
     struct {
@@ -279,8 +279,9 @@ struct qres_committee {
     struct qres_address queried[2]; /* the latest two that may send hints */
     uint32_t depth;
     uint16_t reported;     /* of the previous step */
-    uint16_t lost_steps;   /* since the start, while there is a lost_ballot */
     uint16_t future_steps; /* in which a ballot from the future blocked votes */
+    uint8_t pause;         /* steps to wait, since the clock went back */
+    uint8_t is_in_doubt;   /* it had too few reliable promises as the leader */
     uint8_t is_download_candidate; /* it is not known to be certified */
     uint8_t is_download_doubtful;  /* its source has failed repeatedly */
     uint8_t has_seen_quorum;       /* for a result, with or without witnesses */
@@ -567,8 +568,12 @@ void qres_committee_run_pace(struct qres_committee *member);
 /* ---- committee_majority.c ------------------------------------------------ */
 
 /* These run in each new step, and after an adoption. */
-void qres_committee_age_candidate(struct qres_committee *member);
+void qres_committee_age_candidate(struct qres_committee *member,
+                                  uint32_t next_step);
 void qres_committee_drop_candidate(struct qres_committee *member);
+/* Whether a result fits into AREA_CANDIDATE, which depends on the capacity. */
+int qres_committee_can_hold(const struct qres_committee *member,
+                            const uint8_t *result);
 /* Keeps a verified candidate, unless the member has a later one. */
 void qres_committee_hold(struct qres_committee *member, const uint8_t *result);
 /* Adopts the member's candidate if it has this certified height. */

@@ -14,6 +14,7 @@ enum committee_handover {
     HANDOVER_DONE,
     HANDOVER_SEATS, /* a seat that has not responded may hold a newer model */
     HANDOVER_MODEL, /* the swarm has or had a model that this member lacks */
+    HANDOVER_DOUBT, /* an absent seat may know the outcome of a vote (7.3) */
     HANDOVER_REPLACED
 };
 

@@ -3,7 +3,7 @@
  *
  * Spec: committee.md 7.3. Messages stay in the network, and arrive late, twice
  * or never. Clocks advance independently, and a seat restarts at any time.
- * There is no recovery time limit. Each of these defines plants an error:
+ * Its candidate is then lost. Each of these defines plants an error:
  *
  *   FRESH    a leader ignores the candidates in promises
  *   AMNESIA  a restarted seat does not report its lost candidate

@@ -5,6 +5,10 @@
  */
 #include "committee_fixture.h"
 
+#include "internal/committee_progress.h"
+
+#define STEP_US ((uint64_t)NET_STEP * NET_PHASE_US)
+
 enum { TRUSTING, UNTRUSTING };
 
 static uint8_t saved[NET_SAVED_SIZE];
@@ -62,6 +66,13 @@ static void restart(unsigned node) {
     net_start(&nodes[node]);
     assert_int_equal(qres_committee_restore(nodes[node].member, saved, size),
                      0);
+}
+
+static void set_clocks_back(unsigned steps) {
+    net.now_us -= steps * STEP_US;
+    for (unsigned i = 0; nodes[i].member != NULL; i++) {
+        nodes[i].events |= qres_committee_tick(nodes[i].member, net.now_us);
+    }
 }
 
 /* Node i needs phases[i] for a change; with 0 it has no trainer. */
@@ -228,8 +239,9 @@ static void only_a_majority_of_seats_trains(void **state) {
 }
 
 /* Node 0 certifies a result, and is cut off before it can announce it. */
-static void isolate_leader(void) {
+static void isolate_leader(unsigned steps_ahead) {
     open_chained(3, 3, TRUSTING);
+    net.now_us += steps_ahead * STEP_US;
     scene.doomed = 1;
     net_step(&net);
     scene.doomed = 0;
@@ -240,30 +252,91 @@ static void isolate_leader(void) {
 static void majority_completes_a_hidden_result(void **state) {
     (void)state;
     for (unsigned restarted = 0; restarted < 3; restarted++) {
-        isolate_leader();
+        isolate_leader(0);
         restart(restarted);
         net_run(&net, 3 * NET_STEP);
         expect_result(3, 0x07);
     }
 }
 
-static void lost_candidate_is_awaited_for_a_minute(void **state) {
-    const unsigned phases[NET_NODES_MAX] = {0, 9, 9};
-
+static void candidate_survives_a_restart(void **state) {
     (void)state;
-    isolate_leader();
+    isolate_leader(0);
     restart(1);
     restart(2);
-    train(phases, 48);
+    net_run(&net, 3 * NET_STEP);
+    expect_result(3, 0x07);
+    /* The ballots that completed it are later than the result itself. */
+    restart(1);
+    restart(2);
+    train((const unsigned[NET_NODES_MAX]){0, 9, 9}, 9);
+    assert_true(lineage_of(1).depth > 1);
+}
+
+/* Nodes 1 and 2 apply nothing until node 0 returns, and nothing is lost. */
+static void expect_wait_for_leader(void) {
+    const unsigned phases[NET_NODES_MAX] = {0, 9, 9};
+
+    train(phases, 120);
     assert_int_equal(lineage_of(1).depth, 0);
-    while (lineage_of(1).depth == 0) {
-        assert_in_range(status_of(1).step, 0, 60);
-        train(phases, 1);
-    }
-    qres_committee_withdraw(nodes[1].member);
+    assert_int_not_equal(qres_committee_get_handover(nodes[1].member),
+                         HANDOVER_DONE);
+    scene.side = 0;
+    train(phases, 12);
+    assert_true(lineage_of(0).depth > 1);
+    assert_int_equal(qres_committee_get_handover(nodes[1].member),
+                     HANDOVER_DONE);
+}
+
+static void lost_candidate_is_awaited(void **state) {
+    (void)state;
+    isolate_leader(0);
+    net_start(&nodes[1]);
+    net_start(&nodes[2]);
+    expect_wait_for_leader();
+}
+
+static void candidate_from_the_future_is_awaited(void **state) {
+    (void)state;
+    isolate_leader(900);
+    set_clocks_back(900);
+    expect_wait_for_leader();
+}
+
+/* Node 0 could have a candidate that would outrank any result of the others. */
+static void promise_outlasts_a_clock_correction(void **state) {
+    (void)state;
+    open_chained(3, 3, TRUSTING);
+    net.now_us += 900 * STEP_US;
+    net_run(&net, NET_STEP);
+    scene.side = 1;
+    set_clocks_back(900);
+    expect_wait_for_leader();
+}
+
+static void erased_member_gets_no_false_receipt(void **state) {
+    (void)state;
+    open_chained(5, 4, UNTRUSTING);
+    net_step(&net);
+    net_submit_all(&net);
+    net_run(&net, 16);
+    net_start(&nodes[4]);
+    offer(4, 1000, 0, 0);
+    net_run(&net, NET_STEP - 16);
+    expect_result(5, 0x1f);
+    assert_true(status_of(4).has_submission);
+}
+
+static void program_that_awaits_inclusion_continues(void **state) {
+    (void)state;
+    open_chained(3, 3, TRUSTING);
+    scene.side = 1;
+    assert_int_equal(net_submit(&nodes[0], 1), 0);
+    train((const unsigned[NET_NODES_MAX]){0, 9, 9}, 24);
     scene.side = 0;
     net_run(&net, 3 * NET_STEP);
-    assert_true(nodes[0].events & QRES_COMMITTEE_FORKED);
+    assert_true(nodes[0].events & QRES_COMMITTEE_DROPPED);
+    assert_true(nodes[0].events & QRES_COMMITTEE_INCLUDED);
 }
 
 static void vote_from_the_future_is_given_up(void **state) {
@@ -350,7 +423,12 @@ int main(void) {
     ROWS_TEST(&rows, replaced_holder_forms_no_second_majority);
     ROWS_TEST(&rows, only_a_majority_of_seats_trains);
     ROWS_TEST(&rows, majority_completes_a_hidden_result);
-    ROWS_TEST(&rows, lost_candidate_is_awaited_for_a_minute);
+    ROWS_TEST(&rows, candidate_survives_a_restart);
+    ROWS_TEST(&rows, lost_candidate_is_awaited);
+    ROWS_TEST(&rows, candidate_from_the_future_is_awaited);
+    ROWS_TEST(&rows, promise_outlasts_a_clock_correction);
+    ROWS_TEST(&rows, erased_member_gets_no_false_receipt);
+    ROWS_TEST(&rows, program_that_awaits_inclusion_continues);
     ROWS_TEST(&rows, vote_from_the_future_is_given_up);
     ROWS_TEST(&rows, chained_depth_does_not_saturate);
     ROWS_TEST(&rows, saturated_depth_reports_the_discarded_model);

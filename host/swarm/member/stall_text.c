@@ -145,6 +145,9 @@ static const struct {
          "start or replace the other aggregators"},
     [HANDOVER_MODEL] = {"it lacks the swarm's trained model",
                         "start a member that has it"},
+    [HANDOVER_DOUBT] = {"a crash or a clock correction interrupted a vote, and "
+                        "a missing aggregator may hold its result",
+                        "start or replace the missing aggregators"},
     [HANDOVER_REPLACED] = {"it has been replaced", "stop this node"}};
 
 static void describe_wait(const struct stall_watch *watch,
