@@ -72,11 +72,13 @@ int sim_run_open(struct sim_run *run, const struct sim_scenario *scenario,
     return QRES_OK;
 }
 
-/* The middle of the round that is looked at next. */
+/* The middle of the next round, or before a trusting leader can propose. */
 static uint64_t next_look(const struct sim_run *run) {
+    const struct sim_committee_part *committee = &run->scenario->committee;
+    int is_trusting = committee->is_chained && committee->faults == 0;
     uint64_t period = run->scenario->swarm.period_us;
 
-    return run->row_count * period + period / 2;
+    return run->row_count * period + period / (is_trusting ? 4 : 2);
 }
 
 int sim_run_act(struct sim_run *run) {
