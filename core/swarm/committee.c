@@ -7,6 +7,7 @@
 
 /* ---- memory -------------------------------------------------------------- */
 
+/* Firmware has fixed buffers, so no policy of a release may need more. */
 static size_t place_areas(const struct qres_committee_config *config,
                           uint32_t areas[AREA_COUNT]) {
     const struct qres_training *training = &config->training;
@@ -18,10 +19,15 @@ static size_t place_areas(const struct qres_committee_config *config,
         qres_committee_layout(config, QRES_TRAINING_MEMBERS_MAX).end;
     size_t work =
         (qres_training_coefficients(training) + 2 * capacity) * sizeof(int32_t);
+    size_t hash = sizeof(struct qres_blake3) - QRES_TRAINING_DATAGRAM_MIN;
     const size_t sizes[AREA_COUNT] = {
         [AREA_PEERS] = peers * sizeof(struct committee_peer),
         [AREA_RANKS] =
             committee_ranks(training) * sizeof(struct committee_rank),
+        [AREA_REPORTS] =
+            qres_policy_is_chained(&config->policy)
+                ? committee_ranks(training) * sizeof(struct committee_retry)
+                : 0,
         [AREA_ROUTES] = (config->policy.fleet + config->contact_count) *
                         sizeof(struct committee_route),
         [AREA_UPDATES] = (has_seat ? peers : 1) * update,
@@ -34,9 +40,7 @@ static size_t place_areas(const struct qres_committee_config *config,
         [AREA_DOWNLOAD] = result,
         [AREA_COEFFICIENTS] =
             qres_training_coefficients(training) * sizeof(int32_t),
-        [AREA_WORK] = work > sizeof(struct qres_blake3)
-                          ? work
-                          : sizeof(struct qres_blake3),
+        [AREA_WORK] = work > hash ? work : hash,
         [AREA_DATAGRAM] = config->policy.datagram};
     size_t offset = sizeof(struct qres_committee);
 

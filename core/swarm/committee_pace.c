@@ -172,12 +172,17 @@ int qres_committee_is_open(const struct qres_committee *member) {
 
 static void send_report(struct qres_committee *member, unsigned index) {
     struct committee_rank *rank = committee_rank_at(member, index);
+    struct committee_retry *retry =
+        (struct committee_retry *)committee_area(member, AREA_REPORTS) + index;
     const struct qres_address *to;
 
+    if (!rank->is_reporting) {
+        rank->is_reporting = 1;
+        *retry = (struct committee_retry){0};
+    }
     if (index == member->step.rank || rank->has_report ||
-        rank->report.tries >= qres_committee_tries_max(member, index) ||
-        !qres_committee_try(member, &rank->report,
-                            rank->report.tries < 4 ? 4 : 8)) {
+        retry->tries >= qres_committee_tries_max(member, index) ||
+        !qres_committee_try(member, retry, retry->tries < 4 ? 4 : 8)) {
         return;
     }
     to = qres_committee_use(member, committee_route(member, index));
@@ -201,7 +206,7 @@ static void report_activity(struct qres_committee *member,
     }
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
         if (is_changed) {
-            committee_rank_at(member, i)->report = (struct committee_retry){0};
+            committee_rank_at(member, i)->is_reporting = 0;
             committee_rank_at(member, i)->has_report = 0;
         }
         send_report(member, i);

@@ -44,6 +44,36 @@ unsigned qres_committee_rank(const struct qres_committee *member,
 
 /* ---- certificates -------------------------------------------------------- */
 
+static void keep_certificate(struct peer_certificate *kept,
+                             const struct qres_certificate *whole) {
+    kept->serial = whole->serial;
+    kept->first_epoch = whole->first_epoch;
+    kept->last_epoch = whole->last_epoch;
+    kept->roles = whole->roles;
+    memcpy(kept->key, whole->key, sizeof kept->key);
+    memcpy(kept->transport, whole->transport, sizeof kept->transport);
+    memcpy(kept->hardware, whole->hardware, sizeof kept->hardware);
+    memcpy(kept->signature, whole->signature, sizeof kept->signature);
+}
+
+void qres_committee_pack_peer(const struct qres_committee *member,
+                              const struct committee_peer *peer,
+                              uint8_t out[QRES_CERTIFICATE_SIZE]) {
+    const struct peer_certificate *kept = &peer->certificate;
+    struct qres_certificate whole;
+
+    whole.serial = kept->serial;
+    whole.first_epoch = kept->first_epoch;
+    whole.last_epoch = kept->last_epoch;
+    whole.roles = kept->roles;
+    memcpy(whole.key, kept->key, sizeof whole.key);
+    memcpy(whole.transport, kept->transport, sizeof whole.transport);
+    memcpy(whole.hardware, kept->hardware, sizeof whole.hardware);
+    memcpy(whole.signature, kept->signature, sizeof whole.signature);
+    memcpy(whole.swarm, member->config.policy.swarm, sizeof whole.swarm);
+    qres_certificate_pack(&whole, out);
+}
+
 int qres_committee_is_revoked(const struct qres_committee *member,
                               uint32_t number) {
     const struct qres_committee_port *port = &member->config.port;
@@ -132,12 +162,12 @@ qres_committee_admit(struct qres_committee *member,
         }
         memset(peer, 0, sizeof *peer);
         peer->number = number;
-        peer->certificate = *certificate;
+        keep_certificate(&peer->certificate, certificate);
         note_holder(member, peer);
         member->events |= QRES_COMMITTEE_UNSAVED;
     } else if (certificate->last_epoch > peer->certificate.last_epoch &&
                certificate->roles == peer->certificate.roles) {
-        peer->certificate = *certificate;
+        keep_certificate(&peer->certificate, certificate);
         member->events |= QRES_COMMITTEE_UNSAVED;
     }
     peer->step.is_pinned = 1;

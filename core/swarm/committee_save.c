@@ -77,7 +77,7 @@ size_t qres_committee_save_within(const struct qres_committee *member,
     for (; count < member->peer_count &&
            at + SAVED_PEER_SIZE + result_size + 4 <= size;
          count++) {
-        qres_certificate_pack(&peers[count].certificate, out + at);
+        qres_committee_pack_peer(member, &peers[count], out + at);
         memcpy(out + at + QRES_CERTIFICATE_SIZE, &peers[count].address,
                QRES_ADDRESS_SIZE);
         at += SAVED_PEER_SIZE;

@@ -98,9 +98,21 @@ struct committee_carry {
     uint32_t size;
 };
 
+/* A certificate without the swarm id, which is that of the policy. */
+struct peer_certificate {
+    uint64_t serial;
+    uint64_t first_epoch;
+    uint64_t last_epoch;
+    uint8_t key[QRES_KEY_SIZE];
+    uint8_t transport[QRES_KEY_SIZE];
+    uint8_t hardware[32];
+    uint8_t signature[QRES_SIGNATURE_SIZE];
+    uint16_t roles;
+};
+
 /* A node whose certificate is known. The first one is the member itself. */
 struct committee_peer {
-    struct qres_certificate certificate;
+    struct peer_certificate certificate;
     struct qres_address address; /* zeros if it has sent nothing */
     uint8_t strikes;             /* failures as the source of a result */
     uint8_t is_ahead;            /* its last datagram showed a newer result */
@@ -147,12 +159,12 @@ struct committee_retry {
 
 struct committee_rank {
     struct committee_retry push;
-    struct committee_retry report;
     struct committee_batch batch;
     struct committee_window acknowledged; /* of the member's update */
     uint16_t seat;
-    uint8_t has_voted;  /* on the member's proposal, for or against */
-    uint8_t has_report; /* of the member's current activity */
+    uint8_t has_voted;    /* on the member's proposal, for or against */
+    uint8_t has_report;   /* of the member's current activity */
+    uint8_t is_reporting; /* its retry in AREA_REPORTS is valid */
     uint8_t is_inviting;
 };
 
@@ -224,6 +236,7 @@ struct committee_trainer {
 enum committee_area {
     AREA_PEERS,
     AREA_RANKS,   /* cleared at the start of each step */
+    AREA_REPORTS, /* a retry for each rank, if chained */
     AREA_ROUTES,  /* the seats, then the contacts */
     AREA_UPDATES, /* one per peer; only the first without a seat */
     AREA_SUBMISSION,
@@ -233,7 +246,7 @@ enum committee_area {
     AREA_CANDIDATE,
     AREA_COEFFICIENTS,
     AREA_DOWNLOAD, /* from here on: qres_committee_scratch() */
-    AREA_WORK,     /* for arithmetic or hashing, never both */
+    AREA_WORK,     /* for arithmetic, or a hash that extends into the next */
     AREA_DATAGRAM,
     AREA_COUNT
 };
@@ -509,6 +522,9 @@ struct committee_peer *qres_committee_find_valid(struct qres_committee *member,
 struct committee_peer *
 qres_committee_admit(struct qres_committee *member,
                      const struct qres_certificate *certificate);
+void qres_committee_pack_peer(const struct qres_committee *member,
+                              const struct committee_peer *peer,
+                              uint8_t out[QRES_CERTIFICATE_SIZE]);
 int qres_committee_is_revoked(const struct qres_committee *member,
                               uint32_t number);
 /* Returns the seat of a peer, or UINT32_MAX. */

@@ -153,7 +153,7 @@ static void find_object(struct qres_committee *member,
         piece->bytes = qres_committee_update(member, peer);
         piece->total = committee_update_size(&member->config);
     } else if (piece->object == OBJECT_CERTIFICATE && peer != NULL) {
-        qres_certificate_pack(&peer->certificate, member->packed);
+        qres_committee_pack_peer(member, peer, member->packed);
         piece->bytes = member->packed;
         piece->total = QRES_CERTIFICATE_SIZE;
     }

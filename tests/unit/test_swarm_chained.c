@@ -277,6 +277,7 @@ static void candidate_survives_a_restart(void **state) {
 static void expect_wait_for_leader(void) {
     const unsigned phases[NET_NODES_MAX] = {0, 9, 9};
 
+    qres_committee_expect(nodes[0].member, net.now_us, 0);
     train(phases, 120);
     assert_int_equal(lineage_of(1).depth, 0);
     assert_int_not_equal(qres_committee_get_handover(nodes[1].member),
@@ -346,6 +347,49 @@ static void vote_from_the_future_is_given_up(void **state) {
     restart(0);
     train((const unsigned[NET_NODES_MAX]){9, 9}, 60);
     assert_in_range(lineage_of(1).depth, 5, 12);
+}
+
+/* ---- memory -------------------------------------------------------------- */
+
+static void candidate_beyond_the_capacity_is_not_held(void **state) {
+    (void)state;
+    open_chained(7, 2, TRUSTING);
+    nodes[1].config.capacity = 2;
+    restart(1);
+    for (unsigned i = 0; i < 7; i += 2) { /* four runs of contributors */
+        assert_int_equal(net_submit(&nodes[i], 100), 0);
+    }
+    net_run(&net, NET_STEP);
+    assert_int_equal(model_of(1).coefficients[0], 0);
+}
+
+static void released_policies_need_no_more_memory(void **state) {
+    static const struct {
+        uint8_t faults;
+        uint32_t members;
+        uint16_t coefficients;
+        size_t size; /* in release 0.5, with 64-bit pointers */
+    } cases[] = {{1, 4, 1, 10568},
+                 {1, 16, 512, 32632},
+                 {1, 256, 512, 194632},
+                 {10, 31, 1, 31328},
+                 {10, 256, 512, 209328}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct qres_committee_config config = {
+            .policy = {.fleet = cases[i].members,
+                       .datagram = QRES_TRAINING_DATAGRAM_MIN,
+                       .reserved = QRES_POLICY_COMMITTEE},
+            .training = {.coefficients = cases[i].coefficients,
+                         .change_bits = 4,
+                         .faults = cases[i].faults},
+            .certificate = {.roles = QRES_ROLE_AGGREGATOR},
+            .contact_count = QRES_COMMITTEE_CONTACTS_MAX,
+            .capacity = cases[i].members};
+
+        assert_in_range(qres_committee_size(&config), 1, cases[i].size);
+    }
 }
 
 /* ---- depth --------------------------------------------------------------- */
@@ -430,6 +474,8 @@ int main(void) {
     ROWS_TEST(&rows, erased_member_gets_no_false_receipt);
     ROWS_TEST(&rows, program_that_awaits_inclusion_continues);
     ROWS_TEST(&rows, vote_from_the_future_is_given_up);
+    ROWS_TEST(&rows, candidate_beyond_the_capacity_is_not_held);
+    ROWS_TEST(&rows, released_policies_need_no_more_memory);
     ROWS_TEST(&rows, chained_depth_does_not_saturate);
     ROWS_TEST(&rows, saturated_depth_reports_the_discarded_model);
     return rows_run("chained", &rows);
