@@ -204,6 +204,9 @@ if(sodium AND http_server)
     long_recorder_test(training.${example} training test_training.py ${example} 16)
   endforeach()
   long_recorder_test(training.pytorch training test_pytorch.py)
+  long_recorder_test(training_guide training test_training_guide.py
+    pytorch_network_learns)
+  recorder_tests(extended training_guide)
   recorder_tests(extended example_script flower_training swarm_run swarm_steps)
   if(NOT QRES_SANITIZE) # daemon.flower_training covers the same code
     qres_test(daemon.flower_training.flwr GROUP peers

@@ -15,7 +15,8 @@ Usage: test_documents.py BUILD [--write] [PAGE...]. One TAP row per block:
 The commands of a document run one after another in a folder of their own,
 which has samples/; QRES_SOURCE names the source tree. A program that begins
 with the comment `/* NAME.c */` is saved there under that name. --write puts the
-real output into the documents.
+real output into the documents. A document that mentions initial.npz gets a small
+model of that name.
 
 A command that contains `2>&1 &` starts a background process, such as a
 recorder, which is killed at the end of the document. From then on, each
@@ -202,6 +203,9 @@ def check_document(document, build, rows):
     new = content
     with (tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder,
           closing(Runner(folder, build)) as runner):
+        if "initial.npz" in content:
+            shutil.copy(ROOT / "tests/fuzz/corpus/npz/seed-stored",
+                        runner.folder / "initial.npz")
         for fence in FENCE.finditer(content):
             kind, block = fence.groups()
             line = content[:fence.start()].count("\n") + 1

@@ -1,0 +1,89 @@
+#!/usr/bin/env python3
+"""test_training_guide.py: runs the scripts and commands of the training guide.
+
+Usage: test_training_guide.py BUILD [CASE...]. Prints TAP. The case
+pytorch_network_learns runs only if it is named.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+import sys
+
+from harness import NAMES, tap
+from swarm_package import ROOT, find_python
+from trial_runs import Trial, temporary_trial
+
+GUIDE = (ROOT / "docs/guides/train-your-own-model.md").read_text()
+FLOWER_CLIENT = """
+import numpy as np
+
+class MyClient:
+    def __init__(self, member):
+        self.member = member
+
+    def get_parameters(self, config):
+        return [np.zeros(3)]
+
+    def fit(self, parameters, config):
+        return [parameters[0] + config["epochs"] * self.member], 10, {}
+
+    def evaluate(self, parameters, config):
+        return 0.0, 10, {"mean": round(parameters[0].mean())}
+"""
+
+
+def read_section(title: str) -> str:
+    return GUIDE.split(f"# {title}\n")[1].split("\n## ")[0]
+
+
+def follow(trial: Trial, section: str, python: str = sys.executable) -> str:
+    """Saves the section's script, runs its commands and returns the last output."""
+    for name, script in re.findall(r"(?s)\*(\w+\.py)\*.*?```python\n(.*?)```", section):
+        (trial.directory / name).write_text(script)
+    for line in re.findall(r"(?s)```sh\n(.*?)```", section)[0].splitlines():
+        done = trial.call(*(python if word == "python" else word
+                            for word in shlex.split(line, comments=True)))
+        assert done.returncode == 0, (line, done.stderr)
+    return done.stdout
+
+
+def list_models(trial: Trial, swarm: str) -> list[dict]:
+    done = trial.call("qres", "swarm", "history", "--json",
+                      "--state", f"{swarm}/run/node-01")
+    return json.loads(done.stdout)["models"]
+
+
+def first_model_is_trained_and_exported(trial: Trial) -> None:
+    import numpy as np
+
+    follow(trial, read_section("Train your own model"))
+    first, *_, last = list_models(trial, "trial")
+    assert last["applied_steps"] == 20 and last["loss"] < 0.01, last
+    follow(trial, re.sub(r"--step \d+", f"--step {first['step']}",
+                         read_section("Export an earlier model")))
+    final, earlier = (
+        abs(np.load(trial.directory / name)["w"] - np.linspace(-1, 1, 20)).mean()
+        for name in ("trial/model.npz", "earlier.npz"))
+    assert final < 0.05 < earlier < 0.5, (final, earlier)
+
+
+def flower_client_is_averaged(trial: Trial) -> None:
+    (trial.directory / "my_client.py").write_text(FLOWER_CLIENT)
+    output = follow(trial, read_section("Use a Flower client"))
+    assert output.count("{'mean': 30}") == 4, output
+
+
+def pytorch_network_learns(trial: Trial) -> None:
+    follow(trial, read_section("Use PyTorch"), find_python("torch"))
+    losses = [model["loss"] for model in list_models(trial, "net")]
+    assert len(losses) == 20 and min(losses[10:]) < losses[0] / 2, losses
+
+
+CASES = (first_model_is_trained_and_exported, flower_client_is_averaged)
+
+if __name__ == "__main__":
+    cases = (*CASES, pytorch_network_learns) if NAMES else CASES
+    sys.exit(tap.run(cases, NAMES, fixture=temporary_trial))
