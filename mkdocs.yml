@@ -81,6 +81,8 @@ nav:
       - reference/input-formats.md
       - reference/data-types.md
       - reference/state-directory.md
+      - reference/training.md
+      - reference/other-swarms.md
       - reference/limits.md
       - reference/compatibility.md
       - reference/scenarios.md

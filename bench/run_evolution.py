@@ -50,7 +50,7 @@ PAGE = """# Gene evolution on real series
 Written by `bench/run_evolution.py build/dev`. Five `qresd` processes replay each
 dataset with default learner settings and no planted gene. Cells give the mean and
 range over {seeds} seeds. See the manual for the
-[conclusions](../../docs/concepts/federated-learning.md#regimes-and-gene-transfer).
+[conclusions](../../docs/reference/other-swarms.md#regimes-and-gene-transfer).
 
 | Data | Mode | Rows in storms | Median storm | Longest | Alerts | Kept | Adopted |
 |---|---|---:|---:|---:|---:|---:|---:|

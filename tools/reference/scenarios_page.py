@@ -16,7 +16,7 @@ INTRODUCTION = """\
 
 Look up the built-in scenarios of `qres-sim`, the keys of a scenario file, the attacks
 and the scripted faults. [Simulate a swarm](../guides/simulate.md) shows how to use
-them, and [Federated learning](../concepts/federated-learning.md) defines the terms.
+them, and the [glossary](glossary.md#swarms) defines the terms.
 
 ## Built-in scenarios
 

@@ -6,7 +6,7 @@
  *
  * The predictions apply when all nodes are running, calm and joined, and the
  * network loses nothing. They include the headers of IPv4, UDP and the link.
- * docs/guides/run-a-swarm.md has their accuracy.
+ * bench/results/swarm_recorders.md has their accuracy.
  */
 #ifndef QRES_HOST_TRAFFIC_MODEL_H
 #define QRES_HOST_TRAFFIC_MODEL_H
