@@ -146,6 +146,10 @@ static void enter_step(struct qres_committee *member, uint32_t index) {
     if (index != step->index + 1) { /* the clock may have been set back */
         member->download.retry.due_us = 0;
     }
+    member->download.steps++;
+    if (member->has_peer && member->connected_steps < UINT16_MAX) {
+        member->connected_steps++;
+    }
     member->is_looking_up = 0;
     member->backlog = (uint8_t)(member->backlog * 7 / 8);
     memset(step, 0, sizeof *step);

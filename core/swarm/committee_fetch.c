@@ -55,6 +55,29 @@ static void start_download(struct qres_committee *member,
     member->is_download_candidate = 0;
 }
 
+/*
+ * A faulty source could send each piece just before it counts as stalled. The
+ * required half delta per step halves with each strike of the alternative
+ * source, because the member's own link may be the slow one.
+ */
+static int is_trickling(const struct qres_committee *member,
+                        const struct committee_peer *alternative) {
+    const struct committee_transfer *download = &member->download;
+    uint32_t required =
+        qres_training_coefficients(&member->config.training) / 2;
+    uint32_t held = download->window.held;
+
+    if (committee_is_trusting(member) || download->steps < 2 ||
+        alternative->number == download->source ||
+        alternative->strikes >= STRIKES_INVALID) {
+        return 0;
+    }
+    if (member->carry.parent == 0 && held > member->carry.size) {
+        held -= member->carry.size;
+    }
+    return held / (download->steps - 1u) < required >> alternative->strikes;
+}
+
 static int replaces_source(struct qres_committee *member,
                            const struct committee_message *message) {
     const struct committee_peer *source =
@@ -67,7 +90,8 @@ static int replaces_source(struct qres_committee *member,
     }
     return source == NULL ||
            message->peer->strikes + margin < source->strikes ||
-           member->download.retry.tries >= FETCH_STALLED_TRIES;
+           member->download.retry.tries >= FETCH_STALLED_TRIES ||
+           is_trickling(member, message->peer);
 }
 
 void qres_committee_on_height(struct qres_committee *member,
@@ -76,6 +100,9 @@ void qres_committee_on_height(struct qres_committee *member,
 
     if (message->height == member->download_height) {
         member->is_download_candidate = 0;
+    }
+    if (!peer->is_ahead && is_trickling(member, peer)) {
+        member->is_download_doubtful = 1;
     }
     if (!committee_is_newer(member, message->depth, message->height) ||
         !qres_committee_may_follow(member, message) || peer->step.has_failed) {

@@ -9,9 +9,9 @@
  */
 #include "committee_state.h"
 
-/* A swarm is young for the longer of these times. */
-#define YOUNG_US UINT64_C(3600000000)
-enum { YOUNG_STEPS = 16 };
+#define YOUNG_US    UINT64_C(3600000000) /* so it is probably untrained */
+#define PATIENCE_US UINT64_C(600000000)  /* for absent seats */
+enum { WAIT_STEPS_MIN = 16 };            /* in either time */
 
 /* A larger swarm cannot wait for every seat before its first step. */
 enum { FIRST_STEP_SEATS_MAX = 16 };
@@ -28,9 +28,17 @@ static int is_founder(const struct qres_committee *member,
     return peer->number <= member->config.policy.fleet;
 }
 
-static int is_young_swarm(const struct qres_committee *member) {
-    return member->step.index < YOUNG_STEPS ||
-           member->step.index < YOUNG_US / member->config.policy.period_us;
+static int has_lasted(const struct qres_committee *member, uint32_t steps,
+                      uint64_t duration_us) {
+    return steps >= WAIT_STEPS_MIN &&
+           steps >= duration_us / member->config.policy.period_us;
+}
+
+/* It may have been erased, but one absent seat must not block it for ever. */
+static int founder_awaits_seats(const struct qres_committee *member) {
+    return committee_is_chained(member) &&
+           has_lasted(member, member->step.index, YOUNG_US) &&
+           !has_lasted(member, member->connected_steps, PATIENCE_US);
 }
 
 int qres_committee_is_replaced(const struct qres_committee *member,
@@ -41,16 +49,6 @@ int qres_committee_is_replaced(const struct qres_committee *member,
     return committee_is_chained(member) && seat != UINT32_MAX &&
            routes[seat].holder > peer->number &&
            !qres_committee_is_revoked(member, routes[seat].holder);
-}
-
-int qres_committee_inherits_vote(const struct qres_committee *member,
-                                 const struct committee_peer *voter) {
-    const struct committee_peer *self = committee_view(member, AREA_PEERS);
-
-    return (!committee_has_voted(member) || member->height == 0) &&
-           voter->number <= self->number &&
-           qres_committee_seat_of(member, voter) ==
-               qres_committee_seat_of(member, self);
 }
 
 static int holds_other_vote(const struct qres_committee *member,
@@ -85,6 +83,21 @@ static struct roll_call call_roll(const struct qres_committee *member) {
     return count;
 }
 
+int qres_committee_inherits_vote(const struct qres_committee *member,
+                                 const struct committee_peer *voter) {
+    const struct committee_peer *self = committee_view(member, AREA_PEERS);
+
+    if (voter->number > self->number ||
+        qres_committee_seat_of(member, voter) !=
+            qres_committee_seat_of(member, self)) {
+        return 0;
+    }
+    /* With f + 1 veterans, a genuine result has enough witnesses. */
+    return member->height == 0 ||
+           (!committee_has_voted(member) &&
+            call_roll(member).veterans <= member->config.training.faults);
+}
+
 enum committee_handover
 qres_committee_handover(const struct qres_committee *member) {
     const struct qres_committee_config *config = &member->config;
@@ -111,12 +124,12 @@ qres_committee_handover(const struct qres_committee *member) {
     if (count.ahead > config->training.faults || member->has_seen_quorum) {
         return HANDOVER_MODEL;
     }
-    if (!is_new && (!committee_is_chained(member) || is_young_swarm(member))) {
+    if (!is_new && !founder_awaits_seats(member)) {
         return HANDOVER_DONE;
     }
     if (count.level + 1 < config->policy.fleet &&
         count.level + 1 < FIRST_STEP_SEATS_MAX) {
-        return HANDOVER_SEATS;
+        return is_new ? HANDOVER_SEATS : HANDOVER_FIRST;
     }
     return is_new && count.veterans == 0 ? HANDOVER_MODEL : HANDOVER_DONE;
 }

@@ -184,6 +184,7 @@ struct committee_transfer {
     struct committee_window window;
     uint32_t size;     /* 0 until the first piece */
     uint16_t requests; /* unanswered, for objects that this one refers to */
+    uint16_t steps;    /* that have begun during the download of a result */
 };
 
 /* A result that a leader has proposed; zeros if there is none. */
@@ -293,8 +294,9 @@ struct qres_committee {
     uint32_t depth;
     uint16_t reported;     /* of the previous step */
     uint16_t future_steps; /* in which a ballot from the future blocked votes */
-    uint8_t pause;         /* steps to wait, since the clock went back */
-    uint8_t is_in_doubt;   /* it had too few reliable promises as the leader */
+    uint16_t connected_steps; /* since it first heard a peer; saturates */
+    uint8_t pause;            /* steps to wait, since the clock went back */
+    uint8_t is_in_doubt; /* it had too few reliable promises as the leader */
     uint8_t is_download_candidate; /* it is not known to be certified */
     uint8_t is_download_doubtful;  /* its source has failed repeatedly */
     uint8_t has_seen_quorum;       /* for a result, with or without witnesses */

@@ -13,6 +13,7 @@
 enum committee_handover {
     HANDOVER_DONE,
     HANDOVER_SEATS, /* a seat that has not responded may hold a newer model */
+    HANDOVER_FIRST, /* the same, for a limited time before the first model */
     HANDOVER_MODEL, /* the swarm has or had a model that this member lacks */
     HANDOVER_DOUBT, /* an absent seat may know the outcome of a vote (7.3) */
     HANDOVER_REPLACED

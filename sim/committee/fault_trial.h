@@ -54,6 +54,7 @@ struct trial_plan {
     uint32_t seats;        /* held by the first members */
     uint32_t coefficients; /* at least one per change */
     uint32_t datagram_size;
+    uint32_t queue_size; /* bytes at a TRIAL_RATE; 0: those of half a step */
     uint32_t training[TRIAL_MEMBERS_MAX]; /* ticks for one change */
     uint32_t recovery; /* each member must contribute after this time */
     uint32_t end;

@@ -85,16 +85,20 @@ static bool affects(const struct trial_fault *fault,
 
 /* ---- the network --------------------------------------------------------- */
 
-/* A limited link queues for up to half a step. Returns false if it is full. */
+/* Returns false if the queue of a limited link is full. */
 static bool occupy_link(struct trial *trial, uint32_t fault, size_t size) {
     uint64_t *busy_us = &trial->busy_us[fault];
+    uint64_t rate = (uint64_t)trial->plan->faults[fault].amount;
+    uint64_t queue_us =
+        trial->plan->queue_size == 0
+            ? TICK_US * TRIAL_STEP / 2
+            : TICK_US * TRIAL_STEP * trial->plan->queue_size / rate;
 
-    if (*busy_us > trial->now_us + TRIAL_STEP / 2 * TICK_US) {
+    if (*busy_us > trial->now_us + queue_us) {
         return false;
     }
     *busy_us = (*busy_us > trial->now_us ? *busy_us : trial->now_us) +
-               (size + SIM_WIRE_BYTES) * TRIAL_STEP * TICK_US /
-                   (uint64_t)trial->plan->faults[fault].amount;
+               (size + SIM_WIRE_BYTES) * TRIAL_STEP * TICK_US / rate;
     return true;
 }
 

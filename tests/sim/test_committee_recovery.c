@@ -88,6 +88,24 @@ static void check_link(void **state) {
     expect_violations(&plan, 0);
 }
 
+/* Every uplink carries 64 kbit/s, and queues four datagrams. */
+static void short_queues_do_not_stop_training(void **state) {
+    (void)state;
+    for (unsigned policy = 0; policy < TRIAL_POLICY_COUNT; policy++) {
+        struct trial_plan plan = make_plan((enum trial_policy)policy, 4, 4);
+
+        plan.coefficients = 8192;
+        plan.queue_size = 4000;
+        plan.recovery = 4 * TRIAL_STEP;
+        plan.end = 10 * TRIAL_STEP;
+        for (uint32_t i = 0; i < plan.members; i++) {
+            plan.faults[plan.fault_count++] = (struct trial_fault){
+                TRIAL_RATE, 1u << i, EVERYONE, 0, plan.end, 80000};
+        }
+        expect_violations(&plan, 0);
+    }
+}
+
 /* ---- replacements -------------------------------------------------------- */
 
 static const struct swarm_case {
@@ -161,6 +179,23 @@ static void member_without_a_seat_hands_over(void **state) {
     }
 }
 
+/* A trial's swarm is hours old, so the others first wait for the absent seat. */
+static void first_model_does_not_need_every_seat(void **state) {
+    (void)state;
+    for (unsigned policy = TRIAL_TRUSTING; policy < TRIAL_POLICY_COUNT;
+         policy++) {
+        struct trial_plan plan = make_plan((enum trial_policy)policy, 4, 4);
+        struct trial_outcome outcome;
+
+        add_outage(&plan, TRIAL_CRASH, 0x08, 0, 100);
+        for (uint32_t steps = 55; steps <= 65; steps += 10) {
+            plan.end = steps * TRIAL_STEP;
+            assert_int_equal(sim_trial_run(&plan, NULL, &outcome), 0);
+            assert_int_equal(outcome.counted[0] != 0, steps == 65);
+        }
+    }
+}
+
 static void audit_detects_training_from_zero(void **state) {
     struct trial_plan plan = make_plan(TRIAL_TRUSTING, 3, 3);
 
@@ -173,8 +208,10 @@ int main(void) {
     static struct rows rows;
 
     ROWS_TABLE(&rows, check_link, link_cases);
+    ROWS_TEST(&rows, short_queues_do_not_stop_training);
     ROWS_TABLE(&rows, check_replacements, swarm_cases);
     ROWS_TEST(&rows, member_without_a_seat_hands_over);
+    ROWS_TEST(&rows, first_model_does_not_need_every_seat);
     ROWS_TEST(&rows, audit_detects_training_from_zero);
     return rows_run("committee_recovery", &rows);
 }

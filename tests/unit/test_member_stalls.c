@@ -164,6 +164,29 @@ static void unreachable_members_are_named(void **state) {
     }
 }
 
+static void wait_for_an_absent_founder_is_explained(void **state) {
+    (void)state;
+    for (unsigned kind = RELEASED + 1; kind < KIND_COUNT; kind++) {
+        open_kind(kind, 0);
+        true_us += HOUR_US;
+        for (unsigned i = 0; i < 3; i++) {
+            start_node(i);
+        }
+        run_steps(30);
+        expect_stall(0, "node 4 is unreachable; start them all, or training");
+        start_node(3);
+        expect_training();
+    }
+}
+
+static void late_votes_suggest_longer_steps(void **state) {
+    (void)state;
+    open_kind(RELEASED, 3);
+    drop(VOTE, ALL, ALL);
+    run_steps(30);
+    expect_stall(0, "a longer --round");
+}
+
 static void members_that_stop_submitting_are_named(void **state) {
     (void)state;
     for (unsigned kind = 0; kind < KIND_COUNT; kind++) {
@@ -391,6 +414,8 @@ int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, unreachable_members_are_named);
+    ROWS_TEST(&rows, wait_for_an_absent_founder_is_explained);
+    ROWS_TEST(&rows, late_votes_suggest_longer_steps);
     ROWS_TEST(&rows, members_that_stop_submitting_are_named);
     ROWS_TEST(&rows, idling_and_slow_training_are_no_stall);
     ROWS_TEST(&rows, failing_download_is_named);

@@ -490,6 +490,60 @@ static void replacement_needs_witnesses_once_it_has_voted(void **state) {
     }
 }
 
+/* Node 0 continues with the revoked nodes 1 and 2, and offers their result. */
+static void replacement_needs_witnesses_once_it_has_caught_up(void **state) {
+    size_t size;
+
+    (void)state;
+    open_swarm(4);
+    net_step(&net);
+    nodes[5].config.certificate.roles |= QRES_ROLE_AGGREGATOR;
+    net_certify(&nodes[5]);
+    size = qres_committee_save(nodes[1].member, saved);
+    nodes[3].member = NULL;
+    net_step(&net);
+    net.revoked = 0x06;
+    assert_int_equal(restart_from_saved(5, size), 0);
+    for (uint8_t founder = 0; founder <= 3; founder += 3) {
+        const struct net_datagram first_result = {
+            AT_BODY + 2, founder, 5, {STATUS, 2, 0, 1, 0, 1}};
+
+        net_deliver(&net, &first_result);
+    }
+    net_run(&net, 2 * NET_STEP);
+    assert_int_equal(model_of(5).step, 0);
+    assert_int_not_equal(status_of(5).rejected, 0);
+}
+
+/* Node 4 invents a result, and sends each piece just before it is given up. */
+static void trickling_source_does_not_stop_training(void **state) {
+    enum { COUNT = 2048, ROOM = NET_DATAGRAM_SIZE - AT_PIECE };
+    static uint64_t memory[NET_SEATS][16384];
+    static const int32_t change[COUNT] = {1};
+    struct net_datagram piece = {
+        NET_DATAGRAM_SIZE, 4, 0, {PIECE, 0, 0, 99, 0, 1, [AT_BODY + 1] = 1}};
+
+    (void)state;
+    net_open(&net, 0);
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        nodes[i].config.training.coefficients = COUNT;
+        assert_true(qres_committee_size(&nodes[i].config) <= sizeof memory[i]);
+        nodes[i].member = qres_committee_init(memory[i], &nodes[i].config, 0);
+        assert_int_equal(qres_committee_submit(nodes[i].member, change, 0), 0);
+    }
+    qres_store16(piece.bytes + AT_PIECE - 2, 5 * COUNT);
+    for (unsigned i = 0; status_of(0).step < 8; i++) {
+        qres_store16(piece.bytes + AT_PIECE - 4, (uint16_t)(i * ROOM));
+        for (piece.to = 0; piece.to < NET_SEATS; piece.to++) {
+            net_deliver(&net, &piece);
+        }
+        net_run(&net, 48);
+    }
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        assert_int_not_equal(contributors_of(i), 0);
+    }
+}
+
 static void replacements_of_most_voters_keep_the_model(void **state) {
     (void)state;
     open_swarm(4);
@@ -785,6 +839,8 @@ int main(void) {
     ROWS_TEST(&rows, replacement_inherits_the_seat);
     ROWS_TEST(&rows, result_of_revoked_voters_is_refused);
     ROWS_TEST(&rows, replacement_needs_witnesses_once_it_has_voted);
+    ROWS_TEST(&rows, replacement_needs_witnesses_once_it_has_caught_up);
+    ROWS_TEST(&rows, trickling_source_does_not_stop_training);
     ROWS_TEST(&rows, replacements_of_most_voters_keep_the_model);
     ROWS_TEST(&rows, deeper_result_prevails);
     ROWS_TEST(&rows, false_heights_do_not_suspend_a_member);

@@ -236,7 +236,8 @@ static void warn_of_last_founder(const struct issuer *issuer) {
     say("warning: no founding aggregator remains, and replacements never train "
         "from the initial weights. Before you stop or revoke the old node, "
         "check with `qres swarm model` that a remaining member has the model; "
-        "`qres swarm model --state DIR` exports it from a stopped one");
+        "`qres swarm model --state DIR` exports it from a stopped one, as the "
+        "initial model of a new swarm");
 }
 
 enum exit_code run_swarm_replace(const struct options *options) {

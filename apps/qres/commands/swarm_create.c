@@ -209,6 +209,10 @@ static void print_next_steps(const struct swarm_founding *founding,
                ? "only always-on members need an open UDP port"
                : "every member needs an open UDP port; with --always-on N, "
                  "only N do");
+    if (founding->seats > 2) {
+        puts("start:    the first model can wait 10 minutes (at least 16 "
+             "steps) for an absent always-on member");
+    }
     printf(
         "next:     copy " SWARM_MODEL_NAME
         " and a different join file, but not authority.key, to each member.\n"

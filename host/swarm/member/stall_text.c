@@ -143,8 +143,13 @@ static const struct {
     [HANDOVER_SEATS] =
         {"an aggregator that it has not heard may hold a newer model",
          "start or replace the other aggregators"},
-    [HANDOVER_MODEL] = {"it lacks the swarm's trained model",
-                        "start a member that has it"},
+    [HANDOVER_FIRST] = {"an absent always-on member may already hold a model",
+                        "start them all, or training begins from the initial "
+                        "weights after 10 minutes and at least 16 steps"},
+    [HANDOVER_MODEL] =
+        {"it lacks the swarm's trained model",
+         "start an unrevoked member that has it, or export it with `qres swarm "
+         "model --state DIR` and create a new swarm from it"},
     [HANDOVER_DOUBT] = {"a crash or a clock correction interrupted a vote, and "
                         "a missing aggregator may hold its result",
                         "start or replace the missing aggregators"},
@@ -196,6 +201,9 @@ static void describe_wait(const struct stall_watch *watch,
         add_phrase(text,
                    "waiting for %" PRIu32 " aggregator%s to certify a step",
                    quorum, quorum == 1 ? "" : "s");
+        remedy = "if this lasts, run `qres node status` on the others; round "
+                 "trips above a third of a step, or slow uploads, require a "
+                 "swarm with a longer --round";
     }
     add_node_state(text, &diagnosis->silent, "unreachable");
     add_phrase(text, "; %s", remedy);
