@@ -3,19 +3,34 @@
  *
  * Tests: fuzz. Spec: spec/committee.md. The input is a script that injects and
  * alters that node's datagrams, damages its saved state, partitions the network
- * and restarts nodes. Honest nodes must never hold two results for one step.
+ * or throttles it, restarts and replaces nodes, and sets the clock. Honest nodes must never hold two results for one step.
  */
 #include "fuzz.h"
 
 #include "../conformance/committee_net.h"
 
-enum { NODE_COUNT = 6, STEPS_MAX = 6, ACTIONS_MAX = 200 };
-enum { RUN, INJECT, ALTER, PARTITION, RESTART, SUBMIT, ACTION_COUNT };
+enum { NODE_COUNT = 6, STEPS_MAX = 8, ACTIONS_MAX = 200 };
+enum {
+    RUN,
+    INJECT,
+    ALTER,
+    PARTITION,
+    RESTART,
+    SUBMIT,
+    THROTTLE,
+    REPLACE,
+    SET_CLOCK,
+    ACTION_COUNT
+};
+enum { PIECE = 6, CLOCK_ERROR_STEPS = 1000 };
 
 static struct committee_net net;
 static struct {
-    struct qres_committee_model results[STEPS_MAX];
-    uint8_t type; /* of the datagrams that are altered */
+    struct qres_committee_model results[ACTIONS_MAX * NODE_COUNT];
+    unsigned result_count;
+    unsigned phases; /* that have been run */
+    uint8_t pieces;  /* that the last node can still receive, plus 1; or 0 */
+    uint8_t type;    /* of the datagrams that are altered */
     uint8_t at;
     uint8_t flip;
     uint8_t left; /* how many more */
@@ -29,6 +44,13 @@ static int filter(void *context, struct net_datagram *datagram) {
         datagram->bytes[script.at] ^= script.flip;
         script.left--;
     }
+    if (datagram->to == NODE_COUNT - 1 && datagram->bytes[0] == PIECE &&
+        script.pieces != 0) {
+        if (script.pieces == 1) {
+            return 0;
+        }
+        script.pieces--;
+    }
     return ((script.side >> datagram->from ^ script.side >> datagram->to) &
             1) == 0;
 }
@@ -36,15 +58,20 @@ static int filter(void *context, struct net_datagram *datagram) {
 static void check_results(void) {
     for (unsigned i = 1; i < NODE_COUNT; i++) {
         struct qres_committee_model model;
+        unsigned at = 0;
 
         if (!qres_committee_get_model(net.nodes[i].member, &model)) {
             continue;
         }
-        FUZZ_REQUIRE(model.step < STEPS_MAX && model.contributors >= 3);
-        if (script.results[model.step].contributors == 0) {
-            script.results[model.step] = model;
+        FUZZ_REQUIRE(model.contributors >= 3);
+        while (at < script.result_count &&
+               script.results[at].step != model.step) {
+            at++;
         }
-        FUZZ_REQUIRE(memcmp(script.results[model.step].digest, model.digest,
+        if (at == script.result_count) {
+            script.results[script.result_count++] = model;
+        }
+        FUZZ_REQUIRE(memcmp(script.results[at].digest, model.digest,
                             sizeof model.digest) == 0);
     }
 }
@@ -79,13 +106,38 @@ static void restart(struct dice *dice) {
     free(copy);
 }
 
-static void act(struct dice *dice) {
-    unsigned left =
-        STEPS_MAX * NET_STEP - (unsigned)(net.now_us / NET_PHASE_US);
+/* Only the seat of node 0 may be faulty, so only that changes hands. */
+static void replace(struct dice *dice) {
+    struct net_node *successor = &net.nodes[NET_SEATS];
 
+    net.revoked = dice_u8(dice) % 2;
+    successor->config.certificate.roles |= QRES_ROLE_AGGREGATOR;
+    successor->config.certificate.serial = 2 * NET_SEATS + 1;
+    net_certify(successor);
+    net_start(successor);
+}
+
+static void set_clock(struct dice *dice) {
+    uint64_t steps = (uint64_t)CLOCK_ERROR_STEPS * dice_u8(dice);
+
+    net.now_us = (steps * NET_STEP + script.phases) * NET_PHASE_US;
+    for (unsigned i = 0; i < NODE_COUNT; i++) {
+        (void)qres_committee_tick(net.nodes[i].member, net.now_us);
+    }
+}
+
+static void run(struct dice *dice) {
+    unsigned left = STEPS_MAX * NET_STEP - script.phases;
+    unsigned phases = dice_u8(dice) % NET_STEP % left;
+
+    script.phases += phases;
+    net_run(&net, phases);
+}
+
+static void act(struct dice *dice) {
     switch (dice_u8(dice) % ACTION_COUNT) {
     case RUN:
-        net_run(&net, dice_u8(dice) % NET_STEP % left);
+        run(dice);
         break;
     case INJECT:
         inject(dice);
@@ -101,6 +153,15 @@ static void act(struct dice *dice) {
         break;
     case RESTART:
         restart(dice);
+        break;
+    case THROTTLE:
+        script.pieces = dice_u8(dice);
+        break;
+    case REPLACE:
+        replace(dice);
+        break;
+    case SET_CLOCK:
+        set_clock(dice);
         break;
     default:
         net_submit_all(&net);

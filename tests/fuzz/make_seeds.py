@@ -480,7 +480,7 @@ def seed_model_history():
 
 
 def seed_committees():
-    run, inject, alter, partition, restart, submit = range(6)
+    run, inject, alter, partition, restart, submit, throttle, replace, clock = range(9)
     to_vote, to_end = bytes([submit, 7, run, 79]), bytes([run, 49])
     bodies = {
         "query": bytes([0, 2, 0, 0, 0, 1, 5, 0, 0, 0]),
@@ -499,6 +499,21 @@ def seed_committees():
         (to_vote + to_end) * 4 + to_vote
         + bytes([partition, 3, run, 3, restart, 0, 0, 6, 1, 0, 0, restart, 2,
                  partition, 0]) + to_end + to_vote)
+    step = to_vote + to_end
+    chained = {3: bytes(4 + 240), 4: bytes(4) + bytes([2]) + bytes(7),
+               5: bytes([0, 1]) + bytes(7), 7: bytes([1, 0, 0, 0]) * 2}
+    scripts = {
+        "chained": bytes([submit, 7, run, 20]) + b"".join(
+            bytes([inject, 1]) + part(bytes([kind]) + bytes(11) + body)
+            for kind, body in chained.items()) + step * 2,
+        "slow": bytes([throttle, 1]) + step * 4 + (bytes([throttle, 5]) + step) * 3,
+        "replaced": step * 3 + bytes([replace, 1]) + step * 4,
+        "clock": bytes([clock, 3]) + step * 5 + bytes([clock, 0]) + step * 2,
+    }
+    for name, script in scripts.items():  # the parity of the size selects the policy
+        for content in script, script + bytes([run]):
+            policy = "untrusting" if len(content) % 2 else "trusting"
+            put("committee", f"{name}-{policy}", content)
 
 
 def main():
