@@ -81,6 +81,9 @@ EVENTS = {
         "discarded": "The global model was replaced by one that was trained "
         "separately, for example during a network partition. The text has the command "
         "that exports the discarded model.",
+        "model_gap": "The node has missed models, and cannot tell whether training "
+        "continued from its own. This is normal after downtime, but after a partition "
+        "that model may have been discarded. The text has the command that exports it.",
         "stalled": "Training makes no progress on this node. The text names the "
         "missing members, the wrong clock or the failing download. Raised again if "
         "the cause changes.",

@@ -65,6 +65,13 @@ static enum model_fate find_fate(const struct swarm_model *previous,
                : MODEL_UNTRACED;
 }
 
+static void announce_fate(struct node_host *host, const char *kind,
+                          const char *text) {
+    news("%s", text);
+    hook_pass(host->hook, kind, host->file.name,
+              STATE_PATH("%.*s", HOOK_TEXT_SIZE - 1, text));
+}
+
 static void report_fate(struct node_host *host,
                         const struct swarm_model *previous,
                         const struct swarm_model *model, enum model_fate fate) {
@@ -84,14 +91,18 @@ static void report_fate(struct node_host *host,
             model->applied_steps, command);
 
         host->history.discarded++;
-        news("%s", text);
-        hook_pass(host->hook, "discarded", model->swarm,
-                  STATE_PATH("%.*s", HOOK_TEXT_SIZE - 1, text));
-    } else if (news_is_due(&host->history.untraced_logged_s, 60)) {
-        news("swarm %s: this node missed the models between steps %" PRIu64
-             " and %" PRIu64 "; in case training did not continue from the "
-                             "earlier one, export it with `%s`",
-             model->swarm, previous->step, model->step, command);
+        announce_fate(host, "discarded", text);
+        return;
+    }
+    host->history.gaps++;
+    if (news_is_due(&host->history.untraced_logged_s, 60)) {
+        const char *text = STATE_PATH(
+            "swarm %s: this node missed the models between steps %" PRIu64
+            " and %" PRIu64 "; in case training did not continue from the "
+            "earlier one, export it with `%s`",
+            model->swarm, previous->step, model->step, command);
+
+        announce_fate(host, "model_gap", text);
     }
 }
 

@@ -145,6 +145,7 @@ static void count_model(struct node_host *node,
     counts->model_step = counts->model_members = NAN;
     counts->model_error = counts->model_converged = NAN;
     counts->discarded_models = NAN;
+    counts->model_gaps = NAN;
     counts->applied_steps = counts->loss = NAN;
     counts->is_stalled = counts->stall_ahead_s = NAN;
     counts->submissions = counts->scale = counts->vanished = NAN;
@@ -177,6 +178,7 @@ static void count_committee(const struct node_host *node,
     stall_report_count(node, counts);
     counts->peers = (double)member_links(node->member, status, links);
     counts->discarded_models = (double)node->history.discarded;
+    counts->model_gaps = (double)node->history.gaps;
     counts->submissions = (double)node->committee.submissions;
     if (node->committee.submissions != 0 && !node->file.training.is_masked &&
         !node->blurring.is_on) {

@@ -96,6 +96,7 @@ struct membership_counts {
     double model_error; /* also NAN if it is unknown */
     double model_converged;
     double discarded_models; /* NAN outside a committee swarm */
+    double model_gaps;       /* the same */
     /* Of a vector swarm; else NAN. The last two require a submission. */
     double submissions;
     double scale;

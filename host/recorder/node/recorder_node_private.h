@@ -142,6 +142,7 @@ struct history_host {
     struct model_history models;
     struct history_batch batch; /* the worker's */
     uint64_t discarded;         /* since the start */
+    uint64_t gaps;              /* untraced models since the start */
     int64_t untraced_logged_s;
     bool is_failing;
 };
