@@ -28,7 +28,6 @@ class CommitteeSwarm(Swarm):
     """
 
     hosts = itertools.count(1)
-    keeps_changes = True
 
     def __init__(
         self,
@@ -75,14 +74,6 @@ class CommitteeSwarm(Swarm):
             "--listen",
             f"{self.host}:{self.udp[number - 1]}",
         ]
-
-    def start(
-        self, number: int, *options: str, qresd: Path | None = None, port: int = 0
-    ) -> None:
-        """Changes do not expire by default, because step() leaves no client waiting."""
-        if qresd is None and self.keeps_changes:
-            options += ("--submission-expiry", "1000000")
-        super().start(number, *options, qresd=qresd, port=port)
 
     def start_all(self, *options: str, numbers: Iterable[int] | None = None) -> None:
         """Starts members, and waits until each has heard from a peer."""

@@ -87,6 +87,24 @@ def names_a_clock_that_is_one_step_ahead(directory):
         wait_until(lambda: check(swarm, 3).returncode == 0, "a healthy node")
 
 
+def does_not_repeat_a_change_after_a_clock_correction(directory):
+    with open_swarm(directory) as swarm:
+        swarm.start_all(numbers=QUORUM)
+        shift_clocks(swarm, 3600)
+        swarm.preloads.append(compile_library(SHIFTED_CLOCK))
+        swarm.start_all(numbers=[4])
+        swarm.submit(4, CHANGE, timeout=0)
+        record, = swarm.directory.glob("state4/swarm/*/submission")
+        accepted = record.read_bytes()
+        shift_clocks(swarm, 0)
+        wait_until(lambda: record.read_bytes() != accepted, "the corrected step")
+        swarm.kill(4)
+        step(swarm)
+        step(swarm)
+        swarm.start_all(numbers=[4])
+        assert swarm.submit(4, CHANGE)[1]["consumed"]
+
+
 def continues_a_model_from_the_future(directory):
     with open_swarm(directory) as swarm:
         shift_clocks(swarm, YEAR_S)
@@ -107,6 +125,7 @@ def continues_a_model_from_the_future(directory):
 CASES = [
     names_missing_members_everywhere,
     names_a_clock_that_is_one_step_ahead,
+    does_not_repeat_a_change_after_a_clock_correction,
     continues_a_model_from_the_future,
 ]
 

@@ -110,19 +110,36 @@ def clients_continue_after_an_unknown_outcome(directory):
         swarm.pass_steps(2)
         return models[-1]
 
+    for swarm in swarms(directory, RELEASED, TRUSTING):
+        with swarm:
+            swarm.connect(swarm.numbers)
+            run_average(swarm, 4)
+            miss_models()
+            done = run_average(swarm, 4)
+            assert done.returncode == 0 and "may already have" in done.stderr, done
+            weights = np.load(swarm.directory / "out.npz")["w"]
+            assert np.allclose(abs(weights), 2, atol=0.3)
+
+            client, trained = start_client(swarm, 4), {"w": np.ones(3)}
+            raises(TimeoutError, "", client.average, trained)
+            model = miss_models()
+            assert swarm.metric(4, "qres_model_gaps_total") == 1
+            assert "may already have" in notices_of(client.average, trained)
+            assert client.last.digest == model["digest"]
+
+
+def abandon(swarm, number, value):
+    request = swarm.send(number, f"{MODEL}?timeout=0.01", swarm.body(number, value))
+    swarm.pass_steps(10)
+    assert receive(request)[0] == 504
+
+
+def a_change_submitted_without_waiting_stays(directory):
     with TrainingSwarm(BUILD, directory, 4, *RELEASED) as swarm:
         swarm.connect(swarm.numbers)
-        run_average(swarm, 4)
-        miss_models()
-        done = run_average(swarm, 4)
-        assert done.returncode == 0 and "may already have" in done.stderr, done
-        assert np.allclose(abs(np.load(directory / "out.npz")["w"]), 2, atol=0.3)
-
-        client, trained = start_client(swarm, 4), {"w": np.ones(3)}
-        raises(TimeoutError, "", client.average, trained)
-        model = miss_models()
-        assert "may already have" in notices_of(client.average, trained)
-        assert client.last.digest == model["digest"]
+        swarm.submit(4, 1)
+        swarm.pass_steps(12)
+        assert swarm.apply(OTHERS)["contributors"] == [1, 2, 3, 4]
 
 
 def only_abandoned_changes_expire(directory):
@@ -130,19 +147,21 @@ def only_abandoned_changes_expire(directory):
         with swarm:
             swarm.connect(swarm.numbers)
             waiting = swarm.send(1, f"{MODEL}?timeout=1e6", swarm.body(1, 0))
-            swarm.submit(4, 50)
-            swarm.pass_steps(10)
+            abandon(swarm, 4, 50)
             assert "withdrew" in swarm.log(4) and "withdrew" not in swarm.log(1)
             model = swarm.apply((2, 3))
             assert receive(waiting) == (200, model) and not any(model["coefficients"])
             swarm.pass_steps(1)
             status, answer = swarm.submit(4, 50)
-            assert (status, answer["code"]) == (409, "consumed"), answer
-            assert "expired" in answer["message"]
+            if swarm.ask(4, "/policy")[1]["paced"]:
+                assert (status, answer["code"]) == (409, "consumed"), answer
+                assert "expired" in answer["message"]
+            else:  # a refusal would end the training loops of release 0.5
+                assert status == 200 and "expired" in answer.pop("notice"), answer
+                assert answer == {**model, "consumed": True}
 
             # Unless the model has moved on, a late retry resumes the change.
-            swarm.submit(4, 1)
-            swarm.pass_steps(10)
+            abandon(swarm, 4, 1)
             assert swarm.apply((2, 3, 4), 1)["contributors"] == [2, 3, 4]
 
 
@@ -200,6 +219,7 @@ CASES = [
     a_retry_after_a_restart_returns_the_model,
     a_parent_identifies_a_retry_after_a_lost_response,
     clients_continue_after_an_unknown_outcome,
+    a_change_submitted_without_waiting_stays,
     only_abandoned_changes_expire,
     start_withdraws_unless_a_client_waits,
     loss_and_examples_count_or_cause_a_notice,

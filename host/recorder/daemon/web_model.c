@@ -336,7 +336,8 @@ static struct http_exchange *release(struct waiter *waiter) {
         at = &(*at)->next;
     }
     *at = waiter->next;
-    if (--submission->waiter_count == 0) {
+    /* With timeout=0, a client never meant to wait, so it has not given up. */
+    if (--submission->waiter_count == 0 && waiter->limits.timeout_s > 0) {
         note_trainer(waiter->web, TRAINER_LEFT);
     }
     http_wait(waiter->exchange, &(struct http_worker){0});
@@ -415,6 +416,37 @@ static void on_withdrawal(void *context) {
     close_submission(((struct web *)context)->submission);
 }
 
+/*
+ * Without secure aggregation, release 0.5 never reported a change as consumed.
+ * Programs for its swarms would stop, so they get the newest model instead.
+ */
+static void answer_failure(const struct web *web,
+                           struct http_exchange *exchange) {
+    const struct web_submission *submission = web->submission;
+    struct membership *membership = web->config.status->membership;
+    struct swarm_info info;
+    struct swarm_model model;
+    struct model_text out;
+
+    if (strcmp(submission->failure_code, "consumed") != 0 ||
+        !membership_describe(membership, &info) || info.training == NULL ||
+        info.training->is_masked || info.is_paced ||
+        !membership_model(membership, SWARM_VIEW_GLOBAL, &model)) {
+        http_refuse(exchange, 409, submission->failure_code,
+                    submission->failure);
+        return;
+    }
+    model.is_packed = submission->is_packed;
+    if (open_model_text(&out)) {
+        json_bool(&out.json, "consumed", true);
+        json_text(&out.json, "notice", submission->failure);
+        swarm_model_write(&model, &out.json);
+        close_model_text(&out);
+    }
+    answer_model(exchange, out.text, out.size);
+    free(out.text);
+}
+
 /* Like a result, a failure is kept until a client has received it. */
 static void on_failure(void *context, const char *code, const char *message) {
     const struct web *web = context;
@@ -423,7 +455,7 @@ static void on_failure(void *context, const char *code, const char *message) {
     submission->failure_code = code;
     submission->failure = message;
     while (submission->waiters != NULL) {
-        http_refuse(release(submission->waiters), 409, code, message);
+        answer_failure(web, release(submission->waiters));
         finish_submission(web);
     }
 }
@@ -700,8 +732,7 @@ void web_post_model(const struct web_call *call) {
     } else if (!submit(call->web, call->request, &info, call->exchange)) {
         return;
     } else if (call->web->submission->failure_code != NULL) {
-        http_refuse(call->exchange, 409, call->web->submission->failure_code,
-                    call->web->submission->failure);
+        answer_failure(call->web, call->exchange);
         finish_submission(call->web);
     } else if (call->web->submission->result != NULL) {
         answer_model(call->exchange, call->web->submission->result,

@@ -445,9 +445,13 @@ static void withdraw_submission(struct committee_host *committee) {
 
 void committee_host_expire(struct committee_host *committee) {
     const struct node_host *host = committee->node;
+    uint64_t now_us = link_udp_now();
 
+    if (committee->abandoned_us > now_us) { /* the clock was set back */
+        committee->abandoned_us = now_us;
+    }
     if (is_pending(committee) && committee->abandoned_us != 0 &&
-        (link_udp_now() - committee->abandoned_us) / host->policy.period_us >=
+        (now_us - committee->abandoned_us) / host->policy.period_us >=
             committee->expiry_steps) {
         news("swarm %s: withdrew a change for which no client has waited "
              "in %" PRIu32 " steps; see the setting submission-expiry",
@@ -523,6 +527,21 @@ read_outcome(const struct committee_host *committee, unsigned events) {
     }
     return (events & QRES_COMMITTEE_INCLUDED) != 0 ? OUTCOME_INCLUDED
                                                    : OUTCOME_OPEN;
+}
+
+/* After the clock is set back, the change can count in an earlier step. */
+static void backdate_record(struct committee_host *committee) {
+    struct submission_record record = committee->store.record;
+    struct qres_committee_status status;
+
+    if (!is_pending(committee) || record.outcome != OUTCOME_OPEN) {
+        return;
+    }
+    qres_committee_get_status(core_of(committee), &status);
+    if (status.step < record.first_step) {
+        record.first_step = status.step;
+        submission_store_begin(&committee->store, &record);
+    }
 }
 
 static void update_record(struct committee_host *committee,
@@ -626,6 +645,7 @@ void committee_host_update(struct committee_host *committee) {
     if (committee->node == NULL) {
         return;
     }
+    backdate_record(committee);
     events = member_take_events(committee->node->member);
     if ((events & (QRES_COMMITTEE_MODEL | QRES_COMMITTEE_INCLUDED)) != 0 &&
         committee_host_read(committee, &model)) {
