@@ -8,7 +8,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-GLIBC_MINOR = 34  # required by the archives of Debian 12
+GLIBC_MINOR = 34  # required by the libraries of Debian 12
 MULTIARCH = "x86_64-linux-gnu"
 # For each package, its file and the name under which CMake looks for it.
 BUNDLED = {
@@ -16,7 +16,9 @@ BUNDLED = {
     "libmd-dev": ("libmd.a", "libmd.a"),
     "libpcre2-dev": ("libpcre2-8.a", "libpcre2-8.a"),
     "libsodium-dev": ("libsodium.a", "libsodium.a"),
-    "libuv1-dev": ("libuv_a.a", "libuv.a"),
+    # Its archive makes the linker copy `environ`. Zig does not know the aliases of
+    # that symbol in glibc, so the copy would stay NULL.
+    "libuv1-dev": ("libuv.so.1", "libuv.so"),
     "libwslay-dev": ("libwslay.so.1", "libwslay.so"),  # it has no archive
 }
 # Every qresd loads these from the system, at their first use.
