@@ -228,6 +228,8 @@ if "$sim" list --quiet | grep -qx committee; then # it needs libsodium
         --time '4 rounds'
     check committee-large-trusting 0 run committee --only nodes-256 $trusting \
         --time '4 rounds'
+    check committee-large-trusting-loss 0 run committee-faults $trusting \
+        --only loss-30
     check committee-large-chained 0 run committee-attack --only twins $chained
     check committee-unchained-trust 2 run committee --set committee.faults=0
     control four-twins 'honest nodes adopted both in [1-9]' committee-attack \

@@ -355,11 +355,12 @@ static void candidate_beyond_the_capacity_is_not_held(void **state) {
     (void)state;
     open_chained(7, 2, TRUSTING);
     nodes[1].config.capacity = 2;
-    restart(1);
+    net_start(&nodes[1]);
     for (unsigned i = 0; i < 7; i += 2) { /* four runs of contributors */
         assert_int_equal(net_submit(&nodes[i], 100), 0);
     }
     net_run(&net, NET_STEP);
+    assert_int_equal(status_of(0).updates, 4);
     assert_int_equal(model_of(1).coefficients[0], 0);
 }
 
