@@ -506,7 +506,8 @@ def seed_committees():
         "chained": bytes([submit, 7, run, 20]) + b"".join(
             bytes([inject, 1]) + part(bytes([kind]) + bytes(11) + body)
             for kind, body in chained.items()) + step * 2,
-        "slow": bytes([throttle, 1]) + step * 4 + (bytes([throttle, 5]) + step) * 3,
+        "slow": bytes([throttle, 1]) + step * 4
+        + bytes([submit, 7] + [throttle, 2, run, 32] * 4) * 4,
         "replaced": step * 3 + bytes([replace, 1]) + step * 4,
         "clock": bytes([clock, 3]) + step * 5 + bytes([clock, 0]) + step * 2,
     }
