@@ -180,9 +180,22 @@ def marks_hold_under_a_projection() -> None:
             raises(ValueError, "not the initial weights", pair.client.start, other)
 
 
+def start_keeps_the_statistics_that_a_member_has_trained() -> None:
+    """As in release 0.5, whose files had none. Averaged statistics are replaced."""
+    initial = {"bn.running_var": np.full(2, 3.0), "w": np.zeros(3)}
+    for name, options, kept in ("own", "--microcontrollers", 7), ("common", "", 3):
+        with Pair(name, initial, options) as pair:
+            pair.begin(initial)
+            for own, expected in (7.0, kept), (1.0, 3):
+                like = {**initial, "bn.running_var": np.full(2, own)}
+                model = pair.client.start(qres.load_weights(pair.initial, like))
+                assert np.allclose(model["bn.running_var"], expected), (name, model)
+
+
 CASES = (marks_select_by_name_pattern_and_index, statistics_are_recognised_in_lists,
          statistics_settle_at_the_mean, exports_have_the_global_statistics,
-         marks_hold_under_a_projection)
+         marks_hold_under_a_projection,
+         start_keeps_the_statistics_that_a_member_has_trained)
 
 if __name__ == "__main__":
     sys.exit(tap.run(CASES, NAMES))

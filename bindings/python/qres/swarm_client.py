@@ -36,7 +36,14 @@ from .recorder_http import (
     read_refusal,
 )
 from .trainer_lease import TrainerLease
-from .weights import Vector, concatenate, flatten, load_weights, unflatten
+from .weights import (
+    Vector,
+    concatenate,
+    flatten,
+    load_weights,
+    unflatten,
+    with_own_statistics,
+)
 
 Weights = TypeVar("Weights")
 
@@ -313,6 +320,7 @@ class Swarm:
         policy, projected = self.policy(), None
         if policy is not None and policy.projection != "none":
             projected = ProjectedModel(policy, initial)
+            initial = cast(Weights, with_own_statistics(initial))
             weights = fill(initial, projected.base)
         else:
             vector = flatten(initial)

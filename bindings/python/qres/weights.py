@@ -236,6 +236,16 @@ class SharedArrays:
                 f"run from {self.names[0]!r} to {self.names[-1]!r}")
         return names
 
+    def trained_statistics(self) -> dict[Keys, Any]:
+        """Returns copies of the named statistics that differ from a new layer's."""
+        found = {}
+        for name, array, places in zip(self.names, self.arrays, self._places.values()):
+            role = named_statistic(name)
+            if role and (array != (1 if role is Role.VARIANCE else 0)).any():
+                value = from_array(array, places[0][1])
+                found.update({keys: value for keys, _ in places})
+        return found
+
     def check_layout(self, arrays: Sequence[Array | None]) -> None:
         """Requires that this model can hold the values of `arrays` exactly."""
         if len(arrays) != len(self.arrays):
@@ -265,9 +275,10 @@ class MarkedList(list[Any]):
     """A list that accepts attributes."""
 
 
-def with_marks(weights: Any, marks: Mapping[str, Role]) -> Any:
-    """Attaches marks to a container, as PyTorch attaches its metadata."""
-    if not marks:
+def with_marks(weights: Any, marks: Mapping[str, Role],
+               own_statistics: Mapping[Keys, Any]) -> Any:
+    """Attaches both to a container, as PyTorch attaches its metadata."""
+    if not marks and not own_statistics:
         return weights
     if isinstance(weights, list):
         weights = MarkedList(weights)
@@ -280,12 +291,20 @@ def with_marks(weights: Any, marks: Mapping[str, Role]) -> Any:
         weights = OrderedDict(weights)
     # Strings, because torch.load() refuses unknown classes.
     weights._qres_marks = {name: role.name for name, role in marks.items()}
+    weights._qres_own_statistics = own_statistics
     return weights
 
 
 def marks_of(weights: Any) -> dict[str, Role]:
     return {name: Role[role]
             for name, role in getattr(weights, "_qres_marks", {}).items()}
+
+
+def with_own_statistics(weights: Any) -> Any:
+    """Restores the trained statistics of the `like` that load_weights() received."""
+    own = getattr(weights, "_qres_own_statistics", {})
+    # The other entries are not copied, so that tied tensors stay tied.
+    return replace_entries(weights, {**dict(entries(weights)), **own})
 
 
 def save_weights(path: str | os.PathLike[str], weights: Any, *, replace: bool = False,
@@ -366,7 +385,8 @@ def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
         like: A model with the same layout, such as a `state_dict`. The result has its
             structure, dtypes and local entries. Without it, the result is a dict of
             NumPy arrays. Named statistics of batch normalisation count as local
-            unless `save_weights` wrote them or a swarm averaged them.
+            unless `save_weights` wrote them or a swarm averaged them. Where they
+            stay local, `Swarm.start` returns those that `like` has trained.
 
     Raises:
         UsageError: `like` has a different layout.
@@ -386,7 +406,7 @@ def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
                         "qres.save_weights()") from None
     marks = {name: MARKS[text] for name, text in comments.items() if text in MARKS}
     if like is None:
-        return with_marks(arrays, marks)
+        return with_marks(arrays, marks, {})
     stored = SharedArrays(arrays, statistics=any(map(named_statistic, comments)))
     target = SharedArrays.matching(like, len(stored.arrays))
     if len(target.arrays) != len(stored.arrays):  # `like` may have no statistics
@@ -395,5 +415,6 @@ def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
         None if marks.get(name) is Role.LOCAL
         or (named_statistic(name) and name not in comments) else array
         for name, array in zip(stored.names, stored.arrays)])
-    return with_marks(weights, {own: marks[name] for own, name
-                                in zip(target.names, stored.names) if name in marks})
+    marks = {own: marks[name] for own, name in zip(target.names, stored.names)
+             if name in marks}
+    return with_marks(weights, marks, target.trained_statistics())
