@@ -59,6 +59,31 @@ def steps_wait_for_long_training(clients: list[qres.Swarm]) -> None:
     assert [each.last.members for each in clients] == [3] * 3
 
 
+def reader_does_not_end_the_wait_for_a_trainer(clients: list[qres.Swarm]) -> None:
+    slow = clients[2]
+    model = slow.start(INITIAL, HANG_LIMIT_S)
+    with ThreadPoolExecutor(2) as pool:
+        others = pool.map(train, clients[:2], [1, 1])
+        for _ in range(40):
+            time.sleep(0.1)
+            reader = qres.Swarm(slow.url)
+            reader.start(INITIAL, HANG_LIMIT_S)
+            assert reader.model() is None
+        slow.average({"w": model["w"] + 1})
+        assert list(others) == [[1]] * 2 and slow.last.members == 3
+
+
+def polling_reader_does_not_stop_training(clients: list[qres.Swarm]) -> None:
+    reader = clients[2]
+    reader.start(INITIAL, HANG_LIMIT_S)
+    with ThreadPoolExecutor(2) as pool:
+        pool.map(train, clients[:2], [1, 1])
+        try:
+            wait_until(lambda: reader.start(INITIAL)["w"].any(), "the first model")
+        finally:
+            reader.model()
+
+
 def late_member_skips_completed_steps(clients: list[qres.Swarm]) -> None:
     with ThreadPoolExecutor(3) as pool:
         assert list(pool.map(train, clients[:2], [1, 1])) == [[1]] * 2
@@ -86,12 +111,15 @@ def misuse_is_refused(clients: list[qres.Swarm]) -> None:
     swarm.start(INITIAL, HANG_LIMIT_S)
     raises(ValueError, "invalid number of steps", list, swarm.steps(1.5))
     raises(ValueError, "average() in each iteration", list, swarm.steps(1))
-    for query in "/trainer", "/trainer?state=asleep", "?last_step=0":
+    for query in ("/trainer", "/trainer?state=asleep", "?last_step=0",
+                  "/trainer?client=1", "/trainer?state=idle&client=x"):
         status, body = swarm._http.exchange(query, b"{}", HANG_LIMIT_S)
         assert status == 400 and b"invalid query" in body, (query, body)
 
 
 CASES = (steps_wait_for_long_training, late_member_skips_completed_steps,
+         reader_does_not_end_the_wait_for_a_trainer,
+         polling_reader_does_not_stop_training,
          overtaken_member_receives_the_final_model, misuse_is_refused)
 
 if __name__ == "__main__":

@@ -76,6 +76,8 @@ class RecorderHttp:
                         f"{self.url}: cannot reach the recorder: {reason}; check that "
                         "qresd is running with this --http address") from None
             else:
+                if status == 200:  # a model is too large to parse twice
+                    return status, content
                 message = read_refusal(content)[1]
                 # A proxy responds with 502 without its recorder, and with 504 if a
                 # step outlasts its own timeout.

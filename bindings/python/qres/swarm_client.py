@@ -272,6 +272,7 @@ class Swarm:
         weakref.finalize(self, self._lease.release)
         self._last_step: int | None = None  # of the running steps() loop
         self._submissions = 0
+        self._submissions_at_start = 0
         self._training_since = time.monotonic()
         self._ended_at: float | None = None
         self.url = url
@@ -287,7 +288,8 @@ class Swarm:
 
         A swarm created with `--model` requires this call before `average` and `model`.
         Call it again to catch up after a pause. It submits nothing, and withdraws a
-        change that an earlier `average` left pending.
+        change that an earlier `average` left pending. Steps then wait for this member,
+        unless it calls `model`, or `start` again, before its first change.
 
         Args:
             initial: The weights that were given to `qres swarm init --model`, in any
@@ -329,7 +331,11 @@ class Swarm:
                                  f"has {policy.weights}; use the same model on all "
                                  "members")
             weights = unflatten(vector, initial)
-        if policy is not None and tracks_submissions(policy):
+        only_reads = (policy == self._policy and self._last_step is None
+                      and self._submissions == self._submissions_at_start)
+        if only_reads:
+            self._lease.release()
+        elif policy is not None and tracks_submissions(policy):
             # A client without write access is refused, but may still read models.
             with suppress(OSError, HTTPException):
                 self._http.exchange("/start", b"{}", RESPONSE_S)
@@ -338,8 +344,9 @@ class Swarm:
             weights = model.weights_like(initial)
         self._policy, self._projected = policy, projected
         self._continue_from(model)
-        self._ended_at = None
-        self._hold_lease(FIRST_LEASE_S)
+        self._ended_at, self._submissions_at_start = None, self._submissions
+        if not only_reads:
+            self._hold_lease(FIRST_LEASE_S)
         return cast(Weights, weights)
 
     def steps(self, count: int) -> Iterator[int]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import http.client
 import os
+import secrets
 import threading
 import time
 from contextlib import suppress
@@ -18,6 +19,7 @@ class TrainerLease:
 
     def __init__(self, recorder: RecorderHttp) -> None:
         self._recorder = recorder
+        self._client = secrets.randbits(32)  # unaffected by a script's random.seed()
         self._pid = os.getpid()
         self._lock = threading.RLock()  # no renewal may overtake a release
         self._thread: threading.Thread | None = None
@@ -58,4 +60,5 @@ class TrainerLease:
     def _report(self, state: str) -> None:
         # The next submission reports a recorder that cannot be reached.
         with suppress(OSError, http.client.HTTPException):
-            self._recorder.exchange(f"/trainer?state={state}", b"{}", RENEWAL_S)
+            self._recorder.exchange(f"/trainer?state={state}&client={self._client}",
+                                    b"{}", RENEWAL_S)

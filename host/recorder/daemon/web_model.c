@@ -21,6 +21,8 @@
 #define TIMEOUT_STEPS     8  /* the default, but at least: */
 #define TIMEOUT_DEFAULT_S 60.0
 #define TIMEOUT_MAX_S     1e8
+#define LEASES_MAX        8
+#define LEASE_MS          10000 /* that the node grants for state=working */
 
 #define ENDED_MESSAGE "training has ended, so no further change is accepted"
 
@@ -40,10 +42,17 @@ struct waiter {
     struct wait_limits limits;
 };
 
+/* A client that has reported state=working. */
+struct client_lease {
+    int64_t client;
+    uint64_t end_ms;
+};
+
 struct web_submission {
     struct model_watcher watcher;
     struct waiter *waiters;
     unsigned waiter_count;
+    struct client_lease leases[LEASES_MAX];
     bool has_ended; /* training has, until the recorder restarts */
     bool is_open;   /* its result has not been delivered */
     bool is_change; /* `weights` holds a change */
@@ -762,18 +771,24 @@ void web_post_model_start(const struct web_call *call) {
 }
 
 static bool read_trainer_state(const struct http_request *request,
-                               enum trainer_event *event) {
+                               enum trainer_event *event, int64_t *client) {
     static const struct {
-        const char *query;
+        const char *name;
         enum trainer_event event;
-    } states[] = {{"state=working", TRAINER_WORKS},
-                  {"state=idle", TRAINER_IDLES},
-                  {"state=supervised", TRAINER_SUPERVISED},
-                  {"state=ended", TRAINER_ENDS}};
+    } states[] = {{"working", TRAINER_WORKS},
+                  {"idle", TRAINER_IDLES},
+                  {"supervised", TRAINER_SUPERVISED},
+                  {"ended", TRAINER_ENDS}};
+    const char *state = web_influx_parameter(request, "state");
+    const char *number = web_influx_parameter(request, "client");
 
+    if (request->word_count != 1u + (*number != '\0') ||
+        (*number != '\0' &&
+         !scalar_parse_integer(number, 0, UINT32_MAX, client))) {
+        return false;
+    }
     for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
-        if (request->word_count == 1 &&
-            strcmp(request->words[0], states[i].query) == 0) {
+        if (strcmp(state, states[i].name) == 0) {
             *event = states[i].event;
             return true;
         }
@@ -781,9 +796,33 @@ static bool read_trainer_state(const struct http_request *request,
     return false;
 }
 
+/* Renews or ends a client's lease. Returns whether another client has one. */
+static bool update_leases(struct web *web, int64_t client, bool is_working) {
+    const uint64_t now_ms = uv_now(web->config.loop);
+    struct client_lease *leases = web->submission->leases;
+    struct client_lease *oldest = leases;
+    bool has_other = false;
+
+    for (size_t i = 0; i < LEASES_MAX; i++) {
+        if (leases[i].client == client) {
+            leases[i].end_ms = 0;
+        }
+        if (leases[i].end_ms < oldest->end_ms) {
+            oldest = &leases[i];
+        }
+        has_other |= leases[i].end_ms > now_ms;
+    }
+    if (is_working) {
+        *oldest = (struct client_lease){client, now_ms + LEASE_MS};
+    }
+    return has_other;
+}
+
 void web_post_model_trainer(const struct web_call *call) {
     struct swarm_info info;
     enum trainer_event event;
+    int64_t client = 0;
+    bool is_other_working;
 
     if (!find_swarm(call->web, call->exchange, &info)) {
         return;
@@ -794,20 +833,22 @@ void web_post_model_trainer(const struct web_call *call) {
                     "swarm create`");
         return;
     }
-    if (!read_trainer_state(call->request, &event)) {
-        http_refuse(
-            call->exchange, 400, "query",
-            "invalid query: expected state=working, idle, supervised or ended");
+    if (!read_trainer_state(call->request, &event, &client)) {
+        http_refuse(call->exchange, 400, "query",
+                    "invalid query: expected state=working, idle, supervised "
+                    "or ended, and optionally client=NUMBER");
         return;
     }
-    if (event != TRAINER_ENDS) {
-        note_trainer(call->web, event);
-    } else if (prepare_submission(call->web, info.length)) {
-        call->web->submission->has_ended = true;
-        end_submission(call->web);
-    } else {
+    if (!prepare_submission(call->web, info.length)) {
         http_refuse(call->exchange, 503, "memory", "out of memory");
         return;
+    }
+    is_other_working = update_leases(call->web, client, event == TRAINER_WORKS);
+    if (event == TRAINER_ENDS) {
+        call->web->submission->has_ended = true;
+        end_submission(call->web);
+    } else if (event != TRAINER_IDLES || !is_other_working) {
+        note_trainer(call->web, event);
     }
     http_answer(call->exchange, 200, HTTP_JSON, "{}", 2);
 }
