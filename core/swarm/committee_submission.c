@@ -93,6 +93,16 @@ static void age_submission(struct qres_committee *member, uint32_t depth) {
     }
 }
 
+/* A result can list an earlier submission after a fork or a clock error. */
+static int may_list_another(const struct qres_committee *member,
+                            const uint8_t *result) {
+    uint32_t height = qres_load32(result);
+
+    return (member->signed_height != 0 && height > member->signed_height) ||
+           (height == member->shared_height &&
+            qres_load32(result + RESULT_AT_PARENT) != member->height);
+}
+
 void qres_committee_resolve(struct qres_committee *member,
                             const uint8_t *result) {
     const struct committee_peer *self = committee_view(member, AREA_PEERS);
@@ -105,12 +115,9 @@ void qres_committee_resolve(struct qres_committee *member,
         (committee_is_chained(member) || member->has_lost_state);
     if (is_sent && qres_load32(result) >= member->submitted_height &&
         qres_committee_lists(result, self->number)) {
-        /* A fork of that step may list the previous submission instead. */
-        int is_ambiguous = qres_load32(result) == member->shared_height &&
-                           parent != member->height;
-
-        end_submission(member, is_ambiguous ? QRES_OUTCOME_UNKNOWN
-                                            : QRES_OUTCOME_INCLUDED);
+        end_submission(member, may_list_another(member, result)
+                                   ? QRES_OUTCOME_UNKNOWN
+                                   : QRES_OUTCOME_INCLUDED);
         return;
     }
     if (!committee_has_submission(member) ||

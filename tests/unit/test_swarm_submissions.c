@@ -135,6 +135,24 @@ static void member_without_results_counts_once(void **state) {
                      QRES_OUTCOME_UNKNOWN);
 }
 
+/* Node 4 signs with a slow clock, and then fetches a result that it missed. */
+static void earlier_change_is_no_receipt(void **state) {
+    (void)state;
+    open_swarm(5);
+    net_step(&net);
+    drop(PIECE, ALL, 0x10);
+    net_run(&net, 2 * NET_STEP);
+    net_step(&net);
+    assert_int_equal(net_submit(&nodes[4], 50), 0);
+    (void)qres_committee_tick(nodes[4].member,
+                              (uint64_t)(NET_STEP + 8) * NET_PHASE_US);
+    drop(0, 0, 0);
+    net_run(&net, 2 * NET_STEP);
+    expect_result(3, 0x1f);
+    assert_int_equal(qres_committee_get_outcome(nodes[4].member),
+                     QRES_OUTCOME_UNKNOWN);
+}
+
 static void undelivered_change_expires(void **state) {
     (void)state;
     open_swarm(5);
@@ -223,6 +241,7 @@ int main(void) {
     ROWS_TEST(&rows, outdated_update_is_not_retransmitted);
     ROWS_TEST(&rows, proposer_cannot_outdate_an_update);
     ROWS_TEST(&rows, member_without_results_counts_once);
+    ROWS_TEST(&rows, earlier_change_is_no_receipt);
     ROWS_TEST(&rows, undelivered_change_expires);
     ROWS_TEST(&rows, withdrawn_change_does_not_count);
     ROWS_TEST(&rows, masked_step_needs_equal_changes);
