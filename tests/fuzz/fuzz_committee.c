@@ -3,7 +3,8 @@
  *
  * Tests: fuzz. Spec: spec/committee.md. The input is a script that injects and
  * alters that node's datagrams, damages its saved state, partitions the network
- * or throttles it, restarts and replaces nodes, and sets the clock. Honest nodes must never hold two results for one step.
+ * or throttles it, restarts and replaces nodes, and sets the clock. Honest
+ * nodes must never hold two results for one step.
  */
 #include "fuzz.h"
 

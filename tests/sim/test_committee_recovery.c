@@ -179,7 +179,7 @@ static void member_without_a_seat_hands_over(void **state) {
     }
 }
 
-/* A trial's swarm is hours old, so the others first wait for the absent seat. */
+/* A trial's swarm is hours old, so the others wait for the absent seat. */
 static void first_model_does_not_need_every_seat(void **state) {
     (void)state;
     for (unsigned policy = TRIAL_TRUSTING; policy < TRIAL_POLICY_COUNT;
