@@ -18,6 +18,7 @@ enum policy_kind { RELEASED, UNTRUSTING, TRUSTING, KIND_COUNT };
 static struct {
     struct stall_watch watch;
     int64_t ahead_us;
+    bool is_masking;
     unsigned included;
     unsigned causes; /* one bit for each that was reported */
 } hosts[NET_SEATS];
@@ -78,7 +79,9 @@ static void tick_node(unsigned node) {
     own->events |= qres_committee_tick(own->member, net.now_us);
     has_change = status_of(node).has_submission;
     stall_watch_update(&hosts[node].watch, own->events,
-                       has_change ? CHANGE_WAITING : CHANGE_NONE);
+                       hosts[node].is_masking ? CHANGE_MASKING
+                       : has_change           ? CHANGE_WAITING
+                                              : CHANGE_NONE);
     hosts[node].included += (own->events & QRES_COMMITTEE_INCLUDED) != 0;
     hosts[node].causes |= (1u << hosts[node].watch.stall.cause) & ~1u;
     own->events = 0;
@@ -177,6 +180,29 @@ static void wait_for_an_absent_founder_is_explained(void **state) {
         start_node(3);
         expect_training();
     }
+}
+
+static void hanging_trainer_is_named_after_an_hour(void **state) {
+    (void)state;
+    open_kind(TRUSTING, NET_SEATS);
+    trainers = 0x7;
+    qres_committee_expect(nodes[3].member, true_us, UINT64_MAX);
+    run_steps(HOUR_US / STEP_US - 10);
+    expect_no_report(ALL);
+    run_steps(20);
+    expect_stall(0, "node 4 is still training");
+    expect_training();
+}
+
+static void wait_for_a_masked_sum_is_reported(void **state) {
+    (void)state;
+    open_kind(RELEASED, NET_SEATS);
+    trainers = 0;
+    hosts[0].is_masking = true;
+    run_steps(HOUR_US / 10 / STEP_US);
+    expect_stall(0, "in no secure aggregation sum");
+    hosts[0].is_masking = false;
+    expect_training();
 }
 
 static void late_votes_suggest_longer_steps(void **state) {
@@ -415,6 +441,8 @@ int main(void) {
 
     ROWS_TEST(&rows, unreachable_members_are_named);
     ROWS_TEST(&rows, wait_for_an_absent_founder_is_explained);
+    ROWS_TEST(&rows, hanging_trainer_is_named_after_an_hour);
+    ROWS_TEST(&rows, wait_for_a_masked_sum_is_reported);
     ROWS_TEST(&rows, late_votes_suggest_longer_steps);
     ROWS_TEST(&rows, members_that_stop_submitting_are_named);
     ROWS_TEST(&rows, idling_and_slow_training_are_no_stall);
