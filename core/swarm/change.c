@@ -24,6 +24,10 @@ struct change_format {
     unsigned bits;
 };
 
+static inline int is_change_width(unsigned bits) {
+    return (bits >= 2 && bits <= 8) || bits == QRES_PRECISE_BITS;
+}
+
 static struct change_format
 change_format_of(const struct qres_training *training) {
     struct change_format format = {qres_training_coefficients(training),
@@ -31,8 +35,16 @@ change_format_of(const struct qres_training *training) {
 
     QRES_ASSERT(format.count >= 1 &&
                 format.count <= QRES_TRAINING_COEFFICIENTS_MAX);
-    QRES_ASSERT(format.bits >= 2 && format.bits <= 8);
+    QRES_ASSERT(is_change_width(format.bits));
     QRES_ASSERT(training->norm <= INT32_MAX);
+    return format;
+}
+
+static struct change_format
+delta_format_of(const struct qres_training *training) {
+    struct change_format format = {qres_training_coefficients(training),
+                                   QRES_DELTA_BITS_FOR(training->change_bits)};
+
     return format;
 }
 
@@ -53,7 +65,7 @@ static inline uint64_t scale_spacing(unsigned scale) {
 
 /* The largest magnitude for which the encoder may choose a scale. */
 static uint64_t scale_range(unsigned scale, unsigned bits) {
-    return scale_spacing(scale) * ((1u << (bits - 1)) - 1);
+    return scale_spacing(scale) * ((UINT32_C(1) << (bits - 1)) - 1);
 }
 
 static int32_t saturate_change(int64_t value) {
@@ -66,9 +78,12 @@ static inline int32_t load_level(const uint8_t *encoded,
                                  struct change_format format, size_t index) {
     size_t bit = index * format.bits;
     const uint8_t *at = encoded + count_scales(format) + bit / 8;
-    uint32_t sign = 1u << (format.bits - 1);
+    uint32_t sign = UINT32_C(1) << (format.bits - 1);
     uint32_t field = bit % 8 + format.bits > 8 ? qres_load16(at) : at[0];
 
+    if (format.bits == QRES_PRECISE_BITS) {
+        field |= (uint32_t)at[2] << 16;
+    }
     field >>= bit % 8;
     return (int32_t)(field & (sign - 1)) - (int32_t)(field & sign);
 }
@@ -78,11 +93,11 @@ static void store_level(uint8_t *encoded, struct change_format format,
                         size_t index, int64_t level) {
     size_t bit = index * format.bits;
     uint8_t *at = encoded + count_scales(format) + bit / 8;
-    uint32_t field = ((uint32_t)level & ((1u << format.bits) - 1)) << bit % 8;
+    uint32_t field = ((uint32_t)level & ((UINT32_C(1) << format.bits) - 1))
+                     << bit % 8;
 
-    at[0] |= (uint8_t)field;
-    if (field > UINT8_MAX) {
-        at[1] |= (uint8_t)(field >> 8);
+    for (; field != 0; field >>= 8) {
+        *at++ |= (uint8_t)field;
     }
 }
 
@@ -98,7 +113,7 @@ int32_t qres_change_value(const uint8_t *encoded, size_t count, unsigned bits,
                           size_t index) {
     struct change_format format = {count, bits};
 
-    QRES_ASSERT(index < count && bits >= 2 && bits <= 8);
+    QRES_ASSERT(index < count && is_change_width(bits));
     return decode_level(encoded, format, index);
 }
 
@@ -242,11 +257,9 @@ static int confirm_changes(const struct change_source *source, size_t faults,
 }
 
 /* Adds a Q8.8 multiple of a delta, rounded towards zero. */
-static void add_scaled_delta(size_t count, const uint8_t *delta, int64_t factor,
-                             int32_t *values) {
-    struct change_format format = {count, QRES_DELTA_BITS};
-
-    for (size_t i = 0; i < count; i++) {
+static void add_scaled_delta(struct change_format format, const uint8_t *delta,
+                             int64_t factor, int32_t *values) {
+    for (size_t i = 0; i < format.count; i++) {
         values[i] = saturate_change(values[i] + decode_level(delta, format, i) *
                                                     factor / 256);
     }
@@ -256,8 +269,7 @@ int qres_change_aggregate_weighted(const struct qres_training *training,
                                    const struct qres_changes *changes,
                                    const uint32_t *weights,
                                    const uint8_t *previous, uint8_t *delta) {
-    struct change_format format = {qres_training_coefficients(training),
-                                   QRES_DELTA_BITS};
+    struct change_format format = delta_format_of(training);
     int32_t *values = changes->work;
     uint32_t *scratch = (uint32_t *)values + format.count;
     struct change_source source = {
@@ -282,7 +294,7 @@ int qres_change_aggregate_weighted(const struct qres_training *training,
     qres_merge_updates(&updates, rule, scratch,
                        (uint8_t *)(scratch + changes->count), values);
     if (previous != NULL) {
-        add_scaled_delta(format.count, previous, training->momentum, values);
+        add_scaled_delta(format, previous, training->momentum, values);
     }
     quantise_change(format, values, NULL, delta);
     return QRES_OK;
@@ -297,6 +309,5 @@ int qres_change_aggregate(const struct qres_training *training,
 
 void qres_change_apply(const struct qres_training *training,
                        const uint8_t *delta, int32_t *coefficients) {
-    add_scaled_delta(qres_training_coefficients(training), delta, 256,
-                     coefficients);
+    add_scaled_delta(delta_format_of(training), delta, 256, coefficients);
 }

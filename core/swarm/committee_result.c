@@ -23,8 +23,9 @@ qres_committee_layout(const struct qres_committee_config *config, size_t runs) {
 
     at.delta = RESULT_HEADER_SIZE + runs * RESULT_RUN_SIZE +
                (qres_policy_is_chained(&config->policy) ? EXTENSION_SIZE : 0);
-    at.votes = at.delta + QRES_CHANGE_SIZE(qres_training_coefficients(training),
-                                           QRES_DELTA_BITS);
+    at.votes =
+        at.delta + QRES_CHANGE_SIZE(qres_training_coefficients(training),
+                                    QRES_DELTA_BITS_FOR(training->change_bits));
     at.coefficients =
         at.votes + (size_t)committee_quorum(training) * COMMITTEE_VOTE_SIZE;
     at.end = at.coefficients + (size_t)4 * qres_training_coefficients(training);

@@ -37,10 +37,14 @@ static int has_valid_projection(const struct qres_training *training,
                : training->weights >= training->coefficients;
 }
 
-static int has_valid_encoding(const struct qres_training *training) {
+static int has_valid_encoding(const struct qres_training *training,
+                              const struct qres_swarm_policy *policy) {
     return training->norm >= 1 && training->norm <= INT32_MAX &&
            training->fraction_bits >= 8 && training->fraction_bits <= 30 &&
-           training->change_bits >= 2 && training->change_bits <= 8;
+           (training->change_bits == QRES_PRECISE_BITS
+                ? qres_policy_is_chained(policy) &&
+                      training->coefficients != QRES_COEFFICIENTS_ALL
+                : training->change_bits >= 2 && training->change_bits <= 8);
 }
 
 static int has_valid_trust(const struct qres_training *training,
@@ -56,8 +60,8 @@ static int is_valid_training(const struct qres_training *training,
                              const struct qres_swarm_policy *policy) {
     return qres_policy_is_committee(policy) &&
            has_valid_projection(training, policy) &&
-           has_valid_encoding(training) && has_known_methods(training) &&
-           has_valid_trust(training, policy) &&
+           has_valid_encoding(training, policy) &&
+           has_known_methods(training) && has_valid_trust(training, policy) &&
            training->faults <= QRES_TRAINING_FAULTS_MAX &&
            3u * training->faults + 1 <= policy->fleet;
 }

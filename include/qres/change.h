@@ -20,6 +20,8 @@ extern "C" {
     (((size_t)(count) + 31) / 32 + ((size_t)(count) * (bits) + 7) / 8)
 
 #define QRES_DELTA_BITS 8 /* per coefficient of a step's result */
+#define QRES_DELTA_BITS_FOR(change_bits)                                       \
+    ((change_bits) == QRES_PRECISE_BITS ? QRES_PRECISE_BITS : QRES_DELTA_BITS)
 
 /*
  * Encodes a member's change with training->change_bits bits per value. Rounding
@@ -57,7 +59,7 @@ struct qres_changes {
  * does not depend on the order of the members.
  *
  *   previous  in   the delta of the parent result, or NULL
- *   delta     out  [QRES_CHANGE_SIZE(K, QRES_DELTA_BITS)]
+ *   delta     out  [QRES_CHANGE_SIZE(K, QRES_DELTA_BITS_FOR(change_bits))]
  *
  * Returns 0, or QRES_E_STATE if the swarm is masked and no f + 1 changes are
  * equal.

@@ -29,6 +29,9 @@ extern "C" {
 #define QRES_COEFFICIENTS_ALL          0xffff
 #define QRES_TRAINING_COEFFICIENTS_MAX 1048576
 
+/* A chained policy can have this change_bits, which then applies to results. */
+#define QRES_PRECISE_BITS 24
+
 /* How the coefficients relate to the weights: spec/projection.md. */
 enum qres_projection_kind {
     QRES_PROJECTION_NONE, /* they are the weights, which start at 0 */
@@ -45,7 +48,7 @@ struct qres_training {
     uint16_t coefficients; /* 1 to QRES_LENGTH_MAX, or QRES_COEFFICIENTS_ALL */
     uint8_t projection;    /* enum qres_projection_kind */
     uint8_t fraction_bits; /* a unit is 2^-fraction_bits; 8 to 30 */
-    uint8_t change_bits;   /* per coefficient of an update, 2 to 8 */
+    uint8_t change_bits;   /* per coefficient of an update: 2 to 8, or 24 */
     uint8_t momentum;      /* Q0.8 */
     uint8_t rule;          /* enum qres_rule; unused if is_masked */
     uint8_t faults;        /* f, with 3 f + 1 <= policy.fleet; 0: trusting */

@@ -258,6 +258,30 @@ static void masked_change_needs_confirmation(void **state) {
     assert_int_equal(qres_change_value(delta, 1, 8, 0), 7);
 }
 
+static void precise_changes_keep_small_values(void **state) {
+    const struct qres_training training = {.norm = INT32_MAX,
+                                           .coefficients = 3,
+                                           .change_bits = QRES_PRECISE_BITS,
+                                           .rule = QRES_RULE_MEAN};
+    const int32_t changes[2][3] = {{0x7fffff, -3, 65536}, {1, -1, 65536}};
+    const uint8_t expected[] = {1, 0, 0, 0x40, 0xfe, 0xff, 0xff, 0, 0, 1};
+    const uint8_t extreme[] = {255, 0, 0, 0x80, 0xff, 0xff, 0x7f, 0, 0, 0};
+    uint8_t delta[QRES_CHANGE_SIZE(3, QRES_PRECISE_BITS)];
+    int32_t model[3] = {0};
+
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(
+            qres_change_encode(&training, changes[i], i, encoded[i]), 0);
+        assert_true(qres_change_is_valid(&training, encoded[i]));
+    }
+    assert_int_equal(aggregate(&training, 2, NULL, delta), 0);
+    assert_memory_equal(delta, expected, sizeof delta);
+    assert_false(qres_change_is_valid(&training, extreme));
+    qres_change_apply(&training, extreme, model);
+    assert_true(model[0] == INT32_MIN && model[1] == INT32_MAX);
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -268,5 +292,6 @@ int main(void) {
     ROWS_TEST(&rows, stray_bits_are_invalid);
     ROWS_TEST(&rows, extreme_values_saturate);
     ROWS_TEST(&rows, masked_change_needs_confirmation);
+    ROWS_TEST(&rows, precise_changes_keep_small_values);
     return rows_run("change", &rows);
 }

@@ -99,6 +99,7 @@ static const struct edit {
              {"changes of 2 bits", 72, 2, QRES_E_CHECKSUM},
              {"changes of 8 bits", 72, 8, QRES_E_CHECKSUM},
              {"changes of 9 bits", 72, 9, QRES_E_DATA},
+             {"precise changes without chaining", 72, 24, QRES_E_DATA},
              {"greatest momentum", 73, 255, QRES_E_CHECKSUM},
              {"plain mean", 74, 2, QRES_E_CHECKSUM},
              {"unknown rule", 74, 3, QRES_E_VERSION},

@@ -11,6 +11,7 @@
 
 enum {
     PLAN_FAULTS_MAX = 3,
+    PLAN_PRECISE_WEIGHTS_MAX = 2048,
     PLAN_COEFFICIENTS_MIN = 512, /* also the most for a microcontroller */
     PLAN_DEVICE_STEP_S = 30      /* bench/results/firmware-footprint.md */
 };
@@ -28,6 +29,10 @@ static void plan_learning(struct qres_training *training, uint32_t limit,
     training->coefficients = (uint16_t)(is_small ? training->weights : limit);
     ratio = (double)training->weights / qres_training_coefficients(training);
     training->change_bits = is_small && !is_frugal ? 8 : 4;
+    /* With unscaled features, the smallest weight of a block can matter most. */
+    if (!is_frugal && training->weights <= PLAN_PRECISE_WEIGHTS_MAX) {
+        training->change_bits = QRES_PRECISE_BITS;
+    }
     /* The unbiased gain, `ratio`, amplifies the noise of Adam and momentum. */
     training->gain = (uint32_t)lround(256 * pow(ratio, 0.75));
     training->momentum = ratio > 1 ? 128 : 0;

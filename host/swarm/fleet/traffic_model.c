@@ -315,7 +315,11 @@ count_chained_messages(const struct qres_swarm_policy *policy,
                   QRES_SIGNATURE_SIZE,
               CHAINED_HEAD + 4);
     struct transfer result =
-        split(policy, 25 + QRES_CHANGE_SIZE(count, QRES_DELTA_BITS) + votes,
+        split(policy,
+              25 +
+                  QRES_CHANGE_SIZE(count,
+                                   QRES_DELTA_BITS_FOR(training->change_bits)) +
+                  votes,
               CHAINED_HEAD + 13);
     double ranks = 3.0 * training->faults + 1;
     double seats = policy->fleet;
