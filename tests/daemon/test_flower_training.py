@@ -75,13 +75,15 @@ def client_needs_only_fit(trial: Trial) -> None:
             def fit(self, parameters, config):
                 if member == 1:  # it has no data
                     return [], 0, {}
-                return [each + 1 for each in parameters], 1000, {"train_loss": 0.5}
+                wider = [each + np.ones(1, "f8") for each in parameters[1:]]
+                return [parameters[0], *wider], 1000, {"train_loss": 0.5}
 
         result = qres.train_flower(Client(), steps=1)
         assert [round(each.item()) for each in result.parameters[1:]] == [*range(1, 12)]
         print(result.history[0].loss, result.history[0].evaluate_loss)
     """))
     assert trial.lines == ["[0] 0.5 None", "[1] 0.5 None"]
+    assert "fit returned 0 examples" in trial.errors
 
 
 def mistakes_are_explained(trial: Trial) -> None:

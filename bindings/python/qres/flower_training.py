@@ -13,7 +13,7 @@ from typing import Any, Union
 
 import numpy as np
 
-from .errors import UsageError
+from .errors import UsageError, notify
 from .swarm_client import Swarm, initial_path
 from .weights import Array, load_weights, save_weights
 
@@ -88,11 +88,17 @@ class FlowerClient:
             step: int) -> tuple[list[Array], int, Metrics]:
         trained, examples, metrics = self._call("fit", parameters, config, step)
         if examples == 0:  # FedAvg ignores it, but the step needs this member's answer
+            notify("fit returned 0 examples, so its parameters are ignored")
             return parameters, 1, metrics
         if not isinstance(trained, (list, tuple)):
             raise UsageError(f"fit returned parameters of type {type(trained).__name__}"
                              ": expected a list of NumPy arrays")
-        return copy_arrays(trained), examples, metrics
+        arrays = copy_arrays(trained)
+        # scikit-learn, for example, returns the type of its data.
+        for i, (array, given) in enumerate(zip(arrays, parameters)):
+            if array.dtype.kind == given.dtype.kind == "f":
+                arrays[i] = array.astype(given.dtype, copy=False)
+        return arrays, examples, metrics
 
     def evaluate(self, parameters: list[Array], config: Config,
                  step: int) -> tuple[float | None, Metrics]:
