@@ -61,7 +61,9 @@ struct options {
     const char *bound;
     const char *loss;
     const char *join_file;
-    const char *step;
+    const char *applied_steps;
+    const char *digest;
+    const char *range;
     const char *period;
     const char *udp;
     const char *link;

@@ -31,6 +31,10 @@ static const struct cli_option swarm_option_table[] = {
      "for create: withstand 1, 2 or 3 malicious members, which requires 4, 7 "
      "or 10 always-on members and more traffic. All members then count equally",
      FIELD(untrusted), KNOWN_BY(SWARM), 0, OPTION_FLAG},
+    {"range", "X", NULL,
+     "for create: how far training can move a weight, from 1 to 8000000. "
+     "Weights have a resolution of about a billionth of X (default: 1000)",
+     FIELD(range), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"microcontrollers", NULL, NULL,
      "for create: fit members with 64 KB of RAM, by using at most 512 "
      "coefficients and steps of at least 30 s",
@@ -179,10 +183,14 @@ static const struct cli_option swarm_option_table[] = {
      "for average: your number of training examples, which is your weight if "
      "the members trust each other",
      FIELD(examples), KNOWN_BY(SWARM), 0, OPTION_COUNT},
-    {"step", "N", NULL,
-     "for model: a number in the step column of history, which also counts "
-     "idle steps (default: the newest)",
-     FIELD(step), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"applied-steps", "N", NULL,
+     "for model: select the model after N training steps, as run and history "
+     "count them (default: the newest)",
+     FIELD(applied_steps), KNOWN_BY(SWARM), 0, OPTION_TEXT},
+    {"digest", "HEX", NULL,
+     "for model: select the model whose digest starts with HEX, even a "
+     "discarded one",
+     FIELD(digest), KNOWN_BY(SWARM), 0, OPTION_TEXT},
     {"state", "DIR", NULL,
      "for model and history: read this state directory instead of contacting "
      "its recorder, which may be stopped",

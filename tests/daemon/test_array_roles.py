@@ -150,7 +150,7 @@ def exports_have_the_global_statistics() -> None:
         model = pair.average(trained, trained)
         assert np.allclose(model["bn.running_var"], 9, rtol=0.5), model
         for source in (f"--url {pair.url}",
-                       f"--state state2 --step {pair.client.last.step}"):
+                       f"--state state2 --digest {pair.client.last.digest}"):
             assert "warning" not in pair.swarm_command(f"{EXPORT} {source}")
             loaded = qres.load_weights(pair.path / "out.npz", initial)
             assert bits(loaded.values()) == bits(model.values())

@@ -45,18 +45,22 @@ def every_client_lists_and_exports(directory):
         swarm.connect(swarm.numbers)
         assert swarm.history(1) == []
         models = [swarm.apply(swarm.numbers, 1) for _ in range(3)]
-        history, step = swarm.history(1), models[1]["step"]
-        assert [swarm.ask(1, f"?step={each['step']}")[1] for each in history] == models
+        history, digest = swarm.history(1), models[1]["digest"]
+        assert [swarm.ask(1, f"?applied_steps={n}")[1] for n in (1, 2, 3)] == models
+        assert "several models" in str(swarm.ask(1, "?digest=")[1])
         assert swarm.ask(1, "/history?limit=1")[1]["models"] == history[2:]
-        for query, status in ("?step=999", 404), ("?step=-1", 400), ("/history?x", 400):
+        for query, status in (("?applied_steps=4", 404), ("?applied_steps=-1", 400),
+                              ("?step=2", 400), ("/history?x", 400)):
             assert swarm.ask(1, query)[0] == status
 
         client = qres.Swarm(swarm.url(1))
         assert [(each.applied_steps, each.contributors, each.discarded)
                 for each in client.history()] == [(n, (1, 2), False) for n in (1, 2, 3)]
         client.start({"w": np.zeros(3)})
-        raises(ValueError, "no model of step 999", client.model, 999)
-        past, newest = client.model(step).weights.tolist(), client.last.weights.tolist()
+        raises(ValueError, "no such model", client.model, applied_steps=999)
+        past = client.model(applied_steps=2).weights.tolist()
+        newest = client.last.weights.tolist()
+        assert client.model(digest=digest).applied_steps == 2
         assert np.allclose(np.abs(past), 2, atol=0.1)
 
         swarm.pass_steps(1)
@@ -66,10 +70,11 @@ def every_client_lists_and_exports(directory):
         for source in (("--url", swarm.url(2)), ("--state", "state1"),
                        ("--state", "restored")):
             assert export(swarm, *source) == newest
-            assert export(swarm, *source, "--step", str(step)) == past
-            assert re.search(rf"\n +{step} +2 +\S+Z +{models[1]['digest'][:8]} +- +no "
+            assert export(swarm, *source, "--applied-steps", "2") == past
+            assert export(swarm, *source, "--digest", digest) == past
+            assert re.search(rf"\n +2 +\S+Z +{models[1]['digest'][:8]} +- +no "
                              r"+1-2\n", swarm.qres("swarm", "history", *source))
-            done = swarm.run("qres", "swarm", "model", *source, "--step", "999")
+            done = swarm.run("qres", "swarm", "model", *source, "--applied-steps", "9")
             assert done.returncode == 1 and "swarm history" in done.stderr, done
         swarm.qres("check", "--state", "state1")
         swarm.start(1)
@@ -140,7 +145,7 @@ def damage_and_write_errors_do_not_stop_training(directory):
         member, = directory.glob("state1/swarm/*-1")
         (member / "history").touch()  # in place of the directory
         models = [swarm.apply(swarm.numbers, 1) for _ in range(2)]
-        first = f"?step={models[0]['step']}"
+        first = "?applied_steps=1"
         swarm.pass_steps(1)
         assert swarm.ask(1, first) == (200, models[0])
         assert swarm.log(1).count("stays in memory") == 1

@@ -18,7 +18,7 @@ from trial_runs import Trial, temporary_trial
 TWO_STEPS = """
     swarm = qres.Swarm()
     model = swarm.start()
-    for step in swarm.steps(2):
+    for step in swarm.steps(int(sys.argv[1]) if sys.argv[1:] else 2):
         model = swarm.average({"w": model["w"] + 1 + 2 * member}, loss=step + member)
 """
 # One grandchild stays in the script's process group, and one leaves it.
@@ -51,12 +51,40 @@ def later_runs_continue_and_keep_earlier_results(trial: Trial) -> None:
     command = trial.script(TWO_STEPS)
     trial.run(command)
     assert "step 2: 2 of 2 members, loss 2.5" in trial.errors and saved(trial) == 4
-    trial.run(command)
+    trial.run(command, status=1)
+    assert "ask for more than 2" in trial.errors
+    trial.run([*command, "4"])
+    assert "step 4: 2 of 2 members, loss 4.5" in trial.errors
     assert "after step 2; to start afresh, delete trial/run" in trial.errors
     assert (saved(trial), saved(trial, "trial/model-1.npz")) == (8, 4)
     shutil.rmtree(trial.directory / "trial/run")
     trial.run(command, "-q", "-o", "own.npz")
     assert (saved(trial), saved(trial, "own.npz"), trial.errors) == (8, 4, "")
+
+
+def weights_of_unequal_size_are_averaged_precisely(trial: Trial) -> None:
+    trial.create(2, "--range", "1e6")
+    trial.run(trial.script("""
+        swarm, mean = qres.Swarm(), np.array([1.5e5, -900, 7, 0.5])
+        swarm.start()
+        model = swarm.average({"w": mean * (0.5 + member)})
+        assert np.allclose(model["w"], mean, rtol=0, atol=0.05), model
+    """))
+
+
+def weights_outside_the_range_are_reported(trial: Trial) -> None:
+    trial.create(2)
+    trial.run(trial.script("""
+        swarm = qres.Swarm()
+        model = swarm.start()
+        for change in 1e-7, 1e5, 1500, 900, 900, 900:
+            try:
+                model = swarm.average({"w": model["w"] + [change, 0, 0, 0]})
+            except ValueError as error:
+                print(round(model["w"][0]), "--range" in str(error))
+    """))
+    assert trial.lines[:3] == ["[0] 0 True", "[0] 0 True", "[0] 1800 True"]
+    assert "a smaller --range" in trial.errors
 
 
 def late_member_and_unequal_loops_end_with_one_model(trial: Trial) -> None:
@@ -202,6 +230,8 @@ def recorder_is_found_beside_qres_or_on_the_path(trial: Trial) -> None:
 
 
 CASES = (later_runs_continue_and_keep_earlier_results,
+         weights_of_unequal_size_are_averaged_precisely,
+         weights_outside_the_range_are_reported,
          late_member_and_unequal_loops_end_with_one_model,
          endless_loop_exits_after_the_end, shell_loops_receive_the_final_model,
          output_is_labelled_and_idle_scripts_are_reported, signals_save_the_model,

@@ -60,7 +60,7 @@ test("discarded models are reported, and count neither for the loss nor for part
   return open(
     "hive",
     async (page) => {
-      await shows(region(page, "Discarded models"), /1 discarded model.*--step 6/s);
+      await shows(region(page, "Discarded models"), /1 discarded model.*--digest abababab/s);
       await shows(page.locator(".answer"), "29 of 30 nodes");
       await shows(rows(page).first(), /Node 3\s+0 of 3/);
       await shows(rows(page), /Node 2\s+1 of 3/);

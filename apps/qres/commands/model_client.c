@@ -59,17 +59,38 @@ static enum exit_code read_token(struct model_client *client,
     return EXIT_CODE_DONE;
 }
 
+static bool is_digest_prefix(const char *text) {
+    size_t length = strspn(text, "0123456789abcdef");
+
+    return length >= 1 && length <= 64 && text[length] == '\0';
+}
+
+bool model_client_wants_past(const struct model_client *client) {
+    return client->applied_steps != 0 || client->options->digest != NULL;
+}
+
 static enum exit_code read_selection(struct model_client *client) {
     const struct options *options = client->options;
 
-    if (options->step != NULL &&
-        !scalar_parse_integer(options->step, 0, UINT32_MAX, &client->step)) {
+    if (options->applied_steps != NULL &&
+        !scalar_parse_integer(options->applied_steps, 1, UINT32_MAX,
+                              &client->applied_steps)) {
         return say_usage("swarm",
-                         "invalid --step value '%s': expected a step that "
-                         "`qres swarm history` lists",
-                         options->step);
+                         "invalid --applied-steps value '%s': expected a "
+                         "number that `qres swarm history` lists",
+                         options->applied_steps);
     }
-    if (options->local && (options->step != NULL || options->state != NULL)) {
+    if (options->digest != NULL && !is_digest_prefix(options->digest)) {
+        return say_usage("swarm",
+                         "invalid --digest value '%s': expected a digest that "
+                         "`qres swarm history` lists",
+                         options->digest);
+    }
+    if (options->digest != NULL && options->applied_steps != NULL) {
+        return say_usage("swarm", "give either --applied-steps or --digest");
+    }
+    if (options->local &&
+        (model_client_wants_past(client) || options->state != NULL)) {
         return say_usage("swarm",
                          "stored models have no local view; omit --local");
     }
@@ -100,8 +121,7 @@ enum exit_code model_client_open(struct model_client *client,
         .call = {.target = client->target, .wait_s = RESPONSE_S},
         .timeout_s = INFINITY,
         .error = NAN,
-        .loss = NAN,
-        .step = -1};
+        .loss = NAN};
     if (!http_url_parse(&client->call.address, client->url)) {
         return say_usage(
             "swarm",
@@ -343,13 +363,19 @@ enum exit_code model_client_get(struct model_client *client,
 }
 
 enum exit_code model_client_get_chosen(struct model_client *client) {
-    char query[32];
+    char query[80];
 
-    if (client->step < 0) {
+    if (!model_client_wants_past(client)) {
         return model_client_get(client,
                                 client->options->local ? "?view=local" : "");
     }
-    (void)snprintf(query, sizeof query, "?step=%lld", (long long)client->step);
+    if (client->options->digest != NULL) {
+        (void)snprintf(query, sizeof query, "?digest=%s",
+                       client->options->digest);
+    } else {
+        (void)snprintf(query, sizeof query, "?applied_steps=%lld",
+                       (long long)client->applied_steps);
+    }
     return model_client_get(client, query);
 }
 

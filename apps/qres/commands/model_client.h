@@ -19,10 +19,10 @@ struct model_client {
     double timeout_s;              /* INFINITY: not given */
     double error;                  /* of the submitted model; NAN: not given */
     double loss;                   /* the same */
-    int64_t step;                  /* of the model to export; -1: the newest */
+    int64_t applied_steps;         /* of the model to export; 0: not given */
     bool accepts_no_model; /* status 404 for a missing model is a success */
     char token[MODEL_TOKEN_MAX + 1];
-    char target[64];
+    char target[96];
     char parent[65]; /* digest to send with a submission; or empty */
 };
 
@@ -35,7 +35,9 @@ void model_client_close(struct model_client *client);
 enum exit_code model_client_get(struct model_client *client,
                                 const char *suffix);
 
-/* Requests the model that --step or --local selects, or the newest one. */
+bool model_client_wants_past(const struct model_client *client);
+
+/* Requests the model that the options select, or the newest one. */
 enum exit_code model_client_get_chosen(struct model_client *client);
 
 /*

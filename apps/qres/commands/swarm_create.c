@@ -23,6 +23,8 @@
 #include "wall_clock.h"
 
 #define CREATE_STEP_MIN_S 0.1
+#define CREATE_RANGE      1000
+#define CREATE_RANGE_MAX  8e6 /* leaves 8 fraction bits */
 
 /* ---- options ------------------------------------------------------------ */
 
@@ -91,6 +93,22 @@ static enum exit_code read_facts(struct swarm_facts *facts,
                          options->daily_bytes, BYTE_SIZE_EXPECTED);
     }
     return check_member_counts(facts);
+}
+
+/* The range also limits the norm of a change. */
+static enum exit_code read_range(struct qres_training *training,
+                                 const struct options *options) {
+    double range = CREATE_RANGE;
+
+    if (options->range != NULL &&
+        !scalar_parse_real(options->range, 1, CREATE_RANGE_MAX, &range)) {
+        return say_usage("swarm",
+                         "invalid --range value '%s': expected 1 to %.0f",
+                         options->range, CREATE_RANGE_MAX);
+    }
+    training->fraction_bits = (uint8_t)fmax(29 - ilogb(range), 8);
+    training->norm = (uint32_t)ldexp(range, training->fraction_bits);
+    return EXIT_CODE_DONE;
 }
 
 static enum exit_code read_first_contacts(struct contact_list *contacts,
@@ -247,7 +265,6 @@ static int plan_for_model(struct swarm_founding *founding,
                           struct model_file *model) {
     struct qres_training *training = &founding->training;
 
-    choose_units(training, 0);
     model_file_assign_roles(model, MODEL_STATISTICS_AVERAGED);
     describe_model(training, model);
     if (!facts->has_microcontrollers &&
@@ -325,6 +342,7 @@ enum exit_code run_swarm_create(const struct options *options) {
     }
     memcpy(directory, path, length);
     if (read_facts(&facts, options) != EXIT_CODE_DONE ||
+        read_range(&founding.training, options) != EXIT_CODE_DONE ||
         read_first_contacts(&founding.contacts, options) != EXIT_CODE_DONE) {
         return EXIT_CODE_USAGE;
     }

@@ -45,14 +45,19 @@ static int write_chosen_model(const struct model_client *client,
                               const struct model_history *history,
                               struct json *json, struct fault *fault) {
     const struct swarm_model *newest = model_history_newest(history);
+    struct model_choice choice = {(uint32_t)client->applied_steps,
+                                  client->options->digest};
+    char digest[2 * sizeof newest->digest + 1] = "";
 
     if (newest == NULL) {
         return fault_set(fault, QRES_E_FOUND,
                          "this recorder has stored no global model");
     }
-    return model_history_write_model(
-        history, client->step < 0 ? newest->step : (uint64_t)client->step, json,
-        fault);
+    if (!model_client_wants_past(client)) {
+        choice.digest =
+            scalar_put_hex(newest->digest, sizeof newest->digest, digest);
+    }
+    return model_history_write_model(history, choice, json, fault);
 }
 
 static enum exit_code respond_from(struct model_client *client,
@@ -150,8 +155,7 @@ static void print_history_row(const char *model) {
     const char *loss = json_member(model, "loss");
     const char *discarded = json_member(model, "discarded");
 
-    printf("%9lld  %7lld", json_number(model, "step"),
-           json_number(model, "applied_steps"));
+    printf("%13lld", json_number(model, "applied_steps"));
     print_prefix(model, "time", 20);
     print_prefix(model, "digest", 8);
     if (loss == NULL || json_is(loss, "null")) {
@@ -176,7 +180,7 @@ static enum exit_code print_history(const struct model_client *client) {
         model_client_describe(client);
         return EXIT_CODE_DONE;
     }
-    printf("%9s  %7s  %-20s  %-8s  %10s  %-9s  %s\n", "step", "applied", "time",
+    printf("%13s  %-20s  %-8s  %10s  %-9s  %s\n", "applied steps", "time",
            "digest", "loss", "discarded", "contributors");
     for (const char *model = json_next(models, NULL); model != NULL;
          model = json_next(models, model)) {

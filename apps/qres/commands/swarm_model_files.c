@@ -197,7 +197,7 @@ static enum exit_code fetch_model(struct exchange *job) {
         if (code != EXIT_CODE_DONE) {
             return code;
         }
-        if (client->step >= 0) {
+        if (model_client_wants_past(client)) {
             return model_client_get_chosen(client);
         }
         is_current =

@@ -276,6 +276,12 @@ static enum exit_code run_scripts(struct trial *trial) {
     if (code == EXIT_CODE_DONE &&
         trial_compare_models(trial).steps == trial->start_steps) {
         trial_relay_output(trial, 0);
+        if (trial->start_steps != 0) {
+            say("nothing was trained: the model already has %lld steps; ask "
+                "for more in the script, or delete %s to start afresh",
+                trial->start_steps, trial->work);
+            return EXIT_CODE_NO;
+        }
         say("nothing was trained: the script of member %u exited before the "
             "first step; every script must submit its weights with "
             "qres.Swarm().average(), qres.train_flower() or `qres swarm "

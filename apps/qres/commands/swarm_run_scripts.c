@@ -119,7 +119,6 @@ static void share_processors(unsigned members) {
 
 static void export_common_variables(const struct trial *trial) {
     export_number("QRES_MEMBERS", trial->member_count);
-    export_number("QRES_START_STEP", trial->start_steps);
     (void)setenv("QRES_INITIAL", trial->initial, 1);
     (void)setenv("PYTHONUNBUFFERED", "1", 0);
     share_processors(trial->member_count);

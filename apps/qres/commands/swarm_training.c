@@ -168,7 +168,7 @@ static enum exit_code read_model(struct qres_training *training,
 }
 
 /* A large norm limit, given in Q16.16, requires coarser units. */
-void choose_units(struct qres_training *training, uint32_t norm) {
+static void choose_units(struct qres_training *training, uint32_t norm) {
     training->norm = norm != 0 ? norm : (uint32_t)DEFAULT_NORM << 16;
     training->fraction_bits = 16;
     while (training->fraction_bits < FRACTION_BITS &&

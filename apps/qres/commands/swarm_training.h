@@ -27,8 +27,6 @@ struct model_file;
 /* Sets the model's digest and size, and draws a projection for it. */
 void describe_model(struct qres_training *training,
                     const struct model_file *model);
-/* Sets the units for a norm limit in Q16.16; 0 selects the default. */
-void choose_units(struct qres_training *training, uint32_t norm);
 
 /* Prints the model, the encoding of changes and the committee. */
 void report_training(const struct swarm_founding *founding);

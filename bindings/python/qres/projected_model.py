@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 GlobalArrays = list[Optional[Array]]  # None stands for a local array
 
 LISTED_MAX = 8192  # coefficients; more are packed, which QRES 0.5 does not support
+COARSE_MAX = 100  # units; rounding distorts a smaller change by 0.5 % or more
 
 
 def fill(template: Any, arrays: GlobalArrays) -> Any:
@@ -87,6 +88,7 @@ class ProjectedModel:
         self._zeros = [np.zeros(self.initial[i].shape) for i in self.averaged]
         # With one coefficient per weight, an array moves only if a member trains it.
         self._untouched = self.trained if policy.coefficients < policy.weights else []
+        self._has_submitted = False
         self._warn_of_trained_variances(arrays)
         self.reset()
 
@@ -119,6 +121,9 @@ class ProjectedModel:
                       for i in self.averaged]
         change = self.projection.project([new[i] for i in self.trained] + statistics,
                                          [base[i] for i in self.trained] + self._zeros)
+        if not self._has_submitted and np.abs(change).max() < COARSE_MAX:
+            self._warn_of_rounding(base, new)
+        self._has_submitted = True
         if change.any():
             self._warn_of_drift(base, new)
         if len(change) > LISTED_MAX:
@@ -138,6 +143,13 @@ class ProjectedModel:
                    "normalisation, but this swarm trains them, so a variance can "
                    "become negative; make a new swarm with `qres swarm create`, or "
                    f"from qres.save_weights(..., local={names})")
+
+    def _warn_of_rounding(self, base: dict[int, Array], new: list[Array]) -> None:
+        if (all((base[i] == self.initial[i]).all() for i in self.trained)
+                and any((new[i] != base[i]).any() for i in self.trained)):
+            notify("the first change is so small that the swarm's resolution of "
+                   f"{2.0**-self.policy.fraction_bits:.1g} distorts it; scale the "
+                   "data, or give `qres swarm create` a smaller --range")
 
     def _warn_of_drift(self, base: dict[int, Array], new: list[Array]) -> None:
         self._untouched = [i for i in self._untouched if (new[i] == base[i]).all()]

@@ -89,5 +89,8 @@ class Projection:
         divisors = self.sizes.astype(wide) << (40 - self.fraction_bits)
         means = (np.abs(sums).astype(wide) * self.gain + divisors // 2) // divisors
         if means.max() > COEFFICIENT_MAX:
-            raise UsageError(DIVERGED)
+            size = float(means.max()) * 2.0**-self.fraction_bits
+            raise UsageError(f"{DIVERGED}. If a change of {size:.0f} is correct, scale "
+                             "the data, or give `qres swarm create` a --range well "
+                             "above it")
         return np.asarray(np.sign(sums) * means, dtype=np.int64)

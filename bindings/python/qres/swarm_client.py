@@ -17,6 +17,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from http.client import HTTPException
 from typing import Any, TypeVar, cast
+from urllib.parse import quote
 
 import numpy as np
 
@@ -166,7 +167,7 @@ class SwarmModel:
 
 @dataclass(frozen=True)
 class SwarmHistoryEntry:
-    """A global model that a recorder keeps. `Swarm.model(step)` returns its weights.
+    """A global model that a recorder keeps. `Swarm.model` returns its weights.
 
     Attributes:
         step: The training step that produced the model.
@@ -354,8 +355,8 @@ class Swarm:
 
         Call `start` first, and `average` in each iteration. All members leave the loop
         with the same model: one that joins late or restarts skips the completed steps.
-        Under `qres swarm run`, steps count from the start of that run, and the loop
-        also ends when another member's script exits.
+        So does a second `qres swarm run`. Under that command, the loop also ends when
+        another member's script exits.
 
         Raises:
             UsageError: `start` or `average` was not called, or the swarm does not count
@@ -364,16 +365,15 @@ class Swarm:
         if self._policy is None or not tracks_submissions(self._policy):
             raise UsageError("steps() requires a swarm from `qres swarm create`, and a "
                              "call of start() first")
-        first = int(os.environ.get("QRES_START_STEP") or 0)
-        last = first + check_integer("number of steps", count, 0)
+        last = check_integer("number of steps", count, 0)
         if count and self._applied_steps() >= last:
-            notify(f"nothing to train: {self._applied_steps() - first} steps are "
+            notify(f"nothing to train: {self._applied_steps()} steps are "
                    f"already applied; ask for more than {count} to continue")
         try:
             while self._applied_steps() < last and self._ended_at is None:
                 self._last_step, submissions = last, self._submissions
                 self._hold_lease(LOOP_LEASE_S)
-                yield self._applied_steps() - first + 1
+                yield self._applied_steps() + 1
                 if self._submissions == submissions:
                     raise UsageError("expected a call of average() in each iteration "
                                      "of steps()")
@@ -463,7 +463,8 @@ class Swarm:
         self._continue_from(model)
         return result
 
-    def model(self, step: int | None = None) -> SwarmModel | None:
+    def model(self, *, applied_steps: int | None = None,
+              digest: str | None = None) -> SwarmModel | None:
         """Returns the newest global model, or None if there is none yet.
 
         It submits nothing, and raises the same exceptions as `average`. A joining node
@@ -471,12 +472,17 @@ class Swarm:
         To continue training from the newest model, use `start` instead.
 
         Args:
-            step: Selects a past model. A step that `history` does not list raises
-                `UsageError`.
+            applied_steps: Selects the model after this step, as `steps` counts them.
+            digest: Selects the model whose digest starts with this, even a discarded
+                one. A model that `history` does not list raises `UsageError`.
         """
         if self._submissions == 0 and self._last_step is None:
             self._lease.release()  # this client may only read models
-        query = "" if step is None else f"?step={check_integer('step', step, 0)}"
+        query = "" if digest is None else f"?digest={quote(digest)}"
+        if applied_steps is not None:
+            if query:
+                raise UsageError("got both applied_steps and digest; pass only one")
+            query = f"?applied_steps={check_integer('applied_steps', applied_steps, 1)}"
         return self._request_model(query, None, self.timeout)
 
     def history(self) -> list[SwarmHistoryEntry]:

@@ -197,7 +197,8 @@ void web_get_model_history(const struct web_call *call) {
     free(out.text);
 }
 
-static void answer_past_model(const struct web_call *call, uint64_t step) {
+static void answer_past_model(const struct web_call *call,
+                              struct model_choice choice) {
     const struct model_history *history = find_history(call);
     struct fault fault = {0};
     struct model_text out;
@@ -206,7 +207,7 @@ static void answer_past_model(const struct web_call *call, uint64_t step) {
         return;
     }
     if (open_model_text(&out)) {
-        (void)model_history_write_model(history, step, &out.json, &fault);
+        (void)model_history_write_model(history, choice, &out.json, &fault);
         close_model_text(&out);
     }
     if (fault.result == QRES_OK) {
@@ -227,8 +228,15 @@ void web_get_model(const struct web_call *call) {
     int64_t step;
     char *text;
 
-    if (read_sole_number(call->request, "step=", &step)) {
-        answer_past_model(call, (uint64_t)step);
+    if (read_sole_number(call->request, "applied_steps=", &step)) {
+        answer_past_model(
+            call, (struct model_choice){.applied_steps = (uint32_t)step});
+        return;
+    }
+    if (call->request->word_count == 1 &&
+        strncmp(call->request->words[0], "digest=", 7) == 0) {
+        answer_past_model(
+            call, (struct model_choice){.digest = call->request->words[0] + 7});
         return;
     }
     for (unsigned i = 0; i < call->request->word_count; i++) {
@@ -237,7 +245,7 @@ void web_get_model(const struct web_call *call) {
         } else if (strcmp(call->request->words[i], "view=global") != 0) {
             http_refuse(call->exchange, 400, "query",
                         "invalid query: expected view=global or view=local, or "
-                        "step=NUMBER");
+                        "applied_steps=NUMBER or digest=HEX");
             return;
         }
     }

@@ -211,9 +211,35 @@ static int check_submission(const struct committee_host *committee,
             fault, QRES_E_RANGE,
             "the Euclidean norm of the change is %.9g, above the swarm's limit "
             "of %.9g; lower the learning rate, or create the swarm with a "
-            "larger --norm",
+            "larger %s",
             ldexp(norm, -training->fraction_bits),
-            ldexp(training->norm, -training->fraction_bits));
+            ldexp(training->norm, -training->fraction_bits),
+            qres_policy_is_chained(&committee->node->policy) ? "--range"
+                                                             : "--norm");
+    }
+    return QRES_OK;
+}
+
+/* Coefficients saturate, which would silently stop a weight from learning. */
+static int check_range(const struct committee_host *committee,
+                       const struct model_submission *submission,
+                       struct fault *fault) {
+    const struct qres_training *training = &committee->node->file.training;
+    const int32_t *model = find_base(committee, false);
+
+    if (model == NULL || !submission->is_change || is_protected(committee) ||
+        !qres_policy_is_chained(&committee->node->policy)) {
+        return QRES_OK;
+    }
+    for (size_t i = 0; i < submission->count; i++) {
+        if (fabs(model[i] + to_units(training, submission->values, NULL, i)) >
+            0x1p31) {
+            return fault_set(fault, QRES_E_RANGE,
+                             "a weight has moved by more than %.0f in total, "
+                             "the swarm's limit; unless training has diverged, "
+                             "create the swarm with a larger --range",
+                             ldexp(0x1p31, -training->fraction_bits));
+        }
     }
     return QRES_OK;
 }
@@ -289,6 +315,9 @@ int committee_host_submit(struct committee_host *committee,
         memcmp(record->fingerprint, fingerprint, sizeof fingerprint) == 0;
     if (refusal != NULL && !is_retry) {
         return fault_set(fault, QRES_E_STATE, "%s", refusal);
+    }
+    if (!is_retry) {
+        RETURN_IF_ERROR(check_range(committee, submission, fault));
     }
     hold_submission(committee, submission);
     committee->is_retry = is_retry;

@@ -76,8 +76,8 @@ static void report_fate(struct node_host *host,
                         const struct swarm_model *previous,
                         const struct swarm_model *model, enum model_fate fate) {
     const char *command =
-        STATE_PATH("qres swarm model --state %s --step %" PRIu64 "%s",
-                   host->state, previous->step,
+        STATE_PATH("qres swarm model --state %s --digest %s%s", host->state,
+                   HEX_TEXT(previous->digest, 4),
                    model->training->projection == QRES_PROJECTION_NONE
                        ? ""
                        : " --model INITIAL.npz -o OUT.npz");

@@ -248,9 +248,8 @@ static int write_stored(const struct model_history *history,
 
     if (result == QRES_E_DATA || result == QRES_E_FOUND) {
         return fault_set(fault, QRES_E_DATA,
-                         "the file of step %" PRIu64 " is damaged or missing; "
-                         "export the model from another member",
-                         entry->model.step);
+                         "the file of this model is damaged or missing; export "
+                         "it from another member");
     }
     if (result == QRES_OK) {
         write_loaded(history, &stored, json);
@@ -259,25 +258,46 @@ static int write_stored(const struct model_history *history,
     return result;
 }
 
-int model_history_write_model(const struct model_history *history,
-                              uint64_t step, struct json *json,
-                              struct fault *fault) {
-    for (size_t i = 0; i < history->entries.count; i++) {
-        const struct history_entry *entry = &history->entries.items[i];
+static bool is_chosen_entry(const struct history_entry *entry,
+                            struct model_choice choice) {
+    char digest[2 * sizeof entry->model.digest + 1] = "";
 
-        if (entry->model.step != step) {
+    if (choice.digest == NULL) {
+        return entry->model.applied_steps == choice.applied_steps &&
+               entry->fate != MODEL_DISCARDED;
+    }
+    (void)scalar_put_hex(entry->model.digest, sizeof entry->model.digest,
+                         digest);
+    return strncmp(digest, choice.digest, strlen(choice.digest)) == 0;
+}
+
+int model_history_write_model(const struct model_history *history,
+                              struct model_choice choice, struct json *json,
+                              struct fault *fault) {
+    const struct history_entry *chosen = NULL;
+
+    for (size_t i = 0; i < history->entries.count; i++) {
+        if (!is_chosen_entry(&history->entries.items[i], choice)) {
             continue;
         }
-        if (entry->coefficients == NULL) {
-            return write_stored(history, entry, json, fault);
+        if (chosen != NULL) {
+            return fault_set(fault, QRES_E_FOUND,
+                             "several models match; select one by the digest "
+                             "that `qres swarm history` lists");
         }
-        write_loaded(history, entry, json);
-        return QRES_OK;
+        chosen = &history->entries.items[i];
     }
-    return fault_set(fault, QRES_E_FOUND,
-                     "this recorder has no model of step %" PRIu64
-                     "; `qres swarm history` lists the available steps",
-                     step);
+    if (chosen == NULL) {
+        return fault_set(
+            fault, QRES_E_FOUND,
+            "this recorder has no such model; `qres swarm history` lists its "
+            "models, and a discarded one requires its digest");
+    }
+    if (chosen->coefficients == NULL) {
+        return write_stored(history, chosen, json, fault);
+    }
+    write_loaded(history, chosen, json);
+    return QRES_OK;
 }
 
 /* ---- saving ------------------------------------------------------------- */

@@ -58,12 +58,17 @@ int model_history_add(struct model_history *history,
 void model_history_write(const struct model_history *history, size_t limit,
                          struct json *json);
 
+struct model_choice {
+    uint32_t applied_steps; /* never selects a discarded model */
+    const char *digest;     /* a hexadecimal prefix to use instead, or NULL */
+};
+
 /*
- * Adds the fields of `Model` for a step. Returns 0, QRES_E_FOUND, QRES_E_DATA
- * if its file is damaged, QRES_E_IO or QRES_E_MEMORY.
+ * Adds the fields of `Model`. Returns 0, QRES_E_FOUND unless exactly one model
+ * matches, QRES_E_DATA if its file is damaged, QRES_E_IO or QRES_E_MEMORY.
  */
 int model_history_write_model(const struct model_history *history,
-                              uint64_t step, struct json *json,
+                              struct model_choice choice, struct json *json,
                               struct fault *fault);
 
 /* ---- saving ------------------------------------------------------------- */

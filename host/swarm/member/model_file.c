@@ -461,7 +461,8 @@ int model_file_project(const struct model_change *change,
                ? fault_code(fault, result)
                : fault_set(fault, QRES_E_DATA,
                            "the change of the weights is too large; check "
-                           "whether training has diverged");
+                           "whether training has diverged, or give `qres swarm "
+                           "create` a larger --range");
 }
 
 static int rebuild_statistics(struct model_array *array,

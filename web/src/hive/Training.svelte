@@ -35,7 +35,7 @@
     <h2>{some(discarded.length, "discarded model")}</h2>
     Another part of the swarm had trained further, so its model prevailed. The last discarded model,
     {last.digest.slice(0, 8)} of {timestamp(Date.parse(last.time))}, had {some(last.applied_steps, "applied step")}.
-    Export it with <code>qres swarm model --step {last.step}</code>.
+    Export it with <code>qres swarm model --digest {last.digest.slice(0, 8)}</code>.
   </section>
 {/if}
 {#if kept.length > 0}
