@@ -29,7 +29,7 @@ static void plan_learning(struct qres_training *training, uint32_t limit,
     training->coefficients = (uint16_t)(is_small ? training->weights : limit);
     ratio = (double)training->weights / qres_training_coefficients(training);
     training->change_bits = is_small && !is_frugal ? 8 : 4;
-    /* With unscaled features, the smallest weight of a block can matter most. */
+    /* With unscaled features, a block's smallest weight can matter most. */
     if (!is_frugal && training->weights <= PLAN_PRECISE_WEIGHTS_MAX) {
         training->change_bits = QRES_PRECISE_BITS;
     }
