@@ -60,9 +60,9 @@ def first_model_is_trained_and_exported(trial: Trial) -> None:
     import numpy as np
 
     follow(trial, read_section("Train your own model"))
-    first, *_, last = list_models(trial, "trial")
+    last = list_models(trial, "trial")[-1]
     assert last["applied_steps"] == 20 and last["loss"] < 0.01, last
-    follow(trial, re.sub(r"--step \d+", f"--step {first['step']}",
+    follow(trial, re.sub(r"--applied-steps \d+", "--applied-steps 1",
                          read_section("Export an earlier model")))
     final, earlier = (
         abs(np.load(trial.directory / name)["w"] - np.linspace(-1, 1, 20)).mean()
