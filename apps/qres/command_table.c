@@ -376,10 +376,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
         {"swarm", "ACTION [NAME|FILE|FOLDER] [-- COMMAND...]",
          "create a swarm, or average a model through it" POSIX_NOTE,
          "A swarm is a group of recorders that train a model together, or "
-         "check each other's sensors, without a server. A vector swarm (init "
-         "--vector) averages the weights of your own model. For a large model "
-         "(init --model), nodes exchange a few coefficients through rotating "
-         "aggregators.\n"
+         "check each other's sensors, without a server. To train a model, use "
+         "create and run. The other kinds of swarm come from init.\n"
          "create\tcreate the directory FOLDER for a swarm that trains your "
          "model, and print its guarantees and traffic. Requires --members and "
          "--model; accepts --always-on, --untrusted, --daily-bytes, "

@@ -293,7 +293,7 @@ class Swarm:
         unless it calls `model`, or `start` again, before its first change.
 
         Args:
-            initial: The weights that were given to `qres swarm init --model`, in any
+            initial: The weights given to `qres swarm create --model`, in any
                 form that `average` accepts; see `load_weights`. In a swarm created
                 with `--vector`, only their number is checked. By default, they are read
                 from `$QRES_INITIAL`, which `qres swarm run` sets, or from initial.npz.
