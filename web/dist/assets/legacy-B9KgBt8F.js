@@ -1,0 +1,1 @@
+import{$t as e}from"./index-CLeOmcRH.js";e();

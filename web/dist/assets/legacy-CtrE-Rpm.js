@@ -1,1 +1,0 @@
-import{$t as e}from"./index-DoucjCA5.js";e();
