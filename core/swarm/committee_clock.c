@@ -44,16 +44,52 @@ uint32_t qres_committee_step_after(const struct qres_committee *member,
     return step < UINT32_MAX ? (uint32_t)step : clock;
 }
 
-/* Groups with different clocks would otherwise skip past each other forever. */
-int qres_committee_may_follow(const struct qres_committee *member,
-                              const struct committee_message *message) {
-    uint32_t step = message->is_same_step
-                        ? qres_committee_step_after(member, message->height)
-                        : 0;
+static int has_honest_skip_offer(const struct qres_committee *member) {
+    const struct committee_peer *peers = committee_view(member, AREA_PEERS);
+    unsigned count = 0;
 
-    return message->height != 0 &&
-           (!is_far_ahead(message->height, member->step.index) ||
-            !is_far_ahead(message->height, step));
+    for (uint32_t i = 1; i < member->peer_count; i++) {
+        count += peers[i].is_ahead && peers[i].offers_skip;
+    }
+    return count > member->config.training.faults;
+}
+
+/* Groups with different clocks would otherwise skip past each other forever. */
+int qres_committee_may_follow(struct qres_committee *member,
+                              const struct committee_message *message) {
+    uint32_t height = message->height;
+    int is_future = is_far_ahead(height, member->step.index);
+
+    message->peer->offers_skip =
+        is_future && message->is_same_step &&
+        !is_far_ahead(height, qres_committee_step_after(member, height));
+    if (!is_future) {
+        return height != 0;
+    }
+    return message->peer->offers_skip &&
+           (member->step.index == qres_committee_clock_step(member) ||
+            has_honest_skip_offer(member));
+}
+
+/* A swarm that has already skipped is about a whole cycle ahead, or more. */
+int qres_committee_defers_skip(const struct qres_committee *member) {
+    const struct committee_peer *peers = committee_view(member, AREA_PEERS);
+    const uint8_t *result = committee_view(member, AREA_RESULT);
+    uint32_t clock = qres_committee_clock_step(member);
+
+    if (committee_is_chained(member) || member->step.rank == RANK_NONE ||
+        member->step.index == clock ||
+        member->height - clock > STEP_CYCLE / 2) {
+        return 0;
+    }
+    for (uint32_t i = 1; i < member->peer_count; i++) {
+        if (qres_committee_lists(result, peers[i].number) &&
+            qres_committee_update(member, &peers[i]) == NULL &&
+            !qres_committee_is_revoked(member, peers[i].number)) {
+            return 1;
+        }
+    }
+    return 0;
 }
 
 uint32_t qres_committee_epoch_of(const struct qres_committee *member,

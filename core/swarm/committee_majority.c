@@ -270,6 +270,28 @@ static int make_candidate(struct qres_committee *member) {
     return 1;
 }
 
+static int is_any_seat_absent(const struct qres_committee *member) {
+    const struct committee_route *routes = committee_view(member, AREA_ROUTES);
+    uint32_t present = 1;
+
+    for (uint32_t i = 0; i < member->config.policy.fleet; i++) {
+        present += routes[i].step.has_promised;
+    }
+    return present < member->config.policy.fleet;
+}
+
+/*
+ * Saves the candidate first if a crash could leave the vote in doubt: nobody
+ * else holds a new one yet, and an old one does not show the later ballot.
+ */
+static void store_acceptance(struct qres_committee *member) {
+    if (member->step.chosen.height != current_ballot(member) ||
+        (member->step.rank == 0 && is_any_seat_absent(member))) {
+        member->events |= QRES_COMMITTEE_UNSAVED;
+    }
+    qres_committee_store_vote(member);
+}
+
 static void start_ballot(struct qres_committee *member) {
     uint32_t height = latest_candidate(member).height;
 
@@ -284,7 +306,7 @@ static void start_ballot(struct qres_committee *member) {
     }
     member->step.chosen =
         (struct committee_candidate){current_ballot(member), height};
-    qres_committee_store_vote(member);
+    store_acceptance(member);
 }
 
 static void gather_majority(struct qres_committee *member) {
@@ -319,7 +341,7 @@ void qres_committee_run_majority(struct qres_committee *member) {
             start_ballot(member);
         } else if (step->chosen.height != 0 &&
                    step->chosen.height == member->accepted.height) {
-            qres_committee_store_vote(member);
+            store_acceptance(member);
         }
     }
     if (step->chosen.height == 0) {

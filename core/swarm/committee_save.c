@@ -46,16 +46,17 @@ size_t qres_committee_save_bound(const struct qres_committee *member) {
 /* Returns the bytes written. */
 static size_t save_vote(const struct qres_committee *member, uint8_t *out) {
     const uint8_t *candidate = committee_view(member, AREA_CANDIDATE);
+    struct committee_candidate held = member->step.ballot == BALLOT_STORING
+                                          ? member->step.chosen
+                                          : member->accepted;
     size_t size =
-        member->accepted.height == 0
+        held.height == 0
             ? 0
             : qres_committee_layout_of(member, candidate).coefficients;
-    int is_complete = member->lost_ballot <= member->accepted.ballot &&
-                      (member->step.ballot != BALLOT_STORING ||
-                       member->step.chosen.height == 0);
+    int is_complete = member->lost_ballot <= held.ballot;
 
     qres_store32(out, is_complete ? member->next_vote : 0);
-    qres_store32(out + SAVED_AT_BALLOT, member->accepted.ballot);
+    qres_store32(out + SAVED_AT_BALLOT, held.ballot);
     qres_store32(out + SAVED_AT_SIZE, (uint32_t)size);
     memcpy(out + SAVED_VOTE_SIZE, candidate, size);
     return SAVED_VOTE_SIZE + size;
@@ -133,6 +134,7 @@ static struct committee_candidate restore_vote(struct qres_committee *member,
                                                const uint8_t *in) {
     const uint8_t *candidate = in + SAVED_VOTE_SIZE;
     size_t size = qres_load32(in + SAVED_AT_SIZE);
+    uint32_t covered = qres_load32(in);
     struct committee_candidate restored = {0};
 
     if (size != 0) {
@@ -143,8 +145,10 @@ static struct committee_candidate restore_vote(struct qres_committee *member,
         restored.ballot = qres_load32(in + SAVED_AT_BALLOT);
         restored.height = qres_load32(candidate);
     }
-    if (qres_load32(in) == member->lost_ballot) {
+    if (covered == member->lost_ballot) {
         member->lost_ballot = 0;
+    } else if (covered == restored.ballot && covered > member->next_vote) {
+        member->next_vote = covered; /* it crashed before it stored this */
     }
     return restored;
 }

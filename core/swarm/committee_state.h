@@ -117,7 +117,8 @@ struct committee_peer {
     uint8_t strikes;             /* failures as the source of a result */
     uint8_t is_ahead;            /* its last datagram showed a newer result */
     uint8_t activity;            /* enum committee_activity, as last reported */
-    uint8_t was_level; /* any of its datagrams showed no newer result */
+    bool was_level : 1;   /* any of its datagrams showed no newer result */
+    bool offers_skip : 1; /* its newer result would make the member skip */
     uint32_t number;
     uint32_t heard; /* step of its last datagram, plus 1 */
     struct {
@@ -459,8 +460,10 @@ uint32_t qres_committee_clock_step(const struct qres_committee *member);
 uint32_t qres_committee_step_after(const struct qres_committee *member,
                                    uint32_t height);
 /* Returns 0 if the sender's result is too far in the future to be fetched. */
-int qres_committee_may_follow(const struct qres_committee *member,
+int qres_committee_may_follow(struct qres_committee *member,
                               const struct committee_message *message);
+/* Whether a proposal now could exclude a contributor that cannot skip (2.4). */
+int qres_committee_defers_skip(const struct qres_committee *member);
 /* Returns the epoch that a certificate must reach to cover a step. */
 uint32_t qres_committee_epoch_of(const struct qres_committee *member,
                                  uint32_t step);

@@ -36,7 +36,9 @@ struct qres_committee_port {
     void (*reconnect)(void *context, const struct qres_address *to);
     /*
      * Starts to store `next_vote` durably. The host reports success with
-     * qres_committee_stored(); until then the member does not vote.
+     * qres_committee_stored(); until then the member does not vote. If the same
+     * call returns QRES_COMMITTEE_UNSAVED, saving first lets a trusting swarm
+     * with absent members continue after a crash.
      */
     void (*store)(void *context, uint32_t next_vote);
     /* Returns 1 if the node with this number is revoked. Optional. */

@@ -100,7 +100,7 @@ def check_window(report):
 def check_majority(report):
     errors, _ = search("Majority.pml", [], False)
     report.row(errors == 0, "a result has one certified child")
-    for define in ("FRESH", "AMNESIA"):
+    for define in ("FRESH", "AMNESIA", "HASTE"):
         errors, _ = search("Majority.pml", [define], False)
         report.row(errors > 0, f"finds: {define}")
 

@@ -382,6 +382,20 @@ static void released_policy_waits_for_a_near_future(void **state) {
     assert_int_equal(model_of(0).step, 1069);
 }
 
+/* Node 3 could run release 0.5, which would never follow a skip. */
+static void slow_quorum_leaves_no_contributor_behind(void **state) {
+    (void)state;
+    open_kind(RELEASED, 4);
+    expect_training();
+    set_clocks(0x7, -HOUR_US / 3);
+    run_steps(30);
+    assert_int_equal(model_of(0).step, 1019);
+    expect_stall(0, "the model is from a future step");
+    set_clocks(0, 0);
+    expect_training();
+    assert_int_equal(model_of(0).step, 1069);
+}
+
 static void vote_without_a_result_blocks_no_earlier_step(void **state) {
     (void)state;
     for (unsigned i = 0; i < 4; i++) {
@@ -436,6 +450,28 @@ static void one_member_causes_no_skip_and_no_report(void **state) {
     }
 }
 
+static void one_member_relays_no_second_skip(void **state) {
+    (void)state;
+    for (unsigned kind = RELEASED; kind <= UNTRUSTING; kind++) {
+        uint64_t step;
+
+        open_kind(kind, 4);
+        set_clocks(ALL, HOUR_US);
+        expect_training();
+        set_clocks(0, 0);
+        expect_training();
+        step = model_of(0).step;
+        set_clocks(0xe, -HOUR_US / 3);
+        run_steps(12);
+        assert_true(model_of(3).step > step + 60000);
+        set_clocks(0x6, -HOUR_US / 3);
+        run_steps(12);
+        assert_int_equal(model_of(0).step, step);
+        set_clocks(0, 0);
+        expect_training();
+    }
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -452,7 +488,9 @@ int main(void) {
     ROWS_TEST(&rows, late_start_in_the_future_blocks_no_later_vote);
     ROWS_TABLE(&rows, check_future_model, future_cases);
     ROWS_TEST(&rows, released_policy_waits_for_a_near_future);
+    ROWS_TEST(&rows, slow_quorum_leaves_no_contributor_behind);
     ROWS_TEST(&rows, vote_without_a_result_blocks_no_earlier_step);
     ROWS_TEST(&rows, one_member_causes_no_skip_and_no_report);
+    ROWS_TEST(&rows, one_member_relays_no_second_skip);
     return rows_run("stalls", &rows);
 }

@@ -273,6 +273,55 @@ static void candidate_survives_a_restart(void **state) {
     assert_true(lineage_of(1).depth > 1);
 }
 
+/* Like a recorder, it saves when asked to, and before it stores a vote. */
+static void run_until_crash(unsigned victims, unsigned phases) {
+    static uint8_t disks[2][NET_SAVED_SIZE];
+    size_t sizes[2] = {0};
+
+    for (unsigned phase = 0; phase <= phases; phase++) {
+        scene.side = phase == phases; /* the last datagrams are lost */
+        for (unsigned i = 0; i < 2; i++) {
+            if (phase == 0 || (nodes[i].events & QRES_COMMITTEE_UNSAVED) != 0) {
+                sizes[i] = qres_committee_save(nodes[i].member, disks[i]);
+            }
+            nodes[i].events = 0;
+        }
+        net_run(&net, 1);
+    }
+    scene.side = 0;
+    for (unsigned i = 0; i < 2; i++) {
+        if ((victims >> i & 1) != 0) {
+            net_start(&nodes[i]);
+            assert_int_equal(
+                qres_committee_restore(nodes[i].member, disks[i], sizes[i]), 0);
+        }
+    }
+}
+
+static void bare_majority_survives_a_crash_at_any_time(void **state) {
+    static const unsigned phases[NET_NODES_MAX] = {1, 1};
+    unsigned stalls = 0;
+
+    (void)state;
+    for (unsigned i = 0; i < 6 * NET_STEP; i++) {
+        uint32_t depth;
+
+        open_chained(3, 3, TRUSTING);
+        nodes[2].member = NULL;
+        train(phases, 6);
+        if (i % 2 != 0) { /* the next leader repeats an undecided candidate */
+            nodes[1].has_stuck_disk = 1;
+            net_run(&net, NET_STEP);
+            nodes[1].has_stuck_disk = 0;
+        }
+        run_until_crash(1 + i / 2 % 3, i / 6);
+        depth = lineage_of(0).depth;
+        train(phases, 12);
+        stalls += lineage_of(0).depth < depth + 3;
+    }
+    assert_int_equal(stalls, 0);
+}
+
 /* Nodes 1 and 2 apply nothing until node 0 returns, and nothing is lost. */
 static void expect_wait_for_leader(void) {
     const unsigned phases[NET_NODES_MAX] = {0, 9, 9};
@@ -469,6 +518,7 @@ int main(void) {
     ROWS_TEST(&rows, only_a_majority_of_seats_trains);
     ROWS_TEST(&rows, majority_completes_a_hidden_result);
     ROWS_TEST(&rows, candidate_survives_a_restart);
+    ROWS_TEST(&rows, bare_majority_survives_a_crash_at_any_time);
     ROWS_TEST(&rows, lost_candidate_is_awaited);
     ROWS_TEST(&rows, candidate_from_the_future_is_awaited);
     ROWS_TEST(&rows, promise_outlasts_a_clock_correction);

@@ -81,14 +81,15 @@ static int save_all(struct node_host *host) {
 static void write_all(uv_work_t *work) {
     struct node_host *host = work->data;
 
-    if (host->slot != NULL) {
-        host->slot_result =
-            member_disk_speak(&host->disk, host->slot, host->slot_size);
-    }
     /* A discarded model is saved before its successor overwrites it. */
     history_batch_save(&host->history.batch);
     host->save_result =
         host->is_saving ? save_all(host) : member_disk_save_model(&host->disk);
+    /* A vote follows the state that holds its candidate. */
+    if (host->slot != NULL) {
+        host->slot_result =
+            member_disk_speak(&host->disk, host->slot, host->slot_size);
+    }
     if (host->syncs_submission &&
         folder_sync_file(host->committee.store.file) != 0) {
         host->save_result = QRES_E_IO;

@@ -40,14 +40,20 @@ static int on_is_revoked(void *context, uint32_t number) {
     return member->port.is_revoked(member->port.context, number);
 }
 
-/* One record is written at a time; a newer value follows it. */
+/* The vote waits for the end of its event, which may ask to save first. */
 static void on_store(void *context, uint32_t next_vote) {
     struct member *member = context;
 
     member->committee->next_vote = next_vote;
+    member->committee->has_new_vote = true;
+}
+
+/* One record is written at a time; a newer value follows it. */
+static void write_vote(struct member *member) {
+    member->committee->has_new_vote = false;
     if (member->storing == 0) {
         member->storing = VOTE_RECORD_SIZE;
-        qres_store32(member->stored, next_vote);
+        qres_store32(member->stored, member->committee->next_vote);
         member->port.store(member->port.context, member->stored,
                            member->storing);
     }
@@ -59,7 +65,7 @@ void member_committee_stored(struct member *member, int result) {
 
     member->storing = 0;
     if (written != committee->next_vote) {
-        on_store(member, committee->next_vote);
+        write_vote(member);
     }
     if (result == QRES_OK) {
         qres_committee_stored(committee->core, written);
@@ -124,17 +130,21 @@ void member_committee_start(struct member *member, uint64_t now_us,
     read_model(committee);
 }
 
-static void note_events(struct member_committee *committee, unsigned events) {
+static void note_events(struct member *member, unsigned events) {
+    struct member_committee *committee = member->committee;
+
     committee->events |= events;
     committee->is_unsaved |= (events & QRES_COMMITTEE_UNSAVED) != 0;
     if ((events & QRES_COMMITTEE_MODEL) != 0) {
         read_model(committee);
     }
+    if (committee->has_new_vote) {
+        write_vote(member);
+    }
 }
 
 void member_committee_tick(struct member *member, uint64_t now_us) {
-    note_events(member->committee,
-                qres_committee_tick(member->committee->core, now_us));
+    note_events(member, qres_committee_tick(member->committee->core, now_us));
 }
 
 void member_committee_link(struct member *member, uint64_t now_us,
@@ -149,10 +159,9 @@ void member_committee_link(struct member *member, uint64_t now_us,
         !qres_committee_is_datagram(effect->bytes, effect->size)) {
         return;
     }
-    note_events(committee,
-                qres_committee_receive(committee->core, now_us,
-                                       &effect->address, effect->certificate,
-                                       effect->bytes, effect->size));
+    note_events(member, qres_committee_receive(
+                            committee->core, now_us, &effect->address,
+                            effect->certificate, effect->bytes, effect->size));
     peer = qres_link_peers_at(&peers, &effect->address);
     if (peer != NULL) {
         qres_committee_get_status(committee->core, &status);

@@ -270,6 +270,7 @@ struct member_committee {
     uint32_t next_vote; /* the newest value that is to be stored */
     unsigned events;    /* for member_take_events() */
     struct qres_committee_model model; /* the newest; no contributors: none */
+    bool has_new_vote;                 /* from the current event */
     bool is_unsaved;
     uint64_t memory[];
 };
