@@ -338,7 +338,7 @@ def steps_may_last_days(directory):
     with CommitteeSwarm(
         BUILD, directory, 4, *SMALL, "--round", "259200", speed=259200, loss=0.3
     ) as swarm:
-        swarm.start_all()
+        swarm.start_all("--submission-expiry", "1000000")  # step() does not wait
         assert swarm.policy(1)["step_seconds"] == 259200
         assert_close(step(swarm)["weights"], CHANGE)
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import sys
 import warnings
+from contextlib import closing
 
 import swarm_package
 from harness import BUILD, NAMES, free_ports, swarm_directory, tap
@@ -68,6 +69,36 @@ def a_retry_after_a_crash_counts_once(directory):
                 swarm.apply((2, 3, 4), count)
                 swarm.apply(OTHERS)
                 assert times_listed(swarm, 4) == count, moment
+
+
+def a_retry_after_a_power_failure_counts_once(directory):
+    def fail_power(synced):
+        swarm.kill(4)
+        record.write_bytes(synced[:56] + b"the identifier of an earlier boot...")
+        swarm.connect([4])
+
+    for swarm in swarms(directory, RELEASED, TRUSTING):
+        with swarm:
+            swarm.connect(swarm.numbers)
+            record, = swarm.directory.glob("state4/swarm/*/submission")
+            synced = record.read_bytes()
+            swarm.submit(4, 1)
+            swarm.apply(OTHERS)
+            fail_power(synced)
+            swarm.terminate(4)  # a clean stop does not remove the doubt
+            swarm.connect([4])
+            assert "may already have" in str(swarm.submit(4, 1))
+            swarm.apply(OTHERS)
+            assert times_listed(swarm, 4) == 1
+            model = swarm.apply(swarm.numbers, 2)
+            assert times_listed(swarm, 4) == 2
+
+            # The newest model cannot include a change that was trained from it.
+            fail_power(synced)
+            assert swarm.submit(4, 3, parent=model["digest"])[0] == 504
+            assert swarm.apply((2, 3))["contributors"] == [2, 3, 4]
+            swarm.terminate(4)
+            assert record.stat().st_size == 56
 
 
 def a_retry_after_a_restart_returns_the_model(directory):
@@ -134,12 +165,28 @@ def abandon(swarm, number, value):
     assert receive(request)[0] == 504
 
 
-def a_change_submitted_without_waiting_stays(directory):
+def a_change_submitted_without_waiting_stays_an_hour(directory):
     with TrainingSwarm(BUILD, directory, 4, *RELEASED) as swarm:
         swarm.connect(swarm.numbers)
         swarm.submit(4, 1)
         swarm.pass_steps(12)
         assert swarm.apply(OTHERS)["contributors"] == [1, 2, 3, 4]
+        client = start_client(swarm, 4)
+        raises(TimeoutError, "", client.average, {"w": np.ones(3)})
+        assert run_average(swarm, 3).returncode == 1
+        swarm.kill(1)
+        swarm.kill(2)
+        swarm.pass_steps(3600 / swarm.round_s + 10)
+        assert "withdrew" in swarm.log(3) and "withdrew" in swarm.log(4)
+
+
+def the_change_of_a_killed_client_expires(directory):
+    with TrainingSwarm(BUILD, directory, 4, *TRUSTING) as swarm:
+        swarm.connect(swarm.numbers)
+        with closing(swarm.send(4, f"{MODEL}?timeout=1e6", swarm.body(4, 50))):
+            swarm.pass_steps(1)
+        swarm.pass_steps(10)
+        assert swarm.apply(OTHERS)["contributors"] == [1, 2, 3]
 
 
 def only_abandoned_changes_expire(directory):
@@ -216,10 +263,12 @@ def invalid_reports_are_refused(directory):
 
 CASES = [
     a_retry_after_a_crash_counts_once,
+    a_retry_after_a_power_failure_counts_once,
     a_retry_after_a_restart_returns_the_model,
     a_parent_identifies_a_retry_after_a_lost_response,
     clients_continue_after_an_unknown_outcome,
-    a_change_submitted_without_waiting_stays,
+    a_change_submitted_without_waiting_stays_an_hour,
+    the_change_of_a_killed_client_expires,
     only_abandoned_changes_expire,
     start_withdraws_unless_a_client_waits,
     loss_and_examples_count_or_cause_a_notice,

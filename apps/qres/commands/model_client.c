@@ -205,7 +205,9 @@ static enum exit_code report(const struct model_client *client,
 }
 
 static void set_wait(struct model_client *client, double deadline_s) {
-    double left_s = fmax(deadline_s - monotonic_s(), 0);
+    /* With a timeout of 0, the recorder would keep the change for an hour. */
+    double left_s =
+        fmax(deadline_s - monotonic_s(), client->timeout_s > 0 ? 0.01 : 0);
 
     client->call.wait_s = left_s + RESPONSE_S;
     if (isfinite(left_s)) {

@@ -16,6 +16,7 @@ from .errors import SwarmConnectionError, SwarmTimeoutError, UsageError
 
 RESPONSE_S = 30.0  # allowed for a response that is due
 RESTART_S = 60.0  # allowed for a restart if the call has no timeout
+TIMEOUT_MIN_S = 0.001  # with 0, the recorder would keep an abandoned change for an hour
 RETRY_INTERVAL_S = 0.25
 RETRY_INTERVAL_MAX_S = 5.0
 RESPONSE_SIZE_MAX = 16 << 20
@@ -62,7 +63,7 @@ class RecorderHttp:
             target = query
             wait_s: float | None = RESPONSE_S
             if body is not None and deadline is not None:
-                remaining = max(deadline - started, 0)
+                remaining = max(deadline - started, TIMEOUT_MIN_S if timeout else 0)
                 target += f"{'&' if query else '?'}timeout={remaining:.3f}"
                 wait_s = remaining + RESPONSE_S
             elif body is not None:

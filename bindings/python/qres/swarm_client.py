@@ -33,6 +33,7 @@ from .recorder_http import (
     RESPONSE_S,
     RESTART_S,
     RETRY_INTERVAL_S,
+    TIMEOUT_MIN_S,
     RecorderHttp,
     read_refusal,
 )
@@ -628,8 +629,8 @@ class Swarm:
         if self._projected and self._request_policy(timeout) != self._policy:
             raise UsageError(f"{self.url}: the recorder has joined another swarm; call "
                              "start(initial_weights) again")
-        if timeout is not None:
-            timeout = max(timeout - (time.monotonic() - started), 0)
+        if timeout:
+            timeout = max(timeout - (time.monotonic() - started), TIMEOUT_MIN_S)
         response = self._http.request(query, body, timeout)
         return self._read_model(response, self._projected)
 

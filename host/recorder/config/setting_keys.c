@@ -765,8 +765,8 @@ const struct setting_key setting_keys[] = {
      OF(submission_expiry), .initial = "8", .is_quiet = true,
      .help = "withdraw a change for which no client has waited in this many "
              "training steps",
-     .details = "Applies to swarms with aggregators, but not to a change that "
-                "is submitted with a timeout of 0."},
+     .details = "Applies to swarms with aggregators. A change that "
+                "is submitted with a timeout of 0 stays an hour longer."},
     {.name = NULL}};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,

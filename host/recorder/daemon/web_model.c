@@ -353,9 +353,10 @@ static struct http_exchange *release(struct waiter *waiter) {
         at = &(*at)->next;
     }
     *at = waiter->next;
-    /* With timeout=0, a client never meant to wait, so it has not given up. */
-    if (--submission->waiter_count == 0 && waiter->limits.timeout_s > 0) {
-        note_trainer(waiter->web, TRAINER_LEFT);
+    if (--submission->waiter_count == 0) {
+        note_trainer(waiter->web, waiter->limits.timeout_s > 0
+                                      ? TRAINER_LEFT
+                                      : TRAINER_DETACHED);
     }
     http_wait(waiter->exchange, &(struct http_worker){0});
     uv_close((uv_handle_t *)&waiter->timer, on_timer_closed);

@@ -21,6 +21,7 @@
 #include "wall_clock.h"
 
 #define TRAINER_LEASE_US 10000000 /* that the swarm waits after a start */
+#define DETACHED_US      UINT64_C(3600000000) /* see TRAINER_DETACHED */
 
 static struct qres_committee *core_of(const struct committee_host *committee) {
     return member_committee(committee->node->member);
@@ -106,7 +107,8 @@ static void fail_dropped(struct committee_host *committee) {
         committee, "consumed",
         committee->store.record.outcome == OUTCOME_EXPIRED
             ? stall_report_explain_expiry(committee->node)
-            : "this change may already have counted in a model that the node "
+            : "this change may already have counted, before a crash or in a "
+              "model that the node "
               "missed, so it is not sent again; train again from the current "
               "model");
 }
@@ -277,6 +279,28 @@ static void begin_record(struct committee_host *committee,
     submission_store_begin(&committee->store, &record);
 }
 
+/*
+ * After a power failure, any request may be a retry. Only a model from which it
+ * was trained is known not to include it.
+ */
+static void replace_lost_record(struct committee_host *committee,
+                                const uint8_t fingerprint[QRES_BLAKE3_SIZE],
+                                const uint8_t *parent) {
+    struct submission_record record = {.outcome = OUTCOME_OPEN};
+    struct swarm_model model;
+
+    memcpy(record.fingerprint, fingerprint, sizeof record.fingerprint);
+    if (committee_host_read(committee, &model)) {
+        bool is_parent = parent != NULL && !model.training->is_masked &&
+                         memcmp(parent, model.digest, sizeof model.digest) == 0;
+
+        submission_record_settle(&record, &model,
+                                 is_parent ? OUTCOME_OPEN : OUTCOME_UNKNOWN);
+        record.first_step = record.checked_height;
+    }
+    submission_store_begin(&committee->store, &record);
+}
+
 static void hold_submission(struct committee_host *committee,
                             const struct model_submission *submission) {
     float loss = (float)submission->loss;
@@ -319,6 +343,11 @@ int committee_host_submit(struct committee_host *committee,
     if (!is_retry) {
         RETURN_IF_ERROR(check_range(committee, submission, fault));
     }
+    if (committee->store.is_doubtful && !is_retry) {
+        replace_lost_record(committee, fingerprint, submission->parent);
+        is_retry = true;
+    }
+    committee->store.is_doubtful = false;
     hold_submission(committee, submission);
     committee->is_retry = is_retry;
     committee->sent_height = is_retry ? record->first_step + 1 : 0;
@@ -480,7 +509,9 @@ void committee_host_expire(struct committee_host *committee) {
         committee->abandoned_us = now_us;
     }
     if (is_pending(committee) && committee->abandoned_us != 0 &&
-        (now_us - committee->abandoned_us) / host->policy.period_us >=
+        now_us - committee->abandoned_us >= committee->grace_us &&
+        (now_us - committee->abandoned_us - committee->grace_us) /
+                host->policy.period_us >=
             committee->expiry_steps) {
         news("swarm %s: withdrew a change for which no client has waited "
              "in %" PRIu32 " steps; see the setting submission-expiry",
@@ -506,6 +537,8 @@ void committee_host_note_trainer(struct committee_host *committee,
         }
         break;
     case TRAINER_LEFT:
+    case TRAINER_DETACHED:
+        committee->grace_us = event == TRAINER_DETACHED ? DETACHED_US : 0;
         committee->abandoned_us = link_udp_now();
         break;
     case TRAINER_ANSWERED:
@@ -751,7 +784,8 @@ void committee_host_start(struct committee_host *committee) {
     }
     /* A second update in this step could be mistaken for the first. */
     if (committee->node != NULL &&
-        committee->store.record.outcome == OUTCOME_OPEN &&
+        (committee->store.record.outcome == OUTCOME_OPEN ||
+         committee->store.is_doubtful) &&
         !committee->node->file.training.is_masked) {
         qres_committee_resume(core_of(committee), link_udp_now());
     }

@@ -203,6 +203,7 @@ int membership_submit(struct membership *membership,
 enum trainer_event {
     TRAINER_WAITS,    /* for the outcome, which watchers may receive at once */
     TRAINER_LEFT,     /* without the outcome, so the submission will expire */
+    TRAINER_DETACHED, /* it never meant to wait, so expiry is an hour later */
     TRAINER_ANSWERED, /* with the outcome */
     TRAINER_STARTS,   /* from the newest model, withdrawing the submission */
     TRAINER_WORKS,    /* so steps wait for it a little longer */

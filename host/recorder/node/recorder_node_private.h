@@ -159,11 +159,15 @@ void history_host_close(struct history_host *history);
 /* ==== Submission store (submission_store.c) =============================== */
 
 /* Failures are logged, and do not stop training. */
+enum { BOOT_ID_SIZE = 36 };
+
 struct submission_store {
     struct submission_record record;
     const char *directory;
     uint64_t delivered_ms; /* when it was forgotten; 0: the file is current */
     int file;
+    uint8_t boot[BOOT_ID_SIZE]; /* of the machine; zeros if unknown */
+    bool is_doubtful; /* the record of a later submission may be lost */
     bool is_unsynced; /* the worker has yet to sync a new submission */
     bool is_failing;
 };
@@ -210,6 +214,7 @@ struct committee_host {
     enum submission_stage stage;
     struct submission_store store;
     uint64_t abandoned_us; /* when the last client left; 0: one is waiting */
+    uint64_t grace_us;     /* from then until the steps to its expiry count */
     uint32_t expiry_steps;
     uint32_t sent_height; /* as in struct qres_committee_submission */
     uint32_t loss;

@@ -5,7 +5,8 @@
  *
  * The record is overwritten in place, on the loop. That survives a crash of the
  * process at once and needs no free space. The worker syncs it afterwards, so
- * a slow disk does not delay a change.
+ * a slow disk does not delay a change. Until a clean stop, the file also names
+ * the machine's boot, which reveals a power failure before that sync.
  */
 #include "hook.h"
 #include "recorder_node.h"
@@ -16,11 +17,26 @@
 #include <string.h>
 
 #include "directories.h"
+#include "qres/bits.h"
 #include "recorder_node_private.h"
 #include "state_file.h"
 #include "wall_clock.h"
 
 #define DELIVERY_MS 1000 /* allowed for a response to leave the process */
+
+enum { MARKED_SIZE = SUBMISSION_RECORD_SIZE + BOOT_ID_SIZE + 4 };
+
+static bool read_boot_id(uint8_t id[BOOT_ID_SIZE]) {
+    int file = platform_open("/proc/sys/kernel/random/boot_id", PLATFORM_READ);
+    bool is_known;
+
+    if (file < 0) {
+        return false;
+    }
+    is_known = platform_read_at(file, id, BOOT_ID_SIZE, 0) == BOOT_ID_SIZE;
+    (void)platform_close(file);
+    return is_known;
+}
 
 static void report_unstored(struct submission_store *store) {
     if (!store->is_failing) {
@@ -42,9 +58,14 @@ static bool open_record_file(struct submission_store *store) {
 }
 
 void submission_store_save(struct submission_store *store) {
-    uint8_t bytes[SUBMISSION_RECORD_SIZE];
+    uint8_t bytes[MARKED_SIZE] = {0};
 
     submission_record_encode(&store->record, bytes);
+    if (!store->is_doubtful) {
+        memcpy(bytes + SUBMISSION_RECORD_SIZE, store->boot, BOOT_ID_SIZE);
+    }
+    qres_store32(bytes + MARKED_SIZE - 4,
+                 qres_crc32c(0, bytes, MARKED_SIZE - 4));
     store->delivered_ms = 0;
     if (open_record_file(store) &&
         file_write_at(store->file, bytes, sizeof bytes, 0)) {
@@ -56,15 +77,23 @@ void submission_store_save(struct submission_store *store) {
 
 void submission_store_open(struct submission_store *store,
                            const char *directory) {
-    uint8_t bytes[SUBMISSION_RECORD_SIZE] = {0};
+    uint8_t bytes[MARKED_SIZE] = {0};
+    int64_t size;
+    bool is_same_boot;
 
     *store = (struct submission_store){.directory = directory, .file = -1};
-    if (open_record_file(store) &&
-        platform_read_at(store->file, bytes, sizeof bytes, 0) != 0 &&
-        !submission_record_decode(&store->record, bytes)) {
+    size = open_record_file(store)
+               ? platform_read_at(store->file, bytes, sizeof bytes, 0)
+               : 0;
+    is_same_boot =
+        read_boot_id(store->boot) &&
+        memcmp(bytes + SUBMISSION_RECORD_SIZE, store->boot, BOOT_ID_SIZE) == 0;
+    if (size != 0 && !submission_record_decode(&store->record, bytes)) {
         news("%s/submission is damaged; if the last change is repeated, it may "
              "count twice",
              directory);
+    } else {
+        store->is_doubtful = size > SUBMISSION_RECORD_SIZE && !is_same_boot;
     }
     submission_store_save(store);
     if (!store->is_failing &&
@@ -78,6 +107,7 @@ void submission_store_open(struct submission_store *store,
 void submission_store_begin(struct submission_store *store,
                             const struct submission_record *record) {
     store->record = *record;
+    store->is_doubtful = false;
     submission_store_save(store);
     store->is_unsynced = !store->is_failing;
 }
@@ -97,7 +127,10 @@ void submission_store_tick(struct submission_store *store) {
 void submission_store_close(struct submission_store *store) {
     submission_store_tick(store);
     if (store->file >= 0) {
-        (void)folder_sync_file(store->file);
+        if (folder_sync_file(store->file) == 0 && !store->is_doubtful &&
+            !store->is_failing) {
+            (void)platform_truncate(store->file, SUBMISSION_RECORD_SIZE);
+        }
         (void)platform_close(store->file);
     }
 }
