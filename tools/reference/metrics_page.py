@@ -267,7 +267,7 @@ def event_kinds(root: Path) -> set[str]:
     kinds = set(literals(initialiser(verdicts, "kinds")))
     for path in recorder.rglob("*.c"):
         for argument in re.findall(
-            r"\b(?:hook_tell|hook_pass|tell)\("
+            r"\b(?:hook_tell|hook_pass|tell|announce_fate)\("
             r"(?:[^,()]|\((?:[^()]|\([^()]*\))*\))+, ([^,()]+),",
             read_code(path),
         ):
