@@ -373,75 +373,19 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres restore --state restored copy\n"
          "qres restore --state data copy oven --from 2016-02-01\n"},
     [COMMAND_SWARM] =
-        {"swarm", "ACTION [NAME|FILE|FOLDER] [-- COMMAND...]",
-         "create a swarm, or average a model through it" POSIX_NOTE,
-         "A swarm is a group of recorders that train a model together, or "
-         "check each other's sensors, without a server. To train a model, use "
-         "create and run. The other kinds of swarm come from init.\n"
-         "create\tcreate the directory FOLDER for a swarm that trains your "
-         "model, and print its guarantees and traffic. Requires --members and "
-         "--model; accepts --always-on, --untrusted, --daily-bytes, "
-         "--microcontrollers, --range, --contacts and --round\n"
-         "run\ttrain the swarm in FOLDER on this machine: start a recorder and "
-         "a copy of COMMAND for each member, with QRES_MEMBER (from 0), "
-         "QRES_MEMBERS, QRES_SWARM_URL and QRES_INITIAL (the initial weights) "
-         "set. Training ends when the first copy exits. Saves "
-         "FOLDER/model.npz, also after Ctrl-C, and renames an earlier one. The "
-         "next run continues, unless you delete FOLDER/run. Exits with status "
-         "1 if a copy fails or nothing is trained\n"
-         "init\tcreate the directory NAME with the key of the certificate "
-         "authority and one join file per node. A join file contains the "
-         "node's secret key and the swarm's policy. The policy cannot be "
-         "changed later; create a new swarm instead\n"
-         "add\twrite the next join file in FOLDER, the directory that init "
-         "created. Running nodes accept the new node without a restart. Exits "
-         "with status 1 if the swarm cannot grow\n"
-         "average\tsubmit the weights in FILE or on standard input to a "
-         "recorder, wait for the global model that includes them, and print "
-         "it, one weight per line. Accepts numbers separated by commas or "
-         "white space, a JSON array, the output of --json, or a .npy file. "
-         "With --model, reads and writes .npz files instead. "
-         "Exits with status 1 on a timeout\n"
-         "model\tprint the recorder's newest global model. Exits with status 1 "
-         "if there is none yet. With --model, writes it to OUT; before the "
-         "first step, that is the initial model. --applied-steps or --digest "
-         "selects a past model\n"
-         "history\tlist the global models that the recorder keeps: recent "
-         "ones, a selection of older ones, and discarded ones\n"
-         "roster\twrite FOLDER/masked.roster, which assigns the nodes to "
-         "groups for secure aggregation. Copy it to every node, and create it "
-         "again when nodes join or leave. With --epsilon, each group shares "
-         "the noise for differential privacy\n"
-         "replace\tcreate a join file for a device that replaces the node with "
-         "the join file FILE. authority.key must be in the same directory as "
-         "FILE. With rotating aggregators, the new device inherits any seat, "
-         "and FILE may have been lost",
+        {"swarm", "ACTION [ARGUMENT...]",
+         "train a model on several machines, without a server" POSIX_NOTE,
+         "A swarm is a group of recorders that train a model together. To "
+         "train your own, use create and then run. The other kinds of swarm, "
+         "such as those that check each other's sensors, come from init.",
          1, SIZE_MAX,
          "qres swarm create trial --members 4 --model initial.npz\n"
-         "qres swarm run trial -- python train.py\n"
-         "# Create a swarm for the recorders' built-in model\n"
-         "qres swarm init greenhouse --nodes 8 --contacts 192.0.2.7:7300\n"
-         "qres swarm add greenhouse --nodes 2\n"
-         "qres swarm roster greenhouse\n"
-         "# Create a neighbourhood, whose nodes check each other's column "
-         "temp\n"
-         "qres swarm init hill --nodes 5 --neighbours temp\n"
-         "qres swarm replace hill/node-02.join\n"
-         "# Create a vector swarm, and use it on each node\n"
-         "qres swarm init pumps --nodes 8 --vector 52 --contacts "
-         "192.0.2.7:7300\n"
-         "qres swarm average weights.npy --error 0.2 > global.txt\n"
-         "qres swarm model --json\n"
-         "# Create a swarm for a large model, and train on each node\n"
-         "qres swarm init gait --model w0.npz --coefficients 512\n"
-         "qres swarm model --model w0.npz -o w.npz\n"
-         "qres swarm average trained.npz --model w0.npz --base w.npz -o "
-         "w.npz\n"},
+         "qres swarm run trial -- python train.py\n"},
     [COMMAND_CERT] =
-        {"cert", "revoke|renew FOLDER NUMBER... | install FILE...",
+        {"cert", "revoke|renew DIR NUMBER... | install FILE...",
          "revoke or renew the certificates of swarm nodes" POSIX_NOTE,
          "revoke\tsign a revocation for each node NUMBER with the authority "
-         "key in FOLDER, the directory that swarm init created. Writes one "
+         "key in DIR, the directory that swarm init created. Writes one "
          "small file per node, which is not secret. Exits with status 1 if a "
          "number was never issued\n"
          "renew\twrite a certificate file, which is not secret, for each node "

@@ -520,8 +520,6 @@ static const struct cli_option last_option_table[] = {
      KNOWN_BY(UPLINK), 0, OPTION_FLAG},
     {"json", NULL, NULL, "for status and peers: print the report as JSON",
      FIELD(json), KNOWN_BY(NODE), 0, OPTION_FLAG},
-    {"json", NULL, NULL, "for average and model: print all fields as JSON",
-     FIELD(json), KNOWN_BY(SWARM), 0, OPTION_FLAG},
     {"quiet", NULL, NULL,
      "suppress status messages and reports, but not errors", FIELD(quiet),
      ALL & ~(REPORTERS | KNOWN_BY(HELP)), 'q', OPTION_FLAG},
@@ -583,10 +581,14 @@ static const struct cli_section help_sections[] = {
     {"Other", NULL},
 };
 
+static const struct cli_program *const command_actions[COMMAND_COUNT] = {
+    [COMMAND_SWARM] = &swarm_program};
+
 const struct cli_program qres_program = {
     .name = "qres",
     .commands = command_table,
     .command_count = COMMAND_COUNT,
+    .actions = command_actions,
     .options = option_table,
     .option_count = sizeof option_table / sizeof option_table[0],
     .groups = option_groups,

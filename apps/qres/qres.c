@@ -34,6 +34,18 @@ static enum exit_code close_output(enum exit_code code) {
     return fault_say(&fault, "standard output");
 }
 
+static void print_command_help(const struct options *options,
+                               enum command_id command) {
+    struct cli_line action = {.program = qres_program.actions[command]};
+
+    if (action.program != NULL && options->operand_count != 0 &&
+        cli_find_command(&action, options->operands[0])) {
+        cli_print_command_help(action.program, action.command);
+    } else {
+        cli_print_command_help(&qres_program, command);
+    }
+}
+
 static enum exit_code run_command(const char *program, enum command_id command,
                                   size_t word_count, const char **words) {
     struct string_array paths = {0};
@@ -52,7 +64,7 @@ static enum exit_code run_command(const char *program, enum command_id command,
         return code;
     }
     if (options.help || command_runs[command] == NULL) {
-        cli_print_command_help(&qres_program, command);
+        print_command_help(&options, command);
         return EXIT_CODE_DONE;
     }
     options.program = program;

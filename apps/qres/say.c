@@ -115,14 +115,22 @@ void say(const char *format, ...) {
     va_end(arguments);
 }
 
+static const char *usage_action;
+
+void say_set_action(const char *action) {
+    usage_action = action;
+}
+
 enum exit_code say_usage(const char *command, const char *format, ...) {
+    bool has_action = command != NULL && usage_action != NULL;
     va_list arguments;
 
     va_start(arguments, format);
     say_line(format, arguments);
     va_end(arguments);
-    (void)fprintf(stderr, "Try: qres%s%s --help\n", command != NULL ? " " : "",
-                  command != NULL ? command : "");
+    (void)fprintf(stderr, "Try: qres%s%s%s%s --help\n",
+                  command != NULL ? " " : "", command != NULL ? command : "",
+                  has_action ? " " : "", has_action ? usage_action : "");
     return EXIT_CODE_USAGE;
 }
 

@@ -43,6 +43,9 @@ void say(const char *format, ...) PRINTF_LIKE(1, 2);
 enum exit_code say_usage(const char *command, const char *format, ...)
     PRINTF_LIKE(2, 3);
 
+/* Makes say_usage() refer to the help of this action of its command. */
+void say_set_action(const char *action);
+
 /* Whether some of a report could not be written, as on a full disk. */
 bool say_report_is_lost(void);
 /* printf for a line of a report, or a part of one, that quotes the input. */

@@ -38,6 +38,10 @@ SETUP = {
                     "qres compress oven.csv -o data/archive/oven/2016-02-01.qres; "
                     "qres backup --state data copy",
     "qres swarm": "cp w0.npz initial.npz",
+    "qres swarm create": "cp w0.npz initial.npz",
+    "qres swarm add": "qres swarm init greenhouse --nodes 8",
+    "qres swarm roster": "qres swarm init greenhouse --nodes 8",
+    "qres swarm replace": "qres swarm init hill --nodes 5 --neighbours temp",
     "qres cert": "qres swarm init greenhouse --nodes 8",
     "qresd": "cp day1.csv oven.csv; "
              r"printf '[stream oven]\nfollow = oven.csv\n' >qresd.ini",
@@ -148,7 +152,8 @@ def check_choices(name: str, text: str, choices: Choices, build: Path,
             shell(f"{line} {chosen}", build, work)
 
 
-def check_command(name: str, choices: Choices, build: Path) -> None:
+def check_command(name: str, choices: Choices, build: Path) -> str:
+    """Returns the help of the command and of its actions."""
     with tempfile.TemporaryDirectory() as directory:
         work = Path(directory)
         make_inputs(work)
@@ -159,7 +164,11 @@ def check_command(name: str, choices: Choices, build: Path) -> None:
         options = re.findall(r"^  (?:-\w, |    )?(--[\w-]+)", text, re.MULTILINE)
         assert len(options) == len(set(options)), f"duplicate option in {options}"
         check_examples(name, text, build, work)
+        actions = text.partition("\nActions:\n")[2]
+        for action in re.findall(r"^  ([a-z]+)  ", actions, re.MULTILINE):
+            text += check_command(f"{name} {action}", choices, build)
         check_choices(name, text, choices, build, work)
+        return text
 
 
 def main() -> int:

@@ -51,6 +51,9 @@ def options(program):
         yield f"command {name} {command}"
         text = run(program, command, "--help").stdout if command != "help" \
             else ""
+        actions = text.partition("\nActions:\n")[2]
+        for action in re.findall(r"^  ([a-z]+)  ", actions, re.MULTILINE):
+            text += run(program, command, action, "--help").stdout
         usage = text.split("\n")[0]
         for action in re.findall(r"(?<= )[a-z]+(?:\|[a-z]+)+", usage):
             for one in action.split("|"):

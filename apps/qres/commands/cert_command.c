@@ -317,9 +317,8 @@ enum exit_code run_cert(const struct options *options) {
         return revoke(words[1], words + 2, count - 2, options);
     }
     if (strcmp(words[0], "install") != 0) {
-        return say_usage("cert",
-                         "expected `revoke FOLDER NUMBER...`, `renew FOLDER "
-                         "[NUMBER...]` or `install FILE...`");
+        return say_usage("cert", "expected `revoke DIR NUMBER...`, `renew DIR "
+                                 "[NUMBER...]` or `install FILE...`");
     }
     state = state_folder(options->state);
     if (state == NULL) {

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "option_table.h"
 #include "swarm_actions.h"
 
 #ifdef QRES_HAVE_SODIUM
@@ -148,23 +149,17 @@ static enum exit_code make_roster(const struct options *options) {
 #define WITH_SODIUM(run) NULL
 #endif
 
-enum {
-    INIT = 1,
-    REPLACE = 2,
-    ROSTER = 4,
-    AVERAGE = 8,
-    MODEL = 16,
-    ADD = 32,
-    HISTORY = 512,
-    CREATE = 1024,
-    RUN = 2048
-};
-
-struct action {
-    const char *name;
-    unsigned bit;
-    const char *operand; /* that it requires, or NULL */
-    command_run *run;    /* NULL: not in this build */
+/* NULL: not in this build. */
+static command_run *const action_runs[ACTION_COUNT] = {
+    [ACTION_CREATE] = WITH_SODIUM(run_swarm_create),
+    [ACTION_RUN] = WITH_SODIUM(run_swarm_trial),
+    [ACTION_INIT] = WITH_SODIUM(run_swarm_init),
+    [ACTION_ADD] = WITH_SODIUM(run_swarm_add),
+    [ACTION_REPLACE] = WITH_SODIUM(run_swarm_replace),
+    [ACTION_ROSTER] = WITH_SODIUM(make_roster),
+    [ACTION_AVERAGE] = run_swarm_average,
+    [ACTION_MODEL] = run_swarm_model,
+    [ACTION_HISTORY] = run_swarm_history,
 };
 
 bool has_shared_noise(const struct options *options) {
@@ -175,128 +170,82 @@ bool is_masked_init(const struct options *options) {
     return options->masked || has_shared_noise(options);
 }
 
-struct option_use { /* NOLINT(clang-analyzer-optin.*.Padding): few exist */
-    const char *name;
-    bool is_given;
-    unsigned actions;
-    bool is_released; /* 0.3 ignored it, so scripts may still pass it */
-};
+/* Release 0.3 ignored these, so scripts may still pass them. */
+static bool is_tolerated(const char *option, enum swarm_action action) {
+    static const char *const names[] = {"nodes", "contacts", "network",
+                                        "round", "kinds",    "neighbours",
+                                        "audit"};
 
-static enum exit_code check_uses(const struct options *options,
-                                 const struct action *action,
-                                 const struct option_use *uses, size_t count) {
-    for (size_t i = 0; i < count; i++) {
-        if (!uses[i].is_given || (uses[i].actions & action->bit) != 0) {
-            continue;
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strcmp(option, names[i]) == 0) {
+            return action == ACTION_INIT || action == ACTION_REPLACE ||
+                   action == ACTION_ROSTER;
         }
-        if (!uses[i].is_released && action->bit == INIT &&
-            uses[i].actions == ROSTER && options->epsilon == NULL &&
-            (options->model != NULL || options->vector != 0)) {
-            return say_usage("swarm", "--%s requires --masked or --epsilon E",
-                             uses[i].name);
-        }
-        if (!uses[i].is_released || (action->bit & (AVERAGE | MODEL | HISTORY |
-                                                    ADD | CREATE | RUN)) != 0) {
-            return say_usage("swarm", "--%s does not apply to %s; omit it",
-                             uses[i].name, action->name);
-        }
-        say("warning: --%s does not apply to %s and is ignored", uses[i].name,
-            action->name);
     }
-    return EXIT_CODE_DONE;
+    return false;
 }
 
 /* Reports an option that the action would ignore. */
 static enum exit_code check_options(const struct options *options,
-                                    const struct action *action) {
-    unsigned masking = is_masked_init(options) ? INIT | ROSTER : ROSTER;
-    const struct option_use uses[] = {
-        {"members", options->members != 0, CREATE, false},
-        {"range", options->range != NULL, CREATE, false},
-        {"always-on", options->always_on != 0, CREATE, false},
-        {"untrusted", options->untrusted, CREATE, false},
-        {"microcontrollers", options->microcontrollers, CREATE, false},
-        {"nodes", options->nodes != 0, INIT | ADD, true},
-        {"contacts", options->contacts != NULL, CREATE | INIT | ADD | REPLACE,
-         true},
-        {"network", options->network != 0, INIT, true},
-        {"round", options->round_text != NULL, CREATE | INIT | ROSTER, true},
-        {"kinds", options->kinds != NULL, INIT, true},
-        {"neighbours", options->neighbours != NULL, INIT, true},
-        {"vector", options->vector != 0, INIT, false},
-        {"forecast", options->forecast, INIT, false},
-        {"norm", options->norm != NULL, INIT, false},
-        {"aggregation", options->aggregation != 0, INIT, false},
-        {"no-freshness", options->no_freshness, INIT, false},
-        {"short-storms", options->short_storms, INIT, false},
-        {"publishers", options->publishers != NULL, INIT, false},
-        {"daily-bytes", options->daily_bytes != NULL, CREATE | INIT, false},
-        {"model", options->model != NULL, RUN | CREATE | INIT | AVERAGE | MODEL,
-         false},
-        {"base", options->base != NULL, AVERAGE, false},
-        {"output", options->output != NULL, RUN | AVERAGE | MODEL, false},
-        {"coefficients", options->coefficients != 0, INIT, false},
-        {"gain", options->gain != NULL, INIT, false},
-        {"momentum", options->momentum != NULL, INIT, false},
-        {"bits", options->bits != 0, INIT, false},
-        {"faults", options->faults != 0, INIT, false},
-        {"masked", options->masked, INIT, false},
-        {"audit", options->audit != 0, masking, true},
-        {"epsilon", options->epsilon != NULL, masking, false},
-        {"delta", options->delta != NULL, masking, false},
-        {"releases", options->releases != 0, masking, false},
-        {"bound", options->bound != NULL, masking, false},
-        {"days", options->days != NULL, masking, false},
-        {"group", options->group != 0, masking, false},
-        {"url", options->url != NULL, AVERAGE | MODEL | HISTORY, false},
-        {"token-file", options->token_file != NULL, AVERAGE | MODEL | HISTORY,
-         false},
-        {"json", options->json, AVERAGE | MODEL | HISTORY, false},
-        {"timeout", options->timeout != NULL, AVERAGE | MODEL, false},
-        {"error", options->error != NULL, AVERAGE, false},
-        {"loss", options->loss != NULL, AVERAGE, false},
-        {"examples", options->examples != 0, AVERAGE, false},
-        {"applied-steps", options->applied_steps != NULL, MODEL, false},
-        {"digest", options->digest != NULL, MODEL, false},
-        {"state", options->state != NULL, MODEL | HISTORY, false},
-        {"join", options->join_file != NULL, MODEL | HISTORY, false},
-        {"validity", options->validity != NULL, INIT | ADD | REPLACE, false},
-        {"like", options->like != 0, ADD, false},
-        {"force", options->force, RUN | REPLACE | AVERAGE | MODEL, false},
-        {"local", options->local, MODEL, false},
-    };
+                                    enum swarm_action action) {
+    const char *name = swarm_program.commands[action].name;
 
-    return check_uses(options, action, uses, sizeof uses / sizeof uses[0]);
+    for (size_t i = 0; i < swarm_program.option_count; i++) {
+        const struct cli_option *option = &swarm_program.options[i];
+        unsigned actions = cli_commands_with(&swarm_program, i);
+        bool lacks_masking = action == ACTION_INIT &&
+                             actions == (ACTION(INIT) | ACTION(ROSTER)) &&
+                             !is_masked_init(options);
+
+        if (actions == 0 || !cli_is_set(option, options) ||
+            ((actions >> action & 1) != 0 && !lacks_masking)) {
+            continue;
+        }
+        if (is_tolerated(option->name, action)) {
+            say("warning: --%s does not apply to %s and is ignored",
+                option->name, name);
+        } else if (lacks_masking && options->epsilon == NULL &&
+                   (options->model != NULL || options->vector != 0)) {
+            return say_usage("swarm", "--%s requires --masked or --epsilon E",
+                             option->name);
+        } else {
+            return say_usage("swarm", "--%s does not apply to %s; omit it",
+                             option->name, name);
+        }
+    }
+    return EXIT_CODE_DONE;
 }
 
 static enum exit_code run_action(const struct options *options,
-                                 const struct action *action) {
+                                 enum swarm_action id) {
+    const struct cli_command *action = &swarm_program.commands[id];
+    size_t operand_count = options->operand_count - 1;
     struct options parsed = *options;
     enum exit_code code;
 
-    if (action->run == NULL) {
+    if (action_runs[id] == NULL) {
         say("swarm: this command requires a build with libsodium; install the "
             "manylinux_2_34 wheel or the Debian packages, or build again with "
             "libsodium-dev, libuv1-dev, libhttp-parser-dev, libwslay-dev, "
             "libmd-dev and zlib1g-dev");
         return EXIT_CODE_INTERNAL;
     }
-    if (action->operand != NULL && options->operand_count < 2) {
+    if (operand_count < action->operand_min) {
         return say_usage("swarm", "%s requires %s", action->name,
-                         action->operand);
+                         action->operands);
     }
-    if ((action->bit & (MODEL | HISTORY)) != 0 && options->operand_count > 1) {
+    if (action->operand_max == 0 && operand_count != 0) {
         return say_usage("swarm",
                          "unexpected argument '%s': give the recorder's "
                          "address with --url, or its directory with --state",
                          options->operands[1]);
     }
-    if (action->bit != RUN && options->operand_count > 2) {
+    if (operand_count > action->operand_max) {
         return say_usage("swarm",
                          "unexpected argument '%.200s': %s accepts only one",
                          options->operands[2], action->name);
     }
-    if (options->round_text != NULL && action->bit != CREATE) {
+    if (options->round_text != NULL && id != ACTION_CREATE) {
         parsed.round =
             (uint32_t)scalar_parse_count(options->round_text, UINT32_MAX);
         if (parsed.round == 0) {
@@ -306,27 +255,16 @@ static enum exit_code run_action(const struct options *options,
                              options->round_text);
         }
     }
-    code = check_options(options, action);
-    return code != EXIT_CODE_DONE ? code : action->run(&parsed);
+    code = check_options(options, id);
+    return code != EXIT_CODE_DONE ? code : action_runs[id](&parsed);
 }
 
 enum exit_code run_swarm(const struct options *options) {
-    static const struct action actions[] = {
-        {"create", CREATE, "FOLDER", WITH_SODIUM(run_swarm_create)},
-        {"run", RUN, "FOLDER", WITH_SODIUM(run_swarm_trial)},
-        {"init", INIT, "NAME", WITH_SODIUM(run_swarm_init)},
-        {"add", ADD, "FOLDER", WITH_SODIUM(run_swarm_add)},
-        {"replace", REPLACE, "FILE", WITH_SODIUM(run_swarm_replace)},
-        {"roster", ROSTER, "FOLDER", WITH_SODIUM(make_roster)},
-        {"average", AVERAGE, NULL, run_swarm_average},
-        {"model", MODEL, NULL, run_swarm_model},
-        {"history", HISTORY, NULL, run_swarm_history},
-    };
+    struct cli_line line = {.program = &swarm_program};
 
-    for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++) {
-        if (strcmp(options->operands[0], actions[i].name) == 0) {
-            return run_action(options, &actions[i]);
-        }
+    if (cli_find_command(&line, options->operands[0])) {
+        say_set_action(options->operands[0]);
+        return run_action(options, (enum swarm_action)line.command);
     }
     return say_usage(
         "swarm",

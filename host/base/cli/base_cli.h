@@ -78,6 +78,11 @@ struct cli_program {
     /* Without commands, all options apply and operands are rejected. */
     const struct cli_command *commands;
     unsigned command_count;
+    /*
+     * NULL, or for each command NULL or a program whose commands are its
+     * actions. The parser then accepts the options of all these actions.
+     */
+    const struct cli_program *const *actions;
     const struct cli_option *options;
     size_t option_count;
     const struct cli_option_group *const *groups; /* follow `options` */
@@ -152,6 +157,15 @@ bool cli_find_command(struct cli_line *line, const char *name);
  * error. The number of operands is not checked if help was requested.
  */
 bool cli_parse(struct cli_line *line, void *target);
+
+/* Whether the option's field is nonzero. Not for OPTION_CUSTOM. */
+bool cli_is_set(const struct cli_option *option, const void *target);
+
+/*
+ * Returns a bit for each command that accepts an option with the name of option
+ * `index`, or 0 if an earlier option has that name.
+ */
+unsigned cli_commands_with(const struct cli_program *program, size_t index);
 
 /* ==== CLI help (cli_help.c) =============================================== */
 

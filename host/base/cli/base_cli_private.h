@@ -40,6 +40,12 @@ static inline bool cli_accepts(const struct cli_program *program,
            (option->commands >> command & 1) != 0;
 }
 
+/* Returns NULL unless the command has actions. */
+static inline const struct cli_program *
+cli_actions(const struct cli_program *program, unsigned command) {
+    return program->actions != NULL ? program->actions[command] : NULL;
+}
+
 static inline bool cli_has_choices(const struct cli_option *option) {
     return option->choices != NULL && option->kind != OPTION_COUNT &&
            option->kind != OPTION_NUMBER;

@@ -31,7 +31,9 @@ static void print_choice_pattern(const struct cli_program *program,
     }
 }
 
-static void print_choice_cases(const struct cli_program *program) {
+/* `parent` is the command whose actions `program` describes, or NULL. */
+static void print_choice_cases(const struct cli_program *program,
+                               const char *parent) {
     for (size_t i = 0; i < cli_option_count(program); i++) {
         const char *choices = cli_option_at(program, i)->choices;
 
@@ -39,7 +41,11 @@ static void print_choice_cases(const struct cli_program *program) {
             continue;
         }
         (void)printf("        ");
-        print_choice_pattern(program, cli_option_at(program, i));
+        if (parent != NULL) {
+            (void)printf("%s:--%s", parent, cli_option_at(program, i)->name);
+        } else {
+            print_choice_pattern(program, cli_option_at(program, i));
+        }
         (void)printf(") list='");
         for (const char *at = choices; *at != '\0'; at = cli_choice_next(at)) {
             (void)printf("%s%.*s", at == choices ? "" : " ",
@@ -63,6 +69,16 @@ static void print_option_names(const struct cli_program *program,
     (void)putchar('\'');
 }
 
+static void print_action_cases(const struct cli_program *actions) {
+    (void)printf("case ${COMP_WORDS[2]} in\n");
+    for (unsigned i = 0; i < actions->command_count; i++) {
+        (void)printf("                %s) ", actions->commands[i].name);
+        print_option_names(actions, i);
+        (void)printf(" ;;\n");
+    }
+    (void)printf("                *) list=--help ;;\n                esac");
+}
+
 static void print_option_cases(const struct cli_program *program) {
     if (program->command_count == 0) {
         (void)printf("            ");
@@ -73,7 +89,11 @@ static void print_option_cases(const struct cli_program *program) {
     (void)printf("            case ${COMP_WORDS[1]} in\n");
     for (unsigned i = 0; i < program->command_count; i++) {
         (void)printf("            %s) ", program->commands[i].name);
-        print_option_names(program, i);
+        if (cli_actions(program, i) != NULL) {
+            print_action_cases(cli_actions(program, i));
+        } else {
+            print_option_names(program, i);
+        }
         (void)printf(" ;;\n");
     }
     (void)printf("            esac\n");
@@ -99,7 +119,13 @@ void cli_print_completion(const struct cli_program *program) {
     (void)printf(
         "\n    else\n        case %s${COMP_WORDS[COMP_CWORD - 1]} in\n",
         program->command_count != 0 ? "${COMP_WORDS[1]}:" : "");
-    print_choice_cases(program);
+    print_choice_cases(program, NULL);
+    for (unsigned i = 0; i < program->command_count; i++) {
+        if (cli_actions(program, i) != NULL) {
+            print_choice_cases(cli_actions(program, i),
+                               program->commands[i].name);
+        }
+    }
     (void)printf("        *)\n");
     print_option_cases(program);
     (void)printf("            [ \"${word#-}\" != \"$word\" ] || list=");

@@ -154,30 +154,10 @@ static void print_examples(const char *examples) {
     }
 }
 
-void cli_print_command_help(const struct cli_program *program,
-                            unsigned command) {
-    const struct cli_command *own = &program->commands[command];
-
-    (void)printf("Usage: %s %s [OPTION...]%s%s\n\n%c%s.\n", program->name,
-                 own->name, own->operands[0] != '\0' ? " " : "", own->operands,
-                 own->purpose[0] - 'a' + 'A', own->purpose + 1);
-    print_description(own->text);
-    (void)printf("\nOptions:\n");
-    for (size_t i = 0; i < cli_option_count(program); i++) {
-        if (cli_accepts(program, command, cli_option_at(program, i))) {
-            print_option(program, command, cli_option_at(program, i));
-        }
-    }
-    print_examples(own->examples);
-}
-
-void cli_print_help(const struct cli_program *program) {
+/* Lists the commands, or else the options. */
+static void print_listing(const struct cli_program *program) {
     int width = 0;
 
-    (void)fputs(program->help_head, stdout);
-    if (program->sections == NULL) {
-        (void)puts(program->command_count != 0 ? "\nCommands:" : "\nOptions:");
-    }
     for (unsigned i = 0; i < program->command_count; i++) {
         int size = (int)strlen(program->commands[i].name);
 
@@ -195,6 +175,40 @@ void cli_print_help(const struct cli_program *program) {
             print_option(program, 0, cli_option_at(program, at.index));
         }
     }
+}
+
+void cli_print_command_help(const struct cli_program *program,
+                            unsigned command) {
+    const struct cli_command *own = &program->commands[command];
+    const struct cli_program *actions = cli_actions(program, command);
+
+    (void)printf("Usage: %s %s [OPTION...]%s%s\n\n%c%s.\n", program->name,
+                 own->name, own->operands[0] != '\0' ? " " : "", own->operands,
+                 own->purpose[0] - 'a' + 'A', own->purpose + 1);
+    print_description(own->text);
+    if (actions != NULL) {
+        (void)printf("\nActions:\n");
+        print_listing(actions);
+        print_examples(own->examples);
+        (void)printf("\nRun `%s ACTION --help` for the options of an action.\n",
+                     actions->name);
+        return;
+    }
+    (void)printf("\nOptions:\n");
+    for (size_t i = 0; i < cli_option_count(program); i++) {
+        if (cli_accepts(program, command, cli_option_at(program, i))) {
+            print_option(program, command, cli_option_at(program, i));
+        }
+    }
+    print_examples(own->examples);
+}
+
+void cli_print_help(const struct cli_program *program) {
+    (void)fputs(program->help_head, stdout);
+    if (program->sections == NULL) {
+        (void)puts(program->command_count != 0 ? "\nCommands:" : "\nOptions:");
+    }
+    print_listing(program);
     print_examples(program->examples);
     (void)printf("\n%s", program->help_tail);
 }

@@ -128,6 +128,12 @@ static void print_roff_command(const struct cli_program *program, unsigned id) {
     print_roff_examples(command->examples);
 }
 
+static void print_roff_actions(const struct cli_program *actions) {
+    for (unsigned i = 0; actions != NULL && i < actions->command_count; i++) {
+        print_roff_command(actions, i);
+    }
+}
+
 static void print_roff_heading(const char *title) {
     (void)fputs(".SH COMMANDS: ", stdout);
     for (const char *at = title; *at != '\0'; at++) {
@@ -159,6 +165,7 @@ void cli_print_manual(const struct cli_program *program) {
         }
         if (has_commands) {
             print_roff_command(program, (unsigned)at.index);
+            print_roff_actions(cli_actions(program, (unsigned)at.index));
         } else {
             print_roff_option(cli_option_at(program, at.index));
         }

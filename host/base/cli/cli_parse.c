@@ -14,7 +14,8 @@
 
 struct cli_parser {
     struct cli_line *line;
-    const struct cli_program *program;
+    const struct cli_program
+        *program; /* the line's, or its command's actions */
     void *target;
     size_t next; /* index of a word */
     bool is_final;
@@ -144,16 +145,23 @@ static bool store_option(struct cli_parser *parser,
 
 /* ---- names -------------------------------------------------------------- */
 
+static bool is_accepted(const struct cli_parser *parser,
+                        const struct cli_option *option) {
+    return parser->program != parser->line->program ||
+           cli_accepts(parser->program, parser->line->command, option);
+}
+
 /* `word` includes its dashes. */
-static bool reject_option(struct cli_line *line, const char *word,
+static bool reject_option(const struct cli_parser *parser, const char *word,
                           size_t size) {
-    const struct cli_program *program = line->program;
+    const struct cli_program *program = parser->program;
+    struct cli_line *line = parser->line;
     struct near_word meant = {.typed = word, .size = size};
 
     for (size_t i = 0; i < cli_option_count(program); i++) {
         char name[64];
 
-        if (cli_accepts(program, line->command, cli_option_at(program, i))) {
+        if (is_accepted(parser, cli_option_at(program, i))) {
             (void)snprintf(name, sizeof name, "--%s",
                            cli_option_at(program, i)->name);
             near_word_try(&meant, name);
@@ -164,25 +172,26 @@ static bool reject_option(struct cli_line *line, const char *word,
                         meant.hint);
     }
     return complain(line, "unknown option %.*s for %s%s", (int)size, word,
-                    program->commands[line->command].name, meant.hint);
+                    line->program->commands[line->command].name, meant.hint);
 }
 
-static bool has_prefix(const struct cli_line *line,
+static bool has_prefix(const struct cli_parser *parser,
                        const struct cli_option *option, const char *prefix,
                        size_t size) {
-    return cli_accepts(line->program, line->command, option) &&
+    return is_accepted(parser, option) &&
            strncmp(option->name, prefix, size) == 0;
 }
 
-static bool reject_prefix(struct cli_line *line, const char *prefix,
+static bool reject_prefix(const struct cli_parser *parser, const char *prefix,
                           size_t size) {
+    struct cli_line *line = parser->line;
     const char *before = "; use one of";
 
     (void)complain(line, "ambiguous option --%.*s", (int)size, prefix);
-    for (size_t i = 0; i < cli_option_count(line->program); i++) {
-        const struct cli_option *option = cli_option_at(line->program, i);
+    for (size_t i = 0; i < cli_option_count(parser->program); i++) {
+        const struct cli_option *option = cli_option_at(parser->program, i);
 
-        if (has_prefix(line, option, prefix, size)) {
+        if (has_prefix(parser, option, prefix, size)) {
             (void)complain(line, "%s --%s", before, option->name);
             before = ",";
         }
@@ -201,7 +210,7 @@ static bool parse_long_option(struct cli_parser *parser, const char *word) {
     for (size_t i = 0; i < cli_option_count(program); i++) {
         const struct cli_option *option = cli_option_at(program, i);
 
-        if (!has_prefix(parser->line, option, name, size)) {
+        if (!has_prefix(parser, option, name, size)) {
             continue;
         }
         if (option->name[size] == '\0') {
@@ -211,19 +220,18 @@ static bool parse_long_option(struct cli_parser *parser, const char *word) {
         is_ambiguous |= option->field != first->field;
     }
     if (first == NULL || size == 0 || !program->accepts_prefixes) {
-        return reject_option(parser->line, word, size + 2);
+        return reject_option(parser, word, size + 2);
     }
-    return is_ambiguous ? reject_prefix(parser->line, name, size)
+    return is_ambiguous ? reject_prefix(parser, name, size)
                         : store_option(parser, first, value);
 }
 
-static const struct cli_option *find_letter(const struct cli_line *line,
+static const struct cli_option *find_letter(const struct cli_parser *parser,
                                             char letter) {
-    for (size_t i = 0; i < cli_option_count(line->program); i++) {
-        const struct cli_option *option = cli_option_at(line->program, i);
+    for (size_t i = 0; i < cli_option_count(parser->program); i++) {
+        const struct cli_option *option = cli_option_at(parser->program, i);
 
-        if (option->letter == letter &&
-            cli_accepts(line->program, line->command, option)) {
+        if (option->letter == letter && is_accepted(parser, option)) {
             return option;
         }
     }
@@ -232,14 +240,14 @@ static const struct cli_option *find_letter(const struct cli_line *line,
 
 static bool parse_letters(struct cli_parser *parser, const char *word) {
     for (const char *at = word + 1; *at != '\0' && !parser->is_final; at++) {
-        const struct cli_option *option = find_letter(parser->line, *at);
+        const struct cli_option *option = find_letter(parser, *at);
         const char unknown[] = {'-', *at, '\0'};
 
         if (option == NULL) {
             /* The whole word may be a long option that lacks a dash. */
             return at == word + 1
-                       ? reject_option(parser->line, word, strcspn(word, "="))
-                       : reject_option(parser->line, unknown, 2);
+                       ? reject_option(parser, word, strcspn(word, "="))
+                       : reject_option(parser, unknown, 2);
         }
         if (option->argument != NULL) {
             return store_option(parser, option, at[1] != '\0' ? at + 1 : NULL);
@@ -274,8 +282,12 @@ static bool check_operand_count(struct cli_line *line) {
 }
 
 bool cli_parse(struct cli_line *line, void *target) {
-    struct cli_parser parser = {
-        .line = line, .program = line->program, .target = target};
+    const struct cli_program *actions =
+        cli_actions(line->program, line->command);
+    struct cli_parser parser = {.line = line,
+                                .program =
+                                    actions != NULL ? actions : line->program,
+                                .target = target};
     bool has_only_operands = false;
 
     line->operand_count = 0;
@@ -293,4 +305,29 @@ bool cli_parse(struct cli_line *line, void *target) {
         }
     }
     return parser.has_help || parser.is_final || check_operand_count(line);
+}
+
+bool cli_is_set(const struct cli_option *option, const void *target) {
+    const void *field = (const char *)target + option->field;
+
+    if (option->argument == NULL) {
+        return *(const bool *)field;
+    }
+    return option->kind == OPTION_TEXT ? *(const char *const *)field != NULL
+                                       : *(const uint32_t *)field != 0;
+}
+
+unsigned cli_commands_with(const struct cli_program *program, size_t index) {
+    const char *name = cli_option_at(program, index)->name;
+    unsigned commands = 0;
+
+    for (size_t i = 0; i < cli_option_count(program); i++) {
+        if (strcmp(cli_option_at(program, i)->name, name) == 0) {
+            if (i < index) {
+                return 0;
+            }
+            commands |= cli_option_at(program, i)->commands;
+        }
+    }
+    return commands;
 }
