@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_RECORDER_DAEMON_PRIVATE_H
 #define QRES_HOST_RECORDER_DAEMON_PRIVATE_H
 
+#include "base_json.h"
 #include "protocol_http.h"
 #include "recorder_daemon.h"
 
@@ -207,7 +208,7 @@ struct web {
     int dashboard;              /* its folder; -1: there is none */
     char tokens[HTTP_TOKEN_COUNT][TOKEN_MOST + 1]; /* "": not set */
     struct web_refusals refusals;
-    struct web_submission *submission; /* web_model.c; or NULL */
+    struct web_submission *submission; /* web_submission.c; or NULL */
     struct web_ingest ingest;
     struct web_readers readers;
     struct web_survey survey;
@@ -324,9 +325,33 @@ void web_ingest_advance(struct web *web);
 void web_ingest_close(struct web *web);
 
 /* web_model.c */
+struct swarm_info;
+struct swarm_model;
+
+/* A JSON object in allocated memory. */
+struct model_text {
+    struct json json;
+    char *text; /* NULL if memory ran out */
+    size_t size;
+};
+
 web_page web_get_model;
 web_page web_get_model_policy;
 web_page web_get_model_history;
+bool web_open_model_text(struct model_text *out);
+void web_close_model_text(struct model_text *out);
+/* Returns allocated JSON, or NULL if memory runs out. */
+char *web_format_model(const struct swarm_model *model, const char *notice,
+                       size_t *size);
+void web_answer_model(struct http_exchange *exchange, const char *text,
+                      size_t size);
+/* Returns false if the request was refused. */
+bool web_find_swarm(struct web *web, struct http_exchange *exchange,
+                    struct swarm_info *info);
+bool web_has_projection(const struct swarm_info *info);
+void web_refuse_built_in(struct http_exchange *exchange);
+
+/* web_submission.c */
 web_page web_post_model_start;
 web_page web_post_model_trainer;
 web_page web_post_model;

@@ -1,8 +1,7 @@
 /*
- * web_model.c: GET and POST /api/v1/model.
+ * web_model.c: the GET routes of /api/v1/model: models, history and policy.
  *
- * Module: recorder/daemon. A POST waits until a global model includes its
- * weights. The submission outlives the request, so that a retry can join it.
+ * Module: recorder/daemon.
  */
 #include <math.h>
 #include <stdlib.h>
@@ -10,73 +9,14 @@
 
 #include "base_collections.h"
 #include "base_json.h"
-#include "hook.h"
 #include "model_history.h"
 #include "protocol_http.h"
 #include "recorder_node.h"
 #include "recorder_daemon_private.h"
-#include "wall_clock.h"
-
-#define WAITERS_MAX       16 /* half of the server's connections */
-#define TIMEOUT_STEPS     8  /* the default, but at least: */
-#define TIMEOUT_DEFAULT_S 60.0
-#define TIMEOUT_MAX_S     1e8
-#define LEASES_MAX        8
-#define LEASE_MS          10000 /* that the node grants for state=working */
-
-#define ENDED_MESSAGE "training has ended, so no further change is accepted"
-
-/* The query of a POST. */
-struct wait_limits {
-    double timeout_s;
-    bool is_default;   /* the timeout is; it is extended while members train */
-    int64_t last_step; /* the applied steps at which training ends; or 0 */
-};
-
-/* A POST that has no answer yet. */
-struct waiter {
-    struct waiter *next;
-    struct web *web;
-    struct http_exchange *exchange;
-    uv_timer_t timer;
-    struct wait_limits limits;
-};
-
-/* A client that has reported state=working. */
-struct client_lease {
-    int64_t client;
-    uint64_t end_ms;
-};
-
-struct web_submission {
-    struct model_watcher watcher;
-    struct waiter *waiters;
-    unsigned waiter_count;
-    struct client_lease leases[LEASES_MAX];
-    bool has_ended; /* training has, until the recorder restarts */
-    bool is_open;   /* its result has not been delivered */
-    bool is_change; /* `weights` holds a change */
-    bool is_packed; /* so is its result */
-    char *result;   /* the first model that included it, as JSON; or NULL */
-    size_t result_size;
-    const char *failure_code; /* instead of a result; or NULL */
-    const char *failure;
-    const char *notice; /* about fields that the swarm ignores; or NULL */
-    const char *logged_notice;
-    ARRAY(double) weights;
-    ARRAY(double) parsed; /* the same, for the request in hand */
-};
 
 /* ---- models ------------------------------------------------------------- */
 
-/* A JSON object in allocated memory. */
-struct model_text {
-    struct json json;
-    char *text; /* NULL if memory ran out */
-    size_t size;
-};
-
-static bool open_model_text(struct model_text *out) {
+bool web_open_model_text(struct model_text *out) {
     *out = (struct model_text){0};
     out->json.to = open_memstream(&out->text, &out->size);
     if (out->json.to != NULL) {
@@ -85,7 +25,7 @@ static bool open_model_text(struct model_text *out) {
     return out->json.to != NULL;
 }
 
-static void close_model_text(struct model_text *out) {
+void web_close_model_text(struct model_text *out) {
     json_close(&out->json, '}');
     if (fclose(out->json.to) != 0) {
         free(out->text);
@@ -93,24 +33,23 @@ static void close_model_text(struct model_text *out) {
     }
 }
 
-/* Returns allocated JSON, or NULL if memory runs out. */
-static char *format_model(const struct swarm_model *model, const char *notice,
-                          size_t *size) {
+char *web_format_model(const struct swarm_model *model, const char *notice,
+                       size_t *size) {
     struct model_text out;
 
-    if (open_model_text(&out)) {
+    if (web_open_model_text(&out)) {
         if (notice != NULL) {
             json_text(&out.json, "notice", notice);
         }
         swarm_model_write(model, &out.json);
-        close_model_text(&out);
+        web_close_model_text(&out);
     }
     *size = out.size;
     return out.text;
 }
 
-static void answer_model(struct http_exchange *exchange, const char *text,
-                         size_t size) {
+void web_answer_model(struct http_exchange *exchange, const char *text,
+                      size_t size) {
     if (text == NULL) {
         http_refuse(exchange, 503, "memory", "out of memory");
     } else {
@@ -118,9 +57,8 @@ static void answer_model(struct http_exchange *exchange, const char *text,
     }
 }
 
-/* Returns false if the request was refused. */
-static bool find_swarm(struct web *web, struct http_exchange *exchange,
-                       struct swarm_info *info) {
+bool web_find_swarm(struct web *web, struct http_exchange *exchange,
+                    struct swarm_info *info) {
     struct membership *membership = web->config.status->membership;
 
     if (membership_describe(membership, info)) {
@@ -156,7 +94,7 @@ static const struct model_history *find_history(const struct web_call *call) {
         membership_history(call->web->config.status->membership);
     struct swarm_info info;
 
-    if (history == NULL && find_swarm(call->web, call->exchange, &info)) {
+    if (history == NULL && web_find_swarm(call->web, call->exchange, &info)) {
         http_refuse(call->exchange, 409, "swarm",
                     "a gossip swarm keeps only its newest model; for a "
                     "history, use `qres swarm create`");
@@ -189,11 +127,11 @@ void web_get_model_history(const struct web_call *call) {
                     "invalid query: expected limit=NUMBER");
         return;
     }
-    if (open_model_text(&out)) {
+    if (web_open_model_text(&out)) {
         model_history_write(history, (size_t)limit, &out.json);
-        close_model_text(&out);
+        web_close_model_text(&out);
     }
-    answer_model(call->exchange, out.text, out.size);
+    web_answer_model(call->exchange, out.text, out.size);
     free(out.text);
 }
 
@@ -206,12 +144,12 @@ static void answer_past_model(const struct web_call *call,
     if (history == NULL) {
         return;
     }
-    if (open_model_text(&out)) {
+    if (web_open_model_text(&out)) {
         (void)model_history_write_model(history, choice, &out.json, &fault);
-        close_model_text(&out);
+        web_close_model_text(&out);
     }
     if (fault.result == QRES_OK) {
-        answer_model(call->exchange, out.text, out.size);
+        web_answer_model(call->exchange, out.text, out.size);
     } else if (fault.result == QRES_E_FOUND) {
         http_refuse(call->exchange, 404, "step", fault.reason);
     } else {
@@ -249,7 +187,7 @@ void web_get_model(const struct web_call *call) {
             return;
         }
     }
-    if (!find_swarm(call->web, call->exchange, &info)) {
+    if (!web_find_swarm(call->web, call->exchange, &info)) {
         return;
     }
     if (view == SWARM_VIEW_LOCAL && info.training != NULL) {
@@ -264,14 +202,14 @@ void web_get_model(const struct web_call *call) {
         refuse_missing_model(call->exchange, &info);
         return;
     }
-    text = format_model(&model, NULL, &size);
-    answer_model(call->exchange, text, size);
+    text = web_format_model(&model, NULL, &size);
+    web_answer_model(call->exchange, text, size);
     free(text);
 }
 
 /* ---- the policy --------------------------------------------------------- */
 
-static bool has_projection(const struct swarm_info *info) {
+bool web_has_projection(const struct swarm_info *info) {
     return info->training != NULL &&
            info->training->projection != QRES_PROJECTION_NONE;
 }
@@ -289,7 +227,7 @@ static void write_policy(const struct swarm_info *info, struct json *json) {
     json_text(json, "protocol", is_committee ? "committee" : "gossip");
     json_count(json, "weights", training->weights);
     json_count(json, "coefficients", info->length);
-    json_text(json, "projection", has_projection(info) ? "fixed" : "none");
+    json_text(json, "projection", web_has_projection(info) ? "fixed" : "none");
     json_hex(json, "seed", training->seed, sizeof training->seed);
     json_hex(json, "initial", training->initial, sizeof training->initial);
     json_exact(json, "gain", training->gain / 256.0);
@@ -310,7 +248,7 @@ static void write_policy(const struct swarm_info *info, struct json *json) {
     json_count(json, "sent_bytes", info->sent_bytes);
 }
 
-static void refuse_built_in(struct http_exchange *exchange) {
+void web_refuse_built_in(struct http_exchange *exchange) {
     http_refuse(exchange, 409, "swarm",
                 "this swarm shares the built-in model and accepts no weights; "
                 "create a vector swarm with `qres swarm init --vector N`");
@@ -321,552 +259,15 @@ void web_get_model_policy(const struct web_call *call) {
     struct json json = {.memory = text, .memory_size = sizeof text};
     struct swarm_info info;
 
-    if (!find_swarm(call->web, call->exchange, &info)) {
+    if (!web_find_swarm(call->web, call->exchange, &info)) {
         return;
     }
     if (info.length == 0) {
-        refuse_built_in(call->exchange);
+        web_refuse_built_in(call->exchange);
         return;
     }
     json_open_compact(&json, NULL, '{');
     write_policy(&info, &json);
     json_close(&json, '}');
     http_answer(call->exchange, 200, HTTP_JSON, text, json.size);
-}
-
-/* ---- waiters ------------------------------------------------------------ */
-
-static void on_timer_closed(uv_handle_t *timer) {
-    free(timer->data);
-}
-
-static void note_trainer(const struct web *web, enum trainer_event event) {
-    membership_note_trainer(web->config.status->membership, event);
-}
-
-/* Removes a waiter. Returns its exchange, which still needs an answer. */
-static struct http_exchange *release(struct waiter *waiter) {
-    struct web_submission *submission = waiter->web->submission;
-    struct waiter **at = &submission->waiters;
-
-    while (*at != waiter) {
-        at = &(*at)->next;
-    }
-    *at = waiter->next;
-    if (--submission->waiter_count == 0) {
-        note_trainer(waiter->web, waiter->limits.timeout_s > 0
-                                      ? TRAINER_LEFT
-                                      : TRAINER_DETACHED);
-    }
-    http_wait(waiter->exchange, &(struct http_worker){0});
-    uv_close((uv_handle_t *)&waiter->timer, on_timer_closed);
-    return waiter->exchange;
-}
-
-static void on_disconnect(void *context) {
-    (void)release(context);
-}
-
-static void on_timeout(uv_timer_t *timer) {
-    struct waiter *waiter = timer->data;
-    char reason[MEMBERSHIP_REASON_SIZE];
-    char message[MEMBERSHIP_REASON_SIZE + 160];
-    struct swarm_info info;
-
-    if (waiter->limits.is_default &&
-        membership_describe(waiter->web->config.status->membership, &info) &&
-        info.is_waiting) {
-        http_extend_timeout(waiter->exchange,
-                            (unsigned)ceil(waiter->limits.timeout_s));
-        return; /* the timer repeats */
-    }
-    membership_explain_wait(waiter->web->config.status->membership, reason);
-    (void)snprintf(message, sizeof message,
-                   "no global model included the weights within %g s: %s. The "
-                   "submission stays for now; repeat it to continue waiting",
-                   waiter->limits.timeout_s, reason);
-    http_refuse(release(waiter), 504, "timeout", message);
-}
-
-static void add_waiter(struct web *web, struct http_exchange *exchange,
-                       const struct wait_limits *limits) {
-    const uint64_t timeout_ms = (uint64_t)(limits->timeout_s * 1000);
-    struct web_submission *submission = web->submission;
-    struct waiter *waiter =
-        submission->waiter_count < WAITERS_MAX ? malloc(sizeof *waiter) : NULL;
-
-    if (waiter == NULL) {
-        http_refuse(exchange, 503, "busy",
-                    "too many clients are waiting for the model; retry later");
-        return;
-    }
-    *waiter = (struct waiter){.next = submission->waiters,
-                              .web = web,
-                              .exchange = exchange,
-                              .limits = *limits};
-    submission->waiters = waiter;
-    submission->waiter_count++;
-    (void)uv_timer_init(web->config.loop, &waiter->timer);
-    waiter->timer.data = waiter;
-    (void)uv_timer_start(&waiter->timer, on_timeout, timeout_ms, timeout_ms);
-    http_wait(exchange, &(struct http_worker){.stop = on_disconnect,
-                                              .context = waiter,
-                                              .is_long_poll = true});
-    http_extend_timeout(exchange, (unsigned)ceil(limits->timeout_s));
-    note_trainer(web, TRAINER_WAITS);
-}
-
-/* ---- submissions -------------------------------------------------------- */
-
-static void close_submission(struct web_submission *submission) {
-    free(submission->result);
-    submission->result = NULL;
-    submission->failure_code = NULL;
-    submission->is_open = false;
-}
-
-static void finish_submission(const struct web *web) {
-    close_submission(web->submission);
-    note_trainer(web, TRAINER_ANSWERED);
-}
-
-static void on_withdrawal(void *context) {
-    close_submission(((struct web *)context)->submission);
-}
-
-/*
- * Without secure aggregation, release 0.5 never reported a change as consumed.
- * Programs for its swarms would stop, so they get the newest model instead.
- */
-static void answer_failure(const struct web *web,
-                           struct http_exchange *exchange) {
-    const struct web_submission *submission = web->submission;
-    struct membership *membership = web->config.status->membership;
-    struct swarm_info info;
-    struct swarm_model model;
-    struct model_text out;
-
-    if (strcmp(submission->failure_code, "consumed") != 0 ||
-        !membership_describe(membership, &info) || info.training == NULL ||
-        info.training->is_masked || info.is_paced ||
-        !membership_model(membership, SWARM_VIEW_GLOBAL, &model)) {
-        http_refuse(exchange, 409, submission->failure_code,
-                    submission->failure);
-        return;
-    }
-    model.is_packed = submission->is_packed;
-    if (open_model_text(&out)) {
-        json_bool(&out.json, "consumed", true);
-        json_text(&out.json, "notice", submission->failure);
-        swarm_model_write(&model, &out.json);
-        close_model_text(&out);
-    }
-    answer_model(exchange, out.text, out.size);
-    free(out.text);
-}
-
-/* Like a result, a failure is kept until a client has received it. */
-static void on_failure(void *context, const char *code, const char *message) {
-    const struct web *web = context;
-    struct web_submission *submission = web->submission;
-
-    submission->failure_code = code;
-    submission->failure = message;
-    while (submission->waiters != NULL) {
-        answer_failure(web, release(submission->waiters));
-        finish_submission(web);
-    }
-}
-
-static bool has_training_ended(const struct web *web,
-                               const struct wait_limits *limits) {
-    struct swarm_model model;
-
-    return web->submission->has_ended ||
-           (limits->last_step != 0 &&
-            membership_model(web->config.status->membership, SWARM_VIEW_GLOBAL,
-                             &model) &&
-            model.applied_steps >= (uint64_t)limits->last_step);
-}
-
-static void end_submission(const struct web *web) {
-    while (web->submission->waiters != NULL) {
-        http_refuse(release(web->submission->waiters), 409, "ended",
-                    ENDED_MESSAGE);
-    }
-    note_trainer(web, TRAINER_ENDS);
-    close_submission(web->submission);
-}
-
-static void on_model(void *context, unsigned events) {
-    struct web *web = context;
-    struct web_submission *submission = web->submission;
-    struct swarm_model model;
-
-    if (events == 0) {
-        while (submission->waiters != NULL) {
-            http_refuse(release(submission->waiters), 503, "stopping",
-                        "the recorder is restarting, stopping or leaving its "
-                        "swarm; submit the weights again when it is back");
-        }
-        close_submission(submission);
-    } else if ((events & QRES_AVERAGER_INCLUDED) != 0 && submission->is_open &&
-               membership_model(web->config.status->membership,
-                                SWARM_VIEW_GLOBAL, &model)) {
-        bool is_awaited = submission->waiters != NULL;
-
-        model.is_packed = submission->is_packed;
-        submission->result =
-            format_model(&model, submission->notice, &submission->result_size);
-        while (submission->waiters != NULL) {
-            answer_model(release(submission->waiters), submission->result,
-                         submission->result_size);
-        }
-        if (submission->result == NULL) {
-            close_submission(submission);
-        } else if (is_awaited) {
-            finish_submission(web);
-        }
-    } else if (submission->waiters != NULL &&
-               has_training_ended(web, &submission->waiters->limits)) {
-        end_submission(web);
-    }
-}
-
-/* Returns false if memory runs out. */
-static bool prepare_submission(struct web *web, size_t length) {
-    struct web_submission *submission = web->submission;
-
-    if (submission == NULL) {
-        submission = calloc(1, sizeof *submission);
-        if (submission == NULL) {
-            return false;
-        }
-        submission->watcher =
-            (struct model_watcher){.on_model = on_model,
-                                   .on_failure = on_failure,
-                                   .on_withdrawal = on_withdrawal,
-                                   .context = web};
-        web->submission = submission;
-    }
-    membership_watch(web->config.status->membership, &submission->watcher);
-    return ARRAY_RESIZE(&submission->weights, length) == QRES_OK &&
-           ARRAY_RESIZE(&submission->parsed, length) == QRES_OK;
-}
-
-/* Returns false unless the query is valid. */
-static bool read_wait_limits(const struct http_request *request,
-                             const struct swarm_info *info,
-                             struct wait_limits *limits) {
-    static const char last[] = "last_step=";
-    static const char key[] = "timeout=";
-    double step_s = (double)info->step_us / 1e6 / wall_clock_speed();
-
-    *limits = (struct wait_limits){
-        .timeout_s = fmin(fmax(TIMEOUT_STEPS * step_s, TIMEOUT_DEFAULT_S),
-                          TIMEOUT_MAX_S),
-        .is_default = true};
-    for (unsigned i = 0; i < request->word_count; i++) {
-        const char *text = request->words[i];
-
-        if (strncmp(text, last, sizeof last - 1) == 0 &&
-            scalar_parse_integer(text + sizeof last - 1, 1, UINT32_MAX,
-                                 &limits->last_step)) {
-            continue;
-        }
-        if (strncmp(text, key, sizeof key - 1) != 0) {
-            return false;
-        }
-        text += sizeof key - 1;
-        if (!json_is_number((const uint8_t *)text, strlen(text))) {
-            return false;
-        }
-        limits->timeout_s = strtod(text, NULL);
-        limits->is_default = false;
-    }
-    return limits->timeout_s >= 0 && limits->timeout_s <= TIMEOUT_MAX_S;
-}
-
-/* Returns false, and refuses the request, unless it is for this model. */
-static bool check_model(const struct model_request *body,
-                        const struct swarm_info *info,
-                        struct http_exchange *exchange) {
-    char message[320];
-
-    if (info->training == NULL && (body->is_change || body->has_initial)) {
-        http_refuse(exchange, 400, "body",
-                    "\"change\" and \"initial\" require a committee swarm; "
-                    "send \"weights\" to this swarm");
-        return false;
-    }
-    if (!has_projection(info)) {
-        return true;
-    }
-    if (!body->is_change || !body->has_initial) {
-        http_refuse(exchange, 400, "body",
-                    "this swarm trains through a projection: expected "
-                    "\"change\" and \"initial\"; use `qres swarm average "
-                    "--model INITIAL.npz` or Swarm.start() in Python");
-        return false;
-    }
-    if (memcmp(body->initial, info->training->initial, sizeof body->initial) ==
-        0) {
-        return true;
-    }
-    (void)snprintf(message, sizeof message,
-                   "the initial weights differ from those of the swarm: their "
-                   "digest begins with %s, expected %s; start from the file "
-                   "that was given to `qres swarm init --model`",
-                   HEX_TEXT(body->initial, 8),
-                   HEX_TEXT(info->training->initial, 8));
-    http_refuse(exchange, 409, "initial", message);
-    return false;
-}
-
-/* Returns false, and refuses the request, if the node does not accept it. */
-static bool pass_to_node(struct web *web, const struct model_request *body,
-                         struct http_exchange *exchange) {
-    const struct model_submission submission = {
-        .values = body->weights,
-        .count = body->count,
-        .error = body->error,
-        .is_change = body->is_change,
-        .parent = body->has_parent ? body->parent : NULL,
-        .loss = isnan(body->loss) ? body->error : body->loss,
-        .examples = body->examples};
-    struct fault fault = {0};
-    int result =
-        membership_submit(web->config.status->membership, &submission, &fault);
-
-    if (result == QRES_E_STATE) {
-        http_refuse(exchange, 409, "privacy", fault.reason);
-    } else if (result != QRES_OK) {
-        http_refuse(exchange, 400, result == QRES_E_RANGE ? "norm" : "length",
-                    fault.reason);
-    }
-    return result == QRES_OK;
-}
-
-/* Returns a warning if the swarm cannot use a field, otherwise NULL. */
-static const char *find_ignored_field(const struct model_request *body,
-                                      const struct swarm_info *info) {
-    if (!info->carries_loss && (!isnan(body->loss) || body->examples != 0)) {
-        return "loss and examples are ignored, and members count equally; both "
-               "require a swarm from `qres swarm create`, and a recorder "
-               "without `privacy`";
-    }
-    if (!info->is_weighted && body->examples != 0) {
-        return "examples is ignored: members that do not trust each other "
-               "count equally";
-    }
-    if (body->error >= 1 && info->carries_loss && isnan(body->loss)) {
-        return "an error of 1 or more is reported as the model's loss; submit "
-               "it as loss";
-    }
-    if (body->error >= 1) {
-        return "an error of 1 or more counts as unknown; report a rate below "
-               "1, or a loss in a swarm from `qres swarm create`";
-    }
-    return NULL;
-}
-
-static void set_notice(struct web_submission *submission, const char *notice,
-                       const char *swarm) {
-    submission->notice = notice;
-    if (notice != NULL && notice != submission->logged_notice) {
-        submission->logged_notice = notice;
-        news("swarm %s: in a submission, %s", swarm, notice);
-    }
-}
-
-/* Starts or joins a submission. Returns false if the request was refused. */
-static bool submit(struct web *web, const struct http_request *request,
-                   const struct swarm_info *info,
-                   struct http_exchange *exchange) {
-    struct web_submission *submission = web->submission;
-    struct model_request body = {
-        .weights = submission->parsed.items,
-        .capacity = info->length,
-        .fraction_bits =
-            info->training != NULL ? info->training->fraction_bits : 0};
-    size_t length = info->length;
-    size_t size = length * sizeof *body.weights;
-    struct fault fault = {0};
-
-    if (model_request_parse(&body, request->body, request->body_size, &fault) !=
-        QRES_OK) {
-        http_refuse(exchange, 400, "body", fault.reason);
-        return false;
-    }
-    if (!check_model(&body, info, exchange)) {
-        return false;
-    }
-    if (body.count == length && submission->is_open &&
-        body.is_change == submission->is_change &&
-        memcmp((const void *)body.weights,
-               (const void *)submission->weights.items, size) == 0) {
-        return true;
-    }
-    if (body.count == length && submission->waiters != NULL) {
-        http_refuse(exchange, 409, "busy",
-                    "another client is waiting with different weights; give "
-                    "each training process its own recorder");
-        return false;
-    }
-    if (!pass_to_node(web, &body, exchange)) {
-        return false;
-    }
-    close_submission(submission);
-    memcpy(submission->weights.items, body.weights, size);
-    submission->is_change = body.is_change;
-    submission->is_packed = body.is_packed;
-    set_notice(submission, find_ignored_field(&body, info), info->name);
-    submission->is_open = true;
-    return true;
-}
-
-void web_post_model(const struct web_call *call) {
-    struct swarm_info info;
-    struct wait_limits limits;
-
-    if (!find_swarm(call->web, call->exchange, &info)) {
-        return;
-    }
-    if (info.length == 0) {
-        refuse_built_in(call->exchange);
-    } else if (info.is_forecast) {
-        http_refuse(call->exchange, 409, "swarm",
-                    "this is a forecast swarm, whose recorders submit their "
-                    "own weights; create another swarm with `qres swarm init "
-                    "--vector N`");
-    } else if (!read_wait_limits(call->request, &info, &limits)) {
-        http_refuse(call->exchange, 400, "query",
-                    "invalid query: expected timeout=SECONDS, from 0 to "
-                    "100000000, or last_step=NUMBER");
-    } else if (!prepare_submission(call->web, info.length)) {
-        http_refuse(call->exchange, 503, "memory", "out of memory");
-    } else if (has_training_ended(call->web, &limits)) {
-        http_refuse(call->exchange, 409, "ended", ENDED_MESSAGE);
-    } else if (!submit(call->web, call->request, &info, call->exchange)) {
-        return;
-    } else if (call->web->submission->failure_code != NULL) {
-        answer_failure(call->web, call->exchange);
-        finish_submission(call->web);
-    } else if (call->web->submission->result != NULL) {
-        answer_model(call->exchange, call->web->submission->result,
-                     call->web->submission->result_size);
-        finish_submission(call->web);
-    } else {
-        add_waiter(call->web, call->exchange, &limits);
-    }
-}
-
-/* A script that only reads models must not disturb a waiting trainer. */
-void web_post_model_start(const struct web_call *call) {
-    struct web_submission *submission = call->web->submission;
-    struct swarm_info info;
-
-    if (!find_swarm(call->web, call->exchange, &info)) {
-        return;
-    }
-    if (info.training != NULL &&
-        (submission == NULL || submission->waiters == NULL)) {
-        note_trainer(call->web, TRAINER_STARTS);
-        if (submission != NULL) {
-            close_submission(submission); /* its result may be outdated */
-        }
-    }
-    http_answer(call->exchange, 200, HTTP_JSON, "{}", 2);
-}
-
-static bool read_trainer_state(const struct http_request *request,
-                               enum trainer_event *event, int64_t *client) {
-    static const struct {
-        const char *name;
-        enum trainer_event event;
-    } states[] = {{"working", TRAINER_WORKS},
-                  {"idle", TRAINER_IDLES},
-                  {"supervised", TRAINER_SUPERVISED},
-                  {"ended", TRAINER_ENDS}};
-    const char *state = web_influx_parameter(request, "state");
-    const char *number = web_influx_parameter(request, "client");
-
-    if (request->word_count != 1u + (*number != '\0') ||
-        (*number != '\0' &&
-         !scalar_parse_integer(number, 0, UINT32_MAX, client))) {
-        return false;
-    }
-    for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
-        if (strcmp(state, states[i].name) == 0) {
-            *event = states[i].event;
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Renews or ends a client's lease. Returns whether another client has one. */
-static bool update_leases(struct web *web, int64_t client, bool is_working) {
-    const uint64_t now_ms = uv_now(web->config.loop);
-    struct client_lease *leases = web->submission->leases;
-    struct client_lease *oldest = leases;
-    bool has_other = false;
-
-    for (size_t i = 0; i < LEASES_MAX; i++) {
-        if (leases[i].client == client) {
-            leases[i].end_ms = 0;
-        }
-        if (leases[i].end_ms < oldest->end_ms) {
-            oldest = &leases[i];
-        }
-        has_other |= leases[i].end_ms > now_ms;
-    }
-    if (is_working) {
-        *oldest = (struct client_lease){client, now_ms + LEASE_MS};
-    }
-    return has_other;
-}
-
-void web_post_model_trainer(const struct web_call *call) {
-    struct swarm_info info;
-    enum trainer_event event;
-    int64_t client = 0;
-    bool is_other_working;
-
-    if (!find_swarm(call->web, call->exchange, &info)) {
-        return;
-    }
-    if (info.training == NULL) {
-        http_refuse(call->exchange, 409, "swarm",
-                    "a gossip swarm does not wait for trainers; use `qres "
-                    "swarm create`");
-        return;
-    }
-    if (!read_trainer_state(call->request, &event, &client)) {
-        http_refuse(call->exchange, 400, "query",
-                    "invalid query: expected state=working, idle, supervised "
-                    "or ended, and optionally client=NUMBER");
-        return;
-    }
-    if (!prepare_submission(call->web, info.length)) {
-        http_refuse(call->exchange, 503, "memory", "out of memory");
-        return;
-    }
-    is_other_working = update_leases(call->web, client, event == TRAINER_WORKS);
-    if (event == TRAINER_ENDS) {
-        call->web->submission->has_ended = true;
-        end_submission(call->web);
-    } else if (event != TRAINER_IDLES || !is_other_working) {
-        note_trainer(call->web, event);
-    }
-    http_answer(call->exchange, 200, HTTP_JSON, "{}", 2);
-}
-
-void web_free_submission(struct web *web) {
-    if (web->submission != NULL) {
-        close_submission(web->submission);
-        ARRAY_FREE(&web->submission->weights);
-        ARRAY_FREE(&web->submission->parsed);
-        free(web->submission);
-    }
 }
