@@ -109,6 +109,9 @@ def statistics_are_recognised_in_lists() -> None:
     for number, (layers, expected) in enumerate((
             ([bias, *new, np.full(9, 0.25)], [4, 5]), (new[2:], [1, 2]),
             ([bias, *old, *old], [4, 5, 8, 9]), (new[1:], [2, 3]),
+            ([*old[:2], abs(bias), abs(bias)], [3, 4]),  # after a ReLU
+            ([new[0]] * 3, []), ([abs(bias)] * 4, []),  # RMS normalisation
+            ([bias, new[0], new[0]], []), ([*new[:2], new[0]], []),
             ([new[1], *new[:2], *new[:2]], []), ([bias, abs(bias)], []))):
         model = {str(i): array for i, array in enumerate([matrix, *layers, matrix])}
         assert sorted(map(int, unnamed_statistics(model))) == expected, number

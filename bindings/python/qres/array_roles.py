@@ -48,6 +48,12 @@ def is_unnamed(name: str) -> bool:
     return re.fullmatch("(arr_)?[0-9]+", re.split("[./]", name)[-1]) is not None
 
 
+def follows_scales(run: Sequence[Array], last: int) -> bool:
+    """Scales, as of RMS normalisation, are positive; offsets and means rarely."""
+    are_positive = [(array > 0).all() for array in run[last - 2:last]]
+    return any(are_positive) if last == 2 else all(are_positive)
+
+
 def find_variances(run: Sequence[Array]) -> list[int]:
     """Keras and PyTorch both list a layer as scale, offset, mean and variance."""
     new_layer = (1, 0, 0, 1) if len(run) > 2 else (0, 1)
@@ -55,7 +61,8 @@ def find_variances(run: Sequence[Array]) -> list[int]:
              if all((run[last - back] == value).all()
                     for back, value in enumerate(reversed(new_layer)))]
     return found or [last for last in range(len(run) - 1, 1, -4)
-                     if run[last].any() and (run[last] >= 0).all()]
+                     if run[last].any() and (run[last] >= 0).all()
+                     and not follows_scales(run, last)]
 
 
 def unnamed_statistics(arrays: Mapping[str, Array]) -> dict[str, Role]:

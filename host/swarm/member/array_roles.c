@@ -3,6 +3,7 @@
  *
  * Module: swarm/member. Spec: spec/projection.md 1.1.
  */
+#include <float.h>
 #include <math.h>
 #include <stdio.h>
 
@@ -95,6 +96,14 @@ static void set_statistics(struct model_array *const *run, size_t end) {
     run[end - 1]->statistic = ARRAY_VARIANCE;
 }
 
+/* Scales, as of RMS normalisation, are positive; offsets and means rarely. */
+static bool follows_scales(struct model_array *const *run, size_t end) {
+    bool first = is_all_within(run[end - 3], DBL_TRUE_MIN, HUGE_VAL);
+    bool second = is_all_within(run[end - 2], DBL_TRUE_MIN, HUGE_VAL);
+
+    return end == 3 ? first || second : first && second;
+}
+
 /* Keras and PyTorch both list a layer as scale, offset, mean and variance. */
 static void find_statistics(struct model_array *const *run, size_t count) {
     bool has_new_layer = false;
@@ -111,7 +120,8 @@ static void find_statistics(struct model_array *const *run, size_t count) {
     for (size_t back = 0; !has_new_layer && back + 3 <= count; back += 4) {
         const struct model_array *last = run[count - back - 1];
 
-        if (is_all_within(last, 0, HUGE_VAL) && !is_all_within(last, 0, 0)) {
+        if (is_all_within(last, 0, HUGE_VAL) && !is_all_within(last, 0, 0) &&
+            !follows_scales(run, count - back)) {
             set_statistics(run, count - back);
         }
     }
