@@ -207,7 +207,8 @@ if(sodium AND http_server)
   long_recorder_test(training_guide training test_training_guide.py
     pytorch_network_learns)
   recorder_tests(extended training_guide)
-  recorder_tests(extended example_script flower_training swarm_run swarm_steps)
+  recorder_tests(extended example_script flower_training swarm_run swarm_steps
+                 training_notices)
   if(NOT QRES_SANITIZE) # daemon.flower_training covers the same code
     qres_test(daemon.flower_training.flwr GROUP peers
       COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh

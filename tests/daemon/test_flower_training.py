@@ -43,6 +43,9 @@ def complete_client_matches_fedavg(trial: Trial) -> None:
 
         if len(sys.argv) > 1:
             initial = np.load(sys.argv[1])["0"]
+        else:
+            qres.save_weights("initial.npz", Client().get_parameters({}))
+            sys.exit()
         result = qres.train_flower(Client().to_client() if member else Client(), 3,
                                    config=lambda step: {"rate": 4 * step},
                                    evaluate_config={"split": "test"})
@@ -56,7 +59,7 @@ def complete_client_matches_fedavg(trial: Trial) -> None:
                 for each in result.history))
     """)
     alone = trial.call(*command)
-    assert alone.returncode == 0 and "qres swarm create" in alone.stderr, alone.stderr
+    assert alone.returncode == 0, alone.stderr
     trial.create(2)
     trial.run([*command, "trial/initial.npz"])
     assert trial.lines == [f"[{i}] (1, 2, 0, 3) (2, 2, 3, 9) (3, 2, 9, 18)"
@@ -98,7 +101,19 @@ def mistakes_are_explained(trial: Trial) -> None:
     raises(ValueError, "invalid result of fit", FlowerClient(client).fit, [], None, 1)
 
 
-CASES = (complete_client_matches_fedavg, client_needs_only_fit, mistakes_are_explained)
+def missing_initial_file_is_an_error(trial: Trial) -> None:
+    done = trial.call(*trial.script("""
+        class Client:
+            fit = get_parameters = lambda self, config: [np.ones(3)]
+
+        qres.train_flower(Client(), steps=1)
+    """))
+    assert done.returncode == 1 and "copy initial.npz" in done.stderr, done.stderr
+    assert not (trial.directory / "initial.npz").exists()
+
+
+CASES = (complete_client_matches_fedavg, client_needs_only_fit, mistakes_are_explained,
+         missing_initial_file_is_an_error)
 
 if __name__ == "__main__":
     sys.exit(tap.run(CASES, NAMES, fixture=temporary_trial))

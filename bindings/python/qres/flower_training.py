@@ -5,17 +5,15 @@ from __future__ import annotations
 import math
 import numbers
 import os
-import shlex
-import sys
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Union
 
 import numpy as np
 
-from .errors import UsageError, notify
+from .errors import MissingFileError, UsageError, notify
 from .swarm_client import Swarm, initial_path
-from .weights import Array, load_weights, save_weights
+from .weights import Array, load_weights
 
 Metrics = dict[str, Any]
 Config = Union[Mapping[str, Any], Callable[[int], Mapping[str, Any]], None]
@@ -126,6 +124,11 @@ def find_loss(*candidates: Any) -> float | None:
 
 
 def read_parameter_list(path: str | os.PathLike[str]) -> list[Array]:
+    if not os.path.exists(path):
+        raise MissingFileError(
+            f"{path}: no such file; to join a swarm, copy initial.npz from its "
+            "directory. For a new swarm, call qres.save_weights('initial.npz', "
+            "client.get_parameters({})), then `qres swarm create` and `qres swarm run`")
     arrays = {name.removeprefix("arr_"): array
               for name, array in load_weights(path).items()}
     try:
@@ -135,19 +138,6 @@ def read_parameter_list(path: str | os.PathLike[str]) -> list[Array]:
             f"{path}: its arrays have names, so their order in Flower's list is "
             "unknown; create the swarm from qres.save_weights('initial.npz', "
             "list_of_arrays)") from None
-
-
-def write_initial_file(path: str, parameters: list[Array]) -> None:
-    if not parameters:
-        raise UsageError(f"{path} is missing, and the client has no get_parameters; "
-                         f"write it with qres.save_weights({path!r}, list_of_arrays)")
-    save_weights(path, parameters)
-    command = shlex.join([os.path.basename(sys.executable), *sys.argv])
-    print(f"Wrote the client's parameters to {path}. To train on this machine, run:\n"
-          f"  qres swarm create trial --members 4 --model {shlex.quote(path)}\n"
-          f"  qres swarm run trial -- {command}\n"
-          "To join an existing swarm, replace the file with that swarm's own.",
-          file=sys.stderr)
 
 
 def train_flower(client: Any, steps: int, *, config: Config = None,
@@ -163,9 +153,8 @@ def train_flower(client: Any, steps: int, *, config: Config = None,
     "train_loss" or "training_loss" of `fit`, or else its loss from `evaluate` before
     the step. Only `fit` is required, and Flower is not imported.
 
-    To get the file for `qres swarm create --model`, run the script once by itself:
-    without initial.npz, `swarm`, `initial` and `$QRES_SWARM_URL`, the call writes the
-    client's parameters to initial.npz and exits the program.
+    To get the file for `qres swarm create --model`, call
+    `qres.save_weights("initial.npz", client.get_parameters({}))` on one machine.
 
     Args:
         client: A `NumPyClient`, the result of its `to_client()`, or any object with
@@ -179,15 +168,12 @@ def train_flower(client: Any, steps: int, *, config: Config = None,
             values replace those with which the client initialised its model.
 
     Raises:
+        MissingFileError: The initial file does not exist.
         UsageError: The client or one of its results is invalid, or it has another
             model than the swarm. For the remaining exceptions, see `Swarm.average`.
     """
     member = FlowerClient(client)
     own = member.get_parameters()
-    if not (swarm or initial or os.environ.get("QRES_SWARM_URL")
-            or os.path.exists(initial_path())):
-        write_initial_file(initial_path(), own)
-        raise SystemExit(0)
     swarm, path = swarm or Swarm(), initial or initial_path()
     stored = read_parameter_list(path)
     parameters = swarm.start(load_weights(path, like=own or stored))

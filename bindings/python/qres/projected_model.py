@@ -21,7 +21,8 @@ from .array_roles import (
 from .batch_statistics import rebuild_statistic, statistic_change
 from .errors import UsageError, notify
 from .projection import COEFFICIENT_MAX, Projection
-from .weights import Array, SharedArrays, marks_of
+from .rounding_check import RoundingCheck
+from .weights import Array, SharedArrays, concatenate, marks_of
 
 if TYPE_CHECKING:
     from .swarm_client import SwarmPolicy
@@ -89,6 +90,7 @@ class ProjectedModel:
         # With one coefficient per weight, an array moves only if a member trains it.
         self._untouched = self.trained if policy.coefficients < policy.weights else []
         self._has_submitted = False
+        self._rounding = RoundingCheck(policy.bits, self.projection.buckets)
         self._warn_of_trained_variances(arrays)
         self.reset()
 
@@ -124,6 +126,8 @@ class ProjectedModel:
         if not self._has_submitted and np.abs(change).max() < COARSE_MAX:
             self._warn_of_rounding(base, new)
         self._has_submitted = True
+        if self._rounding.steps_left and len(change) == self.policy.weights:
+            self._warn_of_mixed_scales(base, new, change)
         if change.any():
             self._warn_of_drift(base, new)
         if len(change) > LISTED_MAX:
@@ -150,6 +154,16 @@ class ProjectedModel:
             notify("the first change is so small that the swarm's resolution of "
                    f"{2.0**-self.policy.fraction_bits:.1g} distorts it; scale the "
                    "data, or give `qres swarm create` a smaller --range")
+
+    def _warn_of_mixed_scales(self, base: dict[int, Array], new: list[Array],
+                              change: Array) -> None:
+        if self._rounding.finds_harm(concatenate([base[i] for i in self.trained]),
+                                     concatenate([new[i] for i in self.trained]),
+                                     change * 2.0**-self.policy.fraction_bits):
+            notify("neighbouring weights differ so much in scale that rounding changes "
+                   f"to {self.policy.bits} bits destroys the small ones, which can "
+                   "ruin the model; standardise the features, with the same factors on "
+                   "all members, and avoid --daily-bytes if you can")
 
     def _warn_of_drift(self, base: dict[int, Array], new: list[Array]) -> None:
         self._untouched = [i for i in self._untouched if (new[i] == base[i]).all()]

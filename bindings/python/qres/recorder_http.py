@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import http.client
 import json
 import math
@@ -20,6 +21,8 @@ TIMEOUT_MIN_S = 0.001  # with 0, the recorder would keep an abandoned change for
 RETRY_INTERVAL_S = 0.25
 RETRY_INTERVAL_MAX_S = 5.0
 RESPONSE_SIZE_MAX = 16 << 20
+# The second occurs if localhost also names ::1, but IPv6 is disabled.
+NOT_LISTENING = (errno.ECONNREFUSED, errno.EADDRNOTAVAIL)
 
 
 class RecorderHttp:
@@ -49,8 +52,13 @@ class RecorderHttp:
         self._address = (parts.hostname or "", port or (443 if self._is_tls else 80))
         self._path = parts.path.rstrip("/") + "/api/v1/model"
         self._was_reached = False
+        self._starting_until = -math.inf
         self.url = url
         self.has_token = token is not None
+
+    def allow_startup(self, wait_s: float) -> None:
+        """Lets requests wait this long from now for the recorder to open its port."""
+        self._starting_until = time.monotonic() + wait_s
 
     def request(self, query: str, body: bytes | None,
                 timeout: float | None) -> tuple[int, bytes]:
@@ -71,6 +79,10 @@ class RecorderHttp:
             try:
                 status, content = self.exchange(target, body, wait_s)
             except (OSError, http.client.HTTPException) as failure:
+                if (not self._was_reached and started < self._starting_until
+                        and getattr(failure, "errno", None) in NOT_LISTENING):
+                    time.sleep(RETRY_INTERVAL_S)
+                    continue
                 reason = getattr(failure, "strerror", None) or repr(failure)
                 if not self._was_reached or isinstance(failure, ssl.SSLError):
                     raise SwarmConnectionError(

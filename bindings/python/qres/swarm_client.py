@@ -9,6 +9,7 @@ import json
 import math
 import operator
 import os
+import re
 import time
 import weakref
 from collections.abc import Iterator
@@ -58,6 +59,7 @@ OVERRUN_S = 20.0  # for which a script may go on submitting after training has e
 FIRST_LEASE_S = 600.0  # after start()
 LOOP_LEASE_S = 86400.0  # in steps(), which knows that a change will follow
 LEASE_S = 10.0  # after average(), which may have been the last call
+AWAITED = re.compile("the step waits for[^.]*")  # in the recorder's timeout message
 START_FIRST = "in a swarm created with --model, call start(initial_weights) first"
 
 
@@ -85,6 +87,7 @@ class SwarmPolicy:
         weighted: Whether members count in proportion to their `examples`.
         paced: Whether steps wait for members that are training.
         waiting: Whether they do so now, or `qres swarm run` supervises this member.
+        bits: The number of bits per coefficient of a change.
     """
 
     swarm: str
@@ -105,6 +108,7 @@ class SwarmPolicy:
     weighted: bool = field(default=False, compare=False)
     paced: bool = field(default=False, compare=False)
     waiting: bool = field(default=False, compare=False)
+    bits: int = field(default=0, compare=False)
 
 
 @dataclass(frozen=True, eq=False)
@@ -302,6 +306,7 @@ class Swarm:
                 by default. After that, the call issues a `Notice` and uses the model
                 that the recorder has, because the first member has no peers. In a
                 gossip swarm without a model, the call always waits this long.
+                A recorder that is starting has as long again to open its port.
             like: Instead of `initial`, a model such as a `state_dict` that gives the
                 file's weights their structure. The default is a dict of arrays.
 
@@ -321,6 +326,9 @@ class Swarm:
             raise UsageError(f"expected weights, not a path; pass "
                              f"qres.load_weights({str(initial)!r})")
         wait_s = check_timeout(timeout)
+        if wait_s is None:
+            wait_s = CATCH_UP_S
+        self._http.allow_startup(wait_s)
         policy, projected = self.policy(), None
         if policy is not None and policy.projection != "none":
             projected = ProjectedModel(policy, initial)
@@ -341,7 +349,7 @@ class Swarm:
             # A client without write access is refused, but may still read models.
             with suppress(OSError, HTTPException):
                 self._http.exchange("/start", b"{}", RESPONSE_S)
-        model = self._catch_up(projected, CATCH_UP_S if wait_s is None else wait_s)
+        model = self._catch_up(projected, wait_s)
         if model is not None:
             weights = model.weights_like(initial)
         self._policy, self._projected = policy, projected
@@ -538,10 +546,14 @@ class Swarm:
         while True:
             try:
                 return self._request_model(query, content, check_timeout(timeout))
-            except SwarmTimeoutError:
+            except SwarmTimeoutError as late:
                 policy = self._request_policy(0)
                 if policy is None or not policy.waiting:
                     raise
+                if awaited := AWAITED.search(str(late)):
+                    self._notify_once(f"{awaited[0]}. A script or notebook that is "
+                                      "idle after start() counts as training for "
+                                      f"{FIRST_LEASE_S / 60:g} minutes")
 
     def _finish_training(self, weights: Weights) -> Weights:
         final = self._discard_change(weights)
@@ -614,7 +626,7 @@ class Swarm:
         if status == 404:
             return None
         fields = {"transition_proofs": False, "carries_loss": None, "weighted": False,
-                  "paced": False, "waiting": False,
+                  "paced": False, "waiting": False, "bits": 0,
                   **self._read_fields(status, content)}
         try:
             return SwarmPolicy(**{name: fields[name]
