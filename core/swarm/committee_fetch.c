@@ -122,9 +122,13 @@ void qres_committee_on_height(struct qres_committee *member,
 void qres_committee_fetch_candidate(struct qres_committee *member,
                                     const struct committee_peer *peer,
                                     uint32_t height) {
+    const struct committee_peer *source =
+        qres_committee_find(member, member->download.source);
+
     if (member->download_height == 0 ||
         (member->is_download_candidate &&
          (member->download_height != height ||
+          (source != NULL && source->cannot_serve && !peer->cannot_serve) ||
           member->download.retry.tries >= FETCH_STALLED_TRIES))) {
         start_download(member, peer, height);
         member->is_download_candidate = 1;
@@ -287,6 +291,17 @@ static int check_download(struct qres_committee *member) {
     return 1;
 }
 
+static void judge_candidate_source(struct qres_committee *member) {
+    const struct committee_transfer *download = &member->download;
+    struct committee_peer *source =
+        qres_committee_find(member, download->source);
+
+    if (source != NULL && (download->window.held != 0 ||
+                           download->retry.tries >= FETCH_STALLED_TRIES)) {
+        source->cannot_serve = download->window.held == 0;
+    }
+}
+
 void qres_committee_run_fetch(struct qres_committee *member) {
     struct committee_transfer *download = &member->download;
     unsigned gap = download->retry.tries == 0
@@ -296,6 +311,9 @@ void qres_committee_run_fetch(struct qres_committee *member) {
     if (member->download_height == 0 ||
         !qres_committee_try(member, &download->retry, gap + member->backlog)) {
         return;
+    }
+    if (member->is_download_candidate) {
+        judge_candidate_source(member);
     }
     if (download->retry.tries > FETCH_TRIES) {
         abandon_download(member, 1);

@@ -172,6 +172,29 @@ static void on_leader(struct qres_committee *member,
 
 /* ---- as the leader ------------------------------------------------------- */
 
+/*
+ * Any majority will do, so a promise is ignored if it would bind the leader to
+ * a candidate that does not arrive. The download shows when that changes.
+ */
+static void take_promise(struct qres_committee *member,
+                         const struct committee_message *message,
+                         struct committee_candidate candidate,
+                         struct committee_route *seat) {
+    if (message->peer->cannot_serve && message->height == member->height &&
+        candidate.height > member->height &&
+        candidate.height != member->accepted.height &&
+        candidate.ballot > member->accepted.ballot) {
+        if (member->download_height == 0) {
+            qres_committee_fetch_candidate(member, message->peer,
+                                           candidate.height);
+        }
+        return;
+    }
+    seat->step.has_promised = 1;
+    seat->step.lost_ballot = candidate.height == 0 ? candidate.ballot : 0;
+    choose_candidate(member, message, candidate);
+}
+
 static void on_seat(struct qres_committee *member,
                     const struct committee_message *message,
                     struct committee_candidate candidate,
@@ -185,9 +208,7 @@ static void on_seat(struct qres_committee *member,
     }
     if (step->ballot == BALLOT_NONE && !message->peer->is_ahead &&
         may_accept(member)) {
-        seat->step.has_promised = 1;
-        seat->step.lost_ballot = candidate.height == 0 ? candidate.ballot : 0;
-        choose_candidate(member, message, candidate);
+        take_promise(member, message, candidate, seat);
     }
     qres_committee_on_report(member, message);
 }

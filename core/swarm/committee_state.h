@@ -117,8 +117,9 @@ struct committee_peer {
     uint8_t strikes;             /* failures as the source of a result */
     uint8_t is_ahead;            /* its last datagram showed a newer result */
     uint8_t activity;            /* enum committee_activity, as last reported */
-    bool was_level : 1;   /* any of its datagrams showed no newer result */
-    bool offers_skip : 1; /* its newer result would make the member skip */
+    bool was_level : 1;    /* any of its datagrams showed no newer result */
+    bool offers_skip : 1;  /* its newer result would make the member skip */
+    bool cannot_serve : 1; /* its last candidate did not begin to arrive */
     uint32_t number;
     uint32_t heard; /* step of its last datagram, plus 1 */
     struct {

@@ -261,6 +261,33 @@ static void failing_download_is_named(void **state) {
     }
 }
 
+static void member_that_cannot_upload_blocks_nobody(void **state) {
+    (void)state;
+    for (unsigned node = 0; node < NET_SEATS; node++) {
+        unsigned other = (node + 1) % NET_SEATS;
+
+        open_kind(TRUSTING, NET_SEATS);
+        expect_training();
+        drop(PIECE, (uint8_t)(1u << node), ALL);
+        hosts[other].included = 0;
+        run_steps(20);
+        assert_int_equal(hosts[other].included, 15); /* 5 steps are skipped */
+        drop(0, 0, 0);
+        expect_training();
+    }
+}
+
+static void training_resumes_after_all_uploads_failed(void **state) {
+    (void)state;
+    open_kind(TRUSTING, NET_SEATS);
+    expect_training();
+    drop(PIECE, ALL, ALL);
+    run_steps(30);
+    expect_stall(0, "large UDP datagrams");
+    drop(0, 0, 0);
+    expect_training();
+}
+
 /* ---- clocks -------------------------------------------------------------- */
 
 static const struct skew_case {
@@ -483,6 +510,8 @@ int main(void) {
     ROWS_TEST(&rows, members_that_stop_submitting_are_named);
     ROWS_TEST(&rows, idling_and_slow_training_are_no_stall);
     ROWS_TEST(&rows, failing_download_is_named);
+    ROWS_TEST(&rows, member_that_cannot_upload_blocks_nobody);
+    ROWS_TEST(&rows, training_resumes_after_all_uploads_failed);
     ROWS_TABLE(&rows, check_skew, skew_cases);
     ROWS_TEST(&rows, clock_before_the_creation_is_named);
     ROWS_TEST(&rows, late_start_in_the_future_blocks_no_later_vote);

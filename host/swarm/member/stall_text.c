@@ -205,7 +205,8 @@ static void describe_wait(const struct stall_watch *watch,
         add_phrase(text,
                    "waiting for %" PRIu32 " aggregator%s to certify a step",
                    quorum, quorum == 1 ? "" : "s");
-        remedy = "if this lasts, run `qres node status` on the others; round "
+        remedy = "if this lasts, run `qres node status` on the others, and "
+                 "check that large UDP datagrams arrive; round "
                  "trips above a third of a step, or slow uploads, require a "
                  "swarm with a longer --round";
     }
