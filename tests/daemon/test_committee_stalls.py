@@ -6,6 +6,7 @@ Usage: test_committee_stalls.py BUILD [CASE...]. Prints TAP.
 
 from __future__ import annotations
 
+import shutil
 import sys
 
 from committee_swarm import CommitteeSwarm
@@ -122,7 +123,28 @@ def continues_a_model_from_the_future(directory):
         wait_until(lambda: check(swarm, 4).returncode == 0, "a healthy node")
 
 
+def reports_a_join_file_on_two_machines(directory):
+    with open_swarm(directory) as swarm:
+        shutil.copy(directory / "fleet/node-03.join", directory / "fleet/node-04.join")
+        text = "node 3 alternates between"
+        swarm.start_all(numbers=QUORUM)
+        step(swarm)
+        swarm.kill(3)
+        swarm.start_all(numbers=[4])  # node 3 has only moved
+        step(swarm, (1, 2, 4))
+        assert text not in swarm.log(1)
+        swarm.start_all(numbers=[3])
+
+        def is_reported():
+            for number in 3, 4:
+                swarm.submit(number, CHANGE, timeout=0)
+            return text in swarm.log(1)
+
+        wait_until(is_reported, "the log line")
+
+
 CASES = [
+    reports_a_join_file_on_two_machines,
     names_missing_members_everywhere,
     names_a_clock_that_is_one_step_ahead,
     does_not_repeat_a_change_after_a_clock_correction,

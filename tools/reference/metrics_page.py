@@ -84,6 +84,8 @@ EVENTS = {
         "model_gap": "The node has missed models, and cannot tell whether training "
         "continued from its own. This is normal after downtime, but after a partition "
         "that model may have been discarded. The text has the command that exports it.",
+        "duplicate": "A peer in a swarm with aggregators keeps alternating between "
+        "two addresses, usually because two machines share its join file.",
         "stalled": "Training makes no progress on this node. The text names the "
         "missing members, the wrong clock or the failing download. Raised again if "
         "the cause changes.",

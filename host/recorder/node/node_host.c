@@ -282,9 +282,7 @@ static void is_told(void *context, const struct qres_link_effect *effect) {
     committee_host_expire(&host->committee);
     member_link(host->member, link_udp_now(), effect);
     if (effect->kind == QRES_LINK_DATAGRAM && host->committee.node != NULL) {
-        stall_watch_receive(&host->stall.watch,
-                            (uint32_t)node_number(effect->serial),
-                            effect->bytes, effect->size);
+        stall_report_receive(host, effect);
         committee_host_update(&host->committee);
     }
     if (member_has_unsaved_model(host->member)) {

@@ -712,6 +712,9 @@ struct stall_report {
     bool is_skipping; /* steps; that was logged */
 };
 
+/* Observes a datagram that the member has received. */
+void stall_report_receive(struct node_host *host,
+                          const struct qres_link_effect *effect);
 /* Raises events, after a tick or datagram that returned `events`. */
 void stall_report_update(struct node_host *host, unsigned events);
 /* Sets status->trouble during a stall, unless it names a deeper problem. */

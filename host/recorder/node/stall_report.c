@@ -96,6 +96,27 @@ static void log_skipped_steps(struct node_host *host) {
     host->stall.is_skipping = skipped != 0;
 }
 
+void stall_report_receive(struct node_host *host,
+                          const struct qres_link_effect *effect) {
+    struct stall_watch *watch = &host->stall.watch;
+    uint32_t sender = (uint32_t)node_number(effect->serial);
+    const struct stall_peer *duplicate;
+    char addresses[2][LINK_ADDRESS_TEXT];
+
+    stall_watch_receive(watch, sender, effect->bytes, effect->size);
+    duplicate = stall_watch_locate(watch, sender, &effect->address);
+    if (duplicate == NULL) {
+        return;
+    }
+    link_address_write(&duplicate->addresses[0], addresses[0]);
+    link_address_write(&duplicate->addresses[1], addresses[1]);
+    hook_tell(host->hook, "duplicate", host->file.name,
+              "node %" PRIu32 " alternates between %s and %s; if two machines "
+              "share its join file, their changes displace each other, so "
+              "give each its own",
+              sender, addresses[0], addresses[1]);
+}
+
 void stall_report_update(struct node_host *host, unsigned events) {
     stall_watch_update(&host->stall.watch, events, locate_change(host));
     raise_stall_events(host, (events & QRES_COMMITTEE_INCLUDED) != 0);

@@ -23,6 +23,7 @@ enum {
     NEAR_STEPS = 256,           /* unlikely by chance, modulo 65536 */
     DELAY_US = 200000,          /* of a datagram on a busy machine */
     DELAY_MAX_S = 60,
+    DUPLICATE_RETURNS = 6, /* more than a move or a restart causes */
     DATAGRAM_AT_HEIGHT = 5
 };
 
@@ -177,6 +178,26 @@ void stall_watch_receive(struct stall_watch *watch, uint32_t sender,
                 age_of(watch, peer->submitted_us) > span_of(watch, 2, 0))) {
         peer->work = state.is_training ? WORK_TRAINING : WORK_IDLE;
     }
+}
+
+const struct stall_peer *stall_watch_locate(struct stall_watch *watch,
+                                            uint32_t sender,
+                                            const struct qres_address *from) {
+    struct stall_peer *peer = track_peer(watch, sender);
+    bool is_return = memcmp(from, &peer->addresses[1], sizeof *from) == 0;
+
+    if (memcmp(from, &peer->addresses[0], sizeof *from) == 0) {
+        return NULL;
+    }
+    peer->addresses[1] = peer->addresses[0];
+    peer->addresses[0] = *from;
+    if (!is_return) {
+        return NULL;
+    }
+    peer->returns =
+        is_remembered(watch, peer->returned_us) ? peer->returns + 1 : 1;
+    peer->returned_us = watch->elapsed_us;
+    return peer->returns == DUPLICATE_RETURNS ? peer : NULL;
 }
 
 /* ---- the diagnosis ------------------------------------------------------- */

@@ -67,6 +67,9 @@ struct stall_peer {
     struct stall_clock clock;
     uint64_t heard_us;
     uint64_t submitted_us;
+    uint64_t returned_us;             /* to its previous address */
+    struct qres_address addresses[2]; /* the current and the previous one */
+    uint32_t returns;                 /* in close succession */
     uint32_t number;
     enum stall_work work;
     bool has_newer_model;
@@ -109,6 +112,14 @@ void stall_watch_init(struct stall_watch *watch, struct qres_committee *member,
 /* Call it after qres_committee_receive(), with the sender's node number. */
 void stall_watch_receive(struct stall_watch *watch, uint32_t sender,
                          const uint8_t *datagram, size_t size);
+
+/*
+ * Notes the address of a datagram. Returns the sender once if it keeps
+ * alternating between addresses, and otherwise NULL.
+ */
+const struct stall_peer *stall_watch_locate(struct stall_watch *watch,
+                                            uint32_t sender,
+                                            const struct qres_address *from);
 
 /* Updates watch->stall after a tick or datagram that returned `events`. */
 void stall_watch_update(struct stall_watch *watch, unsigned events,
