@@ -143,7 +143,8 @@ static void print_availability(const struct swarm_founding *founding,
     unsigned seats = founding->seats;
 
     if (seats == 1) {
-        puts("online:   training requires member 1 and any other member");
+        puts("online:   member 1 must run, and can train alone after meeting a "
+             "peer");
         return;
     }
     if (quorum == seats) {
