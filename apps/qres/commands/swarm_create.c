@@ -342,6 +342,7 @@ enum exit_code run_swarm_create(const struct options *options) {
             path, sizeof directory - 1);
     }
     memcpy(directory, path, length);
+    directory[length] = '\0';
     if (read_facts(&facts, options) != EXIT_CODE_DONE ||
         read_range(&founding.training, options) != EXIT_CODE_DONE ||
         read_first_contacts(&founding.contacts, options) != EXIT_CODE_DONE) {
