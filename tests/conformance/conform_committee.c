@@ -7,6 +7,7 @@
 #include "conform.h"
 
 #include "committee_net.h"
+#include "internal/committee_progress.h"
 #include "scratch.h"
 
 enum {
@@ -83,6 +84,15 @@ static void fold_offer(struct conform *c, struct qres_committee *member) {
     conform_i32(c, qres_committee_offer(member, &submission));
 }
 
+static void fold_wait(struct conform *c, struct qres_committee *member) {
+    conform_i32(c, qres_committee_is_waiting(member));
+    conform_u32(c, qres_committee_get_progress(member).height);
+    conform_u32(c, qres_committee_get_handover(member));
+    conform_u32(c, qres_committee_get_seat_state(member, 1).holder);
+    conform_u32(
+        c, qres_committee_get_peer_state(member, NET_SEATS + 1).is_training);
+}
+
 /* The last member trains for two steps, and the others wait for it. */
 static void fold_chained(struct conform *c, struct committee_net *net,
                          uint8_t faults) {
@@ -98,7 +108,7 @@ static void fold_chained(struct conform *c, struct committee_net *net,
             fold_offer(c, net->nodes[i].member);
         }
         net_run(net, 2 * NET_STEP);
-        conform_i32(c, qres_committee_is_waiting(net->nodes[0].member));
+        fold_wait(c, net->nodes[0].member);
         fold_offer(c, slow);
         net_run(net, NET_STEP);
         fold_member(c, slow);
