@@ -306,6 +306,10 @@ def test_document(folder):
                             re.M | re.S)
         if not blocks:
             continue
+        if page.stem == "train-your-own-model":
+            # These are separate scripts for a swarm; test_training_guide.py runs them.
+            compile("\n".join(blocks), str(page), "exec")
+            continue
         directory = folder / page.stem
         directory.mkdir()
         shutil.copytree(TREE / "samples", directory / "samples")
