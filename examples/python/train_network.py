@@ -73,7 +73,7 @@ def run_member(member: int, members: int) -> None:
     random = np.random.RandomState(member)
     swarm = qres.Swarm()
     alone = create_network()
-    together = swarm.start(like=alone)
+    together = swarm.join(like=alone)
 
     def report() -> None:
         policy = swarm.policy()

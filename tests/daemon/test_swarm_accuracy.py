@@ -65,7 +65,7 @@ def accuracy(weights: np.ndarray) -> float:
 
 
 def train_classifier(swarm, member: int) -> None:
-    model = swarm.start()
+    model = swarm.join()
     for _ in swarm.steps(STEPS):
         model = swarm.average({"w": train_locally(model["w"], member)})
 
@@ -94,7 +94,7 @@ def make_change(member: int, size: int) -> np.ndarray:
 
 def submit_from_python_and_command(swarm, member: int) -> None:
     initial = os.environ["QRES_INITIAL"]
-    trained = {"w": make_change(member, swarm.start()["w"].size)}
+    trained = {"w": make_change(member, swarm.join()["w"].size)}
     if member == 0:
         np.savez("python.npz", **swarm.average(trained, examples=3))
     else:
@@ -134,7 +134,7 @@ def submit_malformed_changes(swarm, member: int) -> None:
             assert refusal.code == 400 and message in refusal.read().decode(), packed
         else:
             raise AssertionError(f"{packed} was accepted")
-    swarm.average(swarm.start())
+    swarm.average(swarm.join())
 
 
 def malformed_packed_changes_are_refused() -> None:

@@ -17,7 +17,7 @@ from trial_runs import Trial, temporary_trial
 
 TWO_STEPS = """
     swarm = qres.Swarm()
-    model = swarm.start()
+    model = swarm.join()
     for step in swarm.steps(int(sys.argv[1]) if sys.argv[1:] else 2):
         model = swarm.average({"w": model["w"] + 1 + 2 * member}, loss=step + member)
 """
@@ -66,7 +66,7 @@ def weights_of_unequal_size_are_averaged_precisely(trial: Trial) -> None:
     trial.create(2, "--range", "1e6")
     trial.run(trial.script("""
         swarm, mean = qres.Swarm(), np.array([1.5e5, -900, 7, 0.5])
-        swarm.start()
+        swarm.join()
         model = swarm.average({"w": mean * (0.5 + member)})
         assert np.allclose(model["w"], mean, rtol=0, atol=0.05), model
     """))
@@ -76,7 +76,7 @@ def weights_outside_the_range_are_reported(trial: Trial) -> None:
     trial.create(2)
     trial.run(trial.script("""
         swarm = qres.Swarm()
-        model = swarm.start()
+        model = swarm.join()
         for change in 1e-7, 1e5, 1500, 900, 900, 900:
             try:
                 model = swarm.average({"w": model["w"] + [change, 0, 0, 0]})
@@ -94,7 +94,7 @@ def late_member_and_unequal_loops_end_with_one_model(trial: Trial) -> None:
             await_file("go")
         qres.swarm_client.RESTART_S = 0  # so that the default timeout passes meanwhile
         swarm = qres.Swarm()
-        model = swarm.start()
+        model = swarm.join()
         for _ in swarm.steps(99) if member == 2 else range(2 + 3 * member):
             model = swarm.average({"w": model["w"] + member})
         print(swarm.last.applied_steps, model["w"][0].round(1))
@@ -111,7 +111,7 @@ def endless_loop_exits_after_the_end(trial: Trial) -> None:
     trial.run(trial.script("""
         qres.swarm_client.OVERRUN_S = 0
         swarm = qres.Swarm()
-        model = swarm.average(swarm.start())
+        model = swarm.average(swarm.join())
         while member == 1:
             model = swarm.average(model)
     """))

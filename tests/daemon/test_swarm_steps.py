@@ -107,7 +107,6 @@ def overtaken_member_receives_the_final_model(clients: list[qres.Swarm]) -> None
 def misuse_is_refused(clients: list[qres.Swarm]) -> None:
     swarm = clients[0]
     raises(ValueError, "start() first", list, swarm.steps(1))
-    raises(ValueError, "only one", swarm.start, INITIAL, like=INITIAL)
     swarm.start(INITIAL, HANG_LIMIT_S)
     raises(ValueError, "invalid number of steps", list, swarm.steps(1.5))
     raises(ValueError, "average() in each iteration", list, swarm.steps(1))

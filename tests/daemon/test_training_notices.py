@@ -28,7 +28,7 @@ def count_rounding_notices(trial: Trial, training: str) -> int:
         plain = np.random.default_rng(member).normal(size=3000)
         scales = np.resize([1, 1e-3], 3000)
         swarm = qres.Swarm()
-        w = swarm.start()["w"]
+        w = swarm.join()["w"]
         for step in swarm.steps(5):
             w = swarm.average(dict(w={training}))["w"]
     """))
@@ -52,7 +52,7 @@ def waiting_member_names_the_idle_one(trial: Trial) -> None:
     trial.start(trial.script("""
         qres.swarm_client.RESTART_S = 0  # shortens the default timeout
         swarm = qres.Swarm()
-        model = swarm.start()
+        model = swarm.join()
         if member == 1:
             await_file("resume")
         swarm.average({"w": model["w"] + 1})

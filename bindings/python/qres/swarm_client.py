@@ -250,7 +250,7 @@ class Swarm:
     """A client of the recorder that is this machine's member of a swarm.
 
         swarm = qres.Swarm(url=None, token=None, timeout=None)
-        weights = swarm.start()
+        weights = swarm.join()
         for step in swarm.steps(20):
             weights = swarm.average(train(weights))
 
@@ -288,8 +288,23 @@ class Swarm:
     def __repr__(self) -> str:
         return f"qres.Swarm({self.url!r})"
 
-    def start(self, initial: Weights | None = None, timeout: float | None = None, *,
-              like: Weights | None = None) -> Weights:
+    def join(self, like: Weights | None = None,
+             timeout: float | None = None) -> Weights:
+        """Calls `start` with the initial weights from the swarm's file.
+
+        That is `$QRES_INITIAL`, which `qres swarm run` sets, or initial.npz.
+
+        Args:
+            like: A model, such as a `state_dict`, that gives the weights their
+                structure. The default is a dict of arrays.
+            timeout: See `start`.
+
+        Returns:
+            The newest global model, or the initial weights if there is none yet.
+        """
+        return self.start(cast(Weights, load_weights(initial_path(), like)), timeout)
+
+    def start(self, initial: Weights, timeout: float | None = None) -> Weights:
         """Checks the initial weights and returns the model from which to train.
 
         A swarm created with `--model` requires this call before `average` and `model`.
@@ -300,15 +315,12 @@ class Swarm:
         Args:
             initial: The weights given to `qres swarm create --model`, in any
                 form that `average` accepts; see `load_weights`. In a swarm created
-                with `--vector`, only their number is checked. By default, they are read
-                from `$QRES_INITIAL`, which `qres swarm run` sets, or from initial.npz.
+                with `--vector`, only their number is checked.
             timeout: Seconds to wait for the recorder to catch up with its peers, 10
                 by default. After that, the call issues a `Notice` and uses the model
                 that the recorder has, because the first member has no peers. In a
                 gossip swarm without a model, the call always waits this long.
                 A recorder that is starting has as long again to open its port.
-            like: Instead of `initial`, a model such as a `state_dict` that gives the
-                file's weights their structure. The default is a dict of arrays.
 
         Returns:
             The newest global model in the structure of `initial`, or a copy of
@@ -318,10 +330,6 @@ class Swarm:
             UsageError: The swarm has other initial weights. For the remaining
                 exceptions, see `average`.
         """
-        if initial is None:
-            initial = load_weights(initial_path(), like)
-        elif like is not None:
-            raise UsageError("got both initial and like; pass only one of them")
         if isinstance(initial, (str, os.PathLike)):
             raise UsageError(f"expected weights, not a path; pass "
                              f"qres.load_weights({str(initial)!r})")
@@ -373,7 +381,7 @@ class Swarm:
         """
         if self._policy is None or not tracks_submissions(self._policy):
             raise UsageError("steps() requires a swarm from `qres swarm create`, and a "
-                             "call of start() first")
+                             "call of join() or start() first")
         last = check_integer("number of steps", count, 0)
         if count and self._applied_steps() >= last:
             notify(f"nothing to train: {self._applied_steps()} steps are "

@@ -21,7 +21,7 @@ TRUTH = np.array([1.0, -2, 3])
 def train(member):
     """Each member has data for only one of the weights."""
     swarm = qres.Swarm()
-    model = swarm.start()
+    model = swarm.join()
     for _ in swarm.steps(8):
         model["w"][member] = TRUTH[member]
         model = swarm.average(model)
