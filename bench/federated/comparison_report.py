@@ -77,9 +77,10 @@ Seconds for the {TIMED_STEPS} steps after the first, and in brackets for the who
 with the start of the clients and recorders. All processes share {os.cpu_count()}
 {platform.machine()} cores. The clients of Flower {with_flower.load().__version__}
 connect to `start_server` through a relay on loopback that counts their bytes. The
-target is a ratio of {TIME_TARGET}.""") + table(
-        ["Task", *COLUMNS.values(), "QRES / Flower"],
-        ([row.name, *map(row.seconds, COLUMNS),
+target is a ratio of {TIME_TARGET}. A swarm waits for its clock, so short local training
+takes a whole step. Steps with `--untrusted` are several times longer.""") + table(
+        ["Task", "Flower", "QRES", "QRES / Flower"],
+        ([row.name, row.seconds("flower"), row.seconds("swarm"),
           judge(row.swarm.timed_s / row.flower.timed_s, TIME_TARGET)] for row in rows))
 
 
