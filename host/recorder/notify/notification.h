@@ -1,0 +1,84 @@
+/*
+ * notification.h: a notification, and the interface of a target's back end.
+ *
+ * Module: recorder/notify. Spec: spec/notifications.md.
+ */
+#ifndef QRES_HOST_NOTIFICATION_H
+#define QRES_HOST_NOTIFICATION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define NOTIFICATION_TITLE_SIZE   256
+#define NOTIFICATION_MESSAGE_SIZE 1024
+
+/* In order of importance. The values are part of the format. */
+enum notification_class {
+    NOTIFY_RULE,
+    NOTIFY_FAILURE, /* of the recorder itself */
+    NOTIFY_INCIDENT,
+    NOTIFY_NOTICE, /* any other event, such as `joined` */
+    NOTIFY_FINDING,
+    NOTIFY_CLASS_COUNT
+};
+
+/* The classes that are meant for people, as a set. */
+#define NOTIFY_ALERTS                                                          \
+    (1u << NOTIFY_RULE | 1u << NOTIFY_FAILURE | 1u << NOTIFY_INCIDENT)
+
+/* No string is NULL. Identifiers are shown as 16 hexadecimal digits. */
+struct notification {
+    uint64_t id;       /* the same in each retry and repeat */
+    uint64_t alert_id; /* as in /api/v1/alerts; 0: none */
+    int64_t time_ms;   /* of the event */
+    enum notification_class class;
+    bool is_end;     /* the alert is over */
+    unsigned repeat; /* 0, or the number of this reminder */
+    const char *kind;
+    const char *stream;
+    const char *series;
+    const char *text;    /* as in the log */
+    const char *title;   /* for people */
+    const char *message; /* likewise; may have several lines */
+};
+
+enum delivery_outcome {
+    DELIVERY_DONE,
+    DELIVERY_FAILED,  /* a retry or a corrected setting can succeed */
+    DELIVERY_REJECTED /* the target refuses the content of this notification */
+};
+
+/* One attempt to send one notification to one target. */
+struct delivery {
+    const struct notification *notification; /* valid only during send() */
+    unsigned attempt;                        /* from 1 */
+    /* `reason` explains a failure in the log and the API, so has no secret. */
+    void (*on_done)(struct delivery *delivery, enum delivery_outcome outcome,
+                    const char *reason);
+    void *context; /* of on_done() */
+};
+
+/* A back end. Its functions run on the loop, and must not block. */
+struct target_type {
+    const char *name;
+    unsigned running_max; /* deliveries at once */
+    unsigned attempt_max; /* for one notification; 0: unlimited */
+    /* Leads to one call of on_done(), at once or within a time limit. */
+    void (*send)(void *context, struct delivery *delivery);
+    /*
+     * Abandons the running deliveries, whose on_done() may be called only until
+     * it returns, and releases `context` and its handles.
+     */
+    void (*close)(void *context);
+};
+
+/* The strings are valid until close(). */
+struct notify_target {
+    const struct target_type *type;
+    void *context;
+    const char *address; /* identifies it across restarts; never shown */
+    const char *label;   /* for people, without secrets: "ntfy.sh" */
+    unsigned classes;    /* a bit for each class that it receives */
+};
+
+#endif
