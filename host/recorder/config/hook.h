@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "display_names.h"
 #include "recorder_alerts.h"
 
 struct child;
@@ -72,6 +73,7 @@ struct hook {
         char stream[ALERT_TEXT_SIZE]; /* of the last omitted one */
     } incidents[2];                   /* that begin, and that are resolved */
     unsigned crowded_ticks; /* since an incident last had room in `runs` */
+    struct display_names names;
     struct alert_store alerts;
     struct hook_broker broker;
     struct rule_set *rules; /* NULL without rules */

@@ -271,6 +271,7 @@ static void is_second(uv_timer_t *timer) {
     }
     source_set_tick(&recorder->set);
     cadence_store_tick(&recorder->cadences);
+    display_names_tick(&recorder->hook.names, &recorder->loop);
     learner_set_tick(&recorder->learners, &recorder->loop);
     event_limit_report_incidents(&recorder->hook, false);
     alert_store_tick(&recorder->hook.alerts, &recorder->loop);
@@ -398,6 +399,8 @@ int recorder_open(struct recorder *recorder) {
         .hook = &recorder->hook,
         .interval_ms = settings_sync_ms(&recorder->settings)};
     if (!recorder->is_test) {
+        display_names_open(&recorder->hook.names, &recorder->settings,
+                           recorder->state);
         database_routes_open(&recorder->routes, recorder->state,
                              recorder->settings.separate_databases);
         alert_store_open(&recorder->hook.alerts, recorder->state);
@@ -459,6 +462,7 @@ void recorder_close(struct recorder *recorder) {
     web_free(recorder->web);
     (void)uv_loop_close(&recorder->loop);
     forecast_sharing_free(recorder->forecast);
+    display_names_close(&recorder->hook.names);
     tending_free(&recorder->tending);
     ARRAY_FREE(&recorder->status.damage.reports);
     alert_store_close(&recorder->hook.alerts);

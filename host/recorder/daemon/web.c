@@ -75,6 +75,7 @@ static const struct route {
      .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/events", .page = listen_to_events},
     {HTTP_GET, "/api/v1/storage", .page = web_storage},
+    {HTTP_POST, "/api/v1/names", .page = web_names},
     {HTTP_GET, "/api/v1/pins", .page = get_pins},
     {HTTP_POST, "/api/v1/pins", .page = post_pin, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/pins/remove", .page = post_pin, .kind = HTTP_WRITE},

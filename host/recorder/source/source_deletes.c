@@ -139,6 +139,7 @@ static bool apply_drop_notice(struct source_set *set,
         series_store_is_claimed(set->config.state, name)) {
         return false;
     }
+    display_names_drop(&set->config.hook->names, name, &dropped->notice.keys);
     /* Without this file, the next start derives the cadences from the rows. */
     (void)unlink(STATE_PATH(CADENCE_PATH, set->config.state, name));
     if (source == NULL) {

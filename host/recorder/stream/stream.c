@@ -290,6 +290,7 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
     RETURN_IF_ERROR(
         fault_code(fault, row_buffer_add_series(stream, row, memo)));
     stream->stats.read[STREAM_ROWS]++;
+    display_names_note(&stream->config.hook->names, stream->config.name, row);
     apply_rules(stream, row, now_s);
     if (numbers != NULL) {
         observe_series(stream, row, numbers, now_s);

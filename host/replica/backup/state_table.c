@@ -184,6 +184,8 @@ const struct state_entry state_table[] = {
      .contents = "The results of that check"},
     {"cadence/*", SYNC_NEVER, COPY_FIRST,
      .contents = "Learned reporting intervals"},
+    {"names", SYNC_NEVER, COPY_FIRST,
+     .contents = "The names and units that devices have sent"},
     {"detectors/*", SYNC_NEVER, COPY_FIRST,
      .contents = "Learned anomaly detectors"},
     {"learners/*.[01]", SYNC_ALWAYS, COPY_FIRST, &patterned_file_kind,

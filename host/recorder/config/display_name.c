@@ -1,0 +1,251 @@
+/*
+ * display_name.c: derives the name and unit of a device or series.
+ *
+ * Module: recorder/config. Spec: spec/display_names.md 2 and 3.
+ */
+#include "display_names.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "state_paths.h"
+#include "utf8.h"
+
+#define ADD_WORDS(array, text) add_words(array, sizeof(array), text)
+
+/* Tags whose value names a device without the help of its stream. */
+static const char device_tags[] = " device name sensor topic ";
+static const char unit_symbols[] =
+    " A Ah B Bq C EUR F GB GBP GHz GJ GiB Gbit Hz J K KiB L MB MHz MJ MW MWh "
+    "Mbit MiB N Pa TB USD V VA W Wh bar bit cm d dB dBA dBm deg degC degF ft g "
+    "gal h hPa in inHg kB kHz kJ kPa kV kVA kW kWh kbit kcal kg km kn kvar l "
+    "lb lm lux lx m mA mAh mL mS mV mW mbar mg mi min mm mmHg mmol mph ms ppb "
+    "ppm psi rpm s ug var ";
+
+struct naming {
+    const struct display_names *names;
+    const char *stream;
+    char measurement[STREAM_NAME_SIZE];
+    struct qres_cell field;
+    struct qres_cell key;
+    struct series_key_reader reader;
+};
+
+/* Appends what fits, after a space. Unprintable characters become spaces. */
+static void add_words(char *out, size_t out_size, struct qres_cell text) {
+    size_t length = strlen(out);
+    bool needs_space = length != 0;
+
+    for (size_t at = 0; at < text.size;) {
+        const uint8_t *next = text.text + at;
+        size_t size =
+            *next < 0x80 ? 1 : utf8_sequence_size(next, text.size - at);
+
+        at += size != 0 ? size : 1;
+        if (size == 0 || *next <= ' ' || *next == 0x7f ||
+            (*next == 0xc2 && next[1] < 0xa0)) {
+            needs_space = length != 0;
+            continue;
+        }
+        if (length + needs_space + size >= out_size) {
+            break;
+        }
+        if (needs_space) {
+            out[length++] = ' ';
+        }
+        memcpy(out + length, next, size);
+        length += size;
+        needs_space = false;
+    }
+    out[length] = '\0';
+}
+
+static bool is_listed_word(const char *list, struct qres_cell word) {
+    char spaced[16];
+
+    return snprintf(spaced, sizeof spaced, " %.*s ", (int)word.size,
+                    (const char *)word.text) < (int)sizeof spaced &&
+           strstr(list, spaced) != NULL;
+}
+
+/* Stricter than qres_cell_is_unit(), which also accepts "avg" and "a/b". */
+static bool is_unit_symbol(const char *text) {
+    static const char *const signs[] = {"%", "°", "µ", "μ", "²",
+                                        "³", "Ω", "€", "£", "$"};
+
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
+        if (strstr(text, signs[i]) != NULL) {
+            return strchr(text, ' ') == NULL;
+        }
+    }
+    return is_listed_word(
+        unit_symbols,
+        (struct qres_cell){(const uint8_t *)text, strcspn(text, "/")});
+}
+
+/* A field may contain braces, and a shortened label lacks the closing one. */
+static void split_label(const char *series, struct naming *naming) {
+    const char *brace = strchr(series, '{');
+
+    while (brace != NULL && strcmp(brace, "{}") != 0 &&
+           brace[1 + strcspn(brace + 1, "={}")] != '=') {
+        brace = strchr(brace + 1, '{');
+    }
+    naming->field = qres_cell_of(series);
+    naming->key = qres_cell_of(brace != NULL ? brace + 1 : "");
+    if (brace != NULL) {
+        naming->field.size = (size_t)(brace - series);
+        naming->key.size -= brace[naming->key.size] == '}';
+    }
+    if (naming->key.size > SERIES_KEY_MAX) {
+        naming->key.size = SERIES_KEY_MAX;
+    }
+}
+
+/* Valid until the next tag is read. */
+static struct qres_cell read_tag(struct naming *naming, const char *name) {
+    return series_key_value(&naming->reader, naming->key, qres_cell_of(name));
+}
+
+/* Home Assistant's `tags_attributes` sends an attribute as `tag` instead. */
+static struct qres_cell read_attribute(struct naming *naming,
+                                       enum device_attribute attribute,
+                                       const char *tag) {
+    struct qres_cell text = display_names_attribute(
+        naming->names, naming->stream, naming->key, attribute);
+
+    return text.size != 0 || tag == NULL ? text : read_tag(naming, tag);
+}
+
+/* ---- devices ------------------------------------------------------------ */
+
+/* front_door becomes "Front door". */
+static void name_by_entity(struct naming *naming, struct display_name *out) {
+    ADD_WORDS(out->device, read_tag(naming, "entity_id"));
+    for (char *at = out->device; (at = strchr(at, '_')) != NULL;) {
+        *at = ' ';
+    }
+    if (out->device[0] >= 'a' && out->device[0] <= 'z') {
+        out->device[0] = (char)(out->device[0] - 'a' + 'A');
+    }
+}
+
+static void add_tag_values(struct naming *naming, bool wants_names,
+                           struct display_name *out) {
+    struct series_tag tag;
+
+    naming->reader.rest = naming->key;
+    while (series_key_next(&naming->reader, &tag)) {
+        bool is_name = is_listed_word(device_tags, tag.name) &&
+                       qres_cell_trim(tag.value, "0123456789", "").size != 0;
+
+        if (is_name == wants_names) {
+            ADD_WORDS(out->device, tag.value);
+        }
+    }
+}
+
+static void name_by_tags(struct naming *naming, struct display_name *out) {
+    add_tag_values(naming, true, out);
+    if (out->device[0] == '\0') {
+        ADD_WORDS(out->device, qres_cell_of(naming->measurement));
+    }
+    add_tag_values(naming, false, out);
+}
+
+static void find_device_name(struct naming *naming, struct display_name *out) {
+    ADD_WORDS(out->device,
+              read_attribute(naming, ATTRIBUTE_NAME, "friendly_name"));
+    if (out->device[0] == '\0' && out->is_entity) {
+        name_by_entity(naming, out);
+    }
+    if (out->device[0] == '\0') {
+        name_by_tags(naming, out);
+    }
+}
+
+/* ---- units -------------------------------------------------------------- */
+
+static void find_entity_unit(struct naming *naming, struct display_name *out) {
+    ADD_WORDS(out->unit,
+              read_attribute(naming, ATTRIBUTE_UNIT, "unit_of_measurement"));
+    if (out->unit[0] == '\0' && is_unit_symbol(naming->measurement)) {
+        ADD_WORDS(out->unit, qres_cell_of(naming->measurement));
+    }
+}
+
+static void find_tasmota_unit(struct naming *naming, struct display_name *out) {
+    const char *dot = strrchr(out->field, '.');
+    struct qres_cell last = qres_cell_of(dot != NULL ? dot + 1 : out->field);
+    struct qres_cell scale =
+        read_attribute(naming, ATTRIBUTE_TEMPERATURE_UNIT, NULL);
+
+    last = qres_cell_trim(last, "", "0123456789");
+    if (is_listed_word(" Pressure SeaPressure ", last)) {
+        ADD_WORDS(out->unit,
+                  read_attribute(naming, ATTRIBUTE_PRESSURE_UNIT, NULL));
+    } else if (is_listed_word(" Temperature DewPoint ", last) &&
+               is_listed_word(" C F ", scale)) {
+        (void)snprintf(out->unit, sizeof out->unit, "°%c", scale.text[0]);
+    }
+}
+
+/* Moves the unit out of a field such as "T (degC)" or "flow [L/min]". */
+static void find_bracketed_unit(struct display_name *out) {
+    struct qres_cell field = qres_cell_of(out->field);
+    uint8_t last = qres_cell_byte(field, field.size - 1);
+    char *open = strrchr(out->field, last == ')' ? '(' : '[');
+    struct qres_cell inside;
+
+    if ((last != ')' && last != ']') || open == NULL || open == out->field) {
+        return;
+    }
+    inside = qres_cell_of(open + 1);
+    inside.size--;
+    ADD_WORDS(out->unit, inside);
+    /* These as often mean a channel, a direction or a statistic. */
+    if (is_unit_symbol(out->unit) &&
+        !is_listed_word(" A B C F L N d in in/out l min min/max var ",
+                        inside)) {
+        open[open[-1] == ' ' ? -1 : 0] = '\0';
+    } else {
+        out->unit[0] = '\0';
+    }
+}
+
+static void describe_field(struct naming *naming, struct display_name *out) {
+    if (out->is_entity && (naming->field.size == 0 ||
+                           is_listed_word(" value state ", naming->field))) {
+        ADD_WORDS(out->device_class,
+                  read_attribute(naming, ATTRIBUTE_CLASS, "device_class"));
+        if (!qres_cell_is(naming->field, "state")) {
+            find_entity_unit(naming, out);
+        }
+        return;
+    }
+    ADD_WORDS(out->field, naming->field);
+    find_bracketed_unit(out);
+    if (out->unit[0] == '\0') {
+        find_tasmota_unit(naming, out);
+    }
+}
+
+void display_name_find(const struct display_names *names, const char *stream,
+                       const char *series, struct display_name *out) {
+    struct naming naming = {.names = names, .stream = stream};
+
+    /* The alerts of a swarm have its name in place of a stream's. */
+    if (strlen(stream) <= STREAM_NAME_MAX && stream_name_is_stored(stream)) {
+        (void)stream_name_measurement(stream, naming.measurement);
+    } else {
+        ADD_WORDS(naming.measurement, qres_cell_of(stream));
+    }
+    split_label(series, &naming);
+    *out = (struct display_name){0};
+    out->is_entity = read_tag(&naming, "entity_id").size != 0 &&
+                     read_tag(&naming, "domain").size != 0;
+    find_device_name(&naming, out);
+    describe_field(&naming, out);
+    ADD_WORDS(out->name, qres_cell_of(out->device));
+    ADD_WORDS(out->name, qres_cell_of(out->field));
+}

@@ -1,0 +1,89 @@
+/*
+ * display_names.h: the names and units that people see for devices and series.
+ *
+ * Module: recorder/config. Spec: spec/display_names.md.
+ */
+#ifndef QRES_HOST_DISPLAY_NAMES_H
+#define QRES_HOST_DISPLAY_NAMES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "store_row.h"
+
+struct settings;
+
+#define DISPLAY_TEXT_SIZE 128
+#define DISPLAY_UNIT_SIZE 32
+
+/* ==== Device attributes (device_attributes.c) ============================= */
+
+/* Remembers the names and units that devices send with their readings. */
+
+enum device_attribute {
+    ATTRIBUTE_NAME,
+    ATTRIBUTE_UNIT,
+    ATTRIBUTE_CLASS,
+    ATTRIBUTE_TEMPERATURE_UNIT,
+    ATTRIBUTE_PRESSURE_UNIT,
+    ATTRIBUTE_COUNT
+};
+
+struct device_attributes {
+    int64_t time_s; /* of the newest row that had any */
+    char *texts[ATTRIBUTE_COUNT];
+};
+
+/* Zeroed, it knows no attributes and no settings. */
+struct display_names {
+    const struct settings *settings;
+    const char *state;
+    struct name_table ids;                   /* STREAM, a tab and KEY */
+    ARRAY(struct device_attributes) devices; /* numbered like the ids */
+    bool has_changed;
+    bool is_saving;
+    uint32_t save_count;
+    uint32_t wait_s; /* until the next save is allowed */
+    uv_work_t work;
+    struct qres_buffer file; /* belongs to the worker, as does `result` */
+    int result;
+};
+
+void display_names_open(struct display_names *names,
+                        const struct settings *settings, const char *state);
+void display_names_note(struct display_names *names, const char *stream,
+                        const struct series_row *row);
+/* Empty if the device has not sent it. */
+struct qres_cell display_names_attribute(const struct display_names *names,
+                                         const char *stream,
+                                         struct qres_cell key,
+                                         enum device_attribute attribute);
+/* Forgets the devices with these keys or, without any, the whole stream. */
+void display_names_drop(struct display_names *names, const char *stream,
+                        const struct name_table *keys);
+/* Once a second: saves changes. */
+void display_names_tick(struct display_names *names, uv_loop_t *loop);
+/* Call it after the loop has ended. */
+void display_names_close(struct display_names *names);
+
+/* ==== Display name (display_name.c) ======================================= */
+
+/* Valid UTF-8 without control characters. Unknown parts are empty. */
+struct display_name {
+    char device[DISPLAY_TEXT_SIZE];   /* "Freezer" */
+    char field[DISPLAY_TEXT_SIZE];    /* "temp"; empty for an entity's state */
+    char name[2 * DISPLAY_TEXT_SIZE]; /* "Freezer temp" */
+    char unit[DISPLAY_UNIT_SIZE];
+    char device_class[DISPLAY_UNIT_SIZE];
+    bool is_entity; /* of Home Assistant */
+};
+
+/*
+ * `stream` is a stored name. `series` is as in an alert: a column, FIELD{KEY},
+ * {KEY} for a device, or empty for the stream.
+ */
+void display_name_find(const struct display_names *names, const char *stream,
+                       const char *series, struct display_name *out);
+
+#endif
