@@ -2,12 +2,17 @@
  * stepped_clock.c: lets a test advance the time of a libuv program, and
  * reports every UDP datagram that the program sends.
  *
- * Loaded with LD_PRELOAD; tests/daemon/stepped_swarm.py drives it. In the
+ * Loaded with LD_PRELOAD by stepped_swarm.py and stepped_recorder.py. In the
  * directory STEPPED_CLOCK, the file `clock` holds the time in microseconds and
  * `control` is a socket. The program answers each packet on that socket as soon
  * as it is idle, with a struct report. The test advances the time only when all
  * programs are idle, so a slow machine does not change what they do.
  * STEPPED_LOSS=PERCENT,SEED drops that share of the datagrams.
+ * A second number in `clock` sets the time of day ahead of the timers' clock.
+ *
+ * Child processes fail to start unless STEPPED_CHILDREN is set. They then read
+ * the same time of day, and the program is not idle until they have exited. A
+ * file in the directory refuses the children whose first argument is its name.
  */
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -47,6 +52,12 @@ static struct {
 } jobs[JOBS_MAX];
 static size_t job_count;
 
+static struct {
+    uv_process_t *process;
+    uv_exit_cb on_exit;
+} children[JOBS_MAX];
+static size_t child_count;
+
 static const volatile int64_t *clock_us;
 static int control;
 static int is_report_due;
@@ -60,25 +71,33 @@ __attribute__((constructor)) static void connect_to_test(void) {
     (void)snprintf(path, sizeof path, "%s/clock", directory);
     (void)snprintf(address.sun_path, sizeof address.sun_path, "%s/control",
                    directory);
-    clock_us = mmap(NULL, sizeof *clock_us, PROT_READ, MAP_SHARED,
+    clock_us = mmap(NULL, 2 * sizeof *clock_us, PROT_READ, MAP_SHARED,
                     open(path, O_RDONLY | O_CLOEXEC), 0);
+    if (clock_us != MAP_FAILED && getenv("STEPPED_PARENT") != NULL) {
+        return;
+    }
     control = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
     if (clock_us == MAP_FAILED ||
         connect(control, (struct sockaddr *)&address, sizeof address) != 0) {
         abort();
     }
     is_main_thread = 1;
-    (void)unsetenv("LD_PRELOAD"); /* for child processes */
+    if (getenv("STEPPED_CHILDREN") == NULL) {
+        (void)unsetenv("LD_PRELOAD");
+    }
+    (void)setenv("STEPPED_PARENT", "1", 1);
 }
 
 /* Each reading is later than the last, or a loop that waits would not end. */
 int gettimeofday(struct timeval *restrict now, void *restrict zone) {
     static __thread int64_t last_us;
+    int64_t now_us;
 
     if (clock_us == NULL) {
         return NEXT(gettimeofday)(now, zone);
     }
-    last_us = *clock_us > last_us ? *clock_us : last_us + 1;
+    now_us = clock_us[0] + clock_us[1];
+    last_us = now_us > last_us ? now_us : last_us + 1;
     *now = (struct timeval){last_us / 1000000, last_us % 1000000};
     return 0;
 }
@@ -162,14 +181,46 @@ int uv_queue_work(uv_loop_t *loop, uv_work_t *work, uv_work_cb run,
     return NEXT(uv_queue_work)(loop, work, run, on_job_done);
 }
 
-/* Maintenance would not follow the clock. The caller closes the handle. */
+static void on_child_exit(uv_process_t *process, int64_t status, int signal) {
+    uv_exit_cb callback;
+    size_t i = 0;
+
+    while (children[i].process != process) {
+        i++;
+    }
+    callback = children[i].on_exit;
+    children[i] = children[--child_count];
+    callback(process, status, signal);
+}
+
+static int is_refused(const char *argument) {
+    char path[4096];
+
+    (void)snprintf(path, sizeof path, "%s/%s", getenv("STEPPED_CLOCK"),
+                   argument != NULL ? argument : "-");
+    return getenv("STEPPED_CHILDREN") == NULL || access(path, F_OK) == 0;
+}
+
 int uv_spawn(uv_loop_t *loop, uv_process_t *process,
              const uv_process_options_t *options) {
     _Static_assert(sizeof(uv_idle_t) <= sizeof *process, "the handle fits");
+    uv_process_options_t watched = *options;
+    int error;
 
-    (void)options;
-    (void)uv_idle_init(loop, (uv_idle_t *)process);
-    return UV_ENOSYS;
+    if (is_refused(options->args[1])) { /* the caller closes the handle */
+        (void)uv_idle_init(loop, (uv_idle_t *)process);
+        return UV_ENOSYS;
+    }
+    if (child_count == JOBS_MAX) {
+        abort();
+    }
+    watched.exit_cb = on_child_exit;
+    error = NEXT(uv_spawn)(loop, process, &watched);
+    if (error == 0) {
+        children[child_count].process = process;
+        children[child_count++].on_exit = options->exit_cb;
+    }
+    return error;
 }
 
 static void send_report(int64_t timer_us) {
@@ -186,6 +237,9 @@ int epoll_pwait(int fd, struct epoll_event *events, int limit, int timeout_ms,
     int64_t timer_us =
         timeout_ms < 0 ? INT64_MAX : *clock_us + timeout_ms * INT64_C(1000);
 
+    if (!is_main_thread && getenv("STEPPED_CHILDREN") != NULL) {
+        return NEXT(epoll_pwait)(fd, events, limit, timeout_ms, mask);
+    }
     for (;;) {
         struct pollfd ready[] = {{fd, POLLIN, 0}, {control, POLLIN, 0}};
         int count = NEXT(epoll_pwait)(fd, events, limit, 0, mask);
@@ -194,7 +248,7 @@ int epoll_pwait(int fd, struct epoll_event *events, int limit, int timeout_ms,
         if (count != 0 || *clock_us >= timer_us) {
             return count;
         }
-        if (is_report_due && job_count == 0) {
+        if (is_report_due && job_count == 0 && child_count == 0) {
             send_report(timer_us);
         }
         if (poll(ready, 2, -1) > 0 && ready[1].revents != 0) {

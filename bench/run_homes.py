@@ -1,0 +1,181 @@
+#!/usr/bin/python3
+"""run_homes.py: measures the alerts of qresd on the logs of real homes.
+
+Prints the tables of bench/results/homes.md, which describes the method and the data.
+Exits with 77 if a dataset is missing.
+"""
+
+import argparse
+import re
+import sys
+import time
+from collections import defaultdict
+from concurrent.futures import ProcessPoolExecutor
+from dataclasses import dataclass, replace
+from functools import cached_property
+from pathlib import Path
+from statistics import median
+
+from home_data import DAY, HOUR, RECORDINGS, WEEK, Home, format_lines
+from home_faults import FAULTS, LENGTH_S, Fault, add_faults, place_faults
+from home_replay import Event, Replay
+from home_rules import measure_rules
+
+COLUMNS = {
+    "healthy": ("Incidents in week 1", "Per later week", "In the absence",
+                "Notifications per week", "Findings per week"),
+    "faults": tuple(fault.capitalize() for fault in FAULTS),
+    "rules": ("Excursions", "Never fired", "Within a minute", "Median delay",
+              "Longest delay", "Unexpected"),
+}
+
+
+@dataclass
+class Trial:
+    """One recording and one build. Each part returns the cells of its table row."""
+
+    args: argparse.Namespace
+    name: str
+    label: str
+    build: Path
+
+    def __post_init__(self) -> None:
+        self.recording = RECORDINGS[self.name]
+        self.span = self.recording.span
+        self.departure_s = self.span.stop - self.recording.absent_days * DAY
+        restart_s = self.span[len(self.span) // 2]
+        options = [f"--{setting}" for setting in self.args.set]
+        self.replay = Replay(self.build, restart_s, self.args.check_hours, options)
+
+    @cached_property
+    def home(self) -> Home:
+        return {entity: readings
+                for entity, readings in self.recording.load(self.args.data).items()
+                if re.search(self.args.entities, entity.id)}
+
+    def note(self, time_s: int, text: str) -> None:
+        if self.args.verbose:
+            day = time.strftime("%a %F %R", time.gmtime(time_s))
+            print(f"{self.name}, {self.label}: {day} {text}", file=sys.stderr)
+
+    def record(self, home: Home, end_s: int, run: int | str) -> list[Event]:
+        folder = self.args.keep and self.args.keep / f"{self.name}-{self.label}-{run}"
+        if folder:
+            folder.mkdir(parents=True)
+        lines = format_lines(home, force_update=self.args.force_update)
+        times = range(self.span.start, end_s, self.args.step)
+        return replace(self.replay, folder=folder).run(lines, times)
+
+    @cached_property
+    def events(self) -> list[Event]:
+        return self.record(self.home, self.span.stop, "healthy")
+
+    def healthy(self) -> list[object]:
+        counts = [0, 0, 0]
+        later_s = self.span.start + WEEK
+        for at, kind, stream, text in self.events:
+            if kind == "incident":
+                counts[(at >= later_s) + (at >= self.departure_s)] += 1
+            if kind == "incident" or self.args.verbose > 1:
+                self.note(at, f"{kind} {stream}: {text}")
+        sent = sum(event.kind in ("incident", "resolved") for event in self.events)
+        weeks = len(self.span) / WEEK
+        return [counts[0], f"{counts[1] * WEEK / (self.departure_s - later_s):.1f}",
+                counts[2] if self.recording.absent_days else "-",
+                f"{sent / weeks:.1f}", f"{(len(self.events) - sent) / weeks:.1f}"]
+
+    def list_reports(self, fault: Fault, events: list[Event]) -> list[Event]:
+        entities = list(filter(fault.affects, self.home))
+        return [event for event in events
+                if event.kind == "incident" and any(map(event.concerns, entities))
+                and 0 <= event.time_s - fault.start_s < LENGTH_S]
+
+    def faults(self) -> list[object]:
+        starts = range(self.span.start + 10 * DAY, self.departure_s - LENGTH_S)
+        delays_s = defaultdict(list)
+        for seed in self.args.seeds:
+            faults = place_faults(self.home, starts, seed)
+            events = self.record(add_faults(self.home, faults), self.departure_s, seed)
+            for fault in faults:
+                usual = {each.time_s for each in self.list_reports(fault, self.events)}
+                found = [each for each in self.list_reports(fault, events)
+                         if each.time_s not in usual]
+                delay_s = found[0].time_s - fault.start_s if found else LENGTH_S
+                delays_s[fault.kind].append(delay_s)
+                self.note(fault.start_s, f"seed {seed}, {fault}: " + (
+                    f"{delay_s / HOUR:.1f} h, {len(found)} incidents: {found[0].text}"
+                    if found else "MISSED"))
+        return [summarize_delays(delays_s[kind]) for kind in FAULTS]
+
+    def rules(self) -> list[object]:
+        found = measure_rules(self.replay, self.home, self.span)
+        for at, rule in found.missed:
+            self.note(at, f"never fired: {rule}")
+        for at, rule in found.unexpected:
+            self.note(at, f"fired unexpectedly: {rule}")
+        delays_s = found.delays_s or [0]
+        return [len(found.delays_s) + len(found.missed), len(found.missed),
+                sum(delay_s <= 60 for delay_s in found.delays_s),
+                f"{median(delays_s):,.0f} s", f"{max(delays_s):,} s",
+                len(found.unexpected)]
+
+    def measure(self) -> dict[str, list[object]]:
+        return {part: [self.name, self.label, *getattr(self, part)()]
+                for part in self.args.parts}
+
+
+def summarize_delays(delays_s: list[int]) -> str:
+    timely = [delay_s for delay_s in delays_s if delay_s <= DAY]
+    usual = f" ({median(timely) / HOUR:.1f} h)" if timely else ""
+    return f"{len(timely)}/{len(delays_s)}{usual}" if delays_s else "-"
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    add = parser.add_argument
+    add("build", type=Path)
+    add("--data", type=Path, required=True, help="directory of the cloned sources")
+    add("--homes", nargs="+", choices=RECORDINGS, default=["february"])
+    add("--parts", nargs="+", choices=COLUMNS, default=list(COLUMNS))
+    add("--seeds", nargs="+", type=int, default=[1], help="one run with faults each")
+    add("--release", type=Path, metavar="BUILD", help="also measure this build of 0.5")
+    add("--step", type=int, default=300, help="seconds by which the clock advances")
+    add("--check-hours", type=int, default=1, metavar="N",
+        help="run the hourly check every N hours, which is faster")
+    add("--entities", default="", metavar="REGEX", help="replay only these entities")
+    add("--force-update", action="store_true", help="write repeated values too")
+    add("--set", action="append", default=[], metavar="KEY=VALUE", help="for qresd")
+    add("--keep", type=Path, metavar="DIRECTORY", help="keep the states and logs")
+    add("--page", type=Path, help="replace the tables in this file")
+    add("--jobs", type=int, default=1)
+    add("-v", "--verbose", action="count", default=0,
+        help="list incidents, faults and wrong firings; twice: all events")
+    return parser.parse_args()
+
+
+def main() -> int:
+    args = parse_arguments()
+    for name in args.homes:
+        if not (directory := args.data / RECORDINGS[name].repository).is_dir():
+            print(f"SKIPPED: dataset directory {directory} not found", file=sys.stderr)
+            return 77
+    builds = {"0.5": args.release, "current": args.build}
+    trials = [Trial(args, name, label, build.resolve())
+              for name in args.homes for label, build in builds.items() if build]
+    with ProcessPoolExecutor(args.jobs) as pool:
+        results = list(pool.map(Trial.measure, trials))
+    for part in args.parts:
+        header = ["Home", "Version", *COLUMNS[part]]
+        rows = [header, ["---"] * len(header), *(each[part] for each in results)]
+        lines = [f"| {' | '.join(map(str, row))} |\n" for row in rows]
+        print("".join(lines))
+        if args.page:
+            table = re.escape(lines[0]) + r"(\|.*\n)*"
+            text, count = re.subn(table, "".join(lines), args.page.read_text())
+            assert count == 1, f"{args.page} has no table with the header {lines[0]}"
+            args.page.write_text(text)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
