@@ -63,14 +63,15 @@ else()
   message(STATUS "libmosquitto 2 not found: qresd has no MQTT support")
 endif()
 
-# So does forwarding over HTTP.
+# So do forwarding over HTTP and notifications.
 find_path(CURL_INCLUDE_DIR curl/curl.h)
 mark_as_advanced(CURL_INCLUDE_DIR)
 if(CURL_INCLUDE_DIR AND ZLIB_INCLUDE_DIR AND ZLIB_LIBRARY)
   set(curl ON)
 else()
   set(curl OFF)
-  message(STATUS "libcurl or zlib not found: qresd cannot forward over HTTP")
+  message(STATUS "libcurl or zlib not found: qresd cannot forward over HTTP, "
+                 "or notify by webhook, ntfy or e-mail")
 endif()
 
 # So does HTTPS. Only OpenSSL 3 has this header.
@@ -108,7 +109,7 @@ if(NOT mosquitto)
                         "|^forward_mqtt$")
 endif()
 if(NOT curl)
-  string(APPEND omitted "|^forward_http$")
+  string(APPEND omitted "|^(curl_client|forward_http|remote_sender)$")
 endif()
 if(NOT (UV_INCLUDE_DIR AND UV_LIBRARY))
   string(APPEND omitted "|^(child_process|link_udp)$")
@@ -272,6 +273,7 @@ endif()
 if(curl)
   target_compile_definitions(qres_host_forward PRIVATE QRES_HAVE_CURL=1)
   target_include_directories(qres_host_forward SYSTEM PRIVATE
-    ${CURL_INCLUDE_DIR} ${ZLIB_INCLUDE_DIR})
-  target_link_libraries(qres_host_forward PUBLIC ${CMAKE_DL_LIBS})
+    ${ZLIB_INCLUDE_DIR})
+  target_include_directories(qres_host_client SYSTEM PUBLIC ${CURL_INCLUDE_DIR})
+  target_link_libraries(qres_host_client PUBLIC ${CMAKE_DL_LIBS})
 endif()

@@ -7,92 +7,30 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include <curl/curl.h>
 #define ZLIB_CONST
 #include <zlib.h>
 
-#include "base64.h"
-#include "base_os.h"
+#include "curl_client.h"
 #include "replica_forward_private.h"
 
 #define CONNECT_TIMEOUT_S 30L
 #define STALL_TIMEOUT_S   60L
 #define TOTAL_TIMEOUT_S   600L
 #define RETRY_AFTER_MAX_S 3600
-#define BODY_SIZE_MAX     4096 /* bytes of a response that are kept */
 #define GZIP_WINDOW_BITS  (15 + 16)
 #define GZIP_MEMORY_LEVEL 8
 
-/* The functions that are used, without their prefix "curl_". */
-#define CURL_LIBRARY_CALLS(CALL)                                               \
-    CALL(easy_cleanup)                                                         \
-    CALL(easy_getinfo)                                                         \
-    CALL(easy_init)                                                            \
-    CALL(easy_perform)                                                         \
-    CALL(easy_setopt)                                                          \
-    CALL(easy_strerror)                                                        \
-    CALL(global_init)                                                          \
-    CALL(slist_append)                                                         \
-    CALL(slist_free_all)
-
-#define CURL_LIBRARY_POINTER(name) __typeof__(curl_##name) *(name);
-
-struct curl_library {
-    CURL_LIBRARY_CALLS(CURL_LIBRARY_POINTER)
-};
-
 struct http_link {
     const struct forward_config *config;
-    struct curl_library curl;
-    CURL *handle;
-    bool has_accepted;             /* the last probe, or any rows since then */
-    struct mqtt_credentials login; /* HTTP uses the same kind of file */
-    char authorization[2 * MQTT_CREDENTIALS_SIZE_MAX];
+    struct curl_client client;
+    bool has_accepted; /* the last probe, or any rows since then */
 
     /* Of the last response. */
     long status;
     enum forward_kind kind;
-    uint8_t body[BODY_SIZE_MAX];
-    size_t body_size;
-    char error[CURL_ERROR_SIZE];
 };
 
-#define SET(link, option, value)                                               \
-    ((link)->curl.easy_setopt((link)->handle, CURLOPT_##option, value) ==      \
-     CURLE_OK)
-
-/* ---- loading libcurl ---------------------------------------------------- */
-
-#ifdef __APPLE__
-#define LIBRARY_NAME "libcurl.4.dylib"
-#else
-#define LIBRARY_NAME "libcurl.so.4"
-#endif
-
-#define FIND(name)                                                             \
-    has_all &= shared_library_find(handle, "curl_" #name, &library->name);
-
-/*
- * Linking libcurl would load it into every recorder. Returns 0 or QRES_E_FOUND.
- * The library is never unloaded. Not thread-safe.
- */
-static int curl_library_load(struct curl_library *library,
-                             struct fault *fault) {
-    void *handle = dlopen(LIBRARY_NAME, RTLD_NOW | RTLD_NODELETE);
-    bool has_all = true;
-
-    if (handle == NULL) {
-        return fault_set(fault, QRES_E_FOUND,
-                         "%.140s; install the package libcurl4", dlerror());
-    }
-    CURL_LIBRARY_CALLS(FIND)
-    (void)dlclose(handle);
-    return has_all && library->global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK
-               ? QRES_OK
-               : fault_set(fault, QRES_E_FOUND,
-                           LIBRARY_NAME
-                           " is incompatible; install version 7.66 or later");
-}
+#define SET(link, option, value) CURL_CLIENT_SET(&(link)->client, option, value)
 
 /* ---- callbacks of libcurl ----------------------------------------------- */
 
@@ -123,16 +61,6 @@ static size_t on_header(char *text, size_t size, size_t count, void *context) {
     return size * count;
 }
 
-static size_t on_body(char *bytes, size_t size, size_t count, void *context) {
-    struct http_link *link = context;
-    size_t room = sizeof link->body - link->body_size;
-    size_t kept = size * count < room ? size * count : room;
-
-    memcpy(link->body + link->body_size, bytes, kept);
-    link->body_size += kept;
-    return size * count;
-}
-
 static int on_progress(void *context, curl_off_t to_receive,
                        curl_off_t received, curl_off_t to_send,
                        curl_off_t sent) {
@@ -147,41 +75,21 @@ static int on_progress(void *context, curl_off_t to_receive,
 
 /* ---- the connection ----------------------------------------------------- */
 
-static bool set_security(const struct http_link *link) {
-    const struct mqtt_broker server =
-        forward_target_server(link->config->target);
-
-    if (server.ca_file != NULL) { /* not every TLS library has a directory */
-        (void)SET(link, CAPATH, (const char *)NULL);
-    }
-    return SET(link, FOLLOWLOCATION, 0L) && SET(link, SSL_VERIFYPEER, 1L) &&
-           SET(link, SSL_VERIFYHOST, 2L) &&
-           SET(link, SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
-           (server.ca_file == NULL || SET(link, CAINFO, server.ca_file)) &&
-           (server.cert_file == NULL || (SET(link, SSLCERT, server.cert_file) &&
-                                         SET(link, SSLKEY, server.key_file)));
-}
-
 static bool set_options(struct http_link *link) {
-    const struct forward_url url = forward_target_url(link->config->target);
-
-    return SET(link, URL, url.place) && set_security(link) &&
-           SET(link, USERAGENT, "qresd/" QRES_VERSION_TEXT) &&
-           SET(link, NOSIGNAL, 1L) &&
-           SET(link, CONNECTTIMEOUT, CONNECT_TIMEOUT_S) &&
+    return SET(link, CONNECTTIMEOUT, CONNECT_TIMEOUT_S) &&
            SET(link, LOW_SPEED_LIMIT, 1L) &&
            SET(link, LOW_SPEED_TIME, STALL_TIMEOUT_S) &&
            SET(link, TIMEOUT, TOTAL_TIMEOUT_S) &&
-           SET(link, ERRORBUFFER, link->error) &&
            SET(link, HEADERFUNCTION, on_header) &&
-           SET(link, HEADERDATA, link) && SET(link, WRITEFUNCTION, on_body) &&
-           SET(link, WRITEDATA, link) &&
+           SET(link, HEADERDATA, link) &&
            SET(link, XFERINFOFUNCTION, on_progress) &&
            SET(link, XFERINFODATA, link) && SET(link, NOPROGRESS, 0L);
 }
 
 static int open_link(void **state, const struct forward_config *config,
                      struct fault *fault) {
+    const struct forward_url url = forward_target_url(config->target);
+    const struct mqtt_broker server = forward_target_server(config->target);
     struct http_link *link = calloc(1, sizeof *link);
 
     *state = link;
@@ -189,71 +97,34 @@ static int open_link(void **state, const struct forward_config *config,
         return fault_code(fault, QRES_E_MEMORY);
     }
     link->config = config;
-    if (curl_library_load(&link->curl, fault) != QRES_OK) {
-        return fault->result;
-    }
-    /* NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): it was loaded */
-    link->handle = link->curl.easy_init();
-    return link->handle != NULL && set_options(link)
-               ? QRES_OK
-               : fault_set(fault, QRES_E_STATE,
-                           "cannot configure libcurl; install a version with "
-                           "TLS support");
+    RETURN_IF_ERROR(curl_client_open(&link->client, url.place, &server, fault));
+    return set_options(link) ? QRES_OK : fault_memory(fault);
 }
 
 static void close_link(void *state) {
     struct http_link *link = state;
 
-    if (link != NULL && link->handle != NULL) {
-        link->curl.easy_cleanup(link->handle);
+    if (link != NULL) {
+        curl_client_close(&link->client);
     }
     free(link);
 }
 
 /* ---- credentials -------------------------------------------------------- */
 
-static void format_basic(struct http_link *link) {
-    static const char start[] = "Authorization: Basic ";
-    char *digits = link->authorization + strlen(start);
-    char pair[MQTT_CREDENTIALS_SIZE_MAX + 1];
-    size_t size;
-
-    (void)snprintf(pair, sizeof pair, "%s:%s", link->login.user,
-                   link->login.password);
-    memcpy(link->authorization, start, sizeof start);
-    base64_encode(qres_cell_of(pair), (uint8_t *)digits);
-    for (size = BASE64_ENCODED_SIZE(strlen(pair)); size % 4 != 0; size++) {
-        digits[size] = '=';
-    }
-    digits[size] = '\0';
-}
-
 /* The file is read for each request, so that a new token needs no reload. */
 static int read_login(struct http_link *link, struct fault *fault) {
     const char *path = link->config->target->options[FORWARD_CREDENTIALS_FILE];
-    const struct mqtt_credentials *login = &link->login;
 
-    if (path == NULL ||
-        mqtt_credentials_read(&link->login, path, fault) != QRES_OK) {
-        return fault->result;
-    }
-    if (login->password != NULL) {
-        format_basic(link);
-    } else {
-        (void)snprintf(link->authorization, sizeof link->authorization,
-                       "Authorization: %s%s",
-                       strchr(login->user, ' ') != NULL ? "" : "Token ",
-                       login->user);
-    }
-    return QRES_OK;
+    return curl_client_read_login(&link->client, path, "Token ", fault);
 }
 
 static void hide_in_body(struct http_link *link, const char *secret) {
     size_t size = secret != NULL ? strlen(secret) : 0;
 
-    for (size_t i = 0; size != 0 && i + size <= link->body_size; i++) {
-        if (memcmp(link->body + i, secret, size) == 0) {
-            memset(link->body + i, '*', size);
+    for (size_t i = 0; size != 0 && i + size <= link->client.body_size; i++) {
+        if (memcmp(link->client.body + i, secret, size) == 0) {
+            memset(link->client.body + i, '*', size);
         }
     }
 }
@@ -263,32 +134,8 @@ static void hide_in_body(struct http_link *link, const char *secret) {
 /* A body without `text` makes it a GET request. */
 static CURLcode perform(struct http_link *link, const char *type,
                         const char *encoding, struct qres_cell body) {
-    const char *const lines[] = {type, encoding, link->authorization,
-                                 "Expect:", "Accept:"};
-    struct curl_slist *headers = NULL;
-    CURLcode code = CURLE_OUT_OF_MEMORY;
-    bool is_ready = true;
-
-    for (size_t i = 0; i < sizeof lines / sizeof *lines && is_ready; i++) {
-        if (lines[i][0] != '\0') {
-            struct curl_slist *longer =
-                link->curl.slist_append(headers, lines[i]);
-
-            is_ready = longer != NULL;
-            headers = is_ready ? longer : headers;
-        }
-    }
     link->kind = FORWARD_TO_UNKNOWN;
-    link->body_size = 0;
-    link->error[0] = '\0';
-    if (is_ready && SET(link, HTTPHEADER, headers) &&
-        SET(link, POSTFIELDSIZE, (long)body.size) &&
-        (body.text != NULL ? SET(link, POSTFIELDS, body.text)
-                           : SET(link, HTTPGET, 1L))) {
-        code = link->curl.easy_perform(link->handle);
-    }
-    link->curl.slist_free_all(headers);
-    return code;
+    return curl_client_request(&link->client, type, encoding, body);
 }
 
 /* Returns whether there is a response; otherwise `answer` has the reason. */
@@ -304,13 +151,13 @@ static bool post(struct http_link *link, const char *type, const char *encoding,
     answer->sent_size = body.size;
     code = perform(link, type, encoding, body);
     if (code == CURLE_OK) {
-        code = link->curl.easy_getinfo(link->handle, CURLINFO_RESPONSE_CODE,
-                                       &link->status);
+        code = link->client.curl.easy_getinfo(
+            link->client.handle, CURLINFO_RESPONSE_CODE, &link->status);
     }
     if (code == CURLE_PEER_FAILED_VERIFICATION) {
         forward_answer_set(answer, OUTCOME_FAILED,
                            "%s; check the host name and forward-ca-file",
-                           link->error);
+                           link->client.error);
     } else if (code != CURLE_OK) {
         /* A server may refuse a large body by closing the connection. */
         forward_answer_set(answer,
@@ -318,24 +165,26 @@ static bool post(struct http_link *link, const char *type, const char *encoding,
                                    code == CURLE_SEND_ERROR
                                ? OUTCOME_TIMEOUT
                                : OUTCOME_FAILED,
-                           "%s", link->curl.easy_strerror(code));
+                           "%s", link->client.curl.easy_strerror(code));
     }
     return code == CURLE_OK;
 }
 
 /* The body is logged, and an error page may quote the request. */
 static void read_status(struct http_link *link, struct forward_answer *answer) {
-    const char *token = strrchr(link->authorization, ' ');
+    const char *token = strrchr(link->client.authorization, ' ');
     curl_off_t delay_s = 0;
 
     hide_in_body(link, token != NULL ? token + 1 : NULL);
-    hide_in_body(link, link->login.password);
-    forward_answer_of_http(answer, link->status,
-                           (struct qres_cell){link->body, link->body_size},
-                           link->has_accepted);
+    hide_in_body(link, link->client.login.password);
+    forward_answer_of_http(
+        answer, link->status,
+        (struct qres_cell){link->client.body, link->client.body_size},
+        link->has_accepted);
     answer->kind = link->kind;
     link->has_accepted |= answer->outcome == OUTCOME_ACCEPTED;
-    (void)link->curl.easy_getinfo(link->handle, CURLINFO_RETRY_AFTER, &delay_s);
+    (void)link->client.curl.easy_getinfo(link->client.handle,
+                                         CURLINFO_RETRY_AFTER, &delay_s);
     if (delay_s > 0) {
         answer->retry_after_ms =
             1000 * (uint64_t)(delay_s < RETRY_AFTER_MAX_S ? delay_s
@@ -354,9 +203,9 @@ static void exchange(void *state, struct forward_request *request,
         forward_answer_set(answer, OUTCOME_FAILED, "out of memory");
     } else if (post(link, "Content-Type: " FORWARD_HTTP_TYPE, "",
                     qres_buffer_view(&message), answer)) {
-        if (forward_reply_read(
-                &reply, &key, request->mac,
-                (struct qres_cell){link->body, link->body_size})) {
+        if (forward_reply_read(&reply, &key, request->mac,
+                               (struct qres_cell){link->client.body,
+                                                  link->client.body_size})) {
             forward_answer_of_reply(answer, &reply);
         } else { /* only a reply accepts or rejects rows */
             read_status(link, answer);

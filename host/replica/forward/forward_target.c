@@ -10,50 +10,16 @@
 #include <strings.h>
 
 #include "protocol_mqtt.h"
+#include "server_url.h"
 
 const char *const forward_kind_names[FORWARD_KIND_COUNT] = {
     "auto", "influxdb", "victoriametrics", "qresd", "generic"};
 
-static const struct scheme {
-    const char *prefix;
-    const char *port;
-    bool is_mqtt;
-    bool is_secure;
-} schemes[] = {{"http://", ":80", false, false},
-               {"https://", ":443", false, true},
-               {"mqtt://", ":1883", true, false},
-               {"mqtts://", ":8883", true, true}};
-
-static const struct scheme *find_scheme(const char *text) {
-    for (size_t i = 0; i < sizeof schemes / sizeof *schemes; i++) {
-        if (strncasecmp(text, schemes[i].prefix, strlen(schemes[i].prefix)) ==
-            0) {
-            return &schemes[i];
-        }
-    }
-    return NULL;
-}
-
-static bool is_plain(const char *text) {
-    size_t size = 0;
-
-    while (text[size] > ' ' && text[size] <= '~' && text[size] != '#') {
-        size++;
-    }
-    return size <= FORWARD_URL_MAX && text[size] == '\0';
-}
-
-static bool parse_authority(struct net_address *address, const char *text,
-                            size_t size, const char *port) {
-    char complete[FORWARD_URL_MAX + 8];
-    bool has_port =
-        size != 0 && text[size - 1] != ']' && memchr(text, ':', size) != NULL;
-
-    (void)snprintf(complete, sizeof complete, "%.*s%s", (int)size, text,
-                   has_port ? "" : port);
-    return net_address_parse(address, complete, 0) &&
-           address->kind != NET_HOST_NONE && address->port != 0;
-}
+static const struct url_scheme forward_schemes[] = {{"http://", 80, false},
+                                                    {"https://", 443, true},
+                                                    {"mqtt://", 1883, false},
+                                                    {"mqtts://", 8883, true},
+                                                    {0}};
 
 /* Any other parameter might be a password, or change the unit of time. */
 static bool is_known_parameter(const char *text) {
@@ -103,29 +69,27 @@ static int complete_mqtt(struct forward_url *url, const char *path,
 
 int forward_url_parse(struct forward_url *url, const char *text,
                       struct fault *fault) {
-    const struct scheme *scheme = find_scheme(text);
-    const char *host = text + (scheme != NULL ? strlen(scheme->prefix) : 0);
-    size_t size = strcspn(host, "/?");
+    struct server_url parts;
 
     *url = (struct forward_url){.is_mqtt = false};
-    if (memchr(host, '@', strcspn(host, "?")) != NULL) {
+    if (memchr(text, '@', strcspn(text, "?")) != NULL) {
         return fault_set(fault, QRES_E_ARG,
                          "it contains a user name or password, which other "
                          "users could read; put USER:PASSWORD in a file and "
                          "set forward-credentials-file");
     }
-    if (scheme == NULL || !is_plain(text) ||
-        !parse_authority(&url->server.address, host, size, scheme->port)) {
+    if (strlen(text) > FORWARD_URL_MAX ||
+        !server_url_parse(&parts, text, forward_schemes)) {
         return fault_set(fault, QRES_E_ARG,
                          "expected http[s]://HOST[:PORT][/PATH] or "
                          "mqtt[s]://HOST[:PORT][/TOPIC], in at most %d ASCII "
                          "characters without spaces",
                          FORWARD_URL_MAX);
     }
-    url->is_mqtt = scheme->is_mqtt;
-    url->server.is_secure = scheme->is_secure;
-    return url->is_mqtt ? complete_mqtt(url, host + size, fault)
-                        : complete_http(url, text, host + size, fault);
+    url->is_mqtt = strncasecmp(text, "mqtt", 4) == 0;
+    url->server = (struct mqtt_url){parts.address, parts.scheme->is_secure};
+    return url->is_mqtt ? complete_mqtt(url, parts.path, fault)
+                        : complete_http(url, text, parts.path, fault);
 }
 
 struct forward_url forward_target_url(const struct forward_target *target) {
