@@ -368,6 +368,9 @@ int stream_query_print(char **words) {
     const char *refusal;
 
     prepare_output();
+    if (strcmp(words[1], "spans") == 0) {
+        return span_query_print(words[0], words[2], words[3]);
+    }
     refusal = strcmp(words[1], "samples") == 0  ? answer_samples(&answer, words)
               : strcmp(words[1], "checks") == 0 ? answer_checks(&answer, words)
               : strcmp(words[1], "forecast") == 0

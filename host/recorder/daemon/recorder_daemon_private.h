@@ -304,6 +304,10 @@ void web_refuse_long_query(struct http_exchange *exchange);
 web_page web_query;
 web_page web_influx_query;
 web_page web_stream_query;
+web_page web_spans;
+
+/* span_child.c: stream_query_print() for STATE spans TIMEOUT BODY. */
+int span_query_print(const char *state, const char *timeout_s, char *body);
 
 /* web_influx.c */
 web_page web_influx_ping;

@@ -49,6 +49,7 @@ static const struct route {
     {HTTP_GET, "/api/v1/streams/{name}/forecast", .page = web_stream_query},
     {HTTP_GET, "/api/v1/streams/{name}/estimates", .page = web_stream_query},
     {HTTP_GET, "/api/v1/streams/{name}/checks", .page = web_stream_query},
+    {HTTP_POST, "/api/v1/spans", .page = web_spans},
     {HTTP_GET, "/api/v1/query", .page = web_query},
     {HTTP_POST, "/api/v1/query", .page = web_query},
     {HTTP_GET, "/api/v1/peers", .write = web_peers, .needs_swarm = true},

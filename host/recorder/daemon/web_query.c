@@ -188,3 +188,30 @@ void web_stream_query(const struct web_call *call) {
         http_refuse(call->exchange, 404, "stream", NO_STREAM_TEXT);
     }
 }
+
+void web_spans(const struct web_call *call) {
+    const struct http_request *request = call->request;
+    unsigned timeout_s = call->web->config.settings->max_query_seconds;
+    char timeout[12];
+    char *body = NULL;
+
+    (void)snprintf(timeout, sizeof timeout, "%u", timeout_s);
+    if (request->body_size > INFLUXQL_TEXT_MAX) {
+        web_refuse_long_query(call->exchange);
+    } else if (request->body_size == 0 ||
+               memchr(request->body, '\0', request->body_size) != NULL) {
+        http_refuse(call->exchange, 400, "query",
+                    "invalid body: expected a line of text for each series");
+    } else if ((body = strndup(request->body, request->body_size)) == NULL) {
+        http_refuse(call->exchange, 503, "memory", "out of memory");
+    } else {
+        const char *state = call->web->config.status->state;
+        const char *words[] = {
+            STREAM_QUERY_OPTION, state, "spans", timeout, body, NULL};
+
+        web_run_child(call->web, request,
+                      &(struct web_child){words, HTTP_JSON, timeout_s},
+                      call->exchange);
+    }
+    free(body);
+}
