@@ -156,8 +156,8 @@ def survives_a_crash_and_counts_events(node):
     assert node.end(process) == 0, node.said
     told = (node.folder / "events").read_text()
     assert told.startswith(
-        f"anomaly x column t at {stamp(640)}: 91.2 is outside the range seen so far; "
-        "nearest earlier value 84 (score "
+        f"anomaly x column t at {stamp(640)}: 91.2 is outside the usual range; "
+        "nearest usual value 84 (score "
     ), told
 
 

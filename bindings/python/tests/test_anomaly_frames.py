@@ -67,8 +67,8 @@ def test_values_without_timestamps(directory):
     for table in (values, values.astype("f4"), pl.Series(values), filtered):
         (found,) = qres.anomalies(table)
         assert found.time is None and str(found) == (
-            "value  row 600  91.2 is outside the range seen so far; "
-            "nearest earlier value 84"
+            "value  row 600  91.2 is outside the usual range; "
+            "nearest usual value 84"
         ), found
 
 

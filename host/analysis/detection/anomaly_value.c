@@ -63,13 +63,13 @@ static const struct wording wordings[] = {
          true},
     [QRES_ANOMALY_DRIFT] = {"drift", "the moving average has drifted to ",
                             "; nearest long-term average ", true},
-    [QRES_ANOMALY_RANGE] =
-        {"range", "",
-         " is outside the range seen so far; nearest earlier value ", false},
+    [QRES_ANOMALY_RANGE] = {"range", "",
+                            " is outside the usual range; nearest usual value ",
+                            false},
     [QRES_ANOMALY_RARE] =
         {"rare", "",
          " is unusual although it is within the earlier range; "
-         "the closest reading so far was ",
+         "nearest usual value ",
          false},
     [ANOMALY_RUNAWAY] = {"runaway", "",
                          " has moved far from the earlier range, "
