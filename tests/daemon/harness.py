@@ -159,7 +159,7 @@ class Node(Recorder):
             words = ("--stdin", stream, *words)
         assert self.end(self.start("--tend", *words)) == 0, self.said
         # A zero byte separates the events from the report of the compaction.
-        text = self.printed.replace("\0", "").replace(": column ", ": ")
+        text = self.printed.replace(": column ", ": ")
         return [" ".join(line.split()[:4]) for line in text.splitlines()]
 
     def rows(self, stream: str = "x") -> list[str]:

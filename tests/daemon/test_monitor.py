@@ -24,9 +24,11 @@ def status_text(node):
 def tend(node):
     process = node.start("--tend", "--stdin", "x")
     assert node.end(process) == 0, node.said
+    assert "\0" not in node.printed
     return sorted(
         re.sub(" since .*", "", text)
-        for text in node.printed.partition("\0")[0].splitlines()
+        for text in node.printed.splitlines()
+        if text.startswith(("new ", "old ", "end "))
     )
 
 

@@ -392,7 +392,7 @@ int tend(const struct settings *settings, const char *state) {
     checkpoint_unlocked_logs(state, NULL);
     damage_audit(state, getenv(VERDICT_ALERTS_VARIABLE) != NULL);
     result = review(settings, state);
-    if (result == QRES_OK) {
+    if (result == QRES_OK && getenv(VERDICT_ALERTS_VARIABLE) != NULL) {
         (void)putchar(REVIEWED);
         (void)fflush(stdout);
     }
