@@ -1,19 +1,19 @@
-<!-- Alerts.svelte: lists the anomalies and faults that the charts mark. -->
+<!-- Alerts.svelte: lists the alerts that the charts mark. -->
 <script lang="ts">
   import Status from "../marks/Status.svelte";
-  import { withLabels } from "../naming";
   import { stateOf } from "../states";
   import { count } from "../words";
-  import { timeLabel, withZone } from "../zone.svelte";
-  import { isFault, subjectOf } from "./appearance";
-  import type { Alert, Range } from "./series";
+  import { timeLabel } from "../zone.svelte";
+  import { isFault, subjectOf, textOf } from "./appearance";
+  import type { Alert, Naming, Range } from "./series";
 
   interface Props {
     alerts: Alert[];
     range: Range;
+    naming: Naming | undefined;
     onzoom: (range: Range) => void;
   }
-  const { alerts, range, onzoom }: Props = $props();
+  const { alerts, range, naming, onzoom }: Props = $props();
 
   let limit = $state(4);
   const faultsFirst = $derived([...alerts].sort((a, b) => +isFault(b) - +isFault(a)));
@@ -26,7 +26,7 @@
 
   /** The text, after the series and the period unless it already contains them. */
   function describe(alert: Alert): string {
-    const [name, text] = [subjectOf(alert), withZone(withLabels(alert.text))];
+    const [name, text] = [subjectOf(alert, naming), textOf(alert, naming)];
     const hasPeriod = alert.end_ms === null && text.includes(period(alert));
     const start = [!text.includes(name) && name, !hasPeriod && period(alert)];
     return [start.filter(Boolean).join(" "), text].filter(Boolean).join(": ");
@@ -39,7 +39,7 @@
   }
 </script>
 
-<ul aria-label="Anomalies and faults">
+<ul aria-label="Alerts">
   {#each faultsFirst.slice(0, limit) as alert, i (i)}
     <li>
       <Status state={stateOf(alert.kind)} />

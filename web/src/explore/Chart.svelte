@@ -3,11 +3,12 @@
   import { onDestroy, untrack, type Snippet } from "svelte";
   import type uPlot from "uplot";
   import { zone } from "../zone.svelte";
-  import { roundedLabel } from "./appearance";
+  import { limitLabel, roundedLabel } from "./appearance";
   import { nearest } from "./lines";
   import { alertsOf, type Plotted } from "./loader.svelte";
-  import type { Panel } from "./panels";
-  import { createPlot, layersOf, opacityOf, type Scene } from "./plot";
+  import { limitsOf, type Panel } from "./panels";
+  import { createPlot, fixedHeight, layersOf, type Scene } from "./plot";
+  import { opacityOf } from "./plot_marks";
   import ScaleControl from "./ScaleControl.svelte";
   import { unique, type Range } from "./series";
   import { timeAt } from "./time";
@@ -28,8 +29,8 @@
   let { data, panel, range, vertical, gutter, hasBands, hasLabels, focus, cursor = $bindable(), onzoom, onscale, children }: Props =
     $props();
 
-  /** Pixels from the top left corner of the plot. */
-  type Point = { x: number; y: number };
+  /** Pixels from the top left corner of the plot. The keyboard selects an exact time. */
+  type Point = { x: number; y: number; time?: number };
   /** Pixels; a shorter drag is a click. */
   const DRAG_MIN = 6;
   const id = $props.id();
@@ -45,13 +46,14 @@
   const buckets = $derived(lines.flatMap((line) => line.buckets));
   const { scale, range: y, clipped } = $derived(vertical);
   const alerts = $derived(alertsOf(data, lines));
-  const scene = $derived({ lines, alerts, axis: source.axis, range, step, y, gutter, hasBands, focus });
+  const scene = $derived({ lines, alerts, axis: source.axis, naming: source.naming, range, step, y, gutter, hasBands, focus });
+  const fixed = $derived(fixedHeight(scene, hasLabels));
   const content = $derived(layersOf(lines, range, step));
-  const layout = $derived(JSON.stringify([content.layers, zone.name, source.axis.title, hasLabels, gutter]));
+  const layout = $derived(JSON.stringify([content.layers, zone.name, source.axis.title, hasLabels, gutter, fixed]));
   /** A clearly vertical drag selects values, and any other selects times. */
   const drag = $derived.by(() => {
     if (!anchor || !pointer) return undefined;
-    const along = Math.abs(pointer.y - anchor.y) > 2 * Math.abs(pointer.x - anchor.x) ? "y" : "x";
+    const along = !fixed && Math.abs(pointer.y - anchor.y) > 2 * Math.abs(pointer.x - anchor.x) ? "y" : "x";
     const size = Math.abs(pointer[along] - anchor[along]);
     return size < DRAG_MIN ? undefined : { along, start: Math.min(pointer[along], anchor[along]), size };
   });
@@ -118,7 +120,7 @@
     const current = times.indexOf(nearest(buckets, timeAt(range, cursor ?? 0.5), Infinity)![0]);
     const time = times[clamp(current + steps * (event.shiftKey ? 20 : 1), times.length - 1)]!;
     cursor = (time - range.from) / (range.to - range.from);
-    pointer = { x: cursor * plot!.over.offsetWidth, y: plot!.over.offsetHeight / 2 };
+    pointer = { x: cursor * plot!.over.offsetWidth, y: plot!.over.offsetHeight / 2, time };
   }
 
   /** The cursor line, or the dragged area. */
@@ -132,21 +134,25 @@
 <!-- A tooltip that a tap opened stays until the next tap or scroll. -->
 <svelte:window onpointerdowncapture={leave} onscrollcapture={leave} />
 
-<figure aria-label={title} style:flex-basis="{hasLabels ? 172 : 140}px">
+<figure aria-label={title} style:flex={fixed ? "none" : `1 0 ${hasLabels ? 172 : 140}px`}>
   <figcaption>
     <b>{title}</b>
     <small>
       {#if clipped.some((value) => value !== undefined)}Clipped:{/if}
       {#if clipped[0] !== undefined}▼ to {roundedLabel(clipped[0])}{/if}
       {#if clipped[1] !== undefined}▲ to {roundedLabel(clipped[1])}{/if}
+      {limitsOf(lines)
+        .flatMap((limit) => (limit.value < y[0] || limit.value > y[1] ? `Rule ${limitLabel(limit, lines[0]!.unit)}` : []))
+        .join(", ")}
     </small>
     <span>
-      {#if onzoom}<ScaleControl {scale} {onscale} />{/if}
+      {#if onzoom && !fixed}<ScaleControl {scale} {onscale} />{/if}
       {@render children()}
     </span>
   </figcaption>
   <div
     class="chart"
+    style:flex={fixed && `0 0 ${fixed}px`}
     role="slider"
     tabindex="0"
     aria-label="Cursor in the chart of {title}"
@@ -174,7 +180,6 @@
 
 <style>
   figure {
-    flex: 1 0;
     display: flex;
     flex-direction: column;
     margin: 0;

@@ -6,7 +6,7 @@
   import Chart from "./Chart.svelte";
   import Legend from "./Legend.svelte";
   import { shownRange, type Plotted } from "./loader.svelte";
-  import { arrange, type Panel } from "./panels";
+  import { arrange, scaleIn, type Panel } from "./panels";
   import ResultTable from "./ResultTable.svelte";
   import { unique, type Range } from "./series";
   import type { View } from "./view";
@@ -27,9 +27,9 @@
   const STACK_COUNT = 3;
   const small = new MediaQuery("(max-width: 900px), (max-height: 700px)");
   let focus = $state<string>();
-  const { entries, only, lines, panels } = $derived(arrange(data.sheets && view.table ? [] : data.traces, view));
+  const { legend, only, lines, panels } = $derived(arrange(data, view));
   const range = $derived(shownRange(data, view));
-  const verticals = $derived(panels.map(({ name, lines }) => yRange(lines, range, view.scales.get(name))));
+  const verticals = $derived(panels.map((panel) => yRange(panel.lines, range, scaleIn(view, panel))));
   const gutter = $derived(Math.max(52, ...verticals.map(({ characters }) => 7 * characters + 12)));
   const overlays = $derived(lines.flatMap(({ estimates, forecast }) => [estimates, forecast]));
 </script>
@@ -43,6 +43,9 @@
   </p>
 {/if}
 {#each unique(overlays.flatMap((one) => (one?.points.length === 0 ? one.note : []))) as note (note)}<p>{note}</p>{/each}
+{#if lines.some(({ hasExpired }) => hasExpired)}
+  <p>Retention has deleted older readings. Only their hourly means remain, which are not weighted by time.</p>
+{/if}
 {#if data.omitted && !view.table}
   <p>{count(data.omitted)} more series are not plotted. Narrow the query, or show it as a table.</p>
 {/if}
@@ -58,12 +61,12 @@
     focus={lines.some(({ entry }) => entry === focus) ? focus : undefined}
     bind:cursor
     {onzoom}
-    onscale={(scale) => onchange({ scales: new Map([...view.scales, [panel.name, scale]]) })}
+    onscale={(scale) => onchange({ scales: new Map([...view.scales, [panel.family, ""], [panel.name, scale]]) })}
   >
     {@render actions?.(panel)}
   </Chart>
 {/each}
-{#if entries.length > 1}<Legend {entries} {only} bind:focus onchange={(only) => onchange({ only })} />{/if}
+{#if legend.length > 1}<Legend {legend} {only} bind:focus onchange={(only) => onchange({ only })} />{/if}
 {#each data.sheets ?? [] as sheet (sheet.title)}
   {#if view.table || !sheet.isPlotted}<ResultTable {sheet} />{/if}
 {/each}

@@ -3,12 +3,15 @@
   import { colourOf } from "./appearance";
 
   interface Props {
-    entries: string[];
+    /** A timeline has the colours of its states instead of a line. */
+    legend: { entry: string; title: string; hasLine: boolean }[];
     only: string[];
     focus: string | undefined;
     onchange: (only: string[]) => void;
   }
-  let { entries, only, focus = $bindable(), onchange }: Props = $props();
+  let { legend, only, focus = $bindable(), onchange }: Props = $props();
+
+  const entries = $derived(legend.map(({ entry }) => entry));
 
   function choose(entry: string, { shiftKey, ctrlKey, metaKey }: MouseEvent): void {
     const shown = only.length > 0 ? only : entries;
@@ -20,7 +23,7 @@
 </script>
 
 <div role="group" aria-label="Legend">
-  {#each entries as entry, i (entry)}
+  {#each legend as { entry, title, hasLine }, i (entry)}
     <button
       aria-pressed={only.includes(entry)}
       class:hidden={only.length > 0 && !only.includes(entry)}
@@ -29,7 +32,7 @@
       onpointerenter={({ pointerType }) => pointerType === "mouse" && (focus = entry)}
       onpointerleave={() => (focus = undefined)}
     >
-      <i style:color={colourOf(i)}></i>{entry}
+      <i style:color={hasLine ? colourOf(i) : "var(--border)"}></i>{title}
     </button>
   {/each}
   {#if only.length > 0}<button class="framed" onclick={() => onchange([])}>Show all</button>{/if}

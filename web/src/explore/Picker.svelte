@@ -2,27 +2,42 @@
 <script lang="ts">
   import { labelOf } from "../naming";
   import { count } from "../words";
-  import { colourOf } from "./appearance";
+  import { colourOf, kindLabel } from "./appearance";
   import { legendOf } from "./panels";
-  import { groupBy, idOf, type Series } from "./series";
+  import { groupBy, idOf, type Naming, type Series } from "./series";
   import { SERIES_MAX, type View } from "./view";
 
   interface Props {
     catalog: Series[];
+    naming: Naming | undefined;
     view: View;
     onchange: (series: Series[]) => void;
   }
-  const { catalog, view, onchange }: Props = $props();
+  const { catalog, naming, view, onchange }: Props = $props();
 
   const PAGE_SIZE = 200;
   let search = $state("");
   let limit = $state(PAGE_SIZE);
-  const texts = $derived(catalog.map((one) => `${one.stream} ${labelOf(one)}`.toLowerCase()));
+  let showsAttributes = $state(false);
+  const texts = $derived(catalog.map((one) => `${one.stream} ${labelOf(one)} ${deviceOf(one)?.name ?? ""} ${headingOf(one)}`.toLowerCase()));
   const terms = $derived(search.toLowerCase().split(/\s+/));
-  const matches = $derived(catalog.filter((_, i) => terms.every((t) => texts[i]!.includes(t))));
   const selected = $derived(view.query === undefined ? view.series : []);
   const { looks } = $derived(legendOf(selected, view));
   const ids = $derived(selected.map(idOf));
+  const isListed = (one: Series): boolean => !one.isAttribute || showsAttributes || ids.includes(idOf(one));
+  const matches = $derived(catalog.filter((one, i) => terms.every((t) => texts[i]!.includes(t)) && isListed(one)));
+  const groups = $derived(groupBy(matches.slice(0, limit), headingOf).sort(([a], [b]) => a.localeCompare(b)));
+
+  function deviceOf(series: Series) {
+    return naming?.of({ ...series, field: "" });
+  }
+
+  /** The stream of an entity is only its unit or its identifier. */
+  function headingOf(series: Series): string {
+    const { isEntity, deviceClass } = deviceOf(series) ?? {};
+    const kind = isEntity && (deviceClass || /^(\w+)\./.exec(series.stream)?.[1]);
+    return kind ? kindLabel(kind) : series.stream;
+  }
 
   function toggle(series: Series): void {
     const others = selected.filter((one) => idOf(one) !== idOf(series));
@@ -49,12 +64,12 @@
 </p>
 {#if ids.length >= SERIES_MAX && catalog.length > SERIES_MAX}<p>At most {SERIES_MAX} series can be plotted.</p>{/if}
 <div class="catalog">
-  {#each groupBy(matches.slice(0, limit), (one) => one.stream) as [stream, own] (stream)}
-    <div role="group" aria-label={stream}>
-      <h2>{stream}</h2>
+  {#each groups as [heading, own] (heading)}
+    <div role="group" aria-label={heading}>
+      <h2>{heading}</h2>
       {#each own as series (idOf(series))}
         {@const index = ids.indexOf(idOf(series))}
-        <label>
+        <label title="{series.stream}:{labelOf(series)}">
           <input
             type="checkbox"
             checked={index >= 0}
@@ -62,7 +77,7 @@
             style:accent-color={index >= 0 ? colourOf(looks[index]!.index) : undefined}
             onchange={() => toggle(series)}
           />
-          {labelOf(series)}
+          {naming && (series.key || naming.of(series).field !== series.field) ? naming.of(series).name : labelOf(series)}
         </label>
       {/each}
     </div>
@@ -71,6 +86,9 @@
     <button class="quiet" onclick={() => (limit += PAGE_SIZE)}>Show more</button>
   {/if}
 </div>
+{#if catalog.some((one) => one.isAttribute)}
+  <label><input type="checkbox" bind:checked={showsAttributes} /> List attributes</label>
+{/if}
 
 <style>
   p,

@@ -1,10 +1,10 @@
 <!-- Statistics.svelte: statistics of each series, for the range or at the cursor. -->
 <script lang="ts">
   import { labelOf, withLabels } from "../naming";
-  import { count } from "../words";
-  import { colourOf, roundedLabel, valueLabel } from "./appearance";
-  import { bucketLabel } from "./axis";
-  import { nearest } from "./lines";
+  import { count, percent } from "../words";
+  import { colourOf, roundedLabel, stateColours, valueLabel } from "./appearance";
+  import { bucketLabel, lengthLabel } from "./axis";
+  import { heldAt, nearest, totalsOf, weightOf } from "./lines";
   import type { Data, Trace } from "./loader.svelte";
   import type { Line } from "./panels";
   import { idOf, type Bucket } from "./series";
@@ -19,23 +19,30 @@
 
   /** The cursor snaps to a bucket within this share of the range. */
   const REACH = 0.015;
-  const all = $derived(lines.flatMap(({ buckets }) => buckets));
+  const STATES_MAX = 6;
+  const all = $derived(lines.flatMap(({ buckets, isHeld }) => (isHeld ? [] : buckets)));
   const time = $derived.by(() => {
     if (cursor === undefined) return undefined;
     const { step, range } = data;
     return nearest(all, cursor, REACH * (range.to - range.from))?.[0] ?? Math.floor(cursor / step) * step;
   });
 
-  function statistics(buckets: Bucket[], unit: string): string[] {
-    const own = time === undefined ? buckets : buckets.filter(([start]) => start === time);
-    const total = own.reduce((sum, bucket) => sum + bucket[4], 0);
-    if (total === 0) return ["–", "–", "–", "0"];
-    const mean = own.reduce((sum, bucket) => sum + bucket[3] * (bucket[4] / total), 0);
+  const sum = (buckets: Bucket[], term: (bucket: Bucket) => number): number => buckets.reduce((total, one) => total + term(one), 0);
+
+  function selected({ buckets, isHeld }: Trace): Bucket[] {
+    if (cursor === undefined) return buckets;
+    const held = isHeld && heldAt(buckets, cursor, 2 * data.step);
+    return buckets.filter((one) => (isHeld ? one === held : one[0] === time));
+  }
+
+  function statistics(own: Bucket[], unit: string): string[] {
+    if (own.length === 0) return ["–", "–", "–"];
+    const total = sum(own, weightOf);
+    const mean = total > 0 ? sum(own, (bucket) => bucket[3] * (weightOf(bucket) / total)) : own[0]![3];
     return [
       valueLabel(Math.min(...own.map((bucket) => bucket[1])), unit),
       roundedLabel(mean, unit),
       valueLabel(Math.max(...own.map((bucket) => bucket[2])), unit),
-      count(total),
     ];
   }
 
@@ -55,7 +62,7 @@
     {#if time === undefined}
       Whole range; drag over the chart to zoom
     {:else}
-      {bucketLabel(data.source.axis, time, data.step)}
+      {bucketLabel(data.source.axis, time, all.length > 0 ? data.step : 1)}
     {/if}
   </caption>
   <thead>
@@ -63,10 +70,11 @@
   </thead>
   <tbody>
     {#each lines as trace (idOf(trace.series))}
+      {@const own = selected(trace)}
       <tr>
-        <th scope="row">
-          <i style:background={colourOf(trace.index)}></i>
-          {trace.series.stream}:{labelOf(trace.series)}
+        <th scope="row" title="{trace.series.stream}:{labelOf(trace.series)}">
+          <i style:background={trace.states ? undefined : colourOf(trace.index)}></i>
+          {trace.title}
           {#if trace.estimates || trace.forecast}
             <!-- The note keeps its space, so that the chart does not resize under the cursor. -->
             <small>
@@ -78,7 +86,23 @@
             </small>
           {/if}
         </th>
-        {#each statistics(trace.buckets, trace.unit) as text, i (i)}<td>{text}</td>{/each}
+        {#if trace.states}
+          {@const colours = stateColours(trace.states)}
+          <td colspan="3">
+            {#each totalsOf(trace).slice(0, STATES_MAX) as { state, held } (state)}
+              {@const share = held / sum(trace.buckets, weightOf) || 0}
+              <!-- These keep their space too. -->
+              <p style:visibility={own.some((bucket) => bucket[3] === state) ? undefined : "hidden"}>
+                <i style:background={colours[state]!.fill}></i>
+                {trace.states[state]!.name}
+                <span style:visibility={cursor === undefined ? undefined : "hidden"}>{lengthLabel(data.source.axis, held)} ({percent(share)})</span>
+              </p>
+            {/each}
+          </td>
+        {:else}
+          {#each statistics(own, trace.unit) as text, i (i)}<td>{text}</td>{/each}
+        {/if}
+        <td>{count(sum(own, (bucket) => bucket[4]))}</td>
       </tr>
     {/each}
   </tbody>
@@ -103,7 +127,7 @@
     text-align: left;
   }
   th:first-child {
-    width: 52%;
+    width: 44%;
   }
   caption,
   thead,
@@ -118,6 +142,10 @@
   span {
     grid-area: 1 / 1;
   }
+  p {
+    display: inline-block;
+    margin-left: 12px;
+  }
   i {
     display: inline-block;
     width: 14px;
@@ -129,6 +157,9 @@
     tr {
       display: grid;
       grid-template-columns: repeat(3, 4fr) 3fr;
+    }
+    [colspan] {
+      grid-column: span 3;
     }
     th:first-child {
       grid-column: 1 / -1;

@@ -3,12 +3,14 @@
   import { zone } from "../zone.svelte";
   import { queryFor } from "./answer";
   import type { Axis } from "./axis";
-  import type { Download, Range } from "./series";
+  import { DRAWINGS, type Download, type Range, type Series } from "./series";
   import { LIMITS, PRESETS } from "./time";
   import { checkRange, isRelative, resolveRange, type Ends, type Option, type View } from "./view";
 
   interface Props {
     view: View;
+    /** Those of the view, with their types. */
+    series: Series[];
     axis: Axis;
     range: Range | undefined;
     downloads: Download[];
@@ -16,7 +18,7 @@
     onchange: (change: Partial<View>) => void;
     onzoom: (range: Range) => void;
   }
-  const { view, axis, range, downloads, isFile, onchange, onzoom }: Props = $props();
+  const { view, series, axis, range, downloads, isFile, onchange, onzoom }: Props = $props();
 
   /** The new ends, as fractions of the current range. */
   const MOVES = [
@@ -116,7 +118,7 @@
     <button
       class="framed"
       aria-pressed={view.query !== undefined}
-      onclick={() => onchange({ query: view.query === undefined ? queryFor(view.series) : undefined, table: false })}
+      onclick={() => onchange({ query: view.query === undefined ? queryFor(series) : undefined, table: false })}
     >
       Query
     </button>
@@ -151,6 +153,15 @@
   {#if view.query !== undefined}
     {@render option("table", "Show as a table")}
   {:else}
+    <select
+      aria-label="Line style"
+      value={view.draw ?? ""}
+      onchange={({ currentTarget: { value } }) => onchange({ draw: DRAWINGS.find((one) => one === value) })}
+    >
+      <option value="">Automatic style</option>
+      <option value="lines">Lines</option>
+      <option value="steps">Steps</option>
+    </select>
     {#if !axis.title}{@render option("bands", "Alert bands")}{/if}
     {#if !isFile}
       {@render option("estimates", "Neighbour estimates")}

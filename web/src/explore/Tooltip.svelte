@@ -1,12 +1,10 @@
 <!-- Tooltip.svelte: the readings at the pointer, or the alerts if it is on their strip. -->
 <script lang="ts">
   import Status from "../marks/Status.svelte";
-  import { withLabels } from "../naming";
   import { stateOf } from "../states";
-  import { withZone } from "../zone.svelte";
-  import { colourOf, roundedLabel, subjectOf, valueLabel } from "./appearance";
-  import { bucketLabel } from "./axis";
-  import { nearest } from "./lines";
+  import { colourOf, roundedLabel, stateColours, subjectOf, textOf, valueLabel } from "./appearance";
+  import { bucketLabel, lengthLabel } from "./axis";
+  import { distanceTo, endOf, heldAt, nearest, weightOf } from "./lines";
   import type { Line } from "./panels";
   import type { Scene } from "./plot";
   import { concerns, type Alert, type Bucket } from "./series";
@@ -17,10 +15,11 @@
     scene: Scene;
     /** The plot, and a position in it. The strip is above it. */
     area: HTMLElement;
-    pointer: { x: number; y: number };
+    pointer: { x: number; y: number; time?: number };
   }
   const { id, scene, area, pointer }: Props = $props();
 
+  type Reading = { line: Line; bucket: Bucket };
   /** Pixels to the farthest reading that is shown, and the tolerance for aiming at a spike. */
   const [REACH, SNAP] = [40, 3];
   const MARGIN = 14;
@@ -28,31 +27,43 @@
   const ROWS_MAX = Math.min(innerWidth, innerHeight) < 600 ? 6 : 20;
   let width = $state(0);
   let height = $state(0);
-  const { lines, range, step, axis, y } = $derived(scene);
+  const { lines, range, step, axis, naming, y } = $derived(scene);
   const box = $derived(pointer && area.getBoundingClientRect());
   const perPixel = $derived((range.to - range.from) / box.width);
-  const time = $derived(range.from + pointer.x * perPixel);
+  const time = $derived(pointer.time ?? range.from + pointer.x * perPixel);
   const isOnStrip = $derived(pointer.y < 0 && scene.alerts.length > 0);
 
   const yOf = (value: number): number => box.height * Math.min(Math.max((y[1] - value) / (y[1] - y[0]), 0), 1);
-  const offset = ([start]: Bucket): number => Math.abs(start - time) / perPixel;
-  const closestY = ([, ...values]: Bucket): number =>
-    nearest(values.slice(0, 3).map((value) => [yOf(value)]), pointer.y, Infinity)![0]!;
-  const distance = (bucket: Bucket): number => 4 * offset(bucket) + Math.abs(closestY(bucket) - pointer.y);
-  const byDistance = (a: { bucket: Bucket }, b: { bucket: Bucket }) => distance(a.bucket) - distance(b.bucket);
+  const offset = (bucket: Bucket): number => distanceTo(bucket, time) / perPixel;
+  const closestY = ({ line, bucket: [, min, max, mean] }: Reading): number =>
+    line.states
+      ? (box.height * (lines.indexOf(line) + 0.5)) / lines.length
+      : nearest([min, max, mean].map((value) => [yOf(value)]), pointer.y, Infinity)![0]!;
+  const distance = (one: Reading): number => 4 * offset(one.bucket) + Math.abs(closestY(one) - pointer.y);
+  const byDistance = (a: Reading, b: Reading) => distance(a) - distance(b);
+  const heldBy = ({ buckets }: Line) => heldAt(buckets, time, pointer.time === undefined ? SNAP * perPixel : 0);
 
   const target = $derived.by(() => {
     if (isOnStrip) return undefined;
-    const near = lines.flatMap((line) => line.buckets.filter((one) => offset(one) <= REACH).map((bucket) => ({ line, bucket })));
-    const least = near.reduce((min, { bucket }) => Math.min(min, offset(bucket)), REACH);
+    const near = lines.flatMap((line) =>
+      (line.isHeld ? [heldBy(line)] : line.buckets).flatMap((bucket) => (bucket && offset(bucket) <= REACH ? { line, bucket } : [])),
+    );
+    const least = near.reduce((min, { line, bucket }) => (line.isHeld ? min : Math.min(min, offset(bucket))), REACH);
     return near.filter(({ bucket }) => offset(bucket) <= least + SNAP).sort(byDistance)[0];
   });
+  const moment = $derived(target ? Math.min(Math.max(time, target.bucket[0]), endOf(target.bucket)) : time);
   const rows = $derived(
     lines.flatMap((line) => {
-      const bucket = target && nearest(line.buckets, target.bucket[0], (REACH / 4) * perPixel);
+      const bucket = target && (line.isHeld ? heldBy(line) : nearest(line.buckets, moment, (REACH / 4) * perPixel));
       return bucket ? { line, bucket } : [];
     }).sort(byDistance),
   );
+  const byPosition = (a: Reading, b: Reading) => (a.line.states ? closestY(a) - closestY(b) : b.bucket[3] - a.bucket[3]);
+  const heading = $derived.by(() => {
+    if (!target?.line.isHeld) return bucketLabel(axis, target?.bucket[0] ?? Math.floor(time / step) * step, step);
+    const [start] = target.bucket;
+    return `${lengthLabel(axis, endOf(target.bucket) - start)} from ${axis.label(start)}`;
+  });
   const gapTo = ({ start_ms, end_ms }: Alert): number => Math.max(start_ms - time, time - (end_ms ?? Date.now()), 0) / perPixel;
   const alerts = $derived(
     scene.alerts
@@ -66,17 +77,17 @@
     at + MARGIN + size < limit ? at + MARGIN : Math.max(at - MARGIN - size, 4);
 </script>
 
-{#snippet row({ index, label }: Line, note: string, value: string, isTarget = false)}
+{#snippet row(line: Line, note: string, value: string, isTarget = false, colour = colourOf(line.index))}
   <p class="row" class:target={isTarget}>
-    <i style:background={colourOf(index)}></i><span>{label}</span> <small>{note}</small> <b>{value}</b>
+    <i style:background={colour}></i><span>{line.title}</span> <small>{note}</small> <b>{value}</b>
   </p>
 {/snippet}
 
-{#if target}
+{#if target && !target.line.states}
   <i
     class="dot"
-    style:left="{box.left + Math.max(target.bucket[0] - range.from, 0) / perPixel}px"
-    style:top="{box.top + closestY(target.bucket)}px"
+    style:left="{box.left + Math.max(moment - range.from, 0) / perPixel}px"
+    style:top="{box.top + closestY(target)}px"
     style:background={colourOf(target.line.index)}
   ></i>
 {/if}
@@ -88,12 +99,18 @@
   style:left="{place(box.left + pointer.x, width, innerWidth)}px"
   style:top="{place(box.top + pointer.y, height, innerHeight)}px"
 >
-  <small>{bucketLabel(axis, target?.bucket[0] ?? Math.floor(time / step) * step, step)}</small>
-  {#each rows.slice(0, ROWS_MAX).sort((a, b) => b.bucket[3] - a.bucket[3]) as { line, bucket: [start, min, max, mean] }, i (i)}
-    {@const spread = min < max ? `${roundedLabel(min)} to ${roundedLabel(max)}` : ""}
-    {@const note = start === target?.bucket[0] ? spread : `at ${axis.toInput(start)}`}
-    {@const value = min < max ? roundedLabel(mean, line.unit) : valueLabel(Number(min.toPrecision(12)), line.unit)}
-    {@render row(line, note, value, line === target?.line)}
+  <small>{heading}</small>
+  {#each rows.slice(0, ROWS_MAX).sort(byPosition) as { line, bucket }, i (i)}
+    {@const [start, min, max, mean] = bucket}
+    {#if line.states}
+      {@const { fill } = stateColours(line.states)[mean]!}
+      {@render row(line, lengthLabel(axis, weightOf(bucket)), line.states[mean]!.name, line === target?.line, fill)}
+    {:else}
+      {@const spread = min < max ? `${roundedLabel(min)} to ${roundedLabel(max)}` : ""}
+      {@const note = line.isHeld || start === moment ? spread : `at ${axis.toInput(start)}`}
+      {@const value = min < max ? roundedLabel(mean, line.unit) : valueLabel(Number(min.toPrecision(12)), line.unit)}
+      {@render row(line, note, value, line === target?.line)}
+    {/if}
   {:else}
     {#if alerts.length === 0}<p>No {isOnStrip ? "alerts" : "readings"}</p>{/if}
   {/each}
@@ -106,7 +123,7 @@
   {#each alerts.slice(0, ALERTS_MAX) as alert, i (i)}
     <p class="alert">
       <Status state={stateOf(alert.kind)} />
-      {subjectOf(alert)}<br /><small>{withZone(withLabels(alert.text))}</small>
+      {subjectOf(alert, naming)}<br /><small>{textOf(alert, naming)}</small>
     </p>
   {/each}
   {#if omitted > 0}<small>and {omitted} more</small>{/if}
@@ -154,7 +171,10 @@
     text-overflow: ellipsis;
   }
   b {
+    flex: none;
     min-width: 3.6em;
+    max-width: 200px;
+    overflow: hidden;
     font-weight: inherit;
     text-align: right;
   }

@@ -9,7 +9,7 @@
   import Charts from "./Charts.svelte";
   import { csvFile } from "./csv_export";
   import { alertsOf, Loader, messageOf, recorderVersion, rounded, shownRange } from "./loader.svelte";
-  import { arrange, type Panel } from "./panels";
+  import { arrange, scaleIn, type Panel } from "./panels";
   import Picker from "./Picker.svelte";
   import PinButton from "./PinButton.svelte";
   import QueryBox from "./QueryBox.svelte";
@@ -42,7 +42,8 @@
   const pixels = $derived(Math.ceil(width / 200) * 200);
   const loader = new Loader(() => [source, view, pixels]);
   const data = $derived(loader.data);
-  const lines = $derived(data?.sheets && view.table ? [] : arrange(data?.traces ?? [], view).lines);
+  const lines = $derived(data ? arrange(data, view).lines : []);
+  const typed = $derived(view.series.map((one, i) => ({ ...one, isText: data?.traces[i]?.states !== undefined })));
   const alerts = $derived(data ? alertsOf(data, lines) : []);
   const filled = $derived(lines.filter(({ buckets }) => buckets.length > 0).map(({ series }) => series));
   const downloads = $derived(
@@ -70,7 +71,8 @@
   $effect(() => () => listing.abort());
   $effect(() => {
     const facts = [
-      data && data.step > 1 && `Line: mean per ${source.axis.spanLabel(data.step)}. Bars: minimum to maximum.`,
+      data && data.step > 1 && lines.some((line) => !line.isHeld) && `Line: mean per ${source.axis.spanLabel(data.step)}. Bars: minimum to maximum.`,
+      lines.some((line) => line.isHeld && !line.states) && "Steps: a value holds until the next. Means are weighted by time.",
       lines.some((line) => line.estimates) && "Dashed: estimate, 95 % interval.",
       lines.some((line) => line.forecast) && "Dotted: forecast, 90 % interval.",
     ];
@@ -102,11 +104,11 @@
   }
 </script>
 
-{#snippet pin({ name, title, lines }: Panel)}
+{#snippet pin(panel: Panel)}
   {#if !isFile && !data?.sheets}
-    {@const scales = new Map([[name, view.scales.get(name) ?? ""]])}
-    {@const series = lines.map((line) => line.series)}
-    <PinButton view={{ ...view, series, scales, only: [] }} title="{series[0]!.stream}:{title}" />
+    {@const scales = new Map([[panel.family, scaleIn(view, panel)]])}
+    {@const series = panel.lines.map((line) => line.series)}
+    <PinButton view={{ ...view, series, scales, only: [] }} title={panel.title} />
   {/if}
 {/snippet}
 
@@ -115,12 +117,12 @@
     {isListOpen ? "Hide the list" : "Choose series"} ({view.series.length} selected)
   </button>
   <section class="picker" aria-label="Series">
-    <Picker catalog={catalog ?? []} {view} onchange={(series) => onchange({ series, query: undefined, only: [] })} />
+    <Picker catalog={catalog ?? []} naming={source.naming} {view} onchange={(series) => onchange({ series, query: undefined, only: [] })} />
     {@render children()}
   </section>
   <section class="charts" aria-label="Charts" bind:offsetWidth={width}>
-    <div class="screen">
-      <Toolbar {view} axis={source.axis} range={data?.range} {downloads} {isFile} {onchange} {onzoom} />
+    <div class="screen" class:short={lines.length > 0 && lines.every((line) => line.states)}>
+      <Toolbar {view} series={typed} axis={source.axis} range={data?.range} {downloads} {isFile} {onchange} {onzoom} />
       {#if view.query !== undefined}
         <QueryBox query={view.query} {onrun}>
           {#if data?.sheets?.length}<PinButton view={{ ...view, series: [] }} title={view.query} />{/if}
@@ -134,7 +136,7 @@
           {#if !catalog || loader.isBusy}
             Loading…
           {:else if catalog.length === 0}
-            No numeric readings are stored yet. They appear here as they arrive.
+            No readings are stored yet. They appear here as they arrive.
           {:else}
             Select series from the list to plot them.
           {/if}
@@ -142,7 +144,7 @@
       {/if}
     </div>
     {#if data && lines.length > 0}
-      {#if alerts.length > 0}<Alerts {alerts} range={data.range} {onzoom} />{/if}
+      {#if alerts.length > 0}<Alerts {alerts} range={data.range} naming={source.naming} {onzoom} />{/if}
       <Statistics {data} {lines} cursor={cursor === undefined ? undefined : timeAt(shownRange(data, view), cursor)} />
     {/if}
   </section>
@@ -184,6 +186,10 @@
   .screen {
     flex: 1 0 auto;
     min-height: calc(100% - 52px);
+  }
+  .screen.short {
+    flex: none;
+    min-height: 0;
   }
   h2 {
     margin: auto;

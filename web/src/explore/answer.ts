@@ -27,7 +27,7 @@ export const followsRange = (text: string): boolean => uses(text, "timeFilter");
 /** A query for the selected series, as a starting point. */
 export function queryFor(series: Series[]): string {
   const statements = groupBy(series, ({ stream }) => stream).map(([stream, own]) => {
-    const means = unique(own.map(({ field }) => identifier(field))).map((name) => `mean(${name}) AS ${name}`);
+    const means = unique(own.map(({ field, isText }) => `${isText ? "last" : "mean"}(${identifier(field)}) AS ${identifier(field)}`));
     return `SELECT ${means.join(", ")} FROM ${identifier(stream)}\nWHERE $timeFilter${devicesIn(own)}\nGROUP BY time($interval), * fill(none)`;
   });
   return statements.join(";\n") || "SHOW MEASUREMENTS";

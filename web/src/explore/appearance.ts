@@ -1,8 +1,10 @@
 /* appearance.ts: colours of series and alerts, and labels of values. */
-import { nameLabel } from "../naming";
+import { nameLabel, splitSeries, withLabels } from "../naming";
 import { LOOKS, stateOf, type Look } from "../states";
 import { theme } from "../theme.svelte";
-import type { Alert } from "./series";
+import { withZone } from "../zone.svelte";
+import type { Alert, Limit, Naming } from "./series";
+import { isUnknown, levelOf } from "./state_names";
 
 /** After the first four, each is far from all earlier ones in Oklab. All have a contrast of 3:1. */
 const PALETTES = {
@@ -19,13 +21,52 @@ export function colourOf(index: number): string {
   return colours[index % colours.length]!;
 }
 
+/** Resolves a colour of look.css, whose light-dark() a canvas does not accept. */
+export function cssColour(name: string): string {
+  const probe = document.body.appendChild(document.createElement("i"));
+  probe.style.color = `var(${name})`;
+  const { color } = getComputedStyle(probe);
+  probe.remove();
+  return color;
+}
+
+/** Rest is grey and its opposite amber. Other states keep their colour as the range changes, unless two collide. */
+export function stateColours(states: { text: string }[]): { fill: string; isStrong: boolean }[] {
+  const [grey, amber] = theme.current === "dark" ? ["#394145", "#e9b63f"] : ["#d9dcdb", "#a86a00"];
+  const choices = [0, 2, 3, 7, 6, 9, 10, 11].map(colourOf);
+  const taken = new Set<string>();
+  return states.map(({ text }) => {
+    if (isUnknown(text)) return { fill: "#80808014", isStrong: false };
+    const first = [...text].reduce((sum, letter) => sum + letter.charCodeAt(0), 0) % choices.length;
+    const wishes = [[grey, amber][levelOf(text) ?? -1], ...choices.slice(first), ...choices];
+    const fill = wishes.find((one) => one && !taken.has(one)) ?? choices[first]!;
+    taken.add(fill);
+    return { fill, isStrong: fill !== grey };
+  });
+}
+
 export const lookOf = ({ kind }: Alert): Look => LOOKS[stateOf(kind)];
 export const isFault = (alert: Alert): boolean => lookOf(alert).severity === "fault";
-export const subjectOf = ({ series, stream }: Alert): string => (series ? nameLabel(series) : stream);
+
+export function subjectOf({ series, stream }: Alert, naming: Naming | undefined): string {
+  if (!series) return stream;
+  const [field, key] = splitSeries(series);
+  return naming?.of({ stream, field, key }).name ?? nameLabel(series);
+}
+
+export function textOf(alert: Alert, naming: Naming | undefined): string {
+  const { text, series } = alert;
+  return withZone(withLabels(series?.includes("{") ? text.split(series).join(subjectOf(alert, naming)) : text));
+}
+
+/** "signal_strength" -> "Signal strength" */
+export const kindLabel = (kind: string): string => kind.replaceAll("_", " ").replace(/^./, (first) => first.toUpperCase());
 
 /** A stored value, with all its digits. */
 export const valueLabel = (value: number, unit = ""): string =>
   `${String(value).replace(/^-/, "−")} ${unit}`.trim();
+
+export const limitLabel = ({ rule, operator, value }: Limit, unit: string): string => `${rule}: ${operator} ${valueLabel(value, unit)}`;
 
 /** A computed value, with four digits or at least two decimals. */
 export function roundedLabel(value: number, unit = ""): string {

@@ -3,6 +3,7 @@
  * Positions are integers. Other modules call them times, whatever the axis.
  */
 import { offsetAt, parseIn, wallLabel } from "../calendar";
+import { duration as roughly } from "../words";
 import { timeLabel, zone } from "../zone.svelte";
 import type { Range } from "./series";
 import { duration, iso, stepFor } from "./time";
@@ -51,6 +52,9 @@ export function numberAxis(title = "Row", unit = "rows", scale = 1): Axis {
     },
   };
 }
+
+/** "2 h 5 min", for a length that is no round number. */
+export const lengthLabel = (axis: Axis, span: number): string => (axis.title || span < 1000 ? axis.spanLabel(span) : roughly(span / 1000));
 
 /** "1 h from 2026-01-31 12:00 UTC" */
 export const bucketLabel = (axis: Axis, time: number, step: number): string =>

@@ -13,6 +13,7 @@ export interface Timing {
 }
 
 const DEVICES_MAX = 1000;
+const STATES_MAX = 16;
 /** A pattern must hold for this share of the rows. */
 const MOST = 0.9;
 const CLOCK = /^\s*(\d\d?):(\d\d)(?::(\d\d(?:\.\d+)?))?\s*(?:([ap])m)?\s*$/i;
@@ -31,6 +32,13 @@ const wordsOf = (name: string): string =>
 
 export const numericColumns = ({ columns }: Table): number[] =>
   columns.flatMap(({ kind }, i) => (kind === "integer" || kind === "real" ? i : []));
+
+/** Columns with a few distinct words, such as `open` and `closed`. */
+export const stateColumns = (table: Table): number[] =>
+  table.columns.flatMap(({ kind }, i) => {
+    const count = kind === "text" ? new Set(table.texts(i).filter(Boolean)).size : 0;
+    return count > 1 && count <= STATES_MAX ? i : [];
+  });
 
 /** Row counters and parts of the date, which are a poor choice for the first chart. */
 export const isCounter = (name: string): boolean =>

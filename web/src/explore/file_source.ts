@@ -4,10 +4,11 @@ import module from "../../module/qres.wasm?url";
 import { keyOf } from "../naming";
 import type { Axis } from "./axis";
 import { csvFile } from "./csv_export";
-import { findTags, findTiming, isCounter, numericColumns, rowTiming, type Timing } from "./file_layout";
+import { findTags, findTiming, isCounter, numericColumns, rowTiming, stateColumns, type Timing } from "./file_layout";
 import { bucketsOf } from "./lines";
 import { unique, unitOf } from "./series";
-import type { Alert, Bucket, Download, Range, Series, Source } from "./series";
+import type { Alert, Curve, CurveRequest, Download, Range, Series, Source } from "./series";
+import { curveOf, spansOf } from "./spans";
 
 const KINDS = { silent: "missing", "stands still": "frozen", suspect: "suspect" };
 
@@ -20,7 +21,7 @@ export class FileSource implements Source {
   #timeColumns: number[];
   #times: Float64Array;
   #tags: number[];
-  /** The column of each numeric field. */
+  /** The column of each field. */
   #fields = new Map<string, number>();
   /** The rows of each device. */
   #rows = new Map<string, number[]>();
@@ -43,6 +44,7 @@ export class FileSource implements Source {
     const hasValues = (i: number) => table.column(i).some(Number.isFinite);
     const isField = (i: number) => !columns.includes(i) && !tagColumns.includes(i);
     const fields = numericColumns(table).filter((i) => isField(i) && hasValues(i));
+    if (fields.length > 0 || columns.length > 0) fields.push(...stateColumns(table).filter(isField));
     for (const i of fields.sort((a, b) => +isCounter(nameAt(a)) - +isCounter(nameAt(b)))) {
       this.#fields.set(!nameAt(i) || this.#fields.has(nameAt(i)) ? `${nameAt(i)}#${i}` : nameAt(i), i);
     }
@@ -70,8 +72,8 @@ export class FileSource implements Source {
   }
 
   async list(): Promise<Series[]> {
-    return [...this.#fields.keys()].flatMap((field) =>
-      [...this.#rows.keys()].map((key) => ({ stream: this.name, field, key })),
+    return [...this.#fields].flatMap(([field, column]) =>
+      [...this.#rows.keys()].map((key) => ({ stream: this.name, field, key, isText: this.#isText(column) })),
     );
   }
 
@@ -88,12 +90,25 @@ export class FileSource implements Source {
     return from < to ? { from, to } : undefined;
   }
 
-  async buckets(series: Series[], range: Range, step: number): Promise<Bucket[][]> {
-    return series.map(({ stream, field, key }) => {
+  #isText(column: number): boolean {
+    return this.#table.columns[column]!.kind === "text";
+  }
+
+  /** A file has no model of its series: words and columns of 0 and 1 are states, and other numbers are samples. */
+  async curves(wanted: CurveRequest[]): Promise<Curve[]> {
+    const end = (await this.extent())?.to ?? 0;
+    return wanted.map(({ stream, field, key, range, step, draw }) => {
       const column = this.#fields.get(field);
-      if (column === undefined || stream !== this.name) return [];
-      const values = (this.#values[column] ??= this.#table.column(column));
-      return bucketsOf(this.#rows.get(key) ?? [], this.#times, values, range, step);
+      if (column === undefined || stream !== this.name) return { buckets: [] };
+      const rows = this.#rows.get(key) ?? [];
+      const numbers = this.#isText(column) ? undefined : (this.#values[column] ??= this.#table.column(column));
+      const isState = !numbers || (!draw && numbers.every((one) => !one || one === 1) && numbers.includes(0) && numbers.includes(1));
+      if (!isState && draw !== "steps") return { buckets: bucketsOf(rows, this.#times, numbers, range, step) };
+      const values = numbers ?? this.#table.texts(column);
+      const readings = rows
+        .filter((row) => (numbers ? Number.isFinite(values[row]) : values[row]))
+        .map((row): [number, number | string] => [this.#times[row]!, values[row]!]);
+      return curveOf(spansOf(readings.sort(([a], [b]) => a - b), end, range, step), isState);
     });
   }
 

@@ -1,6 +1,6 @@
 /* lines.ts: turns buckets and predictions into columns in which null marks a gap. */
 import { findGaps } from "../marks/gaps";
-import type { Bucket, Prediction, Range } from "./series";
+import { groupBy, type Bucket, type Curve, type Prediction, type Range } from "./series";
 import { HOUR } from "./time";
 
 type Columns = [number[], ...(number | null)[][]];
@@ -21,7 +21,7 @@ export function bucketsOf(rows: Iterable<number>, times: ArrayLike<number>, valu
   return [...found.values()].sort(([a], [b]) => a - b);
 }
 
-function toColumns(rows: number[][], order: number[], isGap: (i: number) => boolean): Columns {
+function toColumns(rows: (Bucket | Prediction)[], order: number[], isGap: (i: number) => boolean): Columns {
   const times: number[] = [];
   const values = order.map((): (number | null)[] => []);
   rows.forEach((row, i) => {
@@ -35,13 +35,41 @@ function toColumns(rows: number[][], order: number[], isGap: (i: number) => bool
   return [times, ...values];
 }
 
-/** Time, mean, minimum and maximum. */
-export function bucketColumns(buckets: Bucket[], step: number): Columns {
+export const endOf = (bucket: Bucket): number => bucket[5] ?? bucket[0];
+/** Its share in a mean: a duration, or a number of samples. */
+export const weightOf = (bucket: Bucket): number => bucket[6] ?? bucket[4];
+export const distanceTo = (bucket: Bucket, time: number): number => Math.max(bucket[0] - time, time - endOf(bucket), 0);
+
+/** For each bucket, whether the line is interrupted before it. */
+export function gapsOf({ buckets, isHeld, hold }: Curve, step: number): boolean[] {
   const times = buckets.map(([time]) => time);
-  const gaps = findGaps(times, step, buckets.map((bucket) => bucket[4]));
   // Two buckets do not reveal the sampling interval.
-  const isApart = buckets.length === 2 && times[1]! - times[0]! > step;
-  return toColumns(buckets, [3, 1, 2], (i) => isApart || gaps[i]!);
+  const longest = isHeld || buckets.length === 2 ? (hold ?? 0) : hold;
+  if (longest === undefined) return findGaps(times, step, buckets.map((bucket) => bucket[4]));
+  return times.map((time, i) => i > 0 && time - endOf(buckets[i - 1]!) > longest + step);
+}
+
+/** Time, mean, minimum and maximum. */
+export function bucketColumns(curve: Curve, step: number): Columns {
+  const gaps = gapsOf(curve, step);
+  return toColumns(curve.buckets, [3, 1, 2], (i) => gaps[i]!);
+}
+
+/** The time in each state of a timeline, the longest first. */
+export function totalsOf({ buckets }: Curve) {
+  return groupBy(buckets, (bucket) => String(bucket[3]))
+    .map(([state, own]) => ({ state: Number(state), buckets: own, held: own.reduce((sum, one) => sum + weightOf(one), 0) }))
+    .sort((a, b) => b.held - a.held);
+}
+
+/** The held value at a time. One that is too brief to point at counts from `reach` away. */
+export function heldAt(buckets: Bucket[], time: number, reach: number): Bucket | undefined {
+  const near = buckets.filter((one) => distanceTo(one, time) <= reach);
+  const brief = near.filter((one) => weightOf(one) <= reach);
+  const hasEnded = (one: Bucket) => Number(endOf(one) <= time);
+  return (brief.length > 0 ? brief : near).sort(
+    (a, b) => distanceTo(a, time) - distanceTo(b, time) || hasEnded(a) - hasEnded(b) || weightOf(a) - weightOf(b),
+  )[0];
 }
 
 /** Time, value, and the lower and upper limit. */
@@ -49,7 +77,7 @@ export const predictionColumns = (points: Prediction[]): Columns =>
   toColumns(points, [1, 2, 3], (i) => points[i]![0] - points[i - 1]![0] >= 2 * HOUR);
 
 /** The row that is closest to `time`, if one is within `reach`. */
-export function nearest<Row extends number[]>(rows: Row[], time: number, reach: number) {
+export function nearest<Row extends (number | undefined)[]>(rows: Row[], time: number, reach: number) {
   let best: Row | undefined;
   for (const row of rows) {
     const distance = Math.abs(row[0]! - time);

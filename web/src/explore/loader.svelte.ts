@@ -3,21 +3,21 @@ import { untrack } from "svelte";
 import { connection } from "../connection.svelte";
 import { loadAnswer, type Sheet } from "./answer";
 import { concerns, idOf } from "./series";
-import type { Alert, Bucket, Overlay, Range, Series, Source } from "./series";
+import type { Alert, Curve, Limit, Overlay, Range, Series, Source } from "./series";
 import { aligned, HOUR, MINUTE } from "./time";
 import { isMoving, resolveRange, type View } from "./view";
 
-export interface Trace {
+export interface Trace extends Curve {
   series: Series;
   unit: string;
-  buckets: Bucket[];
+  limits?: Limit[];
   estimates?: Overlay | undefined;
   forecast?: Overlay | undefined;
 }
 
 /** The input of the charts. */
 export interface Plotted {
-  source: Pick<Source, "axis">;
+  source: Pick<Source, "axis" | "naming">;
   range: Range;
   step: number;
   traces: Trace[];
@@ -65,10 +65,10 @@ export function rounded(range: Range, { axis }: Source, pixels: number): Range {
   return aligned(range, Math.min(axis.step(range, pixels), axis.title ? Infinity : HOUR));
 }
 
-/** Changes when the recorder stores rows, raises alerts or restarts. */
+/** Changes when the recorder stores rows, raises alerts, changes its rules or restarts. */
 export function recorderVersion(): string {
-  const { status, alerts } = connection.said ?? {};
-  return JSON.stringify([status?.pid, status?.streams.map((one) => one.rows_safe), alerts]);
+  const { status, alerts, rules } = connection.said ?? {};
+  return JSON.stringify([status?.pid, status?.streams.map((one) => one.rows_safe), alerts, rules?.map((one) => [one.expression, one.series])]);
 }
 
 export class Loader {
@@ -86,8 +86,8 @@ export class Loader {
   constructor(request: () => [Source, View, number]) {
     this.#request = request;
     const key = $derived.by(() => {
-      const [, { series, query, range, estimates, forecast, rows }, pixels] = request();
-      return pixels > 0 && JSON.stringify([query ?? series, range, estimates, forecast, rows, pixels]);
+      const [, { series, query, range, estimates, forecast, rows, draw }, pixels] = request();
+      return pixels > 0 && JSON.stringify([query ?? series, range, estimates, forecast, rows, draw, pixels]);
     });
     $effect(() => {
       if (key) untrack(() => this.reload());
@@ -149,13 +149,14 @@ export class Loader {
     if (view.query !== undefined) return { source, ...(await loadAnswer(view.query, range, pixels, signal)) };
     range ??= rounded((await source.extent(view.series, signal)) ?? resolveRange("1h", source.axis)!, source, pixels);
     const step = source.axis.step(range, pixels);
-    const buckets = await source.buckets(view.series, range, step, signal);
+    const curves = await source.curves(view.series.map((series) => ({ ...series, range, step, draw: view.draw })), signal);
     const traces = view.series.map((series, index) => {
       const old = this.data?.traces.find((trace) => idOf(trace.series) === idOf(series));
       return {
         series,
         unit: source.unit(series),
-        buckets: buckets[index]!,
+        ...curves[index]!,
+        limits: source.limits?.(series) ?? [],
         estimates: view.estimates ? old?.estimates : undefined,
         forecast: view.forecast ? old?.forecast : undefined,
       };

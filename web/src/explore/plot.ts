@@ -4,11 +4,12 @@ import "uplot/dist/uPlot.min.css";
 import { offsetAt } from "../calendar";
 import { nameOf } from "../naming";
 import { zone } from "../zone.svelte";
-import { colourOf, isFault, lookOf, subjectOf, valueLabel } from "./appearance";
+import { colourOf, cssColour, isFault, lookOf, subjectOf, valueLabel } from "./appearance";
 import type { Axis } from "./axis";
 import { bucketColumns, predictionColumns } from "./lines";
 import type { Line } from "./panels";
-import { groupBy, type Alert, type Range } from "./series";
+import { drawHeld, drawLimits, FONT, opacityOf, timelineHeight } from "./plot_marks";
+import { groupBy, type Alert, type Naming, type Range } from "./series";
 import { DAY, HOUR, MINUTE } from "./time";
 import type { Interval } from "./y_range";
 
@@ -16,6 +17,7 @@ export interface Scene {
   lines: Line[];
   alerts: Alert[];
   axis: Axis;
+  naming: Naming | undefined;
   range: Range;
   step: number;
   y: Interval;
@@ -32,12 +34,14 @@ export interface Layer {
   entry: string;
   colour: string;
   kind: keyof typeof DASHES;
+  /** Steps and timelines are drawn by plot_marks.ts. */
+  isHeld: boolean;
 }
 
 const DASHES = { readings: [], estimates: [6, 4], forecast: [2, 3] };
-const FONT = "system-ui, sans-serif";
 /** The space above the plot, with one row of markers for faults and one for other alerts. */
 const STRIP_HEIGHT = 20;
+const TITLE_HEIGHT = 16;
 const MARKER_HEIGHT = 5;
 /** uPlot bridges the times that only other series have, unless a gap expands over them. */
 const EXPAND_NULLS: uPlot.JoinNullMode = 2;
@@ -50,26 +54,16 @@ export function layersOf(lines: Line[], range: Range, step: number) {
     for (const trace of lines) {
       const columns =
         kind === "readings"
-          ? bucketColumns(trace.buckets, step)
+          ? bucketColumns(trace, step)
           : predictionColumns(trace[kind]?.points.filter(isNear) ?? []);
-      if (kind !== "readings" && columns[0].length === 0) continue;
-      layers.push({ label: nameOf(trace.series), entry: trace.entry, colour: colourOf(trace.index), kind });
+      const isHeld = kind === "readings" && trace.isHeld === true;
+      if (kind !== "readings" && (columns[0].length === 0 || trace.states)) continue;
+      layers.push({ label: nameOf(trace.series), entry: trace.entry, colour: colourOf(trace.index), kind, isHeld });
       tables.push(columns);
     }
   }
   return { layers, data: uPlot.join(tables, tables.map((table) => table.map(() => EXPAND_NULLS))) };
 }
-
-/** Resolves a colour of look.css, whose light-dark() a canvas does not accept. */
-function cssColour(name: string): string {
-  const probe = document.body.appendChild(document.createElement("i"));
-  probe.style.color = `var(${name})`;
-  const { color } = getComputedStyle(probe);
-  probe.remove();
-  return color;
-}
-
-export const opacityOf = ({ entry }: Layer, { focus }: Scene): number => (focus && focus !== entry ? 0.12 : 1);
 
 /** A bar from minimum to maximum per bucket, and dots for sparse or lone readings. */
 function drawExtremes(plot: uPlot, column: number, { range, step, lines, y: [low, high] }: Scene, opacity: number): void {
@@ -100,7 +94,7 @@ function drawClipped(plot: uPlot, { lines, range, y: [low, high] }: Scene): void
     const x = plot.valToPos(Math.max(time, range.from), "x", true);
     ctx.fill(new Path2D(`M${x} ${tip}l${size} ${1.75 * size}h${-2 * size}z`));
   };
-  for (const { buckets, index } of lines) {
+  for (const { buckets, index } of lines.filter(({ states }) => !states)) {
     ctx.fillStyle = colourOf(index);
     for (const [time, min, max] of buckets) {
       if (max > high) arrow(time, bbox.top, 4 * uPlot.pxRatio);
@@ -109,7 +103,7 @@ function drawClipped(plot: uPlot, { lines, range, y: [low, high] }: Scene): void
   }
 }
 
-function drawAlerts(plot: uPlot, { alerts, range, hasBands }: Scene): void {
+function drawAlerts(plot: uPlot, { alerts, range, hasBands, naming }: Scene): void {
   const { ctx, bbox } = plot;
   const ratio = uPlot.pxRatio;
   const labels: Interval[] = [];
@@ -132,7 +126,7 @@ function drawAlerts(plot: uPlot, { alerts, range, hasBands }: Scene): void {
       periods.rect(left, top, width, MARKER_HEIGHT * ratio);
       if (!hasBands) continue;
       bands.rect(left, bbox.top, width, bbox.height);
-      const label = `${lookOf(alert).label}: ${subjectOf(alert)}`;
+      const label = `${lookOf(alert).label}: ${subjectOf(alert, naming)}`;
       const end = left + ctx.measureText(label).width + 8 * ratio;
       if (end > right || labels.some(([a, b]) => a < end && left < b)) continue;
       labels.push([left, end]);
@@ -155,30 +149,39 @@ function timeTicks(ticks: number[], spacing: number): string[] {
   });
 }
 
-function axesFor({ axis, gutter }: Scene, hasLabels: boolean): uPlot.Axis[] {
+const axisHeight = ({ title }: Axis, hasLabels: boolean): number => (!hasLabels ? 8 : title ? 22 : 40);
+
+/** Timelines have a fixed height; other charts fill the window. */
+export function fixedHeight({ lines, axis }: Scene, hasLabels: boolean): number | undefined {
+  const title = hasLabels && axis.title ? TITLE_HEIGHT : 0;
+  return lines[0]!.states && STRIP_HEIGHT + timelineHeight(lines.length) + axisHeight(axis, hasLabels) + title;
+}
+
+function axesFor({ axis, gutter, lines }: Scene, hasLabels: boolean): uPlot.Axis[] {
   const grid = { stroke: cssColour("--line"), width: 1 };
   const ticks = { ...grid, size: 4 };
   const common = { stroke: cssColour("--ink2"), font: `11px ${FONT}`, grid, ticks };
   return [
     {
       ...common,
-      size: !hasLabels ? 8 : axis.title ? 22 : 40,
+      size: axisHeight(axis, hasLabels),
       space: 90,
       values: (_plot, all, _axis, _space, spacing) =>
         !hasLabels ? [] : axis.title ? all.map((tick) => (tick % 1 ? "" : axis.toInput(tick))) : timeTicks(all, spacing),
-      ...(hasLabels && axis.title && { label: axis.title, labelFont: common.font, labelSize: 16 }),
+      ...(hasLabels && axis.title && { label: axis.title, labelFont: common.font, labelSize: TITLE_HEIGHT }),
     },
     {
       ...common,
       space: (_plot, _axis, _min, _max, height) => Math.max(20, height / 10),
       size: gutter,
+      ...(lines[0]!.states && { splits: () => [] }),
       values: (_plot, all) => all.map((value) => valueLabel(Number(value.toPrecision(14)))),
     },
   ];
 }
 
-function seriesFor({ label, colour, kind }: Layer): uPlot.Series[] {
-  const common = { points: { show: false }, stroke: colour };
+function seriesFor({ label, colour, kind, isHeld }: Layer): uPlot.Series[] {
+  const common = { points: { show: false }, stroke: colour, ...(isHeld && { paths: () => null }) };
   const limit = { ...common, width: 0, ...(kind === "readings" && { paths: () => null }) };
   const dash = DASHES[kind].map((length) => length * uPlot.pxRatio);
   return [{ ...common, label: `${kind} ${label}`, width: 1, dash }, limit, { ...limit }];
@@ -190,7 +193,7 @@ export function createPlot(parent: HTMLElement, layers: Layer[], hasLabels: bool
   const drawExtremesOfAll = (plot: uPlot): void =>
     layers.forEach((layer, i) => {
       plot.ctx.fillStyle = layer.colour;
-      if (layer.kind === "readings") drawExtremes(plot, 1 + 3 * i, scene(), opacityOf(layer, scene()));
+      if (layer.kind === "readings" && !layer.isHeld) drawExtremes(plot, 1 + 3 * i, scene(), opacityOf(layer, scene()));
     });
   const hook = (draw: typeof drawAlerts) => (plot: uPlot) => {
     plot.ctx.save();
@@ -216,7 +219,7 @@ export function createPlot(parent: HTMLElement, layers: Layer[], hasLabels: bool
     bands: layers.flatMap(({ kind, colour }, i): uPlot.Band[] =>
       kind === "readings" ? [] : [{ series: [3 * i + 3, 3 * i + 2], fill: `${colour}30` }],
     ),
-    hooks: { drawAxes: [hook(drawAlerts), hook(drawExtremesOfAll)], draw: [hook(drawClipped)] },
+    hooks: { drawAxes: [hook(drawAlerts), hook(drawExtremesOfAll)], draw: [hook(drawHeld), hook(drawLimits), hook(drawClipped)] },
   };
   return new uPlot(options, [[], ...series.slice(1).map(() => [])], parent);
 }

@@ -1,13 +1,16 @@
 /* recorder_source.ts: reads series from the recorder that serves the page. */
+import { behaviourOf, isHeld, recorderNow } from "../behaviour";
 import { parseIn } from "../calendar";
+import { connection } from "../connection.svelte";
+import { display, isAttribute } from "../display.svelte";
 import { keyOf, nameOf, tagsOf, unescaped } from "../naming";
 import { TIME_AXIS } from "./axis";
 import { identifier, query, request, selection, type Result } from "./influxql";
-import { concerns, groupBy, idOf, unique, unitOf } from "./series";
-import type { Alert, Bucket, Download, Overlay, Prediction, Range, Series, Source } from "./series";
+import { loadAlerts, loadCurves, loadModels } from "./recorder_curves";
+import { concerns, groupBy, unique, unitOf } from "./series";
+import type { Alert, CurveRequest, Download, Limit, Overlay, Prediction, Range, Series, Source } from "./series";
 import { DAY, HOUR, iso, LIMITS } from "./time";
 
-const AGGREGATES = ["min", "max", "mean", "count"];
 /** The longest range of the estimates route. */
 const ESTIMATE_DAYS = 366;
 
@@ -17,6 +20,12 @@ const keyOfResult = ({ tags }: Result<unknown>) => keyOf(Object.entries(tags ?? 
 const route = (stream: string, name: string, parameters: string[][]): string =>
   `streams/${encodeURIComponent(stream)}/${name}?` +
   parameters.map((pair) => pair.map(encodeURIComponent).join("=")).join("&");
+
+/** `types` are the rows of SHOW FIELD KEYS. */
+function isText(field: string, types: [string, string][]): boolean {
+  const own = types.filter(([name]) => name === field);
+  return own.length > 0 && own.every(([, type]) => type === "string" || type === "boolean");
+}
 
 /** Devices of one stream can have different fields, which SHOW does not reveal. */
 async function listDevices(stream: string, fields: string[], signal: AbortSignal) {
@@ -30,6 +39,11 @@ async function listDevices(stream: string, fields: string[], signal: AbortSignal
   );
 }
 
+function withAttributes(series: Series[]): Series[] {
+  const devices = new Map(groupBy(series, ({ key }) => key));
+  return series.map((one) => ({ ...one, isAttribute: isAttribute(one, devices.get(one.key)) }));
+}
+
 async function list(signal: AbortSignal): Promise<Series[]> {
   const [streams = [], keys = []] = await query<[string, string]>(
     ["SHOW FIELD KEYS", "SHOW SERIES"],
@@ -39,50 +53,30 @@ async function list(signal: AbortSignal): Promise<Series[]> {
   const devices = new Map(groupBy(parts, ([, stream]) => unescaped(stream!)));
   const found: Series[][] = [];
   for (const { name: stream, values } of streams) {
-    const numeric = values.filter(([, type]) => type !== "string" && type !== "boolean");
-    const fields = unique(numeric.map(([field]) => field));
+    const fields = unique(values.map(([field]) => field));
+    const texts = new Set(fields.filter((field) => isText(field, values)));
     const own = (devices.get(stream) ?? []).map(([, , key]) => keyOf(tagsOf(key!)));
     const all = () => fields.flatMap((field) => own.map((key) => ({ stream, field, key })));
     const isAmbiguous = own.length > 1 && fields.length > 1;
     // If counting exceeds a query limit, every combination is offered.
-    found.push(isAmbiguous ? await listDevices(stream, fields, signal).catch(all) : all());
+    const series = isAmbiguous ? await listDevices(stream, fields, signal).catch(all) : all();
+    found.push(series.map((one) => ({ ...one, isText: texts.has(one.field) })));
   }
-  return found.flat();
+  await display.load(found.flat().map((one) => ({ ...one, field: "" })));
+  return found.flatMap(withAttributes);
 }
 
-/** Separates incomplete buckets at the ends, so that rollups can answer the rest. */
-function splitForRollups({ from, to }: Range, step: number): Range[] {
-  const start = from % HOUR === 0 ? from : Math.ceil(from / step) * step;
-  const end = to % HOUR === 0 ? to : Math.floor(to / step) * step;
-  if (step < HOUR || start >= end) return [{ from, to }];
-  const cuts = unique([from, start, end, to]);
-  return cuts.slice(1).map((cut, i) => ({ from: cuts[i]!, to: cut }));
+async function curves(wanted: CurveRequest[], signal: AbortSignal) {
+  const streams = unique(wanted.map(({ stream }) => stream));
+  const types = await query<[string, string]>(streams.map((stream) => `SHOW FIELD KEYS FROM ${identifier(stream)}`), signal);
+  return loadCurves(wanted.map((one) => ({ ...one, isText: isText(one.field, types[streams.indexOf(one.stream)]?.[0]?.values ?? []) })), signal);
 }
 
-async function buckets(series: Series[], range: Range, step: number, signal: AbortSignal) {
-  const parts = byStream(series).flatMap(([stream, own]) =>
-    splitForRollups(range, step).map((part) => {
-      const fields = fieldsOf(own);
-      const calls = fields.flatMap((one) => AGGREGATES.map((f) => `${f}(${identifier(one)})`));
-      const grouping = `GROUP BY time(${step}ms), * fill(none)`;
-      return { stream, fields, text: `SELECT ${calls.join()} ${selection(own, part)} ${grouping}` };
-    }),
+function limits(series: Series): Limit[] {
+  const name = nameOf(series);
+  return (connection.said?.rules ?? []).flatMap(({ name: rule, operator = "", threshold: value, checks = [] }) =>
+    typeof value === "number" && checks.some((one) => one.stream === series.stream && one.series === name) ? { rule, operator, value } : [],
   );
-  const results = await query<number[]>(parts.map(({ text }) => text), signal);
-  const found = new Map(series.map((one) => [idOf(one), [] as Bucket[]]));
-  parts.forEach(({ stream, fields }, i) => {
-    for (const device of results[i] ?? []) {
-      fields.forEach((field, j) => {
-        const own = found.get(idOf({ stream, field, key: keyOfResult(device) }));
-        const at = 1 + j * AGGREGATES.length;
-        for (const row of device.values) {
-          if (row[at] === null) continue;
-          own?.push([row[0]!, row[at]!, row[at + 1]!, row[at + 2]!, row[at + 3]!]);
-        }
-      });
-    }
-  });
-  return [...found.values()];
 }
 
 /** Narrows both ends in stages, because only whole hours avoid reading all rows. */
@@ -113,28 +107,19 @@ async function extent(series: Series[], signal: AbortSignal): Promise<Range | un
   return range;
 }
 
-async function alerts(series: Series[], { from, to }: Range, signal: AbortSignal) {
-  const period = `from=${Math.max(from, 0)}&to=${Math.max(to, 1)}`;
-  const responses = byStream(series).map(([stream]) =>
-    request<{ alerts: Alert[] }>(`alerts?stream=${encodeURIComponent(stream)}&${period}`, {
-      signal,
-    }),
-  );
-  return (await Promise.all(responses)).flatMap((response) => response.alerts);
+async function alerts(series: Series[], range: Range, signal: AbortSignal) {
+  return (await Promise.all(byStream(series).map(([stream]) => loadAlerts(stream, range, signal)))).flat();
 }
 
-/** Includes a current outage, which may fill up to half of the range. */
-async function extentWithOutage(series: Series[], signal: AbortSignal) {
-  const now = Date.now();
-  const [range, current] = await Promise.all([
-    extent(series, signal),
-    alerts(series, { from: now, to: now + 1 }, signal),
-  ]);
-  const isOffline = current.some(
-    (alert) => alert.kind === "missing" && series.some((one) => concerns(alert, one)),
-  );
-  if (!range || !isOffline || range.to > now) return range;
-  return { from: range.from, to: Math.min(now, 2 * range.to - range.from) };
+/** Includes a current outage or a value that still holds, for up to half of the range. The latter gets at least a week. */
+async function extentUntilNow(series: Series[], signal: AbortSignal) {
+  const [range] = await Promise.all([extent(series, signal), loadModels(series, signal)]);
+  const now = recorderNow();
+  if (!range || range.to > now) return range;
+  const current = await alerts(series, { from: now, to: now + 1 }, signal);
+  const isOffline = current.some((alert) => alert.kind === "missing" && series.some((one) => concerns(alert, one)));
+  const holds = series.map(behaviourOf).some(isHeld) && now - range.to < Math.max(range.to - range.from, 7 * DAY);
+  return { from: range.from, to: holds ? now : isOffline ? Math.min(now, 2 * range.to - range.from) : range.to };
 }
 
 async function estimates(series: Series, range: Range, signal: AbortSignal): Promise<Overlay> {
@@ -206,11 +191,13 @@ function downloads(series: Series[], range: Range, catalog: Series[]): Download[
 export const recorderSource: Source = {
   axis: TIME_AXIS,
   list,
-  extent: extentWithOutage,
-  buckets,
+  naming: display,
+  extent: extentUntilNow,
+  curves,
+  limits,
   alerts,
   estimates,
   forecast,
   downloads,
-  unit: ({ field }) => unitOf(field),
+  unit: (series) => display.of(series).unit || unitOf(series.field),
 };

@@ -1,4 +1,5 @@
 /* series.ts: series, and the interface of a data source. */
+import type { display } from "../display.svelte";
 import { nameOf } from "../naming";
 import type { Axis } from "./axis";
 
@@ -8,6 +9,10 @@ export interface Series {
   field: string;
   /** The device's tags, as in `room=hall,id=2`; empty for a plain column. */
   key: string;
+  /** Where known: the field has texts or Booleans instead of numbers. */
+  isText?: boolean;
+  /** In a list: it only describes an entity of Home Assistant. */
+  isAttribute?: boolean;
 }
 
 /** Milliseconds since 1970; `to` is exclusive. */
@@ -16,9 +21,42 @@ export interface Range {
   to: number;
 }
 
-/** The readings of one time step. Empty steps have no bucket. */
-export type Bucket = [time: number, min: number, max: number, mean: number, count: number];
+/**
+ * The readings of one time step. Empty steps have no bucket. Held values last until `end`
+ * instead, and their mean is weighted by the time for which they `held`.
+ */
+export type Bucket = [time: number, min: number, max: number, mean: number, count: number, end?: number, held?: number];
 export type Prediction = [time: number, value: number, low: number, high: number];
+
+export interface Curve {
+  buckets: Bucket[];
+  isHeld?: boolean;
+  /** Of a timeline, whose values are positions in this list. */
+  states?: { text: string; name: string }[];
+  /** The longest gap that a line bridges, unless that follows from the sampling interval. */
+  hold?: number | undefined;
+  /** Retention has left only rollups for a part of the range. */
+  hasExpired?: boolean;
+}
+
+export const DRAWINGS = ["lines", "steps"] as const;
+/** The user's choice for numbers. By default, it follows from the behaviour of each series. */
+export type Drawing = (typeof DRAWINGS)[number] | undefined;
+
+export interface CurveRequest extends Series {
+  range: Range;
+  step: number;
+  draw?: Drawing;
+}
+
+/** The threshold of a rule. */
+export interface Limit {
+  rule: string;
+  operator: string;
+  value: number;
+}
+
+export type Naming = Pick<typeof display, "of">;
 
 export interface Alert {
   kind: string;
@@ -47,10 +85,13 @@ export interface Download {
 /** A recorder or a local file. */
 export interface Source {
   axis: Axis;
+  /** Without it, series keep their stored names. */
+  naming?: Naming;
   list(signal: AbortSignal): Promise<Series[]>;
   /** The range "All data"; undefined without readings. */
   extent(series: Series[], signal: AbortSignal): Promise<Range | undefined>;
-  buckets(series: Series[], range: Range, step: number, signal: AbortSignal): Promise<Bucket[][]>;
+  curves(wanted: CurveRequest[], signal: AbortSignal): Promise<Curve[]>;
+  limits?(series: Series): Limit[];
   alerts(series: Series[], range: Range, signal: AbortSignal): Promise<Alert[]>;
   downloads(series: Series[], range: Range, catalog: Series[]): Download[];
   unit(series: Series): string;

@@ -5,7 +5,7 @@
 import { parseSpan } from "../calendar";
 import { keyOf, tagsOf } from "../naming";
 import type { Axis } from "./axis";
-import { groupBy, idOf, unitOf, type Range, type Series } from "./series";
+import { DRAWINGS, groupBy, idOf, unitOf, type Drawing, type Range, type Series } from "./series";
 import { LIMITS, PRESETS } from "./time";
 import { parseScale, Y_EXPECTED } from "./y_range";
 
@@ -18,6 +18,7 @@ export type Ends = Record<keyof Range, string>;
 
 export interface View extends Record<Option, boolean> {
   series: Series[];
+  draw: Drawing;
   /** InfluxQL, whose answer replaces the series. */
   query: string | undefined;
   /** Two ends, a duration up to now, or "all". */
@@ -59,8 +60,9 @@ export function checkRange(range: View["range"], axis: Axis): string {
 function defaultSeries(query: URLSearchParams, catalog: Series[]): Series[] {
   const stream = query.get("stream") ?? catalog[0]?.stream;
   const key = keyOf(tagsOf(query.get("key") ?? ""));
-  const all = catalog.filter((one) => one.stream === stream && (!key || one.key === key));
-  const kinds = groupBy(all, (one) => (key ? "" : one.key ? one.field : unitOf(one.field)));
+  const all = catalog.filter((one) => one.stream === stream && !one.isAttribute && (!key || one.key === key));
+  const numbersFirst = all.sort((a, b) => Number(a.isText ?? false) - Number(b.isText ?? false));
+  const kinds = groupBy(numbersFirst, (one) => (key ? "" : one.key || one.isText ? one.field : unitOf(one.field)));
   return kinds[0]?.[1].slice(0, DEFAULT_COUNT) ?? [];
 }
 
@@ -69,6 +71,7 @@ export function readView(text: string, catalog: Series[], axis: Axis): View {
   const named: Series[] = [];
   const scales = new Map<string, string>();
   const problems: string[] = [];
+  const draw = DRAWINGS.find((one) => one === query.get("draw"));
   let stream = "";
   for (const [name, value] of query) {
     const reject = (expected: string) => problems.push(`Invalid ${name} '${value}': expected ${expected}.`);
@@ -77,6 +80,7 @@ export function readView(text: string, catalog: Series[], axis: Axis): View {
     if (name === "field" && stream && value) named.push({ stream, field: value, key: "" });
     if (name === "key" && value && tagsOf(value).length === 0) reject("TAG=VALUE");
     if (name === "key" && named.length > 0) named.at(-1)!.key = keyOf(tagsOf(value));
+    if (name === "draw" && !draw) reject(DRAWINGS.join(" or "));
     if (OPTIONS.includes(name as Option) && !/^[01]$/.test(value)) reject("1 or 0");
     if (!name.startsWith("y.")) continue;
     if (parseScale(value)) scales.set(name.slice(2), value);
@@ -91,6 +95,7 @@ export function readView(text: string, catalog: Series[], axis: Axis): View {
   return {
     ...(Object.fromEntries(OPTIONS.map((option) => [option, query.get(option) === "1"])) as Record<Option, boolean>),
     series: series.length > 0 || query.has("q") ? series.slice(0, SERIES_MAX) : defaultSeries(query, catalog),
+    draw,
     query: query.get("q") ?? undefined,
     range: problem ? "all" : range,
     only: query.getAll("only"),
@@ -115,6 +120,7 @@ export function writeView(view: View): string {
   } else if (view.range !== "all") {
     query.set("last", view.range);
   }
+  if (view.draw) query.set("draw", view.draw);
   for (const option of OPTIONS) if (view[option]) query.set(option, "1");
   for (const entry of view.only) query.append("only", entry);
   for (const [chart, scale] of view.scales) if (scale) query.set(`y.${chart}`, scale);

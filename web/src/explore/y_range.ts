@@ -7,6 +7,8 @@ export const ROBUST = "robust";
 export const Y_EXPECTED = "two numbers, the lower first; either may be empty";
 /** At each end, at most this share of the steps can be outliers. */
 const RARE = 0.02;
+/** A threshold is kept in view up to this multiple of the range of the values. */
+const LIMIT_REACH = 10;
 
 /** The limits in "-5..30", "0.." or "..30"; the others are infinite. Undefined if invalid. */
 export function parseScale(text: string): Interval | undefined {
@@ -36,7 +38,7 @@ function fences(buckets: Bucket[]): Interval {
 
 /** `clipped` has the extremes that are out of range, and `characters` bounds the length of a label. */
 export function yRange(traces: Trace[], { from, to }: Range, scale = "") {
-  const buckets = traces.flatMap((trace) => trace.buckets);
+  const buckets = traces.flatMap((trace) => (trace.states ? [] : trace.buckets));
   const predicted = traces
     .flatMap(({ estimates, forecast }) => [estimates, forecast].flatMap((own) => own?.points ?? []))
     .flatMap(([time, ...own]) => (time >= from && time <= to ? own : []));
@@ -44,7 +46,10 @@ export function yRange(traces: Trace[], { from, to }: Range, scale = "") {
   const [floor, ceiling] = scale === ROBUST ? fences(buckets) : [-Infinity, Infinity];
   const [min, max] = parseScale(scale)!;
   const kept = values.concat(buckets.map((bucket) => bucket[3])).filter((value) => value >= floor && value <= ceiling);
-  const shown = kept.concat(predicted, [min, max]).filter((value) => Number.isFinite(value) && value >= min && value <= max);
+  const [least, most] = extremes(kept);
+  const reach = least < most ? LIMIT_REACH * (most - least) : Infinity;
+  const limits = traces.flatMap((trace) => trace.limits ?? []).flatMap(({ value }) => (value < least - reach || value > most + reach ? [] : value));
+  const shown = kept.concat(predicted, limits, [min, max]).filter((value) => Number.isFinite(value) && value >= min && value <= max);
   const [low, high] = shown.length > 0 ? extremes(shown) : [0, 1];
   // Rounding errors in the means of a constant are not a range.
   const isFlat = high - low <= 1e-13 * Math.abs(high);

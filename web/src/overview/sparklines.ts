@@ -1,81 +1,65 @@
-/* sparklines.ts: the recent means of the sensors on one page of cards. */
+/* sparklines.ts: the recent history of the sensors on one page of cards. */
+import { SvelteMap } from "svelte/reactivity";
+import { behaviourOf, isHeld, recorderNow } from "../behaviour";
 import { parseSpan } from "../calendar";
-import { identifier, selection } from "../explore/influxql";
-import { idOf } from "../explore/series";
-import { deviceOf, queryAll, type Sensor } from "../health/archive";
-import { groupBy } from "../health/group";
-import type { Device } from "./devices";
+import { devicesIn, identifier } from "../explore/influxql";
+import { loadCurves } from "../explore/recorder_curves";
+import { groupBy, idOf, type Curve, type Range, type Series } from "../explore/series";
+import { DAY } from "../explore/time";
+import { deviceOf, queryAll } from "../health/archive";
 
 export const STEP_COUNT = 48;
-export const HEIGHT = 20;
 const LABELS = { "2m": "2 min", "12m": "12 min", "1h": "hour", "6h": "6 h", "24h": "24 h", "8d": "8 days", "30d": "30 days" };
 const SPANS = Object.entries(LABELS).map(([span, label]) => ({ span, label, size: parseSpan(span) }));
-const DAY = parseSpan("1d");
 
-export interface Period {
+/** With its latest reading. */
+type Sensor = Series & { value: unknown; time: number };
+
+export interface Period extends Range {
   /** As Explore's URL writes it. */
   span: string;
   label: string;
-  from: number;
-  to: number;
 }
 
-export interface Sparkline {
-  path: string;
-  low: number;
-  high: number;
+export interface Sparkline extends Curve {
+  range: Range;
 }
 
-/** The day up to the newest reading; less for a new device, and more for one that reports rarely. */
-export function periodOf({ sensors, time }: Device): Period {
-  const known = sensors.map(({ cadence }) => cadence).filter(({ count }) => count > 1);
-  const age = Math.max(...known.map(({ first }) => time - first));
-  const interval = Math.min(...known.map(({ count, first, last }) => (last - first) / (count - 1)));
-  const wanted = known.length > 0 ? Math.min(age, Math.max(DAY, 8 * interval)) : DAY;
+/** The time of each sensor's first reading, by idOf. */
+const starts = new SvelteMap<string, number>();
+
+/** The day up to the last known value; less for a new device, and more for one that is sampled rarely. */
+export function periodOf({ sensors }: { sensors: Sensor[] }): Period {
+  const models = sensors.map(behaviourOf);
+  const isCurrent = sensors.length === 0 || models.some((model) => isHeld(model) && !model!.is_overdue);
+  const time = Math.max(...sensors.map((one) => one.time), isCurrent ? recorderNow() : -Infinity);
+  const ages = sensors.flatMap((one) => time - (starts.get(idOf(one)) ?? NaN) || []);
+  const interval = Math.min(...models.map((model) => (isHeld(model) ? 0 : (model?.interval_ms ?? 0))));
+  const wanted = Math.min(ages.length > 0 ? Math.max(...ages) : Infinity, Math.max(DAY, 8 * interval));
   const { span, label, size } = SPANS.find((one) => one.size >= wanted) ?? SPANS.at(-1)!;
   const step = size / STEP_COUNT;
   const to = (Math.floor(time / step) + 1) * step;
   return { span, label, from: to - size, to };
 }
 
-/** No line crosses a pause of over twice the usual one. A single point is a dot. */
-function draw(points: [step: number, mean: number][]): Sparkline {
-  const means = points.map(([, mean]) => mean);
-  const [low, high] = [Math.min(...means), Math.max(...means)];
-  const pauses = points.slice(1).map(([step], i) => step - points[i]![0]);
-  const usual = [...pauses].sort((a, b) => a - b)[(pauses.length - 1) >> 1] ?? 1;
-  // Means of a constant can differ in their last digits.
-  const isFlat = high - low <= 1e-12 * Math.abs(high);
-  const parts = points.map(([step, mean], i) => {
-    const place = `${step} ${(HEIGHT * (isFlat ? 0.5 : (high / 2 - mean / 2) / (high / 2 - low / 2))).toFixed(1)}`;
-    return i > 0 && pauses[i - 1]! <= 2 * usual ? `L${place}` : `M${place}h.01`;
+/** Older rows may still arrive for a new sensor, so it is asked again. */
+async function loadStarts(sensors: Sensor[], signal: AbortSignal): Promise<void> {
+  const young = sensors.filter((one) => (starts.get(idOf(one)) ?? Infinity) > recorderNow() - DAY);
+  const groups = groupBy(young, (one) => idOf({ ...one, key: "" })).map(([, own]) => ({ ...own[0]!, devices: devicesIn(own) }));
+  const statements = groups.map(
+    ({ stream, field, devices }) => `SELECT first(${identifier(field)}) FROM ${identifier(stream)} WHERE time >= 0${devices} GROUP BY *`,
+  );
+  (await queryAll(statements, signal)).forEach((found, i) => {
+    for (const series of found) starts.set(idOf({ ...deviceOf(series), field: groups[i]!.field }), Number(series.values[0]![0]));
   });
-  return { path: parts.join(""), low, high };
 }
 
-/** By idOf. Devices of one stream and period share a statement. */
-export async function loadSparklines(wanted: { period: Period; sensors: Sensor[] }[], signal: AbortSignal) {
-  const numeric = wanted.flatMap(({ period, sensors }) =>
-    sensors.filter(({ value }) => typeof value === "number").map((sensor) => ({ ...sensor, period })),
+/** By idOf. */
+export async function loadSparklines(shown: { period: Period; sensors: Sensor[] }[], signal: AbortSignal): Promise<Map<string, Sparkline>> {
+  const wanted = shown.flatMap(({ period: range, sensors }) =>
+    sensors.map((one) => ({ ...one, range, step: (range.to - range.from) / STEP_COUNT, isText: typeof one.value !== "number" })),
   );
-  const groups = [...groupBy(numeric, ({ stream, period }) => `${period.from} ${period.to} ${stream}`).values()].map((own) => {
-    const { period } = own[0]!;
-    const fields = [...new Set(own.map(({ field }) => field))];
-    const step = (period.to - period.from) / STEP_COUNT;
-    const means = fields.map((field) => `mean(${identifier(field)})`);
-    const text = `SELECT ${means.join()} ${selection(own, period)} GROUP BY time(${step}ms), * fill(none)`;
-    return { own, fields, step, text };
-  });
-  const results = await queryAll(groups.map(({ text }) => text), signal);
-  const lines = new Map<string, Sparkline>();
-  groups.forEach(({ own, fields, step }, i) => {
-    const rowsOf = new Map(results[i]!.map((series) => [deviceOf(series).key, series.values]));
-    for (const sensor of own) {
-      const column = 1 + fields.indexOf(sensor.field);
-      const rows = rowsOf.get(sensor.key)?.filter((row) => row[column] !== null) ?? [];
-      if (rows.length === 0) continue;
-      lines.set(idOf(sensor), draw(rows.map((row) => [(Number(row[0]) - sensor.period.from) / step, Number(row[column])])));
-    }
-  });
-  return lines;
+  await loadStarts(wanted, signal);
+  const curves = await loadCurves(wanted, signal);
+  return new Map(wanted.flatMap((one, i) => (curves[i]!.buckets.length > 0 ? [[idOf(one), { ...curves[i]!, range: one.range }]] : [])));
 }
