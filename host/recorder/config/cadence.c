@@ -18,7 +18,6 @@
 #define BLOCK_COUNT_MIN 32
 #define BLOCK_MIN_S     (6 * HOUR_S)
 #define BATCH_MAX_S     (2 * HOUR_S)
-#define AHEAD_MAX_S     60 /* a later timestamp comes from a wrong clock */
 #define DURATION_MAX_S  (366 * DAY_S)
 #define NUMBER_COUNT    7
 
@@ -34,8 +33,37 @@ static uint32_t to_duration(int64_t seconds) {
     return (uint32_t)earlier_of(seconds, DURATION_MAX_S);
 }
 
-static int64_t limit_of(int64_t usual_s) {
-    return later(SILENCE_MIN_S, SILENCE_FACTOR * usual_s);
+int64_t cadence_limit_s(int64_t interval_s) {
+    return later(SILENCE_MIN_S, SILENCE_FACTOR * interval_s);
+}
+
+/* ---- recurring durations ------------------------------------------------ */
+
+void recurrence_rank(struct recurrence *recurrence, uint32_t length_s,
+                     uint32_t time_s) {
+    uint32_t *current_s = recurrence->current_s;
+
+    if (time_s >= recurrence->end_s) {
+        bool is_next = time_s - recurrence->end_s < RECURRENCE_PERIOD_S;
+
+        *recurrence =
+            (struct recurrence){.end_s = time_s + RECURRENCE_PERIOD_S,
+                                .previous_s = {is_next ? current_s[0] : 0,
+                                               is_next ? current_s[1] : 0}};
+    }
+    current_s[1] =
+        (uint32_t)later(current_s[1], earlier_of(current_s[0], length_s));
+    current_s[0] = (uint32_t)later(current_s[0], length_s);
+}
+
+int64_t recurrence_longest_s(const struct recurrence *recurrence) {
+    return later(recurrence->current_s[0], recurrence->previous_s[0]);
+}
+
+int64_t recurrence_usual_s(const struct recurrence *recurrence) {
+    return later(
+        earlier_of(recurrence->current_s[0], recurrence->previous_s[0]),
+        later(recurrence->current_s[1], recurrence->previous_s[1]));
 }
 
 /* ---- learning ----------------------------------------------------------- */
@@ -50,7 +78,7 @@ static void add_pause(struct cadence *cadence, uint32_t pause_s,
     }
     if (pause_s >= cadence->pause_s ||
         now_s - cadence->pause_end_s >
-            later(PAUSE_MEMORY_S, limit_of(cadence->pause_s))) {
+            later(PAUSE_MEMORY_S, cadence_limit_s(cadence->pause_s))) {
         cadence->pause_s = cadence->next_pause_s;
         cadence->next_pause_s = 0;
         cadence->pause_end_s = now_s;
@@ -95,10 +123,10 @@ static void add_gap(struct cadence *cadence, uint32_t gap_s) {
  * either direction, and for live rows that alternate with a backlog.
  */
 void cadence_note_time(struct cadence *cadence, int64_t time_s, int64_t now_s) {
-    if (time_s <= 0 || time_s > now_s + AHEAD_MAX_S) {
+    if (time_s <= 0 || time_s > now_s + CADENCE_AHEAD_S) {
         return;
     }
-    if (cadence->newest_s == 0 || cadence->newest_s > now_s + AHEAD_MAX_S) {
+    if (cadence->newest_s == 0 || cadence->newest_s > now_s + CADENCE_AHEAD_S) {
         cadence->oldest_s = cadence->newest_s = time_s;
     } else if (time_s > cadence->newest_s) {
         add_gap(cadence, to_duration(time_s - cadence->newest_s));
@@ -148,8 +176,17 @@ int64_t cadence_grace_s(const struct cadence *cadence) {
     return 2 * usual_of(cadence);
 }
 
+int64_t cadence_lag_s(const struct cadence *cadence) {
+    if (cadence->pause_count < PAUSE_COUNT_MIN || cadence->newest_s == 0 ||
+        interval_of(cadence) > 2 * (int64_t)cadence->pause_s) {
+        return 0;
+    }
+    return later(cadence->last_s - cadence->newest_s, 0) +
+           (cadence->pause_s > 2 * interval_of(cadence) ? cadence->pause_s : 0);
+}
+
 int64_t cadence_due_s(const struct cadence *cadence) {
-    int64_t limit_s = limit_of(usual_of(cadence));
+    int64_t limit_s = cadence_limit_s(usual_of(cadence));
 
     /* Until the pauses are known, current rows may be one batch of many. */
     if (cadence->pause_count < PAUSE_COUNT_MIN &&
@@ -162,7 +199,7 @@ int64_t cadence_due_s(const struct cadence *cadence) {
 }
 
 bool cadence_is_overdue(const struct cadence *cadence, int64_t now_s) {
-    return now_s - cadence->last_s > limit_of(cadence->pause_s) &&
+    return now_s - cadence->last_s > cadence_limit_s(cadence->pause_s) &&
            cadence_is_known(cadence) && now_s > cadence_due_s(cadence);
 }
 
@@ -180,7 +217,7 @@ void cadence_restore(struct cadence *cadence, const struct cadence *earlier,
     }
     /* Rows followed the last save, or it was made with a wrong clock. */
     if (cadence->is_restored && (cadence->last_s < earlier->last_s ||
-                                 cadence->last_s > start_s + AHEAD_MAX_S)) {
+                                 cadence->last_s > start_s + CADENCE_AHEAD_S)) {
         cadence->last_s = earlier->last_s;
         cadence->newest_s = 0;
     }

@@ -16,12 +16,39 @@
 #include "recorder_alerts.h"
 
 #define SILENCE_MIN_S 60
+#define SILENCE_DAY_S (22 * INT64_C(3600)) /* to report it within a day */
 #define SILENCE_TEXT  "no data received; check the device and its connection"
 
-#define CADENCE_GAP_RANK    3 /* the two longest gaps may be outages */
+#define CADENCE_AHEAD_S     60 /* a later timestamp comes from a wrong clock */
+#define CADENCE_GAP_RANK    3  /* the two longest gaps may be outages */
 #define CADENCE_RECORD_SIZE (ALERT_TEXT_SIZE + 160)
 #define CADENCE_PATH        "%s/cadence/%s"
 #define CADENCE_STREAM      "-" /* the subject of a stream's own record */
+
+#define RECURRENCE_PERIOD_S (15 * 86400) /* it includes two weekends */
+
+/*
+ * The two longest durations of the current period and of the previous one. The
+ * longest of all may be an outage; the second has recurred. Zeroed is a start.
+ */
+struct recurrence {
+    uint32_t end_s; /* of the current period */
+    uint32_t current_s[2];
+    uint32_t previous_s[2];
+};
+
+void recurrence_rank(struct recurrence *recurrence, uint32_t length_s,
+                     uint32_t time_s);
+int64_t recurrence_longest_s(const struct recurrence *recurrence);
+int64_t recurrence_usual_s(const struct recurrence *recurrence);
+
+/* Adds a duration that ended at `time_s`. */
+static inline void recurrence_add(struct recurrence *recurrence,
+                                  uint32_t length_s, uint32_t time_s) {
+    if (length_s > recurrence->current_s[1] || time_s >= recurrence->end_s) {
+        recurrence_rank(recurrence, length_s, time_s);
+    }
+}
 
 /* Zeroed is a start. */
 struct cadence {
@@ -44,6 +71,8 @@ void cadence_note_input(struct cadence *cadence, int64_t now_s);
 /* The timestamp of a row that arrived at `now_s`. */
 void cadence_note_time(struct cadence *cadence, int64_t time_s, int64_t now_s);
 
+/* The longest silence of a sender with this interval that is not an outage. */
+int64_t cadence_limit_s(int64_t interval_s);
 /* Whether there is enough evidence for the times below. */
 bool cadence_is_known(const struct cadence *cadence);
 /* The same, and not so long ago that the sensor has probably been removed. */
@@ -52,6 +81,8 @@ bool cadence_is_current(const struct cadence *cadence, int64_t now_s);
 int64_t cadence_seen_s(const struct cadence *cadence);
 /* The time that it needs to report again after an outage. */
 int64_t cadence_grace_s(const struct cadence *cadence);
+/* How far batches or a slow clock keep its timestamps behind. */
+int64_t cadence_lag_s(const struct cadence *cadence);
 /* Data is missing if there is none for the time after this. */
 int64_t cadence_due_s(const struct cadence *cadence);
 /* Whether that time has passed, and input has also stopped arriving. */

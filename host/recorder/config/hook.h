@@ -76,7 +76,8 @@ struct hook {
     struct display_names names;
     struct alert_store alerts;
     struct hook_broker broker;
-    struct rule_set *rules; /* NULL without rules */
+    struct behaviour_set *behaviours; /* or NULL */
+    struct rule_set *rules;           /* NULL without rules */
 };
 
 /* Passes every event to `on_event`, until its context is removed. */

@@ -98,6 +98,13 @@ void predictor_settings_free(struct settings *settings);
 
 #define PRESET_NAMES "minimal production high-security"
 
+/* ==== Series settings (series_settings.c) ================================= */
+
+bool series_settings_put(const struct setting_key *key, void *target,
+                         const char *value, char reason[REASON_SIZE]);
+const char *series_settings_get(const void *target, size_t index);
+void series_settings_free(struct settings *settings);
+
 /* ==== Rule settings (rule_settings.c) ===================================== */
 
 bool rule_settings_put(const struct setting_key *key, void *target,

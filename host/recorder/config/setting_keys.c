@@ -730,6 +730,14 @@ const struct setting_key setting_keys[] = {
      .help = "raise an alert while a condition holds, as in 'freezer: "
              "kitchen:temp{device=f1} > -15 for 10m'; may be repeated",
      .details = "See [Alert rules](../guides/alerting.md#write-a-rule)."},
+    {"series", "SETTING", TOPIC_GENERAL, .type = "text",
+     .put = series_settings_put, .get = series_settings_get, .can_repeat = true,
+     .help = "describe the selected series, as in 'plugs:power{device=tv} "
+             "alerts=off'; accepts reporting=sampled|on-change, "
+             "kind=measurement|counter|state, hold=DURATION|forever, "
+             "alerts=on|off, name=TEXT and unit=TEXT; may be repeated",
+     .details = "The selector is that of a rule; without a field, it selects "
+                "whole devices. Later settings override earlier ones."},
     {"write-token-file", "FILE", TOPIC_HTTP, TEXT("path"), OF(write_token_file),
      .help = "also accept the token in FILE, but only to add rows and create "
              "missing databases; requires --token-file",

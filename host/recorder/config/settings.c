@@ -375,6 +375,7 @@ void settings_free(struct settings *settings) {
     }
     predictor_settings_free(settings);
     rule_settings_free(settings);
+    series_settings_free(settings);
     settings_forward_free(settings);
     setting_keys_free(settings, false);
     *settings = (struct settings){.source_types = settings->source_types};

@@ -165,7 +165,8 @@ struct settings {
     struct forward_settings forward;
     struct predictor_setting predictors[PREDICTORS_MAX];
     size_t predictor_count;
-    struct rule_setting *rules; /* a list */
+    struct rule_setting *rules;    /* a list */
+    struct series_setting *series; /* likewise */
     uint64_t keep_size;
     unsigned keep_days;
     unsigned keep_hours_days; /* 0: rollups are deleted with their rows */

@@ -19,6 +19,8 @@
 #define SAVED_PREFIX     "saved\t"
 #define SCAN_TICK        3 /* a short run does not need the scan */
 #define SCAN_BUFFER_SIZE 65536
+#define BACKFILL_MIN     16 /* values */
+#define BACKFILL_TICKS   5  /* without any: the import has ended */
 #define CLAIM_TICKS      20
 #define SAVE_TICKS_MIN   2
 #define SAVE_TICKS_MAX   3600
@@ -72,7 +74,13 @@ static void restore_record(struct cadence_store *store, const char *stream,
     }
 }
 
+static struct behaviour_table *claim_table(const struct cadence_store *store,
+                                           const char *stream) {
+    return behaviour_set_claim(store->set->config.hook->behaviours, stream);
+}
+
 static void load_file(struct cadence_store *store, const char *stream) {
+    struct behaviour_reader reader = {.table = claim_table(store, stream)};
     struct qres_buffer text = {0};
     const char *line;
     int64_t saved_s = 0;
@@ -81,11 +89,11 @@ static void load_file(struct cadence_store *store, const char *stream) {
     (void)state_file_read(
         STATE_PATH(CADENCE_PATH, store->set->config.state, stream), &text,
         &(struct fault){0});
-    while ((line = state_file_line(&text, &at)) != NULL && at <= text.size &&
-           strlen(line) < CADENCE_RECORD_SIZE - 1) {
+    while ((line = state_file_line(&text, &at)) != NULL && at <= text.size) {
         if (strncmp(line, SAVED_PREFIX, strlen(SAVED_PREFIX)) == 0) {
             saved_s = strtoll(line + strlen(SAVED_PREFIX), NULL, 10);
-        } else {
+        } else if (!behaviour_reader_put(&reader, line) &&
+                   strlen(line) < CADENCE_RECORD_SIZE - 1) {
             restore_record(store, stream, line, saved_s);
         }
     }
@@ -159,7 +167,9 @@ static size_t on_scan_output(void *context, void *output, size_t size) {
         if (strncmp(line, CADENCE_SCAN_STREAM, prefix) == 0) {
             (void)snprintf(store->stream, sizeof store->stream, "%s",
                            line + prefix);
-        } else {
+            store->reader.table = claim_table(store, store->stream);
+        } else if (!behaviour_reader_put(&store->reader, line) &&
+                   store->scan_s == store->start_s) {
             restore_record(store, store->stream, line, 0);
         }
     }
@@ -180,7 +190,7 @@ static void on_scan_end(void *context, const struct child_result *result) {
     }
 }
 
-static void start_scan(struct cadence_store *store) {
+static void start_scan(struct cadence_store *store, int64_t end_s) {
     const struct source_set *set = store->set;
     size_t count = store->unscanned.count;
     const char **words = calloc(count + 4, sizeof *words);
@@ -197,8 +207,9 @@ static void start_scan(struct cadence_store *store) {
     char device_max[24];
     int result = UV_ENOMEM;
 
+    store->scan_s = end_s;
     if (words != NULL) {
-        (void)snprintf(start, sizeof start, "%lld", (long long)store->start_s);
+        (void)snprintf(start, sizeof start, "%lld", (long long)end_s);
         (void)snprintf(device_max, sizeof device_max, "%lu",
                        (unsigned long)set->settings->max_series);
         words[0] = set->config.state;
@@ -212,6 +223,35 @@ static void start_scan(struct cadence_store *store) {
     }
     free(words);
     string_array_free(&store->unscanned);
+}
+
+/* Series learn in the order of time, so older rows require another scan. */
+static void scan_backfills(struct cadence_store *store) {
+    const struct behaviour_set *all = store->set->config.hook->behaviours;
+    uint64_t before = store->backfill_count;
+
+    store->backfill_count = 0;
+    for (size_t i = 0; i < all->tables.count; i++) {
+        store->backfill_count += all->tables.items[i]->backfill_count;
+    }
+    if (store->backfill_count != before || store->child != NULL ||
+        store->ticks < store->rescan_tick) {
+        return;
+    }
+    for (size_t i = 0; i < all->tables.count; i++) {
+        struct behaviour_table *table = all->tables.items[i];
+
+        if (table->backfill_count >= BACKFILL_MIN &&
+            string_array_add(&store->unscanned, table->stream) == QRES_OK) {
+            table->backfill_count = 0;
+        }
+    }
+    if (store->unscanned.count != 0) {
+        store->rescan_tick =
+            store->ticks +
+            (store->ticks < SAVE_TICKS_MAX ? store->ticks : SAVE_TICKS_MAX);
+        start_scan(store, wall_clock_s());
+    }
 }
 
 /* ---- saving ------------------------------------------------------------- */
@@ -236,7 +276,9 @@ static int format_file(const struct stream *stream, struct qres_buffer *text) {
         RETURN_IF_ERROR(put_record(text, &silence->entries.items[i].cadence,
                                    device_silence_label(silence, i)));
     }
-    return QRES_OK;
+    return silence->behaviours != NULL
+               ? behaviour_table_format(silence->behaviours, text)
+               : QRES_OK;
 }
 
 /* Formats the streams with input since `since_s`. Returns their total size. */
@@ -248,8 +290,7 @@ static size_t collect_files(struct cadence_store *store, int64_t since_s) {
         struct cadence_file file = {0};
 
         if (stream->config.is_predictive || stream->cadence.is_restored ||
-            stream->cadence.last_s < since_s ||
-            !cadence_is_known(&stream->cadence)) {
+            stream->cadence.last_s < since_s || stream->cadence.last_s == 0) {
             continue;
         }
         (void)snprintf(file.stream, sizeof file.stream, "%s",
@@ -323,7 +364,10 @@ void cadence_store_tick(struct cadence_store *store) {
         return;
     }
     if (++store->ticks == SCAN_TICK && store->unscanned.count != 0) {
-        start_scan(store);
+        start_scan(store, store->start_s);
+    }
+    if (store->ticks % BACKFILL_TICKS == 0) {
+        scan_backfills(store);
     }
     if (store->ticks % CLAIM_TICKS == 0) {
         withdraw_claimed(store->set);

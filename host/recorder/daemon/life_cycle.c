@@ -325,6 +325,15 @@ int recorder_start_timer(struct recorder *recorder) {
 }
 
 static bool init_sources(struct recorder *recorder) {
+    uint64_t series_max =
+        2 * (uint64_t)recorder->settings.max_series + BEHAVIOUR_COLUMN_MAX;
+
+    recorder->behaviours = (struct behaviour_set){
+        .settings = &recorder->settings,
+        .state = recorder->state,
+        .budget.max =
+            series_max < UINT32_MAX ? (uint32_t)series_max : UINT32_MAX};
+    recorder->hook.behaviours = &recorder->behaviours;
     recorder->set =
         (struct source_set){.settings = &recorder->settings,
                             .routes = &recorder->routes,
@@ -452,6 +461,7 @@ void recorder_close(struct recorder *recorder) {
     source_set_free(&recorder->set, !recorder->is_stopped);
     database_routes_free(&recorder->routes);
     rule_set_close(&recorder->rules);
+    behaviour_set_free(&recorder->behaviours);
     mqtt_link_free(recorder->mqtt);
     receiver_link_free(&recorder->receiving);
     forward_receiver_free(&recorder->receiver);

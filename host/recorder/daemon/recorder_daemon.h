@@ -193,6 +193,10 @@ struct cadence_store {
     struct string_array unscanned; /* streams */
     struct child *child;           /* or NULL */
     char stream[STREAM_NAME_SIZE]; /* of the child's next records */
+    struct behaviour_reader reader;
+    int64_t scan_s;          /* the end of its rows */
+    uint64_t backfill_count; /* of all tables, when last checked */
+    uint32_t rescan_tick;    /* the earliest */
 
     uint32_t save_tick;
     int64_t saved_s;
@@ -238,6 +242,7 @@ struct recorder {
     struct learner_set learners;
     struct detector_saver detectors;
     struct cadence_store cadences;
+    struct behaviour_set behaviours;
     struct tending tending;
     struct forwarders forwarders;
     struct forward_receiver receiver;

@@ -255,6 +255,9 @@ web_writer web_write_settings;
 /* web_names.c */
 web_page web_names;
 
+/* web_behaviour.c */
+web_page web_behaviour;
+
 /* web_alerts.c */
 web_page web_alerts;
 void web_write_rule_metrics(const struct web *web, FILE *out);

@@ -65,6 +65,7 @@ static const struct route {
      .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/alerts/{id}/unsilence", .page = web_unsilence,
      .kind = HTTP_WRITE},
+    {HTTP_GET, "/api/v1/behaviour", .page = web_behaviour},
     {HTTP_GET, "/api/v1/genes", .write = web_genes, .needs_swarm = true},
     {HTTP_GET, "/api/v1/model", .page = web_get_model},
     {HTTP_GET, "/api/v1/model/policy", .page = web_get_model_policy},

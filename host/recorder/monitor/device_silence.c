@@ -202,6 +202,7 @@ void device_silence_sweep(struct device_silence *silence,
 void device_silence_forget(struct device_silence *silence, const char *label) {
     uint32_t number = name_table_find(&silence->labels, qres_cell_of(label));
 
+    behaviour_table_forget(silence->behaviours, label);
     if (number != NAME_NONE) {
         set_silent(silence, number, false);
         silence->entries.items[number] = (struct silence_entry){0};
@@ -220,5 +221,6 @@ void device_silence_free(struct device_silence *silence) {
     ARRAY_FREE(&silence->entries);
     *silence = (struct device_silence){.stream = silence->stream,
                                        .hook = silence->hook,
+                                       .behaviours = silence->behaviours,
                                        .limit = silence->limit};
 }

@@ -294,6 +294,18 @@ bool gauge_is_silenced(const struct row_check *check, const struct gauge *gauge,
 /* Whether all gauges in the group's storm are; or, after it, any gauge. */
 bool storm_is_silenced(const struct row_check *check);
 
+/* ==== Row behaviour (row_behaviour.c) ===================================== */
+
+void row_behaviour_put_series(const struct row_check *check,
+                              const uint32_t *numbers);
+/* `real` is the number in the cell, or NaN. */
+void row_behaviour_put_cell(const struct row_check *check,
+                            struct column_gauge *column, struct qres_cell cell,
+                            double real);
+/* Applies a change after which the series must look up their entries again. */
+void row_behaviour_renumber(struct stream_monitor *monitor,
+                            void (*change)(struct behaviour_table *table));
+
 /* ==== Sensor review (sensor_review.c) ===================================== */
 
 /*

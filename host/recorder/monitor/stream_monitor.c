@@ -623,9 +623,11 @@ static double parse_real(struct qres_cell cell) {
 static void check_cell(const struct row_check *check,
                        struct column_gauge *column, struct qres_cell cell) {
     struct gauge *gauge = &column->gauge;
+    double real = parse_real(cell);
     uint32_t decimals = 0;
     int64_t sample;
 
+    row_behaviour_put_cell(check, column, cell, real);
     if (check->learners != NULL && !gauge->is_matched &&
         reading_from_cell(cell, &decimals, &sample)) {
         match_learner(check, gauge, column->name);
@@ -640,7 +642,7 @@ static void check_cell(const struct row_check *check,
         learner_skip(gauge->learner);
     }
     if (check->monitor->sensitivity != 0) {
-        check_anomaly(check, gauge, column->name, parse_real(cell));
+        check_anomaly(check, gauge, column->name, real);
     }
 }
 
@@ -686,7 +688,7 @@ void monitor_put_cells(struct row_check *check, struct qres_cell header,
 /* Adds entries for the series and keys that are new in the index. */
 static int follow_index(struct stream_monitor *monitor) {
     while (monitor->series.count < series_index_count(monitor->index)) {
-        struct series_slot slot = {NULL, 0};
+        struct series_slot slot = {0};
         uint32_t field;
 
         series_index_at(monitor->index, (uint32_t)monitor->series.count,
@@ -807,6 +809,7 @@ void monitor_put_series(struct row_check *check, const uint32_t *numbers) {
     }
     check->group =
         &monitor->devices.items[monitor->series.items[numbers[0]].device];
+    row_behaviour_put_series(check, numbers);
     if (!check->is_predictive) {
         note_input(check);
     }
@@ -864,6 +867,7 @@ void monitor_renumber(struct stream_monitor *monitor, const uint32_t *moved) {
     }
     ARRAY_FREE(&old.series);
     ARRAY_FREE(&old.devices);
+    row_behaviour_renumber(monitor, behaviour_table_sweep);
     device_silence_sweep(&monitor->silence, &monitor->index->keys);
 }
 
@@ -909,6 +913,7 @@ void monitor_forget(struct stream_monitor *monitor) {
         monitor->devices.items[i].entry = 0;
     }
     device_silence_free(&monitor->silence);
+    row_behaviour_renumber(monitor, behaviour_table_free);
     detector_store_forget_all(&monitor->store);
 }
 

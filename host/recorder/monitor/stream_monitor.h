@@ -12,7 +12,7 @@
 
 #include "analysis_hourly.h"
 #include "anomaly_events.h"
-#include "cadence.h"
+#include "behaviour_table.h"
 #include "column_learner.h"
 #include "hook.h"
 #include "qres/trend.h"
@@ -140,10 +140,11 @@ struct outage {
     int64_t end_s;
 };
 
-/* Zeroed, with the first two filled in, is a start. */
+/* Zeroed, with the first three filled in, is a start. */
 struct device_silence {
     const char *stream;
     struct hook *hook;
+    struct behaviour_table *behaviours; /* of the stream; or NULL */
     struct event_limit limit; /* shared with the other events of devices */
     struct name_table labels;
     ARRAY(struct silence_entry) entries; /* numbered like the labels */
@@ -258,11 +259,13 @@ struct column_gauge {
     struct qres_cell name;
     struct absent absent;
     struct hour_summary summary; /* of this hour so far */
+    uint32_t behaviour;          /* as in a series_slot */
 };
 
 struct series_slot {
     struct gauge *gauge; /* NULL until it has had a number */
     uint32_t device;
+    uint32_t behaviour; /* its entry in the table, plus 1; or 0 */
 };
 
 /* An anomaly of the current row. */
@@ -325,6 +328,10 @@ struct row_check {
  */
 bool series_is_next(int64_t *last_ns, const struct series_row *row,
                     int64_t now_s);
+
+/* Includes the current row. */
+struct behaviour gauge_behaviour(const struct row_check *check,
+                                 const struct gauge *gauge);
 
 /* A column keeps its state, by name, when the CSV header row changes. */
 void monitor_put_cells(struct row_check *check, struct qres_cell header,

@@ -145,6 +145,8 @@ static bool apply_drop_notice(struct source_set *set,
     if (source == NULL) {
         struct detector_saver saver = {.state = set->config.state};
         struct stream_monitor saved = {
+            .silence.behaviours =
+                behaviour_set_claim(set->config.hook->behaviours, name),
             .store = {.saver = &saver, .stream = name}};
 
         forget_monitored(dropped, &saved);

@@ -105,7 +105,10 @@ static void store_hour(void *context, struct qres_cell cells, int64_t time_s) {
 void stream_init(struct stream *stream, const struct stream_config *config) {
     stream->config = *config;
     stream->monitor = (struct stream_monitor){
-        .silence = {.stream = config->name, .hook = config->hook},
+        .silence = {.stream = config->name,
+                    .hook = config->hook,
+                    .behaviours = behaviour_set_claim(config->hook->behaviours,
+                                                      config->name)},
         .index = &stream->series,
         .store = {.saver = config->detectors, .stream = config->name},
         .sensitivity = config->sensitivity,

@@ -1,0 +1,376 @@
+/*
+ * behaviour.c: learns how a series reports, and what its values are.
+ *
+ * Module: recorder/config. Spec: spec/behaviour.md 2 and 3.
+ */
+#include "behaviour.h"
+
+#include <float.h>
+#include <math.h>
+
+#include "qres/hash.h"
+
+#define HOUR_S INT64_C(3600)
+#define DAY_S  (24 * HOUR_S)
+
+#define STEP_COUNT_MIN 8
+#define STEP_COUNT_MAX 1024
+#define RISE_COUNT_MIN 8
+#define VOTES_MAX      4
+#define BEAT_MIN_S     60
+#define BEAT_MAX_S     (13 * HOUR_S)
+#define BEATS_MIN      4
+#define BEATS_MAX      64
+#define JITTER_MAX_S   30 /* shorter steps need not be regular to be samples */
+#define BUSY_GAP_S     (3 * HOUR_S)  /* it also works at night, like a fridge */
+#define SPARSE_GAP_S   (18 * HOUR_S) /* longer than a night */
+
+static int64_t longer_of(int64_t a, int64_t b) {
+    return a > b ? a : b;
+}
+
+static int64_t shorter_of(int64_t a, int64_t b) {
+    return a < b ? a : b;
+}
+
+static bool is_about(uint32_t a_s, uint32_t b_s) {
+    return (a_s > b_s ? a_s - b_s : b_s - a_s) <= b_s / 8 + 1;
+}
+
+static void cast_vote(uint8_t *votes, bool is_for) {
+    *votes = (uint8_t)(is_for ? *votes + (*votes < VOTES_MAX)
+                              : *votes - (*votes > 0));
+}
+
+static float to_float(double value) {
+    return fabs(value) < (double)FLT_MAX ? (float)value
+           : value > 0                   ? FLT_MAX
+                                         : -FLT_MAX;
+}
+
+static bool counts_up(const struct series_habits *habits) {
+    return habits->rises >= RISE_COUNT_MIN && habits->low >= 0 &&
+           32 * habits->falls <= habits->rises &&
+           4 * habits->resets <= habits->rises;
+}
+
+/* Off, dark or on standby. */
+static bool is_near_zero(const struct series_habits *habits) {
+    return habits->low >= 0 && 20 * habits->last <= (double)habits->high;
+}
+
+/* ---- learning ----------------------------------------------------------- */
+
+/* After an outage, a counter catches up. After a rest, it has no need to. */
+static bool has_stalled(const struct series_habits *habits, uint32_t step_s,
+                        double value) {
+    return counts_up(habits) ? 3 * (value - habits->last) * habits->interval_s <
+                                   (double)habits->mean_rise * step_s
+                             : is_near_zero(habits);
+}
+
+/* The interval tracks the median step, and jumps to a new steady rate. */
+static void note_uneven_step(struct series_habits *habits, uint32_t step_s,
+                             double value) {
+    int64_t usual_s = habits->interval_s;
+
+    if (usual_s == 0) {
+        habits->interval_s = step_s;
+        return;
+    }
+    if (2 * (int64_t)step_s + 1 < usual_s) {
+        habits->early++;
+    }
+    if (step_s > usual_s * 8 / 5 + 1) {
+        habits->late++;
+    }
+    if (step_s > 5 * usual_s) {
+        cast_vote(&habits->stall_votes, has_stalled(habits, step_s, value));
+    }
+    habits->streak =
+        (uint8_t)(is_about(step_s, habits->step_s) ? habits->streak + 1 : 0);
+    if (is_about(step_s, habits->interval_s) || habits->streak >= 2) {
+        habits->interval_s = step_s;
+        habits->streak = 0;
+    } else {
+        habits->interval_s =
+            (uint32_t)(step_s > usual_s ? usual_s + usual_s / 8 + 1
+                                        : usual_s - usual_s / 9 - 1);
+    }
+}
+
+static void note_beat(struct series_habits *habits, uint32_t step_s,
+                      bool is_repeat) {
+    if (step_s / 3 > habits->beat_s) {
+        habits->beats /= 4;
+    }
+    if (!is_repeat || step_s > BEAT_MAX_S ||
+        !is_about(step_s, habits->step_s)) {
+        return;
+    }
+    if (is_about(step_s, habits->beat_s)) {
+        if (habits->beats < BEATS_MAX) {
+            habits->beats++;
+        }
+    } else if (habits->beats < BEATS_MIN) {
+        habits->beat_s = (uint16_t)step_s;
+        habits->beats = 1;
+    }
+}
+
+static inline void note_step(struct series_habits *habits, uint32_t time_s,
+                             double value, bool is_repeat) {
+    uint32_t step_s = time_s - habits->seen_s;
+
+    if (step_s != habits->interval_s) {
+        note_uneven_step(habits, step_s, value);
+    }
+    if (step_s >= BEAT_MIN_S) {
+        note_beat(habits, step_s, is_repeat);
+    }
+    recurrence_add(&habits->gaps, step_s, time_s);
+    if (habits->span_s < BEHAVIOUR_SPAN_S) {
+        habits->span_s += (uint32_t)shorter_of(step_s, DAY_S);
+    }
+    habits->step_s = step_s;
+    habits->seen_s = time_s;
+    habits->repeats += is_repeat;
+    if (++habits->steps >= STEP_COUNT_MAX) {
+        habits->steps /= 2;
+        habits->early /= 2;
+        habits->late /= 2;
+        habits->repeats /= 2;
+        habits->nudges /= 2;
+    }
+}
+
+static inline void note_direction(struct series_habits *habits, double value) {
+    float size = to_float(fabs(value - habits->last));
+    uint16_t *count = &habits->rises;
+
+    if (size < 0.75f * habits->quantum) {
+        habits->quantum = size;
+        habits->nudges = 0;
+    }
+    if (size / 1.5f < habits->quantum) {
+        habits->nudges++;
+    }
+    if (value > habits->last) {
+        habits->mean_rise += (size - habits->mean_rise) / 8;
+        if (value > (double)habits->high) {
+            habits->high = to_float(value);
+        }
+    } else {
+        count = 4 * value <= habits->last ? &habits->resets : &habits->falls;
+        if (value < (double)habits->low) {
+            habits->low = to_float(value);
+        }
+    }
+    if (++*count == UINT16_MAX) {
+        habits->rises /= 2;
+        habits->falls /= 2;
+        habits->resets /= 2;
+    }
+}
+
+static inline void note_change(struct series_habits *habits, double value) {
+    uint32_t rest_s = habits->seen_s - habits->moved_s;
+
+    if (rest_s / 2 > habits->interval_s &&
+        rest_s >= recurrence_usual_s(&habits->rests) / 2) {
+        cast_vote(&habits->idle_votes, is_near_zero(habits));
+    }
+    recurrence_add(&habits->rests, rest_s, habits->seen_s);
+    note_direction(habits, value);
+    habits->traits |= TRAIT_CHANGED;
+    habits->moved_s = habits->seen_s;
+    habits->last = value;
+}
+
+static void add_reading(struct series_habits *habits, uint32_t time_s,
+                        double value) {
+    bool is_change = islessgreater(value, habits->last);
+
+    if (habits->seen_s == 0) {
+        habits->seen_s = habits->moved_s = time_s;
+        habits->low = habits->high = to_float(value);
+        habits->quantum = FLT_MAX;
+        habits->last = value;
+        return;
+    }
+    if (time_s != habits->seen_s) {
+        note_step(habits, time_s, value, !is_change);
+    } else if (habits->interval_s <= 1) {
+        return; /* one reading per second describes a fast series */
+    }
+    if (is_change) {
+        note_change(habits, value);
+    }
+}
+
+void habits_add_number(struct series_habits *habits, uint32_t time_s,
+                       double value) {
+    if ((habits->traits & TRAIT_NUMERIC) == 0 && islessgreater(value, 0.0) &&
+        islessgreater(value, 1.0)) {
+        habits->traits |= TRAIT_NUMERIC;
+    }
+    add_reading(habits, time_s, value);
+}
+
+/* Among numbers, a word such as "error" is not a reading. */
+void habits_add_text(struct series_habits *habits, uint32_t time_s,
+                     struct qres_cell text) {
+    if ((habits->traits & TRAIT_NUMERIC) == 0) {
+        add_reading(habits, time_s,
+                    qres_crc32c(0, text.text, text.size) * 0x1p-32);
+    }
+}
+
+void habits_merge(struct series_habits *habits,
+                  const struct series_habits *other) {
+    struct series_habits newer =
+        other->seen_s > habits->seen_s ? *other : *habits;
+
+    if (habits->seen_s == 0 ||
+        (habits->span_s < BEHAVIOUR_SPAN_S && habits->span_s < other->span_s)) {
+        *habits = *other;
+    }
+    if (islessgreater(habits->last, newer.last) ||
+        (newer.traits & TRAIT_CHANGED) != 0) {
+        habits->moved_s = newer.moved_s;
+    }
+    habits->seen_s = newer.seen_s;
+    habits->last = newer.last;
+    habits->traits |= newer.traits;
+}
+
+/* ---- judging ------------------------------------------------------------ */
+
+static enum value_kind judge_kind(const struct series_habits *habits) {
+    return (habits->traits & TRAIT_NUMERIC) == 0 ? VALUE_STATE
+           : counts_up(habits)                   ? VALUE_COUNTER
+                                                 : VALUE_MEASUREMENT;
+}
+
+static enum reporting judge_reporting(const struct series_habits *habits,
+                                      const struct behaviour *known) {
+    bool rarely_repeats = 4 * habits->repeats <= habits->steps;
+    bool never_repeats = 32 * habits->repeats <= habits->steps;
+    int uneven = habits->early + habits->late;
+
+    if (rarely_repeats && ((habits->traits & TRAIT_ENTITY) != 0 ||
+                           (known->kind == VALUE_STATE && uneven != 0))) {
+        return REPORTING_ON_CHANGE;
+    }
+    if (habits->steps < STEP_COUNT_MIN) {
+        return REPORTING_UNKNOWN;
+    }
+    if (known->gap_s < JITTER_MAX_S) {
+        return REPORTING_SAMPLED;
+    }
+    /* Lost samples make steps late, but never early. */
+    if ((habits->early > 3 && 10 * habits->early > habits->steps) ||
+        (uneven > 3 && 5 * uneven > 2 * habits->steps) ||
+        (never_repeats && habits->stall_votes != 0)) {
+        return REPORTING_ON_CHANGE;
+    }
+    /* Samples repeat about as often as they move by their smallest step. */
+    return habits->nudges >= STEP_COUNT_MIN && habits->late > 3 &&
+                   20 * habits->repeats <= habits->nudges &&
+                   10 * habits->late >= habits->nudges &&
+                   4 * habits->nudges >= habits->steps
+               ? REPORTING_ON_CHANGE
+               : REPORTING_SAMPLED;
+}
+
+static bool judge_pace(const struct series_habits *habits,
+                       const struct behaviour *known) {
+    if (known->reporting != REPORTING_UNKNOWN) {
+        return known->reporting == REPORTING_SAMPLED;
+    }
+    return (habits->traits & TRAIT_ENTITY) == 0 &&
+           (known->kind != VALUE_STATE || known->is_constant) &&
+           (habits->early + habits->late == 0 ||
+            recurrence_longest_s(&habits->gaps) < JITTER_MAX_S);
+}
+
+static bool judge_idling(const struct series_habits *habits,
+                         const struct behaviour *known) {
+    /* Like a setpoint, it jumps between a few levels. */
+    bool has_levels = habits->quantum > 1 &&
+                      (habits->high - habits->low) / 4 <= habits->quantum;
+
+    if (known->kind == VALUE_STATE || known->is_constant ||
+        known->rest_s > SPARSE_GAP_S) {
+        return true;
+    }
+    return known->kind == VALUE_MEASUREMENT &&
+           (has_levels || habits->idle_votes >= 2 ||
+            (is_near_zero(habits) &&
+             (habits->idle_votes != 0 || habits->span_s < BEHAVIOUR_MATURE_S)));
+}
+
+/* A percentage such as humidity can stay at its limit for days. */
+static bool is_saturated(const struct series_habits *habits) {
+    return habits->last >= 99 && habits->high <= 100;
+}
+
+/* Of a series that sends nothing but its changes. */
+static int64_t judge_change_hold(const struct series_habits *habits,
+                                 const struct behaviour *known) {
+    bool is_mature = habits->span_s >= BEHAVIOUR_MATURE_S;
+    bool is_counter = known->kind == VALUE_COUNTER;
+    int64_t gap_s = known->gap_s;
+    int64_t generous_s = is_mature ? 8 * gap_s
+                         : is_counter
+                             ? SILENCE_DAY_S
+                             : 20 * recurrence_longest_s(&habits->gaps);
+
+    if (habits->steps < STEP_COUNT_MIN || known->kind == VALUE_STATE ||
+        (!is_counter && is_saturated(habits)) ||
+        (known->can_idle && !(is_mature && gap_s <= BUSY_GAP_S))) {
+        return 0;
+    }
+    return longer_of(shorter_of(longer_of(generous_s, HOUR_S), SILENCE_DAY_S),
+                     is_counter ? gap_s * 3 / 2 : gap_s * 5 / 2);
+}
+
+static int64_t judge_hold(const struct series_habits *habits,
+                          const struct behaviour *known) {
+    if (known->is_paced) {
+        return habits->steps < CADENCE_GAP_RANK
+                   ? 0
+                   : longer_of(cadence_limit_s(known->interval_s),
+                               known->gap_s * 3 / 2);
+    }
+    return known->has_heartbeat
+               ? longer_of(cadence_limit_s(habits->beat_s), 2 * known->gap_s)
+               : judge_change_hold(habits, known);
+}
+
+struct behaviour habits_judge(const struct series_habits *habits,
+                              struct series_overrides overrides) {
+    struct behaviour found = {
+        .is_constant = (habits->traits & TRAIT_CHANGED) == 0,
+        .has_set_hold = overrides.has_hold,
+        .is_exempt = overrides.is_exempt,
+        .interval_s = habits->interval_s,
+        .gap_s =
+            longer_of(recurrence_usual_s(&habits->gaps), habits->interval_s),
+        .rest_s = recurrence_usual_s(&habits->rests),
+        .seen_s = habits->seen_s};
+
+    found.kind = overrides.has_kind ? (enum value_kind)overrides.kind
+                                    : judge_kind(habits);
+    found.reporting = overrides.reporting != REPORTING_UNKNOWN
+                          ? (enum reporting)overrides.reporting
+                          : judge_reporting(habits, &found);
+    found.is_paced = judge_pace(habits, &found);
+    found.can_idle = judge_idling(habits, &found);
+    found.has_heartbeat =
+        habits->beats >= BEATS_MAX ||
+        (habits->beats >= BEATS_MIN && found.gap_s / 4 <= habits->beat_s);
+    found.hold_s =
+        overrides.has_hold ? overrides.hold_s : judge_hold(habits, &found);
+    return found;
+}

@@ -1,0 +1,91 @@
+/*
+ * behaviour.h: learns how a series reports, and what its values are.
+ *
+ * Module: recorder/config. Spec: spec/behaviour.md. Rules, offline checks,
+ * detectors and charts share this model.
+ */
+#ifndef QRES_HOST_BEHAVIOUR_H
+#define QRES_HOST_BEHAVIOUR_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "cadence.h"
+#include "series_settings.h"
+
+#define BEHAVIOUR_MATURE_S (3 * 86400)  /* of rows: nights have recurred */
+#define BEHAVIOUR_SPAN_S   (21 * 86400) /* weekends have, too */
+
+/* Zeroed is an unknown series. */
+struct behaviour {
+    enum reporting reporting;
+    enum value_kind kind;
+    bool can_idle;      /* it may keep a value for any time, like a lamp */
+    bool is_constant;   /* it has never changed */
+    bool is_paced;      /* sampled, or too new to tell and regular so far */
+    bool has_heartbeat; /* it repeats an unchanged value at intervals */
+    bool has_set_hold;  /* `hold_s` comes from a setting */
+    bool is_exempt;     /* alerts=off */
+    int64_t interval_s; /* the usual step between readings; 0: unknown */
+    int64_t gap_s;      /* the longest recurring step */
+    int64_t hold_s;     /* a longer step is an outage; 0: none is */
+    int64_t rest_s;     /* the longest recurring time without a change */
+    int64_t seen_s;     /* timestamp of the newest known value */
+};
+
+static inline bool behaviour_is_overdue(const struct behaviour *behaviour,
+                                        int64_t now_s) {
+    return behaviour->hold_s != 0 &&
+           now_s > behaviour->seen_s + behaviour->hold_s;
+}
+
+enum {
+    TRAIT_ENTITY = 1,  /* of Home Assistant, which writes only changes */
+    TRAIT_NUMERIC = 2, /* it has had a number other than 0 and 1 */
+    TRAIT_CHANGED = 4
+};
+
+/* The evidence for a behaviour; see the specification. Zeroed is a start. */
+struct series_habits {
+    double last; /* a hash for text */
+    float low;
+    float high;
+    float quantum;   /* the smallest change */
+    float mean_rise; /* of recent steps */
+    uint32_t seen_s;
+    uint32_t moved_s;
+    uint32_t span_s; /* the sum of the steps, up to BEHAVIOUR_SPAN_S */
+    uint32_t step_s; /* the last one */
+    uint32_t interval_s;
+    struct recurrence gaps;
+    struct recurrence rests;
+    uint16_t beat_s;
+    /* These are halved together, so that old steps fade. */
+    uint16_t steps;
+    uint16_t early;
+    uint16_t late;
+    uint16_t repeats;
+    uint16_t nudges; /* changes by one quantum */
+    /* So are these. */
+    uint16_t rises;
+    uint16_t falls;
+    uint16_t resets;
+    uint8_t streak; /* of equal steps that differ from the interval */
+    uint8_t beats;
+    uint8_t idle_votes;  /* long rests are near zero */
+    uint8_t stall_votes; /* nothing happened during long steps */
+    uint8_t traits;
+};
+
+/* `time_s` is at least `seen_s`, and the value is finite. */
+void habits_add_number(struct series_habits *habits, uint32_t time_s,
+                       double value);
+void habits_add_text(struct series_habits *habits, uint32_t time_s,
+                     struct qres_cell text);
+/* Keeps the longer history of the two, and the newer value. */
+void habits_merge(struct series_habits *habits,
+                  const struct series_habits *other);
+struct behaviour habits_judge(const struct series_habits *habits,
+                              struct series_overrides overrides);
+
+#endif

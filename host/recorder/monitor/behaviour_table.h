@@ -1,0 +1,126 @@
+/*
+ * behaviour_table.h: the behaviours of the series of each stream.
+ *
+ * Module: recorder/monitor. Spec: spec/behaviour.md. The tables are apart from
+ * the series index, because an idle door must outlast its daily sweep.
+ */
+#ifndef QRES_HOST_BEHAVIOUR_TABLE_H
+#define QRES_HOST_BEHAVIOUR_TABLE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "behaviour.h"
+#include "store_row.h"
+
+/* ==== Behaviour table (behaviour_table.c) ================================= */
+
+struct behaviour_entry {
+    struct series_habits habits;
+    struct series_overrides overrides;
+    uint32_t field;
+    uint32_t device;
+    uint32_t next; /* entry of the same device, or NAME_NONE */
+};
+
+/* Zeroed, with the first four filled in, is a start. Columns have no key. */
+struct behaviour_table {
+    const struct settings *settings; /* or NULL */
+    const char *state;
+    const char *stream;
+    struct series_budget *budget; /* or NULL */
+
+    ARRAY(struct behaviour_entry) entries;
+    struct name_table ids; /* hashes of their labels */
+    struct name_table fields;
+    struct name_table keys;
+    struct name_table device_ids; /* numbered like the keys */
+    struct u32_array firsts;      /* likewise: the first entry of each */
+    uint32_t backfill_count; /* values older than the history of their series */
+};
+
+/* Finds or adds an entry. NAME_NONE without memory, or beyond the budget. */
+uint32_t behaviour_table_add(struct behaviour_table *table,
+                             struct qres_cell field, struct qres_cell key);
+/* Learns a value. Unknown values and those before the newest are skipped. */
+void behaviour_table_put(struct behaviour_table *table, uint32_t number,
+                         int64_t time_s, const struct series_value *value);
+/* A cell of CSV, as such a value. */
+struct series_value behaviour_value_of_cell(struct qres_cell cell);
+
+/* These three accept a NULL table. A label is as in the key of an alert. */
+struct behaviour behaviour_table_at(const struct behaviour_table *table,
+                                    uint32_t number);
+struct behaviour behaviour_table_find(const struct behaviour_table *table,
+                                      const char *label);
+/* The first entry of the device {KEY}, or NAME_NONE. */
+uint32_t behaviour_table_first(const struct behaviour_table *table,
+                               const char *label);
+
+/* Resets the series of a device, so that the next sweep removes them. */
+void behaviour_table_forget(struct behaviour_table *table, const char *label);
+/* Removes series that have long been gone, and renumbers the others. */
+void behaviour_table_sweep(struct behaviour_table *table);
+/* Leaves it empty. */
+void behaviour_table_free(struct behaviour_table *table);
+
+#define BEHAVIOUR_COLUMN_MAX 20000 /* added to the budget for tables */
+
+/* Of a recorder. Zeroed, with the first three filled in, is a start. */
+struct behaviour_set {
+    const struct settings *settings;
+    const char *state;
+    struct series_budget budget;
+    struct name_table streams;
+    ARRAY(struct behaviour_table *) tables; /* numbered like the streams */
+};
+
+/* Finds or adds a table. NULL without memory, or if `set` is NULL. */
+struct behaviour_table *behaviour_set_claim(struct behaviour_set *set,
+                                            const char *stream);
+/* `set` may be NULL. */
+struct behaviour behaviour_find(const struct behaviour_set *set,
+                                const char *stream, const char *label);
+void behaviour_set_free(struct behaviour_set *set);
+
+/* ==== Behaviour records (behaviour_records.c) ============================= */
+
+/* Zeroed, with the table filled in, is a start. */
+struct behaviour_reader {
+    struct behaviour_table *table; /* NULL: records are skipped */
+    bool has_key;
+    size_t key_size;
+    uint8_t key[SERIES_KEY_MAX];
+};
+
+/* Merges a line into the table. False if it is a record of another kind. */
+bool behaviour_reader_put(struct behaviour_reader *reader, const char *line);
+/* Appends the records of a table. Returns 0 or QRES_E_MEMORY. */
+int behaviour_table_format(const struct behaviour_table *table,
+                           struct qres_buffer *text);
+/* Learns about `row_count` of the last stored rows before `end_s`. */
+void behaviour_table_learn(struct behaviour_table *table, int64_t end_s,
+                           uint64_t row_count);
+/* For other processes: reads the saved table, or else learns stored rows. */
+void behaviour_table_load(struct behaviour_table *table,
+                          const struct settings *settings, const char *state,
+                          const char *stream);
+
+/* ==== Recent rows (recent_rows.c) ========================================= */
+
+/* The last stored rows of a stream, from at most 30 days. */
+struct recent_rows {
+    const char *state;
+    const char *stream;
+    int64_t end_s;
+    uint64_t row_count; /* of series, roughly */
+    bool has_fields;    /* and the 30 days end with the stream's last row */
+    /* The cells of a table are strings. */
+    void (*put)(void *context, const struct series_row *row, bool is_table);
+    void *context;
+};
+
+/* Unreadable files are skipped. */
+void recent_rows_visit(const struct recent_rows *request);
+
+#endif
