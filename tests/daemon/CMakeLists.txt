@@ -107,7 +107,7 @@ endif()
 
 if(http_server)
   recorder_tests(main query series_storage web orphans)
-  recorder_tests(extended compaction_transforms webhooks http_readers access)
+  recorder_tests(extended compaction_transforms webhooks http_readers access spans)
   recorder_tests(peers influx http_clients)
   if(CMAKE_GENERATOR STREQUAL Ninja AND NOT slow_build AND NOT QRES_JOIN_SOURCES)
     recorder_test(llhttp GROUP peers)
