@@ -111,7 +111,7 @@ static const struct cli_section help_sections[] = {
      "state sync acknowledge keep-days keep-hours-days keep-size max-streams "
      "max-series separate-databases tend trust-clock"},
     {"Detection and alerts",
-     "rule series exec notify late-after anomaly-sensitivity "
+     "rule series exec notify notify-repeat late-after anomaly-sensitivity "
      "anomaly-shape predictor watch-days"},
     {"HTTP and dashboard", "http http-hosts dashboard max-body max-rate "
                            "max-query-seconds max-query-points"},

@@ -25,7 +25,6 @@ static void check_state(const struct qres_buffer *text) {
     struct rule_state state = {0};
 
     rule_state_parse(&state, text);
-    FUZZ_REQUIRE(state.sent_count <= state.events.count);
     for (size_t i = 0; i < state.series.count; i++) {
         struct rule_subject subject =
             rule_state_subject(&state, &state.series.items[i]);
@@ -34,6 +33,10 @@ static void check_state(const struct qres_buffer *text) {
                      &state.series.items[i]);
     }
     rule_state_free(&state);
+}
+
+static void check_old_events(const struct qres_buffer *text) {
+    rule_upgrade_events(NULL, text);
 }
 
 static void check_marks(const struct qres_buffer *text) {
@@ -52,7 +55,7 @@ static void check_marks(const struct qres_buffer *text) {
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static void (*const checks[])(const struct qres_buffer *) = {
-        check_rule, check_state, check_marks};
+        check_rule, check_state, check_old_events, check_marks};
 
     for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++) {
         struct qres_buffer text = {0};

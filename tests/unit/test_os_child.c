@@ -128,8 +128,9 @@ static const struct ending endings[] = {
 
 static void reports_the_end(void **state) {
     const struct ending *row = *state;
-    const struct child_config config = {.channel = row->channel,
-                                        .variable = "ADDED=yes"};
+    const struct child_config config = {
+        .channel = row->channel,
+        .variables = (const char *[]){"ADDED=yes", NULL}};
     struct job job;
 
     assert_int_equal(start(&job, row->script, config), 0);
@@ -284,7 +285,8 @@ static void notices_a_parent_that_has_ended(void **state) {
     (void)state;
     for (int i = 0; i < 3; i++) {
         config.ends_with_parent = i == 1;
-        config.variable = i == 2 ? "QRES_PARENT_PID=-1" : NULL;
+        config.variables =
+            (const char *[]){i == 2 ? "QRES_PARENT_PID=-1" : NULL, NULL};
         assert_int_equal(start(&job, "bind", config), 0);
         finish(&job, 1);
         assert_int_equal(job.result.has_failed, i == 2);

@@ -64,7 +64,7 @@ struct child_config {
     const char *program;          /* searched for in PATH if it has no slash */
     const char *subcommand;       /* the first argument; or NULL */
     const char *const *arguments; /* the others, followed by NULL */
-    const char *variable;         /* "NAME=VALUE" to add; or NULL */
+    const char *const *variables; /* optional: "NAME=VALUE" to add, likewise */
     enum child_channel channel;
     int priority;          /* UV_PRIORITY_*; 0: inherited */
     bool ends_with_parent; /* requires child_bind_to_parent() in the child */
@@ -108,6 +108,7 @@ void child_set_timeout(struct child *child, uint64_t timeout_ms);
  */
 void child_detach(struct child *child);
 
+int child_process_id(const struct child *child);
 /* The non-blocking descriptor of the channel; -1 if it is closed or NULL. */
 int child_descriptor(const struct child *child);
 

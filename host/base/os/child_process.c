@@ -15,6 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
+
+#include "base_collections.h"
 #ifdef __linux__
 #include <sys/prctl.h>
 #endif
@@ -38,23 +40,23 @@ struct child {
     size_t capacity; /* of result.output, without the NUL */
 };
 
-/* Returns a new list that omits `first` and `second` where they are NULL. */
-static char **prepend(const char *first, const char *second,
+/* Returns a new list that omits `first` and `middle` where they are NULL. */
+static char **prepend(const char *first, const char *const *middle,
                       const char *const *rest) {
-    size_t head = (size_t)(first != NULL) + (second != NULL);
-    size_t count = 0;
-    const char **list;
+    const char *const *parts[] = {(const char *const[]){first, NULL}, middle,
+                                  rest};
+    ARRAY(const char *) list = {0};
+    bool is_complete = true;
 
-    while (rest[count] != NULL) {
-        count++;
+    for (size_t i = 0; i < 3; i++) {
+        for (size_t k = 0; parts[i] != NULL && parts[i][k] != NULL; k++) {
+            is_complete &= ARRAY_PUSH(&list, parts[i][k]) == QRES_OK;
+        }
     }
-    list = calloc(head + count + 1, sizeof *list);
-    if (list != NULL) {
-        list[0] = first;
-        list[first != NULL] = second;
-        memcpy(list + head, rest, count * sizeof *list);
+    if (!is_complete || ARRAY_PUSH(&list, NULL) != QRES_OK) {
+        ARRAY_FREE(&list);
     }
-    return (void *)list; /* exec does not write to the strings */
+    return (void *)list.items; /* exec does not write to the strings */
 }
 
 /* ---- handles ------------------------------------------------------------ */
@@ -160,10 +162,11 @@ static int spawn(struct child *child, int stream, int fd) {
     streams[stream].data.fd = fd;
     (void)snprintf(parent, sizeof parent, PARENT_VARIABLE "=%ld",
                    (long)getpid());
-    options.args =
-        prepend(config->program, config->subcommand, config->arguments);
+    options.args = prepend(config->program,
+                           (const char *const[]){config->subcommand, NULL},
+                           config->arguments);
     options.env = prepend(config->ends_with_parent ? parent : NULL,
-                          config->variable, (const char *const *)environ);
+                          config->variables, (const char *const *)environ);
     if (options.args != NULL && options.env != NULL) {
         child->open_count++;
         error = uv_spawn(config->loop, &child->process, &options);
@@ -315,6 +318,10 @@ static void on_timeout(uv_timer_t *timer) {
 void child_set_timeout(struct child *child, uint64_t timeout_ms) {
     /* It fails, harmlessly, if the exit has closed the timer. */
     (void)uv_timer_start(&child->timer, on_timeout, timeout_ms, 0);
+}
+
+int child_process_id(const struct child *child) {
+    return child->process.pid;
 }
 
 int child_descriptor(const struct child *child) {

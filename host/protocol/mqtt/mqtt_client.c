@@ -484,10 +484,12 @@ void mqtt_client_update(struct mqtt_client *client) {
     }
 }
 
-bool mqtt_client_publish(struct mqtt_client *client, const char *topic,
-                         struct qres_cell payload) {
+bool mqtt_client_publish_tracked(struct mqtt_client *client, const char *topic,
+                                 struct qres_cell payload,
+                                 struct mqtt_receipt receipt) {
     mqtt_client_update(client);
-    return client->closing_ms == 0 && mqtt_outbox_add(client, topic, payload);
+    return client->closing_ms == 0 &&
+           mqtt_outbox_add(client, topic, payload, receipt);
 }
 
 void mqtt_client_discard(struct mqtt_client *client) {
@@ -541,11 +543,13 @@ void mqtt_client_update(struct mqtt_client *client) {
     (void)client;
 }
 
-bool mqtt_client_publish(struct mqtt_client *client, const char *topic,
-                         struct qres_cell payload) {
+bool mqtt_client_publish_tracked(struct mqtt_client *client, const char *topic,
+                                 struct qres_cell payload,
+                                 struct mqtt_receipt receipt) {
     (void)client;
     (void)topic;
     (void)payload;
+    (void)receipt;
     return false;
 }
 
@@ -564,3 +568,9 @@ void mqtt_client_free(struct mqtt_client *client) {
 }
 
 #endif
+
+bool mqtt_client_publish(struct mqtt_client *client, const char *topic,
+                         struct qres_cell payload) {
+    return mqtt_client_publish_tracked(client, topic, payload,
+                                       (struct mqtt_receipt){0});
+}

@@ -22,7 +22,7 @@ static void count_unpublished(struct mqtt_client *client, const char *topic,
 }
 
 bool mqtt_outbox_add(struct mqtt_client *client, const char *topic,
-                     struct qres_cell payload) {
+                     struct qres_cell payload, struct mqtt_receipt receipt) {
     size_t topic_size = strlen(topic) + 1;
     struct mqtt_publication **last = &client->outbox;
 
@@ -39,6 +39,7 @@ bool mqtt_outbox_add(struct mqtt_client *client, const char *topic,
         return false;
     }
     (*last)->size = payload.size;
+    (*last)->receipt = receipt;
     memcpy((*last)->text, topic, topic_size);
     if (payload.size != 0) {
         memcpy((*last)->text + topic_size, payload.text, payload.size);
@@ -69,6 +70,9 @@ static void remove_publication(struct mqtt_client *client,
     }
     *link = publication->next;
     client->outbox_count--;
+    if (publication->receipt.on_settled != NULL) {
+        publication->receipt.on_settled(publication->receipt.context, problem);
+    }
     free(publication);
 }
 

@@ -13,6 +13,7 @@
 
 struct mqtt_publication {
     struct mqtt_publication *next;
+    struct mqtt_receipt receipt;
     int id;        /* on the current connection; 0: not queued there yet */
     bool was_sent; /* on any connection */
     size_t size;   /* of the payload */
@@ -87,7 +88,7 @@ void mqtt_set_handlers(struct mqtt_client *client);
 /* ---- mqtt_outbox.c ------------------------------------------------------ */
 
 bool mqtt_outbox_add(struct mqtt_client *client, const char *topic,
-                     struct qres_cell payload);
+                     struct qres_cell payload, struct mqtt_receipt receipt);
 /* Whether a publication has never been passed to a connection. */
 bool mqtt_outbox_has_unsent(const struct mqtt_client *client);
 /* Passes the publications that the connection lacks to its queue. */

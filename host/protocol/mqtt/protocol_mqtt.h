@@ -168,6 +168,12 @@ struct mqtt_client_stats {
     char problem[320];    /* why it is disconnected; or empty */
 };
 
+/* Receives the broker's answer to a publication: NULL, or why it failed. */
+struct mqtt_receipt {
+    void (*on_settled)(void *context, const char *problem);
+    void *context;
+};
+
 /* Checks that the library and the broker's files are usable: 0 or an error. */
 int mqtt_client_check(const struct mqtt_broker *broker, struct fault *fault);
 
@@ -183,6 +189,10 @@ void mqtt_client_update(struct mqtt_client *client);
 /* Queues a copy of a message, also while disconnected; false if it cannot. */
 bool mqtt_client_publish(struct mqtt_client *client, const char *topic,
                          struct qres_cell payload);
+/* The same, with a receipt unless it returns false or is discarded. */
+bool mqtt_client_publish_tracked(struct mqtt_client *client, const char *topic,
+                                 struct qres_cell payload,
+                                 struct mqtt_receipt receipt);
 /* Forgets the unconfirmed publications, so that closing does not send them. */
 void mqtt_client_discard(struct mqtt_client *client);
 const struct mqtt_client_stats *

@@ -1,5 +1,5 @@
 /*
- * hook.h: passes events to the operator's program and to listeners.
+ * hook.h: passes events to the notification queue and to listeners.
  *
  * Module: recorder/config.
  */
@@ -11,14 +11,12 @@
 #include <uv.h>
 
 #include "display_names.h"
+#include "event_kinds.h"
 #include "recorder_alerts.h"
-
-struct child;
 
 #define HOOK_TEXT_SIZE 400 /* of an event; more is cut */
 
 #define HOOK_LISTENER_MAX 4
-#define HOOK_RUNNING_MAX  16 /* hanging programs must not fill the machine */
 
 typedef void hook_event_callback(void *context, const char *kind,
                                  const char *stream, const char *text);
@@ -28,12 +26,13 @@ struct hook_listener {
     void *context;
 };
 
-/* The listener for `mqtt-events`, whose deliveries are confirmed. */
-struct hook_broker {
-    hook_event_callback *publish;
-    bool (*is_connected)(const void *context);
-    bool (*is_idle)(const void *context); /* no event awaits confirmation */
-    void *context;                        /* NULL: there is none */
+struct hook_event {
+    const char *kind;
+    const char *text;
+    struct alert_key key;      /* only `stream` is set if it has no alert */
+    const struct alert *alert; /* if NULL, the hook looks for it by its key */
+    const char *target;        /* the only one to receive it; or NULL */
+    bool is_repeat;            /* of the alert's last event, in other words */
 };
 
 /* Events of the current minute; see "Event limit" in stream_monitor.h. */
@@ -42,21 +41,13 @@ struct hook_quota {
     unsigned count;
 };
 
-/* One run of the `exec` program. */
-struct hook_run {
-    struct child *child; /* NULL: unused */
-    struct hook *hook;
-    const char **words;
-};
-
 struct hook {
     uv_loop_t *loop;
-    const char *exec;     /* a program and its first words; NULL: none */
-    bool omits_findings;  /* `notify = incidents` */
-    bool omits_incidents; /* `notify = findings` */
-    unsigned running;
-    struct hook_run runs[HOOK_RUNNING_MAX];
-    uv_timer_t timer; /* of hook_end() */
+    /* The notification queue; NULL without targets. */
+    void (*queue)(void *context, const struct hook_event *event);
+    void *queue_context;
+    const char *queue_path;   /* of its file; or NULL */
+    unsigned omitted_classes; /* that the listeners do not receive */
     struct hook_listener listeners[HOOK_LISTENER_MAX];
     /* Called by hook_tell_written(); or NULL. */
     void (*has_written)(void *context);
@@ -72,10 +63,8 @@ struct hook {
         uint64_t omitted;
         char stream[ALERT_TEXT_SIZE]; /* of the last omitted one */
     } incidents[2];                   /* that begin, and that are resolved */
-    unsigned crowded_ticks; /* since an incident last had room in `runs` */
     struct display_names names;
     struct alert_store alerts;
-    struct hook_broker broker;
     struct behaviour_set *behaviours; /* or NULL */
     struct rule_set *rules;           /* NULL without rules */
 };
@@ -90,11 +79,12 @@ void news(const char *format, ...) PRINTF_LIKE(1, 2);
 /* Limits a repeated message. If it is due, sets `logged_s` to the time. */
 bool news_is_due(int64_t *logged_s, int64_t interval_s);
 
-/*
- * The same for an event of a stream, and for the program of `exec`, which gets
- * the words KIND STREAM TEXT behind its own. No shell is in between; see
- * "Quoted words" in base_cli.h. If `hook` is NULL, the event is only logged.
- */
+/* Logs an event and, unless `hook` is NULL, passes it on. Ignores silences. */
+void hook_send(struct hook *hook, const struct hook_event *event);
+/* The same for an alert, after raising it. A silence leaves only the log. */
+void hook_alert(struct hook *hook, const char *kind, struct alert_key key,
+                const char *format, ...) PRINTF_LIKE(4, 5);
+/* The same for an event without an alert. */
 void hook_tell(struct hook *hook, const char *kind, const char *stream,
                const char *format, ...) PRINTF_LIKE(4, 5);
 
@@ -106,11 +96,11 @@ bool hook_is_silenced(const struct hook *hook, struct alert_key key);
 /* For hook_tell(): NULL while the events of the key are silenced. */
 struct hook *hook_for(struct hook *hook, struct alert_key key);
 
-/*
- * The loop is about to end, and waits so long for programs that still run: one
- * of them may hang. They are left alone then.
- */
-void hook_end(struct hook *hook, unsigned patience_ms);
+enum notification_class hook_event_class(const struct hook_event *event);
+/* The name of a stream in events. `usual` has STREAM_NAME_SIZE bytes. */
+const char *hook_name_stream(const char *stream, char *usual);
+/* Syncs the file of the queue or the rules, on any thread. Accepts NULL. */
+bool hook_sync_file(const char *path);
 
 /* Rows are safe that were not, or the disk does not take them. */
 void hook_tell_written(const struct hook *hook);

@@ -219,6 +219,17 @@ int64_t settings_late_after_s(const struct settings *settings) {
     return (int64_t)(setting_duration_ms(settings->late_after) / 1000);
 }
 
+static bool check_notify_repeat(const char *value, char reason[REASON_SIZE]) {
+    return strcmp(value, "off") == 0 || setting_duration_ms(value) >= 60000 ||
+           refuse_value(reason, "notify-repeat", value,
+                        "expected a duration of at least 1m, such as 30m, 4h "
+                        "or 1d, or off");
+}
+
+int64_t settings_notify_repeat_s(const struct settings *settings) {
+    return (int64_t)(setting_duration_ms(settings->notify_repeat) / 1000);
+}
+
 static bool check_hosts(const char *value, char reason[REASON_SIZE]) {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyz"
                                   "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_, ";
@@ -704,12 +715,13 @@ const struct setting_key setting_keys[] = {
      .details =
          "See [Databases](../guides/migrate-from-influxdb.md#use-databases)."},
     {"notify", "EVENTS", TOPIC_GENERAL, TEXT("name"), OF(notify),
-     .choices = "all incidents findings", .initial = "findings",
+     .choices = "all incidents findings alerts rules", .initial = "findings",
      .is_quiet = true,
-     .help = "sensor events for --exec, MQTT and WebSocket clients: incidents "
-             "(one for each cause and device), findings (one for each "
-             "detector and column) or all",
-     .details = "Other events are always sent. See "
+     .help = "events for --exec, MQTT and WebSocket clients: rules (only "
+             "those), alerts (also incidents and the recorder's failures), "
+             "incidents (all but single findings of detectors), findings (all "
+             "but incidents) or all",
+     .details = "A webhook, ntfy and e-mail always receive `alerts`. See "
                 "[Incidents](../guides/alerting.md#incidents)."},
     {"late-after", "DURATION", TOPIC_GENERAL, TEXT("duration or `off`"),
      OF(late_after), .check = check_late_after, .initial = "1h",
@@ -775,7 +787,14 @@ const struct setting_key setting_keys[] = {
              "training steps",
      .details = "Applies to swarms with aggregators. A change that "
                 "is submitted with a timeout of 0 stays an hour longer."},
-    {.name = NULL}};
+    {.name = NULL},
+    {"notify-repeat", "DURATION", TOPIC_GENERAL, TEXT("duration or `off`"),
+     OF(notify_repeat), .check = check_notify_repeat, .initial = "off",
+     .is_quiet = true,
+     .help = "repeat the notification of a rule, incident or failure at this "
+             "interval, until its alert ends or is acknowledged",
+     .details = "The units are m, h and d."},
+};
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,
                "each key has an origin");

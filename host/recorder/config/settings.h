@@ -176,6 +176,7 @@ struct settings {
     unsigned max_streams;
     char *anomaly_sensitivity;
     char *notify;
+    char *notify_repeat;
     char *late_after;
     bool anomaly_shape;
     unsigned max_series;
@@ -238,6 +239,12 @@ settings_accept_measurements(const struct settings *settings) {
 uint32_t settings_anomaly_sensitivity(const struct settings *settings);
 /* 0: off. */
 int64_t settings_late_after_s(const struct settings *settings);
+int64_t settings_notify_repeat_s(const struct settings *settings);
+
+/* The high half is for the configuration file, the low one for the inputs. */
+uint64_t settings_identify(const struct settings *settings);
+/* Either half may change between two runs of one recorder. */
+bool settings_is_same_recorder(uint64_t left, uint64_t right);
 
 /* ==== Rule settings (rule_settings.c) ===================================== */
 

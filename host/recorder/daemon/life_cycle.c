@@ -11,6 +11,7 @@
 
 #include "base_os.h"
 #include "change_notes.h"
+#include "program_target.h"
 #include "setting_keys.h"
 #include "recorder_node.h"
 #include "source_type.h"
@@ -210,13 +211,17 @@ static void on_unsilenced(void *context, struct alert *alert) {
                    ? alert->incident.state == INCIDENT_REPORTED
                    : key->kind != ALERT_OVERDUE) {
         char node[32] = "";
+        char text[HOOK_TEXT_SIZE];
 
         if (key->node != 0) {
             (void)snprintf(node, sizeof node, "node %" PRIu64 ": ", key->node);
         }
-        hook_tell(&recorder->hook, alert_kind_name(key->kind), key->stream,
-                  "still active after its silence: %s%s%s%s", node, key->series,
-                  key->series[0] != '\0' ? ": " : "", alert->text);
+        (void)snprintf(
+            text, sizeof text, "still active after its silence: %s%s%s%s", node,
+            key->series, key->series[0] != '\0' ? ": " : "", alert->text);
+        hook_send(&recorder->hook,
+                  &(struct hook_event){alert_kind_name(key->kind), text, *key,
+                                       alert, .is_repeat = true});
     }
 }
 
@@ -228,6 +233,7 @@ static void stop_services(struct recorder *recorder) {
     recorder->on_finish(recorder);
     forward_receiver_close(&recorder->receiver);
     receiver_link_close(&recorder->receiving);
+    notifier_stop(&recorder->notifier, recorder->is_again);
     mqtt_link_close(recorder->mqtt);
     membership_end(recorder->membership);
     status_close(&recorder->status, recorder->is_again);
@@ -236,8 +242,6 @@ static void stop_services(struct recorder *recorder) {
     tending_stop(&recorder->tending);
     cadence_store_stop(&recorder->cadences);
     forecast_sharing_stop(recorder->forecast);
-    /* Nothing is recorded until the next start: that waits for no program. */
-    hook_end(&recorder->hook, recorder->is_again ? 0 : LAST_TICKS * TICK_MS);
 }
 
 /* Retention skips the streams that are being recovered, so it runs again. */
@@ -295,7 +299,9 @@ static void is_second(uv_timer_t *timer) {
         is_over = true;
     }
     is_done &= is_over;
-    is_done &= rule_set_tick(&recorder->rules) || recorder->is_ending;
+    rule_set_tick(&recorder->rules);
+    notifier_tick(&recorder->notifier);
+    is_done &= recorder->is_ending || !notifier_is_busy(&recorder->notifier);
     recorder->last_ticks += is_over && is_failing && !was_busy;
     if (!is_over && !recorder->is_test && !is_behind &&
         (recorder->settings.count != 0 ||
@@ -355,6 +361,47 @@ static bool init_sources(struct recorder *recorder) {
     return true;
 }
 
+static bool open_notifier(struct recorder *recorder) {
+    const struct settings *settings = &recorder->settings;
+    unsigned classes = event_classes_select(settings->notify);
+    const char *topic = settings->mqtt.events;
+    struct notify_target target;
+
+    if (settings->exec != NULL) {
+        if (!program_target_open(&target, &recorder->loop, settings->exec)) {
+            news("out of memory");
+            return false;
+        }
+        target.classes = classes;
+        notifier_add_target(&recorder->notifier, &target);
+    }
+    if (topic != NULL) {
+        recorder->mqtt_events.topic = topic;
+        target = (struct notify_target){
+            &mqtt_target_type, &recorder->mqtt_events, topic, topic, classes};
+        notifier_add_target(&recorder->notifier, &target);
+    }
+    notifier_open(&recorder->notifier, settings, &recorder->hook);
+    recorder->status.notifier = &recorder->notifier;
+    return true;
+}
+
+/* Restoring the rules can raise events. */
+static bool open_alerting(struct recorder *recorder) {
+    return recorder->is_test ||
+           (open_notifier(recorder) &&
+            rule_set_open(&recorder->rules, &recorder->settings,
+                          &recorder->hook));
+}
+
+static void start_alerting(struct recorder *recorder) {
+    rule_set_start(&recorder->rules);
+    recorder->hook.alerts.on_unsilenced = on_unsilenced;
+    recorder->hook.alerts.context = recorder;
+    mqtt_link_attach(recorder->mqtt, &recorder->mqtt_events);
+    notifier_start(&recorder->notifier);
+}
+
 static bool open_forwarding(struct recorder *recorder) {
     if (recorder->is_test) {
         return true;
@@ -389,9 +436,7 @@ int recorder_open(struct recorder *recorder) {
 
     recorder->hook = (struct hook){
         .loop = &recorder->loop,
-        .exec = recorder->settings.exec,
-        .omits_findings = strcmp(recorder->settings.notify, "incidents") == 0,
-        .omits_incidents = strcmp(recorder->settings.notify, "findings") == 0};
+        .omitted_classes = ~event_classes_select(recorder->settings.notify)};
     recorder->tending.hook = &recorder->hook;
     recorder->tending.words = recorder->words;
     recorder->status.learners = &recorder->learners;
@@ -416,10 +461,7 @@ int recorder_open(struct recorder *recorder) {
         group_commit_open(&recorder->group);
     }
     bad = !init_sources(recorder) || !learner_set_open(&recorder->learners) ||
-          (!recorder->is_test &&
-           !rule_set_open(&recorder->rules, &recorder->settings,
-                          &recorder->hook)) ||
-          !open_forwarding(recorder);
+          !open_alerting(recorder) || !open_forwarding(recorder);
     if (bad == 0 && !recorder->is_test) {
         database_routes_warn(&recorder->set);
         cadence_store_open(&recorder->cadences, &recorder->set);
@@ -441,9 +483,7 @@ int recorder_open(struct recorder *recorder) {
         recorder->status.tending = &recorder->tending;
         recorder->status.continuous = &recorder->continuous;
         status_open(&recorder->status, &recorder->loop, recorder->state);
-        rule_set_start(&recorder->rules);
-        recorder->hook.alerts.on_unsilenced = on_unsilenced;
-        recorder->hook.alerts.context = recorder;
+        start_alerting(recorder);
         row_inbox_open(&recorder->inbox, &recorder->set);
         space_reserve_create(recorder->state);
         settings_log_retention(&recorder->settings, NULL);
@@ -462,6 +502,7 @@ void recorder_close(struct recorder *recorder) {
     database_routes_free(&recorder->routes);
     rule_set_close(&recorder->rules);
     behaviour_set_free(&recorder->behaviours);
+    notifier_close(&recorder->notifier);
     mqtt_link_free(recorder->mqtt);
     receiver_link_free(&recorder->receiving);
     forward_receiver_free(&recorder->receiver);

@@ -12,6 +12,8 @@
 
 #include "base_collections.h"
 #include "base_os.h"
+#include "mqtt_target.h"
+#include "notifier.h"
 #include "query_influxql.h"
 #include "recorder_source.h"
 #include "recorder_stream.h"
@@ -69,6 +71,7 @@ struct status {
     const struct mqtt_link *mqtt;  /* or NULL */
     const struct forwarders *forwarders;
     const struct receiver_link *receiving;
+    struct notifier *notifier;
     const struct continuous_timer *continuous;
     struct process_load load;
     struct damage_watch damage;
@@ -237,6 +240,8 @@ struct recorder {
     uv_timer_t timer;
     struct status status;
     struct hook hook;
+    struct notifier notifier;
+    struct mqtt_target mqtt_events;
     struct rule_set rules;
     struct membership *joined; /* NULL while it is in no swarm */
     struct learner_set learners;

@@ -45,6 +45,13 @@ void forward_status_write_settings(const struct status *status,
                                    struct json *json);
 void forward_status_write_metrics(const struct status *status, FILE *out);
 
+/* ==== Notifier status (notifier_status.c) ================================= */
+
+void notifier_status_write(const struct notifier *notifier, struct json *json);
+void notifier_status_write_health(const struct notifier *notifier,
+                                  struct json *json);
+void notifier_status_write_metrics(const struct notifier *notifier, FILE *out);
+
 /* ==== Model request (model_request.c) ===================================== */
 
 /* Parses the body of POST /api/v1/model. */

@@ -164,6 +164,7 @@ char *status_text(struct status *status, uint64_t stamp) {
     }
     mqtt_link_write_status(status->mqtt, &json);
     forward_status_write(status, &json);
+    notifier_status_write(status->notifier, &json);
     status_write_streams(status, &json);
     write_limits(status->set, &json);
     json_close(&json, '}');

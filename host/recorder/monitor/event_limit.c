@@ -30,16 +30,10 @@ bool event_limit_take(struct hook_quota *quota, unsigned max, int64_t now_s) {
     return true;
 }
 
-/* Anomalies leave half of the `exec` instances to the other kinds. */
-static bool has_room(const struct hook *hook, enum device_event kind) {
-    return kind != EVENT_ANOMALY || hook->running < HOOK_RUNNING_MAX / 2;
-}
-
 bool event_limit_admit(struct event_limit *limit, struct hook *hook,
                        enum device_event kind, int64_t now_s) {
     struct hook_quotas *all = &hook->quotas[limit->is_late];
     bool is_admitted =
-        (limit->is_late || has_room(hook, kind)) &&
         event_limit_take(&limit->events, STREAM_EVENTS_MAX, now_s) &&
         event_limit_take(kind == EVENT_ANOMALY ? &all->anomalies
                                                : &all->device_events,
@@ -80,36 +74,21 @@ void event_limit_summarise(struct event_limit *limit, struct hook *hook,
 
 /* ---- incidents ---------------------------------------------------------- */
 
-struct incident_output {
-    struct hook *hook;
-    bool is_last;
-};
-
-static bool is_crowded(const struct hook *hook) {
-    return hook->running >= HOOK_RUNNING_MAX * 3 / 4;
-}
-
-/* An incident waits for running `exec` programs, unless they seem to hang. */
 static bool on_incident(void *context, const char *kind,
                         const struct alert *alert, const char *text) {
-    const struct incident_output *output = context;
-    struct hook *hook = output->hook;
+    struct hook *hook = context;
     struct incident_quota *quota =
         &hook->incidents[strcmp(kind, "resolved") == 0];
     int64_t now_s = wall_clock_s();
     const char *stream = alert->key.stream;
-    bool is_busy = is_crowded(hook);
 
     if (alert_marks_cover(&hook->alerts.marks, alert) != NULL) {
         hook_tell(NULL, kind, stream, "%s", text);
         return true;
     }
-    if (is_busy && !output->is_last && hook->crowded_ticks < MINUTE_S) {
-        return false;
-    }
-    if (!(is_busy && output->is_last) &&
-        event_limit_take(&quota->events, RECORDER_EVENTS_MAX, now_s)) {
-        hook_tell(hook, kind, stream, "%s", text);
+    if (event_limit_take(&quota->events, RECORDER_EVENTS_MAX, now_s)) {
+        hook_send(hook,
+                  &(struct hook_event){kind, text, alert->key, .alert = alert});
     } else {
         quota->omitted++;
         (void)snprintf(quota->stream, sizeof quota->stream, "%s", stream);
@@ -118,11 +97,9 @@ static bool on_incident(void *context, const char *kind,
 }
 
 void event_limit_report_incidents(struct hook *hook, bool is_last) {
-    struct incident_output output = {hook, is_last};
     int64_t now_s = wall_clock_s();
 
-    hook->crowded_ticks = is_crowded(hook) ? hook->crowded_ticks + 1 : 0;
-    incidents_tick(&hook->alerts, on_incident, &output);
+    incidents_tick(&hook->alerts, on_incident, hook);
     for (unsigned i = 0; i < 2; i++) {
         struct incident_quota *quota = &hook->incidents[i];
 

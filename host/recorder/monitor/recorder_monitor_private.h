@@ -494,20 +494,15 @@ void rule_state_touch(struct rule_state *state, struct rule_series *series);
 /* Removes the series without a rule, and rewrites the file. */
 void rule_state_sweep(struct rule_state *state);
 
-/* Queues an event. Returns it, or NULL without memory. */
-struct rule_event *rule_state_queue(struct rule_state *state, bool is_firing,
-                                    const char *stream, const char *text);
-/* The oldest unsent event has been sent. */
-void rule_state_note_sent(struct rule_state *state);
-/* Removes the sent events. */
-void rule_state_confirm(struct rule_state *state);
-
 /* Adds the valid records of a text from state_file_read(), which it splits. */
 void rule_state_parse(struct rule_state *state, const struct qres_buffer *text);
 /* Durably replaces the file. Logs a failure. */
 void rule_state_rewrite(struct rule_state *state);
 /* Leaves it empty. */
 void rule_state_free(struct rule_state *state);
+
+/* Sends the events that release 0.5 queued in such a text, which it splits. */
+void rule_upgrade_events(struct hook *hook, const struct qres_buffer *text);
 
 /* ==== Rule set (rule_set.c) =============================================== */
 

@@ -19,7 +19,6 @@
 #define START_GRACE_S   10   /* a queued message may end a restored state */
 #define SETTLE_S        2    /* after the last row of an undated backlog */
 #define FIRINGS_MAX     5    /* per minute */
-#define QUEUE_MAX       10000
 
 /* ---- texts -------------------------------------------------------------- */
 
@@ -114,24 +113,21 @@ static bool queue_event(struct rule_set *set, struct rule_series *series,
                         const char *reason) {
     const struct alert_key key = rule_series_key(set, series);
     bool is_firing = series->phase == RULE_FIRING;
-    struct rule_event *event;
     char text[HOOK_TEXT_SIZE];
 
     if (!is_event_due(series) ||
         (reason == NULL && hook_is_silenced(set->hook, key)) ||
         (is_firing &&
-         (set->state.events.count >= QUEUE_MAX ||
-          !event_limit_take(&series->quota, FIRINGS_MAX, wall_clock_s())))) {
+         !event_limit_take(&series->quota, FIRINGS_MAX, wall_clock_s()))) {
         return false;
     }
     describe_phase(set, series, reason, text);
-    event = rule_state_queue(&set->state, is_firing, key.stream, text);
-    if (event != NULL) {
-        event->key_id = alert_key_id(&key);
-        series->is_reported = is_firing;
-        rule_state_touch(&set->state, series);
-    }
-    return event != NULL;
+    hook_send(set->hook,
+              &(struct hook_event){is_firing ? "firing" : "recovered", text,
+                                   .key = key});
+    series->is_reported = is_firing;
+    rule_state_touch(&set->state, series);
+    return true;
 }
 
 static void set_phase(struct rule_set *set, struct rule_series *series,

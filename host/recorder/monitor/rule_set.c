@@ -1,5 +1,5 @@
 /*
- * rule_set.c: restores the rules of a recorder, and delivers their events.
+ * rule_set.c: restores the rules of a recorder, and saves their state.
  *
  * Module: recorder/monitor. Spec: spec/alerts.md 7.3.
  */
@@ -8,93 +8,16 @@
 #include <unistd.h>
 
 #include "rule_set.h"
-#include "source_type.h"
+#include "settings.h"
 #include "wall_clock.h"
 
-#define RUNNING_MAX     (HOOK_RUNNING_MAX * 2 / 3) /* other events need room */
-#define HANG_MS         60000
-#define ORDER_MS        5000
-#define UNCONFIRMED_MAX 500 /* half of the broker's outbox */
-#define WARN_AFTER_S    60
-#define RETRY_TICKS     10
-#define EXPIRY_TICKS    600
+#define WARN_AFTER_S 60
+#define RETRY_TICKS  10
+#define EXPIRY_TICKS 600
 
-/* ---- delivery ----------------------------------------------------------- */
-
-/* Whether the `exec` program has left no room for HANG_MS. */
-static bool is_hook_stalled(const struct rule_set *set) {
-    return set->hook->running >= RUNNING_MAX &&
-           uv_now(set->hook->loop) - set->progress_ms >= HANG_MS;
-}
-
-/* An event waits for room, and so that it cannot overtake its predecessor. */
-static bool must_wait(struct rule_set *set, const struct rule_event *event) {
-    uint64_t now_ms = uv_now(set->hook->loop);
-
-    if (set->hook->running >= RUNNING_MAX) {
-        /* A program that hangs must not hold up the broker. */
-        return !is_hook_stalled(set) ||
-               (set->hook->running == HOOK_RUNNING_MAX &&
-                set->hook->broker.context == NULL);
-    }
-    set->progress_ms = now_ms;
-    for (size_t i = 0; set->hook->running != 0 && i < HOOK_RUNNING_MAX; i++) {
-        if (set->runs[i].key_id == event->key_id &&
-            now_ms < set->runs[i].until_ms) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void confirm_events(struct rule_set *set) {
-    const struct hook_broker *broker = &set->hook->broker;
-
-    if (set->state.sent_count != 0 &&
-        (broker->context == NULL || broker->is_idle(broker->context))) {
-        rule_state_confirm(&set->state);
-    }
-}
-
-static void send_events(struct rule_set *set) {
-    struct rule_state *state = &set->state;
-    uint64_t now_ms = uv_now(set->hook->loop);
-
-    confirm_events(set);
-    rule_state_flush(state);
-    while (state->sent_count < state->events.count) {
-        const struct rule_event *event =
-            &state->events.items[state->sent_count];
-
-        if (state->sent_count >= UNCONFIRMED_MAX) {
-            const struct hook_broker *broker = &set->hook->broker;
-
-            /* An unreachable broker must not hold up the `exec` program. */
-            if (broker->context != NULL &&
-                broker->is_connected(broker->context)) {
-                return;
-            }
-            rule_state_confirm(state);
-            continue;
-        }
-        if (must_wait(set, event)) {
-            return;
-        }
-        set->runs[set->run_count++ % HOOK_RUNNING_MAX] =
-            (struct rule_run){event->key_id, now_ms + ORDER_MS};
-        hook_tell(set->hook, event->is_firing ? "firing" : "recovered",
-                  event->stream, "%s", event->text);
-        rule_state_note_sent(state);
-        rule_state_flush(state);
-    }
-    if (set->hook->running < RUNNING_MAX) {
-        set->progress_ms = now_ms;
-    }
-}
-
-/* Follows all input, the exit of a program and the broker's confirmation. */
+/* Follows all input. */
 static void on_check(uv_check_t *check) {
-    send_events(check->data);
+    rule_state_flush(&((struct rule_set *)check->data)->state);
 }
 
 /* ---- changes from outside ----------------------------------------------- */
@@ -135,34 +58,9 @@ void rule_set_drop(struct rule_set *set, const char *stream,
 
 /* ---- other recorders of the state directory ----------------------------- */
 
-/* The high half is for the configuration file, the low one for the inputs. */
-static uint64_t identify_recorder(const struct settings *settings) {
-    uint64_t inputs = alert_hash(settings_accept_measurements(settings),
-                                 settings->http != NULL ? settings->http : "");
-    uint64_t file = 0;
-
-    for (size_t i = 0; i < settings->count; i++) {
-        const struct stream_setting *stream = &settings->streams[i];
-
-        inputs += alert_hash(alert_hash(0, stream->name), stream->type->key);
-    }
-    for (size_t i = 0; i < SETTING_KEYS && file == 0; i++) {
-        const char *name = settings->origins[i].file;
-        uv_fs_t path = {0};
-
-        if (name != NULL && uv_fs_realpath(NULL, &path, name, NULL) == 0) {
-            file = alert_hash(0, path.ptr);
-        }
-        uv_fs_req_cleanup(&path);
-    }
-    return (file != 0 ? file : inputs) << 32 | (inputs & UINT32_MAX);
-}
-
 static bool has_other_owner(const struct rule_set *set,
                             const struct rule_series *series) {
-    uint64_t difference = series->owner ^ set->owner;
-
-    return difference >> 32 != 0 && (difference & UINT32_MAX) != 0 &&
+    return !settings_is_same_recorder(series->owner, set->owner) &&
            wall_clock_s() - series->seen_s <= ALERT_EXPIRY_S;
 }
 
@@ -236,11 +134,18 @@ static void restore_series(struct rule_set *set, struct rule_series *series) {
 }
 
 static void restore_state(struct rule_set *set, const char *path) {
+    struct qres_buffer text = {0};
+    struct fault ignored = {0}; /* read_state() reports it */
+
+    (void)state_file_read(path, &text, &ignored);
+    rule_upgrade_events(set->hook, &text);
+    qres_buffer_free(&text);
     read_state(&set->state, path);
     for (size_t i = 0; i < set->state.series.count; i++) {
         restore_series(set, &set->state.series.items[i]);
     }
     set->state.directory = set->hook->alerts.state;
+    set->state.hook = set->hook;
     rule_state_sweep(&set->state);
 }
 
@@ -259,7 +164,7 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
         }
     }
     if (settings->rules != NULL || access(path, F_OK) == 0) {
-        set->owner = identify_recorder(settings);
+        set->owner = settings_identify(settings);
         if (settings->rules == NULL && is_all_foreign(set, path)) {
             return true;
         }
@@ -290,17 +195,7 @@ void rule_set_start(struct rule_set *set) {
     if (set->hook == NULL) {
         return;
     }
-    for (size_t i = 0; i < set->state.sent_count; i++) {
-        const struct rule_event *event = &set->state.events.items[i];
-        const struct hook_broker *broker = &set->hook->broker;
-
-        if (broker->context != NULL) {
-            broker->publish(broker->context,
-                            event->is_firing ? "firing" : "recovered",
-                            event->stream, event->text);
-        }
-    }
-    set->is_sending = true;
+    set->is_started = true;
     set->check.data = set;
     (void)uv_check_init(set->hook->loop, &set->check);
     (void)uv_check_start(&set->check, on_check);
@@ -320,15 +215,13 @@ static void warn_of_problems(struct rule_set *set) {
     }
 }
 
-/* The file outlives the last rule only until its events are delivered. */
 static void release_state(struct rule_set *set) {
     struct rule_state *state = &set->state;
 
     if (state->directory == NULL) {
         return;
     }
-    if (set->rules.count == 0 && state->events.count == 0 &&
-        state->series.count == 0) {
+    if (set->rules.count == 0 && state->series.count == 0) {
         (void)unlink(STATE_PATH(RULE_STATE_PATH, state->directory));
     } else {
         rule_state_rewrite(state);
@@ -339,13 +232,13 @@ static void release_state(struct rule_set *set) {
     state->directory = NULL;
 }
 
-bool rule_set_tick(struct rule_set *set) {
+void rule_set_tick(struct rule_set *set) {
     struct rule_state *state = &set->state;
     int64_t now_s = wall_clock_s();
     bool must_sweep = ++set->ticks % RETRY_TICKS == 0 && state->needs_rewrite;
 
-    if (!set->is_sending || state->directory == NULL) {
-        return true;
+    if (!set->is_started || state->directory == NULL) {
+        return;
     }
     for (size_t i = 0; i < state->series.count; i++) {
         struct rule_series *series = &state->series.items[i];
@@ -364,26 +257,20 @@ bool rule_set_tick(struct rule_set *set) {
     if (now_s - set->start_s >= WARN_AFTER_S) {
         warn_of_problems(set);
     }
-    send_events(set);
-    if (set->rules.count == 0 && state->events.count == 0) {
+    rule_state_flush(state);
+    if (set->rules.count == 0) {
         release_state(set);
     }
-    /* The next run sends the events for which a stalled program has no room. */
-    return state->sent_count == state->events.count || is_hook_stalled(set);
 }
 
 void rule_set_stop(struct rule_set *set) {
-    if (set->is_sending && !uv_is_closing((uv_handle_t *)&set->check)) {
-        send_events(set);
+    if (set->is_started && !uv_is_closing((uv_handle_t *)&set->check)) {
         warn_of_problems(set);
         uv_close((uv_handle_t *)&set->check, NULL);
     }
 }
 
 void rule_set_close(struct rule_set *set) {
-    if (set->is_sending) {
-        confirm_events(set);
-    }
     if (set->hook != NULL) {
         set->hook->rules = NULL;
     }

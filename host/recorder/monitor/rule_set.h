@@ -19,7 +19,7 @@ struct rule_setting;
 /* ==== Rule state (rule_state.c) =========================================== */
 
 /*
- * The state of each rule and series, and the undelivered events. Spec:
+ * The state of each rule and series. Spec:
  * spec/alerts.md 7.3. The loop appends changes to a file, which suffices for a
  * crash. The next group commit syncs that file before its rows, so no
  * acknowledged row loses its effect.
@@ -60,23 +60,15 @@ struct rule_series {
     char value[RULE_VALUE_SIZE]; /* at the last change */
 };
 
-struct rule_event {
-    bool is_firing;
-    uint64_t key_id; /* 0 after a restart */
-    char *stream;    /* allocated together with the text */
-    const char *text;
-};
-
 /* Zeroed is empty. */
 struct rule_state {
     const char *directory;            /* NULL: nothing is saved */
+    const struct hook *hook;          /* set with `directory` */
     struct name_table subjects;       /* packed */
     ARRAY(struct rule_series) series; /* numbered likewise */
     struct u32_array changed;
-    ARRAY(struct rule_event) events; /* oldest first */
-    size_t sent_count;               /* the first ones await the broker */
-    struct qres_buffer records;      /* to append */
-    uint64_t size;                   /* of the file */
+    struct qres_buffer records; /* to append */
+    uint64_t size;              /* of the file */
     uint64_t compacted_size;
     bool needs_sync;
     bool needs_rewrite; /* appends have stopped */
@@ -89,8 +81,6 @@ struct rule_subject rule_state_subject(const struct rule_state *state,
 
 /* Appends the changes, without a sync. */
 void rule_state_flush(struct rule_state *state);
-/* For any thread. */
-void rule_state_sync(const char *directory);
 
 /* ==== Rule set (rule_set.c) =============================================== */
 
@@ -142,13 +132,7 @@ struct rule_set {
     struct qres_buffer unquoted;
 
     uv_check_t check;
-    bool is_sending;
-    uint64_t progress_ms; /* when no event last waited for an `exec` program */
-    struct rule_run {
-        uint64_t key_id;
-        uint64_t until_ms; /* the next event of the key waits so long */
-    } runs[HOOK_RUNNING_MAX];
-    unsigned run_count;
+    bool is_started;
     struct hook_quota log_quota; /* of changes that send no event */
     unsigned ticks;
 };
@@ -163,18 +147,17 @@ struct rule_row {
 };
 
 /*
- * Restores the state, after the hook's alerts. Sets hook->rules if there are
+ * Restores the state, after the hook's alerts and queue. Sets hook->rules if there are
  * rules. Returns false, after logging why, if it cannot evaluate them.
  */
 bool rule_set_open(struct rule_set *set, const struct settings *settings,
                    struct hook *hook);
-/* Starts sending events. Call it when the hook has its listeners. */
+/* Starts saving changes. */
 void rule_set_start(struct rule_set *set);
-/* Once a second. Returns whether all events have been sent. */
-bool rule_set_tick(struct rule_set *set);
-/* Unsent events wait for the next start. */
+/* Once a second. */
+void rule_set_tick(struct rule_set *set);
 void rule_set_stop(struct rule_set *set);
-/* After the loop has ended, and while the hook's broker still exists. */
+/* After the loop has ended. */
 void rule_set_close(struct rule_set *set);
 
 /* Sends `firing` again for an active alert. */

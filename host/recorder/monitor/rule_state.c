@@ -1,5 +1,5 @@
 /*
- * rule_state.c: the state of each rule and series, and the undelivered events.
+ * rule_state.c: the state of each rule and series.
  *
  * Module: recorder/monitor. Spec: spec/alerts.md 7.3.
  */
@@ -136,76 +136,15 @@ static void parse_series(struct rule_state *state, char *text) {
     }
 }
 
-static void print_event(struct rule_state *state,
-                        const struct rule_event *event) {
-    state->needs_rewrite |=
-        state_file_print(&state->records, "%s\t%s\t%s\n",
-                         event->is_firing ? "firing" : "recovered",
-                         event->stream, event->text) != QRES_OK;
-}
-
-static void print_word(struct rule_state *state, const char *word) {
-    state->needs_rewrite |=
-        state_file_print(&state->records, "%s\n", word) != QRES_OK;
-}
-
 void rule_state_parse(struct rule_state *state,
                       const struct qres_buffer *text) {
     size_t at = 0;
-    char *fields[3];
     char *line;
 
     while ((line = state_file_line(text, &at)) != NULL && at <= text->size) {
         if (strncmp(line, "series\t", strlen("series\t")) == 0) {
             parse_series(state, line + strlen("series\t"));
-        } else if (strcmp(line, "sent") == 0) {
-            state->sent_count += state->sent_count < state->events.count;
-        } else if (strcmp(line, "confirmed") == 0) {
-            rule_state_confirm(state);
-        } else if (alert_split(line, fields, 3) &&
-                   (strcmp(line, "firing") == 0 ||
-                    strcmp(line, "recovered") == 0)) {
-            (void)rule_state_queue(state, line[0] == 'f', fields[1], fields[2]);
         }
-    }
-    qres_buffer_free(&state->records);
-}
-
-/* ---- events ------------------------------------------------------------- */
-
-struct rule_event *rule_state_queue(struct rule_state *state, bool is_firing,
-                                    const char *stream, const char *text) {
-    size_t size = strlen(stream) + 1;
-    struct rule_event *event;
-    char *copy;
-
-    if (ARRAY_RESERVE(&state->events, 1) != QRES_OK ||
-        (copy = malloc(size + strlen(text) + 1)) == NULL) {
-        return NULL;
-    }
-    memcpy(copy, stream, size);
-    memcpy(copy + size, text, strlen(text) + 1);
-    event = &state->events.items[state->events.count++];
-    *event = (struct rule_event){.is_firing = is_firing, .text = copy + size};
-    event->stream = copy;
-    print_event(state, event);
-    return event;
-}
-
-void rule_state_note_sent(struct rule_state *state) {
-    QRES_ASSERT(state->sent_count < state->events.count);
-    state->sent_count++;
-    print_word(state, "sent");
-}
-
-void rule_state_confirm(struct rule_state *state) {
-    if (state->sent_count != 0) {
-        for (size_t i = 0; i < state->sent_count; i++) {
-            free(state->events.items[i].stream);
-        }
-        ARRAY_REMOVE(&state->events, 0, state->sent_count);
-        state->sent_count = 0;
-        print_word(state, "confirmed");
     }
 }
 
@@ -252,15 +191,11 @@ void rule_state_rewrite(struct rule_state *state) {
     if (state->directory == NULL) {
         return;
     }
-    state->needs_rewrite = false;
+    /* The notifications that this state calls sent must be durable first. */
+    (void)hook_sync_file(state->hook->queue_path);
     state->records.size = 0;
-    print_word(state, "confirmed");
-    for (size_t i = 0; i < state->events.count; i++) {
-        print_event(state, &state->events.items[i]);
-        if (i < state->sent_count) {
-            print_word(state, "sent");
-        }
-    }
+    state->needs_rewrite =
+        state_file_print(&state->records, "confirmed\n") != QRES_OK;
     for (size_t i = 0; i < state->series.count; i++) {
         print_series(state, &state->series.items[i]);
     }
@@ -279,23 +214,10 @@ void rule_state_rewrite(struct rule_state *state) {
     qres_buffer_free(&state->records);
 }
 
-/* A failure must not keep rows from being stored. */
-void rule_state_sync(const char *directory) {
-    int file = open_state(directory);
-
-    if (file >= 0) {
-        (void)platform_sync_data(file);
-        (void)close(file);
-    }
-}
-
 void rule_state_free(struct rule_state *state) {
-    state->sent_count = state->events.count;
-    rule_state_confirm(state);
     name_table_free(&state->subjects);
     ARRAY_FREE(&state->series);
     ARRAY_FREE(&state->changed);
-    ARRAY_FREE(&state->events);
     qres_buffer_free(&state->records);
     *state = (struct rule_state){0};
 }

@@ -9,22 +9,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "event_kinds.h"
+
 #define NOTIFICATION_TITLE_SIZE   256
 #define NOTIFICATION_MESSAGE_SIZE 1024
-
-/* In order of importance. The values are part of the format. */
-enum notification_class {
-    NOTIFY_RULE,
-    NOTIFY_FAILURE, /* of the recorder itself */
-    NOTIFY_INCIDENT,
-    NOTIFY_NOTICE, /* any other event, such as `joined` */
-    NOTIFY_FINDING,
-    NOTIFY_CLASS_COUNT
-};
-
-/* The classes that are meant for people, as a set. */
-#define NOTIFY_ALERTS                                                          \
-    (1u << NOTIFY_RULE | 1u << NOTIFY_FAILURE | 1u << NOTIFY_INCIDENT)
 
 /* No string is NULL. Identifiers are shown as 16 hexadecimal digits. */
 struct notification {
@@ -56,6 +44,11 @@ struct delivery {
     void (*on_done)(struct delivery *delivery, enum delivery_outcome outcome,
                     const char *reason);
     void *context; /* of on_done() */
+    /*
+     * send() may store a process that can outlive the recorder. If a stop
+     * interrupts the attempt, the next one receives that here; otherwise 0.
+     */
+    int process;
 };
 
 /* A back end. Its functions run on the loop, and must not block. */
@@ -70,6 +63,11 @@ struct target_type {
      * it returns, and releases `context` and its handles.
      */
     void (*close)(void *context);
+    /* Optional, in place of a time limit: makes a running delivery fail. */
+    void (*cancel)(void *context, struct delivery *delivery);
+    /* Optional: why the running deliveries cannot finish now, or NULL. */
+    const char *(*find_obstacle)(const void *context);
+    bool keeps_order; /* running deliveries cannot overtake each other */
 };
 
 /* The strings are valid until close(). */

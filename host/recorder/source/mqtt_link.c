@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base_json.h"
+#include "mqtt_target.h"
 #include "replica_forward.h"
 #include "wall_clock.h"
 
@@ -30,55 +31,11 @@ struct mqtt_link {
     struct mqtt_client *client;
     uint64_t skipped[MQTT_SKIP_COUNT];
     uint64_t lost_session_count;
-    uint64_t event_count;           /* passed to the client */
     char signature[SIGNATURE_SIZE]; /* the start of each of its events */
     size_t signature_size;
 };
 
 /* ---- events ------------------------------------------------------------- */
-
-static void begin_event(const struct mqtt_link *link, struct json *json) {
-    json_open_compact(json, NULL, '{');
-    json_text(json, "recorder", link->session.client_id);
-}
-
-static void on_event(void *context, const char *kind, const char *stream,
-                     const char *text) {
-    struct mqtt_link *link = context;
-    char *payload = NULL;
-    size_t size = 0;
-    struct json json = {.to = open_memstream(&payload, &size)};
-    char now[40];
-
-    if (json.to == NULL) {
-        return;
-    }
-    wall_clock_text(now);
-    begin_event(link, &json);
-    json_text(&json, "time", now);
-    json_text(&json, "kind", kind);
-    json_text(&json, "stream", stream);
-    json_text(&json, "text", text);
-    json_close(&json, '}');
-    if (fclose(json.to) == 0 && size != 0) { /* without the line break */
-        link->event_count++;
-        (void)mqtt_client_publish(
-            link->client, link->set->settings->mqtt.events,
-            (struct qres_cell){(const uint8_t *)payload, size - 1});
-    }
-    free(payload);
-}
-
-static bool is_connected(const void *context) {
-    return mqtt_link_stats(context)->protocol != NULL;
-}
-
-static bool is_idle(const void *context) {
-    const struct mqtt_link *link = context;
-    const struct mqtt_client_stats *stats = mqtt_link_stats(link);
-
-    return stats->published + stats->unpublished >= link->event_count;
-}
 
 /* The signature also finds those of an earlier run that used another topic. */
 static bool is_own_event(const struct mqtt_link *link,
@@ -229,7 +186,7 @@ static bool open_session(struct mqtt_link *link) {
         news("%s/mqtt: %s", config->state, fault.reason);
         return false;
     }
-    begin_event(link, &json);
+    mqtt_target_begin_payload(link->session.client_id, &json);
     link->signature_size = json.size;
     return true;
 }
@@ -266,11 +223,6 @@ static bool open_client(struct mqtt_link *link) {
         news("mqtt: %s", fault.reason);
         return false;
     }
-    if (set->settings->mqtt.events != NULL && !set->config.is_test) {
-        hook_add_listener(set->config.hook, on_event, link);
-        set->config.hook->broker =
-            (struct hook_broker){on_event, is_connected, is_idle, link};
-    }
     return true;
 }
 
@@ -290,9 +242,16 @@ bool mqtt_link_open(struct mqtt_link **link, struct source_set *set) {
     return open_session(*link) && open_client(*link);
 }
 
+void mqtt_link_attach(const struct mqtt_link *link,
+                      struct mqtt_target *target) {
+    if (link != NULL) {
+        target->recorder = link->session.client_id;
+        target->client = link->client;
+    }
+}
+
 void mqtt_link_close(struct mqtt_link *link) {
     if (link != NULL && link->client != NULL) {
-        hook_remove_listener(link->set->config.hook, link);
         mqtt_client_close(link->client);
     }
 }

@@ -320,6 +320,9 @@ extern const char *const mqtt_skip_names[MQTT_SKIP_COUNT];
  * the link in either case.
  */
 bool mqtt_link_open(struct mqtt_link **link, struct source_set *set);
+struct mqtt_target;
+/* Lets the target publish through this connection. Accepts a NULL link. */
+void mqtt_link_attach(const struct mqtt_link *link, struct mqtt_target *target);
 /* After the last sync: acknowledges and disconnects. Accepts NULL. */
 void mqtt_link_close(struct mqtt_link *link);
 /* After the event loop has ended. Accepts NULL. */

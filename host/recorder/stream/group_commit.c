@@ -38,11 +38,10 @@ static struct alert_key failure_key(const struct stream *stream) {
 
 static void mark_failing(struct stream *stream, const struct fault *fault) {
     if (!stream->is_failing) {
-        hook_tell(hook_for(stream->config.hook, failure_key(stream)),
-                  "unwritten", stream->config.name,
-                  "writing failed, will retry: %s", fault->reason);
         alert_store_raise(&stream->config.hook->alerts, failure_key(stream),
                           wall_clock_s(), fault->reason);
+        hook_alert(stream->config.hook, "unwritten", failure_key(stream),
+                   "writing failed, will retry: %s", fault->reason);
     }
     stream->failure = *fault;
     stream->is_failing = true;
@@ -66,9 +65,8 @@ static void collect(struct stream *stream) {
 
 static void resume(struct stream *stream) {
     if (stream->is_failing) {
-        hook_tell(hook_for(stream->config.hook, failure_key(stream)), "written",
-                  stream->config.name,
-                  "writing resumed; all buffered rows were saved");
+        hook_alert(stream->config.hook, "written", failure_key(stream),
+                   "writing resumed; all buffered rows were saved");
         alert_store_end(&stream->config.hook->alerts, failure_key(stream),
                         wall_clock_s());
         stream->is_failing = stream->turn.has_failed_compression = false;
@@ -270,7 +268,9 @@ static void on_commit_work(uv_work_t *work) {
     struct group_commit *group = work->data;
 
     if (group->syncs_rules) {
-        rule_state_sync(group->state);
+        /* A failure must not keep rows from being stored. */
+        (void)hook_sync_file(group->queue_path);
+        (void)hook_sync_file(STATE_PATH(RULE_STATE_PATH, group->state));
     }
     stream_writer_commit(&group->batch, group->state);
 }
@@ -396,6 +396,7 @@ static void start_commit(struct group_commit *group) {
 
         rule_state_flush(rules);
         group->syncs_rules = rules->needs_sync;
+        group->queue_path = group->hook->queue_path;
         rules->needs_sync = false;
     }
     batch->streams = NULL;

@@ -403,7 +403,8 @@ struct group_commit {
     uv_work_t commit_work;
     struct commit_batch batch;
     bool is_committing;
-    bool syncs_rules; /* the running commit does */
+    bool syncs_rules;       /* the running commit does */
+    const char *queue_path; /* of their notifications; or NULL */
 
     uv_work_t compression; /* its data is the stream, or NULL */
 

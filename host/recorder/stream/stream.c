@@ -415,8 +415,8 @@ static void note_life(struct stream *stream, int64_t now_s) {
     }
     if (stream->stats.is_silent) {
         stream->stats.is_silent = false;
-        hook_tell(hook_for(stream->config.hook, silence_key(stream)), "back",
-                  stream->config.name, "receiving data again");
+        hook_alert(stream->config.hook, "back", silence_key(stream),
+                   "receiving data again");
     }
     cadence_note_input(&stream->cadence, now_s);
     stream->stats.last_input_s = now_s;
@@ -481,9 +481,8 @@ void stream_check_silence(struct stream *stream) {
         set_silent(stream);
         alert_store_raise(&stream->config.hook->alerts, silence_key(stream),
                           cadence_seen_s(cadence), SILENCE_TEXT);
-        hook_tell(
-            hook_for(stream->config.hook, silence_key(stream)), "silent",
-            stream->config.name,
+        hook_alert(
+            stream->config.hook, "silent", silence_key(stream),
             "no data received for %lld s; check the device and its connection",
             (long long)(now_s - cadence_seen_s(cadence)));
     }

@@ -62,11 +62,12 @@ static void take_line(struct tending *tending, char *line, FILE *lasting) {
         if (!is_old && cut(line, &stream, &text)) {
             char series[ALERT_TEXT_SIZE] = "";
             struct alert_key key = {.stream = stream, .series = series};
-            bool is_silenced = verdicts_identify(text, &key.kind, series) &&
-                               hook_is_silenced(tending->hook, key);
 
-            hook_tell(is_silenced ? NULL : tending->hook, line, stream, "%s",
-                      text);
+            if (verdicts_identify(text, &key.kind, series)) {
+                hook_alert(tending->hook, line, key, "%s", text);
+            } else {
+                hook_tell(tending->hook, line, stream, "%s", text);
+            }
         }
     } else if (strncmp(line, "alert ", strlen("alert ")) == 0) {
         if (alert_parse(line + strlen("alert "), &alert)) {
@@ -133,7 +134,7 @@ void tending_tick(struct tending *tending) {
         .loop = tending->hook->loop,
         .subcommand = "--tend",
         .arguments = (const char *const *)tending->words + 1,
-        .variable = VERDICT_ALERTS_VARIABLE "=1",
+        .variables = (const char *[]){VERDICT_ALERTS_VARIABLE "=1", NULL},
         .ends_with_parent = true,
         .output_max = TEXT_MOST,
         .on_output = take_review,

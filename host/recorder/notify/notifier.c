@@ -1,0 +1,417 @@
+/*
+ * notifier.c: queues the notifications of events, and repeats them.
+ *
+ * Module: recorder/notify. Spec: spec/notifications.md.
+ */
+#include "notifier.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base_platform.h"
+#include "settings.h"
+#include "state_paths.h"
+#include "wall_clock.h"
+
+#define REVIEW_INTERVAL_MS 10000
+#define WAIT_MIN_MS        10
+#define WATCH_MS           1000 /* for running attempts and a failing disk */
+#define STOP_PATIENCE_MS   5000
+#define RELOAD_PATIENCE_MS 1000 /* nothing is recorded meanwhile */
+
+void notifier_set_waiting(struct notifier *notifier, struct notify_entry *entry,
+                          unsigned waiting) {
+    struct notify_file *file = &notifier->file;
+
+    notify_queue_set_waiting(&notifier->queue, entry, waiting);
+    notify_file_append(file, notify_print_state(entry, &file->records));
+    notify_queue_release(&notifier->queue, entry);
+}
+
+/* ---- queueing ----------------------------------------------------------- */
+
+static uint64_t identify_subject(const struct alert *alert) {
+    return alert_key_id(&alert->key) + (uint64_t)alert->incident.number;
+}
+
+static void identify_entry(struct notifier *notifier,
+                           const struct hook_event *event, const char *end_kind,
+                           struct notify_entry *entry) {
+    struct notification *own = &entry->notification;
+    const struct notify_entry *latest;
+
+    notifier->serial = alert_hash(notifier->serial, "");
+    own->id = entry->serial = notifier->serial;
+    own->alert_id = event->alert != NULL ? alert_id(event->alert) : 0;
+    if (end_kind == NULL) {
+        entry->subject = entry->serial;
+    } else if (event->alert != NULL) {
+        entry->subject = identify_subject(event->alert);
+    } else if (event->key.series != NULL) {
+        entry->subject = alert_key_id(&event->key);
+    } else {
+        entry->subject = alert_hash(alert_hash(0, own->stream), end_kind);
+    }
+    /* The end of a silence, or a crash, can raise an event again. */
+    latest = notify_queue_find(&notifier->queue, entry->subject);
+    if (latest != NULL && own->alert_id != 0 &&
+        latest->notification.alert_id == own->alert_id &&
+        strcmp(latest->notification.kind, own->kind) == 0 &&
+        (event->is_repeat || own->class == NOTIFY_RULE ||
+         strcmp(latest->notification.text, own->text) == 0)) {
+        own->id = latest->notification.id;
+        own->repeat = latest->notification.repeat + 1;
+    }
+}
+
+static void queue_notification(struct notifier *notifier,
+                               const struct hook_event *event,
+                               unsigned targets) {
+    const struct event_pair *pair = event_pair_find(event->kind);
+    struct notify_file *file = &notifier->file;
+    char stream[STREAM_NAME_SIZE];
+    char title[NOTIFICATION_TITLE_SIZE];
+    char message[NOTIFICATION_MESSAGE_SIZE];
+    struct notify_entry model = {
+        {.time_ms = (int64_t)(wall_clock_us() / 1000),
+         .class = hook_event_class(event),
+         .is_end = pair->end != NULL && strcmp(event->kind, pair->end) == 0,
+         .kind = event->kind,
+         .stream = hook_name_stream(event->key.stream, stream),
+         .series = event->key.series != NULL ? event->key.series : "",
+         .text = event->text,
+         .title = title,
+         .message = message},
+        .sent_s = wall_clock_s(),
+        .waiting = targets & notify_queue_route(&notifier->queue,
+                                                hook_event_class(event)),
+        .is_single = pair->end == NULL};
+
+    if (model.waiting == 0) {
+        return;
+    }
+    if (notifier->compose != NULL) {
+        notifier->compose(notifier->compose_context, event, title, message);
+    } else {
+        model.notification.title = model.notification.stream;
+        model.notification.message = event->text;
+    }
+    identify_entry(notifier, event, pair->end, &model);
+    if (notify_queue_add(&notifier->queue, &model) == NULL) {
+        news("cannot queue the %s notification: out of memory", event->kind);
+        return;
+    }
+    notify_file_append(file, notify_print_entry(&model, &file->records));
+    file->needs_sync |=
+        notify_entry_is_alert(&model) ||
+        (event->alert != NULL && alert_is_fault(event->key.kind));
+}
+
+static void report_overflow(struct notifier_target *target) {
+    char text[HOOK_TEXT_SIZE];
+    const struct hook_event event = {"overflow", text,
+                                     .key.stream = "notifications"};
+
+    (void)snprintf(text, sizeof text,
+                   "too many notifications were waiting for %s, so older ones "
+                   "were dropped; the dashboard lists the alerts",
+                   target->name);
+    news("%s: %s", event.key.stream, text);
+    target->has_overflowed = true;
+    queue_notification(target->notifier, &event, 1u << target->lane);
+}
+
+static void drop_excess(struct notifier *notifier) {
+    struct notify_entry *entry;
+
+    while ((entry = notify_queue_find_excess(&notifier->queue)) != NULL) {
+        unsigned losers = entry->waiting;
+
+        if (losers == 0) {
+            notify_queue_remove(&notifier->queue, entry);
+            continue;
+        }
+        notifier->overflow_count++;
+        notifier_set_waiting(notifier, entry, 0);
+        for (size_t i = 0; i < notifier->target_count; i++) {
+            struct notifier_target *target = &notifier->targets[i];
+
+            target->dropped_count += losers >> i & 1;
+            if ((losers >> i & 1) != 0 && !target->has_overflowed) {
+                report_overflow(target);
+            }
+        }
+    }
+}
+
+static void on_hook_event(void *context, const struct hook_event *event) {
+    struct notifier *notifier = context;
+    unsigned targets = 0;
+
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        if (event->target == NULL ||
+            strcmp(event->target, notifier->targets[i].name) == 0) {
+            targets |= 1u << i;
+        }
+    }
+    queue_notification(notifier, event, targets);
+    drop_excess(notifier);
+    notifier_wake(notifier);
+}
+
+/* ---- reminders ---------------------------------------------------------- */
+
+static bool wants_reminders(const struct notifier *notifier,
+                            const struct alert *alert) {
+    const struct alert_marks *marks = &notifier->hook->alerts.marks;
+
+    return notifier->repeat_s != 0 &&
+           alert_marks_find(marks, alert_id(alert)) == NULL &&
+           alert_marks_cover(marks, alert) == NULL;
+}
+
+static void review_alert(void *context, struct alert *alert) {
+    struct notifier *notifier = context;
+    struct notify_entry *entry =
+        notify_queue_find(&notifier->queue, identify_subject(alert));
+    int64_t now_s = wall_clock_s();
+    unsigned targets;
+
+    if (entry == NULL || entry->notification.is_end ||
+        !notify_entry_is_alert(entry)) {
+        return;
+    }
+    entry->is_active = true;
+    if (entry->sent_s > now_s) { /* the clock was set back */
+        entry->sent_s = now_s;
+    }
+    targets = notify_queue_route(&notifier->queue, entry->notification.class);
+    if (now_s - entry->sent_s >= notifier->repeat_s &&
+        (targets & ~entry->waiting) != 0 && wants_reminders(notifier, alert)) {
+        entry->sent_s = now_s;
+        entry->notification.repeat++;
+        notifier_set_waiting(notifier, entry, entry->waiting | targets);
+    }
+}
+
+/* Repeats the due alerts, and forgets those that ended without an event. */
+static void review_alerts(struct notifier *notifier) {
+    alert_list_visit_active(&notifier->hook->alerts.list, review_alert,
+                            notifier);
+    for (struct notify_entry *entry = notifier->queue.first, *next;
+         entry != NULL; entry = next) {
+        next = entry->next;
+        if (entry->waiting == 0 && !entry->is_active) {
+            notify_queue_remove(&notifier->queue, entry);
+        } else {
+            entry->is_active = false;
+        }
+    }
+}
+
+/* A rule that fired before there was a queue has no entry to repeat. */
+static void adopt_alert(void *context, struct alert *alert) {
+    struct notifier *notifier = context;
+    const struct alert_store *store = &notifier->hook->alerts;
+
+    if (alert->key.kind == ALERT_RULE && alert->is_confirmed &&
+        store->on_unsilenced != NULL && wants_reminders(notifier, alert) &&
+        notify_queue_find(&notifier->queue, identify_subject(alert)) == NULL) {
+        store->on_unsilenced(store->context, alert);
+    }
+}
+
+/* ---- the timer ---------------------------------------------------------- */
+
+static void on_notifier_timer(uv_timer_t *timer);
+
+static bool is_delivering(const struct notifier *notifier) {
+    return notifier->phase == NOTIFIER_RUNNING ||
+           notifier->phase == NOTIFIER_STOPPING;
+}
+
+void notifier_wake(struct notifier *notifier) {
+    if (is_delivering(notifier)) {
+        uv_ref((uv_handle_t *)&notifier->timer);
+        (void)uv_timer_start(&notifier->timer, on_notifier_timer, 0, 0);
+    }
+}
+
+/* A step forward only brings the next retry forward. */
+static void advance_clock(struct notifier *notifier) {
+    uint64_t wall_ms = wall_clock_us() / 1000;
+
+    if (wall_ms > notifier->wall_ms) {
+        notifier->now_ms += wall_ms - notifier->wall_ms;
+    }
+    notifier->wall_ms = wall_ms;
+}
+
+void notifier_tick(struct notifier *notifier) {
+    advance_clock(notifier);
+    if (notifier->now_ms >= notifier->due_ms) {
+        notifier_wake(notifier);
+    }
+}
+
+/* A wait does not keep the loop alive, so a lost broker delays no exit. */
+static void sleep_until(struct notifier *notifier, uint64_t due_ms,
+                        bool must_watch) {
+    uint64_t now_ms = notifier->now_ms;
+    uint64_t wait_ms =
+        due_ms > now_ms ? (due_ms - now_ms) / wall_clock_speed() : 0;
+
+    notifier->due_ms = due_ms;
+    if (must_watch && wait_ms > WATCH_MS) {
+        wait_ms = WATCH_MS;
+    } else if (due_ms == UINT64_MAX) {
+        return;
+    }
+    uv_unref((uv_handle_t *)&notifier->timer);
+    (void)uv_timer_start(&notifier->timer, on_notifier_timer,
+                         wait_ms + WAIT_MIN_MS, 0);
+}
+
+static void close_targets(struct notifier *notifier) {
+    if (is_delivering(notifier)) {
+        uv_close((uv_handle_t *)&notifier->timer, NULL);
+    }
+    notifier->phase = NOTIFIER_STOPPED;
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        notifier_target_close(&notifier->targets[i]);
+    }
+}
+
+static void on_notifier_timer(uv_timer_t *timer) {
+    struct notifier *notifier = timer->data;
+    struct notify_file *file = &notifier->file;
+    bool is_stopping = notifier->phase == NOTIFIER_STOPPING;
+    uint64_t due_ms = UINT64_MAX;
+    unsigned running = 0;
+
+    advance_clock(notifier);
+    if (!is_stopping && notifier->now_ms >= notifier->review_ms) {
+        notifier->review_ms = notifier->now_ms + REVIEW_INTERVAL_MS;
+        review_alerts(notifier);
+    }
+    if (!is_stopping && notifier->repeat_s != 0 && notifier->queue.count != 0) {
+        due_ms = notifier->review_ms;
+    }
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        notifier_target_settle(&notifier->targets[i]);
+        if (!notifier->is_reloading || file->is_stale) {
+            uint64_t next_ms = notifier_target_send(&notifier->targets[i]);
+
+            due_ms = next_ms < due_ms ? next_ms : due_ms;
+        }
+        running += notifier->targets[i].running;
+    }
+    notify_file_maintain(file, timer->loop);
+    notifier->hook->queue_path = file->path;
+    if (is_stopping && (running == 0 || monotonic_ms() >= notifier->stop_ms)) {
+        close_targets(notifier);
+    } else if (!uv_is_active((uv_handle_t *)timer)) {
+        sleep_until(notifier, due_ms,
+                    running != 0 || file->is_stale || file->is_syncing);
+    }
+}
+
+/* ---- life cycle --------------------------------------------------------- */
+
+void notifier_add_target(struct notifier *notifier,
+                         const struct notify_target *target) {
+    size_t lane = notifier->target_count;
+    struct notifier_target *added = &notifier->targets[lane];
+    const char *type = target->type->name;
+    unsigned number = 1;
+
+    QRES_ASSERT(lane < NOTIFY_TARGET_MAX && notifier->phase == NOTIFIER_CLOSED);
+    for (size_t i = 0; i < lane; i++) {
+        number += strcmp(notifier->targets[i].config.type->name, type) == 0;
+    }
+    *added =
+        (struct notifier_target){*target, .notifier = notifier, .lane = lane};
+    (void)snprintf(added->name, sizeof added->name,
+                   number == 1 ? "%s" : "%s-%u", type, number);
+    notifier->queue.lanes[lane] = (struct notify_lane){
+        .digest = alert_hash(alert_hash(0, type), target->address),
+        .classes = target->classes};
+    notifier->queue.lane_count = ++notifier->target_count;
+}
+
+void notifier_open(struct notifier *notifier, const struct settings *settings,
+                   struct hook *hook) {
+    notifier->hook = hook;
+    notifier->repeat_s = settings_notify_repeat_s(settings);
+    notifier->file = (struct notify_file){&notifier->queue, hook->alerts.state,
+                                          .owner = settings_identify(settings)};
+    notify_file_open(&notifier->file);
+    if (notifier->target_count == 0) {
+        notify_queue_clear(&notifier->queue);
+        return;
+    }
+    if (platform_random(&notifier->serial, sizeof notifier->serial) != 0) {
+        notifier->serial = wall_clock_us();
+    }
+    notifier->phase = NOTIFIER_OPEN;
+    hook->queue = on_hook_event;
+    hook->queue_context = notifier;
+    hook->queue_path = notifier->file.path;
+}
+
+void notifier_start(struct notifier *notifier) {
+    if (notifier->phase == NOTIFIER_OPEN) {
+        (void)uv_timer_init(notifier->hook->loop, &notifier->timer);
+        notifier->timer.data = notifier;
+        notifier->phase = NOTIFIER_RUNNING;
+        advance_clock(notifier);
+        /* Input that waited for this start may end the restored alerts. */
+        notifier->review_ms = notifier->now_ms + REVIEW_INTERVAL_MS;
+        alert_list_visit_active(&notifier->hook->alerts.list, adopt_alert,
+                                notifier);
+        notifier_wake(notifier);
+    }
+}
+
+bool notifier_is_busy(const struct notifier *notifier) {
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        if (notifier_target_is_busy(&notifier->targets[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void notifier_stop(struct notifier *notifier, bool is_reloading) {
+    if (notifier->phase != NOTIFIER_RUNNING) {
+        close_targets(notifier);
+        return;
+    }
+    notifier->phase = NOTIFIER_STOPPING;
+    notifier->is_reloading = is_reloading;
+    notifier->stop_ms =
+        monotonic_ms() + (is_reloading ? RELOAD_PATIENCE_MS : STOP_PATIENCE_MS);
+    /* At once, because the connection to the broker is about to close. */
+    (void)uv_timer_stop(&notifier->timer);
+    on_notifier_timer(&notifier->timer);
+}
+
+void notifier_close(struct notifier *notifier) {
+    if (notifier->hook == NULL || notifier->target_count == 0) {
+        return;
+    }
+    if (notifier->phase != NOTIFIER_STOPPED) {
+        close_targets(notifier);
+        (void)uv_run(notifier->hook->loop, UV_RUN_NOWAIT);
+    }
+    notifier->hook->queue = NULL;
+    notifier->hook->queue_path = NULL;
+    notify_file_close(&notifier->file);
+    if (notifier->queue.waiting_count != 0) {
+        news("undelivered notifications %s: %zu",
+             notifier->file.is_stale ? "that could not be saved"
+                                     : "kept for the next start",
+             notifier->queue.waiting_count);
+    }
+    notify_queue_clear(&notifier->queue);
+}

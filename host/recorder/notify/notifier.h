@@ -1,0 +1,104 @@
+/*
+ * notifier.h: turns events into notifications, and delivers them to targets.
+ *
+ * Module: recorder/notify. Spec: spec/notifications.md.
+ */
+#ifndef QRES_HOST_NOTIFIER_H
+#define QRES_HOST_NOTIFIER_H
+
+#include "hook.h"
+#include "notify_queue.h"
+
+struct settings;
+
+/* A target, with its running attempts and the counts of this run. */
+struct notifier_target {
+    struct notify_target config;
+    char name[24]; /* "ntfy", "ntfy-2" */
+    struct notifier *notifier;
+    size_t lane;
+    struct notify_attempt *attempts; /* oldest first */
+    unsigned running;
+    bool has_failed;      /* its last attempt has */
+    bool has_overflowed;  /* since it last had nothing waiting */
+    uint64_t probe_ms;    /* the earliest next retry while it fails */
+    uint64_t progress_ms; /* monotonic: when it was last idle or successful */
+    int64_t logged_s;
+    int64_t delivered_s; /* 0: never */
+    uint64_t delivered_count;
+    uint64_t failed_count;  /* attempts */
+    uint64_t dropped_count; /* given up, or pushed out of a full queue */
+};
+
+enum notifier_phase {
+    NOTIFIER_CLOSED,
+    NOTIFIER_OPEN, /* it only queues */
+    NOTIFIER_RUNNING,
+    NOTIFIER_STOPPING,
+    NOTIFIER_STOPPED /* it only queues */
+};
+
+/* Zeroed, it has no targets and ignores all calls. */
+struct notifier {
+    struct notifier_target targets[NOTIFY_TARGET_MAX];
+    size_t target_count;
+    /* Words an event for people. If NULL, its stream and text are used. */
+    void (*compose)(void *context, const struct hook_event *event,
+                    char title[NOTIFICATION_TITLE_SIZE],
+                    char message[NOTIFICATION_MESSAGE_SIZE]);
+    void *compose_context;
+
+    struct hook *hook;
+    enum notifier_phase phase;
+    struct notify_queue queue;
+    struct notify_file file;
+    uv_timer_t timer;
+    int64_t repeat_s; /* 0: no reminders */
+    uint64_t serial;  /* of the last entry */
+    /* Other times are on this clock, which is never set back, unless noted. */
+    uint64_t now_ms;
+    uint64_t wall_ms; /* the time of day at `now_ms` */
+    uint64_t due_ms;
+    uint64_t review_ms;
+    uint64_t stop_ms; /* monotonic */
+    bool is_reloading;
+    uint64_t overflow_count;
+};
+
+/* ==== Notifier (notifier.c) =============================================== */
+
+/* Before notifier_open(). The notifier closes the target. */
+void notifier_add_target(struct notifier *notifier,
+                         const struct notify_target *target);
+/* Restores the queue, and adds the hook's events to it from now on. */
+void notifier_open(struct notifier *notifier, const struct settings *settings,
+                   struct hook *hook);
+/* Starts delivering. */
+void notifier_start(struct notifier *notifier);
+/* Once a second: notices a step of the clock. */
+void notifier_tick(struct notifier *notifier);
+/* Whether a recorder whose input has ended should wait for deliveries. */
+bool notifier_is_busy(const struct notifier *notifier);
+/* Gives deliveries a few seconds. The rest wait for the next start. */
+void notifier_stop(struct notifier *notifier, bool is_reloading);
+/* After the loop has ended. */
+void notifier_close(struct notifier *notifier);
+
+/* Serves the targets in the next turn of the loop. */
+void notifier_wake(struct notifier *notifier);
+/* Changes and saves the targets that await an entry, which may free it. */
+void notifier_set_waiting(struct notifier *notifier, struct notify_entry *entry,
+                          unsigned waiting);
+
+/* ==== Delivery (notify_delivery.c) ======================================== */
+
+/* Applies the outcomes of finished attempts, and ends those that hang. */
+void notifier_target_settle(struct notifier_target *target);
+/* Starts the due attempts. Returns the time of the next, or UINT64_MAX. */
+uint64_t notifier_target_send(struct notifier_target *target);
+/* Ends a failure and retries at once; also for a delivered test message. */
+void notifier_target_recover(struct notifier_target *target);
+bool notifier_target_is_busy(const struct notifier_target *target);
+void notifier_target_close(struct notifier_target *target);
+
+#endif

@@ -1,0 +1,378 @@
+/*
+ * notify_delivery.c: sends the queue to one target, in order and with retries.
+ *
+ * Module: recorder/notify. Spec: spec/notifications.md 3.
+ */
+#include "notifier.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "wall_clock.h"
+
+#define RETRY_MIN_MS     UINT64_C(10000)
+#define RETRY_MAX_MS     UINT64_C(300000)
+#define OVERDUE_MS       60000
+#define HANGING_MS       600000
+#define REAL_WAIT_MIN_MS 5000 /* $QRES_CLOCK makes no target faster */
+#define REJECTION_MAX    3
+#define SUSPECT_ATTEMPTS 16 /* about an hour */
+#define LOG_INTERVAL_S   600
+
+struct notify_attempt {
+    struct delivery delivery;
+    struct notifier_target *target;
+    struct notify_entry *entry;
+    uint64_t start_ms; /* monotonic */
+    bool is_done;
+    bool is_cancelled;
+    enum delivery_outcome outcome;
+    char reason[NOTIFY_PROBLEM_SIZE];
+    struct notify_attempt *next;
+};
+
+static struct notify_lane *lane_of(const struct notifier_target *target) {
+    return &target->notifier->queue.lanes[target->lane];
+}
+
+static bool is_among(const struct notifier_target *target, unsigned targets) {
+    return (targets >> target->lane & 1) != 0;
+}
+
+static bool has_lasted(uint64_t start_ms, uint64_t duration_ms) {
+    uint64_t real_ms = monotonic_ms() - start_ms;
+
+    return real_ms >= REAL_WAIT_MIN_MS &&
+           real_ms * wall_clock_speed() >= duration_ms;
+}
+
+static const char *find_obstacle(const struct notifier_target *target) {
+    const struct notify_target *config = &target->config;
+
+    return config->type->find_obstacle != NULL
+               ? config->type->find_obstacle(config->context)
+               : NULL;
+}
+
+/* The nearest earlier entry of the subject that the target awaits, or NULL. */
+static struct notify_entry *find_earlier(const struct notifier_target *target,
+                                         const struct notify_entry *entry) {
+    struct notify_entry *earlier = entry->earlier;
+
+    while (earlier != NULL && !is_among(target, earlier->waiting)) {
+        earlier = earlier->earlier;
+    }
+    return earlier;
+}
+
+/* ---- outcomes ----------------------------------------------------------- */
+
+static void save_lane(const struct notifier_target *target) {
+    struct notify_file *file = &target->notifier->file;
+
+    notify_file_append(
+        file, notify_print_lane(file->queue, target->lane, &file->records));
+}
+
+static void note_problem(struct notifier_target *target, const char *problem) {
+    struct notify_lane *lane = lane_of(target);
+    bool is_new = lane->problem[0] == '\0';
+
+    (void)snprintf(lane->problem, sizeof lane->problem, "%s", problem);
+    if (is_new) {
+        lane->failing_since_s = wall_clock_s();
+        target->logged_s = 0;
+        save_lane(target);
+    }
+    if (news_is_due(&target->logged_s, LOG_INTERVAL_S)) {
+        news("cannot notify %s (%s): %s; notifications waiting: %zu",
+             target->name, target->config.label, problem, lane->waiting_count);
+    }
+}
+
+void notifier_target_recover(struct notifier_target *target) {
+    struct notify_lane *lane = lane_of(target);
+
+    /* Limited attempts keep their schedule, or they would be used up early. */
+    if (target->has_failed && target->config.type->attempt_max == 0) {
+        for (struct notify_entry *entry = target->notifier->queue.first;
+             entry != NULL; entry = entry->next) {
+            entry->progress[target->lane].due_ms = 0;
+        }
+        notifier_wake(target->notifier);
+    }
+    target->has_failed = false;
+    if (lane->problem[0] != '\0') {
+        news("notifications reach %s (%s) again", target->name,
+             target->config.label);
+        lane->problem[0] = '\0';
+        save_lane(target);
+    }
+}
+
+static void finish_entry(struct notifier_target *target,
+                         struct notify_entry *entry) {
+    notifier_set_waiting(target->notifier, entry,
+                         entry->waiting & ~(1u << target->lane));
+    target->has_overflowed &= lane_of(target)->waiting_count != 0;
+}
+
+static void give_up(struct notifier_target *target, struct notify_entry *entry,
+                    const char *reason) {
+    char problem[NOTIFY_PROBLEM_SIZE];
+
+    (void)snprintf(problem, sizeof problem,
+                   "gave up on the %.20s notification of %.60s at attempt %u: "
+                   "%.180s",
+                   entry->notification.kind, entry->notification.stream,
+                   entry->progress[target->lane].attempts, reason);
+    finish_entry(target, entry);
+    target->dropped_count++;
+    target->logged_s = 0;
+    note_problem(target, problem);
+    save_lane(target);
+}
+
+static void settle_success(struct notifier_target *target,
+                           struct notify_entry *entry) {
+    struct notify_entry *earlier;
+
+    target->delivered_count++;
+    target->delivered_s = wall_clock_s();
+    target->progress_ms = monotonic_ms();
+    notifier_target_recover(target);
+    while ((earlier = find_earlier(target, entry)) != NULL &&
+           !is_among(target, earlier->running)) {
+        give_up(target, earlier, "a later one of its alert has arrived");
+    }
+    if (entry->later != NULL) {
+        entry->later->progress[target->lane].strikes = 0;
+    }
+    finish_entry(target, entry);
+}
+
+/* Counts a failure, and returns whether the notification is beyond hope. */
+static bool add_strike(const struct notify_attempt *attempt) {
+    const struct notifier_target *target = attempt->target;
+    struct notify_entry *entry = attempt->entry;
+    struct notify_progress *progress = &entry->progress[target->lane];
+    unsigned attempt_max = target->config.type->attempt_max;
+
+    if (attempt_max != 0) {
+        /* Otherwise a program that always fails would fall ever further behind. */
+        for (struct notify_entry *each = entry; each != NULL;
+             each = each->later) {
+            each->progress[target->lane].strikes++;
+        }
+        return progress->strikes >= attempt_max ||
+               progress->attempts >= attempt_max ||
+               (attempt->is_cancelled && entry->later != NULL);
+    }
+    /* A target that accepts all but this one rejects it, whatever it replies. */
+    progress->strikes += attempt->outcome == DELIVERY_REJECTED ||
+                         (progress->attempts > SUSPECT_ATTEMPTS &&
+                          !target->has_failed && entry->later != NULL);
+    return progress->strikes >= REJECTION_MAX;
+}
+
+static uint64_t choose_retry_ms(const struct notify_progress *progress) {
+    unsigned count = progress->attempts > progress->strikes ? progress->attempts
+                                                            : progress->strikes;
+    uint64_t wait_ms = RETRY_MIN_MS;
+
+    while (count-- > 1 && wait_ms < RETRY_MAX_MS) {
+        wait_ms *= 2;
+    }
+    return wait_ms < RETRY_MAX_MS ? wait_ms : RETRY_MAX_MS;
+}
+
+static void settle_failure(const struct notify_attempt *attempt) {
+    struct notifier_target *target = attempt->target;
+    struct notify_progress *progress = &attempt->entry->progress[target->lane];
+
+    target->failed_count++;
+    progress->process = 0;
+    if (add_strike(attempt)) {
+        give_up(target, attempt->entry, attempt->reason);
+    } else {
+        progress->due_ms = target->notifier->now_ms + choose_retry_ms(progress);
+        note_problem(target, attempt->reason);
+    }
+    target->has_failed = true;
+}
+
+/* A program may retry by itself for as long as it holds up nothing else. */
+static void watch_attempt(struct notify_attempt *attempt) {
+    struct notifier_target *target = attempt->target;
+    const struct target_type *type = target->config.type;
+    const char *obstacle = find_obstacle(target);
+    bool is_crowded = 2 * target->running >= type->running_max &&
+                      lane_of(target)->waiting_count > target->running;
+
+    if (obstacle != NULL) {
+        note_problem(target, obstacle);
+    } else if (has_lasted(attempt->start_ms, OVERDUE_MS)) {
+        note_problem(target, "a delivery has been running for over a minute");
+    }
+    if (type->cancel != NULL && !attempt->is_cancelled &&
+        (attempt->entry->later != NULL || is_crowded) &&
+        has_lasted(attempt->start_ms, HANGING_MS)) {
+        attempt->is_cancelled = true;
+        type->cancel(target->config.context, &attempt->delivery);
+    }
+}
+
+void notifier_target_settle(struct notifier_target *target) {
+    for (struct notify_attempt **link = &target->attempts; *link != NULL;) {
+        struct notify_attempt *attempt = *link;
+
+        if (!attempt->is_done) {
+            watch_attempt(attempt);
+            link = &attempt->next;
+            continue;
+        }
+        *link = attempt->next;
+        target->running--;
+        attempt->entry->running &= ~(1u << target->lane);
+        if (attempt->outcome == DELIVERY_DONE) {
+            settle_success(target, attempt->entry);
+        } else {
+            settle_failure(attempt);
+        }
+        free(attempt);
+    }
+}
+
+/* ---- attempts ----------------------------------------------------------- */
+
+/* It only takes a note, because a back end may call it from send(). */
+static void on_attempt_done(struct delivery *delivery,
+                            enum delivery_outcome outcome, const char *reason) {
+    struct notify_attempt *attempt = delivery->context;
+
+    attempt->is_done = true;
+    attempt->outcome = outcome;
+    (void)snprintf(attempt->reason, sizeof attempt->reason, "%s",
+                   reason != NULL && reason[0] != '\0' ? reason : "failed");
+    notifier_wake(attempt->target->notifier);
+}
+
+static void start_attempt(struct notifier_target *target,
+                          struct notify_entry *entry) {
+    const struct target_type *type = target->config.type;
+    struct notify_progress *progress = &entry->progress[target->lane];
+    struct notify_file *file = &target->notifier->file;
+    struct notify_attempt **link = &target->attempts;
+    struct notify_attempt *attempt = malloc(sizeof *attempt);
+
+    if (attempt == NULL) {
+        note_problem(target, "out of memory");
+        return;
+    }
+    *attempt =
+        (struct notify_attempt){{&entry->notification, progress->attempts + 1,
+                                 on_attempt_done, attempt, progress->process},
+                                target,
+                                entry,
+                                .start_ms = monotonic_ms()};
+    while (*link != NULL) {
+        link = &(*link)->next;
+    }
+    *link = attempt;
+    if (target->running++ == 0 && !target->has_failed) {
+        target->progress_ms = attempt->start_ms;
+    }
+    entry->running |= 1u << target->lane;
+    if (type->attempt_max != 0 && progress->attempts >= type->attempt_max) {
+        on_attempt_done(&attempt->delivery, DELIVERY_FAILED,
+                        "the recorder stopped during the last attempt");
+        return;
+    }
+    progress->attempts++;
+    type->send(target->config.context, &attempt->delivery);
+    progress->process = attempt->delivery.process;
+    if (type->attempt_max != 0) {
+        notify_file_append(
+            file, notify_print_attempt(entry, target->lane, &file->records));
+    }
+}
+
+static bool is_next_in_order(const struct notifier_target *target,
+                             const struct notify_entry *entry) {
+    const struct notify_entry *earlier;
+
+    if (!is_among(target, entry->waiting & ~entry->running)) {
+        return false;
+    }
+    earlier = find_earlier(target, entry);
+    return earlier == NULL || (target->config.type->keeps_order &&
+                               is_among(target, earlier->running));
+}
+
+/*
+ * Starts the due entries of some classes, oldest first. Sets `retry` to the one
+ * that is due soonest among the rest.
+ */
+static void send_classes(struct notifier_target *target, unsigned classes,
+                         unsigned running_max, struct notify_entry **retry) {
+    bool is_probing =
+        target->has_failed && target->config.type->attempt_max == 0;
+    uint64_t now_ms = target->notifier->now_ms;
+
+    for (struct notify_entry *entry = target->notifier->queue.first;
+         entry != NULL && target->running < running_max; entry = entry->next) {
+        uint64_t due_ms = entry->progress[target->lane].due_ms;
+
+        if ((classes >> entry->notification.class & 1) == 0 ||
+            !is_next_in_order(target, entry)) {
+            continue;
+        }
+        if (due_ms == 0 || (due_ms <= now_ms && !is_probing)) {
+            start_attempt(target, entry);
+        } else if (*retry == NULL ||
+                   due_ms < (*retry)->progress[target->lane].due_ms) {
+            *retry = entry;
+        }
+    }
+}
+
+uint64_t notifier_target_send(struct notifier_target *target) {
+    unsigned running_max = target->config.type->running_max;
+    struct notify_entry *retry = NULL;
+    uint64_t now_ms = target->notifier->now_ms;
+    uint64_t due_ms;
+
+    if (lane_of(target)->waiting_count == target->running) {
+        return UINT64_MAX;
+    }
+    send_classes(target, NOTIFY_ALERTS, running_max, &retry);
+    send_classes(target, ~NOTIFY_ALERTS, (running_max + 1) / 2, &retry);
+    if (retry == NULL || target->running == running_max) {
+        return UINT64_MAX;
+    }
+    /* A target that is down gets one retry at a time, however many wait. */
+    due_ms = retry->progress[target->lane].due_ms;
+    if (due_ms <= now_ms && target->probe_ms <= now_ms) {
+        target->probe_ms = now_ms + RETRY_MIN_MS;
+        start_attempt(target, retry);
+    }
+    return due_ms > target->probe_ms ? due_ms : target->probe_ms;
+}
+
+bool notifier_target_is_busy(const struct notifier_target *target) {
+    return target->running != 0 && find_obstacle(target) == NULL &&
+           !has_lasted(target->progress_ms, OVERDUE_MS);
+}
+
+void notifier_target_close(struct notifier_target *target) {
+    notifier_target_settle(target);
+    target->config.type->close(target->config.context);
+    while (target->attempts != NULL) {
+        struct notify_attempt *attempt = target->attempts;
+
+        target->attempts = attempt->next;
+        free(attempt);
+    }
+    target->running = 0;
+}

@@ -1,0 +1,232 @@
+/*
+ * notify_file.c: keeps the queue of one recorder in STATE/alerts/queue-N.
+ *
+ * Module: recorder/notify. Spec: spec/notifications.md 6.
+ */
+#include "notify_queue.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "hook.h"
+#include "state_file.h"
+#include "wall_clock.h"
+
+#define QUEUE_PATH(file, slot)                                                 \
+    STATE_PATH("%s/alerts/queue-%u", (file)->state, slot)
+#define SLOT_COUNT       64
+#define COMPACTION_SIZE  131072
+#define REWRITE_RETRY_MS 5000
+
+static int lock_slot(const struct notify_file *file, unsigned slot,
+                     struct fault *fault) {
+    return state_file_lock(
+        STATE_PATH("%s/alerts/.lock-queue-%u", file->state, slot), "locked",
+        fault);
+}
+
+static int keep_slot(struct notify_file *file, unsigned slot, int lock) {
+    file->path = strdup(QUEUE_PATH(file, slot));
+    file->lock = lock;
+    if (file->path == NULL) {
+        (void)close(lock);
+        return QRES_E_MEMORY;
+    }
+    return QRES_OK;
+}
+
+static bool is_vacant(const char *path) {
+    struct stat status;
+
+    return stat(path, &status) != 0 ||
+           time(NULL) - status.st_mtime > ALERT_EXPIRY_S;
+}
+
+static int claim_slot(struct notify_file *file, struct fault *fault) {
+    for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+        const char *path = QUEUE_PATH(file, slot);
+        struct fault cause = {0};
+        int lock =
+            is_vacant(path) ? lock_slot(file, slot, &cause) : QRES_E_STATE;
+
+        if (lock >= 0 && is_vacant(path)) {
+            return fault_code(fault, keep_slot(file, slot, lock));
+        }
+        if (lock >= 0) {
+            (void)close(lock);
+        } else if (lock != QRES_E_STATE) {
+            return fault_set(fault, lock, "%s", cause.reason);
+        }
+    }
+    return fault_set(fault, QRES_E_STATE,
+                     "%u other recorders have queues in this state directory",
+                     SLOT_COUNT);
+}
+
+static void rewrite_queue(struct notify_file *file) {
+    struct qres_buffer text = {0};
+    struct fault fault = {0};
+
+    file->is_stale =
+        (file->path == NULL && claim_slot(file, &fault) != QRES_OK) ||
+        fault_code(&fault, notify_print_queue(file->queue, file->owner,
+                                              &text)) != QRES_OK ||
+        state_file_write(file->path, 0, qres_buffer_view(&text), &fault) !=
+            QRES_OK;
+    if (file->is_stale && !file->has_warned) {
+        news("cannot save the notification queue, will retry; delivery "
+             "continues from memory: %s",
+             fault.reason);
+    }
+    file->has_warned = file->is_stale;
+    file->retry_ms = file->is_stale ? monotonic_ms() + REWRITE_RETRY_MS : 0;
+    file->size = file->compacted_size = text.size;
+    qres_buffer_free(&text);
+}
+
+/* Returns whether the file belongs to this recorder. */
+static bool read_queue(struct notify_file *file, const char *path,
+                       bool must_load) {
+    struct string_array lines = {0};
+    struct fault fault = {0};
+    int result = checked_lines_read(path, &lines, &fault);
+    bool is_readable = result == QRES_OK || result == QRES_E_CHECKSUM;
+    bool is_own =
+        is_readable && notify_records_match(file->queue, file->owner, &lines);
+
+    if (!is_readable) {
+        news("cannot read the notification queue: %s", fault.reason);
+    }
+    if (is_own && must_load) {
+        size_t lost_count = notify_records_load(file->queue, &lines);
+
+        if (result != QRES_OK) {
+            news("warning: %s: skipped incomplete or damaged records", path);
+        }
+        if (lost_count != 0) {
+            news("warning: notifications discarded because their target was "
+                 "removed: %zu",
+                 lost_count);
+        }
+    }
+    string_array_free(&lines);
+    return is_own;
+}
+
+/* The first look takes no lock, which could hide the file from its owner. */
+static void adopt_slot(struct notify_file *file, unsigned slot) {
+    const char *path = QUEUE_PATH(file, slot);
+    struct fault ignored = {0};
+    int lock = platform_exists(path) && read_queue(file, path, false)
+                   ? lock_slot(file, slot, &ignored)
+                   : QRES_E_STATE;
+
+    if (lock == QRES_E_STATE) {
+        return;
+    }
+    /* A read-only disk prevents the lock, but must not prevent delivery. */
+    if (read_queue(file, path, true) && lock >= 0) {
+        if (file->queue->lane_count != 0 && file->path == NULL) {
+            (void)keep_slot(file, slot, lock);
+            return;
+        }
+        if (file->path != NULL) {
+            rewrite_queue(file);
+        }
+        if (!file->is_stale) {
+            (void)unlink(path);
+        }
+    }
+    if (lock >= 0) {
+        (void)close(lock);
+    }
+}
+
+void notify_file_open(struct notify_file *file) {
+    for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+        adopt_slot(file, slot);
+    }
+    if (file->queue->lane_count != 0) {
+        rewrite_queue(file);
+    }
+}
+
+void notify_file_append(struct notify_file *file, int printed) {
+    struct qres_buffer *records = &file->records;
+    int fd = printed == QRES_OK && !file->is_stale
+                 ? open(file->path, O_WRONLY | O_APPEND | O_CLOEXEC)
+                 : -1;
+
+    file->is_stale = fd < 0 || write(fd, records->data, records->size) !=
+                                   (ssize_t)records->size;
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    file->size += records->size;
+    records->size = 0;
+}
+
+static void on_sync_work(uv_work_t *work) {
+    struct notify_file *file = work->data;
+
+    file->is_synced = hook_sync_file(file->path);
+}
+
+static void start_sync(struct notify_file *file, uv_loop_t *loop);
+
+static void on_sync_done(uv_work_t *work, int status) {
+    struct notify_file *file = work->data;
+
+    file->is_syncing = false;
+    file->is_stale |= status != 0 || !file->is_synced;
+    start_sync(file, work->loop);
+}
+
+static void start_sync(struct notify_file *file, uv_loop_t *loop) {
+    if (file->needs_sync && !file->is_syncing && !file->is_stale) {
+        file->needs_sync = false;
+        file->work.data = file;
+        file->is_syncing =
+            uv_queue_work(loop, &file->work, on_sync_work, on_sync_done) == 0;
+    }
+}
+
+/* After a restart, a stale file would send old states after newer ones. */
+static void discard_if_outdated(const struct notify_file *file) {
+    if (file->is_stale && file->path != NULL &&
+        file->queue->waiting_count == 0) {
+        (void)unlink(file->path);
+    }
+}
+
+void notify_file_maintain(struct notify_file *file, uv_loop_t *loop) {
+    if (file->is_stale
+            ? monotonic_ms() >= file->retry_ms
+            : file->size > COMPACTION_SIZE + 2 * file->compacted_size) {
+        rewrite_queue(file);
+    }
+    discard_if_outdated(file);
+    start_sync(file, loop);
+}
+
+void notify_file_close(struct notify_file *file) {
+    bool is_needed = file->queue->count != 0;
+
+    for (size_t i = 0; i < file->queue->lane_count; i++) {
+        is_needed |= file->queue->lanes[i].problem[0] != '\0';
+    }
+    if (is_needed) {
+        rewrite_queue(file);
+        discard_if_outdated(file);
+    } else if (file->path != NULL) {
+        (void)unlink(file->path);
+    }
+    if (file->path != NULL) {
+        (void)close(file->lock);
+    }
+    free(file->path);
+    qres_buffer_free(&file->records);
+}

@@ -1,0 +1,344 @@
+/*
+ * notify_records.c: writes and reads the lines of a queue file.
+ *
+ * Module: recorder/notify. Spec: spec/notifications.md 6.
+ */
+#include "notify_queue.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "qres/hash.h"
+#include "recorder_alerts.h"
+#include "settings.h"
+#include "state_file.h"
+
+#define CHECKSUM_SIZE 9 /* with its space */
+#define NUMBER_MAX    10
+#define STRING_MAX    6
+
+enum record_type { OWNER, TARGET, ENTRY, STATE, ATTEMPT, RECORD_TYPE_COUNT };
+enum { FLAG_END = 1, FLAG_SINGLE = 2 };
+
+static const struct {
+    const char *name;
+    size_t number_count;
+    size_t string_count;
+} layouts[RECORD_TYPE_COUNT] = {{"owner", 2, 0},
+                                {"target", 3, 1},
+                                {"entry", 10, 6},
+                                {"state", 5, 0},
+                                {"attempt", 5, 0}};
+
+struct queue_record {
+    enum record_type type;
+    uint64_t numbers[NUMBER_MAX];
+    const char *strings[STRING_MAX];
+};
+
+/* ---- writing ------------------------------------------------------------ */
+
+static int print_escaped(const char *text, struct qres_buffer *out) {
+    for (;; text++) {
+        size_t size = strcspn(text, "\t\n\\");
+
+        RETURN_IF_ERROR(qres_buffer_put(out, text, size));
+        text += size;
+        if (*text == '\0') {
+            return QRES_OK;
+        }
+        RETURN_IF_ERROR(qres_buffer_put(
+            out, *text == '\t' ? "\\t" : (*text == '\n' ? "\\n" : "\\\\"), 2));
+    }
+}
+
+static int print_record(const struct queue_record *record,
+                        struct qres_buffer *out) {
+    size_t start = out->size + CHECKSUM_SIZE;
+    char checksum[CHECKSUM_SIZE + 1];
+
+    RETURN_IF_ERROR(state_file_print(out, "%*s%s", CHECKSUM_SIZE, "",
+                                     layouts[record->type].name));
+    for (size_t i = 0; i < layouts[record->type].number_count; i++) {
+        RETURN_IF_ERROR(
+            state_file_print(out, "\t%" PRIu64, record->numbers[i]));
+    }
+    for (size_t i = 0; i < STRING_MAX && record->strings[i] != NULL; i++) {
+        RETURN_IF_ERROR(qres_buffer_put(out, "\t", 1));
+        RETURN_IF_ERROR(print_escaped(record->strings[i], out));
+    }
+    (void)snprintf(checksum, sizeof checksum, "%08" PRIx32 " ",
+                   qres_crc32c(0, out->data + start, out->size - start));
+    memcpy(out->data + start - CHECKSUM_SIZE, checksum, CHECKSUM_SIZE);
+    return qres_buffer_put(out, "\n", 1);
+}
+
+int notify_print_lane(const struct notify_queue *queue, size_t lane,
+                      struct qres_buffer *out) {
+    const struct notify_lane *own = &queue->lanes[lane];
+    const struct queue_record record = {
+        TARGET,
+        {lane, own->digest, (uint64_t)own->failing_since_s},
+        {own->problem}};
+
+    return print_record(&record, out);
+}
+
+int notify_print_entry(const struct notify_entry *entry,
+                       struct qres_buffer *out) {
+    const struct notification *own = &entry->notification;
+    const struct queue_record record = {
+        ENTRY,
+        {entry->subject, entry->serial, entry->waiting, own->repeat,
+         (uint64_t)entry->sent_s, own->id, own->alert_id,
+         (uint64_t)own->time_ms, own->class,
+         (own->is_end ? FLAG_END : 0u) | (entry->is_single ? FLAG_SINGLE : 0u)},
+        {own->kind, own->stream, own->series, own->text, own->title,
+         own->message}};
+
+    return print_record(&record, out);
+}
+
+int notify_print_state(const struct notify_entry *entry,
+                       struct qres_buffer *out) {
+    const struct queue_record record = {
+        STATE,
+        .numbers = {entry->subject, entry->serial, entry->waiting,
+                    entry->notification.repeat, (uint64_t)entry->sent_s}};
+
+    return print_record(&record, out);
+}
+
+int notify_print_attempt(const struct notify_entry *entry, size_t lane,
+                         struct qres_buffer *out) {
+    const struct notify_progress *progress = &entry->progress[lane];
+    const struct queue_record record = {
+        ATTEMPT, .numbers = {entry->subject, entry->serial, lane,
+                             progress->attempts, (uint64_t)progress->process}};
+
+    return print_record(&record, out);
+}
+
+static uint64_t sum_digests(const struct notify_queue *queue) {
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < queue->lane_count; i++) {
+        sum += queue->lanes[i].digest;
+    }
+    return sum;
+}
+
+int notify_print_queue(const struct notify_queue *queue, uint64_t owner,
+                       struct qres_buffer *out) {
+    const struct queue_record record = {OWNER,
+                                        .numbers = {owner, sum_digests(queue)}};
+
+    RETURN_IF_ERROR(print_record(&record, out));
+    for (size_t i = 0; i < queue->lane_count; i++) {
+        RETURN_IF_ERROR(notify_print_lane(queue, i, out));
+    }
+    for (const struct notify_entry *entry = queue->first; entry != NULL;
+         entry = entry->next) {
+        RETURN_IF_ERROR(notify_print_entry(entry, out));
+        for (size_t i = 0; i < queue->lane_count; i++) {
+            if (entry->progress[i].attempts != 0) {
+                RETURN_IF_ERROR(notify_print_attempt(entry, i, out));
+            }
+        }
+    }
+    return QRES_OK;
+}
+
+/* ---- reading ------------------------------------------------------------ */
+
+static const char *unescape_field(char *text) {
+    char *out = text;
+
+    for (const char *in = text; *in != '\0'; in++) {
+        if (*in == '\\' && in[1] != '\0') {
+            in++;
+            *out++ = (char)(*in == 't' ? '\t' : (*in == 'n' ? '\n' : *in));
+        } else {
+            *out++ = *in;
+        }
+    }
+    *out = '\0';
+    return text;
+}
+
+static bool parse_record(char *line, struct queue_record *record) {
+    char *fields[NUMBER_MAX + STRING_MAX];
+    size_t count;
+
+    *record = (struct queue_record){OWNER, {0}, {"", "", "", "", "", ""}};
+    if (!alert_split(line, fields, 2)) {
+        return false;
+    }
+    while (strcmp(line, layouts[record->type].name) != 0) {
+        if (++record->type == RECORD_TYPE_COUNT) {
+            return false;
+        }
+    }
+    count = layouts[record->type].number_count;
+    if (!alert_split(fields[1], fields,
+                     count + layouts[record->type].string_count)) {
+        return false;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (!scalar_read_unsigned(qres_cell_of(fields[i]),
+                                  &record->numbers[i])) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < layouts[record->type].string_count; i++) {
+        record->strings[i] = unescape_field(fields[count + i]);
+    }
+    return true;
+}
+
+bool notify_records_match(const struct notify_queue *queue, uint64_t owner,
+                          const struct string_array *lines) {
+    struct queue_record record;
+    char line[64];
+
+    (void)snprintf(line, sizeof line, "%s",
+                   lines->count != 0 ? lines->items[0] : "");
+    if (!parse_record(line, &record) || record.type != OWNER) {
+        return queue->lane_count != 0; /* damaged; someone has to deliver it */
+    }
+    return settings_is_same_recorder(record.numbers[0], owner) ||
+           record.numbers[1] == sum_digests(queue);
+}
+
+struct queue_loader {
+    struct notify_queue *queue;
+    unsigned lanes[NOTIFY_TARGET_MAX]; /* the bit of each target of the file */
+    unsigned known;                    /* all those bits */
+};
+
+/* While loading, an entry waits for this in place of the removed targets. */
+#define REMOVED_TARGET (1u << NOTIFY_TARGET_MAX)
+
+static int64_t limit_number(uint64_t number, int64_t max) {
+    return number < (uint64_t)max ? (int64_t)number : max;
+}
+
+static void load_target(struct queue_loader *loader,
+                        const struct queue_record *record) {
+    for (size_t i = 0; i < loader->queue->lane_count; i++) {
+        struct notify_lane *lane = &loader->queue->lanes[i];
+
+        if (lane->digest == record->numbers[1] &&
+            record->numbers[0] < NOTIFY_TARGET_MAX) {
+            loader->lanes[record->numbers[0]] |= 1u << i;
+            loader->known |= 1u << i;
+            lane->failing_since_s =
+                limit_number(record->numbers[2], ALERT_TIME_MAX_S);
+            (void)snprintf(lane->problem, sizeof lane->problem, "%s",
+                           record->strings[0]);
+        }
+    }
+}
+
+/* New targets replace removed ones, as when a mistyped address is corrected. */
+static void load_state(const struct queue_loader *loader,
+                       struct notify_entry *entry, const uint64_t *numbers) {
+    unsigned heirs =
+        notify_queue_route(loader->queue, entry->notification.class) &
+        ~loader->known;
+    unsigned fallback = heirs != 0 ? heirs : REMOVED_TARGET;
+    unsigned waiting = 0;
+
+    for (size_t i = 0; i < NOTIFY_TARGET_MAX; i++) {
+        if ((numbers[2] >> i & 1) != 0) {
+            waiting |= loader->lanes[i] != 0 ? loader->lanes[i] : fallback;
+        }
+    }
+    entry->notification.repeat = (unsigned)limit_number(numbers[3], INT_MAX);
+    entry->sent_s = limit_number(numbers[4], ALERT_TIME_MAX_S);
+    notify_queue_set_waiting(loader->queue, entry, waiting);
+    notify_queue_release(loader->queue, entry);
+}
+
+static struct notify_entry *load_entry(struct notify_queue *queue,
+                                       const struct queue_record *record) {
+    const uint64_t *numbers = record->numbers;
+    const struct notify_entry model = {
+        {.id = numbers[5],
+         .alert_id = numbers[6],
+         .time_ms = limit_number(numbers[7], 1000 * ALERT_TIME_MAX_S),
+         .class =
+             (enum notification_class)limit_number(numbers[8], NOTIFY_FINDING),
+         .is_end = (numbers[9] & FLAG_END) != 0,
+         .kind = record->strings[0],
+         .stream = record->strings[1],
+         .series = record->strings[2],
+         .text = record->strings[3],
+         .title = record->strings[4],
+         .message = record->strings[5]},
+        .subject = numbers[0],
+        .serial = numbers[1],
+        .is_single = (numbers[9] & FLAG_SINGLE) != 0};
+
+    return notify_queue_add(queue, &model);
+}
+
+static void load_attempt(const struct queue_loader *loader,
+                         struct notify_entry *entry, const uint64_t *numbers) {
+    for (size_t i = 0; i < loader->queue->lane_count; i++) {
+        if (numbers[2] < NOTIFY_TARGET_MAX &&
+            ((loader->lanes[numbers[2]] & entry->waiting) >> i & 1) != 0) {
+            entry->progress[i] = (struct notify_progress){
+                .attempts = (unsigned)limit_number(numbers[3], INT_MAX),
+                .process = (int)limit_number(numbers[4], INT_MAX)};
+        }
+    }
+}
+
+static void load_change(const struct queue_loader *loader,
+                        const struct queue_record *record) {
+    struct notify_entry *entry =
+        notify_queue_find(loader->queue, record->numbers[0]);
+
+    while (entry != NULL && entry->serial != record->numbers[1]) {
+        entry = entry->earlier;
+    }
+    if (entry == NULL && record->type == ENTRY) {
+        entry = load_entry(loader->queue, record);
+    }
+    if (entry != NULL && record->type == ATTEMPT) {
+        load_attempt(loader, entry, record->numbers);
+    } else if (entry != NULL) {
+        load_state(loader, entry, record->numbers);
+    }
+}
+
+size_t notify_records_load(struct notify_queue *queue,
+                           const struct string_array *lines) {
+    struct queue_loader loader = {.queue = queue};
+    size_t lost_count = 0;
+
+    for (size_t i = 0; i < lines->count; i++) {
+        struct queue_record record;
+
+        if (!parse_record(lines->items[i], &record)) {
+            continue;
+        }
+        if (record.type == TARGET) {
+            load_target(&loader, &record);
+        } else if (record.type != OWNER) {
+            load_change(&loader, &record);
+        }
+    }
+    for (struct notify_entry *entry = queue->first, *next; entry != NULL;
+         entry = next) {
+        next = entry->next;
+        lost_count += (entry->waiting & REMOVED_TARGET) != 0;
+        notify_queue_set_waiting(queue, entry,
+                                 entry->waiting & ~REMOVED_TARGET);
+        notify_queue_release(queue, entry);
+    }
+    return lost_count;
+}

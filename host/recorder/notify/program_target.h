@@ -1,0 +1,20 @@
+/*
+ * program_target.h: delivers notifications to the `exec` program.
+ *
+ * Module: recorder/notify. Spec: spec/notifications.md 7.
+ */
+#ifndef QRES_HOST_PROGRAM_TARGET_H
+#define QRES_HOST_PROGRAM_TARGET_H
+
+#include <uv.h>
+
+#include "notification.h"
+
+/*
+ * Sets all of `target` but its classes; false without memory. `exec` must
+ * outlive it. No shell is involved; see "Quoted words" in base_cli.h.
+ */
+bool program_target_open(struct notify_target *target, uv_loop_t *loop,
+                         const char *exec);
+
+#endif
