@@ -787,13 +787,13 @@ const struct setting_key setting_keys[] = {
              "training steps",
      .details = "Applies to swarms with aggregators. A change that "
                 "is submitted with a timeout of 0 stays an hour longer."},
-    {.name = NULL},
     {"notify-repeat", "DURATION", TOPIC_GENERAL, TEXT("duration or `off`"),
      OF(notify_repeat), .check = check_notify_repeat, .initial = "off",
      .is_quiet = true,
      .help = "repeat the notification of a rule, incident or failure at this "
              "interval, until its alert ends or is acknowledged",
      .details = "The units are m, h and d."},
+    {.name = NULL},
 };
 
 _Static_assert(sizeof setting_keys / sizeof setting_keys[0] <= SETTING_KEYS,
