@@ -12,6 +12,7 @@ import re
 import sys
 import time
 import urllib.request
+import zipfile
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
@@ -103,7 +104,7 @@ Home = dict[Entity, Readings]
 Log = Iterator[tuple[Entity, int, float]]
 
 
-def parse_day(text: str) -> int:
+def parse_time(text: str) -> int:
     return int(datetime.fromisoformat(text).replace(tzinfo=UTC).timestamp())
 
 
@@ -166,6 +167,32 @@ def read_open_smart_home(root: Path, _: range) -> Log:
                 yield entity, int(at), float(text)
 
 
+def read_passive_house(root: Path, span: range) -> Log:
+    """Ten-minute means of nine Zigbee sensors, and the Wh that four circuits used."""
+    rooms = ("Kitchen", "Living room", "Laundry", "Office", "Bathroom", "Outside",
+             "Ironing room", "Second bedroom", "Main bedroom")
+    sensors = {f"{prefix}{number}": find_entity(room, key)
+               for number, room in enumerate(rooms, 1)
+               for prefix, key in (("T", "temperature"), ("RH_", "humidity"))}
+    circuits = {"Appliances": "Appliances meter", "ECS": "Hot water",
+                "lights": "Lights", "Ventilation": "Ventilation"}
+    totals = dict.fromkeys(circuits, 0.0)
+    path = zipfile.Path(root / "energy_weather_temp.zip", "energy_weather_temp.csv")
+    with path.open() as file:
+        for row in csv.DictReader(file, skipinitialspace=True):
+            if (time_s := parse_time(row["date"])) >= span.stop:
+                break
+            for column, text in row.items():
+                if time_s < span.start or text in ("NA", "NaN"):
+                    continue
+                if column in sensors:
+                    yield sensors[column], time_s, round(float(text), 1)
+                elif device := circuits.get(column):
+                    totals[column] += float(text)
+                    yield find_entity(device, "power"), time_s, 6 * float(text)
+                    yield find_entity(device, "energy"), time_s, totals[column] / 1000
+
+
 def keep_changes(readings: Iterable[tuple[int, float]]) -> Readings:
     """Without `force_update`, Home Assistant does not write a repeated value."""
     return [next(run) for _, run in groupby(readings, itemgetter(1))]
@@ -183,7 +210,7 @@ class Recording:
 
     @property
     def span(self) -> range:
-        start_s = parse_day(self.first_day)
+        start_s = parse_time(self.first_day)
         return range(start_s, start_s + self.days * DAY)
 
     def load(self, data: Path) -> Home:
@@ -198,6 +225,8 @@ class Recording:
 
 RECORDINGS = {
     "february": Recording("Smart-House", read_smart_house, "2024-02-01", 30, 7),
+    "passive": Recording("Reconstruction_of_indoor_temperatures", read_passive_house,
+                         "2016-02-01", 28),
     "july": Recording("Smart-House", read_smart_house, "2023-06-22", 28, 7),
     "november": Recording("Smart-House", read_smart_house, "2023-11-01", 28),
     "flat": Recording("OpenSmartHomeData", read_open_smart_home, "2017-03-19", 28),

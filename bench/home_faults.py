@@ -1,7 +1,7 @@
 """home_faults.py: adds seeded sensor and meter faults to the log of a home."""
 
 import random
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import pairwise
 
 from home_data import DAY, HOUR, Entity, Home, Readings
@@ -23,8 +23,10 @@ class Fault:
         return f"{self.kind}{sign} of {self.entity.id}"
 
     def affects(self, entity: Entity) -> bool:
-        if self.kind in ("dead sensor", "stopped meter"):
+        if self.kind == "dead sensor":
             return entity.device == self.entity.device
+        if self.kind == "stopped meter":  # in all its tariffs
+            return replace(entity, label=self.entity.label) == self.entity
         return entity == self.entity
 
     def apply(self, readings: Readings) -> Readings:
@@ -63,7 +65,7 @@ def is_candidate(fault: Fault, readings: Readings) -> bool:
     if fault.kind == "leak":
         return entity.kind.device_class in ("gas", "water")
     if fault.kind == "stopped meter":
-        return entity.device.endswith(" meter")
+        return entity.device.endswith(" meter") and entity.kind.device_class != "power"
     is_saturated = fault.kind in ("offset", "drift") and fault.sign * max(day) > 85
     return (entity.kind.device_class in ERRORS and entity.kind.domain == "sensor"
             and "weather" not in entity.device and not is_saturated)

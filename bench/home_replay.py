@@ -15,7 +15,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests/support"))
 
 from stepped_recorder import SteppedRecorder
 
-PROGRAM = """sh -c 'printf "%s\\n" "$*" >>events' sh"""
+# QRES_TEXT names series by their tags, as the last argument does in release 0.5.
+PROGRAM = """sh -c 'printf "%s\\n" "$1 $2 ${QRES_TEXT:-$3}" >>events' sh"""
 
 
 class Event(NamedTuple):
