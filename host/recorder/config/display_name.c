@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "series_settings.h"
 #include "state_paths.h"
 #include "utf8.h"
 
@@ -230,6 +231,26 @@ static void describe_field(struct naming *naming, struct display_name *out) {
     }
 }
 
+static void replace_words(char *out, size_t out_size, const char *text) {
+    if (text != NULL) {
+        out[0] = '\0';
+        add_words(out, out_size, qres_cell_of(text));
+    }
+}
+
+static void apply_name_settings(const struct naming *naming,
+                                struct display_name *out) {
+    struct series_options options =
+        series_options_find(naming->names->settings, naming->names->state,
+                            naming->stream, naming->field, naming->key);
+    bool has_field = out->field[0] != '\0';
+
+    replace_words(out->device, sizeof out->device, options.device_name);
+    replace_words(has_field ? out->field : out->device, DISPLAY_TEXT_SIZE,
+                  options.name);
+    replace_words(out->unit, sizeof out->unit, options.unit);
+}
+
 void display_name_find(const struct display_names *names, const char *stream,
                        const char *series, struct display_name *out) {
     struct naming naming = {.names = names, .stream = stream};
@@ -246,6 +267,7 @@ void display_name_find(const struct display_names *names, const char *stream,
                      read_tag(&naming, "domain").size != 0;
     find_device_name(&naming, out);
     describe_field(&naming, out);
+    apply_name_settings(&naming, out);
     ADD_WORDS(out->name, qres_cell_of(out->device));
     ADD_WORDS(out->name, qres_cell_of(out->field));
 }
