@@ -3,24 +3,50 @@
   import { address } from "./address.svelte";
   import { connection } from "./connection.svelte";
   import { frame } from "./frame.svelte";
+  import { activeAlerts, alertCount, isHandled } from "./health/alerts";
   import { pages } from "./pages";
   import { theme } from "./theme.svelte";
   import TokenPrompt from "./TokenPrompt.svelte";
   import ZonePicker from "./ZonePicker.svelte";
 
-  const page = $derived(
-    pages.find((one) => one.address === address.page) ?? pages.find((one) => one.address === "explore")!,
-  );
+  /** Without a page in the address: Overview for a recorder, and Explore for files and for its old links. */
+  let home = $state<string>();
+  const named = $derived(pages.find((one) => one.address === (address.page || (address.query && "explore"))));
+  const page = $derived(named ?? pages.find((one) => one.address === (home ?? "explore"))!);
+  const alerts = $derived(connection.state === "live" ? activeAlerts(connection.said!) : []);
   /** Samples, files and simulations are never "Live". */
   const showsRecorder = $derived(
     frame.isLive || (["overview", "explore", "health", "hive"].includes(page.address) && frame.kind !== "File"),
   );
   const news = $derived(showsRecorder || connection.state === "error" ? connection.news : undefined);
   const other = $derived(theme.current === "dark" ? "light" : "dark");
+  /** A phone shows the swarm views only on request. */
+  let showsViews = $derived(page.group === "swarm");
+
+  $effect(() => {
+    if (named) return;
+    connection.greet();
+    if (connection.state !== "asking") home ??= connection.said ? "overview" : "explore";
+    if (home === "overview") address.replace(home);
+  });
 </script>
 
 {#snippet words(said: { kind: string; status: string } | undefined)}
   {#if said}<b>{said.kind}</b>{said.status && `, ${said.status}`}{/if}
+{/snippet}
+
+{#snippet links(group: string)}
+  {#each pages.filter((one) => one.group === group) as one (one.address)}
+    <li>
+      <a href={address.linkTo(one.address)} aria-current={one === page && (named || home) ? "page" : undefined}>
+        {one.name}
+        {#if one.address === "health" && alerts.length > 0}
+          <b class="count" class:handled={alerts.every(isHandled)} title={alertCount(alerts)}>{alerts.length}</b>
+        {/if}
+        <span>{one.line}</span>
+      </a>
+    </li>
+  {/each}
 {/snippet}
 
 <svelte:head><title>{page.name} - QRES</title></svelte:head>
@@ -48,26 +74,20 @@
   </button>
 </header>
 <nav aria-label="Pages">
-  <ul>
-    {#each pages.filter((one) => !one.isAside) as one (one.address)}
-      <li>
-        <a
-          href={address.linkTo(one.address)}
-          aria-current={one === page ? "page" : undefined}
-        >
-          {one.name} <span>{one.line}</span>
-        </a>
-      </li>
-    {/each}
-  </ul>
+  <ul>{@render links("site")}</ul>
+  <p id="views">Swarm views</p>
+  <button class="quiet" aria-expanded={showsViews} onclick={() => (showsViews = !showsViews)}>Swarm views</button>
+  <ul aria-labelledby="views" class:folded={!showsViews}>{@render links("swarm")}</ul>
 </nav>
 <main id="page" tabindex="-1">
-  <h1 class="unseen">{page.name}</h1>
-  {#await page.load() then { default: Page }}
-    <Page />
-  {:catch}
-    <p>This page could not be loaded. Check that the server is running.</p>
-  {/await}
+  {#if named || home}
+    <h1 class="unseen">{page.name}</h1>
+    {#await page.load() then { default: Page }}
+      <Page />
+    {:catch}
+      <p>This page could not be loaded. Check that the server is running.</p>
+    {/await}
+  {/if}
 </main>
 <footer>
   {#each frame.facts as fact, i (i)}<p>{fact}</p>{/each}
@@ -123,6 +143,27 @@
     font-size: 14px;
     font-weight: 500;
     text-decoration: none;
+  }
+  nav p {
+    margin: 12px 0 4px;
+    padding: 16px 0 0 var(--pad);
+    border-top: 1px solid var(--line);
+    font-size: 12px;
+    font-weight: 600;
+    color: var(--ink3);
+  }
+  nav button {
+    display: none;
+  }
+  .count {
+    padding: 1px 6px;
+    border-radius: 12px;
+    font-size: 11px;
+    color: var(--bg);
+    background: var(--fault);
+  }
+  .handled {
+    background: var(--prestorm);
   }
   nav a:hover,
   nav a[aria-current] {
@@ -224,9 +265,18 @@
       border-right: 0;
       border-bottom: 1px solid var(--line);
     }
+    nav,
     nav ul {
       display: flex;
       flex-wrap: wrap;
+    }
+    nav button {
+      display: block;
+      margin: 1px 0 0 auto;
+    }
+    nav p,
+    nav .folded {
+      display: none;
     }
     nav a {
       padding: 6px 8px;

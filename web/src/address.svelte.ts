@@ -31,6 +31,11 @@ export const address = {
     location.hash = `${page}${query && `?${query}`}`;
     update();
   },
+  /** Opens a page in place of the current entry of the history. */
+  replace(page: string): void {
+    history.replaceState(null, "", `#${page}`);
+    update();
+  },
   /** The link of the menu, which returns to the last view of Explore. */
   linkTo(page: string): string {
     const query = page !== "explore" ? "" : page === current.page ? this.query : exploreQuery;

@@ -10,8 +10,8 @@ export interface Page {
   name: string;
   /** The second line in the menu. */
   line: string;
-  /** Not in the menu; the footer leads there. */
-  isAside?: true;
+  /** Its part of the menu. Without one, the footer links to it. */
+  group?: "site" | "swarm";
   load: () => Promise<{ default: Component }>;
 }
 
@@ -20,49 +20,55 @@ export const pages: [Page, ...Page[]] = [
     address: "overview",
     name: "Overview",
     line: "Devices at a glance",
+    group: "site",
     load: () => import("./pages/SiteOverview.svelte"),
   },
   {
     address: "explore",
     name: "Explore",
     line: "Plot recorded data",
+    group: "site",
     load: () => import("./pages/Explore.svelte"),
   },
   {
     address: "health",
     name: "Health",
     line: "Alerts and sources",
+    group: "site",
     load: () => import("./pages/Health.svelte"),
   },
   {
     address: "hive",
     name: "Hive Mind",
     line: "Live fleet status",
+    group: "swarm",
     load: () => import("./pages/HiveMind.svelte"),
   },
   {
     address: "god",
     name: "God View",
     line: "Simulate a storm",
+    group: "swarm",
     load: () => import("./pages/GodView.svelte"),
   },
   {
     address: "weather",
     name: "Weather Replay",
     line: "Replay 19 days",
+    group: "swarm",
     load: () => import("./pages/WeatherReplay.svelte"),
   },
   {
     address: "neural",
     name: "Neural Graph",
     line: "How a node predicts",
+    group: "swarm",
     load: () => import("./pages/NeuralGraph.svelte"),
   },
   {
     address: "evidence",
     name: "Evidence",
     line: "Measured claims",
-    isAside: true,
     load: () => import("./pages/Evidence.svelte"),
   },
 ];

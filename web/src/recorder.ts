@@ -48,6 +48,25 @@ export interface Broker {
   events_dropped: number;
 }
 
+export interface NotificationTarget {
+  name: string;
+  label: string;
+  queued: number;
+  failed_attempts: number;
+  dropped: number;
+  is_failing: boolean;
+  problem: string | null;
+  /** Unix seconds. */
+  failing_since: number | null;
+  last_delivered: number | null;
+}
+
+export interface Notifications {
+  overflowed: number;
+  is_saved: boolean;
+  targets: NotificationTarget[];
+}
+
 export interface Process {
   uptime_s: number;
   load: number;
@@ -65,6 +84,9 @@ export interface Alert {
   /** Older recorders have none of the following. */
   id?: string;
   rule?: string;
+  no_readings?: boolean;
+  /** Part of an outage that another alert reports. */
+  is_grouped?: boolean;
   acknowledged_ms?: number | null;
   silenced_until_ms?: number | null;
   silence?: string | null;
@@ -75,14 +97,26 @@ export interface Silence extends Pick<Alert, "kind" | "stream" | "series" | "nod
   until_ms: number;
 }
 
+/** The state of a rule for one series. */
+export interface RuleCheck {
+  stream: string;
+  series: string | null;
+  state: "ok" | "pending" | "firing" | "no_readings";
+  since_ms: number | null;
+}
+
 export interface Rule {
   name: string;
   expression: string;
+  operator?: string;
+  threshold?: number | string | null;
   state: "unmatched" | "ok" | "pending" | "firing";
   /** Numbers of series. */
   series: number;
   pending: number;
   firing: number;
+  no_readings?: number;
+  checks?: RuleCheck[];
   problem: string | null;
 }
 
@@ -212,6 +246,7 @@ export interface Status {
   pid: number;
   process: Process;
   mqtt?: Broker;
+  notifications?: Notifications;
   forward?: { targets: ForwardTarget[] };
   receive?: { sites: { site: string; rows: number; last_batch: number }[] };
   node?: Node;
@@ -278,8 +313,9 @@ const ANSWER = {
   reputation: [{}],
   alerts: [{ kind: "", stream: "", start_ms: 0, text: "" }],
   incidents: [{ stream: "", start_ms: 0, text: "", columns: [""], kinds: [""] }],
-  rules: [{ name: "", expression: "" }],
+  rules: [{ name: "", expression: "", checks: [{ stream: "" }] }],
   silences: [{ id: "", stream: "", until_ms: 0 }],
+  notifications: { targets: [{ name: "" }] },
   forward: { targets: [{ url: "" }] },
 };
 

@@ -33,13 +33,18 @@ function solid(label: string, severity: Severity, path: string): Look {
 const hollow: typeof solid = (...look) => ({ ...solid(...look), isHollow: true });
 
 const OFFLINE = solid("Offline", "fault", SQUARE);
+const FAILING = hollow("Failing", "fault", CROSS);
 const STUCK = solid("Stuck", "fault", BARS);
 
 export const LOOKS = {
   unwritten: hollow("Cannot write", "fault", CROSS),
   rule: solid("Rule firing", "fault", EXCLAMATION),
+  unread: hollow("No readings", "fault", SQUARE),
   overdue: hollow("Overdue", "fault", CROSS),
-  unreachable: hollow("Failing", "fault", CROSS),
+  unreachable: FAILING,
+  "broker-lost": FAILING,
+  "forward-failed": FAILING,
+  stalled: FAILING,
   distrusted: solid("Distrusted", "fault", WEDGE),
   missing: OFFLINE,
   silent: OFFLINE,

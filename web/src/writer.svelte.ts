@@ -23,7 +23,8 @@ async function send(path: string, body: object | undefined): Promise<Response> {
     body: isForm ? body : (JSON.stringify(body) ?? null),
     // With credentials, a wrong token would open the browser's own login dialog.
     credentials: token ? "omit" : "same-origin",
-    signal: AbortSignal.timeout(30000),
+    // A test notification waits for its slowest target.
+    signal: AbortSignal.timeout(75000),
   }).catch(() => {
     throw new Error("the recorder is not responding; check the connection and try again");
   });

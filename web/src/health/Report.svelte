@@ -8,8 +8,9 @@
   import type { Alerts, Said, SensorCheck } from "../recorder";
   import Storage from "../storage/Storage.svelte";
   import { count, megabytes, percent, some } from "../words";
-  import { activeProblems, affected, fromAlert, groupProblems } from "./alerts";
+  import { activeAlerts, activeProblems, affected, alertCount, fromAlert, groupProblems, handledCounts } from "./alerts";
   import { storedSensors, storedStreams, type StoredSensor, type StoredStream } from "./archive";
+  import Notifications from "./Notifications.svelte";
   import { Polled } from "./polled.svelte";
   import Table from "./Table.svelte";
   import { alertRow, connectionRows, deviceRows, neighbourRows, ruleRows, sensorRows, silenceRows, sourceRows } from "./tables";
@@ -28,20 +29,13 @@
   const { node, process } = $derived(said.status);
   const isLive = $derived(connection.state === "live");
   const problems = $derived(activeProblems(said));
-  const listed = $derived(groupProblems(problems, showsFindings ? undefined : said.incidents));
-  const sources = $derived(sourceRows(said, streams.value, listed));
+  const alerts = $derived(activeAlerts(said));
+  const sources = $derived(sourceRows(said, streams.value, alerts));
   const stream = $derived(address.get("stream") ?? sources[0]?.name);
   const readings = $derived([...(streams.value?.values() ?? [])].reduce((sum, one) => sum + one.readings, 0));
   const sensorTable = $derived(stream === undefined ? [] : sensorRows(stream, sensors.value ?? [], problems, checks.value?.sensors));
   const hasSensors = $derived(Boolean(sensors.value?.length));
-  const staleCount = $derived(sensorTable.filter(({ states }) => states[0] === "stale").length);
-  const staleNote = $derived(staleCount > 0 ? `no recent data from ${some(staleCount, "sensor")} of ${stream}` : "");
   const uncheckedCount = $derived(sensorTable.filter(({ states }) => states.includes("unchecked")).length);
-  const handledNote = $derived(
-    Object.entries({ acknowledged: listed.filter((one) => one.acknowledged), silenced: listed.filter((one) => one.silence) })
-      .map(([word, { length }]) => (length > 0 ? `; ${count(length)} ${word}` : ""))
-      .join(""),
-  );
   const origin = $derived(node || said.status.neighbourhood ? "Stream or swarm" : "Stream");
   const past = $derived(
     groupProblems((history.value?.alerts ?? []).map(fromAlert), showsFindings ? undefined : history.value?.incidents)
@@ -71,8 +65,8 @@
 <div class="summary">
   <Answer
     question="Alerts"
-    answer={listed.length > 0 ? some(listed.length, "active alert") : "No active alerts"}
-    reason={listed.length > 0 ? `on ${affected(listed)}${handledNote}` : staleNote}
+    answer={alertCount(alerts)}
+    reason={alerts.length > 0 ? [`on ${affected(alerts)}`, ...handledCounts(alerts)].join("; ") : ""}
   />
   <Answer
     question="Archive"
@@ -88,23 +82,24 @@
     reason="{megabytes(process.resident_bytes)} of memory"
   />
 </div>
-<Storage />
 {#if isLive && (streams.error || sensors.error)}
   <p class="panel" role="alert">Cannot query the archive: {streams.error || sensors.error}</p>
 {/if}
 <div class="controls">
   <input class="field" type="search" placeholder="Filter by name or status" aria-label="Filter all tables" bind:value={filter} />
-  <label><input type="checkbox" bind:checked={showsFindings} /> Show individual findings</label>
+  <label><input type="checkbox" bind:checked={showsFindings} /> List every reason</label>
 </div>
 <Table
   title="Active alerts"
-  headers={["Subject", origin, "Problem", "Since"]}
-  rows={listed.map(alertRow)}
+  headers={["Subject", "Reason", "Since"]}
+  rows={(showsFindings ? problems : alerts).map(alertRow)}
   pageSize={50}
   {filter}
 />
+{#if said.status.notifications}<Notifications notifications={said.status.notifications} {filter} />{/if}
 <Table title="Silences" headers={["Subject", origin, "Silenced alerts", "Until"]} rows={silenceRows(said)} {filter} />
 <Table title="Rules" headers={["Rule", "Condition", "Series"]} rows={ruleRows(said)} {filter} />
+<Storage />
 {#if stream !== undefined}
   <Table
     title="Sensors"
@@ -141,7 +136,7 @@
 />
 <Table
   title="Past alerts"
-  headers={["Subject", origin, "Problem", "Start", "Duration"]}
+  headers={["Subject", "Reason", "Start", "Duration"]}
   rows={past}
   empty={explain(history, "No alerts have ended yet.")}
   {filter}

@@ -22,7 +22,7 @@
 
   let extra = $state(0);
   const textOf = (row: Row): string =>
-    [row.name, ...row.states.map((one) => LOOKS[one].label), ...row.cells].join("\n").toLowerCase();
+    [row.name, row.detail, ...row.states.map((one) => LOOKS[one].label), ...row.cells].join("\n").toLowerCase();
   const found = $derived(filter ? rows.filter((row) => textOf(row).includes(filter.toLowerCase())) : rows);
   const shown = $derived(found.slice(0, pageSize + extra));
   const hasStates = $derived(rows.some(({ states }) => states.length > 0));
@@ -45,9 +45,12 @@
         </thead>
         <tbody>
           <!-- The controls stay with their alert when the list changes. -->
-          {#each shown as { name, href, states, label, cells, handling }, i (handling?.id ?? handling?.silence ?? i)}
+          {#each shown as { name, detail, href, states, label, cells, handling }, i (handling?.id ?? handling?.silence ?? i)}
             <tr>
-              <th scope="row">{#if href}<a {href}>{name}</a>{:else}{name}{/if}</th>
+              <th scope="row">
+                {#if href}<a {href}>{name}</a>{:else}{name}{/if}
+                {#if detail}<small>{#each detail.split(/(?<=[,=])/) as part, k (k)}{part}<wbr />{/each}</small>{/if}
+              </th>
               {#if hasStates}<td class="status">{#each states as one (one)}<Status state={one} {label} />{/each}</td>{/if}
               {#each cells as cell, k (k)}<td data-header={headers[k + 1]}>{cell}</td>{/each}
               {#if hasActions}<td class="actions">{#if handling}<Actions {name} {handling} />{/if}</td>{/if}
@@ -73,6 +76,11 @@
     align-items: center;
     gap: 4px 16px;
   }
+  small {
+    display: block;
+    font-size: 11px;
+  }
+  small,
   h2 span,
   thead th,
   p {
@@ -96,11 +104,11 @@
   thead th {
     white-space: nowrap;
   }
-  thead th:nth-child(-n + 2) {
-    width: 17%;
+  thead th:first-child {
+    width: 28%;
   }
-  table:has(.actions) thead th:nth-child(2) {
-    width: 10%;
+  thead th:nth-child(2) {
+    width: 13%;
   }
   tbody tr {
     border-top: 1px solid var(--line);

@@ -1,9 +1,10 @@
 /* alerts.ts: the recorder's stored alerts, and those that follow from its status. */
+import { display } from "../display.svelte";
 import { exploreLink } from "../explore/link";
 import { nameLabel, SHORTENED, splitSeries, withLabels } from "../naming";
 import type { Alert, Incident, Said, Standing } from "../recorder";
 import { rank, stateOf, STATES, type State } from "../states";
-import { some } from "../words";
+import { count, some } from "../words";
 import { withZone } from "../zone.svelte";
 import { groupBy } from "./group";
 
@@ -26,6 +27,7 @@ export interface Problem extends Handling {
   text: string;
   /** Of a stored alert. */
   series?: string;
+  isGrouped?: boolean | undefined;
   rule?: string | undefined;
   node?: number | undefined;
   href?: string | undefined;
@@ -43,9 +45,22 @@ const byUrgency = (a: Problem, b: Problem): number => rank(a.state) - rank(b.sta
 
 export const nodeLink = (serial: number): string => `#hive?mark=node+${serial}`;
 
-export function subjectOf({ stream, series, node }: Pick<Alert, "stream" | "series" | "node">): string {
-  return [node !== null && `Node ${node}`, series && nameLabel(series)].filter(Boolean).join(": ") || stream;
+/** The subjects of the recorder's own failures, which have no chart. */
+const SERVICES: Record<string, string> = { "broker-lost": "MQTT broker", "forward-failed": "Forwarding", stalled: "Training" };
+
+export function namesOf(stream: string, series: string) {
+  const [field, key] = splitSeries(series);
+  return display.of({ stream, field, key });
 }
+
+export function subjectOf({ kind, stream, series, node }: Pick<Alert, "kind" | "stream" | "series" | "node">): string {
+  if (node !== null) return `Node ${node}${series ? `: ${nameLabel(series)}` : ""}`;
+  return SERVICES[kind] ?? (series ? namesOf(stream, series).name : stream);
+}
+
+/** Replaces each FIELD{KEY} in a reason by its display name. */
+const withNames = (stream: string, text: string): string =>
+  withLabels(text.replace(/[^\s{(]*\{[^{}=]+=[^{}]*\}/g, (series) => namesOf(stream, series).name));
 
 export function fromAlert(alert: Alert): Problem {
   const { stream, series, node, id, rule } = alert;
@@ -55,14 +70,16 @@ export function fromAlert(alert: Alert): Problem {
     id,
     rule,
     stream,
-    state: stateOf(alert.kind),
+    state: stateOf(alert.no_readings ? "unread" : alert.kind),
     subject: subjectOf(alert),
     series: series ?? "",
-    text: withZone(withLabels(alert.text)),
+    isGrouped: alert.is_grouped,
+    text: withZone(withNames(stream, alert.text)),
     acknowledged: alert.acknowledged_ms ?? undefined,
     silencedUntil: alert.silenced_until_ms ?? undefined,
     silence: alert.silence ?? undefined,
   };
+  if (SERVICES[alert.kind]) return { ...common, noun: "connection" };
   if (node !== null) return { ...common, noun: series ? "sensor" : "node", node, href: nodeLink(node) };
   const noun = series === null ? "stream" : splitSeries(series)[0] ? "sensor" : "device";
   return { ...common, noun, href: seriesLink(stream, series ?? "", period) };
@@ -92,7 +109,7 @@ export function groupProblems(problems: Problem[], incidents: Incident[] | undef
         kinds.includes(state) && (!field || columns.includes(field)) && start <= (end_ms ?? Infinity) && (end ?? Infinity) >= start_ms,
     );
   };
-  return [...incidents.map(fromIncident), ...problems.filter(isShown)].sort(byUrgency);
+  return [...incidents.map(fromIncident), ...problems.filter(isShown)].filter(({ isGrouped }) => !isGrouped).sort(byUrgency);
 }
 
 export function describeStanding({ points, trusted, invalid_proofs }: Standing): string {
@@ -139,11 +156,8 @@ function neighbourProblems({ status: { neighbourhood }, alerts }: Said): Problem
   });
 }
 
-function linkProblems({ status: { streams, mqtt, forward }, alertsNote }: Said): Problem[] {
+function linkProblems({ status: { streams, notifications }, alertsNote }: Said): Problem[] {
   const found: Problem[] = [];
-  const fail = (stream: string, subject: string, text: string): void => {
-    found.push({ state: "unreachable", noun: "connection", stream, subject, text });
-  };
   for (const { name: stream, uplinks } of streams) {
     for (const { name, frames_waiting } of uplinks?.devices ?? []) {
       if (frames_waiting === 0) continue;
@@ -151,8 +165,14 @@ function linkProblems({ status: { streams, mqtt, forward }, alertsNote }: Said):
       found.push({ state: "undecoded", noun: "device", subject: name, stream, text });
     }
   }
-  if (mqtt && !mqtt.is_connected) fail("MQTT", mqtt.broker, mqtt.problem ?? "not connected");
-  for (const { url, problem } of forward?.targets ?? []) if (problem) fail("Forwarding", url, problem);
+  const delivery = { state: "unreachable", noun: "connection", stream: "" } as const;
+  for (const { name, is_failing, problem, failing_since } of notifications?.targets ?? []) {
+    const start = failing_since ? 1000 * failing_since : undefined;
+    if (is_failing) found.push({ ...delivery, subject: `Notifications to ${name}`, text: problem ?? "delivery fails", start });
+  }
+  if (notifications?.is_saved === false) {
+    found.push({ ...delivery, subject: "Notification queue", text: "cannot be saved; check the free space and permissions of the state directory" });
+  }
   if (alertsNote) {
     found.push({ state: "trouble", noun: "node", subject: "This recorder", stream: "Alerts", text: alertsNote });
   }
@@ -162,15 +182,17 @@ function linkProblems({ status: { streams, mqtt, forward }, alertsNote }: Said):
 /** The live check and the hourly one can both find an outage. Keeps the one alert that covers the most. */
 function withoutRepeatedOutages(problems: Problem[]): Problem[] {
   const isOutage = ({ state, node }: Problem) => (state === "silent" || state === "missing") && node === undefined;
-  const id = (stream: string, subject: string) => `${stream}\n${subject}`;
+  const id = (stream: string, series = "") => `${stream}\n${series}`;
   const outages = new Map<string, Problem>();
   for (const one of problems.filter(isOutage)) {
-    if (!outages.has(id(one.stream, one.subject))) outages.set(id(one.stream, one.subject), one);
+    if (!outages.has(id(one.stream, one.series))) outages.set(id(one.stream, one.series), one);
   }
-  const isCovered = ({ noun, stream, subject }: Problem) =>
-    noun === "sensor" && outages.has(id(stream, `{${splitSeries(subject)[1]}}`));
-  return problems.filter((one) => !isOutage(one) || (outages.get(id(one.stream, one.subject)) === one && !isCovered(one)));
+  const isCovered = ({ noun, stream, series = "" }: Problem) => noun === "sensor" && outages.has(id(stream, `{${splitSeries(series)[1]}}`));
+  return problems.filter((one) => !isOutage(one) || (outages.get(id(one.stream, one.series)) === one && !isCovered(one)));
 }
+
+/** Display names alone are not unique. */
+const subjectId = ({ stream, subject, series }: Problem): string => [stream, subject, series].join("\n");
 
 /** The worst first, then the oldest. */
 export function activeProblems(said: Said): Problem[] {
@@ -180,13 +202,29 @@ export function activeProblems(said: Said): Problem[] {
     ...linkProblems(said),
     ...said.alerts.map(fromAlert),
   ];
-  const unique = new Map(all.map((one) => [[one.state, one.stream, one.subject, one.rule].join("\n"), one]));
+  const unique = new Map(all.map((one) => [[one.state, subjectId(one), one.rule].join("\n"), one]));
   return withoutRepeatedOutages([...unique.values()].sort(byUrgency));
+}
+
+/** The alerts that every page counts. */
+export const activeAlerts = (said: Said): Problem[] => groupProblems(activeProblems(said), said.incidents);
+export const alertCount = ({ length }: Problem[]): string => (length > 0 ? some(length, "active alert") : "No active alerts");
+export const isHandled = ({ acknowledged, silencedUntil }: Problem): boolean => (acknowledged ?? silencedUntil) !== undefined;
+
+/** ["1 acknowledged", "2 silenced"] */
+export function handledCounts(alerts: Problem[]): string[] {
+  const lists = { acknowledged: alerts.filter((one) => one.acknowledged), silenced: alerts.filter((one) => one.silence) };
+  return Object.entries(lists).flatMap(([word, { length }]) => (length > 0 ? `${count(length)} ${word}` : []));
+}
+
+/** The stream or swarm, unless it is only the unit or ID of an entity. */
+export function originOf({ noun, stream, subject, series }: Problem): string {
+  return noun === "connection" || subject === stream || (series && namesOf(stream, series).isEntity) ? "" : stream;
 }
 
 /** "2 sensors, 1 node" */
 export function affected(problems: Problem[]): string {
   return [...groupBy(problems, ({ noun }) => noun)]
-    .map(([noun, own]) => some(new Set(own.map((one) => `${one.stream}\n${one.subject}`)).size, noun))
+    .map(([noun, own]) => some(new Set(own.map(subjectId)).size, noun))
     .join(", ");
 }

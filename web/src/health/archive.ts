@@ -1,4 +1,6 @@
 /* archive.ts: what is stored of streams and sensors, from the query engine. */
+import { loadBehaviours, recorderNow } from "../behaviour";
+import { display } from "../display.svelte";
 import { identifier, query, type Result } from "../explore/influxql";
 import { idOf } from "../explore/series";
 import { keyOf, nameOf } from "../naming";
@@ -23,17 +25,9 @@ interface Reading {
   time: number;
 }
 
-/** The recent readings of a sensor: their number, and the first and last time. */
-interface Cadence {
-  count: number;
-  first: number;
-  last: number;
-}
-
 /** With its latest reading. */
 export interface Sensor extends Reading {
-  cadence: Cadence;
-  /** By the recorder's clock. */
+  /** As the recorder judges it. */
   isOverdue: boolean;
 }
 
@@ -51,14 +45,9 @@ interface Family {
 const STATEMENTS_MAX = 60;
 const REQUEST_SIZE = 60000;
 const FAMILY_SIZE = 200;
-const MINUTE_MS = 60000;
-const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
-/** Only the readings of this period determine a sensor's interval. */
-const RECENT_MS = 30 * DAY_MS;
-const CENTURY_MS = 36500 * DAY_MS;
-/** Counting those readings occupies at most 0.5 % of a core. */
-const CADENCE_REST_FACTOR = 200;
+const DAY_MS = 86400000;
+/** The recorder forgets the behaviour of a series after this time without readings. */
+const FORGOTTEN_MS = 30 * DAY_MS;
 
 /** Runs any number of statements, in as few requests as the limits allow. */
 export async function queryAll(statements: string[], signal: AbortSignal): Promise<Series[][]> {
@@ -102,10 +91,10 @@ async function listFamilies(stream: string | undefined, signal: AbortSignal): Pr
   );
 }
 
-/** first() and last() return the timestamp only as the sole function of a statement. */
-async function readEnds(families: Family[], end: "first" | "last", where: string, signal: AbortSignal): Promise<Reading[]> {
+/** last() returns the timestamp only as the sole function of a statement. */
+async function readLatest(families: Family[], where: string, signal: AbortSignal): Promise<Reading[]> {
   const parts = families.flatMap(({ from, fields }) => fields.map((field) => ({ from, field })));
-  const statements = parts.map(({ from, field }) => `SELECT ${end}(${identifier(field)}) FROM ${from} ${where} GROUP BY *`);
+  const statements = parts.map(({ from, field }) => `SELECT last(${identifier(field)}) FROM ${from} ${where} GROUP BY *`);
   return (await queryAll(statements, signal)).flatMap((found, i) =>
     found.map((series) => {
       const [time, value = null] = series.values[0]!;
@@ -115,8 +104,8 @@ async function readEnds(families: Family[], end: "first" | "last", where: string
   );
 }
 
-async function readCounts(sources: string[], where: string, signal: AbortSignal): Promise<Map<string, number>> {
-  const found = await queryAll(sources.map((from) => `SELECT count(*) FROM ${from} ${where} GROUP BY *`), signal);
+async function readCounts(stream: string, signal: AbortSignal): Promise<Map<string, number>> {
+  const found = await queryAll([`SELECT count(*) FROM ${identifier(stream)} GROUP BY *`], signal);
   return new Map(
     found.flat().flatMap((series) =>
       series.columns.slice(1).map((column, i): [string, number] => [
@@ -127,68 +116,23 @@ async function readCounts(sources: string[], where: string, signal: AbortSignal)
   );
 }
 
-/** The time of a row with two selectors is the start of its range. The browser's clock may differ. */
-async function readClock({ stream, field }: Reading, signal: AbortSignal): Promise<number> {
-  const last = `last(${identifier(field)})`;
-  const first = `first(${identifier(field)})`;
-  const [found] = await queryAll([`SELECT ${first}, ${last} FROM ${identifier(stream)} WHERE time >= now() - ${CENTURY_MS}ms`], signal);
-  return Number(found?.[0]?.values[0]?.[0]) + CENTURY_MS || Date.now();
-}
-
-/** How long a sensor may pause, from the number of its recent readings and the time that they span. */
-function longestPause(readings: number, span: number): number {
-  const interval = span / (readings - 1);
-  return readings < 2 ? 6 * HOUR_MS : Math.max(MINUTE_MS, Math.min(5 * interval, 2 * interval + 6 * HOUR_MS));
-}
-
-/** Reads the latest value of every sensor. Only the occasional count of recent readings depends on their number. */
-export class SensorReader {
-  /** How far the recorder's clock is ahead of the browser's, in ms. */
-  clockOffset = 0;
-  #cadences = new Map<string, Cadence>();
-  #nextCount = 0;
-
-  async read(signal: AbortSignal, stream?: string): Promise<Sensor[]> {
-    const start = Date.now();
-    const families = await listFamilies(stream, signal);
-    let latest = await readEnds(families, "last", "", signal);
-    if (latest.some(({ time }) => time > start + this.clockOffset + DAY_MS)) {
-      // One misdated row would hide all later readings, and an outage.
-      const current = await readEnds(families, "last", "WHERE time <= now() + 1d", signal);
-      latest = [...new Map([...latest, ...current].map((one) => [idOf(one), one])).values()];
-    }
-    const isNew = (one: Reading): boolean => {
-      const known = this.#cadences.get(idOf(one));
-      return !known || (known.count < 2 && known.last !== one.time);
-    };
-    if (latest.length > 0 && (performance.now() >= this.#nextCount || latest.some(isNew))) await this.#count(families, latest, signal);
-    return latest.map((one) => {
-      const cadence = this.#cadences.get(idOf(one))!;
-      const pause = start + this.clockOffset - one.time;
-      return { ...one, cadence, isOverdue: cadence.count === 0 || pause > longestPause(cadence.count, cadence.last - cadence.first) };
-    });
+/** The latest value of every sensor, of one stream or of all. */
+export async function readSensors(signal: AbortSignal, stream?: string): Promise<Sensor[]> {
+  const families = await listFamilies(stream, signal);
+  let latest = await readLatest(families, "", signal);
+  const behaviours = await loadBehaviours(signal, stream);
+  const now = recorderNow();
+  if (latest.some(({ time }) => time > now + DAY_MS)) {
+    // One misdated row would hide all later readings, and an outage.
+    const current = await readLatest(families, "WHERE time <= now() + 1d", signal);
+    latest = [...new Map([...latest, ...current].map((one) => [idOf(one), one])).values()];
   }
-
-  async #count(families: Family[], latest: Reading[], signal: AbortSignal): Promise<void> {
-    const start = performance.now();
-    const now = await readClock(latest[0]!, signal);
-    this.clockOffset = now - Date.now();
-    // Rollups can answer whole hours.
-    const hour = Math.floor(now / HOUR_MS) * HOUR_MS;
-    const where = `WHERE time >= ${hour - RECENT_MS}ms AND time < ${hour + DAY_MS}ms`;
-    const counts = await readCounts(families.map(({ from }) => from), where, signal);
-    const firsts = new Map((await readEnds(families, "first", where, signal)).map((one) => [idOf(one), one.time]));
-    this.#cadences.clear();
-    for (const one of latest) {
-      const id = idOf(one);
-      this.#cadences.set(id, { count: counts.get(id) ?? 0, first: firsts.get(id) ?? one.time, last: one.time });
-    }
-    this.#nextCount = start + CADENCE_REST_FACTOR * (performance.now() - start);
-  }
+  await display.load(latest.map((one) => ({ ...one, field: "" })));
+  return latest.map((one) => ({ ...one, isOverdue: behaviours.get(idOf(one))?.is_overdue ?? one.time < now - FORGOTTEN_MS }));
 }
 
 export async function storedSensors(stream: string, signal: AbortSignal): Promise<StoredSensor[]> {
-  const sensors = await new SensorReader().read(signal, stream);
-  const counts = await readCounts([identifier(stream)], "", signal);
+  const sensors = await readSensors(signal, stream);
+  const counts = await readCounts(stream, signal);
   return sensors.map((one) => ({ ...one, readings: counts.get(idOf(one)) ?? 0 }));
 }

@@ -1,15 +1,19 @@
 /* tables.ts: the rows of the tables on the Health page. */
+import { display, isAttribute, withUnit } from "../display.svelte";
 import { keyOf, nameLabel, SHORTENED, splitSeries, withLabels } from "../naming";
-import type { Said, SensorCheck, Stream } from "../recorder";
+import type { Notifications, Said, SensorCheck, Stream } from "../recorder";
 import { LOOKS, rank, stateOf, type State } from "../states";
 import { ago, count, duration, exact, some } from "../words";
 import { timestamp } from "../zone.svelte";
-import { affected, nodeLink, seriesLink, subjectOf, type Handling, type Problem } from "./alerts";
+import { affected, nodeLink, originOf, seriesLink, subjectOf, type Handling, type Problem } from "./alerts";
 import type { StoredSensor, StoredStream } from "./archive";
 import { groupBy } from "./group";
+import { valueText } from "./values";
 
 export interface Row {
   name: string;
+  /** A second line below the name. */
+  detail?: string;
   href?: string | undefined;
   states: State[];
   /** Replaces the label of the state. */
@@ -33,9 +37,9 @@ const INPUTS: Record<string, string> = {
   udp: "UDP",
 };
 const CHECKS = { neighbours: "against neighbours", related: "against related sensors", pattern: "large faults only", none: "none" };
-const RULE_STATES = { unmatched: "waiting", ok: "healthy", pending: "pending", firing: "rule" } as const;
+export const RULE_STATES = { unmatched: "waiting", ok: "healthy", pending: "pending", firing: "rule", no_readings: "unread" } as const;
 
-export function statesOf(problems: Problem[], otherwise: State = "healthy"): State[] {
+function statesOf(problems: Problem[], otherwise: State = "healthy"): State[] {
   // Several states share a label.
   const byLabel = new Map(problems.map(({ state }) => [LOOKS[state].label, state]));
   return problems.length > 0 ? [...byLabel.values()].sort((a, b) => rank(a) - rank(b)) : [otherwise];
@@ -50,20 +54,36 @@ function amounts(...parts: [value: number | undefined, noun: string, fate: strin
 }
 
 export function alertRow(problem: Problem): Row {
-  const { subject, href, state, stream, text, start, end, id } = problem;
-  const cells = [stream, text, start ? timestamp(start) : "unknown"];
+  const { subject, href, state, text, start, end, id } = problem;
+  const cells = [text, start ? timestamp(start) : "unknown"];
   if (end !== undefined) cells.push(state === "anomaly" && end === start ? "one reading" : duration((end - start!) / 1000));
-  return { name: subject, href, states: [state], cells, ...(id && end === undefined && { handling: problem }) };
+  return { name: subject, detail: originOf(problem), href, states: [state], cells, ...(id && end === undefined && { handling: problem }) };
 }
 
 export function ruleRows({ rules }: Said): Row[] {
   return worstFirst(
-    rules.map(({ name, expression, state, series, pending, firing, problem }) => {
-      const counts = Object.entries({ matching: series, firing, pending }).map(([word, size]) => size > 0 && `${count(size)} ${word}`);
+    rules.map(({ name, expression, state, series, pending, firing, no_readings = 0, problem }) => {
+      const sizes = { matching: series, firing, pending, "without readings": no_readings };
+      const counts = Object.entries(sizes).map(([word, size]) => size > 0 && `${count(size)} ${word}`);
       const summary = [...counts, problem && withLabels(problem)].filter(Boolean).join(", ");
-      return { name, states: [RULE_STATES[state] ?? "unknown"], cells: [withLabels(expression), summary || "none matching"] };
+      const shown = RULE_STATES[no_readings > 0 && firing === 0 ? "no_readings" : state] ?? "unknown";
+      return { name, states: [shown], cells: [withLabels(expression), summary || "none matching"] };
     }),
   );
+}
+
+export function targetRows({ targets }: Notifications): Row[] {
+  return targets.map(({ name, label, is_failing, problem, last_delivered, failed_attempts, dropped, queued }) => ({
+    name,
+    detail: label,
+    states: [is_failing ? "unreachable" : last_delivered ? "healthy" : "waiting"],
+    label: is_failing ? undefined : last_delivered ? "Working" : "Idle",
+    cells: [
+      last_delivered ? timestamp(1000 * last_delivered) : NOT_YET,
+      amounts([failed_attempts, "attempt", "failed"], [dropped, "notification", "dropped"]) + (problem ? `: ${problem}` : ""),
+      amounts([queued, "notification", "queued"]),
+    ],
+  }));
 }
 
 export function silenceRows({ silences }: Said): Row[] {
@@ -107,7 +127,7 @@ export function sourceRows({ status }: Said, stored: Map<string, StoredStream> |
 }
 
 /** Finds the items of a series. The recorder escapes the names in them, and shortens long ones. */
-function finder<Item>(items: Item[], nameOf: (item: Item) => string): (name: string) => Item[] {
+export function finder<Item>(items: Item[], nameOf: (item: Item) => string): (name: string) => Item[] {
   const plain = (name: string): string => name.replace(/\\x[01][\da-f]|[\\\p{Cc}]/gu, "");
   const byName = groupBy(items, (one) => plain(nameOf(one)));
   const shortened = items.filter((one) => SHORTENED.test(nameOf(one)));
@@ -117,32 +137,36 @@ function finder<Item>(items: Item[], nameOf: (item: Item) => string): (name: str
   ];
 }
 
+/** The empty name finds the alerts of the whole stream. */
 export function problemFinder(stream: string, problems: Problem[]): (name: string) => Problem[] {
-  const own = problems.filter((one) => one.stream === stream && one.noun !== "stream" && one.node === undefined);
+  const own = problems.filter((one) => one.stream === stream && one.noun !== "connection" && one.node === undefined);
   return finder(own, ({ series, subject }) => series ?? subject);
 }
 
 /** Returns a function that gives the states of a sensor of this stream, the worst first. */
-export function sensorStates(stream: string, problems: Problem[]): (sensor: Pick<StoredSensor, "name" | "isOverdue">) => State[] {
+function sensorStates(stream: string, problems: Problem[]): (sensor: Pick<StoredSensor, "name" | "isOverdue">) => State[] {
   const find = problemFinder(stream, problems);
-  const common = problems.filter((one) => one.stream === stream && one.noun === "stream");
   // An alert requires a longer pause, and a grace period after a restart.
   return ({ name, isOverdue }) =>
-    statesOf([...common, ...find(`{${splitSeries(name)[1]}}`), ...find(name)], isOverdue ? "stale" : "healthy");
+    statesOf([...find(""), ...find(`{${splitSeries(name)[1]}}`), ...find(name)], isOverdue ? "stale" : "healthy");
 }
 
 export function sensorRows(stream: string, sensors: StoredSensor[], problems: Problem[], checks: SensorCheck[] = []): Row[] {
   const findStates = sensorStates(stream, problems);
   const findChecks = finder(checks, ({ name }) => name);
   const newest = sensors.reduce((most, { time }) => Math.max(most, time), -Infinity);
-  const rows = sensors.map(({ name, readings, value, time, isOverdue }): Row => {
+  const measured = sensors.filter((one) => typeof one.value === "number" || !isAttribute(one, sensors));
+  const rows = measured.map((sensor): Row => {
+    const { name, readings, time, isOverdue } = sensor;
+    const names = display.of(sensor);
     const { check = "none", unchecked } = findChecks(name)[0] ?? {};
     return {
-      name: nameLabel(name),
+      name: sensor.key ? names.name : names.field,
+      detail: sensor.key && nameLabel(name),
       href: seriesLink(stream, name),
       states: findStates({ name, isOverdue }).concat(unchecked ? "unchecked" : []),
       cells: [
-        typeof value === "number" ? exact(value) : String(value),
+        withUnit(valueText(sensor), names.unit),
         timestamp(time) + (newest - time >= 60000 ? `, ${duration((newest - time) / 1000)} before the newest row` : ""),
         count(readings),
         unchecked ? `none: ${unchecked}` : CHECKS[check],
@@ -157,9 +181,8 @@ export function deviceRows({ status, time }: Said, problems: Problem[]): Row[] {
   const rows = status.streams.flatMap(({ name: stream, silent_s, uplinks, predictive }) => {
     if (!uplinks && !predictive) return [];
     const find = problemFinder(stream, problems);
-    const common = problems.filter((one) => one.stream === stream && one.noun === "stream");
     const row = (name: string, hasReported: boolean, ...cells: string[]): Row => {
-      const own = [...common, ...find(`{device=${name}}`), ...find(name)];
+      const own = [...find(""), ...find(`{device=${name}}`), ...find(name)];
       const look = own.length > 0 || (hasReported && silent_s !== null) ? { states: statesOf(own) } : WAITING;
       return { name, href: seriesLink(stream, `{${keyOf([["device", name]])}}`), ...look, cells: [stream, ...cells] };
     };
@@ -211,7 +234,7 @@ export function connectionRows({ status: { forward, receive, mqtt } }: Said): Ro
       "MQTT broker",
       mqtt.is_connected ? "connected" : "not connected",
       `${some(mqtt.received, "message")} received`,
-      amounts([mqtt.events_dropped, "event", "dropped"]),
+      amounts([mqtt.events_dropped, "notification", "dropped"]),
       amounts([mqtt.unacknowledged, "message", "unacknowledged"]),
     ];
     rows.push({ name: mqtt.broker, states: [mqtt.is_connected ? "healthy" : "unreachable"], cells });

@@ -5,7 +5,7 @@
   import { connection } from "../connection.svelte";
   import { roundedLabel } from "../explore/appearance";
   import { frame } from "../frame.svelte";
-  import { activeProblems, affected, groupProblems } from "../health/alerts";
+  import { activeAlerts, affected, alertCount, originOf } from "../health/alerts";
   import { groupBy } from "../health/group";
   import { LOOKS, STATES } from "../states";
   import Status from "../marks/Status.svelte";
@@ -33,7 +33,7 @@
   const node = $derived(said.status.node ?? said.status.neighbourhood);
   const learning = $derived(node?.learning);
   const committee = $derived(node?.committee);
-  const problems = $derived(groupProblems(activeProblems(said), said.incidents));
+  const problems = $derived(activeAlerts(said));
   const graph = $derived(buildGraph(said, problems));
   const mark = $derived(address.get("mark")?.replace(/^place (\d+).*/s, "node $1"));
   const selected = $derived(Math.max(graph.vertices.findIndex(({ id }) => id === mark), 0));
@@ -65,7 +65,7 @@
   {/if}
   <Answer
     question="Alerts"
-    answer={problems.length > 0 ? some(problems.length, "active alert") : "No active alerts"}
+    answer={alertCount(problems)}
     reason={problems.length > 0 ? `on ${affected(problems)}` : ""}
   />
   {#if learning && committee?.applied_steps}
@@ -110,15 +110,15 @@
       <h2>Active alerts</h2>
       <ul>
         {#each problems.slice(0, ALERTS_MAX) as one, i (i)}
-          <li><Status state={one.state} /> <a href={one.href ?? "#health"}>{one.subject}</a> <span class="muted">in {one.stream}</span></li>
+          <li><Status state={one.state} /> <a href={one.href ?? "#health"}>{one.subject}</a> {#if originOf(one)}<span class="muted">in {one.stream}</span>{/if}</li>
         {:else}
           <li class="muted">None.</li>
         {/each}
         <li><a href="#health">{problems.length > ALERTS_MAX ? `All ${count(problems.length)} alerts` : "Details and past alerts"}</a></li>
       </ul>
     </section>
-    <section class="panel list events" aria-label="Recent events">
-      <h2>Recent events</h2>
+    <section class="panel list events" aria-label="Recent activity">
+      <h2>Recent activity</h2>
       <ul>
         {#each events as one (one)}
           <li><span class="muted">{wallClock(one.time)}</span> {withZone(withLabels(one.text))}</li>

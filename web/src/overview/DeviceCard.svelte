@@ -1,89 +1,65 @@
-<!-- DeviceCard.svelte: the state, latest values and last contact of one device. -->
+<!-- DeviceCard.svelte: the state and latest values of one device, or of a group of entities. -->
 <script lang="ts">
   import { exploreLink } from "../explore/link";
   import { idOf } from "../explore/series";
-  import { type Sensor } from "../health/archive";
   import Status from "../marks/Status.svelte";
-  import { splitSeries } from "../naming";
   import { LOOKS } from "../states";
-  import { ago, duration, exact, some } from "../words";
+  import { ago, count, duration } from "../words";
   import { timestamp } from "../zone.svelte";
-  import { FIELDS_SHOWN, ownState, type Card } from "./devices";
-  import { HEIGHT, STEP_COUNT, type Period, type Sparkline } from "./sparklines";
+  import { collapsedRows, rowLabel, type Card, type Row } from "./cards";
+  import Icon from "./Icon.svelte";
+  import Reasons from "./Reasons.svelte";
+  import SensorRow from "./SensorRow.svelte";
+  import type { Period, Sparkline } from "./sparklines";
 
   interface Props {
     card: Card;
-    sensors: Sensor[];
+    rows: Row[];
     period: Period;
     lines: Map<string, Sparkline> | undefined;
     /** By the recorder's clock. */
     now: number;
     ontoggle: () => void;
   }
-  const { card, sensors, period, lines, now, ontoggle }: Props = $props();
+  const { card, rows, period, lines, now, ontoggle }: Props = $props();
 
-  const { stream, key, time, problems } = $derived(card);
-  const age = $derived((now - time) / 1000);
-  const isCurrent = $derived(Math.abs(now - time) < (period.to - period.from) / 4);
+  const { device, title, state } = $derived(card);
+  const isCurrent = $derived(Math.abs(now - period.to) < (period.to - period.from) / 4);
   const when = $derived(isCurrent ? period.span : { start: period.from, end: period.to });
-  const hasNumbers = $derived(card.sensors.some(({ value }) => typeof value === "number"));
-  const hiddenCount = $derived(card.sensors.length - sensors.length);
+  const hiddenCount = $derived(card.rows.length - rows.length);
 
-  /** Six significant digits, but all before the point. */
-  const short = (value: number): string => exact(Math.abs(value) >= 1e5 ? Math.round(value) : Number(value.toPrecision(6)));
+  function describeContact(time: number): string {
+    const age = (now - time) / 1000;
+    return age < -60 ? `Timestamps ${duration(-age)} ahead` : `Last contact ${ago(age < 60 ? age : age - (age % 60))}`;
+  }
 </script>
 
-<article class="panel" class:urgent={card.need === "attention"} style:--state="var({LOOKS[card.states[0]!].colour})">
+<article class="panel" class:urgent={card.need === "alert"} style:--accent={state === "healthy" ? undefined : `var(${LOOKS[state].colour})`}>
   <div class="ends">
+    <Icon kind={device ? (rows[0]?.sensor.field ?? "") : title} />
     <h3>
-      {#if hasNumbers}<a href={exploreLink({ stream, key }, when)}>{card.title}</a>{:else}{card.title}{/if}
-      {#if key}<span>{stream}</span>{/if}
+      {#if device && rows.length > 0}<a href={exploreLink(device, when)}>{title}</a>{:else}{title}{/if}
+      {#if device && !`${title} `.startsWith(`${device.stream} `)}<span>{device.stream}</span>{/if}
     </h3>
-    <p class="states">{#each card.states as state (state)}<Status {state} />{/each}</p>
+    {#if device}<p class="states"><Status {state} /></p>{/if}
   </div>
+  <Reasons condition={card} {now} />
   <ul>
-    {#each sensors as sensor (sensor.field)}
-      {@const { field, value } = sensor}
-      {@const line = lines?.get(idOf(sensor))}
-      {@const state = ownState(card, sensor)}
-      <li class:old={sensor.isOverdue} title="{field}: {String(value).slice(0, 300)} at {timestamp(sensor.time)}">
-        {#if typeof value === "number"}
-          <a href={exploreLink(sensor, sensor.time < period.from ? undefined : when)}>{field}</a>
-          {#if line}
-            <svg viewBox="0 0 {STEP_COUNT - 1} {HEIGHT}" preserveAspectRatio="none" role="img">
-              <title>Means from {short(line.low)} to {short(line.high)}</title>
-              <path d={line.path} />
-            </svg>
-          {/if}
-          <b>{short(value)}</b>
-        {:else}
-          <span>{field}</span> <b class="text">{value}</b>
-        {/if}
-        {#if state}
-          <small>
-            <Status {state} />
-            {#if sensor.isOverdue}for {duration((now - sensor.time) / 1000)}{:else if problems.length === 0}too weak for an incident{/if}
-          </small>
-        {/if}
-      </li>
+    {#each rows as row (idOf(row.sensor))}
+      {@const { sensor } = row}
+      {@const href = exploreLink(sensor, sensor.isOverdue && sensor.time < period.from ? undefined : when)}
+      <SensorRow {row} {href} {now} label={rowLabel(card, row)} line={lines?.get(idOf(sensor))} showsAge={sensor.time !== device?.time} />
     {/each}
   </ul>
-  {#if card.sensors.length > FIELDS_SHOWN}
-    <button class="quiet" aria-expanded={hiddenCount === 0} onclick={ontoggle}>
-      {hiddenCount > 0 ? `Show ${some(hiddenCount, "more field")}` : "Show fewer fields"}
-    </button>
-  {/if}
-  {#if problems[0]}
-    <a class="problem" href="#health?stream={encodeURIComponent(stream)}" title={problems.map(({ text }) => text).join("\n")}>
-      {#if card.need === "handled"}{problems[0].acknowledged ? "Acknowledged" : "Silenced"}:{/if}
-      {#if problems[0].noun === "sensor" && !problems[0].rule}{splitSeries(problems[0].subject)[0]}:{/if}
-      {problems[0].text}
-    </a>
-  {/if}
   <p class="ends contact">
-    {#if sensors.length > 0}
-      <span title={timestamp(time)}>{age < -60 ? `Timestamps ${duration(-age)} ahead` : `Last contact ${ago(age < 60 ? age : age - (age % 60))}`}</span>
-      {#if hasNumbers}<span>{isCurrent ? "last" : "its last"} {period.label}</span>{/if}
+    {#if collapsedRows(card).length < card.rows.length}
+      <button class="quiet" aria-expanded={hiddenCount === 0} onclick={ontoggle}>
+        {hiddenCount > 0 ? `Show ${count(hiddenCount)} more` : "Show fewer"}
+      </button>
+    {/if}
+    {#if rows.length > 0}
+      {#if device}<span title={timestamp(device.time)}>{describeContact(device.time)}</span>{/if}
+      <span class="period">{isCurrent ? "" : "its last"} {period.label}</span>
     {:else}
       No readings are stored yet
     {/if}
@@ -94,20 +70,20 @@
   article {
     display: flex;
     flex-direction: column;
-    gap: 6px;
+    gap: 8px;
     min-width: 0;
   }
   .urgent {
-    border-color: var(--state);
-    box-shadow: inset 3px 0 var(--state);
+    border-color: var(--accent);
   }
   .ends {
     display: flex;
-    justify-content: space-between;
-    gap: 8px;
+    align-items: center;
+    gap: 10px;
   }
   h3 {
-    font-size: 14px;
+    flex: 1;
+    font-size: 15px;
     font-weight: 600;
   }
   h3 span,
@@ -123,90 +99,24 @@
     text-decoration: none;
   }
   .states {
-    display: grid;
-    align-content: start;
     margin-right: -8px;
+    font-size: 12px;
+    color: var(--ink2);
   }
   ul {
     display: grid;
-    grid-template-columns: fit-content(45%) minmax(40px, 1fr) auto;
-    column-gap: 12px;
-  }
-  li {
-    position: relative;
-    display: grid;
-    grid-column: 1 / -1;
-    grid-template-columns: subgrid;
-    align-items: center;
-    line-height: 28px;
-    color: var(--ink2);
-  }
-  li:has(small) {
-    margin: 2px -6px;
-    padding: 0 6px 4px;
-    border-radius: 6px;
-    background: var(--bg);
-    outline: 1px solid var(--line);
-  }
-  li > :not(svg) {
-    overflow: hidden;
-    text-overflow: ellipsis;
-    white-space: nowrap;
-  }
-  /* The whole row is the link. */
-  li a::after {
-    content: "";
-    position: absolute;
-    inset: 0;
-  }
-  b {
-    grid-column: 3;
-    min-width: 52px;
-    color: var(--ink);
-    font-size: 15px;
-    font-weight: 600;
-    text-align: right;
-  }
-  .text {
-    grid-column: 2 / -1;
-    contain: inline-size;
-    font-size: inherit;
-  }
-  small {
-    grid-column: 1 / -1;
-    font-size: 12px;
-    line-height: 18px;
-  }
-  svg {
-    width: 100%;
-    height: 18px;
-    overflow: visible;
-    color: var(--adapting);
-  }
-  path {
-    fill: none;
-    stroke: currentColor;
-    stroke-width: 1.5;
-    stroke-linecap: round;
-    stroke-linejoin: round;
-    vector-effect: non-scaling-stroke;
-  }
-  .old > :is(b, svg) {
-    color: var(--ink3);
+    grid-template-columns: fit-content(55%) minmax(40px, 1fr) fit-content(45%);
+    gap: 2px 12px;
   }
   button {
-    align-self: start;
-    margin-left: -9px;
-  }
-  .problem {
-    display: -webkit-box;
-    -webkit-box-orient: vertical;
-    -webkit-line-clamp: 2;
-    line-clamp: 2;
-    overflow: hidden;
-    font-size: 12px;
+    margin: -5px 0 -5px -9px;
+    color: var(--adapting);
   }
   .contact {
     margin-top: auto;
+  }
+  .period {
+    margin-left: auto;
+    white-space: nowrap;
   }
 </style>

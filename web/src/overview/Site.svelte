@@ -3,23 +3,25 @@
   import { untrack } from "svelte";
   import { SvelteSet } from "svelte/reactivity";
   import { address } from "../address.svelte";
+  import { recorderNow } from "../behaviour";
   import { connection } from "../connection.svelte";
-  import { SensorReader, type Sensor } from "../health/archive";
+  import { activeAlerts, activeProblems } from "../health/alerts";
+  import { readSensors, type Sensor } from "../health/archive";
   import { Polled } from "../health/polled.svelte";
-  import Status from "../marks/Status.svelte";
   import PinnedCharts from "../pins/PinnedCharts.svelte";
   import type { Said } from "../recorder";
   import { diskWarning, loadFigures, type Figures } from "../storage/figures";
-  import { count, some } from "../words";
+  import { count } from "../words";
+  import { arrangeCards, collapsedRows, filterCards, type Card } from "./cards";
   import DeviceCard from "./DeviceCard.svelte";
-  import { assess, filterCards, groupDevices, isHandled, shownSensors } from "./devices";
+  import { awaitedDevices, conditionFinder, groupDevices } from "./devices";
+  import FirstSteps from "./FirstSteps.svelte";
   import { loadSparklines, periodOf, type Sparkline } from "./sparklines";
+  import Summary from "./Summary.svelte";
 
   const { said }: { said: Said } = $props();
 
   const PAGE_SIZE = 24;
-  const NAMED_MAX = 4;
-  const reader = new SensorReader();
   const sensors = new Polled<Sensor[]>();
   const lines = new Polled<Map<string, Sparkline>>();
   const storage = new Polled<Figures>();
@@ -28,48 +30,21 @@
 
   const isLive = $derived(connection.state === "live");
   const devices = $derived(sensors.value && groupDevices(sensors.value));
-  const now = $derived(said.time + (devices ? reader.clockOffset : 0));
-  const { cards, others } = $derived(devices ? assess(devices, said) : { cards: [], others: [] });
-  const urgent = $derived(cards.filter(({ need }) => need === "attention"));
-  const open = $derived(others.filter((one) => !isHandled(one)));
-  const handledCount = $derived(cards.filter(({ need }) => need === "handled").length + others.length - open.length);
-  const waitingCount = $derived(cards.filter(({ need }) => need === "waiting").length);
-  const idleRules = $derived(said.rules.filter(({ problem }) => problem));
-  const disk = $derived(storage.value && diskWarning(storage.value));
+  /** Advances with each new status. */
+  const now = $derived(said && devices ? recorderNow() : 0);
+  const alerts = $derived(activeAlerts(said));
+  // Every device of a common outage is offline, although they have one alert together.
+  const conditionOf = $derived(conditionFinder([...alerts, ...activeProblems(said).filter(({ isGrouped }) => isGrouped)], said));
+  const cards = $derived(devices?.length ? arrangeCards([...devices, ...awaitedDevices(devices, said)], conditionOf) : []);
 
   const filter = $derived(address.get("filter") ?? "");
   const matching = $derived(filterCards(cards, filter));
   const pageCount = $derived(Math.ceil(matching.length / PAGE_SIZE));
   const page = $derived(Math.max(Math.min(address.number("page") ?? 1, pageCount), 1));
-  const shown = $derived(
-    matching
-      .slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE)
-      .map((card) => ({ card, period: periodOf(card), sensors: shownSensors(card, expanded.has(card.id)) })),
-  );
-  const plotted = $derived(JSON.stringify(shown.map((one) => [one.card.id, one.period, one.sensors.map(({ field }) => field)])));
+  const shown = $derived(matching.slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE).map(layOut));
+  const plotted = $derived(JSON.stringify(shown.map((one) => [one.card.id, one.period, one.sensors.map(({ name }) => name)])));
 
-  const [colour, verdict] = $derived.by(() => {
-    const otherCount = open.length + (disk ? 1 : 0);
-    const subjects = [
-      urgent.length > 0 && some(urgent.length, "device"),
-      otherCount > 0 && some(otherCount, urgent.length > 0 ? "other problem" : "problem"),
-    ].filter(Boolean);
-    if (!isLive || sensors.error) return ["--calm", "The current state is unknown"];
-    if (!devices) return ["--calm", "Loading…"];
-    if (subjects.length > 0) return ["--fault", `${subjects.join(" and ")} ${urgent.length + otherCount > 1 ? "need" : "needs"} attention`];
-    if (idleRules.length > 0 && devices.length > 0) return ["--prestorm", `${some(idleRules.length, "rule")} not in effect`];
-    if (handledCount > 0) return ["--prestorm", "No new problems"];
-    return devices.length > 0 ? ["--ok", "All is well"] : ["--calm", "No readings yet"];
-  });
-  const totals = $derived(
-    [
-      cards.length > 0 && `${some(cards.length, "device")} in total`,
-      handledCount > 0 && `${count(handledCount)} acknowledged or silenced`,
-      waitingCount > 0 && `${count(waitingCount)} waiting for data`,
-    ].filter(Boolean),
-  );
-
-  $effect(() => (isLive ? sensors.start((signal) => reader.read(signal)) : undefined));
+  $effect(() => (isLive ? sensors.start(readSensors) : undefined));
   $effect(() => (isLive ? storage.start(loadFigures, 600000) : undefined));
   $effect(() => {
     void plotted;
@@ -86,6 +61,12 @@
     };
   });
 
+  function layOut(card: Card) {
+    const rows = expanded.has(card.id) ? card.rows : collapsedRows(card);
+    const sensors = rows.map(({ sensor }) => sensor);
+    return { card, rows, sensors, period: periodOf({ sensors }) };
+  }
+
   function turnTo(number: number): void {
     address.note("page", number > 1 ? String(number) : null);
     heading?.scrollIntoView({ block: "nearest" });
@@ -97,19 +78,7 @@
   }
 </script>
 
-<section class="verdict" aria-label="Summary">
-  <div aria-live="polite"><h2 style:--state="var({colour})">{verdict}</h2></div>
-  <p class="totals">{totals.join(", ")}</p>
-  <ul>
-    {#each urgent.slice(0, NAMED_MAX) as { id, key, states, title, problems: [first] } (id)}
-      <li><Status state={first?.state ?? states[0]!} /> {key && first?.noun === "sensor" ? first.subject : title}</li>
-    {/each}
-    {#each open.slice(0, NAMED_MAX) as { state, subject, text }, i (i)}<li><Status {state} /> {subject}: {text}</li>{/each}
-    {#each idleRules.slice(0, NAMED_MAX) as { name, problem } (name)}<li>Rule {name}: {problem}</li>{/each}
-    {#if disk}<li><Status state="trouble" /> {disk}</li>{/if}
-    {#if urgent.length + open.length > 0 || disk}<li><a href="#health">Details in Health</a></li>{/if}
-  </ul>
-</section>
+<Summary {said} {alerts} {devices} diskWarning={storage.value ? diskWarning(storage.value) : ""} isKnown={isLive && !sensors.error} />
 {#if isLive && (sensors.error || lines.error)}
   <p class="panel" role="alert">Cannot query the archive: {sensors.error || lines.error}</p>
 {/if}
@@ -120,8 +89,8 @@
     <input class="field" type="search" placeholder="Filter by name, field or state" aria-label="Filter devices" bind:value={() => filter, setFilter} />
   </div>
   <div class="cards">
-    {#each shown as one (one.card.id)}
-      <DeviceCard {...one} lines={lines.value} {now} ontoggle={() => expanded.delete(one.card.id) || expanded.add(one.card.id)} />
+    {#each shown as { card, rows, period } (card.id)}
+      <DeviceCard {card} {rows} {period} lines={lines.value} {now} ontoggle={() => expanded.delete(card.id) || expanded.add(card.id)} />
     {:else}
       <p>No device matches this filter.</p>
     {/each}
@@ -134,45 +103,20 @@
     </div>
   {/if}
 {:else if devices}
-  <p class="panel">Each device appears here when it sends its first reading.</p>
+  <FirstSteps />
 {/if}
 
 <style>
-  .verdict,
-  ul,
   .bar {
     display: flex;
     flex-wrap: wrap;
     align-items: baseline;
+    justify-content: space-between;
     gap: 4px 20px;
-    overflow-wrap: anywhere;
-  }
-  .verdict h2 {
-    font-size: clamp(18px, 5vw, 24px);
-    line-height: 32px;
-    letter-spacing: -0.01em;
-  }
-  .verdict h2::before {
-    content: "";
-    display: inline-block;
-    width: 14px;
-    height: 14px;
-    margin-right: 10px;
-    border-radius: 50%;
-    background: var(--state);
   }
   h2 {
+    font-size: 15px;
     font-weight: 600;
-  }
-  ul {
-    flex-basis: 100%;
-  }
-  ul,
-  .totals {
-    color: var(--ink2);
-  }
-  .bar {
-    justify-content: space-between;
   }
   .pager {
     justify-content: center;
@@ -182,7 +126,7 @@
   }
   .cards {
     display: grid;
-    grid-template-columns: repeat(auto-fill, minmax(min(280px, 100%), 1fr));
+    grid-template-columns: repeat(auto-fill, minmax(min(340px, 100%), 1fr));
     gap: 12px;
   }
 </style>

@@ -1,4 +1,4 @@
-<!-- SiteOverview.svelte: whether all is well, the pinned charts, and a card for each device. -->
+<!-- SiteOverview.svelte: the active alerts, the pinned charts, and a card for each device. -->
 <script lang="ts">
   import Connected from "../health/Connected.svelte";
   import Site from "../overview/Site.svelte";

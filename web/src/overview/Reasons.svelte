@@ -1,0 +1,38 @@
+<!-- Reasons.svelte: the alerts of a device or series, and the states of its other rules. -->
+<script lang="ts">
+  import { isHandled } from "../health/alerts";
+  import { RULE_STATES } from "../health/tables";
+  import Status from "../marks/Status.svelte";
+  import { duration } from "../words";
+  import type { Condition } from "./devices";
+
+  const { condition, now }: { condition: Condition; now: number } = $props();
+
+  const { alerts, checks } = $derived(condition);
+  const others = $derived(checks.filter(({ rule, state }) => !alerts.some((one) => one.state === RULE_STATES[state] && one.rule === rule)));
+</script>
+
+{#each alerts as alert, i (i)}
+  <small>
+    <Status state={alert.state} />{#if isHandled(alert)}{alert.acknowledged ? "Acknowledged" : "Silenced"}.{/if}
+    {alert.text}
+  </small>
+{/each}
+{#each others as { rule, state, since_ms }, i (i)}
+  <small>
+    {#if state === "ok"}
+      <Status state="healthy" label="Rule OK" /> {rule}
+    {:else}
+      <Status state={RULE_STATES[state]} /> {rule}{#if since_ms}, for {duration((now - since_ms) / 1000)}{/if}
+    {/if}
+  </small>
+{/each}
+
+<style>
+  small {
+    grid-column: 1 / -1;
+    margin-top: 2px;
+    font-size: 12px;
+    color: var(--ink2);
+  }
+</style>

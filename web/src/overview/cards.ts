@@ -1,0 +1,125 @@
+/* cards.ts: arranges devices as cards. Entities of Home Assistant share a card, with a row for each. */
+import { display } from "../display.svelte";
+import { isHandled } from "../health/alerts";
+import type { Sensor } from "../health/archive";
+import { groupBy } from "../health/group";
+import { RULE_STATES } from "../health/tables";
+import { tagsOf } from "../naming";
+import { LOOKS, rank, type State } from "../states";
+import { compare, type Condition, type ConditionOf, type Device } from "./devices";
+
+/** In the order of display. `handled`: all its alerts are acknowledged or silenced. */
+const NEEDS = ["alert", "pending", "handled", "rule", "none"] as const;
+type Need = (typeof NEEDS)[number];
+
+export interface Row extends Condition {
+  sensor: Sensor;
+  device: Device;
+  need: Need;
+}
+
+/** Its own alerts and checks are those of the whole device. */
+export interface Card extends Condition {
+  id: string;
+  title: string;
+  /** A card of entities has none. */
+  device?: Device;
+  rows: Row[];
+  state: State;
+  need: Need;
+}
+
+const ROWS_SHOWN = 6;
+/** These only decide what comes first when there is too much to show. */
+const PRIMARY = /(^|[._ ])(temp|temperature|tc|humidity|co2|contact|door|window|motion|occupancy|leak|smoke|state|output|a?power|energy)$/i;
+const DIAGNOSTIC = /linkquality|rssi|signal|uptime|update|firmware|last_seen|unit$|(^|[._])(id|ts)$/i;
+const prominence = (name: string): number => (DIAGNOSTIC.test(name) ? 2 : PRIMARY.test(name) ? 0 : 1);
+
+const byNeed = (a: { need: Need }, b: { need: Need }): number => NEEDS.indexOf(a.need) - NEEDS.indexOf(b.need);
+const merge = (all: Condition[]): Condition => ({ alerts: all.flatMap(({ alerts }) => alerts), checks: all.flatMap(({ checks }) => checks) });
+const statesIn = ({ alerts, checks }: Condition): State[] =>
+  [...alerts.map(({ state }) => state), ...checks.map(({ state }) => RULE_STATES[state])].filter((state) => state !== "healthy");
+
+export const worstState = (condition: Condition): State | undefined => statesIn(condition).sort((a, b) => rank(a) - rank(b))[0];
+
+function needOf({ alerts, checks }: Condition): Need {
+  if (!alerts.every(isHandled)) return "alert";
+  if (checks.some(({ state }) => state === "pending")) return "pending";
+  return alerts.length > 0 ? "handled" : checks.length > 0 ? "rule" : "none";
+}
+
+const toRow = (device: Device, sensor: Sensor, condition: Condition): Row => ({ ...condition, device, sensor, need: needOf(condition) });
+
+function toCard(id: string, title: string, rows: Row[], own = merge([])): Card {
+  const all = merge([own, ...rows]);
+  const quiet = rows.length === 0 ? "waiting" : rows.every(({ sensor }) => sensor.isOverdue) ? "stale" : "healthy";
+  return { ...own, id, title, rows: rows.sort(byNeed), state: worstState(all) ?? quiet, need: needOf(all) };
+}
+
+function deviceCard(device: Device, conditionOf: ConditionOf): Card {
+  const sensors = [...device.sensors];
+  if (sensors.length > ROWS_SHOWN) sensors.sort((a, b) => +a.isOverdue - +b.isOverdue || prominence(a.field) - prominence(b.field));
+  const rows = sensors.map((sensor) => toRow(device, sensor, conditionOf(device, sensor)));
+  return { ...toCard(device.id, device.names.device, rows, conditionOf(device)), device };
+}
+
+/** Its state, and any attribute with a rule or an alert. Home Assistant sends many states both as text and as 0 or 1. */
+function entityRows(device: Device, conditionOf: ConditionOf): Row[] {
+  const states = ["state", "value"].flatMap((name) => device.sensors.filter(({ field }) => field === name));
+  const main = states.sort((a, b) => b.time - a.time)[0] ?? device.sensors[0]!;
+  const attributes = device.sensors.filter((one) => one !== main && !states.includes(one));
+  const own = device.sensors.filter((one) => !attributes.includes(one)).map((one) => conditionOf(device, one));
+  return [
+    toRow(device, main, merge([conditionOf(device), ...own])),
+    ...attributes
+      .map((sensor) => toRow(device, sensor, conditionOf(device, sensor)))
+      .filter(({ need, sensor }) => need !== "none" || sensor.field === "current_temperature"),
+  ];
+}
+
+function groupTitle({ need, device: { names, key } }: Row): string {
+  if (need !== "none") return "Alerts and rules";
+  const kind = names.deviceClass || (new Map(tagsOf(key)).get("domain") ?? "");
+  return kind.charAt(0).toUpperCase() + kind.slice(1).replaceAll("_", " ");
+}
+
+/** The most urgent first. Cards of similar height are neighbours. */
+export function arrangeCards(devices: Device[], conditionOf: ConditionOf): Card[] {
+  const entities = devices.filter(({ names }) => names.isEntity).flatMap((one) => entityRows(one, conditionOf));
+  const height = ({ rows }: Card): number => Math.min(rows.length, ROWS_SHOWN + 1);
+  const groups = [...groupBy(entities, groupTitle)]
+    .map(([title, rows]) => toCard(title, title, rows))
+    .sort((a, b) => height(b) - height(a) || prominence(a.title) - prominence(b.title) || compare(a.title, b.title));
+  const cards = devices.filter(({ names }) => !names.isEntity).map((one) => deviceCard(one, conditionOf));
+  return [...groups, ...cards].sort((a, b) => byNeed(a, b) || rank(a.state) - rank(b.state));
+}
+
+/** Every word must occur in the names, tags, fields or states of a device or entity. */
+export function filterCards(cards: Card[], filter: string): Card[] {
+  const words = filter.toLowerCase().match(/\S+/g);
+  if (!words) return cards;
+  const matches = (texts: string[]): boolean => words.every((word) => texts.some((text) => text.toLowerCase().includes(word)));
+  const textsOf = (row: Row): string[] => [
+    row.sensor.stream,
+    row.sensor.name,
+    row.device.names.device,
+    ...statesIn(row).map((state) => LOOKS[state].label),
+  ];
+  return cards.flatMap((card) => {
+    if (card.device) return matches([card.title, LOOKS[card.state].label, ...card.rows.flatMap(textsOf)]) ? card : [];
+    const rows = card.rows.filter((row) => matches([card.title, ...textsOf(row)]));
+    return rows.length > 0 ? toCard(card.id, card.title, rows) : [];
+  });
+}
+
+/** The rows of a collapsed card. Those with a rule or an alert may make it twice as long. */
+export function collapsedRows({ rows }: Card): Row[] {
+  return rows.filter(({ need }, i) => i < (need === "none" ? 1 : 2) * ROWS_SHOWN);
+}
+
+/** Under the title "Temperature", "Hall Temperature" is just "Hall". */
+export function rowLabel({ device, title }: Card, { sensor }: Row): string {
+  const { name, field } = display.of(sensor);
+  if (device) return field;
+  return name.toLowerCase().endsWith(` ${title.toLowerCase()}`) ? name.slice(0, -title.length - 1) : name;
+}
