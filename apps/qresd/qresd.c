@@ -22,6 +22,7 @@
 #include "recorder_node.h"
 #include "recorder_source.h"
 #include "release_guard.h"
+#include "remote_target.h"
 #include "replica_backup.h"
 #include "change_notes.h"
 #include "run_result.h"
@@ -306,16 +307,32 @@ static int run_recorder(struct recorder *recorder) {
     return code;
 }
 
+static int check_notifications(struct recorder *recorder) {
+    (void)signal(SIGPIPE, SIG_IGN);
+    return recorder_check_notifications(recorder) ? 0 : QRESD_EXIT_IO;
+}
+
 /* Signals to the whole service are left to the recorder, which stops it. */
-static int run_forwarder(char **arguments) {
+static void ignore_service_signals(void) {
     static const int ignored[] = {SIGINT,  SIGTERM, SIGHUP,
                                   SIGUSR1, SIGPIPE, SIGXFSZ};
 
     for (size_t i = 0; i < sizeof ignored / sizeof *ignored; i++) {
         (void)signal(ignored[i], SIG_IGN);
     }
+}
+
+static int run_forwarder(char **arguments) {
+    ignore_service_signals();
     return forward_child_run(arguments);
 }
+
+#ifdef QRES_HAVE_CURL
+static int run_notification_sender(char **arguments) {
+    ignore_service_signals();
+    return remote_sender_run(arguments);
+}
+#endif
 
 /* The processes that a recorder starts to read its store. */
 static const struct {
@@ -330,6 +347,9 @@ static const struct {
     {CADENCE_SCAN_OPTION, 4, cadence_scan_print},
     {PINS_OPTION, 1, pins_print},
     {STORAGE_OPTION, STORAGE_ARGUMENT_COUNT, storage_print},
+#ifdef QRES_HAVE_CURL
+    {REMOTE_SENDER_OPTION, REMOTE_SENDER_ARGUMENT_COUNT, run_notification_sender},
+#endif
     {FIT_OPTION, 3, fit_child_run},
     {FORWARD_CHILD_OPTION, FORWARD_CHILD_ARGUMENT_COUNT, run_forwarder}};
 
@@ -375,7 +395,7 @@ int main(int argc, char **argv) {
         code = options.help || options.version || options.show ||
                        options.tend || options.trust_clock
                    ? run_once(&options)
-                   : run_recorder(&recorder);
+                   : options.check_notifications ? check_notifications(&recorder) : run_recorder(&recorder);
     }
     settings_free(&recorder.settings);
     return code;

@@ -10,6 +10,7 @@
 #include "base_cli.h"
 #include "recorder_daemon.h"
 #include "recorder_source.h"
+#include "remote_settings.h"
 #include "setting_keys.h"
 
 #define FIELD_OF(name) offsetof(struct qresd_options, name)
@@ -28,6 +29,7 @@ static const struct cli_option own_options[] = {
      FIELD_OF(show), 0, 0, OPTION_FLAG},
     {"test", NULL, NULL, "print the first row of each stream and store nothing",
      FIELD_OF(test), 0, 0, OPTION_FLAG},
+    {"check-notifications", NULL, NULL, "send a test notification to every target, print the results and exit", FIELD_OF(check_notifications), 0, 0, OPTION_FLAG},
     {"tend", NULL, NULL,
      "run the hourly maintenance once: compact old days, compare columns and "
      "report the findings; without a source, compact all streams",
@@ -113,6 +115,7 @@ static const struct cli_section help_sections[] = {
     {"Detection and alerts",
      "rule series exec notify notify-repeat late-after anomaly-sensitivity "
      "anomaly-shape predictor watch-days"},
+    {"Notifications", "ntfy ntfy-credentials-file ntfy-ca-file webhook webhook-credentials-file webhook-ca-file email email-from smtp smtp-credentials-file smtp-ca-file check-notifications"},
     {"HTTP and dashboard", "http http-hosts dashboard max-body max-rate "
                            "max-query-seconds max-query-points"},
     {"HTTP security", "token-file read-token-file write-token-file "
@@ -249,8 +252,8 @@ static const struct cli_program program_without_settings = {
         "The command line or the configuration is invalid.\n"
         ".TP\n"
         "3\n"
-        "An I/O error occurred, some rows could not be stored, or a stream\n"
-        "delivered no row with \\-\\-test.\n"
+        "An I/O error occurred, some rows could not be stored, a stream\n"
+        "delivered no row with \\-\\-test, or a test notification failed.\n"
         ".SH FILES\n"
         ".TP\n"
         ".I /etc/qres/qresd.ini\n"
@@ -341,6 +344,18 @@ static bool assign_early_schemas(const struct qresd_options *options,
     return true;
 }
 
+static bool check_targets(const struct settings *settings, char reason[REASON_SIZE]) {
+    if (!remote_settings_check(settings, reason)) {
+        return false;
+    }
+    if (settings->remotes == NULL && settings->exec == NULL && settings->mqtt.events == NULL) {
+        (void)snprintf(reason, REASON_SIZE, "no notification target: add --config FILE, or --ntfy, --webhook, --email, --exec or --mqtt-events");
+        return false;
+    }
+    return remote_settings_check_files(settings, reason) &&
+           (settings->mqtt.events == NULL || (settings_mqtt_check(settings, reason) && settings_mqtt_check_files(settings, reason)));
+}
+
 static bool complete_settings(const struct qresd_options *options,
                               char reason[REASON_SIZE]) {
     struct settings *settings = options->settings;
@@ -352,6 +367,9 @@ static bool complete_settings(const struct qresd_options *options,
         !presets_apply(settings, reason) ||
         !setting_keys_put_defaults(settings, reason)) {
         return false;
+    }
+    if (options->check_notifications && !options->show && !options->tend) {
+        return check_targets(settings, reason);
     }
     if (options->trust_clock ||
         ((options->show || options->tend) && is_empty)) {

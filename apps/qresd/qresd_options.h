@@ -15,6 +15,7 @@ struct qresd_options {
     struct uplink_settings early; /* the schemas before the first --uplinks */
     bool show;
     bool test;
+    bool check_notifications;
     bool tend;
     bool trust_clock;
     bool help;

@@ -34,7 +34,7 @@ const struct alert_mark *alert_marks_cover_key(const struct alert_marks *marks,
         return NULL;
     }
     own = alert_marks_find(marks, alert_key_id(key));
-    if (key->kind != ALERT_RULE && key->kind != ALERT_UNWRITTEN) {
+    if (key->kind != ALERT_RULE && !alert_is_failure(key->kind)) {
         const struct alert_key device = {ALERT_INCIDENT, key->stream,
                                          incident_find_device(key->series),
                                          key->node};

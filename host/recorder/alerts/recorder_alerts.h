@@ -43,6 +43,9 @@ enum alert_kind {
     ALERT_ANOMALY,
     ALERT_INCIDENT,
     ALERT_RULE, /* its text starts with the name of the rule and a colon */
+    ALERT_BROKER_LOST,
+    ALERT_FORWARD_FAILED, /* its series is the URL */
+    ALERT_STALLED,
     ALERT_KIND_COUNT
 };
 
@@ -98,8 +101,12 @@ struct alert_list {
 };
 
 const char *alert_kind_name(enum alert_kind kind);
+/* Whether it is a failure of the recorder itself. */
+static inline bool alert_is_failure(enum alert_kind kind) {
+    return kind == ALERT_UNWRITTEN || (kind >= ALERT_BROKER_LOST && kind <= ALERT_STALLED);
+}
 static inline bool alert_is_fault(enum alert_kind kind) {
-    return kind < ALERT_STORM;
+    return kind < ALERT_STORM || alert_is_failure(kind);
 }
 
 /* Continues a hash, which is part of the format, with a string. */

@@ -26,6 +26,13 @@ struct hook_listener {
     void *context;
 };
 
+/* Programs receive every failure at once; people need only some of them. */
+enum event_reach {
+    EVENT_FOR_ALL,
+    EVENT_DETAIL,    /* it is routed as a notice */
+    EVENT_ESCALATION /* it follows a detail, for those who receive no notices */
+};
+
 struct hook_event {
     const char *kind;
     const char *text;
@@ -33,6 +40,7 @@ struct hook_event {
     const struct alert *alert; /* if NULL, the hook looks for it by its key */
     const char *target;        /* the only one to receive it; or NULL */
     bool is_repeat;            /* of the alert's last event, in other words */
+    enum event_reach reach;
 };
 
 /* Events of the current minute; see "Event limit" in stream_monitor.h. */
@@ -63,6 +71,7 @@ struct hook {
         uint64_t omitted;
         char stream[ALERT_TEXT_SIZE]; /* of the last omitted one */
     } incidents[2];                   /* that begin, and that are resolved */
+    uint64_t disk_key_id; /* the `unwritten` alert that stands for all; or 0 */
     struct display_names names;
     struct alert_store alerts;
     struct behaviour_set *behaviours; /* or NULL */
@@ -84,6 +93,8 @@ void hook_send(struct hook *hook, const struct hook_event *event);
 /* The same for an alert, after raising it. A silence leaves only the log. */
 void hook_alert(struct hook *hook, const char *kind, struct alert_key key,
                 const char *format, ...) PRINTF_LIKE(4, 5);
+/* The same for a failure of the recorder. */
+void hook_failure(struct hook *hook, const char *kind, struct alert_key key, enum event_reach reach, const char *format, ...) PRINTF_LIKE(5, 6);
 /* The same for an event without an alert. */
 void hook_tell(struct hook *hook, const char *kind, const char *stream,
                const char *format, ...) PRINTF_LIKE(4, 5);

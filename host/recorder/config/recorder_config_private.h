@@ -134,8 +134,4 @@ bool settings_mqtt_check_url(const char *value, char reason[REASON_SIZE]);
 bool settings_mqtt_check_id(const char *value, char reason[REASON_SIZE]);
 bool settings_mqtt_check_events(const char *value, char reason[REASON_SIZE]);
 
-/* Whether the keys fit together. */
-bool settings_mqtt_check(const struct settings *settings,
-                         char reason[REASON_SIZE]);
-
 #endif

@@ -26,6 +26,7 @@ enum setting_topic_id {
     TOPIC_STREAM,
     TOPIC_UPLINK,
     TOPIC_GENERAL,
+    TOPIC_NOTIFICATION,
     TOPIC_MQTT,
     TOPIC_FORWARD,
     TOPIC_SWARM,
@@ -42,6 +43,7 @@ enum setting_kind {
     SETTING_NUMBER,  /* unsigned */
     SETTING_SIZE,    /* uint64_t */
     SETTING_TERM,    /* `offset` is an enum terms_key */
+    SETTING_REMOTE,  /* `offset` is a REMOTE_KEY() */
     SETTING_TARGET   /* `offset` is an enum forward_option */
 };
 

@@ -12,6 +12,7 @@
 #include "base_cli.h"
 #include "databases.h"
 #include "day_files.h"
+#include "remote_settings.h"
 #include "settings.h"
 #include "source_type.h"
 
@@ -376,6 +377,7 @@ void settings_free(struct settings *settings) {
     predictor_settings_free(settings);
     rule_settings_free(settings);
     series_settings_free(settings);
+    remote_settings_free(settings);
     settings_forward_free(settings);
     setting_keys_free(settings, false);
     *settings = (struct settings){.source_types = settings->source_types};

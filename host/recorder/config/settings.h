@@ -165,6 +165,9 @@ struct settings {
     struct forward_settings forward;
     struct predictor_setting predictors[PREDICTORS_MAX];
     size_t predictor_count;
+    struct remote_setting *remotes; /* a list */
+    struct string_array recipients;
+    char *email_from; /* or NULL */
     struct rule_setting *rules;    /* a list */
     struct series_setting *series; /* likewise */
     uint64_t keep_size;
@@ -329,6 +332,10 @@ void settings_forward_free(struct settings *settings);
 /* The settings of the connection to an MQTT broker. */
 
 #define MQTT_CLIENT_ID_MAX 64 /* bytes */
+
+/* Whether the keys fit together. */
+bool settings_mqtt_check(const struct settings *settings,
+                         char reason[REASON_SIZE]);
 
 /* Whether the library and the files can be used, before a start or a reload. */
 bool settings_mqtt_check_files(const struct settings *settings,

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "recorder_config_private.h"
+#include "remote_settings.h"
 #include "source_type.h"
 
 static bool refuse(char reason[REASON_SIZE], const char *text) {
@@ -116,6 +117,7 @@ bool settings_check(const struct settings *settings, char reason[REASON_SIZE]) {
     }
     return check_members(settings, reason) && check_streams(settings, reason) &&
            check_http(settings, reason) &&
+           remote_settings_check(settings, reason) &&
            settings_forward_check(settings, reason) &&
            settings_mqtt_check(settings, reason);
 }

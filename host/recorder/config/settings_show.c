@@ -11,6 +11,7 @@
 
 #include "hook.h"
 #include "protocol_mqtt.h"
+#include "remote_settings.h"
 #include "setting_keys.h"
 #include "source_type.h"
 
@@ -167,6 +168,20 @@ static void show_targets(const struct shown *shown) {
     }
 }
 
+/* Likewise for the URLs of one notification key. */
+static void show_remotes(const struct shown *shown, const struct setting_key *key) {
+    struct remote_server server;
+
+    for (const struct remote_setting *at = shown->settings->remotes; at != NULL; at = at->next) {
+        if (key != remote_settings_key(at->kind, REMOTE_URL)) {
+            continue;
+        }
+        for (unsigned k = 0; k < REMOTE_OPTION_COUNT; k++) {
+            show_line(shown, remote_settings_key(at->kind, k), &at->origins[k], remote_settings_shown(at, k, &server));
+        }
+    }
+}
+
 static void show_key(const struct shown *shown, const struct setting_key *key,
                      const void *target) {
     const struct setting_origin *origin =
@@ -182,6 +197,8 @@ static void show_key(const struct shown *shown, const struct setting_key *key,
              i++) {
             show_line(shown, key, origin, key->get(target, i));
         }
+    } else if (key->kind == SETTING_REMOTE) {
+        show_remotes(shown, key);
     } else if (key->kind != SETTING_TARGET) {
         show_line(shown, key, origin, format_value(shown, key, target, text));
     } else if (key->offset == FORWARD_URL) {

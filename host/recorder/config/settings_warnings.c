@@ -11,6 +11,7 @@
 #include "directories.h"
 #include "hook.h"
 #include "recorder_config_private.h"
+#include "remote_settings.h"
 
 /* A part of a table has no archive of its own, but the other files. */
 static bool was_recorded(const char *state, const char *stream) {
@@ -87,6 +88,11 @@ static void warn_of_secrets(const struct settings *settings) {
         warn_if_exposed("forward-credentials-file",
                         options[FORWARD_CREDENTIALS_FILE]);
         warn_if_exposed("forward-key-file", options[FORWARD_KEY_FILE]);
+    }
+    for (const struct remote_setting *at = settings->remotes; at != NULL; at = at->next) {
+        for (unsigned k = REMOTE_URL; k <= REMOTE_CREDENTIALS_FILE; k++) {
+            warn_if_exposed(remote_settings_key(at->kind, k)->name, at->options[k]);
+        }
     }
 }
 

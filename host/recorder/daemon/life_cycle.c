@@ -11,11 +11,13 @@
 
 #include "base_os.h"
 #include "change_notes.h"
-#include "program_target.h"
+#include "remote_settings.h"
 #include "setting_keys.h"
 #include "recorder_node.h"
 #include "source_type.h"
 #include "space_reserve.h"
+#include "target_check.h"
+#include "wall_clock.h"
 
 #define TICK_MS    1000
 #define LAST_TICKS 5 /* for a disk that is full when all is over */
@@ -23,6 +25,7 @@
 bool recorder_check_files(const struct settings *settings,
                           char reason[REASON_SIZE]) {
     return settings_mqtt_check_files(settings, reason) &&
+           remote_settings_check_files(settings, reason) &&
            forwarders_check(settings, reason) &&
            receiver_link_check(settings, reason);
 }
@@ -274,6 +277,7 @@ static void is_second(uv_timer_t *timer) {
         apply_retention(recorder);
     }
     source_set_tick(&recorder->set);
+    mqtt_link_tick(recorder->mqtt);
     cadence_store_tick(&recorder->cadences);
     display_names_tick(&recorder->hook.names, &recorder->loop);
     learner_set_tick(&recorder->learners, &recorder->loop);
@@ -361,33 +365,31 @@ static bool init_sources(struct recorder *recorder) {
     return true;
 }
 
-static bool open_notifier(struct recorder *recorder) {
+/* Nothing would end the alert of a broker, target or swarm that was removed. */
+static void end_obsolete_failure(void *context, struct alert *alert) {
+    struct recorder *recorder = context;
     const struct settings *settings = &recorder->settings;
-    unsigned classes = event_classes_select(settings->notify);
-    const char *topic = settings->mqtt.events;
-    struct notify_target target;
+    enum alert_kind kind = alert->key.kind;
 
-    if (settings->exec != NULL) {
-        if (!program_target_open(&target, &recorder->loop, settings->exec)) {
-            news("out of memory");
-            return false;
-        }
-        target.classes = classes;
-        notifier_add_target(&recorder->notifier, &target);
+    if ((kind == ALERT_BROKER_LOST && settings->mqtt.url == NULL) ||
+        (kind == ALERT_STALLED && settings->join_count == 0) ||
+        (kind == ALERT_FORWARD_FAILED && !forwarders_own_alert(&recorder->forwarders, &alert->key))) {
+        alert_store_end(&recorder->hook.alerts, alert->key, wall_clock_s());
     }
-    if (topic != NULL) {
-        recorder->mqtt_events.topic = topic;
-        target = (struct notify_target){
-            &mqtt_target_type, &recorder->mqtt_events, topic, topic, classes};
-        notifier_add_target(&recorder->notifier, &target);
+}
+
+static bool open_notifier(struct recorder *recorder) {
+    if (!recorder_add_targets(recorder)) {
+        return false;
     }
-    notifier_open(&recorder->notifier, settings, &recorder->hook);
+    notifier_open(&recorder->notifier, &recorder->settings, &recorder->hook);
     recorder->status.notifier = &recorder->notifier;
     return true;
 }
 
 /* Restoring the rules can raise events. */
 static bool open_alerting(struct recorder *recorder) {
+    target_check_program(recorder->settings.exec);
     return recorder->is_test ||
            (open_notifier(recorder) &&
             rule_set_open(&recorder->rules, &recorder->settings,
@@ -399,6 +401,7 @@ static void start_alerting(struct recorder *recorder) {
     recorder->hook.alerts.on_unsilenced = on_unsilenced;
     recorder->hook.alerts.context = recorder;
     mqtt_link_attach(recorder->mqtt, &recorder->mqtt_events);
+    alert_list_visit_active(&recorder->hook.alerts.list, end_obsolete_failure, recorder);
     notifier_start(&recorder->notifier);
 }
 

@@ -321,4 +321,14 @@ void recorder_close(struct recorder *recorder);
  */
 int cadence_scan_print(char **words);
 
+/* ==== Notification targets (notify_setup.c) =============================== */
+
+/* Adds the configured ones to the notifier. False after logging an error. */
+bool recorder_add_targets(struct recorder *recorder);
+/*
+ * For a recorder that has only its settings: sends a test notification and
+ * prints the results. Returns whether all targets accepted it.
+ */
+bool recorder_check_notifications(struct recorder *recorder);
+
 #endif

@@ -208,6 +208,7 @@ struct web_refusals {
 
 struct web {
     struct web_config config;
+    struct target_check *target_check; /* NULL until the first test */
     struct http_server *server;
     struct tls_server *tls;     /* or NULL */
     struct net_address address; /* as configured */
@@ -269,6 +270,9 @@ web_page web_behaviour;
 web_page web_alerts;
 void web_write_rule_metrics(const struct web *web, FILE *out);
 void web_write_mark_metrics(const struct web *web, FILE *out);
+
+/* web_notifications.c */
+web_page web_test_notifications;
 
 /* web_marks.c */
 web_page web_acknowledge;

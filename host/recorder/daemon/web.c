@@ -56,6 +56,7 @@ static const struct route {
     {HTTP_GET, "/api/v1/rounds", .write = web_rounds, .needs_swarm = true},
     {HTTP_GET, "/api/v1/reputation", .write = web_reputation,
      .needs_swarm = true},
+    {HTTP_POST, "/api/v1/notifications/test", .page = web_test_notifications, .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/alerts", .page = web_alerts},
     {HTTP_POST, "/api/v1/alerts/{id}/acknowledge", .page = web_acknowledge,
      .kind = HTTP_WRITE},
@@ -484,7 +485,8 @@ void web_free(struct web *web) {
         if (web->dashboard >= 0) {
             (void)close(web->dashboard);
         }
-        free(web);
+        free(web->target_check);
+free(web);
     }
 }
 

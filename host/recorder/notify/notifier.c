@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base_platform.h"
+#include "message_text.h"
 #include "settings.h"
 #include "state_paths.h"
 #include "wall_clock.h"
@@ -90,12 +91,7 @@ static void queue_notification(struct notifier *notifier,
     if (model.waiting == 0) {
         return;
     }
-    if (notifier->compose != NULL) {
-        notifier->compose(notifier->compose_context, event, title, message);
-    } else {
-        model.notification.title = model.notification.stream;
-        model.notification.message = event->text;
-    }
+    message_compose(&notifier->hook->names, &model.notification, title, message);
     identify_entry(notifier, event, pair->end, &model);
     if (notify_queue_add(&notifier->queue, &model) == NULL) {
         news("cannot queue the %s notification: out of memory", event->kind);
@@ -153,6 +149,9 @@ static void on_hook_event(void *context, const struct hook_event *event) {
             strcmp(event->target, notifier->targets[i].name) == 0) {
             targets |= 1u << i;
         }
+    }
+    if (event->reach == EVENT_ESCALATION) {
+        targets &= ~notify_queue_route(&notifier->queue, NOTIFY_NOTICE);
     }
     queue_notification(notifier, event, targets);
     drop_excess(notifier);

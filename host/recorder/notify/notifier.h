@@ -42,11 +42,6 @@ enum notifier_phase {
 struct notifier {
     struct notifier_target targets[NOTIFY_TARGET_MAX];
     size_t target_count;
-    /* Words an event for people. If NULL, its stream and text are used. */
-    void (*compose)(void *context, const struct hook_event *event,
-                    char title[NOTIFICATION_TITLE_SIZE],
-                    char message[NOTIFICATION_MESSAGE_SIZE]);
-    void *compose_context;
 
     struct hook *hook;
     enum notifier_phase phase;

@@ -14,12 +14,13 @@
 #include "base_cli.h"
 #include "base_os.h"
 #include "hook.h"
+#include "message_text.h"
 #include "state_file.h"
 #include "wall_clock.h"
 
 #define LINE_SIZE       4096 /* a longer line is logged in pieces */
 #define ID_VARIABLE     "QRES_NOTIFICATION_ID=%016" PRIx64
-#define VARIABLE_COUNT  8
+#define VARIABLE_COUNT  9
 #define EVENT_ARGUMENTS 3
 
 struct program_run {
@@ -30,7 +31,7 @@ struct program_run {
 };
 
 struct program_target {
-    uv_loop_t *loop;
+    const struct hook *hook;
     const char *name;
     const char **words; /* with room for the arguments of an event */
     size_t word_count;
@@ -126,9 +127,9 @@ static int print_variables(const struct delivery *delivery,
         out,
         ID_VARIABLE "%cQRES_ALERT_ID=%s%cQRES_ATTEMPT=%u%cQRES_REPEAT=%u%c"
                     "QRES_TIME=%s%cQRES_SERIES=%s%cQRES_TITLE=%s%c"
-                    "QRES_MESSAGE=%s%c",
+                    "QRES_MESSAGE=%s%cQRES_TEXT=%s%c",
         own->id, 0, alert, 0, delivery->attempt, 0, own->repeat, 0, time, 0,
-        own->series, 0, own->title, 0, own->message, 0);
+        own->series, 0, own->title, 0, own->message, 0, own->text, 0);
 }
 
 /*
@@ -138,9 +139,10 @@ static int print_variables(const struct delivery *delivery,
 static int start_run(struct program_run *run) {
     struct program_target *program = run->program;
     const struct notification *own = run->delivery->notification;
-    const char *event[EVENT_ARGUMENTS] = {own->kind, own->stream, own->text};
+    char line[NOTIFICATION_MESSAGE_SIZE];
+    const char *event[EVENT_ARGUMENTS] = {own->kind, own->stream, line};
     const char *variables[VARIABLE_COUNT + 1] = {0};
-    const struct child_config config = {.loop = program->loop,
+    const struct child_config config = {.loop = program->hook->loop,
                                         .program = program->name,
                                         .arguments = program->words + 1,
                                         .variables = variables,
@@ -159,6 +161,7 @@ static int start_run(struct program_run *run) {
     for (size_t i = 1; i < VARIABLE_COUNT; i++) {
         variables[i] = variables[i - 1] + strlen(variables[i - 1]) + 1;
     }
+    message_write_line(&program->hook->names, own, line);
     memcpy(program->words + program->word_count, event, sizeof event);
     error = child_start(&run->child, &config);
     qres_buffer_free(&text);
@@ -211,7 +214,7 @@ static void close_program(void *context) {
     free_if_unused(program);
 }
 
-bool program_target_open(struct notify_target *target, uv_loop_t *loop,
+bool program_target_open(struct notify_target *target, const struct hook *hook,
                          const char *exec) {
     /* Some programs exit with an error after doing their work. */
     static const struct target_type type = {.name = "exec",
@@ -229,7 +232,7 @@ bool program_target_open(struct notify_target *target, uv_loop_t *loop,
         free(words);
         return false;
     }
-    *program = (struct program_target){loop, count != 0 ? words[0] : "", words,
+    *program = (struct program_target){hook, count != 0 ? words[0] : "", words,
                                        .word_count = count};
     *target = (struct notify_target){&type, program, exec, program->name, 0};
     return true;

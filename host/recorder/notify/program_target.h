@@ -6,15 +6,15 @@
 #ifndef QRES_HOST_PROGRAM_TARGET_H
 #define QRES_HOST_PROGRAM_TARGET_H
 
-#include <uv.h>
-
 #include "notification.h"
+
+struct hook;
 
 /*
  * Sets all of `target` but its classes; false without memory. `exec` must
  * outlive it. No shell is involved; see "Quoted words" in base_cli.h.
  */
-bool program_target_open(struct notify_target *target, uv_loop_t *loop,
+bool program_target_open(struct notify_target *target, const struct hook *hook,
                          const char *exec);
 
 #endif

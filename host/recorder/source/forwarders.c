@@ -15,12 +15,14 @@
 #include "own_program.h"
 #include "replica_forward.h"
 #include "setting_keys.h"
+#include "wall_clock.h"
 
 #define SEAL_TIMEOUT_MS 30000
 #define STOP_TIMEOUT_MS 3000 /* it may be waiting for a name server */
 #define RESTART_MIN_MS  500
 #define RESTART_MAX_MS  60000
 #define LOG_INTERVAL_MS 60000
+#define ESCALATION_MS   300000 /* rows wait on disk, so a short outage is harmless */
 /* Text for VictoriaMetrics is omitted all the time, and is no incident. */
 #define OMISSION_INTERVAL_MS 3600000
 
@@ -30,20 +32,51 @@ static uint64_t now_ms(const struct forwarder *forwarder) {
 
 /* ---- reports ------------------------------------------------------------ */
 
+static struct alert_key forward_alert_key(const struct forwarder *forwarder) {
+    return (struct alert_key){ALERT_FORWARD_FAILED, forwarder->set->site, forwarder->url, 0};
+}
+
+static void begin_failure(struct forwarder *forwarder, const char *problem) {
+    const struct alert_key key = forward_alert_key(forwarder);
+    struct hook *hook = forwarder->set->hook;
+
+    forwarder->is_brief = alert_list_find(&hook->alerts.list, &key) == NULL;
+    forwarder->escalation_ms = now_ms(forwarder) + ESCALATION_MS / wall_clock_speed();
+    alert_store_raise(&hook->alerts, key, wall_clock_s(), problem);
+    hook_failure(hook, "forward-failed", key, EVENT_DETAIL, "cannot forward to %.100s, will retry: %s", forwarder->url, problem);
+}
+
+static void escalate_failure(struct forwarder *forwarder) {
+    if (forwarder->escalation_ms != 0 && now_ms(forwarder) >= forwarder->escalation_ms) {
+        forwarder->escalation_ms = 0;
+        forwarder->is_brief = false;
+        hook_failure(forwarder->set->hook, "forward-failed", forward_alert_key(forwarder), EVENT_ESCALATION,
+                     "rows for %.100s are waiting: %s", forwarder->url, forwarder->total.problem);
+    }
+}
+
+/* Also that of an earlier run. */
+static void end_failure(struct forwarder *forwarder) {
+    const struct alert_key key = forward_alert_key(forwarder);
+    struct hook *hook = forwarder->set->hook;
+
+    if (forwarder->total.problem[0] != '\0' || alert_list_find(&hook->alerts.list, &key) != NULL) {
+        forwarder->escalation_ms = 0;
+        hook_failure(hook, "forward-resumed", key, forwarder->is_brief ? EVENT_DETAIL : EVENT_FOR_ALL, "forwarding to %s resumed", forwarder->url);
+        alert_store_end(&hook->alerts, key, wall_clock_s());
+    }
+}
+
 static void set_problem(struct forwarder *forwarder, const char *problem) {
     const struct forwarders *set = forwarder->set;
     char *known = forwarder->total.problem;
 
-    if (strcmp(known, problem) == 0) {
+    if (problem[0] == '\0') {
+        end_failure(forwarder);
+    } else if (known[0] == '\0') {
+        begin_failure(forwarder, problem);
+    } else if (strcmp(known, problem) == 0) {
         return;
-    }
-    if (known[0] == '\0') {
-        hook_tell(set->hook, "forward-failed", set->site,
-                  "cannot forward to %.100s, will retry: %s", forwarder->url,
-                  problem);
-    } else if (problem[0] == '\0') {
-        hook_tell(set->hook, "forward-resumed", set->site,
-                  "forwarding to %s resumed", forwarder->url);
     } else if (forwarder->logged_ms == 0 ||
                now_ms(forwarder) - forwarder->logged_ms >= LOG_INTERVAL_MS) {
         forwarder->logged_ms = now_ms(forwarder);
@@ -274,6 +307,7 @@ bool forwarders_tick(struct forwarders *set, enum forward_command command) {
     for (size_t i = 0; i < set->count; i++) {
         struct forwarder *forwarder = &set->list[i];
 
+        escalate_failure(forwarder);
         tell_rejected(forwarder);
         tell_omitted(forwarder);
         if (is_new) {
@@ -286,6 +320,17 @@ bool forwarders_tick(struct forwarders *set, enum forward_command command) {
         is_idle &= forwarder->child == NULL;
     }
     return is_idle;
+}
+
+bool forwarders_own_alert(const struct forwarders *set, const struct alert_key *key) {
+    for (size_t i = 0; i < set->count; i++) {
+        const struct alert_key own = forward_alert_key(&set->list[i]);
+
+        if (alert_key_id(&own) == alert_key_id(key)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void forwarders_close(struct forwarders *set) {

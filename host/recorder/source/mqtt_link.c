@@ -29,6 +29,7 @@ struct mqtt_link {
     struct string_array filters;
     struct mqtt_session session;
     struct mqtt_client *client;
+    struct broker_watch watch;
     uint64_t skipped[MQTT_SKIP_COUNT];
     uint64_t lost_session_count;
     char signature[SIGNATURE_SIZE]; /* the start of each of its events */
@@ -161,7 +162,7 @@ static int attach_sources(struct mqtt_link *link) {
     if (link->sources == NULL) {
         return QRES_E_MEMORY;
     }
-    for (size_t i = 0; i < set->settings->count && result == QRES_OK; i++) {
+    for (size_t i = 0; set->sources != NULL && i < set->settings->count && result == QRES_OK; i++) {
         if (set->sources[i].type == &topic_source) {
             link->sources[link->source_count++] = &set->sources[i];
             result = topic_source_attach(&set->sources[i], &link->filters,
@@ -247,6 +248,12 @@ void mqtt_link_attach(const struct mqtt_link *link,
     if (link != NULL) {
         target->recorder = link->session.client_id;
         target->client = link->client;
+    }
+}
+
+void mqtt_link_tick(struct mqtt_link *link) {
+    if (link != NULL && link->client != NULL && !link->set->config.is_test) {
+        broker_watch_tick(&link->watch, link->set->config.hook, link->set->settings->mqtt.url, mqtt_link_stats(link));
     }
 }
 

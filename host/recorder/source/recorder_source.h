@@ -323,6 +323,8 @@ bool mqtt_link_open(struct mqtt_link **link, struct source_set *set);
 struct mqtt_target;
 /* Lets the target publish through this connection. Accepts a NULL link. */
 void mqtt_link_attach(const struct mqtt_link *link, struct mqtt_target *target);
+/* Once a second: reports a lost broker. Accepts NULL. */
+void mqtt_link_tick(struct mqtt_link *link);
 /* After the last sync: acknowledges and disconnects. Accepts NULL. */
 void mqtt_link_close(struct mqtt_link *link);
 /* After the event loop has ended. Accepts NULL. */
@@ -522,6 +524,8 @@ struct forwarder {
 
     struct child *child; /* NULL: no process is running */
     uint64_t restart_ms;
+    uint64_t escalation_ms; /* when a failure becomes worth a message; or 0 */
+    bool is_brief; /* its alert has reached no person */
     uint64_t restart_delay_ms;
     struct forward_report last; /* of the current process */
     uint64_t logged_ms;         /* of the last problem */
@@ -557,6 +561,8 @@ bool forwarders_check(const struct settings *settings,
 bool forwarders_open(struct forwarders *set, const struct settings *settings);
 /* At least once a second. Returns whether no process is running. */
 bool forwarders_tick(struct forwarders *set, enum forward_command command);
+/* Whether it is the alert of one of the targets. */
+bool forwarders_own_alert(const struct forwarders *set, const struct alert_key *key);
 /* After the event loop has ended. Logs what remains to be sent. */
 void forwarders_close(struct forwarders *set);
 

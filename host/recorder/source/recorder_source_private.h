@@ -581,4 +581,15 @@ void predictive_input_free(struct predictive_input *input);
 
 #define RECEIVER_SITES_MAX 10000 /* in the status; further ones still work */
 
+/* ==== Broker watch (broker_watch.c) ======================================= */
+
+/* Starts zeroed. */
+struct broker_watch {
+    uint64_t stable_ms;   /* the last tick with a lasting connection */
+    uint64_t unstable_ms; /* the last one without any, or with a new one */
+    uint64_t connections;
+};
+
+void broker_watch_tick(struct broker_watch *watch, struct hook *hook, const char *url, const struct mqtt_client_stats *stats);
+
 #endif

@@ -45,7 +45,7 @@ struct dropped_series {
 static void end_dropped_alert(void *context, struct alert *alert) {
     const struct dropped_series *dropped = context;
 
-    if (alert->key.kind != ALERT_UNWRITTEN && alert->key.node == 0 &&
+    if (!alert_is_failure(alert->key.kind) && alert->key.node == 0 &&
         strcmp(alert->key.stream, dropped->notice.stream) == 0 &&
         (dropped->notice.keys.count == 0 ||
          name_table_find(&dropped->labels, qres_cell_of(alert->key.series)) !=

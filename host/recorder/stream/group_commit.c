@@ -36,12 +36,20 @@ static struct alert_key failure_key(const struct stream *stream) {
     return (struct alert_key){ALERT_UNWRITTEN, stream->config.name, "", 0};
 }
 
+/* A full disk fails every stream, so people are notified of one at a time. */
 static void mark_failing(struct stream *stream, const struct fault *fault) {
+    const struct alert_key key = failure_key(stream);
+    struct hook *hook = stream->config.hook;
+    bool is_first = hook->disk_key_id == 0 && !hook_is_silenced(hook, key);
+
+    if (is_first) {
+        hook->disk_key_id = alert_key_id(&key);
+    }
     if (!stream->is_failing) {
-        alert_store_raise(&stream->config.hook->alerts, failure_key(stream),
-                          wall_clock_s(), fault->reason);
-        hook_alert(stream->config.hook, "unwritten", failure_key(stream),
-                   "writing failed, will retry: %s", fault->reason);
+        alert_store_raise(&hook->alerts, key, wall_clock_s(), fault->reason);
+        hook_failure(hook, "unwritten", key, is_first ? EVENT_FOR_ALL : EVENT_DETAIL, "writing failed, will retry: %s", fault->reason);
+    } else if (is_first) {
+        hook_failure(hook, "unwritten", key, EVENT_ESCALATION, "writing still fails: %s", fault->reason);
     }
     stream->failure = *fault;
     stream->is_failing = true;
@@ -65,10 +73,13 @@ static void collect(struct stream *stream) {
 
 static void resume(struct stream *stream) {
     if (stream->is_failing) {
-        hook_alert(stream->config.hook, "written", failure_key(stream),
-                   "writing resumed; all buffered rows were saved");
-        alert_store_end(&stream->config.hook->alerts, failure_key(stream),
-                        wall_clock_s());
+        const struct alert_key key = failure_key(stream);
+        struct hook *hook = stream->config.hook;
+        bool is_first = hook->disk_key_id == alert_key_id(&key);
+
+        hook->disk_key_id = is_first ? 0 : hook->disk_key_id;
+        hook_failure(hook, "written", key, is_first ? EVENT_FOR_ALL : EVENT_DETAIL, "writing resumed; all buffered rows were saved");
+        alert_store_end(&hook->alerts, key, wall_clock_s());
         stream->is_failing = stream->turn.has_failed_compression = false;
     }
 }

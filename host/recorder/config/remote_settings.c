@@ -1,0 +1,355 @@
+/*
+ * remote_settings.c: the settings of notifications by webhook, ntfy and e-mail.
+ *
+ * Module: recorder/config.
+ */
+#include "remote_settings.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "protocol_mqtt.h"
+#include "recorder_config_private.h"
+
+#define HIDDEN_PATH     "/***"
+#define SMTP_RELAY_PORT 25
+#define WORD_BYTES                                                             \
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
+
+/* With "+insecure", the user accepts clear text on the network. */
+static const struct url_scheme http_schemes[] = {
+    {"https://", 443, true},
+    {"http://", 80, false},
+    {"http+insecure://", 80, false},
+    {0}};
+static const struct url_scheme smtp_schemes[] = {
+    {"smtps://", 465, true},
+    {"smtp://", 587, false},
+    {"smtp+insecure://", SMTP_RELAY_PORT, false},
+    {0}};
+
+static const char *const expected_urls[] = {
+    [REMOTE_NTFY] = "expected http[s]://HOST[:PORT]/TOPIC, with a topic of up to 64 letters, digits, '-' and '_'",
+    [REMOTE_WEBHOOK] = "expected http[s]://HOST[:PORT][/PATH], in at most 2000 ASCII characters without spaces or quotes around it",
+    [REMOTE_SMTP] = "expected smtp://HOST[:PORT] for STARTTLS, smtps://HOST[:PORT] for TLS, or smtp+insecure://HOST[:PORT] for no encryption"};
+
+const struct setting_key *remote_settings_key(enum remote_kind kind,
+                                              enum remote_option option) {
+    const struct setting_key *key = setting_keys;
+
+    while (key->kind != SETTING_REMOTE ||
+           key->offset != REMOTE_KEY((size_t)kind, option)) {
+        key++;
+    }
+    return key;
+}
+
+/* Returns whether `problem` is NULL. */
+static bool report_remote(enum remote_kind kind, const char *problem,
+                          char reason[REASON_SIZE]) {
+    if (problem != NULL) {
+        (void)snprintf(reason, REASON_SIZE, "invalid %s setting: %s",
+                       remote_settings_key(kind, REMOTE_URL)->name, problem);
+    }
+    return problem == NULL;
+}
+
+/* ---- URLs --------------------------------------------------------------- */
+
+/* ntfy accepts JSON only at its root, with the topic in the body. */
+static bool extract_topic(char *path, struct remote_server *server) {
+    const char *query = path + strcspn(path, "?");
+    size_t end = (size_t)(query - path) - (query != path && query[-1] == '/');
+    size_t start = end;
+
+    while (start != 0 && path[start - 1] != '/') {
+        start--;
+    }
+    if (start == end || end - start >= sizeof server->topic ||
+        strspn(path + start, WORD_BYTES) != end - start) {
+        return false;
+    }
+    memcpy(server->topic, path + start, end - start);
+    memmove(path + start, query, strlen(query) + 1);
+    return true;
+}
+
+/* Returns the problem, or NULL. */
+static const char *choose_security(const struct remote_setting *setting,
+                                   const struct url_scheme *scheme,
+                                   struct remote_server *server) {
+    bool has_login = setting->options[REMOTE_CREDENTIALS_FILE] != NULL;
+    bool has_ca = setting->options[REMOTE_CA_FILE] != NULL;
+    bool accepts_clear_text = strchr(scheme->prefix, '+') != NULL;
+
+    if (scheme->is_secure) {
+        return NULL;
+    }
+    if (setting->kind == REMOTE_SMTP && !accepts_clear_text) {
+        /* A local relay usually offers a self-signed certificate. */
+        server->starttls = has_ca || !server->is_local ? STARTTLS_REQUIRED
+                           : has_login                 ? STARTTLS_IF_OFFERED
+                                                       : STARTTLS_NEVER;
+        return NULL;
+    }
+    if (has_login && !server->is_local && !accepts_clear_text) {
+        return "the credentials would cross the network in clear text; use https://, or http+insecure:// to accept that";
+    }
+    return has_ca ? "a CA file requires a URL with TLS" : NULL;
+}
+
+/* Returns the problem, or NULL. */
+static const char *parse_server(const struct remote_setting *setting,
+                                const char *text,
+                                struct remote_server *server) {
+    bool is_smtp = setting->kind == REMOTE_SMTP;
+    char host[NET_TEXT_SIZE];
+    struct server_url url;
+
+    *server = (struct remote_server){.starttls = STARTTLS_NEVER};
+    if (strlen(text) > REMOTE_URL_MAX ||
+        !server_url_parse(&url, text, is_smtp ? smtp_schemes : http_schemes)) {
+        return strchr(text, '@') == NULL
+                   ? expected_urls[setting->kind]
+                   : "expected a URL without a user name; put USER:PASSWORD in its credentials file";
+    }
+    if (strcmp(url.path, HIDDEN_PATH) == 0) {
+        return "--show has hidden the path of this URL; put it back";
+    }
+    server->is_local = server_url_is_local(&url);
+    if (is_smtp && server->is_local && !url.has_port && !url.scheme->is_secure) {
+        url.address.port = SMTP_RELAY_PORT;
+    }
+    net_address_format(&url.address, host);
+    (void)snprintf(server->url, sizeof server->url, "%.*s://%s%s",
+                   (int)strcspn(url.scheme->prefix, "+:"), url.scheme->prefix,
+                   host, url.path);
+    (void)snprintf(server->label, sizeof server->label, "%.*s%s",
+                   (int)(url.path - text), text,
+                   strlen(url.path) > 1 ? HIDDEN_PATH : "");
+    if ((is_smtp && strlen(url.path) > 1) ||
+        (setting->kind == REMOTE_NTFY &&
+         !extract_topic(strchr(server->url, '\0') - strlen(url.path), server))) {
+        return expected_urls[setting->kind];
+    }
+    return choose_security(setting, url.scheme, server);
+}
+
+static int read_url_file(const char *path, char *url, size_t capacity,
+                         struct fault *fault) {
+    FILE *file = fopen(path, "re");
+    size_t size;
+
+    if (file == NULL) {
+        return fault_set(fault, QRES_E_IO, "cannot read the URL from %.90s: %s",
+                         path, strerror(errno));
+    }
+    size = fread(url, 1, capacity - 1, file);
+    (void)fclose(file);
+    while (size != 0 && strchr(" \t\r\n", url[size - 1]) != NULL) {
+        size--;
+    }
+    url[size] = '\0';
+    return QRES_OK;
+}
+
+static int check_server_files(const struct remote_setting *setting,
+                              struct fault *fault) {
+    const struct mqtt_broker files = {.ca_file = setting->options[REMOTE_CA_FILE]};
+    const char *path = setting->options[REMOTE_CREDENTIALS_FILE];
+    struct mqtt_credentials login;
+
+    if (path != NULL) {
+        RETURN_IF_ERROR(mqtt_credentials_read(&login, path, fault));
+        if (setting->kind == REMOTE_SMTP && login.password == NULL) {
+            return fault_set(fault, QRES_E_DATA,
+                             "expected USER:PASSWORD in %.90s", path);
+        }
+    }
+    return mqtt_broker_check(&files, fault);
+}
+
+bool remote_settings_resolve(const struct remote_setting *setting,
+                             struct remote_server *server,
+                             char reason[REASON_SIZE]) {
+    const char *url = setting->options[REMOTE_URL];
+    char content[2 * REMOTE_URL_MAX] = "";
+    struct fault fault = {0};
+
+    if (check_server_files(setting, &fault) != QRES_OK ||
+        (url[0] == '/' &&
+         read_url_file(url, content, sizeof content, &fault) != QRES_OK)) {
+        return report_remote(setting->kind, fault.reason, reason);
+    }
+    return report_remote(setting->kind,
+        parse_server(setting, url[0] == '/' ? content : url, server), reason);
+}
+
+const char *remote_settings_shown(const struct remote_setting *setting,
+                                  enum remote_option option,
+                                  struct remote_server *server) {
+    const char *value = setting->options[option];
+
+    if (option != REMOTE_URL || value[0] == '/') {
+        return value;
+    }
+    (void)parse_server(setting, value, server);
+    return server->label;
+}
+
+/* ---- keys --------------------------------------------------------------- */
+
+static struct remote_setting *find_last_remote(const struct settings *settings,
+                                               enum remote_kind kind) {
+    struct remote_setting *last = NULL;
+
+    for (struct remote_setting *at = settings->remotes; at != NULL; at = at->next) {
+        last = at->kind == kind ? at : last;
+    }
+    return last;
+}
+
+static bool add_remote(struct settings *settings, enum remote_kind kind,
+                       const char *url, char reason[REASON_SIZE]) {
+    const struct remote_setting added = {.kind = kind};
+    struct remote_setting **link = &settings->remotes;
+    struct remote_server server;
+
+    if (url[0] != '/' &&
+        !report_remote(kind, parse_server(&added, url, &server), reason)) {
+        return false;
+    }
+    for (; *link != NULL; link = &(*link)->next) {
+        if (strcmp((*link)->options[REMOTE_URL], url) == 0) {
+            return report_remote(kind, "duplicate URL; set it only once", reason);
+        }
+    }
+    *link = malloc(sizeof added);
+    if (*link == NULL) {
+        return report_remote(kind, "out of memory", reason);
+    }
+    **link = added;
+    return true;
+}
+
+bool remote_settings_put(const struct setting_key *key, void *target,
+                         const char *value, char reason[REASON_SIZE]) {
+    struct settings *settings = target;
+    enum remote_kind kind = (enum remote_kind)(key->offset / REMOTE_OPTION_COUNT);
+    size_t option = key->offset % REMOTE_OPTION_COUNT;
+    struct remote_setting *setting;
+
+    if (option == REMOTE_URL && !add_remote(settings, kind, value, reason)) {
+        return false;
+    }
+    setting = find_last_remote(settings, kind);
+    if (setting == NULL || setting->options[option] != NULL) {
+        return setting_refuse(reason, "misplaced key", key->name,
+                              "put it once after the URL that it applies to");
+    }
+    setting->origins[option] = settings->origin;
+    return setting_put_text(&setting->options[option], key->name, value, reason);
+}
+
+/* The dot-atom form of RFC 5322, which needs no quotes in a header. */
+bool email_address_is_valid(const char *text) {
+    const char *at = text + strspn(text, WORD_BYTES ".!#$%&'*+/=?^`{|}~");
+
+    return at != text && at[0] == '@' && at[1] != '\0' &&
+           at[1 + strspn(at + 1, WORD_BYTES ".")] == '\0' &&
+           strlen(text) <= EMAIL_ADDRESS_MAX;
+}
+
+bool remote_settings_check_email(const char *value, char reason[REASON_SIZE]) {
+    return email_address_is_valid(value) ||
+           setting_refuse(reason, "invalid e-mail address", value,
+                          "expected only NAME@DOMAIN, in ASCII");
+}
+
+static bool add_recipient(struct string_array *recipients, const char *address,
+                          char reason[REASON_SIZE]) {
+    for (size_t i = 0; i < recipients->count; i++) {
+        if (strcmp(recipients->items[i], address) == 0) {
+            return true;
+        }
+    }
+    return remote_settings_check_email(address, reason) &&
+           (string_array_add(recipients, address) == QRES_OK ||
+            setting_refuse(reason, "cannot add", address, "out of memory"));
+}
+
+bool remote_settings_put_email(const struct setting_key *key, void *target,
+                               const char *value, char reason[REASON_SIZE]) {
+    static const char separators[] = ",; \t";
+    struct settings *settings = target;
+
+    (void)key;
+    do {
+        size_t size = strcspn(value, separators);
+        char address[EMAIL_ADDRESS_MAX + 2];
+
+        (void)snprintf(address, sizeof address, "%.*s", (int)size, value);
+        if (!add_recipient(&settings->recipients, address, reason)) {
+            return false;
+        }
+        value += size + strspn(value + size, separators);
+    } while (*value != '\0');
+    return true;
+}
+
+const char *remote_settings_get_email(const void *target, size_t index) {
+    const struct settings *settings = target;
+
+    return index < settings->recipients.count ? settings->recipients.items[index] : NULL;
+}
+
+/* ---- all of them -------------------------------------------------------- */
+
+bool remote_settings_check(const struct settings *settings,
+                           char reason[REASON_SIZE]) {
+    bool has_smtp = find_last_remote(settings, REMOTE_SMTP) != NULL;
+    size_t count = settings->recipients.count;
+
+    if (has_smtp != (count != 0) || (!has_smtp && settings->email_from != NULL)) {
+        (void)snprintf(reason, REASON_SIZE, "e-mail requires a recipient and a mail server: set both --email ADDRESS and --smtp smtp://HOST");
+        return false;
+    }
+    for (const struct remote_setting *at = settings->remotes; at != NULL; at = at->next) {
+        count += at->kind != REMOTE_SMTP;
+    }
+    if (count > REMOTE_TARGET_MAX) {
+        (void)snprintf(reason, REASON_SIZE, "ntfy, webhook and email name %zu targets; the limit is %d", count, REMOTE_TARGET_MAX);
+        return false;
+    }
+    return true;
+}
+
+bool remote_settings_check_files(const struct settings *settings,
+                                 char reason[REASON_SIZE]) {
+    struct remote_server server;
+
+#ifndef QRES_HAVE_CURL
+    if (settings->remotes != NULL) {
+        return report_remote(settings->remotes->kind, "this build lacks libcurl; install libcurl4-openssl-dev and zlib1g-dev, and build again", reason);
+    }
+#endif
+    for (const struct remote_setting *at = settings->remotes; at != NULL; at = at->next) {
+        if (!remote_settings_resolve(at, &server, reason)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void remote_settings_free(struct settings *settings) {
+    while (settings->remotes != NULL) {
+        struct remote_setting *setting = settings->remotes;
+
+        settings->remotes = setting->next;
+        for (unsigned i = 0; i < REMOTE_OPTION_COUNT; i++) {
+            free(setting->options[i]);
+        }
+        free(setting);
+    }
+    string_array_free(&settings->recipients);
+}

@@ -1,0 +1,79 @@
+/*
+ * remote_settings.h: the settings of notifications by webhook, ntfy and e-mail.
+ *
+ * Module: recorder/config. The path of a URL is a secret, so no message quotes
+ * a URL. A function that returns false writes the reason.
+ */
+#ifndef QRES_HOST_REMOTE_SETTINGS_H
+#define QRES_HOST_REMOTE_SETTINGS_H
+
+#include "server_url.h"
+#include "setting_keys.h"
+
+#define REMOTE_TARGET_MAX 14 /* URLs and recipients together */
+#define REMOTE_URL_MAX    2000
+#define REMOTE_LABEL_SIZE (NET_TEXT_SIZE + 32)
+#define EMAIL_ADDRESS_MAX 254
+
+enum remote_kind { REMOTE_NTFY, REMOTE_WEBHOOK, REMOTE_SMTP };
+
+enum remote_option {
+    REMOTE_URL, /* or the absolute path of a file that contains it */
+    REMOTE_CREDENTIALS_FILE,
+    REMOTE_CA_FILE,
+    REMOTE_OPTION_COUNT
+};
+
+/* The `offset` in the table of keys. */
+#define REMOTE_KEY(kind, option) ((kind)*REMOTE_OPTION_COUNT + (option))
+
+/* One server, in a list. */
+struct remote_setting {
+    struct remote_setting *next;
+    enum remote_kind kind;
+    char *options[REMOTE_OPTION_COUNT]; /* or NULL */
+    struct setting_origin origins[REMOTE_OPTION_COUNT];
+};
+
+/* Whether a connection that starts in clear text is upgraded. */
+enum starttls { STARTTLS_NEVER, STARTTLS_IF_OFFERED, STARTTLS_REQUIRED };
+
+/* How to reach a server. */
+struct remote_server {
+    char url[REMOTE_URL_MAX + 16]; /* for libcurl */
+    char label[REMOTE_LABEL_SIZE]; /* as configured, without the path */
+    char topic[65];                /* of ntfy, whose `url` lacks it */
+    enum starttls starttls;
+    bool is_local;
+};
+
+const struct setting_key *remote_settings_key(enum remote_kind kind,
+                                              enum remote_option option);
+/* The value of an option as it may be printed, which may be in `server`. */
+const char *remote_settings_shown(const struct remote_setting *setting,
+                                  enum remote_option option,
+                                  struct remote_server *server);
+/* Reads the file with the URL, if there is one, and checks the other files. */
+bool remote_settings_resolve(const struct remote_setting *setting,
+                             struct remote_server *server,
+                             char reason[REASON_SIZE]);
+
+bool email_address_is_valid(const char *text);
+
+/* For the table of keys. */
+bool remote_settings_put(const struct setting_key *key, void *target,
+                         const char *value, char reason[REASON_SIZE]);
+bool remote_settings_put_email(const struct setting_key *key, void *target,
+                               const char *value, char reason[REASON_SIZE]);
+const char *remote_settings_get_email(const void *target, size_t index);
+bool remote_settings_check_email(const char *value, char reason[REASON_SIZE]);
+
+/* Whether the keys fit together. */
+bool remote_settings_check(const struct settings *settings,
+                           char reason[REASON_SIZE]);
+/* Whether the files can be used, before a start or a reload. */
+bool remote_settings_check_files(const struct settings *settings,
+                                 char reason[REASON_SIZE]);
+void remote_settings_free(struct settings *settings);
+
+#endif

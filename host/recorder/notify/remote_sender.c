@@ -1,0 +1,212 @@
+/*
+ * remote_sender.c: the process that sends one notification with libcurl.
+ *
+ * Module: recorder/notify. Spec: spec/notification-targets.md. An error page
+ * may quote the URL or the login in any encoding, so no reason quotes one.
+ */
+#include "remote_target.h"
+
+#include <stdarg.h>
+#include <unistd.h>
+
+#include "curl_client.h"
+
+#define CONNECT_TIMEOUT_S 15L
+
+struct remote_attempt {
+    struct remote_request request;
+    struct qres_cell payload; /* for e-mail, the part that is still unsent */
+    struct curl_client client;
+    char refusal[120]; /* the first error line of a mail server */
+    struct remote_reply reply;
+};
+
+static void fail_attempt(struct remote_attempt *attempt, const char *format, ...) PRINTF_LIKE(2, 3);
+
+static void fail_attempt(struct remote_attempt *attempt, const char *format, ...) {
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(attempt->reply.reason, sizeof attempt->reply.reason, format, arguments);
+    va_end(arguments);
+    attempt->reply.outcome = DELIVERY_FAILED;
+}
+
+static const char *name_option(const struct remote_attempt *attempt, enum remote_option option) {
+    return remote_settings_key(attempt->request.kind, option)->name;
+}
+
+static long read_curl_number(const struct curl_client *client, CURLINFO name) {
+    long number = 0;
+
+    (void)client->curl.easy_getinfo(client->handle, name, &number);
+    return number;
+}
+
+static void explain_connection(struct remote_attempt *attempt, CURLcode code) {
+    const struct curl_client *client = &attempt->client;
+    int error = (int)read_curl_number(client, CURLINFO_OS_ERRNO);
+
+    if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
+        fail_attempt(attempt, "%.150s; check the host name and %s", client->error, name_option(attempt, REMOTE_CA_FILE));
+    } else if (code == CURLE_COULDNT_RESOLVE_HOST) {
+        fail_attempt(attempt, "cannot resolve the host name; check its spelling and the network");
+    } else if (code == CURLE_COULDNT_CONNECT && error != 0) {
+        fail_attempt(attempt, "cannot connect: %s; check the host and port, and that the server is running", strerror(error));
+    } else {
+        fail_attempt(attempt, "%s; check the network, and whether this port expects %s",
+                     client->curl.easy_strerror(code),
+                     attempt->request.kind == REMOTE_SMTP ? "smtp:// (usually 587) or smtps:// (usually 465)" : "http:// or https://");
+    }
+}
+
+/* ---- HTTP --------------------------------------------------------------- */
+
+static void explain_http_status(struct remote_attempt *attempt, long status) {
+    if (status == 401 || status == 403) {
+        fail_attempt(attempt, "HTTP %ld: access denied; check the URL and %s", status, name_option(attempt, REMOTE_CREDENTIALS_FILE));
+    } else if (status == 400 || status == 413 || status == 422) {
+        fail_attempt(attempt, "HTTP %ld: the server refuses this message; check the URL, and which JSON it expects", status);
+        attempt->reply.outcome = DELIVERY_REJECTED;
+    } else {
+        fail_attempt(attempt, "HTTP %ld: %s", status,
+                     status < 400    ? "the server redirects; set the final URL"
+                     : status == 429 ? "too many requests; wait, or raise the server's limit"
+                     : status < 500  ? "the server accepts no message here; check the path of the URL"
+                                     : "the server has a problem; see its log");
+    }
+}
+
+static void post_json(struct remote_attempt *attempt) {
+    struct curl_client *client = &attempt->client;
+    CURLcode code = curl_client_request(client, "Content-Type: application/json", "", attempt->payload);
+    long status = read_curl_number(client, CURLINFO_RESPONSE_CODE);
+
+    if (code != CURLE_OK) {
+        explain_connection(attempt, code);
+    } else if (status / 100 != 2) {
+        explain_http_status(attempt, status);
+    } else if (attempt->request.kind == REMOTE_NTFY &&
+               client->body[strspn((const char *)client->body, " \r\n")] == '<') {
+        fail_attempt(attempt, "the reply is a web page, such as a login form; check that the URL leads to ntfy");
+    }
+}
+
+/* ---- SMTP --------------------------------------------------------------- */
+
+static size_t on_mail_wanted(char *out, size_t size, size_t count, void *context) {
+    struct qres_cell *rest = context;
+    size_t taken = size * count < rest->size ? size * count : rest->size;
+
+    memcpy(out, rest->text, taken);
+    *rest = (struct qres_cell){rest->text + taken, rest->size - taken};
+    return taken;
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): libcurl's signature */
+static size_t on_smtp_line(char *line, size_t size, size_t count, void *context) {
+    struct remote_attempt *attempt = context;
+    size_t kept = 0;
+
+    while (kept < size * count && kept + 1 < sizeof attempt->refusal &&
+           line[kept] >= ' ' && line[kept] <= '~') {
+        kept++;
+    }
+    if (attempt->refusal[0] == '\0' && kept != 0 && (line[0] == '4' || line[0] == '5')) {
+        memcpy(attempt->refusal, line, kept);
+    }
+    return size * count;
+}
+
+static void explain_smtp(struct remote_attempt *attempt, CURLcode code) {
+    const char *refusal = attempt->refusal;
+
+    if (code == CURLE_USE_SSL_FAILED) {
+        fail_attempt(attempt, "the server does not offer STARTTLS; use smtps://, or smtp+insecure:// to accept clear text");
+    } else if (code == CURLE_LOGIN_DENIED) {
+        fail_attempt(attempt, "the server refuses the login; check smtp-credentials-file, and whether the provider requires an app password");
+    } else if (refusal[0] == '\0') {
+        explain_connection(attempt, code);
+    } else {
+        fail_attempt(attempt, "the server replies \"%s\"; %s", refusal,
+                     refusal[0] == '4' ? "this may be temporary"
+                     : strstr(refusal, "STARTTLS") != NULL ? "use smtp:// with smtp-ca-file"
+                     : "check email, email-from and smtp-credentials-file");
+        if (refusal[0] == '5' && attempt->payload.size == 0) {
+            attempt->reply.outcome = DELIVERY_REJECTED;
+        }
+    }
+}
+
+static void send_email(struct remote_attempt *attempt) {
+    static const long levels[] = {[STARTTLS_NEVER] = CURLUSESSL_NONE,
+                                  [STARTTLS_IF_OFFERED] = CURLUSESSL_TRY,
+                                  [STARTTLS_REQUIRED] = CURLUSESSL_ALL};
+    struct curl_client *client = &attempt->client;
+    struct remote_request *request = &attempt->request;
+    struct curl_slist *recipients = client->curl.slist_append(NULL, request->recipient);
+    CURLcode code = CURLE_NOT_BUILT_IN;
+
+    if (recipients != NULL &&
+        CURL_CLIENT_SET(client, USE_SSL, levels[request->server.starttls]) &&
+        CURL_CLIENT_SET(client, USERNAME, client->login.user) &&
+        CURL_CLIENT_SET(client, PASSWORD, client->login.password) &&
+        CURL_CLIENT_SET(client, MAIL_FROM, request->sender) &&
+        CURL_CLIENT_SET(client, MAIL_RCPT, recipients) &&
+        CURL_CLIENT_SET(client, UPLOAD, 1L) &&
+        CURL_CLIENT_SET(client, READFUNCTION, on_mail_wanted) &&
+        CURL_CLIENT_SET(client, READDATA, &attempt->payload) &&
+        CURL_CLIENT_SET(client, HEADERFUNCTION, on_smtp_line) &&
+        CURL_CLIENT_SET(client, HEADERDATA, attempt)) {
+        code = client->curl.easy_perform(client->handle);
+    }
+    if (code != CURLE_OK) {
+        explain_smtp(attempt, code);
+    }
+    client->curl.slist_free_all(recipients);
+}
+
+/* ---- the process -------------------------------------------------------- */
+
+static void run_attempt(struct remote_attempt *attempt, const struct mqtt_broker *files) {
+    const struct remote_server *server = &attempt->request.server;
+    struct curl_client *client = &attempt->client;
+    struct fault fault = {0};
+
+    if (curl_client_open(client, server->url, files, &fault) != QRES_OK ||
+        curl_client_read_login(client, files->credentials_file, "Bearer ", &fault) != QRES_OK) {
+        fail_attempt(attempt, "%s", fault.reason);
+        return;
+    }
+    (void)CURL_CLIENT_SET(client, CONNECTTIMEOUT, CONNECT_TIMEOUT_S);
+    (void)CURL_CLIENT_SET(client, TIMEOUT, (long)REMOTE_TIMEOUT_S);
+    if (server->is_local) { /* a proxy would see the login in clear text */
+        (void)CURL_CLIENT_SET(client, NOPROXY, "*");
+    }
+    if (attempt->request.kind == REMOTE_SMTP) {
+        send_email(attempt);
+    } else {
+        post_json(attempt);
+    }
+}
+
+int remote_sender_run(char **arguments) {
+    const struct mqtt_broker files = {
+        .credentials_file = arguments[0][0] != '\0' ? arguments[0] : NULL,
+        .ca_file = arguments[1][0] != '\0' ? arguments[1] : NULL};
+    struct remote_attempt attempt = {.reply.outcome = DELIVERY_DONE};
+    uint8_t payload[REMOTE_PAYLOAD_MAX];
+    ssize_t written;
+
+    if (fread(&attempt.request, sizeof attempt.request, 1, stdin) != 1 ||
+        attempt.request.kind > REMOTE_SMTP ||
+        attempt.request.server.starttls > STARTTLS_REQUIRED) {
+        return 1;
+    }
+    attempt.payload = (struct qres_cell){payload, fread(payload, 1, sizeof payload, stdin)};
+    run_attempt(&attempt, &files);
+    /* Closing waits for the server, which must not delay the result. */
+    written = write(STDIN_FILENO, &attempt.reply, sizeof attempt.reply);
+    curl_client_close(&attempt.client);
+    return written != (ssize_t)sizeof attempt.reply;
+}

@@ -1,0 +1,205 @@
+/*
+ * remote_target.c: the back end for webhooks, ntfy and e-mail.
+ *
+ * Module: recorder/notify. Spec: spec/notification-targets.md.
+ */
+#include "remote_target.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "notifier.h"
+#include "own_program.h"
+#include "protocol_mqtt.h"
+
+#define REMOTE_RUNNING_MAX 2 /* each process maps libcurl and a TLS library */
+#define KILL_DELAY_MS      3000 /* libcurl cannot interrupt a name lookup */
+
+struct remote_target {
+    uv_loop_t *loop;
+    const struct remote_setting *setting;
+    struct remote_request request;
+    struct remote_run *runs; /* a list */
+};
+
+/* Freed when its process has ended, which can be after the target is closed. */
+struct remote_run {
+    struct remote_run *next;
+    struct remote_target *target; /* NULL: the result is no longer wanted */
+    struct delivery *delivery;
+    struct child *child;
+};
+
+/* ---- attempts ----------------------------------------------------------- */
+
+static void finish_remote_run(struct remote_run *run, enum delivery_outcome outcome, const char *reason) {
+    struct remote_run **link;
+
+    if (run->target == NULL) {
+        return;
+    }
+    link = &run->target->runs;
+    while (*link != run) {
+        link = &(*link)->next;
+    }
+    *link = run->next;
+    run->target = NULL;
+    run->delivery->on_done(run->delivery, outcome, reason);
+}
+
+static size_t on_remote_reply(void *context, void *output, size_t size) {
+    const struct remote_reply *reply = output;
+    struct remote_run *run = context;
+
+    if (size < sizeof *reply) {
+        return 0;
+    }
+    child_set_timeout(run->child, KILL_DELAY_MS);
+    finish_remote_run(run, reply->outcome, reply->reason);
+    return size;
+}
+
+static void on_remote_end(void *context, const struct child_result *result) {
+    char reason[sizeof result->failure + 32];
+
+    (void)snprintf(reason, sizeof reason, "the sending process %s", result->failure);
+    finish_remote_run(context, DELIVERY_FAILED,
+                      result->has_timed_out ? "no reply in time; check the network and its name server" : reason);
+    free(context);
+}
+
+/* Other users can read the arguments of a process, so the URL is not one. */
+static bool pass_request(int socket, const struct remote_request *request,
+                         const struct notification *notification) {
+    const int room = (int)sizeof *request + REMOTE_PAYLOAD_MAX;
+    char *bytes = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&bytes, &size);
+    bool is_passed;
+
+    if (out == NULL) {
+        return false;
+    }
+    (void)fwrite(request, sizeof *request, 1, out);
+    remote_payload_write(request, notification, out);
+    (void)setsockopt(socket, SOL_SOCKET, SO_SNDBUF, &room, sizeof room);
+    is_passed = fclose(out) == 0 && write(socket, bytes, size) == (ssize_t)size &&
+                shutdown(socket, SHUT_WR) == 0;
+    free(bytes);
+    return is_passed;
+}
+
+static void send_remote(void *context, struct delivery *delivery) {
+    struct remote_target *target = context;
+    const char *credentials = target->setting->options[REMOTE_CREDENTIALS_FILE];
+    const char *ca = target->setting->options[REMOTE_CA_FILE];
+    const char *arguments[] = {credentials != NULL ? credentials : "", ca != NULL ? ca : "", NULL};
+    struct remote_run *run = calloc(1, sizeof *run);
+    /* An orphan could deliver after the next start has sent a newer state. */
+    const struct child_config config = {.loop = target->loop,
+                                        .subcommand = REMOTE_SENDER_OPTION,
+                                        .arguments = arguments,
+                                        .channel = CHILD_SOCKET,
+                                        .ends_with_parent = true,
+                                        .output_max = sizeof(struct remote_reply),
+                                        .on_output = on_remote_reply,
+                                        .on_end = on_remote_end,
+                                        .context = run};
+    int error = run != NULL ? own_program_start(&run->child, config) : UV_ENOMEM;
+
+    if (error != 0) {
+        char reason[128];
+
+        free(run);
+        (void)snprintf(reason, sizeof reason, "cannot start the sending process: %s", uv_strerror(error));
+        delivery->on_done(delivery, DELIVERY_FAILED, reason);
+        return;
+    }
+    run->target = target;
+    run->delivery = delivery;
+    run->next = target->runs;
+    target->runs = run;
+    child_set_timeout(run->child, 1000 * REMOTE_TIMEOUT_S + KILL_DELAY_MS);
+    if (!pass_request(child_descriptor(run->child), &target->request, delivery->notification)) {
+        child_kill(run->child, SIGKILL);
+    }
+}
+
+/* ---- targets ------------------------------------------------------------ */
+
+static void close_remote(void *context) {
+    struct remote_target *target = context;
+
+    while (target->runs != NULL) {
+        child_kill(target->runs->child, SIGKILL);
+        finish_remote_run(target->runs, DELIVERY_FAILED, "the recorder is stopping");
+    }
+    free(target);
+}
+
+#define REMOTE_TYPE(type_name) {.name = (type_name), .running_max = REMOTE_RUNNING_MAX, .send = send_remote, .close = close_remote}
+
+static const struct target_type remote_types[] = {
+    [REMOTE_NTFY] = REMOTE_TYPE("ntfy"),
+    [REMOTE_WEBHOOK] = REMOTE_TYPE("webhook"),
+    [REMOTE_SMTP] = REMOTE_TYPE("email")};
+
+/* Most providers accept only the account's own address as the sender. */
+static void address_email(struct remote_target *target, const struct settings *settings, size_t index) {
+    const char *path = target->setting->options[REMOTE_CREDENTIALS_FILE];
+    const char *sender = settings->recipients.items[0];
+    struct remote_request *request = &target->request;
+    struct mqtt_credentials login;
+    struct fault ignored = {0};
+
+    if (settings->email_from != NULL) {
+        sender = settings->email_from;
+    } else if (path != NULL && mqtt_credentials_read(&login, path, &ignored) == QRES_OK &&
+               email_address_is_valid(login.user)) {
+        sender = login.user;
+    }
+    (void)snprintf(request->sender, sizeof request->sender, "%s", sender);
+    (void)snprintf(request->recipient, sizeof request->recipient, "%s", settings->recipients.items[index]);
+}
+
+static bool add_remote_target(struct notifier *notifier, const struct settings *settings, const struct remote_setting *setting, size_t recipient, uv_loop_t *loop) {
+    bool wants_only_rules = event_classes_select(settings->notify) == 1u << NOTIFY_RULE;
+    struct notify_target added;
+    struct remote_target *target = calloc(1, sizeof *target);
+    char reason[REASON_SIZE] = "out of memory";
+
+    if (target == NULL || !remote_settings_resolve(setting, &target->request.server, reason)) {
+        news("%s", reason);
+        free(target);
+        return false;
+    }
+    target->loop = loop;
+    target->setting = setting;
+    target->request.kind = setting->kind;
+    added = (struct notify_target){.type = &remote_types[setting->kind],
+                                  .context = target,
+                                  .address = setting->options[REMOTE_URL],
+                                  .label = target->request.server.label,
+                                  .classes = wants_only_rules ? 1u << NOTIFY_RULE : NOTIFY_ALERTS};
+    if (setting->kind == REMOTE_SMTP) {
+        address_email(target, settings, recipient);
+        added.address = added.label = target->request.recipient;
+    }
+    notifier_add_target(notifier, &added);
+    return true;
+}
+
+/* A recipient is a target, so that one full mailbox delays no other. */
+bool remote_targets_add(struct notifier *notifier, const struct settings *settings, uv_loop_t *loop) {
+    for (const struct remote_setting *at = settings->remotes; at != NULL; at = at->next) {
+        size_t copies = at->kind == REMOTE_SMTP ? settings->recipients.count : 1;
+
+        for (size_t i = 0; i < copies; i++) {
+            if (!add_remote_target(notifier, settings, at, i, loop)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
