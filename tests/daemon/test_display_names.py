@@ -6,6 +6,7 @@ Usage: test_display_names.py BUILD [CASE...]. Prints TAP.
 
 import json
 import sys
+import time
 from urllib.parse import quote
 
 from harness import Node, main
@@ -98,6 +99,15 @@ def newest_name_survives_a_crash_but_not_a_drop(node: Node) -> None:
     expect(site, ("W", VALUE, "Cold box", "W"))
 
 
+def names_are_recovered_from_stored_rows(node: Node) -> None:
+    site = Influx(node)
+    put(site, f'W,{KEY} value=1,friendly_name_str="Idle" {int(time.time()) - 86400}')
+    node.crash(site.process)
+    (node.state / "names").unlink(missing_ok=True)
+    site = Influx(node)
+    node.wait_for(lambda: look_up(site, "W", VALUE) == ("Idle", "W"))
+
+
 def invalid_lists_are_refused(node: Node) -> None:
     site = Influx(node)
     for body, status in ((b"", 400), (b"a\0", 400), (b"a\tb\n" * 1001, 400),
@@ -110,6 +120,7 @@ CASES = (
     units_are_never_guessed,
     settings_override_the_data,
     newest_name_survives_a_crash_but_not_a_drop,
+    names_are_recovered_from_stored_rows,
     invalid_lists_are_refused,
 )
 

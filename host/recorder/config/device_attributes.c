@@ -162,7 +162,7 @@ void display_names_drop(struct display_names *names, const char *stream,
 
 /* ---- the file ----------------------------------------------------------- */
 
-static void restore_attributes(struct display_names *names, const char *line) {
+void display_names_restore(struct display_names *names, const char *line) {
     struct qres_cell texts[ATTRIBUTE_COUNT];
     struct device_attributes *device;
     char *at;
@@ -176,12 +176,12 @@ static void restore_attributes(struct display_names *names, const char *line) {
         at += texts[i].size;
     }
     device = *at == '\t' ? claim_attributes(names, qres_cell_of(at + 1)) : NULL;
-    if (device == NULL) {
+    if (device == NULL || device->time_s >= time_s) {
         return;
     }
     device->time_s = time_s;
     for (size_t i = 0; i < ATTRIBUTE_COUNT; i++) {
-        (void)set_attribute(&device->texts[i], texts[i]);
+        names->has_changed |= set_attribute(&device->texts[i], texts[i]);
     }
 }
 
@@ -195,12 +195,13 @@ void display_names_open(struct display_names *names,
     (void)state_file_read(STATE_PATH(NAMES_PATH, state), &text,
                           &(struct fault){0});
     while ((line = state_file_line(&text, &at)) != NULL && at <= text.size) {
-        restore_attributes(names, line);
+        display_names_restore(names, line);
     }
+    names->has_changed = false;
     qres_buffer_free(&text);
 }
 
-static int format_attributes(struct display_names *names) {
+int display_names_format(struct display_names *names, const char *prefix) {
     names->file.size = 0;
     for (uint32_t i = 0; i < names->ids.count; i++) {
         const struct device_attributes *device = &names->devices.items[i];
@@ -208,7 +209,7 @@ static int format_attributes(struct display_names *names) {
         if (device->time_s == 0) {
             continue; /* dropped */
         }
-        RETURN_IF_ERROR(state_file_print(&names->file, "%lld\t",
+        RETURN_IF_ERROR(state_file_print(&names->file, "%s%lld\t", prefix,
                                          (long long)device->time_s));
         for (size_t k = 0; k < ATTRIBUTE_COUNT; k++) {
             const char *text = device->texts[k];
@@ -246,7 +247,7 @@ void display_names_tick(struct display_names *names, uv_loop_t *loop) {
     if (names->wait_s != 0) {
         names->wait_s--;
     } else if (names->has_changed && !names->is_saving &&
-               format_attributes(names) == QRES_OK) {
+               display_names_format(names, "") == QRES_OK) {
         /* A name that changes with every row must not wear out the flash. */
         names->wait_s = names->save_count * names->save_count;
         names->save_count += names->wait_s < SAVE_WAIT_MAX_S;
@@ -258,7 +259,8 @@ void display_names_tick(struct display_names *names, uv_loop_t *loop) {
 }
 
 void display_names_close(struct display_names *names) {
-    if (names->has_changed && format_attributes(names) == QRES_OK) {
+    if (names->has_changed && names->state != NULL &&
+        display_names_format(names, "") == QRES_OK) {
         write_attributes(names);
     }
     for (size_t i = 0; i < names->devices.count; i++) {

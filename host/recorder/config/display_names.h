@@ -14,6 +14,8 @@
 
 struct settings;
 
+#define DISPLAY_SCAN_PREFIX "name\t" /* in the output of the cadence scan */
+
 #define DISPLAY_TEXT_SIZE 128
 #define DISPLAY_UNIT_SIZE 32
 
@@ -35,7 +37,7 @@ struct device_attributes {
     char *texts[ATTRIBUTE_COUNT];
 };
 
-/* Zeroed, it knows no attributes and no settings. */
+/* Zeroed, it has no settings and saves nothing. */
 struct display_names {
     const struct settings *settings;
     const char *state;
@@ -62,6 +64,10 @@ struct qres_cell display_names_attribute(const struct display_names *names,
 /* Forgets the devices with these keys or, without any, the whole stream. */
 void display_names_drop(struct display_names *names, const char *stream,
                         const struct name_table *keys);
+/* Fills `file` with a line for each device. Returns 0 or QRES_E_MEMORY. */
+int display_names_format(struct display_names *names, const char *prefix);
+/* Reads such a line, without its prefix, unless it is invalid or outdated. */
+void display_names_restore(struct display_names *names, const char *line);
 /* Once a second: saves changes. */
 void display_names_tick(struct display_names *names, uv_loop_t *loop);
 /* Call it after the loop has ended. */

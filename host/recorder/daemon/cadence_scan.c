@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "behaviour_table.h"
+#include "display_names.h"
 
 #define ALL_ROW_COUNT        20000000 /* shared by the streams with series */
 #define STREAM_ROW_COUNT_MIN 20000
@@ -23,6 +24,8 @@ struct survey {
     int64_t start_s;
     uint64_t row_count; /* of series, roughly */
     uint32_t device_max;
+    const struct display_names *saved_names;
+    struct display_names found_names;
     struct cadence all;
     struct name_table keys;
     ARRAY(struct cadence) devices; /* numbered like the keys */
@@ -88,6 +91,47 @@ static void print_behaviours(const struct survey *survey) {
     behaviour_table_free(&table);
 }
 
+static void on_named_row(void *context, const struct series_row *row,
+                         bool is_table) {
+    struct survey *survey = context;
+
+    (void)is_table;
+    display_names_note(&survey->found_names, survey->stream, row);
+}
+
+static bool has_unnamed_entity(const struct survey *survey) {
+    for (uint32_t i = 0; i < survey->keys.count; i++) {
+        struct qres_cell key = name_table_at(&survey->keys, i);
+        struct qres_cell name = display_names_attribute(
+            survey->saved_names, survey->stream, key, ATTRIBUTE_NAME);
+
+        if (name.size == 0 &&
+            strstr((const char *)key.text, "entity_id=") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* After an upgrade or an import, an idle entity has its name only on disk. */
+static void print_entity_names(struct survey *survey) {
+    struct display_names *names = &survey->found_names;
+
+    recent_rows_visit(
+        &(struct recent_rows){.state = survey->state,
+                              .stream = survey->stream,
+                              .end_s = survey->start_s + 1,
+                              .row_count = survey->row_count / FIELD_COST,
+                              .has_fields = true,
+                              .put = on_named_row,
+                              .context = survey});
+    if (display_names_format(names, DISPLAY_SCAN_PREFIX) == QRES_OK &&
+        names->file.size != 0) {
+        (void)fwrite(names->file.data, 1, names->file.size, stdout);
+    }
+    display_names_close(names);
+}
+
 static void print_stream(struct survey survey) {
     recent_rows_visit(&(struct recent_rows){.state = survey.state,
                                             .stream = survey.stream,
@@ -96,6 +140,9 @@ static void print_stream(struct survey survey) {
                                             .put = on_surveyed_row,
                                             .context = &survey});
     (void)printf(CADENCE_SCAN_STREAM "%s\n", survey.stream);
+    if (has_unnamed_entity(&survey)) {
+        print_entity_names(&survey);
+    }
     print_behaviours(&survey);
     print_record(&survey, survey.all, CADENCE_STREAM);
     for (uint32_t i = 0; i < survey.keys.count; i++) {
@@ -115,6 +162,7 @@ int cadence_scan_print(char **words) {
                             .device_max =
                                 (uint32_t)strtoul(words[2], NULL, 10)};
     char **streams = words + 3;
+    struct display_names names;
     size_t count = 1;
 
     if (survey.start_s <= 0 || survey.start_s >= INT64_MAX / SERIES_SECOND_NS) {
@@ -127,9 +175,12 @@ int cadence_scan_print(char **words) {
     if (survey.row_count > STREAM_ROW_COUNT_MAX) {
         survey.row_count = STREAM_ROW_COUNT_MAX;
     }
+    display_names_open(&names, NULL, survey.state);
+    survey.saved_names = &names;
     for (size_t i = 0; i < count; i++) {
         survey.stream = streams[i];
         print_stream(survey);
     }
+    display_names_close(&names);
     return ferror(stdout) != 0;
 }

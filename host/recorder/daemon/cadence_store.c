@@ -168,6 +168,10 @@ static size_t on_scan_output(void *context, void *output, size_t size) {
             (void)snprintf(store->stream, sizeof store->stream, "%s",
                            line + prefix);
             store->reader.table = claim_table(store, store->stream);
+        } else if (strncmp(line, DISPLAY_SCAN_PREFIX,
+                           strlen(DISPLAY_SCAN_PREFIX)) == 0) {
+            display_names_restore(&store->set->config.hook->names,
+                                  line + strlen(DISPLAY_SCAN_PREFIX));
         } else if (!behaviour_reader_put(&store->reader, line) &&
                    store->scan_s == store->start_s) {
             restore_record(store, store->stream, line, 0);
