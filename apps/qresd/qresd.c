@@ -348,7 +348,8 @@ static const struct {
     {PINS_OPTION, 1, pins_print},
     {STORAGE_OPTION, STORAGE_ARGUMENT_COUNT, storage_print},
 #ifdef QRES_HAVE_CURL
-    {REMOTE_SENDER_OPTION, REMOTE_SENDER_ARGUMENT_COUNT, run_notification_sender},
+    {REMOTE_SENDER_OPTION, REMOTE_SENDER_ARGUMENT_COUNT,
+     run_notification_sender},
 #endif
     {FIT_OPTION, 3, fit_child_run},
     {FORWARD_CHILD_OPTION, FORWARD_CHILD_ARGUMENT_COUNT, run_forwarder}};
@@ -395,7 +396,8 @@ int main(int argc, char **argv) {
         code = options.help || options.version || options.show ||
                        options.tend || options.trust_clock
                    ? run_once(&options)
-                   : options.check_notifications ? check_notifications(&recorder) : run_recorder(&recorder);
+               : options.check_notifications ? check_notifications(&recorder)
+                                             : run_recorder(&recorder);
     }
     settings_free(&recorder.settings);
     return code;

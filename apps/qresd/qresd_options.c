@@ -29,7 +29,9 @@ static const struct cli_option own_options[] = {
      FIELD_OF(show), 0, 0, OPTION_FLAG},
     {"test", NULL, NULL, "print the first row of each stream and store nothing",
      FIELD_OF(test), 0, 0, OPTION_FLAG},
-    {"check-notifications", NULL, NULL, "send a test notification to every target, print the results and exit", FIELD_OF(check_notifications), 0, 0, OPTION_FLAG},
+    {"check-notifications", NULL, NULL,
+     "send a test notification to every target, print the results and exit",
+     FIELD_OF(check_notifications), 0, 0, OPTION_FLAG},
     {"tend", NULL, NULL,
      "run the hourly maintenance once: compact old days, compare columns and "
      "report the findings; without a source, compact all streams",
@@ -115,7 +117,10 @@ static const struct cli_section help_sections[] = {
     {"Detection and alerts",
      "rule series exec notify notify-repeat late-after anomaly-sensitivity "
      "anomaly-shape predictor watch-days"},
-    {"Notifications", "ntfy ntfy-credentials-file ntfy-ca-file webhook webhook-credentials-file webhook-ca-file email email-from smtp smtp-credentials-file smtp-ca-file check-notifications"},
+    {"Notifications",
+     "ntfy ntfy-credentials-file ntfy-ca-file webhook webhook-credentials-file "
+     "webhook-ca-file email email-from smtp smtp-credentials-file smtp-ca-file "
+     "check-notifications"},
     {"HTTP and dashboard", "http http-hosts dashboard max-body max-rate "
                            "max-query-seconds max-query-points"},
     {"HTTP security", "token-file read-token-file write-token-file "
@@ -344,16 +349,22 @@ static bool assign_early_schemas(const struct qresd_options *options,
     return true;
 }
 
-static bool check_targets(const struct settings *settings, char reason[REASON_SIZE]) {
+static bool check_targets(const struct settings *settings,
+                          char reason[REASON_SIZE]) {
     if (!remote_settings_check(settings, reason)) {
         return false;
     }
-    if (settings->remotes == NULL && settings->exec == NULL && settings->mqtt.events == NULL) {
-        (void)snprintf(reason, REASON_SIZE, "no notification target: add --config FILE, or --ntfy, --webhook, --email, --exec or --mqtt-events");
+    if (settings->remotes == NULL && settings->exec == NULL &&
+        settings->mqtt.events == NULL) {
+        (void)snprintf(reason, REASON_SIZE,
+                       "no notification target: add --config FILE, or --ntfy, "
+                       "--webhook, --email, --exec or --mqtt-events");
         return false;
     }
     return remote_settings_check_files(settings, reason) &&
-           (settings->mqtt.events == NULL || (settings_mqtt_check(settings, reason) && settings_mqtt_check_files(settings, reason)));
+           (settings->mqtt.events == NULL ||
+            (settings_mqtt_check(settings, reason) &&
+             settings_mqtt_check_files(settings, reason)));
 }
 
 static bool complete_settings(const struct qresd_options *options,

@@ -103,7 +103,8 @@ struct alert_list {
 const char *alert_kind_name(enum alert_kind kind);
 /* Whether it is a failure of the recorder itself. */
 static inline bool alert_is_failure(enum alert_kind kind) {
-    return kind == ALERT_UNWRITTEN || (kind >= ALERT_BROKER_LOST && kind <= ALERT_STALLED);
+    return kind == ALERT_UNWRITTEN ||
+           (kind >= ALERT_BROKER_LOST && kind <= ALERT_STALLED);
 }
 static inline bool alert_is_fault(enum alert_kind kind) {
     return kind < ALERT_STORM || alert_is_failure(kind);

@@ -113,7 +113,9 @@ static void pass_event(struct hook *hook, struct hook_event event) {
         }
         hook->queue(hook->queue_context, &event);
     }
-    if ((hook->omitted_classes >> hook_event_class(&event) & 1) != 0 || (event.reach == EVENT_ESCALATION && (hook->omitted_classes >> NOTIFY_NOTICE & 1) == 0)) {
+    if ((hook->omitted_classes >> hook_event_class(&event) & 1) != 0 ||
+        (event.reach == EVENT_ESCALATION &&
+         (hook->omitted_classes >> NOTIFY_NOTICE & 1) == 0)) {
         return;
     }
     for (size_t i = 0; i < HOOK_LISTENER_MAX; i++) {
@@ -151,14 +153,16 @@ void hook_alert(struct hook *hook, const char *kind, struct alert_key key,
               &(struct hook_event){kind, text, .key = key});
 }
 
-void hook_failure(struct hook *hook, const char *kind, struct alert_key key, enum event_reach reach, const char *format, ...) {
+void hook_failure(struct hook *hook, const char *kind, struct alert_key key,
+                  enum event_reach reach, const char *format, ...) {
     char text[HOOK_TEXT_SIZE];
     va_list arguments;
 
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    hook_send(hook_for(hook, key), &(struct hook_event){kind, text, key, .reach = reach});
+    hook_send(hook_for(hook, key),
+              &(struct hook_event){kind, text, key, .reach = reach});
 }
 
 void hook_tell(struct hook *hook, const char *kind, const char *stream,

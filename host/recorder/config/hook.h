@@ -94,7 +94,9 @@ void hook_send(struct hook *hook, const struct hook_event *event);
 void hook_alert(struct hook *hook, const char *kind, struct alert_key key,
                 const char *format, ...) PRINTF_LIKE(4, 5);
 /* The same for a failure of the recorder. */
-void hook_failure(struct hook *hook, const char *kind, struct alert_key key, enum event_reach reach, const char *format, ...) PRINTF_LIKE(5, 6);
+void hook_failure(struct hook *hook, const char *kind, struct alert_key key,
+                  enum event_reach reach, const char *format, ...)
+    PRINTF_LIKE(5, 6);
 /* The same for an event without an alert. */
 void hook_tell(struct hook *hook, const char *kind, const char *stream,
                const char *format, ...) PRINTF_LIKE(4, 5);

@@ -29,9 +29,13 @@ static const struct url_scheme smtp_schemes[] = {
     {0}};
 
 static const char *const expected_urls[] = {
-    [REMOTE_NTFY] = "expected http[s]://HOST[:PORT]/TOPIC, with a topic of up to 64 letters, digits, '-' and '_'",
-    [REMOTE_WEBHOOK] = "expected http[s]://HOST[:PORT][/PATH], in at most 2000 ASCII characters without spaces or quotes around it",
-    [REMOTE_SMTP] = "expected smtp://HOST[:PORT] for STARTTLS, smtps://HOST[:PORT] for TLS, or smtp+insecure://HOST[:PORT] for no encryption"};
+    [REMOTE_NTFY] = "expected http[s]://HOST[:PORT]/TOPIC, with a topic of up "
+                    "to 64 letters, digits, '-' and '_'",
+    [REMOTE_WEBHOOK] = "expected http[s]://HOST[:PORT][/PATH], in at most 2000 "
+                       "ASCII characters without spaces or quotes around it",
+    [REMOTE_SMTP] =
+        "expected smtp://HOST[:PORT] for STARTTLS, smtps://HOST[:PORT] for "
+        "TLS, or smtp+insecure://HOST[:PORT] for no encryption"};
 
 const struct setting_key *remote_settings_key(enum remote_kind kind,
                                               enum remote_option option) {
@@ -93,7 +97,8 @@ static const char *choose_security(const struct remote_setting *setting,
         return NULL;
     }
     if (has_login && !server->is_local && !accepts_clear_text) {
-        return "the credentials would cross the network in clear text; use https://, or http+insecure:// to accept that";
+        return "the credentials would cross the network in clear text; use "
+               "https://, or http+insecure:// to accept that";
     }
     return has_ca ? "a CA file requires a URL with TLS" : NULL;
 }
@@ -111,13 +116,15 @@ static const char *parse_server(const struct remote_setting *setting,
         !server_url_parse(&url, text, is_smtp ? smtp_schemes : http_schemes)) {
         return strchr(text, '@') == NULL
                    ? expected_urls[setting->kind]
-                   : "expected a URL without a user name; put USER:PASSWORD in its credentials file";
+                   : "expected a URL without a user name; put USER:PASSWORD in "
+                     "its credentials file";
     }
     if (strcmp(url.path, HIDDEN_PATH) == 0) {
         return "--show has hidden the path of this URL; put it back";
     }
     server->is_local = server_url_is_local(&url);
-    if (is_smtp && server->is_local && !url.has_port && !url.scheme->is_secure) {
+    if (is_smtp && server->is_local && !url.has_port &&
+        !url.scheme->is_secure) {
         url.address.port = SMTP_RELAY_PORT;
     }
     net_address_format(&url.address, host);
@@ -129,7 +136,8 @@ static const char *parse_server(const struct remote_setting *setting,
                    strlen(url.path) > 1 ? HIDDEN_PATH : "");
     if ((is_smtp && strlen(url.path) > 1) ||
         (setting->kind == REMOTE_NTFY &&
-         !extract_topic(strchr(server->url, '\0') - strlen(url.path), server))) {
+         !extract_topic(strchr(server->url, '\0') - strlen(url.path),
+                        server))) {
         return expected_urls[setting->kind];
     }
     return choose_security(setting, url.scheme, server);
@@ -155,7 +163,8 @@ static int read_url_file(const char *path, char *url, size_t capacity,
 
 static int check_server_files(const struct remote_setting *setting,
                               struct fault *fault) {
-    const struct mqtt_broker files = {.ca_file = setting->options[REMOTE_CA_FILE]};
+    const struct mqtt_broker files = {.ca_file =
+                                          setting->options[REMOTE_CA_FILE]};
     const char *path = setting->options[REMOTE_CREDENTIALS_FILE];
     struct mqtt_credentials login;
 
@@ -181,7 +190,8 @@ bool remote_settings_resolve(const struct remote_setting *setting,
          read_url_file(url, content, sizeof content, &fault) != QRES_OK)) {
         return report_remote(setting->kind, fault.reason, reason);
     }
-    return report_remote(setting->kind,
+    return report_remote(
+        setting->kind,
         parse_server(setting, url[0] == '/' ? content : url, server), reason);
 }
 
@@ -203,7 +213,8 @@ static struct remote_setting *find_last_remote(const struct settings *settings,
                                                enum remote_kind kind) {
     struct remote_setting *last = NULL;
 
-    for (struct remote_setting *at = settings->remotes; at != NULL; at = at->next) {
+    for (struct remote_setting *at = settings->remotes; at != NULL;
+         at = at->next) {
         last = at->kind == kind ? at : last;
     }
     return last;
@@ -221,7 +232,8 @@ static bool add_remote(struct settings *settings, enum remote_kind kind,
     }
     for (; *link != NULL; link = &(*link)->next) {
         if (strcmp((*link)->options[REMOTE_URL], url) == 0) {
-            return report_remote(kind, "duplicate URL; set it only once", reason);
+            return report_remote(kind, "duplicate URL; set it only once",
+                                 reason);
         }
     }
     *link = malloc(sizeof added);
@@ -235,7 +247,8 @@ static bool add_remote(struct settings *settings, enum remote_kind kind,
 bool remote_settings_put(const struct setting_key *key, void *target,
                          const char *value, char reason[REASON_SIZE]) {
     struct settings *settings = target;
-    enum remote_kind kind = (enum remote_kind)(key->offset / REMOTE_OPTION_COUNT);
+    enum remote_kind kind =
+        (enum remote_kind)(key->offset / REMOTE_OPTION_COUNT);
     size_t option = key->offset % REMOTE_OPTION_COUNT;
     struct remote_setting *setting;
 
@@ -248,7 +261,8 @@ bool remote_settings_put(const struct setting_key *key, void *target,
                               "put it once after the URL that it applies to");
     }
     setting->origins[option] = settings->origin;
-    return setting_put_text(&setting->options[option], key->name, value, reason);
+    return setting_put_text(&setting->options[option], key->name, value,
+                            reason);
 }
 
 /* The dot-atom form of RFC 5322, which needs no quotes in a header. */
@@ -300,7 +314,9 @@ bool remote_settings_put_email(const struct setting_key *key, void *target,
 const char *remote_settings_get_email(const void *target, size_t index) {
     const struct settings *settings = target;
 
-    return index < settings->recipients.count ? settings->recipients.items[index] : NULL;
+    return index < settings->recipients.count
+               ? settings->recipients.items[index]
+               : NULL;
 }
 
 /* ---- all of them -------------------------------------------------------- */
@@ -310,15 +326,22 @@ bool remote_settings_check(const struct settings *settings,
     bool has_smtp = find_last_remote(settings, REMOTE_SMTP) != NULL;
     size_t count = settings->recipients.count;
 
-    if (has_smtp != (count != 0) || (!has_smtp && settings->email_from != NULL)) {
-        (void)snprintf(reason, REASON_SIZE, "e-mail requires a recipient and a mail server: set both --email ADDRESS and --smtp smtp://HOST");
+    if (has_smtp != (count != 0) ||
+        (!has_smtp && settings->email_from != NULL)) {
+        (void)snprintf(reason, REASON_SIZE,
+                       "e-mail requires a recipient and a mail server: set "
+                       "both --email ADDRESS and --smtp smtp://HOST");
         return false;
     }
-    for (const struct remote_setting *at = settings->remotes; at != NULL; at = at->next) {
+    for (const struct remote_setting *at = settings->remotes; at != NULL;
+         at = at->next) {
         count += at->kind != REMOTE_SMTP;
     }
     if (count > REMOTE_TARGET_MAX) {
-        (void)snprintf(reason, REASON_SIZE, "ntfy, webhook and email name %zu targets; the limit is %d", count, REMOTE_TARGET_MAX);
+        (void)snprintf(
+            reason, REASON_SIZE,
+            "ntfy, webhook and email name %zu targets; the limit is %d", count,
+            REMOTE_TARGET_MAX);
         return false;
     }
     return true;
@@ -330,10 +353,15 @@ bool remote_settings_check_files(const struct settings *settings,
 
 #ifndef QRES_HAVE_CURL
     if (settings->remotes != NULL) {
-        return report_remote(settings->remotes->kind, "this build lacks libcurl; install libcurl4-openssl-dev and zlib1g-dev, and build again", reason);
+        return report_remote(
+            settings->remotes->kind,
+            "this build lacks libcurl; install libcurl4-openssl-dev and "
+            "zlib1g-dev, and build again",
+            reason);
     }
 #endif
-    for (const struct remote_setting *at = settings->remotes; at != NULL; at = at->next) {
+    for (const struct remote_setting *at = settings->remotes; at != NULL;
+         at = at->next) {
         if (!remote_settings_resolve(at, &server, reason)) {
             return false;
         }

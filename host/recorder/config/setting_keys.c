@@ -363,7 +363,9 @@ const struct setting_topic setting_topics[TOPIC_COUNT] = {
 #define TARGET(name, option)                                                   \
     .type = (name), .put = settings_forward_put, .kind = SETTING_TARGET,       \
     .offset = (option), .can_repeat = true
-#define REMOTE(name, server, option) .type = (name), .put = remote_settings_put, .kind = SETTING_REMOTE, .offset = REMOTE_KEY(REMOTE_##server, REMOTE_##option)
+#define REMOTE(name, server, option)                                           \
+    .type = (name), .put = remote_settings_put, .kind = SETTING_REMOTE,        \
+    .offset = REMOTE_KEY(REMOTE_##server, REMOTE_##option)
 
 #define QUOTE(word)    #word
 #define DIGITS(number) QUOTE(number)
@@ -796,17 +798,58 @@ const struct setting_key setting_keys[] = {
      .help = "repeat the notification of a rule, incident or failure at this "
              "interval, until its alert ends or is acknowledged",
      .details = "The units are m, h and d."},
-    {"ntfy", "URL", TOPIC_NOTIFICATION, REMOTE("URL or path", NTFY, URL), .can_repeat = true, .help = "send notifications to the ntfy topic at http[s]://HOST/TOPIC; may be repeated", .details = "The path of the URL is a secret. To keep it out of the configuration, give the absolute path of a file that contains the URL."},
-    {"ntfy-credentials-file", "FILE", TOPIC_NOTIFICATION, REMOTE("path", NTFY, CREDENTIALS_FILE), .can_repeat = true, .help = "log in to the preceding ntfy URL with the line USER:PASSWORD, or the token, in FILE"},
-    {"ntfy-ca-file", "FILE", TOPIC_NOTIFICATION, REMOTE("path", NTFY, CA_FILE), .can_repeat = true, .help = "trust the PEM certificates in FILE for the preceding ntfy URL", .unset = "those of the system"},
-    {"webhook", "URL", TOPIC_NOTIFICATION, REMOTE("URL or path", WEBHOOK, URL), .can_repeat = true, .help = "post notifications to URL as JSON; may be repeated", .details = "The path of the URL is a secret. To keep it out of the configuration, give the absolute path of a file that contains the URL."},
-    {"webhook-credentials-file", "FILE", TOPIC_NOTIFICATION, REMOTE("path", WEBHOOK, CREDENTIALS_FILE), .can_repeat = true, .help = "log in to the preceding webhook URL with the line USER:PASSWORD, or the token, in FILE"},
-    {"webhook-ca-file", "FILE", TOPIC_NOTIFICATION, REMOTE("path", WEBHOOK, CA_FILE), .can_repeat = true, .help = "trust the PEM certificates in FILE for the preceding webhook URL", .unset = "those of the system"},
-    {"email", "ADDRESSES", TOPIC_NOTIFICATION, .type = "list", .put = remote_settings_put_email, .get = remote_settings_get_email, .can_repeat = true, .help = "send notifications to these comma-separated e-mail addresses; requires --smtp"},
-    {"email-from", "ADDRESS", TOPIC_NOTIFICATION, TEXT("text"), OF(email_from), .check = remote_settings_check_email, .help = "sender of e-mail", .unset = "the SMTP user if that is an address, or else the first recipient"},
-    {"smtp", "URL", TOPIC_NOTIFICATION, REMOTE("URL", SMTP, URL), .help = "send e-mail through smtp://HOST[:PORT] with STARTTLS (port 587), or smtps://HOST[:PORT] with TLS (port 465)", .details = "A server on this machine has port 25 and needs no encryption. For another server without encryption, use `smtp+insecure://HOST`."},
-    {"smtp-credentials-file", "FILE", TOPIC_NOTIFICATION, REMOTE("path", SMTP, CREDENTIALS_FILE), .can_repeat = true, .help = "log in to the preceding smtp URL with the line USER:PASSWORD in FILE"},
-    {"smtp-ca-file", "FILE", TOPIC_NOTIFICATION, REMOTE("path", SMTP, CA_FILE), .can_repeat = true, .help = "trust the PEM certificates in FILE for the preceding smtp URL", .unset = "those of the system"},
+    {"ntfy", "URL", TOPIC_NOTIFICATION, REMOTE("URL or path", NTFY, URL),
+     .can_repeat = true,
+     .help = "send notifications to the ntfy topic at http[s]://HOST/TOPIC; "
+             "may be repeated",
+     .details = "The path of the URL is a secret. To keep it out of the "
+                "configuration, give the absolute path of a file that contains "
+                "the URL."},
+    {"ntfy-credentials-file", "FILE", TOPIC_NOTIFICATION,
+     REMOTE("path", NTFY, CREDENTIALS_FILE), .can_repeat = true,
+     .help = "log in to the preceding ntfy URL with the line USER:PASSWORD, or "
+             "the token, in FILE"},
+    {"ntfy-ca-file", "FILE", TOPIC_NOTIFICATION, REMOTE("path", NTFY, CA_FILE),
+     .can_repeat = true,
+     .help = "trust the PEM certificates in FILE for the preceding ntfy URL",
+     .unset = "those of the system"},
+    {"webhook", "URL", TOPIC_NOTIFICATION, REMOTE("URL or path", WEBHOOK, URL),
+     .can_repeat = true,
+     .help = "post notifications to URL as JSON; may be repeated",
+     .details = "The path of the URL is a secret. To keep it out of the "
+                "configuration, give the absolute path of a file that contains "
+                "the URL."},
+    {"webhook-credentials-file", "FILE", TOPIC_NOTIFICATION,
+     REMOTE("path", WEBHOOK, CREDENTIALS_FILE), .can_repeat = true,
+     .help = "log in to the preceding webhook URL with the line USER:PASSWORD, "
+             "or the token, in FILE"},
+    {"webhook-ca-file", "FILE", TOPIC_NOTIFICATION,
+     REMOTE("path", WEBHOOK, CA_FILE), .can_repeat = true,
+     .help = "trust the PEM certificates in FILE for the preceding webhook URL",
+     .unset = "those of the system"},
+    {"email", "ADDRESSES", TOPIC_NOTIFICATION, .type = "list",
+     .put = remote_settings_put_email, .get = remote_settings_get_email,
+     .can_repeat = true,
+     .help = "send notifications to these comma-separated e-mail addresses; "
+             "requires --smtp"},
+    {"email-from", "ADDRESS", TOPIC_NOTIFICATION, TEXT("text"), OF(email_from),
+     .check = remote_settings_check_email, .help = "sender of e-mail",
+     .unset =
+         "the SMTP user if that is an address, or else the first recipient"},
+    {"smtp", "URL", TOPIC_NOTIFICATION, REMOTE("URL", SMTP, URL),
+     .help = "send e-mail through smtp://HOST[:PORT] with STARTTLS (port 587), "
+             "or smtps://HOST[:PORT] with TLS (port 465)",
+     .details =
+         "A server on this machine has port 25 and needs no encryption. For "
+         "another server without encryption, use `smtp+insecure://HOST`."},
+    {"smtp-credentials-file", "FILE", TOPIC_NOTIFICATION,
+     REMOTE("path", SMTP, CREDENTIALS_FILE), .can_repeat = true,
+     .help = "log in to the preceding smtp URL with the line USER:PASSWORD in "
+             "FILE"},
+    {"smtp-ca-file", "FILE", TOPIC_NOTIFICATION, REMOTE("path", SMTP, CA_FILE),
+     .can_repeat = true,
+     .help = "trust the PEM certificates in FILE for the preceding smtp URL",
+     .unset = "those of the system"},
     {.name = NULL},
 };
 

@@ -167,7 +167,7 @@ struct settings {
     size_t predictor_count;
     struct remote_setting *remotes; /* a list */
     struct string_array recipients;
-    char *email_from; /* or NULL */
+    char *email_from;              /* or NULL */
     struct rule_setting *rules;    /* a list */
     struct series_setting *series; /* likewise */
     uint64_t keep_size;

@@ -169,15 +169,18 @@ static void show_targets(const struct shown *shown) {
 }
 
 /* Likewise for the URLs of one notification key. */
-static void show_remotes(const struct shown *shown, const struct setting_key *key) {
+static void show_remotes(const struct shown *shown,
+                         const struct setting_key *key) {
     struct remote_server server;
 
-    for (const struct remote_setting *at = shown->settings->remotes; at != NULL; at = at->next) {
+    for (const struct remote_setting *at = shown->settings->remotes; at != NULL;
+         at = at->next) {
         if (key != remote_settings_key(at->kind, REMOTE_URL)) {
             continue;
         }
         for (unsigned k = 0; k < REMOTE_OPTION_COUNT; k++) {
-            show_line(shown, remote_settings_key(at->kind, k), &at->origins[k], remote_settings_shown(at, k, &server));
+            show_line(shown, remote_settings_key(at->kind, k), &at->origins[k],
+                      remote_settings_shown(at, k, &server));
         }
     }
 }

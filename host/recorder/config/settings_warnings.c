@@ -89,9 +89,11 @@ static void warn_of_secrets(const struct settings *settings) {
                         options[FORWARD_CREDENTIALS_FILE]);
         warn_if_exposed("forward-key-file", options[FORWARD_KEY_FILE]);
     }
-    for (const struct remote_setting *at = settings->remotes; at != NULL; at = at->next) {
+    for (const struct remote_setting *at = settings->remotes; at != NULL;
+         at = at->next) {
         for (unsigned k = REMOTE_URL; k <= REMOTE_CREDENTIALS_FILE; k++) {
-            warn_if_exposed(remote_settings_key(at->kind, k)->name, at->options[k]);
+            warn_if_exposed(remote_settings_key(at->kind, k)->name,
+                            at->options[k]);
         }
     }
 }

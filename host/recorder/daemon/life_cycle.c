@@ -373,7 +373,8 @@ static void end_obsolete_failure(void *context, struct alert *alert) {
 
     if ((kind == ALERT_BROKER_LOST && settings->mqtt.url == NULL) ||
         (kind == ALERT_STALLED && settings->join_count == 0) ||
-        (kind == ALERT_FORWARD_FAILED && !forwarders_own_alert(&recorder->forwarders, &alert->key))) {
+        (kind == ALERT_FORWARD_FAILED &&
+         !forwarders_own_alert(&recorder->forwarders, &alert->key))) {
         alert_store_end(&recorder->hook.alerts, alert->key, wall_clock_s());
     }
 }
@@ -401,7 +402,8 @@ static void start_alerting(struct recorder *recorder) {
     recorder->hook.alerts.on_unsilenced = on_unsilenced;
     recorder->hook.alerts.context = recorder;
     mqtt_link_attach(recorder->mqtt, &recorder->mqtt_events);
-    alert_list_visit_active(&recorder->hook.alerts.list, end_obsolete_failure, recorder);
+    alert_list_visit_active(&recorder->hook.alerts.list, end_obsolete_failure,
+                            recorder);
     notifier_start(&recorder->notifier);
 }
 

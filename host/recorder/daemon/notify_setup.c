@@ -80,7 +80,8 @@ bool recorder_check_notifications(struct recorder *recorder) {
     }
     recorder->hook.loop = &recorder->loop;
     target_check_program(recorder->settings.exec);
-    has_passed = recorder_add_targets(recorder) && connect_for_check(recorder) && run_check(recorder, &check);
+    has_passed = recorder_add_targets(recorder) &&
+                 connect_for_check(recorder) && run_check(recorder, &check);
     notifier_stop(&recorder->notifier, false);
     mqtt_link_close(recorder->mqtt);
     (void)uv_run(&recorder->loop, UV_RUN_DEFAULT);

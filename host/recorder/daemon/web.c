@@ -56,7 +56,8 @@ static const struct route {
     {HTTP_GET, "/api/v1/rounds", .write = web_rounds, .needs_swarm = true},
     {HTTP_GET, "/api/v1/reputation", .write = web_reputation,
      .needs_swarm = true},
-    {HTTP_POST, "/api/v1/notifications/test", .page = web_test_notifications, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/notifications/test", .page = web_test_notifications,
+     .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/alerts", .page = web_alerts},
     {HTTP_POST, "/api/v1/alerts/{id}/acknowledge", .page = web_acknowledge,
      .kind = HTTP_WRITE},
@@ -486,7 +487,7 @@ void web_free(struct web *web) {
             (void)close(web->dashboard);
         }
         free(web->target_check);
-free(web);
+        free(web);
     }
 }
 

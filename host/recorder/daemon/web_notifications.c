@@ -9,7 +9,8 @@
 #include "recorder_daemon_private.h"
 #include "target_check.h"
 
-static void write_test_results(const struct target_check *check, struct json *json) {
+static void write_test_results(const struct target_check *check,
+                               struct json *json) {
     json_open(json, "results", '[');
     for (size_t i = 0; i < check->notifier->target_count; i++) {
         const struct notifier_target *target = &check->notifier->targets[i];
@@ -51,13 +52,16 @@ void web_test_notifications(const struct web_call *call) {
     if (web->target_check == NULL) {
         http_refuse(call->exchange, 503, "memory", "out of memory");
     } else if (web->target_check->is_running) {
-        http_refuse(call->exchange, 503, "busy", "another test is running; try again in 30 s");
+        http_refuse(call->exchange, 503, "busy",
+                    "another test is running; try again in 30 s");
     } else {
-        const struct http_worker worker = {.stop = on_check_abandoned, .context = web->target_check};
+        const struct http_worker worker = {.stop = on_check_abandoned,
+                                           .context = web->target_check};
 
         web->target_check->on_done = on_targets_checked;
         web->target_check->context = call->exchange;
         http_wait(call->exchange, &worker);
-        target_check_start(web->target_check, web->config.status->notifier, web->config.loop);
+        target_check_start(web->target_check, web->config.status->notifier,
+                           web->config.loop);
     }
 }

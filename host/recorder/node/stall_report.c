@@ -65,29 +65,34 @@ static void raise_stall_events(struct node_host *host, bool is_included) {
     struct stall_report *report = &host->stall;
     const struct stall_watch *watch = &report->watch;
     enum stall_cause cause = watch->stall.cause;
-    const struct alert_key key = {ALERT_STALLED, host->file.name, "", host->number};
+    const struct alert_key key = {ALERT_STALLED, host->file.name, "",
+                                  host->number};
     struct alert_store *alerts = &host->hook->alerts;
     char text[STALL_TEXT_SIZE];
 
     if (cause == STALL_NONE && report->raised != 0) {
         report->raised = 0;
         hook_alert(host->hook, "resumed", key,
-                  "the stall of node %" PRIu64 " has ended after %.0f s%s",
-                  host->number, stalled_s(watch),
-                  watch->change == CHANGE_NONE && !is_included
-                      ? "; no change is waiting"
-                      : "");
+                   "the stall of node %" PRIu64 " has ended after %.0f s%s",
+                   host->number, stalled_s(watch),
+                   watch->change == CHANGE_NONE && !is_included
+                       ? "; no change is waiting"
+                       : "");
         alert_store_end(alerts, key, wall_clock_s());
-    } else if (cause == STALL_NONE && (is_included || watch->elapsed_us >= RESTORED_STALL_US) && alert_list_find(&alerts->list, &key) != NULL) {
-        hook_alert(host->hook, "resumed", key, "the stall of node %" PRIu64 " has ended after a restart", host->number);
+    } else if (cause == STALL_NONE &&
+               (is_included || watch->elapsed_us >= RESTORED_STALL_US) &&
+               alert_list_find(&alerts->list, &key) != NULL) {
+        hook_alert(host->hook, "resumed", key,
+                   "the stall of node %" PRIu64 " has ended after a restart",
+                   host->number);
         alert_store_end(alerts, key, wall_clock_s());
     } else if (cause != STALL_NONE && (report->raised >> cause & 1) == 0) {
         report->raised |= 1u << cause;
         stall_describe(watch, &watch->stall, text);
         alert_store_raise(alerts, key, wall_clock_s(), text);
         hook_alert(host->hook, "stalled", key,
-                  "training is stalled on node %" PRIu64 ": %s", host->number,
-                  text);
+                   "training is stalled on node %" PRIu64 ": %s", host->number,
+                   text);
     }
 }
 

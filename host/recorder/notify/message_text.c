@@ -19,7 +19,7 @@
 #include "wall_clock.h"
 
 #define REPLACEMENT_CHARACTER "\xef\xbf\xbd"
-#define TITLE_SHOWN_SIZE 200 /* receivers accept 250 bytes, with "Reminder: " */
+#define TITLE_SHOWN_SIZE      200 /* receivers accept 250 bytes, with "Reminder: " */
 #define PIECE_SIZE            64
 
 /* A string that is truncated between characters. */
@@ -56,7 +56,8 @@ static void put_verbatim(struct prose *out, const char *text, size_t size) {
 /* Returns the number of bytes read. A control character becomes a space. */
 static size_t put_character(struct prose *out, const char *text) {
     const uint8_t *bytes = (const uint8_t *)text;
-    size_t size = bytes[0] < 0x80 ? 1 : utf8_sequence_size(bytes, strnlen(text, 4));
+    size_t size =
+        bytes[0] < 0x80 ? 1 : utf8_sequence_size(bytes, strnlen(text, 4));
 
     if (size == 0) {
         put_verbatim(out, REPLACEMENT_CHARACTER, strlen(REPLACEMENT_CHARACTER));
@@ -87,11 +88,13 @@ static void begin_line(struct prose *out, const char *text) {
 
 /* The rest of a text that starts with `start`; or NULL. */
 static const char *skip_start(const char *text, const char *start) {
-    return strncmp(text, start, strlen(start)) == 0 ? text + strlen(start) : NULL;
+    return strncmp(text, start, strlen(start)) == 0 ? text + strlen(start)
+                                                    : NULL;
 }
 
 /* The first `mark` before `end`; or `end`. */
-static const char *find_before(const char *text, const char *end, const char *mark) {
+static const char *find_before(const char *text, const char *end,
+                               const char *mark) {
     const char *found = strstr(text, mark);
 
     return found != NULL && found < end ? found : end;
@@ -111,13 +114,19 @@ static size_t localise_time(const char *text, char out[PIECE_SIZE]) {
     if (strnlen(text, size) != size) {
         return 0;
     }
-    memcpy(iso, text, skip_start(text + size - 4, " UTC") != NULL ? size - 4 : size);
-    if (iso[size - 1] != 'Z' || !qres_moment_read_iso(qres_cell_of(iso), &moment) || qres_moment_is_far(&moment)) {
+    memcpy(iso, text,
+           skip_start(text + size - 4, " UTC") != NULL ? size - 4 : size);
+    if (iso[size - 1] != 'Z' ||
+        !qres_moment_read_iso(qres_cell_of(iso), &moment) ||
+        qres_moment_is_far(&moment)) {
         return 0;
     }
     time_s = (time_t)(qres_moment_utc(&moment) / 1000000000);
     tzset();
-    return localtime_r(&time_s, &local) != NULL && strftime(out, PIECE_SIZE, "%a %d %b %H:%M %Z", &local) != 0 ? size : 0;
+    return localtime_r(&time_s, &local) != NULL &&
+                   strftime(out, PIECE_SIZE, "%a %d %b %H:%M %Z", &local) != 0
+               ? size
+               : 0;
 }
 
 static size_t round_duration(const char *text, char out[PIECE_SIZE]) {
@@ -125,21 +134,26 @@ static size_t round_duration(const char *text, char out[PIECE_SIZE]) {
     char *end;
     long minutes = digits != NULL ? strtol(digits, &end, 10) / 60 : 0;
 
-    if (minutes < 2 || skip_start(end, " s") == NULL || isalpha((unsigned char)end[2])) {
+    if (minutes < 2 || skip_start(end, " s") == NULL ||
+        isalpha((unsigned char)end[2])) {
         return 0;
     }
     if (minutes < 120) {
         (void)snprintf(out, PIECE_SIZE, "for %ld min", minutes);
     } else {
-        (void)snprintf(out, PIECE_SIZE, "for %ld h %ld min", minutes / 60, minutes % 60);
+        (void)snprintf(out, PIECE_SIZE, "for %ld h %ld min", minutes / 60,
+                       minutes % 60);
     }
     return (size_t)(end + 2 - text);
 }
 
-static void put_with_local_times(struct prose *out, const char *text, const char *end) {
+static void put_with_local_times(struct prose *out, const char *text,
+                                 const char *end) {
     while (text < end) {
         char piece[PIECE_SIZE];
-        size_t size = isdigit((unsigned char)*text) ? localise_time(text, piece) : round_duration(text, piece);
+        size_t size = isdigit((unsigned char)*text)
+                          ? localise_time(text, piece)
+                          : round_duration(text, piece);
 
         if (size != 0) {
             put_words(out, piece);
@@ -158,12 +172,16 @@ static void put_event_time(struct message_draft *draft, const char *label) {
 /* ---- names and units ---------------------------------------------------- */
 
 /* Replaces the first mention of the event's series with its display name. */
-static void put_with_name(const struct message_draft *draft, struct prose *out, const char *text, const char *end) {
+static void put_with_name(const struct message_draft *draft, struct prose *out,
+                          const char *text, const char *end) {
     const char *series = draft->event->series;
-    const char *found = series[0] != '\0' ? find_before(text, end, series) : end;
+    const char *found =
+        series[0] != '\0' ? find_before(text, end, series) : end;
 
     /* The name of a column can be any word, so only its place identifies it. */
-    if (found != end && (strchr(series, '{') != NULL || (found == text && draft->event->class == NOTIFY_RULE))) {
+    if (found != end &&
+        (strchr(series, '{') != NULL ||
+         (found == text && draft->event->class == NOTIFY_RULE))) {
         put_with_local_times(out, text, found);
         put_words(out, draft->subject.name);
         text = found + strlen(series);
@@ -172,8 +190,10 @@ static void put_with_name(const struct message_draft *draft, struct prose *out, 
 }
 
 /* The first number of a finding is a reading, unless a noun follows it. */
-static void put_with_unit(struct prose *out, const char *text, const char *unit) {
-    static const char *const sequels[] = {";", ",", " for ", " while ", " is ", " has ", " from ", " ("};
+static void put_with_unit(struct prose *out, const char *text,
+                          const char *unit) {
+    static const char *const sequels[] = {";",    ",",     " for ",  " while ",
+                                          " is ", " has ", " from ", " ("};
     const char *number = text + strcspn(text, "0123456789;");
     const char *rest = number + strspn(number, "0123456789.e+-");
     bool is_reading = *rest == '\0';
@@ -194,7 +214,8 @@ static void put_with_unit(struct prose *out, const char *text, const char *unit)
 
 /* In "rule NAME is firing: SERIES ...", the place of the series; or NULL. */
 static const char *find_rule_subject(const char *text, const char **name_end) {
-    static const char *const verbs[] = {" is firing: ", " has recovered: ", " ended for "};
+    static const char *const verbs[] = {
+        " is firing: ", " has recovered: ", " ended for "};
     const char *subject = NULL;
 
     *name_end = strchr(text, '\0');
@@ -215,19 +236,23 @@ static bool word_rule(struct message_draft *draft) {
     const char *end = strchr(event->text, '\0');
     const char *name_end;
     const char *subject = find_rule_subject(event->text, &name_end);
-    const char *condition = subject != NULL ? skip_start(subject, event->series) : NULL;
+    const char *condition =
+        subject != NULL ? skip_start(subject, event->series) : NULL;
     const char *value;
     const char *since;
 
     if (condition == NULL) {
         return false;
     }
-    value = event->is_end || end[-1] != ')' ? end : find_before(condition, end, " (value ");
+    value = event->is_end || end[-1] != ')'
+                ? end
+                : find_before(condition, end, " (value ");
     since = event->is_end ? end : find_before(condition, value, " since ");
     if (event->is_end) { /* a rule can end while the freezer is still warm */
         put_words(&draft->title, *condition == ':' ? "Ended: " : "Recovered: ");
     }
-    put_with_name(draft, &draft->title, subject, *condition == ':' ? condition : since);
+    put_with_name(draft, &draft->title, subject,
+                  *condition == ':' ? condition : since);
     if (value != end) {
         put_words(&draft->body, draft->subject.name);
         put_words(&draft->body, ": ");
@@ -256,10 +281,13 @@ struct incident_parts {
     struct display_name subject;
 };
 
-static bool split_incident(const struct message_draft *draft, struct incident_parts *parts) {
+static bool split_incident(const struct message_draft *draft,
+                           struct incident_parts *parts) {
     const struct notification *event = draft->event;
     const char *device = strstr(event->text, event->series);
-    const char *since = device != NULL ? strstr(device + strlen(event->series), " since ") : NULL;
+    const char *since = device != NULL
+                            ? strstr(device + strlen(event->series), " since ")
+                            : NULL;
     const char *colon = since != NULL ? strstr(since, ": ") : NULL;
     const char *clause_end;
     char series[2 * HOOK_TEXT_SIZE];
@@ -267,11 +295,14 @@ static bool split_incident(const struct message_draft *draft, struct incident_pa
     if (event->class != NOTIFY_INCIDENT || colon == NULL) {
         return false;
     }
-    *parts = (struct incident_parts){since + strlen(" since "), colon + 2, colon + 2, draft->subject};
+    *parts = (struct incident_parts){since + strlen(" since "), colon + 2,
+                                     colon + 2, draft->subject};
     clause_end = parts->finding + strcspn(parts->finding, ";");
     colon = find_before(parts->finding, clause_end, ": ");
     if (colon != clause_end) {
-        (void)snprintf(series, sizeof series, "%.*s%s", (int)(colon - parts->finding), parts->finding, event->series);
+        (void)snprintf(series, sizeof series, "%.*s%s",
+                       (int)(colon - parts->finding), parts->finding,
+                       event->series);
         display_name_find(draft->names, event->stream, series, &parts->subject);
         parts->reason = colon + 2;
     }
@@ -283,13 +314,15 @@ static bool word_incident(struct message_draft *draft) {
     struct incident_parts parts;
 
     if (!split_incident(draft, &parts) ||
-        find_before(draft->event->text, parts.time, "incident on node ") != parts.time) {
+        find_before(draft->event->text, parts.time, "incident on node ") !=
+            parts.time) {
         return false;
     }
     put_words(&draft->title, draft->event->is_end ? "Resolved: " : "Check ");
     put_words(&draft->title, parts.subject.name);
     put_words(&draft->body, parts.subject.name);
-    put_words(&draft->body, draft->event->is_end ? " had this problem: " : ": ");
+    put_words(&draft->body,
+              draft->event->is_end ? " had this problem: " : ": ");
     put_with_unit(&draft->body, parts.reason, parts.subject.unit);
     begin_line(&draft->body, "Since ");
     put_with_local_times(&draft->body, parts.time, parts.finding - 2);
@@ -341,7 +374,9 @@ static void word_title(struct message_draft *draft) {
             return;
         }
     }
-    put_words(&draft->title, draft->event->is_end ? "Resolved: " : draft->event->class != NOTIFY_NOTICE ? "Check " : "");
+    put_words(&draft->title, draft->event->is_end ? "Resolved: "
+                             : draft->event->class != NOTIFY_NOTICE ? "Check "
+                                                                    : "");
     put_words(&draft->title, draft->subject.name);
 }
 
@@ -361,17 +396,22 @@ static void word_other(struct message_draft *draft) {
     }
 }
 
-void message_write_line(const struct display_names *names, const struct notification *event,
+void message_write_line(const struct display_names *names,
+                        const struct notification *event,
                         char line[NOTIFICATION_MESSAGE_SIZE]) {
-    struct message_draft draft = {names, event, .body = begin_prose(line, NOTIFICATION_MESSAGE_SIZE)};
+    struct message_draft draft = {
+        names, event, .body = begin_prose(line, NOTIFICATION_MESSAGE_SIZE)};
 
     display_name_find(names, event->stream, event->series, &draft.subject);
     put_sentence(&draft);
 }
 
-void message_compose(const struct display_names *names, const struct notification *event,
-                     char title[NOTIFICATION_TITLE_SIZE], char message[NOTIFICATION_MESSAGE_SIZE]) {
-    struct message_draft draft = {names, event, .title = begin_prose(title, TITLE_SHOWN_SIZE),
+void message_compose(const struct display_names *names,
+                     const struct notification *event,
+                     char title[NOTIFICATION_TITLE_SIZE],
+                     char message[NOTIFICATION_MESSAGE_SIZE]) {
+    struct message_draft draft = {
+        names, event, .title = begin_prose(title, TITLE_SHOWN_SIZE),
         .body = begin_prose(message, NOTIFICATION_MESSAGE_SIZE)};
 
     display_name_find(names, event->stream, event->series, &draft.subject);

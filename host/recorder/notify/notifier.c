@@ -91,7 +91,8 @@ static void queue_notification(struct notifier *notifier,
     if (model.waiting == 0) {
         return;
     }
-    message_compose(&notifier->hook->names, &model.notification, title, message);
+    message_compose(&notifier->hook->names, &model.notification, title,
+                    message);
     identify_entry(notifier, event, pair->end, &model);
     if (notify_queue_add(&notifier->queue, &model) == NULL) {
         news("cannot queue the %s notification: out of memory", event->kind);

@@ -28,7 +28,8 @@ enum { NTFY_PRIORITY_DEFAULT = 3, NTFY_PRIORITY_HIGH = 4 };
 /* ---- e-mail ------------------------------------------------------------- */
 
 /* RFC 2047. A word contains whole characters. */
-static void write_encoded_words(const char *text, const char *separator, FILE *out) {
+static void write_encoded_words(const char *text, const char *separator,
+                                FILE *out) {
     struct qres_cell rest = qres_cell_of(text);
 
     while (rest.size != 0) {
@@ -39,7 +40,8 @@ static void write_encoded_words(const char *text, const char *separator, FILE *o
         base64_encode((struct qres_cell){rest.text, size}, digits);
         rest = (struct qres_cell){rest.text + size, rest.size - size};
         (void)fprintf(out, "=?UTF-8?B?%s%.*s?=%s", (const char *)digits,
-                      (int)((3 - size % 3) % 3), "==", rest.size != 0 ? separator : "");
+                      (int)((3 - size % 3) % 3),
+                      "==", rest.size != 0 ? separator : "");
     }
 }
 
@@ -90,7 +92,9 @@ static void write_quoted_printable(const char *text, FILE *out) {
 static void write_email(const struct remote_request *request,
                         const struct notification *notification, FILE *out) {
     const char *domain = strchr(request->sender, '@');
-    time_t time_s = (time_t)(notification->repeat == 0 ? notification->time_ms / 1000 : wall_clock_s());
+    time_t time_s =
+        (time_t)(notification->repeat == 0 ? notification->time_ms / 1000
+                                           : wall_clock_s());
     struct tm local = {0};
     char date[64] = "";
 
@@ -118,7 +122,9 @@ static void write_email(const struct remote_request *request,
 /* The server decodes RFC 2047 in a title, even if it arrives as JSON. */
 static void write_ntfy_title(const char *title, struct json *json) {
     char encoded[2 * TITLE_SIZE] = "";
-    FILE *out = strstr(title, "=?") != NULL ? fmemopen(encoded, sizeof encoded - 1, "w") : NULL;
+    FILE *out = strstr(title, "=?") != NULL
+                    ? fmemopen(encoded, sizeof encoded - 1, "w")
+                    : NULL;
 
     if (out != NULL) {
         write_encoded_words(title, " ", out);
@@ -139,8 +145,10 @@ static void write_ntfy(const struct remote_request *request,
     write_ntfy_title(notification->title, &json);
     json_text(&json, "message", notification->message);
     /* It would override the priority in the user's URL. */
-    if (notification->is_end || strstr(request->server.url, "priority=") == NULL) {
-        json_count(&json, "priority", is_urgent ? NTFY_PRIORITY_HIGH : NTFY_PRIORITY_DEFAULT);
+    if (notification->is_end ||
+        strstr(request->server.url, "priority=") == NULL) {
+        json_count(&json, "priority",
+                   is_urgent ? NTFY_PRIORITY_HIGH : NTFY_PRIORITY_DEFAULT);
     }
     json_open(&json, "tags", '[');
     json_text(&json, NULL, is_good ? "white_check_mark" : "warning");
@@ -151,11 +159,13 @@ static void write_ntfy(const struct remote_request *request,
 /* ---- webhook ------------------------------------------------------------ */
 
 /* Breaks the mentions and disguised links of chats: <!here>, @all, [a](b). */
-static void format_chat(const struct notification *notification, char out[CHAT_SIZE]) {
+static void format_chat(const struct notification *notification,
+                        char out[CHAT_SIZE]) {
     char text[TITLE_SIZE + NOTIFICATION_MESSAGE_SIZE];
     size_t size = 0;
 
-    (void)snprintf(text, sizeof text, "%s\n%s", notification->title, notification->message);
+    (void)snprintf(text, sizeof text, "%s\n%s", notification->title,
+                   notification->message);
     for (const char *at = text; *at != '\0' && size + 5 <= CHAT_SIZE; at++) {
         const char same[] = {*at, '\0'};
         bool is_markup = *at == '@' || (*at == ']' && at[1] == '(');
@@ -203,7 +213,9 @@ void remote_payload_write(const struct remote_request *request,
     struct notification marked = *notification;
     char title[TITLE_SIZE];
 
-    (void)snprintf(title, sizeof title, "%s%s", notification->repeat != 0 ? "Reminder: " : "", notification->title);
+    (void)snprintf(title, sizeof title, "%s%s",
+                   notification->repeat != 0 ? "Reminder: " : "",
+                   notification->title);
     marked.title = title;
     switch (request->kind) {
     case REMOTE_NTFY:

@@ -21,18 +21,22 @@ struct remote_attempt {
     struct remote_reply reply;
 };
 
-static void fail_attempt(struct remote_attempt *attempt, const char *format, ...) PRINTF_LIKE(2, 3);
+static void fail_attempt(struct remote_attempt *attempt, const char *format,
+                         ...) PRINTF_LIKE(2, 3);
 
-static void fail_attempt(struct remote_attempt *attempt, const char *format, ...) {
+static void fail_attempt(struct remote_attempt *attempt, const char *format,
+                         ...) {
     va_list arguments;
 
     va_start(arguments, format);
-    (void)vsnprintf(attempt->reply.reason, sizeof attempt->reply.reason, format, arguments);
+    (void)vsnprintf(attempt->reply.reason, sizeof attempt->reply.reason, format,
+                    arguments);
     va_end(arguments);
     attempt->reply.outcome = DELIVERY_FAILED;
 }
 
-static const char *name_option(const struct remote_attempt *attempt, enum remote_option option) {
+static const char *name_option(const struct remote_attempt *attempt,
+                               enum remote_option option) {
     return remote_settings_key(attempt->request.kind, option)->name;
 }
 
@@ -47,16 +51,26 @@ static void explain_connection(struct remote_attempt *attempt, CURLcode code) {
     const struct curl_client *client = &attempt->client;
     int error = (int)read_curl_number(client, CURLINFO_OS_ERRNO);
 
-    if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
-        fail_attempt(attempt, "%.150s; check the host name and %s", client->error, name_option(attempt, REMOTE_CA_FILE));
+    if (code == CURLE_PEER_FAILED_VERIFICATION ||
+        code == CURLE_SSL_CACERT_BADFILE) {
+        fail_attempt(attempt, "%.150s; check the host name and %s",
+                     client->error, name_option(attempt, REMOTE_CA_FILE));
     } else if (code == CURLE_COULDNT_RESOLVE_HOST) {
-        fail_attempt(attempt, "cannot resolve the host name; check its spelling and the network");
+        fail_attempt(
+            attempt,
+            "cannot resolve the host name; check its spelling and the network");
     } else if (code == CURLE_COULDNT_CONNECT && error != 0) {
-        fail_attempt(attempt, "cannot connect: %s; check the host and port, and that the server is running", strerror(error));
+        fail_attempt(attempt,
+                     "cannot connect: %s; check the host and port, and that "
+                     "the server is running",
+                     strerror(error));
     } else {
-        fail_attempt(attempt, "%s; check the network, and whether this port expects %s",
+        fail_attempt(attempt,
+                     "%s; check the network, and whether this port expects %s",
                      client->curl.easy_strerror(code),
-                     attempt->request.kind == REMOTE_SMTP ? "smtp:// (usually 587) or smtps:// (usually 465)" : "http:// or https://");
+                     attempt->request.kind == REMOTE_SMTP
+                         ? "smtp:// (usually 587) or smtps:// (usually 465)"
+                         : "http:// or https://");
     }
 }
 
@@ -64,22 +78,30 @@ static void explain_connection(struct remote_attempt *attempt, CURLcode code) {
 
 static void explain_http_status(struct remote_attempt *attempt, long status) {
     if (status == 401 || status == 403) {
-        fail_attempt(attempt, "HTTP %ld: access denied; check the URL and %s", status, name_option(attempt, REMOTE_CREDENTIALS_FILE));
+        fail_attempt(attempt, "HTTP %ld: access denied; check the URL and %s",
+                     status, name_option(attempt, REMOTE_CREDENTIALS_FILE));
     } else if (status == 400 || status == 413 || status == 422) {
-        fail_attempt(attempt, "HTTP %ld: the server refuses this message; check the URL, and which JSON it expects", status);
+        fail_attempt(attempt,
+                     "HTTP %ld: the server refuses this message; check the "
+                     "URL, and which JSON it expects",
+                     status);
         attempt->reply.outcome = DELIVERY_REJECTED;
     } else {
-        fail_attempt(attempt, "HTTP %ld: %s", status,
-                     status < 400    ? "the server redirects; set the final URL"
-                     : status == 429 ? "too many requests; wait, or raise the server's limit"
-                     : status < 500  ? "the server accepts no message here; check the path of the URL"
-                                     : "the server has a problem; see its log");
+        fail_attempt(
+            attempt, "HTTP %ld: %s", status,
+            status < 400 ? "the server redirects; set the final URL"
+            : status == 429
+                ? "too many requests; wait, or raise the server's limit"
+            : status < 500 ? "the server accepts no message here; check the "
+                             "path of the URL"
+                           : "the server has a problem; see its log");
     }
 }
 
 static void post_json(struct remote_attempt *attempt) {
     struct curl_client *client = &attempt->client;
-    CURLcode code = curl_client_request(client, "Content-Type: application/json", "", attempt->payload);
+    CURLcode code = curl_client_request(
+        client, "Content-Type: application/json", "", attempt->payload);
     long status = read_curl_number(client, CURLINFO_RESPONSE_CODE);
 
     if (code != CURLE_OK) {
@@ -87,14 +109,17 @@ static void post_json(struct remote_attempt *attempt) {
     } else if (status / 100 != 2) {
         explain_http_status(attempt, status);
     } else if (attempt->request.kind == REMOTE_NTFY &&
-               client->body[strspn((const char *)client->body, " \r\n")] == '<') {
-        fail_attempt(attempt, "the reply is a web page, such as a login form; check that the URL leads to ntfy");
+               client->body[strspn((const char *)client->body, " \r\n")] ==
+                   '<') {
+        fail_attempt(attempt, "the reply is a web page, such as a login form; "
+                              "check that the URL leads to ntfy");
     }
 }
 
 /* ---- SMTP --------------------------------------------------------------- */
 
-static size_t on_mail_wanted(char *out, size_t size, size_t count, void *context) {
+static size_t on_mail_wanted(char *out, size_t size, size_t count,
+                             void *context) {
     struct qres_cell *rest = context;
     size_t taken = size * count < rest->size ? size * count : rest->size;
 
@@ -104,7 +129,8 @@ static size_t on_mail_wanted(char *out, size_t size, size_t count, void *context
 }
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): libcurl's signature */
-static size_t on_smtp_line(char *line, size_t size, size_t count, void *context) {
+static size_t on_smtp_line(char *line, size_t size, size_t count,
+                           void *context) {
     struct remote_attempt *attempt = context;
     size_t kept = 0;
 
@@ -112,7 +138,8 @@ static size_t on_smtp_line(char *line, size_t size, size_t count, void *context)
            line[kept] >= ' ' && line[kept] <= '~') {
         kept++;
     }
-    if (attempt->refusal[0] == '\0' && kept != 0 && (line[0] == '4' || line[0] == '5')) {
+    if (attempt->refusal[0] == '\0' && kept != 0 &&
+        (line[0] == '4' || line[0] == '5')) {
         memcpy(attempt->refusal, line, kept);
     }
     return size * count;
@@ -122,16 +149,22 @@ static void explain_smtp(struct remote_attempt *attempt, CURLcode code) {
     const char *refusal = attempt->refusal;
 
     if (code == CURLE_USE_SSL_FAILED) {
-        fail_attempt(attempt, "the server does not offer STARTTLS; use smtps://, or smtp+insecure:// to accept clear text");
+        fail_attempt(attempt,
+                     "the server does not offer STARTTLS; use smtps://, or "
+                     "smtp+insecure:// to accept clear text");
     } else if (code == CURLE_LOGIN_DENIED) {
-        fail_attempt(attempt, "the server refuses the login; check smtp-credentials-file, and whether the provider requires an app password");
+        fail_attempt(
+            attempt,
+            "the server refuses the login; check smtp-credentials-file, and "
+            "whether the provider requires an app password");
     } else if (refusal[0] == '\0') {
         explain_connection(attempt, code);
     } else {
         fail_attempt(attempt, "the server replies \"%s\"; %s", refusal,
                      refusal[0] == '4' ? "this may be temporary"
-                     : strstr(refusal, "STARTTLS") != NULL ? "use smtp:// with smtp-ca-file"
-                     : "check email, email-from and smtp-credentials-file");
+                     : strstr(refusal, "STARTTLS") != NULL
+                         ? "use smtp:// with smtp-ca-file"
+                         : "check email, email-from and smtp-credentials-file");
         if (refusal[0] == '5' && attempt->payload.size == 0) {
             attempt->reply.outcome = DELIVERY_REJECTED;
         }
@@ -144,7 +177,8 @@ static void send_email(struct remote_attempt *attempt) {
                                   [STARTTLS_REQUIRED] = CURLUSESSL_ALL};
     struct curl_client *client = &attempt->client;
     struct remote_request *request = &attempt->request;
-    struct curl_slist *recipients = client->curl.slist_append(NULL, request->recipient);
+    struct curl_slist *recipients =
+        client->curl.slist_append(NULL, request->recipient);
     CURLcode code = CURLE_NOT_BUILT_IN;
 
     if (recipients != NULL &&
@@ -168,13 +202,15 @@ static void send_email(struct remote_attempt *attempt) {
 
 /* ---- the process -------------------------------------------------------- */
 
-static void run_attempt(struct remote_attempt *attempt, const struct mqtt_broker *files) {
+static void run_attempt(struct remote_attempt *attempt,
+                        const struct mqtt_broker *files) {
     const struct remote_server *server = &attempt->request.server;
     struct curl_client *client = &attempt->client;
     struct fault fault = {0};
 
     if (curl_client_open(client, server->url, files, &fault) != QRES_OK ||
-        curl_client_read_login(client, files->credentials_file, "Bearer ", &fault) != QRES_OK) {
+        curl_client_read_login(client, files->credentials_file, "Bearer ",
+                               &fault) != QRES_OK) {
         fail_attempt(attempt, "%s", fault.reason);
         return;
     }
@@ -203,7 +239,8 @@ int remote_sender_run(char **arguments) {
         attempt.request.server.starttls > STARTTLS_REQUIRED) {
         return 1;
     }
-    attempt.payload = (struct qres_cell){payload, fread(payload, 1, sizeof payload, stdin)};
+    attempt.payload =
+        (struct qres_cell){payload, fread(payload, 1, sizeof payload, stdin)};
     run_attempt(&attempt, &files);
     /* Closing waits for the server, which must not delay the result. */
     written = write(STDIN_FILENO, &attempt.reply, sizeof attempt.reply);

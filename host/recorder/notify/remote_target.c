@@ -33,7 +33,9 @@ struct remote_run {
 
 /* ---- attempts ----------------------------------------------------------- */
 
-static void finish_remote_run(struct remote_run *run, enum delivery_outcome outcome, const char *reason) {
+static void finish_remote_run(struct remote_run *run,
+                              enum delivery_outcome outcome,
+                              const char *reason) {
     struct remote_run **link;
 
     if (run->target == NULL) {
@@ -63,9 +65,13 @@ static size_t on_remote_reply(void *context, void *output, size_t size) {
 static void on_remote_end(void *context, const struct child_result *result) {
     char reason[sizeof result->failure + 32];
 
-    (void)snprintf(reason, sizeof reason, "the sending process %s", result->failure);
-    finish_remote_run(context, DELIVERY_FAILED,
-                      result->has_timed_out ? "no reply in time; check the network and its name server" : reason);
+    (void)snprintf(reason, sizeof reason, "the sending process %s",
+                   result->failure);
+    finish_remote_run(
+        context, DELIVERY_FAILED,
+        result->has_timed_out
+            ? "no reply in time; check the network and its name server"
+            : reason);
     free(context);
 }
 
@@ -84,7 +90,8 @@ static bool pass_request(int socket, const struct remote_request *request,
     (void)fwrite(request, sizeof *request, 1, out);
     remote_payload_write(request, notification, out);
     (void)setsockopt(socket, SOL_SOCKET, SO_SNDBUF, &room, sizeof room);
-    is_passed = fclose(out) == 0 && write(socket, bytes, size) == (ssize_t)size &&
+    is_passed = fclose(out) == 0 &&
+                write(socket, bytes, size) == (ssize_t)size &&
                 shutdown(socket, SHUT_WR) == 0;
     free(bytes);
     return is_passed;
@@ -94,7 +101,8 @@ static void send_remote(void *context, struct delivery *delivery) {
     struct remote_target *target = context;
     const char *credentials = target->setting->options[REMOTE_CREDENTIALS_FILE];
     const char *ca = target->setting->options[REMOTE_CA_FILE];
-    const char *arguments[] = {credentials != NULL ? credentials : "", ca != NULL ? ca : "", NULL};
+    const char *arguments[] = {credentials != NULL ? credentials : "",
+                               ca != NULL ? ca : "", NULL};
     struct remote_run *run = calloc(1, sizeof *run);
     /* An orphan could deliver after the next start has sent a newer state. */
     const struct child_config config = {.loop = target->loop,
@@ -102,17 +110,21 @@ static void send_remote(void *context, struct delivery *delivery) {
                                         .arguments = arguments,
                                         .channel = CHILD_SOCKET,
                                         .ends_with_parent = true,
-                                        .output_max = sizeof(struct remote_reply),
+                                        .output_max =
+                                            sizeof(struct remote_reply),
                                         .on_output = on_remote_reply,
                                         .on_end = on_remote_end,
                                         .context = run};
-    int error = run != NULL ? own_program_start(&run->child, config) : UV_ENOMEM;
+    int error =
+        run != NULL ? own_program_start(&run->child, config) : UV_ENOMEM;
 
     if (error != 0) {
         char reason[128];
 
         free(run);
-        (void)snprintf(reason, sizeof reason, "cannot start the sending process: %s", uv_strerror(error));
+        (void)snprintf(reason, sizeof reason,
+                       "cannot start the sending process: %s",
+                       uv_strerror(error));
         delivery->on_done(delivery, DELIVERY_FAILED, reason);
         return;
     }
@@ -121,7 +133,8 @@ static void send_remote(void *context, struct delivery *delivery) {
     run->next = target->runs;
     target->runs = run;
     child_set_timeout(run->child, 1000 * REMOTE_TIMEOUT_S + KILL_DELAY_MS);
-    if (!pass_request(child_descriptor(run->child), &target->request, delivery->notification)) {
+    if (!pass_request(child_descriptor(run->child), &target->request,
+                      delivery->notification)) {
         child_kill(run->child, SIGKILL);
     }
 }
@@ -133,12 +146,17 @@ static void close_remote(void *context) {
 
     while (target->runs != NULL) {
         child_kill(target->runs->child, SIGKILL);
-        finish_remote_run(target->runs, DELIVERY_FAILED, "the recorder is stopping");
+        finish_remote_run(target->runs, DELIVERY_FAILED,
+                          "the recorder is stopping");
     }
     free(target);
 }
 
-#define REMOTE_TYPE(type_name) {.name = (type_name), .running_max = REMOTE_RUNNING_MAX, .send = send_remote, .close = close_remote}
+#define REMOTE_TYPE(type_name)                                                 \
+    {                                                                          \
+        .name = (type_name), .running_max = REMOTE_RUNNING_MAX,                \
+        .send = send_remote, .close = close_remote                             \
+    }
 
 static const struct target_type remote_types[] = {
     [REMOTE_NTFY] = REMOTE_TYPE("ntfy"),
@@ -146,7 +164,8 @@ static const struct target_type remote_types[] = {
     [REMOTE_SMTP] = REMOTE_TYPE("email")};
 
 /* Most providers accept only the account's own address as the sender. */
-static void address_email(struct remote_target *target, const struct settings *settings, size_t index) {
+static void address_email(struct remote_target *target,
+                          const struct settings *settings, size_t index) {
     const char *path = target->setting->options[REMOTE_CREDENTIALS_FILE];
     const char *sender = settings->recipients.items[0];
     struct remote_request *request = &target->request;
@@ -155,21 +174,28 @@ static void address_email(struct remote_target *target, const struct settings *s
 
     if (settings->email_from != NULL) {
         sender = settings->email_from;
-    } else if (path != NULL && mqtt_credentials_read(&login, path, &ignored) == QRES_OK &&
+    } else if (path != NULL &&
+               mqtt_credentials_read(&login, path, &ignored) == QRES_OK &&
                email_address_is_valid(login.user)) {
         sender = login.user;
     }
     (void)snprintf(request->sender, sizeof request->sender, "%s", sender);
-    (void)snprintf(request->recipient, sizeof request->recipient, "%s", settings->recipients.items[index]);
+    (void)snprintf(request->recipient, sizeof request->recipient, "%s",
+                   settings->recipients.items[index]);
 }
 
-static bool add_remote_target(struct notifier *notifier, const struct settings *settings, const struct remote_setting *setting, size_t recipient, uv_loop_t *loop) {
-    bool wants_only_rules = event_classes_select(settings->notify) == 1u << NOTIFY_RULE;
+static bool add_remote_target(struct notifier *notifier,
+                              const struct settings *settings,
+                              const struct remote_setting *setting,
+                              size_t recipient, uv_loop_t *loop) {
+    bool wants_only_rules =
+        event_classes_select(settings->notify) == 1u << NOTIFY_RULE;
     struct notify_target added;
     struct remote_target *target = calloc(1, sizeof *target);
     char reason[REASON_SIZE] = "out of memory";
 
-    if (target == NULL || !remote_settings_resolve(setting, &target->request.server, reason)) {
+    if (target == NULL ||
+        !remote_settings_resolve(setting, &target->request.server, reason)) {
         news("%s", reason);
         free(target);
         return false;
@@ -177,11 +203,12 @@ static bool add_remote_target(struct notifier *notifier, const struct settings *
     target->loop = loop;
     target->setting = setting;
     target->request.kind = setting->kind;
-    added = (struct notify_target){.type = &remote_types[setting->kind],
-                                  .context = target,
-                                  .address = setting->options[REMOTE_URL],
-                                  .label = target->request.server.label,
-                                  .classes = wants_only_rules ? 1u << NOTIFY_RULE : NOTIFY_ALERTS};
+    added = (struct notify_target){
+        .type = &remote_types[setting->kind],
+        .context = target,
+        .address = setting->options[REMOTE_URL],
+        .label = target->request.server.label,
+        .classes = wants_only_rules ? 1u << NOTIFY_RULE : NOTIFY_ALERTS};
     if (setting->kind == REMOTE_SMTP) {
         address_email(target, settings, recipient);
         added.address = added.label = target->request.recipient;
@@ -191,9 +218,12 @@ static bool add_remote_target(struct notifier *notifier, const struct settings *
 }
 
 /* A recipient is a target, so that one full mailbox delays no other. */
-bool remote_targets_add(struct notifier *notifier, const struct settings *settings, uv_loop_t *loop) {
-    for (const struct remote_setting *at = settings->remotes; at != NULL; at = at->next) {
-        size_t copies = at->kind == REMOTE_SMTP ? settings->recipients.count : 1;
+bool remote_targets_add(struct notifier *notifier,
+                        const struct settings *settings, uv_loop_t *loop) {
+    for (const struct remote_setting *at = settings->remotes; at != NULL;
+         at = at->next) {
+        size_t copies =
+            at->kind == REMOTE_SMTP ? settings->recipients.count : 1;
 
         for (size_t i = 0; i < copies; i++) {
             if (!add_remote_target(notifier, settings, at, i, loop)) {

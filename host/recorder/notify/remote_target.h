@@ -17,7 +17,9 @@
 struct notifier;
 
 /* Adds a target for each URL and each recipient. False after logging why not. */
-bool remote_targets_add(struct notifier *notifier, const struct settings *settings, struct uv_loop_s *loop);
+bool remote_targets_add(struct notifier *notifier,
+                        const struct settings *settings,
+                        struct uv_loop_s *loop);
 
 /* ==== Payloads (remote_payload.c) ========================================= */
 

@@ -18,22 +18,26 @@
 #define CHECK_TIMEOUT_MS 29000
 #define CHECK_POLL_MS    50
 
-static void on_test_done(struct delivery *delivery, enum delivery_outcome outcome, const char *reason) {
+static void on_test_done(struct delivery *delivery,
+                         enum delivery_outcome outcome, const char *reason) {
     struct target_result *result = delivery->context;
 
     result->is_pending = false;
-    (void)snprintf(result->error, sizeof result->error, "%s", outcome == DELIVERY_DONE ? "" : reason);
+    (void)snprintf(result->error, sizeof result->error, "%s",
+                   outcome == DELIVERY_DONE ? "" : reason);
 }
 
 /* Returns whether a delivery can succeed; otherwise it sets the error. */
-static bool is_reachable(const struct target_check *check, const struct notify_target *target, struct target_result *result) {
+static bool is_reachable(const struct target_check *check,
+                         const struct notify_target *target,
+                         struct target_result *result) {
     const char *obstacle = NULL;
 
     if (check->notifier->phase >= NOTIFIER_STOPPING) {
         obstacle = "the recorder is stopping";
     } else if (target->type->find_obstacle != NULL) {
         obstacle = target->type->find_obstacle(target->context);
-    } 
+    }
     if (obstacle == NULL && monotonic_ms() >= check->deadline_ms) {
         obstacle = "no result in 30 s; check what it is waiting for";
         if (target->type->cancel != NULL) {
@@ -55,12 +59,15 @@ static void on_check_timer(uv_timer_t *timer) {
     struct notifier *notifier = check->notifier;
 
     for (size_t i = 0; i < notifier->target_count; i++) {
-        if (check->results[i].is_pending && is_reachable(check, &notifier->targets[i].config, &check->results[i])) {
+        if (check->results[i].is_pending &&
+            is_reachable(check, &notifier->targets[i].config,
+                         &check->results[i])) {
             return;
         }
     }
     for (size_t i = 0; i < notifier->target_count; i++) {
-        if (notifier->phase == NOTIFIER_RUNNING && check->results[i].error[0] == '\0') {
+        if (notifier->phase == NOTIFIER_RUNNING &&
+            check->results[i].error[0] == '\0') {
             notifier_target_recover(&notifier->targets[i]);
         }
     }
@@ -70,7 +77,8 @@ static void on_check_timer(uv_timer_t *timer) {
     }
 }
 
-void target_check_start(struct target_check *check, struct notifier *notifier, uv_loop_t *loop) {
+void target_check_start(struct target_check *check, struct notifier *notifier,
+                        uv_loop_t *loop) {
     const struct display_names no_names = {0};
     char title[NOTIFICATION_TITLE_SIZE];
     char message[NOTIFICATION_MESSAGE_SIZE];
@@ -96,14 +104,18 @@ void target_check_start(struct target_check *check, struct notifier *notifier, u
 
         if (!result->is_pending && is_reachable(check, target, result)) {
             result->is_pending = true;
-            result->delivery = (struct delivery){.notification = &test, .attempt = 1, .on_done = on_test_done, .context = result};
+            result->delivery = (struct delivery){.notification = &test,
+                                                 .attempt = 1,
+                                                 .on_done = on_test_done,
+                                                 .context = result};
             target->type->send(target->context, &result->delivery);
             result->delivery.notification = NULL;
         }
     }
     (void)uv_timer_init(loop, &check->timer);
     check->timer.data = check;
-    (void)uv_timer_start(&check->timer, on_check_timer, CHECK_POLL_MS, CHECK_POLL_MS);
+    (void)uv_timer_start(&check->timer, on_check_timer, CHECK_POLL_MS,
+                         CHECK_POLL_MS);
 }
 
 /* ---- the program, without running it ------------------------------------ */
@@ -133,7 +145,9 @@ static const char *inspect_program_file(const char *path) {
     struct stat status;
 
     if (stat(path, &status) != 0) {
-        return errno == EACCES ? "is in a directory that this user cannot enter; move it" : "does not exist; check its path";
+        return errno == EACCES
+                   ? "is in a directory that this user cannot enter; move it"
+                   : "does not exist; check its path";
     }
     if (!S_ISREG(status.st_mode)) {
         return "is not a file; check its path";
@@ -141,7 +155,9 @@ static const char *inspect_program_file(const char *path) {
     if (access(path, X_OK) != 0) {
         return "is not executable for this user; run chmod +x on it";
     }
-    return lacks_interpreter(path) ? "names a missing interpreter; check its first line, which must not end in CRLF" : NULL;
+    return lacks_interpreter(path) ? "names a missing interpreter; check its "
+                                     "first line, which must not end in CRLF"
+                                   : NULL;
 }
 
 static const char *inspect_program(const char *name) {
@@ -154,7 +170,8 @@ static const char *inspect_program(const char *name) {
     do {
         int size = (int)strcspn(list, ":");
 
-        if (inspect_program_file(STATE_PATH("%.*s%s/%s", size, list, size == 0 ? "." : "", name)) == NULL) {
+        if (inspect_program_file(STATE_PATH(
+                "%.*s%s/%s", size, list, size == 0 ? "." : "", name)) == NULL) {
             return NULL;
         }
         list += size;
@@ -166,10 +183,13 @@ static const char *inspect_program(const char *name) {
 void target_check_program(const char *exec) {
     size_t count = 0;
     char **words = exec != NULL ? quoted_split(exec, 0, &count) : NULL;
-    const char *problem = words != NULL && count != 0 ? inspect_program(words[0]) : NULL;
+    const char *problem =
+        words != NULL && count != 0 ? inspect_program(words[0]) : NULL;
 
     if (problem != NULL) {
-        news("%s: warning: notifications will fail, because the exec program %s", words[0], problem);
+        news(
+            "%s: warning: notifications will fail, because the exec program %s",
+            words[0], problem);
     }
     free(words);
 }

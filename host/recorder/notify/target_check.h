@@ -27,7 +27,8 @@ struct target_check {
 };
 
 /* Starts a check that is not running. It ends within 30 s. */
-void target_check_start(struct target_check *check, struct notifier *notifier, uv_loop_t *loop);
+void target_check_start(struct target_check *check, struct notifier *notifier,
+                        uv_loop_t *loop);
 
 /* Logs a warning if the command of `exec` cannot be run. Accepts NULL. */
 void target_check_program(const char *exec);

@@ -27,14 +27,19 @@ void broker_watch_tick(struct broker_watch *watch, struct hook *hook,
     if (now_ms - watch->unstable_ms >= STABLE_MS) {
         watch->stable_ms = now_ms;
         if (is_active) {
-            hook_alert(hook, "broker-back", key, "the connection to %s is restored", url);
+            hook_alert(hook, "broker-back", key,
+                       "the connection to %s is restored", url);
             alert_store_end(&hook->alerts, key, wall_clock_s());
         }
-    } else if (!is_active && stats->problem[0] != '\0' && now_ms - watch->stable_ms >= OUTAGE_MIN_MS) {
-        int64_t start_s = wall_clock_s() - (int64_t)(now_ms - watch->stable_ms) / 1000;
+    } else if (!is_active && stats->problem[0] != '\0' &&
+               now_ms - watch->stable_ms >= OUTAGE_MIN_MS) {
+        int64_t start_s =
+            wall_clock_s() - (int64_t)(now_ms - watch->stable_ms) / 1000;
 
-        (void)snprintf(text, sizeof text, "no connection to %.60s: %s", url, stats->problem);
+        (void)snprintf(text, sizeof text, "no connection to %.60s: %s", url,
+                       stats->problem);
         alert_store_raise(&hook->alerts, key, start_s, text);
-        hook_alert(hook, "broker-lost", key, "no connection to %s since %s: %s", url, UTC_TEXT(start_s, SECOND), stats->problem);
+        hook_alert(hook, "broker-lost", key, "no connection to %s since %s: %s",
+                   url, UTC_TEXT(start_s, SECOND), stats->problem);
     }
 }

@@ -22,7 +22,8 @@
 #define RESTART_MIN_MS  500
 #define RESTART_MAX_MS  60000
 #define LOG_INTERVAL_MS 60000
-#define ESCALATION_MS   300000 /* rows wait on disk, so a short outage is harmless */
+#define ESCALATION_MS                                                          \
+    300000 /* rows wait on disk, so a short outage is harmless */
 /* Text for VictoriaMetrics is omitted all the time, and is no incident. */
 #define OMISSION_INTERVAL_MS 3600000
 
@@ -33,7 +34,8 @@ static uint64_t now_ms(const struct forwarder *forwarder) {
 /* ---- reports ------------------------------------------------------------ */
 
 static struct alert_key forward_alert_key(const struct forwarder *forwarder) {
-    return (struct alert_key){ALERT_FORWARD_FAILED, forwarder->set->site, forwarder->url, 0};
+    return (struct alert_key){ALERT_FORWARD_FAILED, forwarder->set->site,
+                              forwarder->url, 0};
 }
 
 static void begin_failure(struct forwarder *forwarder, const char *problem) {
@@ -41,17 +43,23 @@ static void begin_failure(struct forwarder *forwarder, const char *problem) {
     struct hook *hook = forwarder->set->hook;
 
     forwarder->is_brief = alert_list_find(&hook->alerts.list, &key) == NULL;
-    forwarder->escalation_ms = now_ms(forwarder) + ESCALATION_MS / wall_clock_speed();
+    forwarder->escalation_ms =
+        now_ms(forwarder) + ESCALATION_MS / wall_clock_speed();
     alert_store_raise(&hook->alerts, key, wall_clock_s(), problem);
-    hook_failure(hook, "forward-failed", key, EVENT_DETAIL, "cannot forward to %.100s, will retry: %s", forwarder->url, problem);
+    hook_failure(hook, "forward-failed", key, EVENT_DETAIL,
+                 "cannot forward to %.100s, will retry: %s", forwarder->url,
+                 problem);
 }
 
 static void escalate_failure(struct forwarder *forwarder) {
-    if (forwarder->escalation_ms != 0 && now_ms(forwarder) >= forwarder->escalation_ms) {
+    if (forwarder->escalation_ms != 0 &&
+        now_ms(forwarder) >= forwarder->escalation_ms) {
         forwarder->escalation_ms = 0;
         forwarder->is_brief = false;
-        hook_failure(forwarder->set->hook, "forward-failed", forward_alert_key(forwarder), EVENT_ESCALATION,
-                     "rows for %.100s are waiting: %s", forwarder->url, forwarder->total.problem);
+        hook_failure(forwarder->set->hook, "forward-failed",
+                     forward_alert_key(forwarder), EVENT_ESCALATION,
+                     "rows for %.100s are waiting: %s", forwarder->url,
+                     forwarder->total.problem);
     }
 }
 
@@ -60,9 +68,12 @@ static void end_failure(struct forwarder *forwarder) {
     const struct alert_key key = forward_alert_key(forwarder);
     struct hook *hook = forwarder->set->hook;
 
-    if (forwarder->total.problem[0] != '\0' || alert_list_find(&hook->alerts.list, &key) != NULL) {
+    if (forwarder->total.problem[0] != '\0' ||
+        alert_list_find(&hook->alerts.list, &key) != NULL) {
         forwarder->escalation_ms = 0;
-        hook_failure(hook, "forward-resumed", key, forwarder->is_brief ? EVENT_DETAIL : EVENT_FOR_ALL, "forwarding to %s resumed", forwarder->url);
+        hook_failure(hook, "forward-resumed", key,
+                     forwarder->is_brief ? EVENT_DETAIL : EVENT_FOR_ALL,
+                     "forwarding to %s resumed", forwarder->url);
         alert_store_end(&hook->alerts, key, wall_clock_s());
     }
 }
@@ -322,7 +333,8 @@ bool forwarders_tick(struct forwarders *set, enum forward_command command) {
     return is_idle;
 }
 
-bool forwarders_own_alert(const struct forwarders *set, const struct alert_key *key) {
+bool forwarders_own_alert(const struct forwarders *set,
+                          const struct alert_key *key) {
     for (size_t i = 0; i < set->count; i++) {
         const struct alert_key own = forward_alert_key(&set->list[i]);
 

@@ -162,7 +162,9 @@ static int attach_sources(struct mqtt_link *link) {
     if (link->sources == NULL) {
         return QRES_E_MEMORY;
     }
-    for (size_t i = 0; set->sources != NULL && i < set->settings->count && result == QRES_OK; i++) {
+    for (size_t i = 0;
+         set->sources != NULL && i < set->settings->count && result == QRES_OK;
+         i++) {
         if (set->sources[i].type == &topic_source) {
             link->sources[link->source_count++] = &set->sources[i];
             result = topic_source_attach(&set->sources[i], &link->filters,
@@ -253,7 +255,8 @@ void mqtt_link_attach(const struct mqtt_link *link,
 
 void mqtt_link_tick(struct mqtt_link *link) {
     if (link != NULL && link->client != NULL && !link->set->config.is_test) {
-        broker_watch_tick(&link->watch, link->set->config.hook, link->set->settings->mqtt.url, mqtt_link_stats(link));
+        broker_watch_tick(&link->watch, link->set->config.hook,
+                          link->set->settings->mqtt.url, mqtt_link_stats(link));
     }
 }
 

@@ -525,7 +525,7 @@ struct forwarder {
     struct child *child; /* NULL: no process is running */
     uint64_t restart_ms;
     uint64_t escalation_ms; /* when a failure becomes worth a message; or 0 */
-    bool is_brief; /* its alert has reached no person */
+    bool is_brief;          /* its alert has reached no person */
     uint64_t restart_delay_ms;
     struct forward_report last; /* of the current process */
     uint64_t logged_ms;         /* of the last problem */
@@ -562,7 +562,8 @@ bool forwarders_open(struct forwarders *set, const struct settings *settings);
 /* At least once a second. Returns whether no process is running. */
 bool forwarders_tick(struct forwarders *set, enum forward_command command);
 /* Whether it is the alert of one of the targets. */
-bool forwarders_own_alert(const struct forwarders *set, const struct alert_key *key);
+bool forwarders_own_alert(const struct forwarders *set,
+                          const struct alert_key *key);
 /* After the event loop has ended. Logs what remains to be sent. */
 void forwarders_close(struct forwarders *set);
 

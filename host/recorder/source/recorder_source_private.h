@@ -590,6 +590,7 @@ struct broker_watch {
     uint64_t connections;
 };
 
-void broker_watch_tick(struct broker_watch *watch, struct hook *hook, const char *url, const struct mqtt_client_stats *stats);
+void broker_watch_tick(struct broker_watch *watch, struct hook *hook,
+                       const char *url, const struct mqtt_client_stats *stats);
 
 #endif

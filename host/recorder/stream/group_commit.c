@@ -47,9 +47,12 @@ static void mark_failing(struct stream *stream, const struct fault *fault) {
     }
     if (!stream->is_failing) {
         alert_store_raise(&hook->alerts, key, wall_clock_s(), fault->reason);
-        hook_failure(hook, "unwritten", key, is_first ? EVENT_FOR_ALL : EVENT_DETAIL, "writing failed, will retry: %s", fault->reason);
+        hook_failure(hook, "unwritten", key,
+                     is_first ? EVENT_FOR_ALL : EVENT_DETAIL,
+                     "writing failed, will retry: %s", fault->reason);
     } else if (is_first) {
-        hook_failure(hook, "unwritten", key, EVENT_ESCALATION, "writing still fails: %s", fault->reason);
+        hook_failure(hook, "unwritten", key, EVENT_ESCALATION,
+                     "writing still fails: %s", fault->reason);
     }
     stream->failure = *fault;
     stream->is_failing = true;
@@ -78,7 +81,9 @@ static void resume(struct stream *stream) {
         bool is_first = hook->disk_key_id == alert_key_id(&key);
 
         hook->disk_key_id = is_first ? 0 : hook->disk_key_id;
-        hook_failure(hook, "written", key, is_first ? EVENT_FOR_ALL : EVENT_DETAIL, "writing resumed; all buffered rows were saved");
+        hook_failure(hook, "written", key,
+                     is_first ? EVENT_FOR_ALL : EVENT_DETAIL,
+                     "writing resumed; all buffered rows were saved");
         alert_store_end(&hook->alerts, key, wall_clock_s());
         stream->is_failing = stream->turn.has_failed_compression = false;
     }
