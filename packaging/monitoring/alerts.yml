@@ -178,3 +178,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: rows for {{ $labels.target }} were rejected or dropped"
+      - alert: QresNotificationsFailing
+        expr: qres_notifications_failing == 1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: notifications do not reach {{ $labels.target }}"
+          description: "The Health page and /api/status have the reason."
+      - alert: QresNotificationsDropped
+        expr: increase(qres_notifications_dropped_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: notifications for {{ $labels.target }} were given up or dropped"

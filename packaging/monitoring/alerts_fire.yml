@@ -181,3 +181,16 @@ tests:
           - {labels: '{alertname="QresTrainingStalled", cause="unreachable", members="3,4"}', value: 1}
       - expr: 'count(ALERTS{alertstate="firing"})'
         eval_time: 91m
+  - interval: 1m
+    input_series:
+      - {series: 'qres_notifications_failing{instance="hut", target="exec"}', values: '1x20'}
+      - {series: 'qres_notifications_dropped_total{instance="hut", target="exec"}', values: '0x14 1x5'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="QresNotificationsFailing"}', value: 1}
+          - {labels: '{alertname="QresNotificationsDropped"}', value: 1}

@@ -294,7 +294,8 @@ def publishes_events_without_a_topic(node):
         node.hear(process, "connected to")
         event = json.loads(cause_events(node, listener))
         assert node.end(process) == 0, node.said
-    expect([*event], ["recorder", "time", "kind", "stream", "text"])
+    expect([*event], ["recorder", "time", "kind", "stream", "text", "id", "alert_id",
+                      "repeat", "series", "title", "message"])
     expect(event["recorder"], (node.state / "mqtt/client-id").read_text().strip())
     expect((event["kind"], event["stream"]), ("unwritten", "y"))
 

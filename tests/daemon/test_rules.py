@@ -62,7 +62,10 @@ def act(server, alert, action, **headers):
 
 
 def crash(server):
-    listing(server)  # the loop is past the event that it was sending
+    """Waits for the program, because an interrupted delivery would be repeated."""
+    server.node.wait_for(lambda: not any(
+        each["queued"] for each in server.node.status()["notifications"]["targets"]
+        if each["type"] == "exec"))
     server.node.crash(server.process)
 
 
@@ -200,12 +203,14 @@ def events_wait_for_a_program_that_hangs(node):
     (node.folder / "hang").touch()
     text = "".join(points([(0, 9)], i) for i in range(30))
     try:
-        found = run(node, text, "--exec", f"sh -c '{script}' sh", "--rule", HOT)
+        process = node.start("--stdin", "k", "--exec", f"sh -c '{script}' sh",
+                             "--rule", HOT, QRES_CLOCK=clock(NOON, 12))
+        assert node.end(process, text) == 0, node.said
     finally:
         (node.folder / "hang").unlink()
-    assert len(found) == 16 and "not run" not in node.said, node.said
+    assert len(events(node, 16)) == 16 and "next start: 30" in node.said, node.said
     run(node, "", *options(HOT))
-    expect((len(events(node)), len(set(events(node)))), (30, 30))
+    expect((len(events(node)), len(set(events(node)))), (16 + 30, 30))
 
 
 def a_state_fires_without_a_second_row(node):

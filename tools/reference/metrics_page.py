@@ -108,6 +108,10 @@ EVENTS = {
         "duplicate-site": "At a receiver: two senders use the same site. Repeats at "
         "most hourly.",
     },
+    "Notification events": {
+        "overflow": "The queue was full, so notifications for this target were "
+        "dropped. The latest state of each alert was kept.",
+    },
     "WebSocket events": {
         "missed": "The client read too slowly, so events were skipped. The only other "
         "field is `count`, the number skipped.",
@@ -115,6 +119,8 @@ EVENTS = {
 }
 
 INTRODUCTIONS = {
+    "Notification events": """\
+Only the affected target receives this event. Its `stream` is `notifications`.""",
     "Stream events": """\
 These are detected as rows arrive. The text names a series as `FIELD{KEY}` and a device
 as `{KEY}`. Booleans, strings, retries and late rows are not checked for anomalies or
@@ -124,8 +130,8 @@ stuck values. A device that is idle for one to two days is forgotten, and raises
 Series and devices raise at most 10 events per minute in each stream, and 60 in all.
 The rest are counted, and reported as one event per kind and stream, at most once a
 minute and 60 per minute in all. `anomaly` events, also those of columns, have a
-separate allowance of the same size, and are only counted while eight `exec` programs
-are running. `incident` and `resolved` events each have an allowance of 60 per minute
+separate allowance of the same size.
+`incident` and `resolved` events each have an allowance of 60 per minute
 in all. The events of [late rows](../guides/alerting.md#late-rows) are only
 logged.""",
     "Sensor events": """\
@@ -204,6 +210,7 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
     code += read_code(serve / "forward_status.c")
     code += read_code(serve / "dashboard_child.c")
     code += read_code(serve / "web_alerts.c")
+    code += read_code(serve / "notifier_status.c")
     subject = ["`rule`", "`stream`", "`series`"]
     labels = {
         "qres_incident": ["`stream`", "`device`", "`node`", "`number`"],
@@ -230,6 +237,7 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
         ("stream_metrics", "`stream`"),
         ("swarm_metrics", "`swarm`"),
         ("target_metrics", "`target`"),
+        ("delivery_metrics", "`target`"),
         ("site_metrics", "`site`"),
         ("rule_metrics", "`rule`"),
     ):
@@ -267,9 +275,11 @@ def event_kinds(root: Path) -> set[str]:
     recorder = root / "host/recorder"
     verdicts = read_code(recorder / "monitor/verdicts.c")
     kinds = set(literals(initialiser(verdicts, "kinds")))
+    pairs = initialiser(read_code(recorder / "config/event_kinds.c"), "pairs")
+    kinds.update(literals(pairs))
     for path in recorder.rglob("*.c"):
         for argument in re.findall(
-            r"\b(?:hook_tell|hook_pass|tell|announce_fate)\("
+            r"\b(?:hook_tell|hook_alert|hook_pass|tell|announce_fate)\("
             r"(?:[^,()]|\((?:[^()]|\([^()]*\))*\))+, ([^,()]+),",
             read_code(path),
         ):

@@ -101,7 +101,7 @@ static void attach_alert(struct alert_list *list, struct hook_event *event) {
     }
 }
 
-static void pass_event(struct hook *hook, struct hook_event event) {
+void hook_pass_event(struct hook *hook, struct hook_event event) {
     char usual[STREAM_NAME_SIZE];
 
     if (hook == NULL) {
@@ -131,14 +131,15 @@ static void pass_event(struct hook *hook, struct hook_event event) {
 
 void hook_pass(struct hook *hook, const char *kind, const char *stream,
                const char *text) {
-    pass_event(hook, (struct hook_event){kind, text, .key.stream = stream});
+    hook_pass_event(hook,
+                    (struct hook_event){kind, text, .key.stream = stream});
 }
 
 void hook_send(struct hook *hook, const struct hook_event *event) {
     char usual[STREAM_NAME_SIZE];
 
     news("%s: %s", hook_name_stream(event->key.stream, usual), event->text);
-    pass_event(hook, *event);
+    hook_pass_event(hook, *event);
 }
 
 void hook_alert(struct hook *hook, const char *kind, struct alert_key key,

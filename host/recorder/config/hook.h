@@ -53,6 +53,7 @@ struct hook {
     uv_loop_t *loop;
     /* The notification queue; NULL without targets. */
     void (*queue)(void *context, const struct hook_event *event);
+    void (*on_queue_unsynced)(void *context); /* a sync of its file failed */
     void *queue_context;
     const char *queue_path;   /* of its file; or NULL */
     unsigned omitted_classes; /* that the listeners do not receive */
@@ -104,6 +105,7 @@ void hook_tell(struct hook *hook, const char *kind, const char *stream,
 /* The same without a line on standard error, which says it in other words. */
 void hook_pass(struct hook *hook, const char *kind, const char *stream,
                const char *text);
+void hook_pass_event(struct hook *hook, struct hook_event event);
 
 bool hook_is_silenced(const struct hook *hook, struct alert_key key);
 /* For hook_tell(): NULL while the events of the key are silenced. */

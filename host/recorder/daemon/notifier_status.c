@@ -67,7 +67,7 @@ void notifier_status_write_health(const struct notifier *notifier,
 }
 
 void notifier_status_write_metrics(const struct notifier *notifier, FILE *out) {
-    static const char *const metrics[][3] = {
+    static const char *const delivery_metrics[][3] = {
         {"qres_notifications_queued", "gauge",
          "Notifications that wait for a target."},
         {"qres_notifications_failing", "gauge",
@@ -79,8 +79,10 @@ void notifier_status_write_metrics(const struct notifier *notifier, FILE *out) {
         {"qres_notifications_dropped_total", "counter",
          "Notifications that were given up, or dropped from a full queue."}};
 
-    for (size_t k = 0; k < sizeof metrics / sizeof metrics[0]; k++) {
-        metric_begin(out, metrics[k][0], metrics[k][1], metrics[k][2]);
+    for (size_t k = 0; k < sizeof delivery_metrics / sizeof delivery_metrics[0];
+         k++) {
+        metric_begin(out, delivery_metrics[k][0], delivery_metrics[k][1],
+                     delivery_metrics[k][2]);
         for (size_t i = 0; i < notifier->target_count; i++) {
             const struct notifier_target *target = &notifier->targets[i];
             const struct notify_lane *lane = &notifier->queue.lanes[i];
@@ -91,7 +93,8 @@ void notifier_status_write_metrics(const struct notifier *notifier, FILE *out) {
                 target->delivered_count, target->failed_count,
                 target->dropped_count};
 
-            metric_put(out, metrics[k][0], &label, 1, (double)values[k]);
+            metric_put(out, delivery_metrics[k][0], &label, 1,
+                       (double)values[k]);
         }
     }
     metric_write_one(out, "qres_notifications_overflowed_total", "counter",

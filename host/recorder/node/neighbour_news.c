@@ -49,24 +49,24 @@ static void write_estimate(const struct neighbour_news *own,
     }
 }
 
-static void tell_end(const struct neighbour_news *own, struct hook *hook,
+static void tell_end(const struct neighbour_news *own, struct alert_key key,
                      const struct neighbour_event *event) {
     if (event->was == QRES_SENSOR_MISSING) {
-        hook_tell(hook, "healthy", own->file->name,
-                  "node %" PRIu64 "%s%s is no longer offline", event->author,
-                  event->column == NEIGHBOURS_ALL ? "" : ": column ",
-                  event->column == NEIGHBOURS_ALL
-                      ? ""
-                      : own->file->columns[event->column].name);
+        hook_alert(own->hook, "healthy", key,
+                   "node %" PRIu64 "%s%s is no longer offline", event->author,
+                   event->column == NEIGHBOURS_ALL ? "" : ": column ",
+                   event->column == NEIGHBOURS_ALL
+                       ? ""
+                       : own->file->columns[event->column].name);
     } else {
-        hook_tell(hook, "healthy", own->file->name,
-                  event->is_anew ? "node %" PRIu64
-                                   ": column %s has been %s for four weeks; "
-                                   "its readings are now the new baseline"
-                                 : "node %" PRIu64
-                                   ": column %s is no longer %s",
-                  event->author, own->file->columns[event->column].name,
-                  event->was == QRES_SENSOR_STILL ? "stuck" : "faulty");
+        hook_alert(own->hook, "healthy", key,
+                   event->is_anew ? "node %" PRIu64
+                                    ": column %s has been %s for four weeks; "
+                                    "its readings are now the new baseline"
+                                  : "node %" PRIu64
+                                    ": column %s is no longer %s",
+                   event->author, own->file->columns[event->column].name,
+                   event->was == QRES_SENSOR_STILL ? "stuck" : "faulty");
     }
 }
 
@@ -123,7 +123,6 @@ static void tell_event(void *context, const struct neighbour_event *event) {
                                   : state == QRES_SENSOR_STILL ? ALERT_FROZEN
                                                                : ALERT_MISSING,
                                   swarm, column, event->author};
-    struct hook *hook = hook_for(own->hook, key);
     char estimate[TEXT];
 
     update_alerts(own, event, column);
@@ -133,23 +132,23 @@ static void tell_event(void *context, const struct neighbour_event *event) {
                   "node %" PRIu64 " has replaced node %" PRIu64, event->author,
                   event->before);
     } else if (event->was != 0) {
-        tell_end(own, hook, event);
+        tell_end(own, key, event);
     } else if (event->state == QRES_SENSOR_SUSPECT) {
-        hook_tell(hook, kind, swarm,
-                  "node %" PRIu64
-                  ": column %s has been faulty since %s; reads %.*f too %s",
-                  event->author, column, since,
-                  neighbours_decimals(&own->file->columns[event->column]),
-                  fabs(event->off), event->off < 0 ? "low" : "high");
+        hook_alert(own->hook, kind, key,
+                   "node %" PRIu64
+                   ": column %s has been faulty since %s; reads %.*f too %s",
+                   event->author, column, since,
+                   neighbours_decimals(&own->file->columns[event->column]),
+                   fabs(event->off), event->off < 0 ? "low" : "high");
     } else if (event->state == QRES_SENSOR_STILL) {
-        hook_tell(hook, kind, swarm,
-                  "node %" PRIu64 ": column %s has been stuck since %s%s",
-                  event->author, column, since, estimate);
+        hook_alert(own->hook, kind, key,
+                   "node %" PRIu64 ": column %s has been stuck since %s%s",
+                   event->author, column, since, estimate);
     } else {
-        hook_tell(hook, kind, swarm,
-                  "node %" PRIu64 "%s%s has been offline since %s%s",
-                  event->author, column[0] == '\0' ? "" : ": column ", column,
-                  since, estimate);
+        hook_alert(own->hook, kind, key,
+                   "node %" PRIu64 "%s%s has been offline since %s%s",
+                   event->author, column[0] == '\0' ? "" : ": column ", column,
+                   since, estimate);
     }
 }
 

@@ -86,7 +86,8 @@ static void queue_notification(struct notifier *notifier,
         .sent_s = wall_clock_s(),
         .waiting = targets & notify_queue_route(&notifier->queue,
                                                 hook_event_class(event)),
-        .is_single = pair->end == NULL};
+        /* The report of an overflow must outlast it. */
+        .is_single = pair->end == NULL && strcmp(event->kind, "overflow") != 0};
 
     if (model.waiting == 0) {
         return;
@@ -99,6 +100,9 @@ static void queue_notification(struct notifier *notifier,
         return;
     }
     notify_file_append(file, notify_print_entry(&model, &file->records));
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        notifier_target_expedite(&notifier->targets[i], notifier->queue.last);
+    }
     file->needs_sync |=
         notify_entry_is_alert(&model) ||
         (event->alert != NULL && alert_is_fault(event->key.kind));
@@ -156,6 +160,13 @@ static void on_hook_event(void *context, const struct hook_event *event) {
     }
     queue_notification(notifier, event, targets);
     drop_excess(notifier);
+    notifier_wake(notifier);
+}
+
+static void on_queue_unsynced(void *context) {
+    struct notifier *notifier = context;
+
+    notify_file_repair(&notifier->file);
     notifier_wake(notifier);
 }
 
@@ -355,6 +366,7 @@ void notifier_open(struct notifier *notifier, const struct settings *settings,
     }
     notifier->phase = NOTIFIER_OPEN;
     hook->queue = on_hook_event;
+    hook->on_queue_unsynced = on_queue_unsynced;
     hook->queue_context = notifier;
     hook->queue_path = notifier->file.path;
 }

@@ -91,6 +91,9 @@ void notifier_set_waiting(struct notifier *notifier, struct notify_entry *entry,
 void notifier_target_settle(struct notifier_target *target);
 /* Starts the due attempts. Returns the time of the next, or UINT64_MAX. */
 uint64_t notifier_target_send(struct notifier_target *target);
+/* The target may be back: tries the entry that holds up a new one at once. */
+void notifier_target_expedite(struct notifier_target *target,
+                              struct notify_entry *entry);
 /* Ends a failure and retries at once; also for a delivered test message. */
 void notifier_target_recover(struct notifier_target *target);
 bool notifier_target_is_busy(const struct notifier_target *target);

@@ -146,8 +146,10 @@ static void settle_success(struct notifier_target *target,
            !is_among(target, earlier->running)) {
         give_up(target, earlier, "a later one of its alert has arrived");
     }
-    if (entry->later != NULL) {
-        entry->later->progress[target->lane].strikes = 0;
+    for (struct notify_entry *each = entry->later;
+         each != NULL && each->progress[target->lane].strikes != 0;
+         each = each->later) {
+        each->progress[target->lane].strikes = 0;
     }
     finish_entry(target, entry);
 }
@@ -161,12 +163,12 @@ static bool add_strike(const struct notify_attempt *attempt) {
 
     if (attempt_max != 0) {
         /* Otherwise a program that always fails would fall ever further behind. */
-        for (struct notify_entry *each = entry; each != NULL;
-             each = each->later) {
+        for (struct notify_entry *each = entry;
+             each != NULL && !progress->is_extra; each = each->later) {
             each->progress[target->lane].strikes++;
         }
         return progress->strikes >= attempt_max ||
-               progress->attempts >= attempt_max ||
+
                (attempt->is_cancelled && entry->later != NULL);
     }
     /* A target that accepts all but this one rejects it, whatever it replies. */
@@ -176,9 +178,21 @@ static bool add_strike(const struct notify_attempt *attempt) {
     return progress->strikes >= REJECTION_MAX;
 }
 
-static uint64_t choose_retry_ms(const struct notify_progress *progress) {
-    unsigned count = progress->attempts > progress->strikes ? progress->attempts
-                                                            : progress->strikes;
+/* Unlimited retries write nothing, however long the target is down. */
+static void save_progress(const struct notifier_target *target,
+                          const struct notify_entry *entry) {
+    struct notify_file *file = &target->notifier->file;
+
+    if (target->config.type->attempt_max != 0) {
+        notify_file_append(
+            file, notify_print_attempt(entry, target->lane, &file->records));
+    }
+}
+
+static uint64_t choose_retry_ms(const struct target_type *type,
+                                const struct notify_progress *progress) {
+    unsigned count =
+        type->attempt_max != 0 ? progress->strikes : progress->attempts;
     uint64_t wait_ms = RETRY_MIN_MS;
 
     while (count-- > 1 && wait_ms < RETRY_MAX_MS) {
@@ -196,7 +210,12 @@ static void settle_failure(const struct notify_attempt *attempt) {
     if (add_strike(attempt)) {
         give_up(target, attempt->entry, attempt->reason);
     } else {
-        progress->due_ms = target->notifier->now_ms + choose_retry_ms(progress);
+        if (!progress->is_extra) {
+            progress->due_ms = target->notifier->now_ms +
+                               choose_retry_ms(target->config.type, progress);
+        }
+        progress->is_extra = false;
+        save_progress(target, attempt->entry);
         note_problem(target, attempt->reason);
     }
     target->has_failed = true;
@@ -262,7 +281,6 @@ static void start_attempt(struct notifier_target *target,
                           struct notify_entry *entry) {
     const struct target_type *type = target->config.type;
     struct notify_progress *progress = &entry->progress[target->lane];
-    struct notify_file *file = &target->notifier->file;
     struct notify_attempt **link = &target->attempts;
     struct notify_attempt *attempt = malloc(sizeof *attempt);
 
@@ -284,7 +302,8 @@ static void start_attempt(struct notifier_target *target,
         target->progress_ms = attempt->start_ms;
     }
     entry->running |= 1u << target->lane;
-    if (type->attempt_max != 0 && progress->attempts >= type->attempt_max) {
+    if (type->attempt_max != 0 && progress->process != 0 &&
+        ++progress->strikes >= type->attempt_max) {
         on_attempt_done(&attempt->delivery, DELIVERY_FAILED,
                         "the recorder stopped during the last attempt");
         return;
@@ -292,9 +311,17 @@ static void start_attempt(struct notifier_target *target,
     progress->attempts++;
     type->send(target->config.context, &attempt->delivery);
     progress->process = attempt->delivery.process;
-    if (type->attempt_max != 0) {
-        notify_file_append(
-            file, notify_print_attempt(entry, target->lane, &file->records));
+    save_progress(target, entry);
+}
+
+void notifier_target_expedite(struct notifier_target *target,
+                              struct notify_entry *entry) {
+    while (target->failed_count != 0 &&
+           (entry = find_earlier(target, entry)) != NULL) {
+        struct notify_progress *progress = &entry->progress[target->lane];
+
+        progress->is_extra |=
+            progress->due_ms != 0 && !is_among(target, entry->running);
     }
 }
 
@@ -328,7 +355,8 @@ static void send_classes(struct notifier_target *target, unsigned classes,
             !is_next_in_order(target, entry)) {
             continue;
         }
-        if (due_ms == 0 || (due_ms <= now_ms && !is_probing)) {
+        if (due_ms == 0 || entry->progress[target->lane].is_extra ||
+            (due_ms <= now_ms && !is_probing)) {
             start_attempt(target, entry);
         } else if (*retry == NULL ||
                    due_ms < (*retry)->progress[target->lane].due_ms) {

@@ -154,6 +154,13 @@ void notify_file_open(struct notify_file *file) {
     }
 }
 
+void notify_file_repair(struct notify_file *file) {
+    file->is_stale = true;
+    if (monotonic_ms() >= file->retry_ms) {
+        rewrite_queue(file);
+    }
+}
+
 void notify_file_append(struct notify_file *file, int printed) {
     struct qres_buffer *records = &file->records;
     int fd = printed == QRES_OK && !file->is_stale
@@ -167,6 +174,9 @@ void notify_file_append(struct notify_file *file, int printed) {
     }
     file->size += records->size;
     records->size = 0;
+    if (file->is_stale) {
+        notify_file_repair(file);
+    }
 }
 
 static void on_sync_work(uv_work_t *work) {
@@ -181,7 +191,9 @@ static void on_sync_done(uv_work_t *work, int status) {
     struct notify_file *file = work->data;
 
     file->is_syncing = false;
-    file->is_stale |= status != 0 || !file->is_synced;
+    if (status != 0 || !file->is_synced) {
+        notify_file_repair(file);
+    }
     start_sync(file, work->loop);
 }
 

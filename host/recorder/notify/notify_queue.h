@@ -27,6 +27,7 @@ struct notify_progress {
     unsigned attempts;
     unsigned strikes; /* failures that count towards giving up */
     int process;      /* as in struct delivery */
+    bool is_extra;    /* an attempt outside the schedule is due or running */
 };
 
 struct notify_entry {
@@ -138,6 +139,8 @@ struct notify_file {
 void notify_file_open(struct notify_file *file);
 /* Writes `records` without a sync. `printed` is the result of printing them. */
 void notify_file_append(struct notify_file *file, int printed);
+/* After a failed write or sync: replaces the file, now or at the next retry. */
+void notify_file_repair(struct notify_file *file);
 /* Starts a sync, and replaces the file if it is stale or has grown. */
 void notify_file_maintain(struct notify_file *file, uv_loop_t *loop);
 /* After the loop has ended. */

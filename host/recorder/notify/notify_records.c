@@ -30,7 +30,7 @@ static const struct {
                                 {"target", 3, 1},
                                 {"entry", 10, 6},
                                 {"state", 5, 0},
-                                {"attempt", 5, 0}};
+                                {"attempt", 6, 0}};
 
 struct queue_record {
     enum record_type type;
@@ -115,8 +115,9 @@ int notify_print_attempt(const struct notify_entry *entry, size_t lane,
                          struct qres_buffer *out) {
     const struct notify_progress *progress = &entry->progress[lane];
     const struct queue_record record = {
-        ATTEMPT, .numbers = {entry->subject, entry->serial, lane,
-                             progress->attempts, (uint64_t)progress->process}};
+        ATTEMPT,
+        .numbers = {entry->subject, entry->serial, lane, progress->attempts,
+                    progress->strikes, (uint64_t)progress->process}};
 
     return print_record(&record, out);
 }
@@ -143,7 +144,8 @@ int notify_print_queue(const struct notify_queue *queue, uint64_t owner,
          entry = entry->next) {
         RETURN_IF_ERROR(notify_print_entry(entry, out));
         for (size_t i = 0; i < queue->lane_count; i++) {
-            if (entry->progress[i].attempts != 0) {
+            if (entry->progress[i].attempts != 0 ||
+                entry->progress[i].strikes != 0) {
                 RETURN_IF_ERROR(notify_print_attempt(entry, i, out));
             }
         }
@@ -292,7 +294,8 @@ static void load_attempt(const struct queue_loader *loader,
             ((loader->lanes[numbers[2]] & entry->waiting) >> i & 1) != 0) {
             entry->progress[i] = (struct notify_progress){
                 .attempts = (unsigned)limit_number(numbers[3], INT_MAX),
-                .process = (int)limit_number(numbers[4], INT_MAX)};
+                .strikes = (unsigned)limit_number(numbers[4], INT_MAX),
+                .process = (int)limit_number(numbers[5], INT_MAX)};
         }
     }
 }

@@ -116,23 +116,21 @@ static void on_notice(void *context, enum predictive_notice notice,
     }
 }
 
-static struct hook *find_hook(const struct stream_config *config,
-                              const struct predictive_device *device,
-                              enum alert_kind kind) {
-    char series[ALERT_TEXT_SIZE];
-
-    (void)snprintf(series, sizeof series, "{device=%s}", device->name);
-    return hook_for(config->hook,
-                    (struct alert_key){kind, config->name, series, 0});
-}
+/* The key is valid until the end of the enclosing block. */
+#define DEVICE_KEY(config, device, kind)                                       \
+    ((struct alert_key){kind, (config)->name,                                  \
+                        STATE_PATH("{device=%s}", (device)->name), 0})
 
 /* A silenced event is only logged, and must not appear in a summary. */
 static bool admit(struct predictive_input *input,
                   const struct predictive_device *device,
                   enum device_event kind) {
-    struct hook *hook = find_hook(
-        &input->stream->config, device,
-        kind == EVENT_STORM || kind == EVENT_CALM ? ALERT_STORM : ALERT_SILENT);
+    const struct stream_config *config = &input->stream->config;
+    struct hook *hook = hook_for(
+        config->hook,
+        DEVICE_KEY(config, device,
+                   kind == EVENT_STORM || kind == EVENT_CALM ? ALERT_STORM
+                                                             : ALERT_SILENT));
 
     return hook == NULL ||
            event_limit_admit(&input->limit, hook, kind, wall_clock_s());
@@ -170,16 +168,17 @@ static void report_changes(struct predictive_input *input,
         device->session.receiver.twin.marks.regime == QRES_REGIME_STORM;
 
     if (device->is_silent && admit(input, device, EVENT_BACK)) {
-        hook_tell(find_hook(config, device, ALERT_SILENT), "back", config->name,
-                  "receiving data from device {device=%s} again", device->name);
+        hook_alert(
+            config->hook, "back", DEVICE_KEY(config, device, ALERT_SILENT),
+            "receiving data from device {device=%s} again", device->name);
     }
     if (is_storm != device->is_storm &&
         admit(input, device, is_storm ? EVENT_STORM : EVENT_CALM)) {
-        hook_tell(find_hook(config, device, ALERT_STORM),
-                  is_storm ? "storm" : "calm", config->name,
-                  is_storm ? "anomaly detected by device {device=%s}"
-                           : "device {device=%s} no longer reports an anomaly",
-                  device->name);
+        hook_alert(config->hook, is_storm ? "storm" : "calm",
+                   DEVICE_KEY(config, device, ALERT_STORM),
+                   is_storm ? "anomaly detected by device {device=%s}"
+                            : "device {device=%s} no longer reports an anomaly",
+                   device->name);
     }
     set_alert(config, device, ALERT_SILENT, NULL);
     set_alert(config, device, ALERT_STORM,
@@ -291,8 +290,8 @@ static void check_silence(struct predictive_input *input,
     predictive_device_settle(device, now_us);
     deliver(input, device);
     if (admit(input, device, EVENT_SILENT)) {
-        hook_tell(
-            find_hook(config, device, ALERT_SILENT), "silent", config->name,
+        hook_alert(
+            config->hook, "silent", DEVICE_KEY(config, device, ALERT_SILENT),
             "no data received from device {device=%s} for %lld s, which "
             "is more than two heartbeats; check the device and its "
             "connection",

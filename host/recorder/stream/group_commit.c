@@ -285,7 +285,8 @@ static void on_commit_work(uv_work_t *work) {
 
     if (group->syncs_rules) {
         /* A failure must not keep rows from being stored. */
-        (void)hook_sync_file(group->queue_path);
+        group->is_queue_unsynced =
+            group->queue_path != NULL && !hook_sync_file(group->queue_path);
         (void)hook_sync_file(STATE_PATH(RULE_STATE_PATH, group->state));
     }
     stream_writer_commit(&group->batch, group->state);
@@ -320,6 +321,10 @@ static void on_commit_done(uv_work_t *work, int status) {
     struct group_commit *group = work->data;
     struct stream *first = group->batch.streams;
 
+    if (group->is_queue_unsynced) {
+        group->is_queue_unsynced = false;
+        group->hook->on_queue_unsynced(group->hook->queue_context);
+    }
     (void)status;
     for (struct stream *stream = first; stream != NULL;
          stream = stream->turn.next_in_batch) {

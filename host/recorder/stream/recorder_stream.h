@@ -405,6 +405,7 @@ struct group_commit {
     bool is_committing;
     bool syncs_rules;       /* the running commit does */
     const char *queue_path; /* of their notifications; or NULL */
+    bool is_queue_unsynced;
 
     uv_work_t compression; /* its data is the stream, or NULL */
 

@@ -1,0 +1,338 @@
+/*
+ * test_host_recorder_notifier.c: order, retries, limits and reminders.
+ *
+ * Tests: host/recorder/notify, with two scripted targets and a set clock.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "notifier.h"
+#include "rows.h"
+#include "settings.h"
+#include "state_file.h"
+#include "wall_clock.h"
+
+#define START_S INT64_C(1797724800) /* 2026-12-20 */
+#define HOUR_S  INT64_C(3600)
+
+struct receiver {
+    const char *address;
+    const char *refused; /* texts that contain this; NULL: none */
+    enum delivery_outcome refusal;
+    bool hangs;
+    unsigned attempt_count;
+    struct notification last; /* without its strings */
+    struct qres_buffer texts; /* that it accepted, each with a space */
+};
+
+static struct fixture {
+    char state[STATE_PATH_SIZE];
+    uv_loop_t loop;
+    struct settings settings;
+    struct hook hook;
+    struct notifier notifier;
+    struct target_type type;
+    struct receiver first, second;
+    char repeat[4];
+} own;
+
+static void receive(void *context, struct delivery *delivery) {
+    struct receiver *receiver = context;
+    const char *text = delivery->notification->text;
+
+    receiver->attempt_count++;
+    receiver->last = *delivery->notification;
+    if (receiver->refused != NULL && strstr(text, receiver->refused) != NULL) {
+        if (!receiver->hangs) {
+            delivery->on_done(delivery, receiver->refusal, "refused");
+        }
+        return;
+    }
+    assert_int_equal(state_file_print(&receiver->texts, "%s ", text), 0);
+    delivery->on_done(delivery, DELIVERY_DONE, NULL);
+}
+
+static void close_receiver(void *context) {
+    (void)context;
+}
+
+static void set_time(int64_t time_s) {
+    assert_true(wall_clock_set(
+        STATE_PATH("%lld,%lld,1", (long long)time(NULL), (long long)time_s)));
+}
+
+static void pass(int64_t duration_s) {
+    (void)uv_run(&own.loop, UV_RUN_DEFAULT);
+    for (int64_t end_s = wall_clock_s() + duration_s; wall_clock_s() < end_s;) {
+        set_time(wall_clock_s() + 5);
+        notifier_tick(&own.notifier);
+        (void)uv_run(&own.loop, UV_RUN_DEFAULT);
+    }
+}
+
+static void start(void) {
+    struct receiver *receivers[] = {&own.first, &own.second};
+
+    own.notifier = (struct notifier){0};
+    for (size_t i = 0; i < 2; i++) {
+        const struct notify_target target = {
+            &own.type, receivers[i], receivers[i]->address, "test", ~0u};
+
+        notifier_add_target(&own.notifier, &target);
+    }
+    notifier_open(&own.notifier, &own.settings, &own.hook);
+    notifier_start(&own.notifier);
+}
+
+static void stop(void) {
+    notifier_stop(&own.notifier, true);
+    pass(0);
+    notifier_close(&own.notifier);
+}
+
+/* The first target refuses all texts that contain `refused`. */
+static void begin(const char *refused) {
+    const char *directory = getenv("TMPDIR");
+
+    own = (struct fixture){
+        .settings.notify_repeat = own.repeat,
+        .hook.loop = &own.loop,
+        .type = {"test", 64, .send = receive, .close = close_receiver},
+        .first = {"a", refused, .refusal = DELIVERY_FAILED},
+        .second.address = "b",
+        .repeat = "4h"};
+    assert_non_null(
+        mkdtemp(state_path(own.state, "%s/qres-notifier-XXXXXX",
+                           directory != NULL ? directory : "/tmp")));
+    assert_int_equal(uv_loop_init(&own.loop), 0);
+    set_time(START_S);
+    alert_store_open(&own.hook.alerts, own.state);
+    start();
+}
+
+static void end(void) {
+    static const char *const names[] = {"queue-0", ".lock-queue-0", "journal",
+                                        ""};
+
+    stop();
+    alert_store_close(&own.hook.alerts);
+    assert_int_equal(uv_loop_close(&own.loop), 0);
+    qres_buffer_free(&own.first.texts);
+    qres_buffer_free(&own.second.texts);
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        (void)remove(STATE_PATH("%s/alerts/%s", own.state, names[i]));
+    }
+    assert_int_equal(rmdir(own.state), 0);
+}
+
+static struct alert_key key_of(const char *series) {
+    return (struct alert_key){ALERT_RULE, "k", series, 1};
+}
+
+static void raise_event(const char *kind, const char *series,
+                        const char *text) {
+    const struct hook_event event = {kind, text, .key = key_of(series)};
+
+    own.hook.queue(own.hook.queue_context, &event);
+}
+
+static const char *texts_of(const struct receiver *receiver) {
+    return receiver->texts.size != 0 ? (const char *)receiver->texts.data : "";
+}
+
+/* ---- cases -------------------------------------------------------------- */
+
+static void outage_keeps_order_and_spares_other_targets(void **state) {
+    (void)state;
+    begin("");
+    raise_event("firing", "a", "1\t\\n\n");
+    raise_event("recovered", "a", "2");
+    raise_event("firing", "a", "3");
+    pass(24 * HOUR_S);
+    assert_string_equal(texts_of(&own.second), "1\t\\n\n 2 3 ");
+    assert_in_range(own.first.attempt_count, 200, 300);
+    stop();
+    start();
+    pass(0);
+    own.first.refused = NULL;
+    set_time(START_S); /* a day back */
+    pass(320);
+    assert_string_equal(texts_of(&own.first), texts_of(&own.second));
+    assert_true(own.first.last.id == own.second.last.id);
+    end();
+}
+
+static void new_event_ends_the_wait_of_its_alert(void **state) {
+    (void)state;
+    begin("");
+    own.type.attempt_max = 8;
+    for (unsigned i = 0; i < 10; i++) { /* which uses up no attempts */
+        raise_event("firing", "a", "");
+        pass(20);
+    }
+    own.first.refused = NULL;
+    raise_event("recovered", "a", "last");
+    pass(0);
+    assert_string_equal(texts_of(&own.first), texts_of(&own.second));
+    end();
+}
+
+static void bad_message_holds_up_no_other(void **state) {
+    (void)state;
+    for (unsigned i = 0; i < 3; i++) {
+        begin("bad");
+        own.first.refusal = i == 0 ? DELIVERY_REJECTED : DELIVERY_FAILED;
+        own.first.hangs = i == 2;
+        raise_event("firing", "a", "bad");
+        raise_event("recovered", "a", "end");
+        pass(0);
+        raise_event("firing", "b", "other");
+        pass(0);
+        assert_memory_equal(texts_of(&own.first), "other ", 6);
+        pass(i == 0 ? 60 : 2 * HOUR_S);
+        for (unsigned k = 0; i == 1 && k < 3; k++) {
+            raise_event("firing", "b", "other");
+            pass(0);
+        }
+        assert_int_equal(strstr(texts_of(&own.first), "end") != NULL, i != 2);
+        assert_int_equal(own.notifier.targets[0].dropped_count, i != 2);
+        end();
+    }
+}
+
+static void limited_target_gives_up_visibly(void **state) {
+    (void)state;
+    begin("");
+    own.type.attempt_max = 8;
+    raise_event("firing", "a", "1");
+    raise_event("recovered", "a", "2");
+    pass(600);
+    assert_int_equal(own.notifier.queue.waiting_count, 2);
+    stop();
+    start();
+    pass(600);
+    assert_int_equal(own.first.attempt_count, 8 + 1);
+    assert_int_equal(own.notifier.targets[0].dropped_count, 2);
+    stop();
+    start();
+    assert_non_null(strstr(own.notifier.queue.lanes[0].problem, "gave up"));
+    end();
+}
+
+static void dead_target_is_probed_sparingly(void **state) {
+    (void)state;
+    begin("");
+    for (unsigned i = 0; i < 200; i++) {
+        raise_event("firing", STATE_PATH("%u", i), "x");
+    }
+    pass(HOUR_S);
+    assert_in_range(own.first.attempt_count, 300, 200 + 400);
+    own.first.refused = NULL;
+    pass(20);
+    assert_int_equal(own.notifier.targets[0].delivered_count, 200);
+    end();
+}
+
+static void full_queue_keeps_the_latest_states(void **state) {
+    const char *texts;
+
+    (void)state;
+    begin("");
+    raise_event("firing", "freezer", "warm");
+    raise_event("firing", "door", "oldest");
+    hook_pass(&own.hook, "silent", "k", "offline");
+    for (unsigned i = 0; i < NOTIFY_TRANSIENT_MAX + 7; i++) {
+        hook_pass(&own.hook, "anomaly", "k", "");
+    }
+    assert_int_equal(own.notifier.overflow_count, 7);
+    for (unsigned i = 0; i < NOTIFY_HISTORY_MAX; i++) {
+        raise_event("firing", STATE_PATH("%u", i % 100), "");
+    }
+    assert_int_equal(own.notifier.overflow_count, 7);
+    for (unsigned i = 0; i < 200; i++) {
+        raise_event("recovered", "door", i == 199 ? "newest" : "");
+    }
+    assert_in_range(own.notifier.queue.count, 11000, 11110);
+    stop();
+    own.first.refused = NULL;
+    start();
+    pass(0);
+    texts = texts_of(&own.first);
+    assert_null(strstr(texts, "oldest"));
+    assert_non_null(strstr(texts, "newest"));
+    assert_non_null(strstr(texts, "warm"));
+    assert_non_null(strstr(texts, "offline"));
+    assert_non_null(strstr(texts, "too many notifications"));
+    end();
+}
+
+static void findings_never_displace_a_rule(void **state) {
+    (void)state;
+    begin("");
+    raise_event("firing", "a", "warm");
+    raise_event("recovered", "a", "cold");
+    for (unsigned i = 0; i < NOTIFY_ENTRY_MAX; i++) {
+        hook_pass(&own.hook, "silent", STATE_PATH("%u", i), "");
+    }
+    assert_int_equal(own.notifier.queue.count, NOTIFY_ENTRY_MAX);
+    assert_string_equal(own.notifier.queue.first->notification.text, "warm");
+    notify_queue_clear(&own.notifier.queue);
+    end();
+}
+
+static void corrected_address_inherits_the_backlog(void **state) {
+    (void)state;
+    begin("");
+    raise_event("firing", "a", "1");
+    pass(60);
+    stop();
+    own.first = (struct receiver){.address = "corrected"};
+    start();
+    pass(0);
+    assert_string_equal(texts_of(&own.first), "1 ");
+    assert_string_equal(texts_of(&own.second), "1 ");
+    end();
+}
+
+static void reminders_last_as_long_as_the_alert(void **state) {
+    uint64_t id;
+
+    (void)state;
+    begin("");
+    alert_store_raise(&own.hook.alerts, key_of("a"), START_S, "warm");
+    raise_event("firing", "a", "1");
+    pass(3 * HOUR_S);
+    id = own.second.last.id;
+    stop();
+    start();
+    pass(2 * HOUR_S);
+    assert_string_equal(texts_of(&own.second), "1 1 ");
+    set_time(START_S - 100 * HOUR_S);
+    pass(5 * HOUR_S);
+    assert_true(own.second.last.id == id && own.second.last.repeat == 2);
+    alert_store_end(&own.hook.alerts, key_of("a"), START_S);
+    own.first.refused = NULL;
+    pass(9 * HOUR_S);
+    assert_string_equal(texts_of(&own.first), "1 ");
+    assert_string_equal(texts_of(&own.second), "1 1 1 ");
+    assert_int_equal(own.notifier.queue.count, 0);
+    end();
+}
+
+int main(void) {
+    static struct rows rows;
+
+    ROWS_TEST(&rows, outage_keeps_order_and_spares_other_targets);
+    ROWS_TEST(&rows, new_event_ends_the_wait_of_its_alert);
+    ROWS_TEST(&rows, bad_message_holds_up_no_other);
+    ROWS_TEST(&rows, limited_target_gives_up_visibly);
+    ROWS_TEST(&rows, dead_target_is_probed_sparingly);
+    ROWS_TEST(&rows, full_queue_keeps_the_latest_states);
+    ROWS_TEST(&rows, findings_never_displace_a_rule);
+    ROWS_TEST(&rows, corrected_address_inherits_the_backlog);
+    ROWS_TEST(&rows, reminders_last_as_long_as_the_alert);
+    return rows_run("recorder_notifier", &rows);
+}
