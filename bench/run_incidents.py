@@ -57,7 +57,7 @@ def record(build: Path, lines: Lines, is_live: bool) -> tuple[Any, Any, str]:
         def start() -> None:
             recorder.start(
                 *("--influx", "yes", "--http", "0"),
-                *("--exec", "sh -c 'echo \"$*\" >>events' sh"),
+                *("--exec", "sh -c 'echo \"$1 $2 ${QRES_TEXT:-$3}\" >>events' sh"),
                 # An hour lasts 250 ms, so a busy machine would hide events.
                 *("--late-after", "off") * is_live,
                 *("--notify", "incidents" if is_live else "all"),

@@ -18,7 +18,7 @@ from harness import BUILD, HANG_LIMIT_S, main
 from http_api import read_metrics
 from series_input import START_S, line, wait_for_rows
 
-HOOK = ("--exec", "sh -c 'echo \"$@\" >>events' sh")
+HOOK = ("--exec", "sh -c 'echo \"$1 $2 $QRES_TEXT\" >>events' sh")
 
 
 def stamp(row):

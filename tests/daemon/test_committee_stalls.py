@@ -38,6 +38,11 @@ def wait_for_stall(swarm, number, cause, members):
     return wait_until(find, lambda: str(read()))
 
 
+def stall_ends(swarm):
+    alerts = ask(swarm, 1, "/api/v1/alerts")[1]["alerts"]
+    return [each["end_ms"] for each in alerts if each["kind"] == "stalled"]
+
+
 def check(swarm, number):
     return swarm.run("qres", "node", "status", "--check", "--state", f"state{number}")
 
@@ -60,6 +65,7 @@ def names_missing_members_everywhere(directory):
         wait_until(lambda: text in swarm.log(1), "the log line")
         wait_until(lambda: "stalled fleet" in events.read_text(), "the event")
         assert swarm.metric(1, "qres_training_stalled") == 1
+        assert stall_ends(swarm) == [None]
         labels = 'swarm="fleet",cause="unreachable",members="3,4"'
         series = f"qres_training_stall_info{{{labels}}} 1"
         wait_until(lambda: series in swarm.get(1, "/metrics"), series)
@@ -68,6 +74,7 @@ def names_missing_members_everywhere(directory):
         wait_for_stall(swarm, 1, "not_submitting", [2, 3])
         step(swarm, (2, 3))
         wait_until(lambda: "resumed fleet" in events.read_text(), "the event")
+        assert stall_ends(swarm)[0] is not None
         wait_until(lambda: check(swarm, 1).returncode == 0, "a healthy node")
         assert swarm.metric(1, "qres_model_applied_steps") == 1
 

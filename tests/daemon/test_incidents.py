@@ -12,7 +12,7 @@ import sys
 from harness import DAY_S, NOON, ROOT, clock, main, stamp, stations
 from influx_recorder import Influx
 
-HOOK = ("--exec", "sh -c 'echo \"$*\" >>events' sh")
+HOOK = ("--exec", "sh -c 'echo \"$1 $2 $QRES_TEXT\" >>events' sh")
 BOTH = (*HOOK, "--notify", "all")
 GROUPED = (*HOOK, "--notify", "incidents")
 REPLAY = (*GROUPED, "--late-after", "off", "--watch-days", "0")

@@ -171,7 +171,7 @@ def limits_labels_and_names_stuck_series(node):
         "1101",
         *("--late-after", "off"),
         "--exec",
-        "sh -c 'echo \"$@\" >>events' sh",
+        "sh -c 'echo \"$1 $2 $QRES_TEXT\" >>events' sh",
     )
     node.hear(process, "listening on")
     process.write("".join(lines) + line("Küche,d=more", "t=1", START_S))

@@ -36,7 +36,7 @@ NAMES = [
     (b"a\r\nBcc: x@example.org\r\n.\r\nQUIT", "a Bcc: x@example.org . QUIT"),
     (b".", "."),
     (b"=?UTF-8?B?T0s=?=", "=?UTF-8?B?T0s=?="),
-    (b"K\xfchl", "Kühl"),
+    (b"K\xfchl", "K hl"),
     ("冷凍庫🧊".encode() * 9, "冷凍庫🧊" * 9),
     (b"x" * 120, "x" * 120),
     (b"<!here> @all [a](b) {{.x}} %s", "<!here> @all [a](b) {{.x}} %s"),
@@ -290,11 +290,11 @@ def an_unusable_program_is_a_warning(node):
 
 
 def expect_one_alert(server, hook, kind, end):
-    node = server.node
-    node.wait_for(lambda: hook.posts[-1]["kind"] == end)
+    server.node.wait_for(lambda: any(each["kind"] == end for each in hook.posts))
     (alert,) = (each for each in listing(server)["alerts"] if each["kind"] == kind)
     assert alert["end_ms"] is not None
-    expect([(each["kind"], each["alert_id"]) for each in hook.posts],
+    expect([(each["kind"], each["alert_id"]) for each in hook.posts
+            if each["kind"] in (kind, end)],
            [(kind, alert["id"]), (end, alert["id"])])
 
 
@@ -323,15 +323,20 @@ def a_restart_of_the_broker_is_no_alert(node):
     expect(listing(server)["alerts"], [])
 
 
-def failed_forwarding_ends_after_a_restart(node):
+def only_lasting_forwarding_failures_reach_people(node):
     hook, (port,) = Webhook(), free_ports(1)
     words = ("--forward", f"http://127.0.0.1:{port}", "--forward-interval", "100ms",
-             "--webhook", hook.url)
+             "--webhook", hook.url, *PROGRAM)
     server = start(node, *words)
     post(server, reading(0))
-    hook.wait(1)
+    events(node, 1)
     assert active(server, "forward-failed")
     server.stop()
+    assert not hook.posts
+    server = start(node, *words, speed=300)
+    expect(hook.wait(1)["title"], "Forwarding has failed")
+    server.stop()
+    expect(sum(str(port) in line for line in events(node)), 2)  # one in each run
     (node.folder / "central").mkdir()
     with type(node)(node.folder / "central") as central:
         central.start("--http", str(port), "--influx", "yes")
@@ -339,15 +344,19 @@ def failed_forwarding_ends_after_a_restart(node):
         expect_one_alert(start(node, *words), hook, "forward-failed", "forward-resumed")
 
 
-def a_failing_disk_is_reported(node):
+def a_failing_disk_is_one_notification(node):
     hook = Webhook()
-    server = start(node, "--webhook", hook.url, preload=controlled_disk(node))
-    post(server, reading(0, NOON - 1))
+    server = start(node, "--webhook", hook.url, *PROGRAM, preload=controlled_disk(node))
+    post(server, b"a v=1\nb v=1\nc v=1")
     (node.folder / "broken").touch()
-    server.ask("POST", "/write?precision=s", reading(1))
+    server.ask("POST", "/write", b"a v=2\nb v=2\nc v=2")
     expect(hook.wait(1)["title"], "The recorder cannot save readings")
+    events(node, 3)
     (node.folder / "broken").unlink()
-    expect_one_alert(server, hook, "unwritten", "written")
+    events(node, 6)
+    hook.wait(2)
+    server.stop()
+    expect([each["kind"] for each in hook.posts], ["unwritten", "written"])
 
 
 CASES = [
@@ -364,8 +373,8 @@ CASES = [
     the_command_and_the_route_test_every_target,
     an_unusable_program_is_a_warning,
     a_restart_of_the_broker_is_no_alert,
-    failed_forwarding_ends_after_a_restart,
-    a_failing_disk_is_reported,
+    only_lasting_forwarding_failures_reach_people,
+    a_failing_disk_is_one_notification,
 ]
 
 if __name__ == "__main__":

@@ -212,62 +212,70 @@ static void put_with_unit(struct prose *out, const char *text,
 
 /* ---- rules -------------------------------------------------------------- */
 
-/* In "rule NAME is firing: SERIES ...", the place of the series; or NULL. */
-static const char *find_rule_subject(const char *text, const char **name_end) {
-    static const char *const verbs[] = {
-        " is firing: ", " has recovered: ", " ended for "};
-    const char *subject = NULL;
+/* The parts of "rule NAME VERB SERIES CONDITION". */
+struct rule_parts {
+    const char *verb;
+    const char *series;
+    const char *heading; /* of the title */
+};
 
-    *name_end = strchr(text, '\0');
+/* After any end but a recovery, the freezer can still be warm. */
+static bool split_rule(const struct notification *event,
+                       struct rule_parts *parts) {
+    static const char *const verbs[][2] = {
+        {" is firing: ", ""},
+        {" has recovered: ", "Recovered: "},
+        {" has no readings: ", ""},
+        {" has readings again: ", "Reporting again: "},
+        {" ended for ", "Rule ended: "}};
+
+    *parts = (struct rule_parts){.verb = strchr(event->text, '\0')};
     for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++) {
-        const char *verb = find_before(text, *name_end, verbs[i]);
+        const char *verb = find_before(event->text, parts->verb, verbs[i][0]);
 
-        if (verb != *name_end) {
-            *name_end = verb;
-            subject = verb + strlen(verbs[i]);
+        if (verb != parts->verb) {
+            *parts = (struct rule_parts){verb, verb + strlen(verbs[i][0]),
+                                         verbs[i][1]};
         }
     }
-    return skip_start(text, "rule ") != NULL ? subject : NULL;
+    return event->class == NOTIFY_RULE && parts->series != NULL;
 }
 
-/* The subject is followed by "CONDITION[ since TIME][ (value VALUE)]". */
+/* The condition of a start ends with " since TIME[ (value VALUE)]". */
 static bool word_rule(struct message_draft *draft) {
     const struct notification *event = draft->event;
     const char *end = strchr(event->text, '\0');
-    const char *name_end;
-    const char *subject = find_rule_subject(event->text, &name_end);
-    const char *condition =
-        subject != NULL ? skip_start(subject, event->series) : NULL;
+    struct rule_parts parts;
+    const char *condition = split_rule(event, &parts)
+                                ? skip_start(parts.series, event->series)
+                                : NULL;
     const char *value;
     const char *since;
 
-    if (condition == NULL) {
+    if (condition == NULL || condition == parts.series) {
         return false;
     }
     value = event->is_end || end[-1] != ')'
                 ? end
                 : find_before(condition, end, " (value ");
     since = event->is_end ? end : find_before(condition, value, " since ");
-    if (event->is_end) { /* a rule can end while the freezer is still warm */
-        put_words(&draft->title, *condition == ':' ? "Ended: " : "Recovered: ");
-    }
-    put_with_name(draft, &draft->title, subject,
+    put_words(&draft->title, parts.heading);
+    put_with_name(draft, &draft->title, parts.series,
                   *condition == ':' ? condition : since);
-    if (value != end) {
+    if (value != end && since != value) {
         put_words(&draft->body, draft->subject.name);
         put_words(&draft->body, ": ");
         put_span(&draft->body, value + strlen(" (value "), end - 1);
-    } else {
-        put_with_name(draft, &draft->body, subject, since);
-    }
-    if (since != value) {
         begin_line(&draft->body, "Since ");
         put_with_local_times(&draft->body, since + strlen(" since "), value);
     } else {
+        put_with_name(draft, &draft->body, parts.series, end);
+    }
+    if (since == end) {
         put_event_time(draft, "At ");
     }
     begin_line(&draft->body, "Rule: ");
-    put_span(&draft->body, event->text + strlen("rule "), name_end);
+    put_span(&draft->body, event->text + strlen("rule "), parts.verb);
     return true;
 }
 
@@ -336,14 +344,13 @@ static bool word_incident(struct message_draft *draft) {
 
 static void put_sentence(struct message_draft *draft) {
     const char *text = draft->event->text;
-    const char *name_end;
-    const char *subject = find_rule_subject(text, &name_end);
     struct prose *out = &draft->body;
     struct incident_parts parts;
+    struct rule_parts rule;
 
-    if (subject != NULL) {
-        put_span(out, text, subject);
-        put_with_name(draft, out, subject, strchr(text, '\0'));
+    if (split_rule(draft->event, &rule)) {
+        put_span(out, text, rule.series);
+        put_with_name(draft, out, rule.series, strchr(text, '\0'));
     } else if (split_incident(draft, &parts)) {
         put_with_name(draft, out, text, parts.finding);
         put_words(out, parts.subject.field);
