@@ -78,7 +78,7 @@ and offline sensors, and serves an HTTP API and Prometheus metrics.")
 if(mosquitto) # loaded by name, so dpkg-shlibdeps does not see it
   set(CPACK_DEBIAN_QRESD_PACKAGE_DEPENDS "libmosquitto1 (>= 2.0)")
 endif()
-if(curl) # the same, and only forwarding over HTTP needs it
+if(curl) # the same, and only forwarding and notifications need it
   string(APPEND CPACK_DEBIAN_QRESD_PACKAGE_RECOMMENDS
          ", libcurl4, ca-certificates")
 endif()

@@ -411,6 +411,12 @@ def seed_recorder():
         b"udp = 5140\n[stream z]\nfollow = /d\n")
     put("settings", "predictor", b"predictor = x:v=a.gene\n  m:v{d=a}=b.so\n"
         b"[stream x]\nudp = 5140\n")
+    put("settings", "targets", b"ntfy = https://a.test/b/c?d\nntfy-ca-file = e\n"
+        b"webhook = http://[::1]:8\nsmtp = smtp://localhost\nemail = a@b, c@d\n")
+    put("message", "rule", b"0t{d=a}\trule r is firing: t{d=a} is above =?5 since "
+        b"2026-12-20T10:00:00Z (value \xff\n.)")
+    put("message", "incident", b"2{d=a}\tincident on device {d=a} since "
+        b"2026-12-20 10:00 UTC: t (kW): stuck at 1.5 for 9000 s; also h")
     put("settings", "wrong", b"kep-days = 9\n[stream a/b]\nudp = 1\n[x\n=\n")
 
 

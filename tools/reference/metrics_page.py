@@ -111,6 +111,12 @@ EVENTS = {
     "Notification events": {
         "overflow": "The queue was full, so notifications for this target were "
         "dropped. The latest state of each alert was kept.",
+        "test": "Sent by `qresd --check-notifications` or the dashboard's button.",
+    },
+    "Broker events": {
+        "broker-lost": "The MQTT broker has been unreachable for a minute. `stream` is "
+        "`mqtt`, and the text has the cause.",
+        "broker-back": "The connection is restored after `broker-lost`.",
     },
     "WebSocket events": {
         "missed": "The client read too slowly, so events were skipped. The only other "
@@ -187,7 +193,8 @@ EVENTS_HEAD = """\
 
 The recorder logs each event to standard error, sends it as JSON to WebSocket clients of
 `/api/v1/events`, and runs the [`exec` program](configuration.md) with `kind`, `stream`
-and `text` as its last three arguments. Match on `kind`, because the text may change
+and `text` as its last three arguments. The program's text has display names and local
+times, and `$QRES_TEXT` has the original. Match on `kind`, because the text may change
 between releases."""
 
 
@@ -279,7 +286,7 @@ def event_kinds(root: Path) -> set[str]:
     kinds.update(literals(pairs))
     for path in recorder.rglob("*.c"):
         for argument in re.findall(
-            r"\b(?:hook_tell|hook_alert|hook_pass|tell|announce_fate)\("
+            r"\b(?:hook_tell|hook_alert|hook_failure|hook_pass|tell|announce_fate)\("
             r"(?:[^,()]|\((?:[^()]|\([^()]*\))*\))+, ([^,()]+),",
             read_code(path),
         ):

@@ -146,6 +146,7 @@ static const char *parse_server(const struct remote_setting *setting,
 static int read_url_file(const char *path, char *url, size_t capacity,
                          struct fault *fault) {
     FILE *file = fopen(path, "re");
+    size_t start;
     size_t size;
 
     if (file == NULL) {
@@ -158,6 +159,8 @@ static int read_url_file(const char *path, char *url, size_t capacity,
         size--;
     }
     url[size] = '\0';
+    start = strspn(url, "\xef\xbb\xbf \t\r\n"); /* with a byte order mark */
+    memmove(url, url + start, size - start + 1);
     return QRES_OK;
 }
 

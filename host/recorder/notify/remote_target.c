@@ -184,6 +184,7 @@ static void address_email(struct remote_target *target,
                    settings->recipients.items[index]);
 }
 
+/* Failures are always sent, because rules are blind without their input. */
 static bool add_remote_target(struct notifier *notifier,
                               const struct settings *settings,
                               const struct remote_setting *setting,
@@ -208,7 +209,8 @@ static bool add_remote_target(struct notifier *notifier,
         .context = target,
         .address = setting->options[REMOTE_URL],
         .label = target->request.server.label,
-        .classes = wants_only_rules ? 1u << NOTIFY_RULE : NOTIFY_ALERTS};
+        .classes = wants_only_rules ? 1u << NOTIFY_RULE | 1u << NOTIFY_FAILURE
+                                    : NOTIFY_ALERTS};
     if (setting->kind == REMOTE_SMTP) {
         address_email(target, settings, recipient);
         added.address = added.label = target->request.recipient;
