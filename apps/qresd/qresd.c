@@ -345,6 +345,7 @@ static const struct {
     {INFLUXQL_PACKED_OPTION, INFLUXQL_ARGUMENT_COUNT, influxql_print_packed},
     {CONTINUOUS_OPTION, CONTINUOUS_ARGUMENT_COUNT, continuous_child_run},
     {CADENCE_SCAN_OPTION, 4, cadence_scan_print},
+    {RULE_SCAN_OPTION, 4, rule_scan_print},
     {PINS_OPTION, 1, pins_print},
     {STORAGE_OPTION, STORAGE_ARGUMENT_COUNT, storage_print},
 #ifdef QRES_HAVE_CURL

@@ -81,11 +81,14 @@ def durations_follow_the_timestamps(node):
         "dip": ([(0, -9), (5, -16), (6, -9), (15, -9), (16, -9)], 6, False),
         "band": ([(0, -9), (10, -9), (11, -16), (12, -9), (13, -16.9)], 0, False),
         "clear": ([(0, -9), (10, -9), (11, -17)], 0, True),
-        "gap": ([(0, -9), (1, -9), (30, -9), (40, -9)], 30, False),
+        "gap": ([(0, -9), (1, -9), (30, -9), (40, -9)], 0, False),
+        "held": ([(0, -19), (5, -6), (30, -19)], 5, True),
+        "last": ([(0, -19), (5, -6)], 5, False),
         "slow": ([(0, -20), (20, -9), (40, -9)], 20, False),
         "text": ([(0, -9), (5, '"error"'), (10, -9), (11, '"NaN"')], 0, False),
         "old": ([(0, -9), (8, -9), (4, -20), (10, -9), (9, -20)], 0, False),
-        "future": ([(9999, -20), (41, -9), (51, -9)], 41, False),
+        "future": ([(9999, -20), (41, -9), (51, -9)], None, False),
+        "ahead": ([(100, -9), (110, -9)], 100, False),
     }
     text = "".join(points(case[0], name) for name, case in cases.items())
     found = run(node, text, *options(FREEZER.replace("{d=a}", "")), at=NOON + 2430)
@@ -155,8 +158,10 @@ def a_backlog_without_timestamps_sends_its_last_state(node):
 
 
 def flapping_is_limited_but_no_series_is_left_out(node):
-    found = run(node, points((m, 9 * (m % 2)) for m in range(-40, 0)), *options(HOT))
-    expect(kinds(found), ["firing", "recovered"] * 5)
+    found = run(node, points((m, 9 * (m % 2)) for m in range(-59, -1)), *options(HOT))
+    expect(kinds(found), ["firing", "recovered"] * 29)
+    found = run(node, "k,d=b t=1\nk,d=b t=9\n" * 50, *options(HOT))
+    expect(kinds(found), ["firing", "recovered"] * 30)
     found = run(node, "".join(points([(0, 9)], i) for i in range(80)), *options(HOT))
     expect((kinds(found), len(set(found))), (["firing"] * 81, 81))
 
@@ -190,16 +195,15 @@ def a_crash_neither_loses_nor_repeats(node):
     expect(kinds(events(node)), ["firing", "recovered"])
 
 
-def a_gap_across_a_restart_starts_the_duration_again(node):
-    assert not run(node, points([(0, -20), (1, -9), (2, -9)]), *options(FREEZER))
+def a_value_holds_across_a_restart(node):
+    assert not run(node, points([(0, -20), (1, -9)]), *options(FREEZER), at=NOON + 60)
     later = NOON + 3600
-    assert not run(node, points([(50, -9)]), *options(FREEZER), at=later)
     (event,) = run(node, points([(60, -9)]), *options(FREEZER), at=later)
-    assert f"since {stamp(NOON + 3000)}" in event, event
+    assert f"since {stamp(NOON + 60)}" in event, event
 
 
 def events_wait_for_a_program_that_hangs(node):
-    script = 'echo "$*" >>events; while [ -e hang ]; do sleep 1; done'
+    script = 'echo "$1 $2 $QRES_TEXT" >>events; while [ -e hang ]; do sleep 1; done'
     (node.folder / "hang").touch()
     text = "".join(points([(0, 9)], i) for i in range(30))
     try:
@@ -288,6 +292,36 @@ def mqtt_delivers_after_an_outage_and_a_crash(node):
     expect(kinds(events(node)), ["firing", "firing", "recovered", "firing"])
 
 
+def retained_values_replace_the_restored_ones(node):
+    with Broker(node.folder) as broker:
+        words = (*options("door: z:contact = false for 5m"), "--mqtt", broker.url)
+        for contacts, at in ((("false", "false"), NOON), (("true", "false"), NOON + 900)):
+            broker.publish([(f"{at}/{name}", f'{{"contact":{contact}}}')
+                            for name, contact in zip("ab", contacts, strict=True)], True)
+            server = Influx(node, *words, "--topic", f"z={at}/+d",
+                            QRES_CLOCK=clock(at, 1 if at == NOON else 5))
+            wanted = (2, 0) if at == NOON else (0, 1)
+            node.wait_for(lambda server=server, wanted=wanted: wanted == tuple(
+                listing(server)["rules"][0][key] for key in ("pending", "firing")))
+            events(node, wanted[1])
+            server.stop()
+    (event,) = events(node)
+    assert "contact{d=b} is false" in event, event
+
+
+def a_reload_starts_new_rules_from_stored_values(node):
+    config = node.folder / "qresd.ini"
+    config.write_text("watch-days = 0\n")
+    run(node, f"time,battery\n{stamp(NOON - 60)},7\n", stream="table")
+    server = Influx(node, *HOOK, "--config", str(config), "--post", "table",
+                    QRES_CLOCK=clock(NOON, 10))
+    server.write("z,d=a battery=5\nz,d=b battery=50")
+    config.write_text("rule = low: *:battery < 20\n")
+    server.process.send_signal(signal.SIGHUP)
+    expect(sorted(event[-9:] for event in events(node, 2)), ["(value 5)", "(value 7)"])
+    expect(listing(server)["rules"][0]["series"], 3)
+
+
 # ---- mistakes ---------------------------------------------------------------
 
 
@@ -302,6 +336,8 @@ def errors_name_the_remedy(node):
         "a: k:t > 5 clear 6": "clear below", "a: k:t < 5 clear 4": "clear above",
         "a: k:t = 5 clear 4": "remove clear", 'a: k:t = "x': "closing quote",
         HOT: "rename", '"a: k:t > 5"': "remove the quotes",
+        "a: k no data": "for 30m", "a: {d=a} no data for 5m": "any stream",
+        "a: k no data for 5m clear 1": "remove clear",
         "a: k:t > 5 # hot": "semicolon", "a:\xa0k:t > 5": "no-break",
     }.items():
         done = run_qresd(node, "--stdin", "k", "--show", *options(HOT, rule))
@@ -479,11 +515,13 @@ CASES = (
     flapping_is_limited_but_no_series_is_left_out,
     a_clock_that_was_set_back_is_followed,
     a_crash_neither_loses_nor_repeats,
-    a_gap_across_a_restart_starts_the_duration_again,
+    a_value_holds_across_a_restart,
     a_state_fires_without_a_second_row,
     a_reload_resolves_changed_and_removed_rules,
     other_recorders_leave_the_rules_of_a_stopped_one,
     mqtt_delivers_after_an_outage_and_a_crash,
+    retained_values_replace_the_restored_ones,
+    a_reload_starts_new_rules_from_stored_values,
     errors_name_the_remedy,
     a_typo_is_visible,
     marks_survive_a_crash_and_a_restore,

@@ -5,8 +5,7 @@
  */
 #include "fuzz.h"
 #include "recorder_config_private.h"
-#include "recorder_monitor_private.h"
-#include "rule_set.h"
+#include "rule_private.h"
 
 static void check_rule(const struct qres_buffer *text) {
     static struct settings settings;
@@ -18,6 +17,13 @@ static void check_rule(const struct qres_buffer *text) {
     FUZZ_REQUIRE(!is_valid ||
                  strcmp(rule_settings_get(&settings, 0), rule) == 0);
     FUZZ_REQUIRE(!rule_settings_put(NULL, &settings, rule, reason));
+    if (is_valid) {
+        const struct series_selector *selector = &settings.rules->selector;
+
+        FUZZ_REQUIRE(name_pattern_matches(selector->target,
+                                          qres_cell_of(selector->target)));
+        (void)series_selector_has_tags(selector, qres_cell_of("d=a,id=b_c"));
+    }
     rule_settings_free(&settings);
 }
 

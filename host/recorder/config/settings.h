@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "series_selector.h"
 #include "replica_forward.h"
 #include "swarm_privacy.h"
 
@@ -257,7 +258,6 @@ bool settings_is_same_recorder(uint64_t left, uint64_t right);
  */
 
 #define RULE_NAME_MAX 64 /* bytes */
-#define RULE_TAG_MAX  16
 
 /* How a value relates to a threshold. An operator is a set of these. */
 enum { RULE_BELOW = 1, RULE_EQUAL = 2, RULE_ABOVE = 4 };
@@ -274,9 +274,8 @@ struct rule_setting {
     struct rule_setting *next;
     const char *name;
     const char *expression; /* the text after the name */
-    const char *target;     /* STREAM:FIELD */
-    struct series_tag tags[RULE_TAG_MAX];
-    size_t tag_count;
+    struct series_selector selector;
+    bool is_no_data; /* it has a duration, but no limit */
     const struct rule_operator *comparison;
     const char *limit_text;
     struct series_value limit; /* a number or a string */
@@ -286,6 +285,10 @@ struct rule_setting {
     uint64_t fingerprint; /* independent of spacing and quotes */
     char text[];
 };
+
+/* Returns a rule to free(), or else NULL and the remedy for the error. */
+struct rule_setting *rule_setting_parse(const char *text, const char **remedy);
+void rule_setting_free_list(struct rule_setting *rules);
 
 /* ==== Settings address (settings_address.c) =============================== */
 

@@ -258,6 +258,17 @@ static void apply_retention(struct recorder *recorder) {
     tending_trim(tending, &recorder->settings, recorder->state);
 }
 
+static enum rule_input judge_input(const struct recorder *recorder,
+                                   bool is_done, bool is_behind) {
+    if (is_done && !recorder->is_ending) {
+        return RULE_INPUT_ENDED;
+    }
+    return is_behind || (recorder->mqtt != NULL &&
+                         mqtt_link_stats(recorder->mqtt)->protocol == NULL)
+               ? RULE_INPUT_BEHIND
+               : RULE_INPUT_CURRENT;
+}
+
 static void is_second(uv_timer_t *timer) {
     struct recorder *recorder = timer->data;
     bool is_over = recorder->is_ending;
@@ -303,7 +314,7 @@ static void is_second(uv_timer_t *timer) {
         is_over = true;
     }
     is_done &= is_over;
-    rule_set_tick(&recorder->rules);
+    rule_set_tick(&recorder->rules, judge_input(recorder, is_done, is_behind));
     notifier_tick(&recorder->notifier);
     is_done &= recorder->is_ending || !notifier_is_busy(&recorder->notifier);
     recorder->last_ticks += is_over && is_failing && !was_busy;
@@ -398,7 +409,7 @@ static bool open_alerting(struct recorder *recorder) {
 }
 
 static void start_alerting(struct recorder *recorder) {
-    rule_set_start(&recorder->rules);
+    rule_set_start(&recorder->rules, &recorder->cadences.unscanned);
     recorder->hook.alerts.on_unsilenced = on_unsilenced;
     recorder->hook.alerts.context = recorder;
     mqtt_link_attach(recorder->mqtt, &recorder->mqtt_events);

@@ -12,8 +12,10 @@
 #include "protocol_http.h"
 #include "recorder_alerts.h"
 #include "recorder_daemon_private.h"
+#include "value_math.h"
 
 #define ALERT_METRICS_MAX 1000
+#define RULE_CHECKS_MAX   1000 /* listed for each rule */
 
 static const char *const phases[] = {"ok", "pending", "firing"};
 
@@ -103,6 +105,7 @@ static void write_key(struct alert_query *query, const struct alert *alert,
     }
     if (key->kind == ALERT_RULE) {
         json_bytes(json, "rule", alert->text, name_rule(alert).size);
+        json_bool(json, "no_readings", key->node == 0);
     }
     json_text(json, "stream", show_stream(query->state, key->stream, shown));
     json_text(json, is_device ? "device" : "series",
@@ -179,14 +182,97 @@ static void write_silences(struct alert_query *query) {
     json_close(json, ']');
 }
 
-static void write_rules(const struct rule_set *set, struct json *json) {
+static void write_limit(struct json *json, const char *key,
+                        const struct series_value *limit) {
+    if (limit->type == SERIES_STRING) {
+        json_bytes(json, key, (const char *)limit->text.text, limit->text.size);
+    } else if (limit->type == SERIES_NULL) {
+        json_null(json, key);
+    } else {
+        json_exact(json, key, value_to_real(limit));
+    }
+}
+
+static void write_condition(struct json *json,
+                            const struct rule_setting *setting) {
+    json_text(json, "operator",
+              setting->comparison->orders == RULE_EQUAL
+                  ? "="
+                  : setting->comparison->symbol);
+    write_limit(json, "threshold", &setting->limit);
+    if (!setting->comparison->is_for_states &&
+        value_compare(&setting->clear, &setting->limit) != 0) {
+        write_limit(json, "clear", &setting->clear);
+    } else {
+        json_null(json, "clear");
+    }
+    json_integer(json, "for_ms", setting->duration_ms);
+}
+
+static void write_check(struct alert_query *query, struct rule_subject subject,
+                        const struct rule_series *series) {
+    bool is_lost = series->loss != LOSS_NONE && series->phase != RULE_FIRING;
+    struct json *json = &query->json;
+    char shown[STREAM_NAME_SIZE];
+    char number[RULE_VALUE_SIZE];
+    const char *value = rule_value_text(&series->value, number);
+
+    json_open(json, NULL, '{');
+    json_text(json, "stream", show_stream(query->state, subject.stream, shown));
+    json_text(json, "series", subject.series);
+    json_text(json, "state", is_lost ? "no_readings" : phases[series->phase]);
+    json_text(json, "value", value[0] != '\0' ? value : NULL);
+    if (is_lost || series->phase != RULE_OK) {
+        json_integer(json, "since_ms",
+                     is_lost ? rule_readings_since_s(series) * 1000
+                             : series->since_ms);
+    } else {
+        json_null(json, "since_ms");
+    }
+    json_integer(json, "last_ms", series->last_ms);
+    json_close(json, '}');
+}
+
+/* The series that are not ok come first. */
+static void write_checks(struct alert_query *query,
+                         const struct rule_state *state,
+                         const struct rule *rule) {
+    size_t left = rule_count_series(rule) < RULE_CHECKS_MAX
+                      ? rule_count_series(rule)
+                      : RULE_CHECKS_MAX;
+
+    json_open(&query->json, "checks", '[');
+    for (unsigned pass = 0; pass < 2; pass++) {
+        for (size_t i = 0; i < state->series.count && left != 0; i++) {
+            const struct rule_series *series = &state->series.items[i];
+            bool is_ok = series->phase == RULE_OK && series->loss == LOSS_NONE;
+            struct rule_subject subject;
+
+            if (series->rule != rule || series->is_placeholder ||
+                is_ok != (pass == 1)) {
+                continue;
+            }
+            subject = rule_state_subject(state, series);
+            if (query->stream[0] == '\0' ||
+                strcmp(query->stream, subject.stream) == 0) {
+                write_check(query, subject, series);
+                left--;
+            }
+        }
+    }
+    json_close(&query->json, ']');
+}
+
+static void write_rules(struct alert_query *query, const struct rule_set *set) {
+    struct json *json = &query->json;
+
     json_open(json, "rules", '[');
     for (size_t i = 0; set != NULL && i < set->rules.count; i++) {
         const struct rule *rule = &set->rules.items[i];
-        const char *state = "unmatched";
+        const char *state = rule_count_series(rule) != 0 ? "ok" : "unmatched";
         char text[HOOK_TEXT_SIZE];
 
-        for (unsigned k = 0; k < RULE_PHASE_COUNT; k++) {
+        for (unsigned k = RULE_PENDING; k < RULE_PHASE_COUNT; k++) {
             state = rule->counts[k] != 0 ? phases[k] : state;
         }
         json_open(json, NULL, '{');
@@ -197,6 +283,9 @@ static void write_rules(const struct rule_set *set, struct json *json) {
         json_count(json, "pending", rule->counts[RULE_PENDING]);
         json_count(json, "firing", rule->counts[RULE_FIRING]);
         json_text(json, "problem", rule_explain(rule, text));
+        json_count(json, "no_readings", rule->lost_count);
+        write_condition(json, rule->setting);
+        write_checks(query, &set->state, rule);
         json_close(json, '}');
     }
     json_close(json, ']');
@@ -233,7 +322,7 @@ void web_alerts(const struct web_call *call) {
             }
             json_close(json, ']');
         }
-        write_rules(call->web->config.hook->rules, json);
+        write_rules(&query, call->web->config.hook->rules);
         write_silences(&query);
         json_count(json, "dropped", store->dropped_count);
         json_bool(json, "writes", !store->is_failing);
@@ -303,7 +392,7 @@ static void put_firing_series(const struct web *web,
         const struct rule_series *series = &state->series.items[i];
 
         if (series->phase == RULE_FIRING && !series->is_foreign &&
-            (!series->is_late || series->is_reported)) {
+            (!series->is_backlog || series->is_reported)) {
             struct rule_subject subject = rule_state_subject(state, series);
             char shown[STREAM_NAME_SIZE];
             const struct metric_label labels[] = {
@@ -325,6 +414,8 @@ void web_write_rule_metrics(const struct web *web, FILE *out) {
          "Series that have met the condition for less than its duration."},
         {"qres_rule_series_firing", "gauge",
          "Series for which the rule fires."},
+        {"qres_rule_series_no_readings", "gauge",
+         "Series for which the rule has lost its readings."},
         {"qres_rule_problem", "gauge",
          "1 if the rule has matched no value, or too many series."},
         {"qres_rule_firings_total", "counter",
@@ -346,9 +437,9 @@ void web_write_rule_metrics(const struct web *web, FILE *out) {
             struct metric_label label = make_label("rule", rule->setting->name);
             char text[HOOK_TEXT_SIZE];
             const uint64_t values[] = {
-                rule_count_series(rule), rule->counts[RULE_PENDING],
-                rule->counts[RULE_FIRING], rule_explain(rule, text) != NULL,
-                rule->fired_count};
+                rule_count_series(rule),          rule->counts[RULE_PENDING],
+                rule->counts[RULE_FIRING],        rule->lost_count,
+                rule_explain(rule, text) != NULL, rule->fired_count};
 
             metric_put(out, metric->name, &label, 1, (double)values[k]);
         }

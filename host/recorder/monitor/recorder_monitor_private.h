@@ -10,12 +10,6 @@
 #include "stream_monitor.h"
 #include "stream_snapshot.h"
 
-struct rule_event;
-struct rule_row;
-struct rule_series;
-struct rule_state;
-struct rule_subject;
-
 /* ==== Arrival pace ======================================================== */
 
 #define PACE_PERIOD_MIN_S  10
@@ -483,48 +477,5 @@ void verdicts_add(struct verdicts *verdicts, const struct finding *finding);
 void verdicts_add_unrelated(struct verdicts *verdicts, struct qres_cell checks);
 /* Prints the known faults that have ended, and saves the current ones. */
 void verdicts_close(struct verdicts *verdicts);
-
-/* ==== Rule state (rule_state.c) =========================================== */
-
-/* Adds a zeroed series if it is new. NULL beyond the limit or the memory. */
-struct rule_series *rule_state_claim(struct rule_state *state,
-                                     const struct rule_subject *subject);
-/* The next flush saves the series. */
-void rule_state_touch(struct rule_state *state, struct rule_series *series);
-/* Removes the series without a rule, and rewrites the file. */
-void rule_state_sweep(struct rule_state *state);
-
-/* Adds the valid records of a text from state_file_read(), which it splits. */
-void rule_state_parse(struct rule_state *state, const struct qres_buffer *text);
-/* Durably replaces the file. Logs a failure. */
-void rule_state_rewrite(struct rule_state *state);
-/* Leaves it empty. */
-void rule_state_free(struct rule_state *state);
-
-/* Sends the events that release 0.5 queued in such a text, which it splits. */
-void rule_upgrade_events(struct hook *hook, const struct qres_buffer *text);
-
-/* ==== Rule set (rule_set.c) =============================================== */
-
-/* ---- rule_series.c, for the module -------------------------------------- */
-
-struct rule_sample {
-    const struct rule_row *row;
-    const struct series_value *value;
-    bool is_met;
-};
-
-struct alert_key rule_series_key(const struct rule_set *set,
-                                 const struct rule_series *series);
-void rule_series_step(struct rule_set *set, struct rule_series *series,
-                      const struct rule_sample *sample);
-/* Fires a state that has lasted, and sends an event that was withheld. */
-void rule_series_tick(struct rule_set *set, struct rule_series *series,
-                      int64_t now_s);
-/* Puts the alert of a firing series on the list. */
-void rule_series_list(struct rule_set *set, const struct rule_series *series);
-/* Ends its alert, and leaves it to rule_state_sweep(). */
-void rule_series_retire(struct rule_set *set, struct rule_series *series,
-                        const char *reason);
 
 #endif

@@ -6,10 +6,9 @@
 #include <strings.h>
 
 #include "analysis_hourly.h"
-#include "databases.h"
 #include "device_message.h"
 #include "recorder_monitor_private.h"
-#include "rule_set.h"
+#include "rule_private.h"
 #include "settings.h"
 #include "text_csv.h"
 #include "value_math.h"
@@ -18,7 +17,7 @@
 
 /* ---- typos -------------------------------------------------------------- */
 
-static void note_match(struct rule *rule, enum rule_match match) {
+void rule_note_match(struct rule *rule, enum rule_match match) {
     if (match > rule->match) {
         rule->match = match;
         rule->near = (struct near_word){0};
@@ -39,12 +38,22 @@ static void suggest_name(struct rule *rule, enum rule_match match,
     }
 }
 
+static bool has_literal_star(const struct series_selector *selector) {
+    bool has_star = strchr(selector->target, '*') != NULL;
+
+    for (size_t i = 0; i < selector->tag_count; i++) {
+        has_star |= strchr(selector->tags[i].pattern, '*') != NULL;
+    }
+    return has_star;
+}
+
 const char *rule_explain(const struct rule *rule, char out[HOOK_TEXT_SIZE]) {
     static const char *const problems[] = {
         "its stream has had no rows yet; if this lasts, check the stream name",
         "no row of its stream has had these tags; check the tags",
         "no selected row has had this field; check the field name",
-        "the field has had no value of this type; check the rule's value"};
+        "the field has had no value of this type; check the sensor and the "
+        "rule's value"};
 
     if (rule->is_overfull) {
         return "some series are not checked, because all rules together cover "
@@ -55,26 +64,35 @@ const char *rule_explain(const struct rule *rule, char out[HOOK_TEXT_SIZE]) {
         return NULL;
     }
     (void)snprintf(out, HOOK_TEXT_SIZE, "%s%s", problems[rule->match],
-                   rule->near.hint);
+                   has_literal_star(&rule->setting->selector)
+                       ? "; a * matches any text only without quotes"
+                       : rule->near.hint);
     return out;
 }
 
 /* ---- streams ------------------------------------------------------------ */
 
-/* Names may contain the separator, so each one in the target is tried. */
-static const char *find_field(const char *state, const char *target,
-                              const char *stream) {
-    for (size_t at = 1; at < STREAM_NAME_SIZE && target[at] != '\0'; at++) {
-        if (target[at] == ':' || target[at] == '.') {
-            char typed[STREAM_NAME_SIZE] = "";
+/* The pattern for the fields; "" for any row; NULL for another stream. */
+static const char *find_field(const struct rule_setting *setting,
+                              const char *state, const char *stream) {
+    const char *field;
 
-            memcpy(typed, target, at);
-            if (database_names_stream(state, typed, stream)) {
-                return target + at + 1 + strspn(target + at + 1, " ");
-            }
+    if (setting->is_no_data &&
+        series_selector_is_stream(&setting->selector, state, stream)) {
+        return "";
+    }
+    field = series_selector_field(&setting->selector, state, stream);
+    return field != NULL && field[0] != '\0' ? field : NULL;
+}
+
+bool rule_set_names_stream(const struct rule_set *set, const char *stream) {
+    for (size_t i = 0; i < set->rules.count; i++) {
+        if (find_field(set->rules.items[i].setting, set->directory, stream) !=
+            NULL) {
+            return true;
         }
     }
-    return NULL;
+    return false;
 }
 
 static uint32_t bind_stream(struct rule_set *set, const char *stream) {
@@ -85,15 +103,16 @@ static uint32_t bind_stream(struct rule_set *set, const char *stream) {
     }
     for (size_t i = 0; i < set->rules.count; i++) {
         struct rule *rule = &set->rules.items[i];
-        const char *target = rule->setting->target;
-        const char *field = find_field(set->hook->alerts.state, target, stream);
+        const char *target = rule->setting->selector.target;
+        const char *field = find_field(rule->setting, set->directory, stream);
         const struct qres_cell typed = {(const uint8_t *)target,
                                         strcspn(target, ":.")};
 
         if (field != NULL) {
-            set->bindings.items[set->bindings.count++] =
-                (struct rule_binding){rule, qres_cell_of(field)};
-            note_match(rule, MATCH_STREAM);
+            set->bindings.items[set->bindings.count++] = (struct rule_binding){
+                rule, qres_cell_of(field), strchr(field, PATTERN_ANY) != NULL,
+                false};
+            rule_note_match(rule, MATCH_STREAM);
         }
         suggest_name(rule, MATCH_NOTHING, typed, qres_cell_of(stream));
     }
@@ -116,7 +135,14 @@ static uint32_t find_bindings(struct rule_set *set, const char *stream,
 
 /* ---- values ------------------------------------------------------------- */
 
-/* A number, a string or null. A word such as "none" can be a state. */
+/* Other words for null, such as "none", can be a state. */
+static bool is_unknown_word(struct qres_cell text) {
+    return scalar_is_word(text, "unavailable") ||
+           scalar_is_word(text, "unknown") || scalar_is_word(text, "nan") ||
+           scalar_is_word(text, "null");
+}
+
+/* A number, a string or null. */
 static struct series_value convert_value(const struct rule_setting *setting,
                                          struct series_value value) {
     if (value.type == SERIES_STRING) {
@@ -124,7 +150,8 @@ static struct series_value convert_value(const struct rule_setting *setting,
 
         value = device_message_value(text);
         if (value.type == SERIES_NULL && text.size != 0 &&
-            setting->limit.type == SERIES_STRING) {
+            setting->limit.type == SERIES_STRING &&
+            (!is_unknown_word(text) || is_unknown_word(setting->limit.text))) {
             value = value_of_text(text);
         }
     }
@@ -160,74 +187,189 @@ static unsigned find_order(const struct series_value *value,
     return order < 0 ? RULE_BELOW : order > 0 ? RULE_ABOVE : RULE_EQUAL;
 }
 
-static void check_value(struct rule_set *set,
-                        const struct rule_binding *binding,
-                        struct qres_cell key, struct rule_sample sample) {
-    struct rule *rule = binding->rule;
-    const struct rule_setting *setting = rule->setting;
-    struct series_value value = convert_value(setting, *sample.value);
-    bool is_comparable =
-        value.type != SERIES_NULL &&
-        value_is_number(&value) == value_is_number(&setting->limit);
-    char label[SERIES_LABEL_SIZE];
-    const struct rule_subject subject = {setting->fingerprint, setting->name,
-                                         sample.row->stream, label};
-    struct rule_series *series;
+struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
+                                      const char *stream, const char *label) {
+    const struct rule_subject subject = {rule->setting->fingerprint,
+                                         rule->setting->name, stream, label};
+    struct rule_series *series = rule_state_claim(&set->state, &subject);
 
-    note_match(rule, is_comparable ? MATCH_VALUE : MATCH_FIELD);
-    if (value.type == SERIES_NULL ||
-        !(is_comparable || setting->comparison->is_for_states)) {
-        return;
-    }
-    (void)series_name_label(binding->field, key, label);
-    series = rule_state_claim(&set->state, &subject);
     if (series == NULL) {
         rule->has_warned &= rule->is_overfull;
         rule->is_overfull = true;
-        return;
-    }
-    if (series->rule == NULL) {
+    } else if (series->rule == NULL) {
         series->rule = rule;
         series->owner = set->owner;
-        series->last_ms = sample.row->time_ms;
         rule->counts[RULE_OK]++;
     }
-    sample.is_met = (setting->comparison->orders &
-                     find_order(&value, series->phase == RULE_FIRING
-                                            ? &setting->clear
-                                            : &setting->limit)) != 0;
-    rule_series_step(set, series, &sample);
+    return series;
 }
 
-static bool has_tags(struct rule *rule, struct qres_cell key) {
-    bool is_selected =
-        series_key_matches(key, rule->setting->tags, rule->setting->tag_count);
+/* Completes the sample. Returns whether its value is of the rule's type, or null. */
+static bool compare_sample(struct rule *rule, struct rule_sample *sample) {
+    const struct rule_setting *setting = rule->setting;
+    struct series_value value = convert_value(setting, *sample->value);
+    unsigned orders = setting->comparison->orders;
+    bool is_comparable =
+        value.type != SERIES_NULL &&
+        (setting->is_no_data ||
+         value_is_number(&value) == value_is_number(&setting->limit));
 
-    note_match(rule, is_selected ? MATCH_TAGS : MATCH_STREAM);
+    rule_note_match(rule, is_comparable ? MATCH_VALUE : MATCH_FIELD);
+    sample->is_unknown = value.type == SERIES_NULL ||
+                         !(is_comparable || setting->comparison->is_for_states);
+    if (!sample->is_unknown && !setting->is_no_data) {
+        sample->meets_clear =
+            (orders & find_order(&value, &setting->clear)) != 0;
+        sample->meets_limit =
+            sample->meets_clear &&
+            (orders & find_order(&value, &setting->limit)) != 0;
+    }
+    return is_comparable || value.type == SERIES_NULL;
+}
+
+static struct rule_series *find_series(struct rule_set *set,
+                                       const struct rule *rule,
+                                       const char *stream, const char *label) {
+    const struct rule_subject subject = {rule->setting->fingerprint,
+                                         rule->setting->name, stream, label};
+
+    return rule_state_find(&set->state, &subject);
+}
+
+/* Returns the series of the field, or NULL. */
+static struct rule_series *check_field(struct rule_set *set,
+                                       const struct rule_binding *binding,
+                                       const struct rule_row *row,
+                                       struct qres_cell key,
+                                       const struct series_field *field) {
+    const struct rule_setting *setting = binding->rule->setting;
+    struct rule_sample sample = {.row = row, .value = &field->value};
+    bool has_type = compare_sample(binding->rule, &sample);
+    char label[SERIES_LABEL_SIZE];
+    struct rule_series *series;
+
+    if ((setting->is_no_data && (sample.is_unknown || row->is_retained)) ||
+        (field->value.type == SERIES_STRING && field->value.text.size == 0)) {
+        return NULL;
+    }
+    (void)series_name_label(field->name, key, label);
+    /* A rule does not miss the readings of a field that it never applied to. */
+    series = sample.is_unknown && (!has_type || binding->is_pattern)
+                 ? find_series(set, binding->rule, row->stream, label)
+                 : rule_claim_series(set, binding->rule, row->stream, label);
+    if (series != NULL) {
+        set->on_sample(set, series, &sample);
+    }
+    return series;
+}
+
+/* For `no data` without a field, any row of a device or stream is a sample. */
+static void check_presence(struct rule_set *set, struct rule *rule,
+                           const struct rule_row *row, struct qres_cell key) {
+    static const struct series_value null = {.type = SERIES_NULL};
+    char label[SERIES_LABEL_SIZE] = "";
+    struct rule_series *series;
+
+    if (row->is_retained) {
+        return;
+    }
+    if (rule->setting->selector.has_braces) {
+        (void)series_name_label(qres_cell_of(""), key, label);
+    }
+    rule_note_match(rule, MATCH_VALUE);
+    series = rule_claim_series(set, rule, row->stream, label);
+    if (series != NULL) {
+        set->on_sample(set, series,
+                       &(struct rule_sample){.row = row, .value = &null});
+    }
+}
+
+/* ---- rows --------------------------------------------------------------- */
+
+static bool has_tags(struct rule *rule, struct qres_cell key) {
+    bool is_selected = series_selector_has_tags(&rule->setting->selector, key);
+
+    rule_note_match(rule, is_selected ? MATCH_TAGS : MATCH_STREAM);
     return is_selected;
 }
 
 static bool is_field(const struct rule_binding *binding,
                      struct qres_cell name) {
+    if (binding->is_pattern) {
+        return name_pattern_matches((const char *)binding->field.text, name);
+    }
     suggest_name(binding->rule, MATCH_TAGS, binding->field, name);
     return qres_cell_same(name, binding->field);
+}
+
+/* Returns whether the rule needs the fields of the row. */
+static bool check_device(struct rule_set *set,
+                         const struct rule_binding *binding,
+                         const struct rule_row *row, struct qres_cell key) {
+    if (!has_tags(binding->rule, key)) {
+        return false;
+    }
+    if (binding->field.size == 0) {
+        check_presence(set, binding->rule, row, key);
+    }
+    return binding->field.size != 0;
+}
+
+static void note_field_present(struct rule_binding *binding,
+                               struct rule_series *series,
+                               const struct series_row *values) {
+    if (series->absent_rows != 0 || values->field_count == 1) {
+        series->present_rows = series->absent_rows = 0;
+    } else if (series->present_rows < RULE_PRESENT_ROWS) {
+        series->present_rows++;
+        binding->counts_absences = !binding->is_pattern;
+    }
+}
+
+static void note_field_absent(struct rule_set *set,
+                              const struct rule_binding *binding,
+                              const struct rule_row *row,
+                              struct qres_cell key) {
+    char label[SERIES_LABEL_SIZE];
+    struct rule_series *series;
+
+    (void)series_name_label(binding->field, key, label);
+    series = find_series(set, binding->rule, row->stream, label);
+    if (series != NULL && series->absent_rows < RULE_ABSENT_ROWS &&
+        row->time_ms >= series->last_ms) {
+        series->absent_rows++;
+    }
+}
+
+static void check_fields(struct rule_set *set, struct rule_binding *binding,
+                         const struct rule_row *row,
+                         const struct series_row *values) {
+    for (size_t i = 0; i < values->field_count; i++) {
+        if (is_field(binding, values->fields[i].name)) {
+            struct rule_series *series =
+                check_field(set, binding, row, values->key, &values->fields[i]);
+
+            if (series != NULL) {
+                note_field_present(binding, series, values);
+            }
+            if (!binding->is_pattern) {
+                return;
+            }
+        }
+    }
+    if (binding->counts_absences && !row->is_retained) {
+        note_field_absent(set, binding, row, values->key);
+    }
 }
 
 void rule_set_put_series(struct rule_set *set, const struct rule_row *row,
                          const struct series_row *values) {
     uint32_t end;
 
+    set->losses_since_row = 0;
     for (uint32_t i = find_bindings(set, row->stream, &end); i < end; i++) {
-        const struct rule_binding *binding = &set->bindings.items[i];
-        bool is_wanted = has_tags(binding->rule, values->key);
-
-        for (size_t k = 0; is_wanted && k < values->field_count; k++) {
-            if (is_field(binding, values->fields[k].name)) {
-                check_value(
-                    set, binding, values->key,
-                    (struct rule_sample){row, &values->fields[k].value, false});
-                break;
-            }
+        if (check_device(set, &set->bindings.items[i], row, values->key)) {
+            check_fields(set, &set->bindings.items[i], row, values);
         }
     }
 }
@@ -236,17 +378,23 @@ static void check_cells(struct rule_set *set,
                         const struct rule_binding *binding,
                         const struct rule_row *row, struct qres_cell header,
                         struct qres_cell cells) {
-    struct qres_cell name;
-    struct series_value value = {.type = SERIES_STRING};
+    struct series_field field = {.value.type = SERIES_STRING};
+    bool is_wanted = check_device(set, binding, row, qres_cell_of(""));
 
-    while (qres_row_next_cell(&header, ',', &name) &&
-           qres_row_next_cell(&cells, ',', &value.text)) {
-        if (cell_unquote_into(&name, &set->unquoted) == QRES_OK &&
-            is_field(binding, message_trim(name)) &&
-            cell_unquote_into(&value.text, &set->unquoted) == QRES_OK) {
-            check_value(set, binding, qres_cell_of(""),
-                        (struct rule_sample){row, &value, false});
-            return;
+    for (size_t i = 0;
+         is_wanted && qres_row_next_cell(&header, ',', &field.name) &&
+         qres_row_next_cell(&cells, ',', &field.value.text);
+         i++) {
+        /* The first column is the timestamp. */
+        if ((i == 0 && binding->is_pattern) ||
+            cell_unquote_into(&field.name, &set->unquoted_name) != QRES_OK) {
+            continue;
+        }
+        field.name = message_trim(field.name);
+        if (is_field(binding, field.name) &&
+            cell_unquote_into(&field.value.text, &set->unquoted) == QRES_OK) {
+            (void)check_field(set, binding, row, qres_cell_of(""), &field);
+            is_wanted = binding->is_pattern;
         }
     }
 }
@@ -255,9 +403,8 @@ void rule_set_put_cells(struct rule_set *set, const struct rule_row *row,
                         struct qres_cell header, struct qres_cell cells) {
     uint32_t end;
 
+    set->losses_since_row = 0;
     for (uint32_t i = find_bindings(set, row->stream, &end); i < end; i++) {
-        if (has_tags(set->bindings.items[i].rule, qres_cell_of(""))) {
-            check_cells(set, &set->bindings.items[i], row, header, cells);
-        }
+        check_cells(set, &set->bindings.items[i], row, header, cells);
     }
 }

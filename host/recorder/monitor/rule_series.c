@@ -1,186 +1,91 @@
 /*
  * rule_series.c: takes one series of a rule from ok to pending to firing.
  *
- * Module: recorder/monitor. Spec: spec/alerts.md 7.2.
+ * Module: recorder/monitor. Spec: spec/alerts.md 7.2. A value holds until the
+ * next one, so either a later row or the clock completes a duration.
  */
-#include <inttypes.h>
-
-#include "analysis_hourly.h"
-#include "base_collections.h"
 #include "recorder_monitor_private.h"
-#include "rule_set.h"
+#include "rule_private.h"
 #include "settings.h"
-#include "utf8.h"
-#include "wall_clock.h"
 
-#define GAP_FACTOR      5
 #define CLOCK_SLACK_S   60
 #define SAVE_INTERVAL_S 3600 /* of a series that does not change */
 #define START_GRACE_S   10   /* a queued message may end a restored state */
-#define SETTLE_S        2    /* after the last row of an undated backlog */
-#define FIRINGS_MAX     5    /* per minute */
+#define BURST_PAUSE_S   10   /* rows that arrive closer together are a burst */
+#define UNDATED_PAUSE_S 2    /* ends the backlog of a file without timestamps */
+#define IMPORT_WAIT_S   600  /* for the late rows of other series to end */
 
-/* ---- texts -------------------------------------------------------------- */
+/* ---- the sender's delay ------------------------------------------------- */
 
-static void copy_text(const char *text, char *out, size_t out_size) {
-    size_t size =
-        utf8_prefix_size((const uint8_t *)text, strlen(text), out_size - 1);
-
-    memcpy(out, text, size);
-    out[size] = '\0';
+static uint32_t to_duration(int64_t seconds) {
+    return (uint32_t)rule_min(rule_max(seconds, 0), UINT32_MAX);
 }
 
-static void keep_value(struct rule_series *series,
-                       const struct series_value *value) {
-    char text[SERIES_LABEL_SIZE];
+/* How old the last sample was when it arrived. */
+static int64_t lag_of(const struct rule_series *series) {
+    return rule_max(series->seen_s - series->last_ms / 1000, 0);
+}
 
-    if (value->type == SERIES_STRING) {
-        (void)series_name_label(value->text, qres_cell_of(""), text);
-    } else if (value->type == SERIES_FLOAT) {
-        text[scalar_put_real(value->real, 15, text)] = '\0';
-    } else if (value->type == SERIES_BOOLEAN) {
-        copy_text(value->integer != 0 ? "true" : "false", text, sizeof text);
-    } else if (value->type == SERIES_UNSIGNED) {
-        (void)snprintf(text, sizeof text, "%" PRIu64, value->natural);
-    } else {
-        (void)snprintf(text, sizeof text, "%" PRId64, value->integer);
+/* Returns whether the change is worth saving. */
+static bool note_burst(struct rule_series *series, const struct rule_row *row) {
+    uint32_t *delays_s = series->delays_s;
+    int64_t before_s = rule_min(delays_s[0], delays_s[1]);
+
+    series->pause_s = to_duration(row->now_s - series->seen_s);
+    delays_s[1] = delays_s[0];
+    delays_s[0] = to_duration(row->now_s - row->time_ms / 1000);
+    return llabs(delays_s[0] - before_s) > BURST_PAUSE_S + before_s / 8;
+}
+
+/*
+ * A delay is usual once two bursts in a row have had it, so one backlog does
+ * not postpone an alert, and neither does anything before a prompt row.
+ */
+int64_t rule_series_delay_s(const struct rule_series *series) {
+    const uint32_t *delays_s = series->delays_s;
+    int64_t lag_s = lag_of(series);
+    /* A batch covers at most the pause before it, unlike part of an import. */
+    int64_t usual_s =
+        rule_min(rule_min(delays_s[0], delays_s[1]), lag_s + series->pause_s);
+
+    if (delays_s[1] > RULE_FIRST_BATCH_MAX_S && delays_s[1] / 4 > delays_s[0]) {
+        return 0;
     }
-    copy_text(text, series->value, sizeof series->value);
+    return usual_s + rule_max(usual_s - lag_s, 0) / 4;
 }
 
-/* `reason` is that of a recovery without a sample, or NULL. */
-static void describe_phase(const struct rule_set *set,
-                           const struct rule_series *series, const char *reason,
-                           char out[HOOK_TEXT_SIZE]) {
-    struct rule_subject subject = rule_state_subject(&set->state, series);
-    char text[ALERT_RECORD_SIZE];
-
-    if (reason != NULL) {
-        (void)snprintf(text, sizeof text, "rule %s ended for %s: %s",
-                       subject.rule, subject.series, reason);
-    } else if (series->phase == RULE_FIRING) {
-        const struct rule_setting *setting = series->rule->setting;
-
-        (void)snprintf(
-            text, sizeof text,
-            "rule %s is firing: %s is %s%s since %s (value %s)", subject.rule,
-            subject.series, setting->comparison->phrase, setting->limit_text,
-            UTC_TEXT(series->since_ms / 1000, SECOND), series->value);
-    } else {
-        (void)snprintf(text, sizeof text, "rule %s has recovered: %s is %s",
-                       subject.rule, subject.series, series->value);
-    }
-    copy_text(text, out, HOOK_TEXT_SIZE);
+int64_t rule_series_held_s(const struct rule_series *series, int64_t now_s) {
+    return now_s - series->seen_s + lag_of(series) -
+           rule_series_delay_s(series);
 }
 
-/* ---- alerts and events -------------------------------------------------- */
+bool rule_series_is_settled(const struct rule_set *set,
+                            const struct rule_series *series, int64_t now_s) {
+    int64_t idle_s = llabs(now_s - series->seen_s);
 
-struct alert_key rule_series_key(const struct rule_set *set,
-                                 const struct rule_series *series) {
-    struct rule_subject subject = rule_state_subject(&set->state, series);
-
-    return (struct alert_key){ALERT_RULE, subject.stream, subject.series,
-                              alert_hash(0, subject.rule)};
-}
-
-void rule_series_list(struct rule_set *set, const struct rule_series *series) {
-    const struct rule_setting *setting = series->rule->setting;
-    const struct alert_key key = rule_series_key(set, series);
-    const struct alert *known = alert_list_find(&set->hook->alerts.list, &key);
-    bool has_duration = setting->duration_text != NULL;
-    char text[ALERT_TEXT_SIZE];
-
-    /* A crash can lose the journal's last second. */
-    if (known != NULL && known->start_s != series->since_ms / 1000) {
-        alert_store_end(&set->hook->alerts, key, series->since_ms / 1000);
-    }
-    (void)snprintf(text, sizeof text, "%s: %s%s%s%s (value %s)", setting->name,
-                   setting->comparison->phrase, setting->limit_text,
-                   has_duration ? " for " : "",
-                   has_duration ? setting->duration_text : "", series->value);
-    alert_store_raise(&set->hook->alerts, key, series->since_ms / 1000, text);
-}
-
-/* A postponed recovery is not sent while the condition is met again. */
-static bool is_event_due(const struct rule_series *series) {
-    return series->phase == RULE_FIRING
-               ? !series->is_reported && !series->is_late && !series->is_undated
-               : series->is_reported && series->phase == RULE_OK;
-}
-
-/* False if no event is due, or if it has to wait. */
-static bool queue_event(struct rule_set *set, struct rule_series *series,
-                        const char *reason) {
-    const struct alert_key key = rule_series_key(set, series);
-    bool is_firing = series->phase == RULE_FIRING;
-    char text[HOOK_TEXT_SIZE];
-
-    if (!is_event_due(series) ||
-        (reason == NULL && hook_is_silenced(set->hook, key)) ||
-        (is_firing &&
-         !event_limit_take(&series->quota, FIRINGS_MAX, wall_clock_s()))) {
+    if (series->is_restored && llabs(now_s - set->ready_s) < START_GRACE_S) {
         return false;
     }
-    describe_phase(set, series, reason, text);
-    hook_send(set->hook,
-              &(struct hook_event){is_firing ? "firing" : "recovered", text,
-                                   .key = key});
-    series->is_reported = is_firing;
-    rule_state_touch(&set->state, series);
-    return true;
+    if (series->is_late) {
+        return lag_of(series) < ALERT_EXPIRY_S &&
+               (idle_s >= IMPORT_WAIT_S ||
+                llabs(now_s - set->late_row_s) >= BURST_PAUSE_S);
+    }
+    if (series->is_backlog) {
+        return idle_s >= UNDATED_PAUSE_S;
+    }
+    return set->has_input_ended ||
+           idle_s >= rule_min(rule_max(lag_of(series), series->delays_s[0]),
+                              BURST_PAUSE_S);
 }
 
-static void set_phase(struct rule_set *set, struct rule_series *series,
-                      enum rule_phase phase) {
-    const struct alert_key key = rule_series_key(set, series);
-    bool was_firing = series->phase == RULE_FIRING;
-
-    series->rule->counts[series->phase]--;
-    series->rule->counts[phase]++;
-    series->phase = phase;
-    rule_state_touch(&set->state, series);
-    if (phase == RULE_FIRING) {
-        series->rule->fired_count += !series->is_late;
-        rule_series_list(set, series);
-    } else if (was_firing) {
-        alert_store_end(&set->hook->alerts, key, series->last_ms / 1000);
-    } else {
-        return;
-    }
-    if (!queue_event(set, series, NULL) &&
-        event_limit_take(&set->log_quota, RECORDER_EVENTS_MAX,
-                         wall_clock_s())) {
-        char text[HOOK_TEXT_SIZE];
-
-        describe_phase(set, series, NULL, text);
-        news("%s: %s; not sent%s", key.stream, text,
-             hook_is_silenced(set->hook, key)        ? ": silenced"
-             : series->is_late || series->is_undated ? ": late row"
-             : was_firing                            ? ""
-                          : ": too frequent; add for or clear to the rule");
-    }
-}
-
-void rule_series_retire(struct rule_set *set, struct rule_series *series,
-                        const char *reason) {
-    if (series->rule != NULL) {
-        series->rule->counts[series->phase]--;
-    }
-    series->phase = RULE_OK;
-    alert_store_end(&set->hook->alerts, rule_series_key(set, series),
-                    wall_clock_s());
-    (void)queue_event(set, series, reason);
-    series->rule = NULL;
-    series->is_foreign = false;
-}
-
-/* ---- time --------------------------------------------------------------- */
+/* ---- wrong clocks ------------------------------------------------------- */
 
 /* Whether a sample is older than the last one only because of a clock. */
 static bool is_clock_set_back(struct rule_series *series,
                               const struct rule_row *row) {
-    int64_t future_ms = (row->now_s + CLOCK_SLACK_S) * 1000;
     int64_t passed_s = row->now_s - series->behind_s;
+    bool was_ahead = series->last_ms > (series->seen_s + CLOCK_SLACK_S) * 1000;
     bool keeps_pace = false;
 
     if (series->behind_s == 0 || llabs(passed_s) >= CLOCK_SLACK_S) {
@@ -191,92 +96,234 @@ static bool is_clock_set_back(struct rule_series *series,
         series->behind_ms = row->time_ms;
     }
     return keeps_pace || !row->has_own_time ||
-           (series->last_ms > future_ms && row->time_ms <= future_ms &&
+           (was_ahead && row->time_ms <= (row->now_s + CLOCK_SLACK_S) * 1000 &&
             row->time_ms >= (series->seen_s - CLOCK_SLACK_S) * 1000);
 }
 
-/* Returns whether the sample interrupts a pending duration. */
-static bool advance_time(struct rule_set *set, struct rule_series *series,
-                         const struct rule_row *row) {
-    const struct rule_setting *setting = series->rule->setting;
+/* The time since the last sample, without any jump of the sender's clock. */
+static int64_t measure_step_ms(const struct rule_series *series,
+                               const struct rule_row *row) {
     int64_t step_ms = row->time_ms - series->last_ms;
-    bool is_gap = !setting->comparison->is_for_states &&
-                  series->interval_ms > 0 && step_ms > setting->duration_ms &&
-                  step_ms > GAP_FACTOR * series->interval_ms;
-    bool is_late = set->late_after_s != 0 &&
-                   arrival_is_late(&series->pace, row->time_ms / 1000,
-                                   row->now_s, set->late_after_s);
+    int64_t idle_ms = rule_max(row->now_s - series->seen_s, 0) * 1000;
 
-    /* Regular bursts restart the duration only once. */
-    if (step_ms > (series->phase == RULE_PENDING ? series->interval_ms : 0)) {
-        series->interval_ms = step_ms;
+    if (step_ms < 0 || (step_ms - idle_ms > ALERT_EXPIRY_S * 1000 &&
+                        row->time_ms > (row->now_s - CLOCK_SLACK_S) * 1000)) {
+        return idle_ms;
     }
-    if (is_late != series->is_late || step_ms < 0 ||
+    if (row->time_ms > (row->now_s + CLOCK_SLACK_S) * 1000 &&
+        series->last_ms <= (series->seen_s + CLOCK_SLACK_S) * 1000) {
+        return idle_ms + lag_of(series) * 1000;
+    }
+    return step_ms;
+}
+
+/* ---- samples ------------------------------------------------------------ */
+
+/* Rows that continue a current series are a backlog to report, not history. */
+static void note_lateness(struct rule_set *set, struct rule_series *series,
+                          const struct rule_row *row) {
+    int64_t time_s = row->time_ms / 1000;
+    bool is_late =
+        set->late_after_s != 0 &&
+        arrival_is_late(&series->pace, time_s, row->now_s, set->late_after_s) &&
+        (series->seen_s == 0 || series->is_late ||
+         row->now_s - time_s > ALERT_EXPIRY_S);
+
+    if (is_late != series->is_late) {
+        rule_state_touch(&set->state, series);
+    }
+    set->late_row_s = is_late ? row->now_s : set->late_row_s;
+    series->is_late = is_late;
+    series->is_backlog = is_late || (row->is_history && !row->has_own_time);
+}
+
+static void note_arrival(struct rule_set *set, struct rule_series *series,
+                         const struct rule_row *row) {
+    if ((llabs(row->now_s - series->seen_s) >= BURST_PAUSE_S &&
+         note_burst(series, row)) ||
         row->now_s / SAVE_INTERVAL_S != series->seen_s / SAVE_INTERVAL_S) {
         rule_state_touch(&set->state, series);
     }
-    series->is_late = is_late;
-    series->is_undated = row->is_history && !row->has_own_time;
     series->last_ms = row->time_ms;
+    series->newest_ms = rule_max(series->newest_ms, row->time_ms);
     series->seen_s = row->now_s;
     series->behind_s = 0;
-    return is_gap || row->time_ms < series->since_ms;
+    series->is_restored = false;
 }
 
-/* A state holds until the next sample, which may only report its end. */
-static void hold_state(struct rule_set *set, struct rule_series *series,
-                       int64_t until_ms) {
+/* Fires if the duration ends while the last sample holds for `held_ms`. */
+static void hold_value(struct rule_set *set, struct rule_series *series,
+                       int64_t held_ms) {
     const struct rule_setting *setting = series->rule->setting;
 
-    if (series->phase == RULE_PENDING && setting->comparison->is_for_states &&
-        until_ms - series->since_ms > setting->duration_ms) {
-        set_phase(set, series, RULE_FIRING);
+    if (setting->is_no_data && series->phase == RULE_OK) {
+        series->since_ms = series->last_ms;
+    } else if (series->phase != RULE_PENDING) {
+        return;
+    }
+    if (series->last_ms + held_ms - series->since_ms > setting->duration_ms) {
+        rule_series_set_phase(set, series, RULE_FIRING);
     }
 }
 
-void rule_series_step(struct rule_set *set, struct rule_series *series,
-                      const struct rule_sample *sample) {
+static void hold_until_row(struct rule_set *set, struct rule_series *series,
+                           const struct rule_sample *sample) {
     const struct rule_row *row = sample->row;
-    enum rule_phase phase = sample->is_met ? RULE_FIRING : RULE_OK;
-    bool is_interrupted;
+    int64_t step_ms = measure_step_ms(series, row);
+    int64_t jump_ms = row->time_ms - series->last_ms - step_ms;
+    /* After a start, a gap may be our own, and an undated row of any age. */
+    bool is_step_known =
+        !series->is_restored ||
+        (row->has_own_time && !series->rule->setting->is_no_data);
 
-    if (row->time_ms < series->last_ms && !is_clock_set_back(series, row)) {
+    if (is_step_known && !sample->meets_limit) {
+        hold_value(set, series, step_ms);
+    }
+    if (jump_ms != 0) {
+        series->since_ms += series->phase == RULE_PENDING ? jump_ms : 0;
+        rule_state_touch(&set->state, series);
+    }
+}
+
+static bool is_met(const struct rule_series *series,
+                   const struct rule_sample *sample) {
+    return series->phase == RULE_FIRING ? sample->meets_clear
+                                        : sample->meets_limit;
+}
+
+/* Starts the condition at `since_ms`, continues it or ends it. */
+static void apply_value(struct rule_set *set, struct rule_series *series,
+                        const struct rule_sample *sample, int64_t since_ms) {
+    rule_value_keep(&series->value, sample->value);
+    series->follows_unknowns = series->has_unknowns;
+    series->has_unknowns = false;
+    if (series->unknown_s != 0 || series->loss != LOSS_NONE) {
+        rule_readings_end_loss(set, series, NULL);
+    }
+    if (is_met(series, sample) == (series->phase != RULE_OK)) {
         return;
     }
-    hold_state(set, series, row->time_ms);
-    is_interrupted = advance_time(set, series, row);
-    if (sample->is_met && series->phase != RULE_FIRING) {
-        if (series->phase == RULE_OK || is_interrupted) {
-            series->since_ms = row->time_ms;
-            rule_state_touch(&set->state, series);
-        }
-        if (row->time_ms - series->since_ms <
-            series->rule->setting->duration_ms) {
-            phase = RULE_PENDING;
-        }
+    if (series->phase == RULE_OK) {
+        series->since_ms = since_ms;
+        rule_series_set_phase(set, series, RULE_PENDING);
+    } else {
+        rule_series_set_phase(set, series, RULE_OK);
     }
-    if (phase != series->phase) {
-        keep_value(series, sample->value);
-        set_phase(set, series, phase);
-    } else if (is_event_due(series)) {
-        keep_value(series, sample->value);
-        (void)queue_event(set, series, NULL);
+}
+
+static void put_unknown(struct rule_set *set, struct rule_series *series,
+                        const struct rule_row *row) {
+    if (series->seen_s == 0) {
+        note_lateness(set, series, row);
+        note_arrival(set, series, row);
     }
+    series->has_unknowns = series->unknown_s != 0;
+    if (series->unknown_s == 0 && (row->time_ms >= series->last_ms ||
+                                   row->time_ms / 1000 >= series->seen_s)) {
+        series->unknown_s =
+            rule_max(rule_min(row->time_ms / 1000, row->now_s), 1);
+    }
+}
+
+/* Its age is unknown: it completes no duration, and is no sign of life. */
+static void put_retained(struct rule_set *set, struct rule_series *series,
+                         const struct rule_sample *sample) {
+    if (series->seen_s != 0 && series->unknown_s == 0 &&
+        is_met(series, sample) == (series->phase != RULE_OK)) {
+        rule_value_keep(&series->value, sample->value);
+        return;
+    }
+    note_lateness(set, series, sample->row);
+    note_arrival(set, series, sample->row);
+    apply_value(set, series, sample, series->last_ms);
+}
+
+static void put_reading(struct rule_set *set, struct rule_series *series,
+                        const struct rule_sample *sample) {
+    const struct rule_setting *setting = series->rule->setting;
+    const struct rule_row *row = sample->row;
+    bool is_first = series->seen_s == 0;
+
+    if (!is_first &&
+        (row->time_ms < series->last_ms
+             ? !is_clock_set_back(series, row)
+             : setting->is_no_data && row->time_ms == series->last_ms)) {
+        return;
+    }
+    note_lateness(set, series, row);
+    if (!is_first) {
+        hold_until_row(set, series, sample);
+    }
+    note_arrival(set, series, row);
+    apply_value(set, series, sample, row->time_ms);
+    if (series->phase == RULE_PENDING &&
+        row->time_ms - series->since_ms >= setting->duration_ms) {
+        rule_series_set_phase(set, series, RULE_FIRING);
+    } else if (series->is_reported != (series->phase == RULE_FIRING)) {
+        (void)rule_series_notify(set, series);
+    }
+}
+
+void rule_series_put(struct rule_set *set, struct rule_series *series,
+                     const struct rule_sample *sample) {
+    if (sample->is_unknown) {
+        put_unknown(set, series, sample->row);
+    } else if (sample->row->is_retained) {
+        put_retained(set, series, sample);
+    } else {
+        put_reading(set, series, sample);
+    }
+}
+
+void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
+                            const struct rule_sample *sample,
+                            int64_t since_ms) {
+    const struct rule_row *row = sample->row;
+    int64_t time_s = rule_min(row->time_ms / 1000, row->now_s);
+
+    if (series->seen_s == 0) {
+        series->is_restored = true;
+        series->is_backlog = series->is_late =
+            set->late_after_s != 0 && row->now_s - time_s > set->late_after_s;
+        series->pace.mark_s = time_s;
+    } else if (!series->is_restored || row->time_ms <= series->newest_ms) {
+        return;
+    }
+    series->last_ms = series->newest_ms = row->time_ms;
+    series->seen_s = rule_max(series->seen_s, time_s);
+    rule_state_touch(&set->state, series);
+    apply_value(set, series, sample, since_ms);
+}
+
+/* ---- the clock ---------------------------------------------------------- */
+
+/* After the recorder's own downtime, a sender gets the time to report. */
+static bool awaits_first_row(const struct rule_set *set,
+                             const struct rule_series *series, int64_t now_s) {
+    const struct rule_setting *setting = series->rule->setting;
+    int64_t waited_s = llabs(now_s - set->state.listening_s) -
+                       rule_min(rule_series_delay_s(series), series->pause_s);
+    int64_t hold_s;
+
+    if (!setting->is_no_data || !series->is_restored ||
+        waited_s >= setting->duration_ms / 1000) {
+        return false;
+    }
+    hold_s = rule_readings_hold_s(set, series);
+    return hold_s == 0 || waited_s < hold_s / 2;
 }
 
 void rule_series_tick(struct rule_set *set, struct rule_series *series,
                       int64_t now_s) {
-    int64_t idle_s = now_s - series->seen_s;
-
-    if (series->is_foreign) {
+    if (series->rule == NULL ||
+        (series->phase == RULE_OK && !series->is_reported &&
+         !series->rule->setting->is_no_data)) {
         return;
     }
-    series->is_undated &= llabs(idle_s) < SETTLE_S;
-    if (!series->is_late && (series->seen_s > set->start_s ||
-                             llabs(now_s - set->start_s) >= START_GRACE_S)) {
-        hold_state(set, series, series->last_ms + idle_s * 1000);
+    if (rule_series_is_settled(set, series, now_s) &&
+        !awaits_first_row(set, series, now_s)) {
+        series->is_backlog = false;
+        hold_value(set, series, rule_series_held_s(series, now_s) * 1000);
     }
-    if (is_event_due(series)) {
-        (void)queue_event(set, series, NULL);
-    }
+    (void)rule_series_notify(set, series);
 }

@@ -7,13 +7,17 @@
 
 #include <unistd.h>
 
-#include "rule_set.h"
+#include "databases.h"
+#include "rule_private.h"
 #include "settings.h"
 #include "wall_clock.h"
 
-#define WARN_AFTER_S 60
-#define RETRY_TICKS  10
-#define EXPIRY_TICKS 600
+#define WARN_AFTER_S    60
+#define RETRY_TICKS     10
+#define EXPIRY_TICKS    600
+#define LOADING_MAX_S   60 /* restored rules wait so long for newer values */
+#define DOWNTIME_MIN_S  60 /* a shorter one counts as listening */
+#define LOSS_INTERVAL_S 10
 
 /* Follows all input. */
 static void on_check(uv_check_t *check) {
@@ -27,10 +31,15 @@ void rule_set_repeat(struct rule_set *set, const struct alert_key *key) {
         struct rule_series *series = &set->state.series.items[i];
         struct rule_subject subject = rule_state_subject(&set->state, series);
 
-        if (series->phase == RULE_FIRING &&
-            strcmp(subject.series, key->series) == 0 &&
-            strcmp(subject.stream, key->stream) == 0 &&
-            alert_hash(0, subject.rule) == key->node && !series->is_late) {
+        if (series->rule == NULL ||
+            strcmp(rule_series_key(set, series).series, key->series) != 0 ||
+            strcmp(subject.stream, key->stream) != 0) {
+            continue;
+        }
+        if (key->node == 0 && series->loss == LOSS_REPORTED) {
+            rule_readings_notify(set, series, "");
+        } else if (series->phase == RULE_FIRING &&
+                   alert_hash(0, subject.rule) == key->node) {
             series->is_reported = false;
             series->quota.count = 0;
             rule_state_touch(&set->state, series);
@@ -92,11 +101,16 @@ static bool is_all_foreign(const struct rule_set *set, const char *path) {
 static void confirm_foreign_alerts(struct rule_set *set, bool is_confirmed) {
     for (size_t i = 0; i < set->state.series.count; i++) {
         const struct rule_series *series = &set->state.series.items[i];
-        const struct alert_key key = rule_series_key(set, series);
-        struct alert *alert = alert_list_find(&set->hook->alerts.list, &key);
+        const struct alert_key keys[] = {rule_series_key(set, series),
+                                         rule_readings_key(set, series)};
 
-        if (series->is_foreign && alert != NULL) {
-            alert->is_confirmed = is_confirmed;
+        for (size_t k = 0; series->is_foreign && k < 2; k++) {
+            struct alert *alert =
+                alert_list_find(&set->hook->alerts.list, &keys[k]);
+
+            if (alert != NULL) {
+                alert->is_confirmed = is_confirmed;
+            }
         }
     }
 }
@@ -121,6 +135,12 @@ static void restore_series(struct rule_set *set, struct rule_series *series) {
             series->owner = set->owner;
             series->rule = &set->rules.items[i];
             series->rule->counts[series->phase]++;
+            series->rule->lost_count += series->loss != LOSS_NONE;
+            series->rule->has_placeholder |= series->is_placeholder;
+            if (series->loss == LOSS_REPORTED) {
+                set->losses_since_row++;
+                rule_readings_list(set, series);
+            }
             if (series->phase == RULE_FIRING) {
                 rule_series_list(set, series);
             }
@@ -141,6 +161,9 @@ static void restore_state(struct rule_set *set, const char *path) {
     rule_upgrade_events(set->hook, &text);
     qres_buffer_free(&text);
     read_state(&set->state, path);
+    if (llabs(set->start_s - set->state.saved_s) >= DOWNTIME_MIN_S) {
+        set->state.listening_s = set->start_s;
+    }
     for (size_t i = 0; i < set->state.series.count; i++) {
         restore_series(set, &set->state.series.items[i]);
     }
@@ -181,7 +204,9 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
         }
         set->hook = hook;
         set->late_after_s = settings_late_after_s(settings);
-        set->start_s = wall_clock_s();
+        set->start_s = set->ready_s = wall_clock_s();
+        set->directory = state;
+        set->on_sample = rule_series_put;
         hook->rules = settings->rules != NULL ? set : NULL;
         restore_state(set, path);
     }
@@ -191,7 +216,7 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
     return true;
 }
 
-void rule_set_start(struct rule_set *set) {
+void rule_set_start(struct rule_set *set, const struct string_array *streams) {
     if (set->hook == NULL) {
         return;
     }
@@ -199,6 +224,9 @@ void rule_set_start(struct rule_set *set) {
     set->check.data = set;
     (void)uv_check_init(set->hook->loop, &set->check);
     (void)uv_check_start(&set->check, on_check);
+    if (set->rules.count != 0 && streams->count != 0) {
+        rule_scan_start(set, streams);
+    }
 }
 
 static void warn_of_problems(struct rule_set *set) {
@@ -232,7 +260,46 @@ static void release_state(struct rule_set *set) {
     state->directory = NULL;
 }
 
-void rule_set_tick(struct rule_set *set) {
+/* A `no data` rule that has matched nothing needs a series in order to fire. */
+static void add_placeholder(struct rule_set *set, struct rule *rule,
+                            int64_t since_s) {
+    const char *target = rule->setting->selector.target;
+    char stream[STREAM_NAME_SIZE] = "";
+    char typed[STREAM_NAME_SIZE];
+    struct rule_series *series;
+
+    (void)snprintf(typed, sizeof typed, "%.*s", (int)strcspn(target, ":"),
+                   target);
+    for (char *any; (any = strchr(typed, PATTERN_ANY)) != NULL;) {
+        *any = '*';
+    }
+    series = rule_claim_series(
+        set, rule,
+        database_resolve_stream(set->directory, typed, stream) ? stream
+                                                               : "rules",
+        "{}");
+    if (series != NULL) {
+        rule->has_placeholder = series->is_placeholder = true;
+        series->seen_s = since_s;
+        series->last_ms = series->newest_ms = since_s * 1000;
+        rule_state_touch(&set->state, series);
+    }
+}
+
+/* Why the series is no longer needed, or NULL. */
+static const char *find_end(const struct rule_set *set,
+                            const struct rule_series *series, int64_t now_s) {
+    if (series->is_placeholder && series->rule != NULL) {
+        return rule_count_series(series->rule) != 0 ? "data has arrived" : NULL;
+    }
+    return set->ticks % EXPIRY_TICKS == 0 &&
+                   now_s - series->seen_s >
+                       ALERT_EXPIRY_S + set->hook->alerts.skipped_s
+               ? "no data for 30 days"
+               : NULL;
+}
+
+void rule_set_tick(struct rule_set *set, enum rule_input input) {
     struct rule_state *state = &set->state;
     int64_t now_s = wall_clock_s();
     bool must_sweep = ++set->ticks % RETRY_TICKS == 0 && state->needs_rewrite;
@@ -240,21 +307,38 @@ void rule_set_tick(struct rule_set *set) {
     if (!set->is_started || state->directory == NULL) {
         return;
     }
+    set->has_input_ended = input == RULE_INPUT_ENDED;
+    if ((set->scan != NULL || input == RULE_INPUT_BEHIND) &&
+        llabs(now_s - set->start_s) < LOADING_MAX_S) {
+        set->ready_s = now_s;
+    }
+    for (size_t i = 0; i < set->rules.count; i++) {
+        struct rule *rule = &set->rules.items[i];
+
+        if (rule->setting->is_no_data && !rule->has_placeholder &&
+            rule_count_series(rule) == 0 && set->scan == NULL) {
+            add_placeholder(set, rule,
+                            rule->match == MATCH_VALUE ? now_s : set->start_s);
+        }
+    }
     for (size_t i = 0; i < state->series.count; i++) {
         struct rule_series *series = &state->series.items[i];
+        const char *end = find_end(set, series, now_s);
 
-        rule_series_tick(set, series, now_s);
-        if (set->ticks % EXPIRY_TICKS == 0 &&
-            now_s - series->seen_s >
-                ALERT_EXPIRY_S + set->hook->alerts.skipped_s) {
-            rule_series_retire(set, series, "no data for 30 days");
+        if (end != NULL) {
+            rule_series_retire(set, series, end);
             must_sweep = true;
         }
+        rule_series_tick(set, series, now_s);
     }
     if (must_sweep) {
         rule_state_sweep(state);
     }
-    if (now_s - set->start_s >= WARN_AFTER_S) {
+    if (llabs(now_s - set->checked_s) >= LOSS_INTERVAL_S) {
+        set->checked_s = now_s;
+        rule_readings_check(set, now_s);
+    }
+    if (now_s - set->start_s >= WARN_AFTER_S && set->scan == NULL) {
         warn_of_problems(set);
     }
     rule_state_flush(state);
@@ -267,6 +351,7 @@ void rule_set_stop(struct rule_set *set) {
     if (set->is_started && !uv_is_closing((uv_handle_t *)&set->check)) {
         warn_of_problems(set);
         uv_close((uv_handle_t *)&set->check, NULL);
+        rule_scan_stop(set);
     }
 }
 
@@ -281,4 +366,5 @@ void rule_set_close(struct rule_set *set) {
     ARRAY_FREE(&set->bindings);
     ARRAY_FREE(&set->rules);
     qres_buffer_free(&set->unquoted);
+    qres_buffer_free(&set->unquoted_name);
 }

@@ -14,6 +14,8 @@
 #include "base_cli.h"
 #include "stream_monitor.h"
 
+struct child;
+struct rule_sample;
 struct rule_setting;
 
 /* ==== Rule state (rule_state.c) =========================================== */
@@ -32,6 +34,21 @@ struct rule_setting;
 /* The values are part of the format. */
 enum rule_phase { RULE_OK, RULE_PENDING, RULE_FIRING, RULE_PHASE_COUNT };
 
+/* Whether it lacks readings. Another report may cover it. Part of the format. */
+enum rule_loss { LOSS_NONE, LOSS_UNREPORTED, LOSS_REPORTED };
+
+/* A field that was in so many rows of its device, and then not, is gone. */
+enum { RULE_PRESENT_ROWS = 16, RULE_ABSENT_ROWS = 3 };
+
+/* A number is formatted only when it is shown. Zeroed is none. */
+struct rule_value {
+    union {
+        char text[RULE_VALUE_SIZE];
+        struct series_value number;
+    };
+    bool is_number;
+};
+
 struct rule_subject {
     uint64_t fingerprint;
     const char *rule;
@@ -43,21 +60,34 @@ struct rule_subject {
 struct rule_series {
     struct rule *rule; /* NULL: rule_state_sweep() removes it, unless foreign */
     uint64_t owner;    /* identifies its recorder */
-    bool is_foreign;   /* it is only kept for that recorder */
     enum rule_phase phase;
-    bool is_reported; /* its last event was `firing` */
-    bool is_late;     /* its last sample was */
-    bool is_undated;  /* that sample is from a backlog without timestamps */
+    enum rule_loss loss;
+    bool is_foreign;     /* it is only kept for that recorder */
+    bool is_placeholder; /* for a `no data` rule that has matched nothing */
+    bool is_reported;    /* its last event was `firing` */
+    bool is_restored;    /* no sample has arrived in this run */
+    bool is_late;        /* its last sample was */
+    bool is_backlog;     /* `firing` waits for the end of an import */
     bool is_changed;
-    int64_t since_ms;    /* the timestamp at which the condition began */
-    int64_t last_ms;     /* that of the last sample */
-    int64_t seen_s;      /* its arrival */
-    int64_t interval_ms; /* between samples; 0: unknown */
-    int64_t behind_ms;   /* of an older sample since then */
-    int64_t behind_s;    /* its arrival; or 0 */
+    bool is_unknown_saved;
+    bool has_unknowns;     /* several since the last sample */
+    bool follows_unknowns; /* several before it */
+    uint8_t present_rows;  /* of its device, with this field among others */
+    uint8_t absent_rows;   /* since then */
+    uint32_t pause_s;      /* before the last burst of rows */
+    uint32_t
+        delays_s[2];   /* of the first row of that burst, and the one before */
+    int64_t since_ms;  /* the timestamp at which the condition began */
+    int64_t last_ms;   /* that of the last sample */
+    int64_t newest_ms; /* later than that if the clock was set back */
+    int64_t seen_s;    /* the arrival of the last sample; 0: none */
+    int64_t behind_ms; /* of an older sample since then */
+    int64_t behind_s;  /* its arrival; or 0 */
+    int64_t unknown_s; /* the first unknown value since then; or 0 */
+    int64_t lost_s;    /* when the loss was reported, or last covered; or 0 */
     struct arrival_pace pace;
     struct hook_quota quota;
-    char value[RULE_VALUE_SIZE]; /* at the last change */
+    struct rule_value value; /* of the last sample */
 };
 
 /* Zeroed is empty. */
@@ -70,6 +100,8 @@ struct rule_state {
     struct qres_buffer records; /* to append */
     uint64_t size;              /* of the file */
     uint64_t compacted_size;
+    int64_t listening_s; /* the end of the last downtime */
+    int64_t saved_s;     /* when the file that was read had been written */
     bool needs_sync;
     bool needs_rewrite; /* appends have stopped */
     bool is_failing;
@@ -78,6 +110,12 @@ struct rule_state {
 /* The strings are valid until a series is added or removed. */
 struct rule_subject rule_state_subject(const struct rule_state *state,
                                        const struct rule_series *series);
+
+/* Returns `out` or a string of `kept`, which is empty without a value. */
+const char *rule_value_text(const struct rule_value *kept,
+                            char out[RULE_VALUE_SIZE]);
+/* The time from which a series has had no readings. */
+int64_t rule_readings_since_s(const struct rule_series *series);
 
 /* Appends the changes, without a sync. */
 void rule_state_flush(struct rule_state *state);
@@ -102,18 +140,22 @@ enum rule_match {
 struct rule {
     const struct rule_setting *setting;
     uint32_t counts[RULE_PHASE_COUNT]; /* of series */
+    uint32_t lost_count;               /* of those, without readings */
     uint64_t fired_count;              /* in this run */
     enum rule_match match;
     struct near_word near; /* the stream or field that may be meant */
     unsigned near_tries;
     bool is_overfull; /* a series found no room */
+    bool has_placeholder;
     bool has_warned;
 };
 
 /* A rule that names a stream. */
 struct rule_binding {
     struct rule *rule;
-    struct qres_cell field;
+    struct qres_cell field; /* NUL-terminated; empty: any row */
+    bool is_pattern;
+    bool counts_absences; /* some rows have had the field among others */
 };
 
 /* Zeroed, it is closed and ignores all calls. */
@@ -121,6 +163,13 @@ struct rule_set {
     struct hook *hook;
     int64_t late_after_s;
     int64_t start_s;
+    int64_t ready_s;    /* when the values of the start had been loaded */
+    int64_t late_row_s; /* the last arrival of one */
+    int64_t checked_s;  /* for lost readings */
+    const char *directory;
+    void (*on_sample)(struct rule_set *set, struct rule_series *series,
+                      const struct rule_sample *sample);
+    struct child *scan; /* or NULL */
     ARRAY(struct rule) rules;
     struct rule_state state;
     uint64_t owner; /* of its series */
@@ -130,9 +179,13 @@ struct rule_set {
     struct u32_array binding_ends; /* of each stream */
     ARRAY(struct rule_binding) bindings;
     struct qres_buffer unquoted;
+    struct qres_buffer unquoted_name;
 
     uv_check_t check;
     bool is_started;
+    bool has_input_ended;
+    unsigned losses_since_row; /* that were reported */
+    struct hook_quota loss_quota;
     struct hook_quota log_quota; /* of changes that send no event */
     unsigned ticks;
 };
@@ -144,6 +197,13 @@ struct rule_row {
     int64_t now_s;
     bool has_own_time;
     bool is_history;
+    bool is_retained; /* by a broker, so its time is unknown */
+};
+
+enum rule_input {
+    RULE_INPUT_CURRENT,
+    RULE_INPUT_BEHIND, /* a broker or file may have newer values */
+    RULE_INPUT_ENDED
 };
 
 /*
@@ -152,15 +212,15 @@ struct rule_row {
  */
 bool rule_set_open(struct rule_set *set, const struct settings *settings,
                    struct hook *hook);
-/* Starts saving changes. */
-void rule_set_start(struct rule_set *set);
+/* Starts saving changes, and reading the stored values of these streams. */
+void rule_set_start(struct rule_set *set, const struct string_array *streams);
 /* Once a second. */
-void rule_set_tick(struct rule_set *set);
+void rule_set_tick(struct rule_set *set, enum rule_input input);
 void rule_set_stop(struct rule_set *set);
 /* After the loop has ended. */
 void rule_set_close(struct rule_set *set);
 
-/* Sends `firing` again for an active alert. */
+/* Sends the event of an active alert again. */
 void rule_set_repeat(struct rule_set *set, const struct alert_key *key);
 /* Forgets dropped series of a stream; all of them if `labels` is NULL. */
 void rule_set_drop(struct rule_set *set, const char *stream,
@@ -178,7 +238,15 @@ const char *rule_explain(const struct rule *rule, char out[HOOK_TEXT_SIZE]);
 
 static inline uint32_t rule_count_series(const struct rule *rule) {
     return rule->counts[RULE_OK] + rule->counts[RULE_PENDING] +
-           rule->counts[RULE_FIRING];
+           rule->counts[RULE_FIRING] - rule->has_placeholder;
 }
+
+/* ---- rule_scan.c -------------------------------------------------------- */
+
+/* qresd --scan-rules STATE RULE... "" STREAM... */
+#define RULE_SCAN_OPTION "--scan-rules"
+
+/* Prints the newest stored value of each series. Returns the exit status. */
+int rule_scan_print(char **words);
 
 #endif

@@ -11,20 +11,19 @@
 #include <unistd.h>
 
 #include "base_collections.h"
-#include "rule_set.h"
+#include "rule_private.h"
+#include "wall_clock.h"
 
 #define COMPACTION_SIZE 262144
 #define TIME_MAX_MS     (1000 * ALERT_TIME_MAX_S)
 
 /* ---- series ------------------------------------------------------------- */
 
-struct rule_series *rule_state_claim(struct rule_state *state,
-                                     const struct rule_subject *subject) {
+static struct qres_cell pack_subject(const struct rule_subject *subject,
+                                     uint8_t packed[ALERT_RECORD_SIZE]) {
     const char *const texts[] = {subject->rule, subject->stream,
                                  subject->series};
-    uint8_t packed[ALERT_RECORD_SIZE];
     struct qres_cell name = {packed, sizeof subject->fingerprint};
-    uint32_t number;
 
     memcpy(packed, &subject->fingerprint, name.size);
     for (size_t i = 0; i < 3; i++) {
@@ -34,7 +33,24 @@ struct rule_series *rule_state_claim(struct rule_state *state,
         name.size += size;
         packed[name.size++] = 0;
     }
-    number = name_table_find(&state->subjects, name);
+    return name;
+}
+
+struct rule_series *rule_state_find(struct rule_state *state,
+                                    const struct rule_subject *subject) {
+    uint8_t packed[ALERT_RECORD_SIZE];
+    uint32_t number =
+        name_table_find(&state->subjects, pack_subject(subject, packed));
+
+    return number != NAME_NONE ? &state->series.items[number] : NULL;
+}
+
+struct rule_series *rule_state_claim(struct rule_state *state,
+                                     const struct rule_subject *subject) {
+    uint8_t packed[ALERT_RECORD_SIZE];
+    struct qres_cell name = pack_subject(subject, packed);
+    uint32_t number = name_table_find(&state->subjects, name);
+
     if (number == NAME_NONE && state->series.count < RULE_SERIES_MAX &&
         ARRAY_PAD(&state->series, state->series.count + 1) == QRES_OK) {
         number = name_table_add(&state->subjects, name);
@@ -86,23 +102,82 @@ void rule_state_sweep(struct rule_state *state) {
 
 /* ---- records ------------------------------------------------------------ */
 
-static void print_series(struct rule_state *state,
+enum timing_field {
+    TIMING_FLAGS,
+    TIMING_DELAY,
+    TIMING_EARLIER_DELAY,
+    TIMING_PAUSE,
+    TIMING_LEAD,
+    TIMING_UNKNOWN,
+    TIMING_LOST,
+    TIMING_FIELD_COUNT
+};
+
+static void print_timing(struct rule_state *state,
                          const struct rule_series *series) {
+    state->needs_rewrite |=
+        state_file_print(&state->records,
+                         "timing\t%d\t%" PRIu32 "\t%" PRIu32 "\t%" PRIu32
+                         "\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\n",
+                         (int)series->loss * 8 + series->has_unknowns * 4 +
+                             series->follows_unknowns * 2 +
+                             series->is_placeholder,
+                         series->delays_s[0], series->delays_s[1],
+                         series->pause_s, series->newest_ms - series->last_ms,
+                         series->unknown_s, series->lost_s) != QRES_OK;
+}
+
+static bool parse_numbers(char *text, int64_t *numbers, size_t count) {
+    char *fields[TIMING_FIELD_COUNT];
+    bool is_valid = alert_split(text, fields, count);
+
+    for (size_t i = 0; is_valid && i < count; i++) {
+        is_valid =
+            scalar_parse_integer(fields[i], 0, 2 * TIME_MAX_MS, &numbers[i]);
+    }
+    return is_valid;
+}
+
+static void parse_timing(struct rule_series *series, char *text) {
+    int64_t numbers[TIMING_FIELD_COUNT];
+
+    if (!parse_numbers(text, numbers, TIMING_FIELD_COUNT) ||
+        numbers[TIMING_FLAGS] / 8 > LOSS_REPORTED ||
+        numbers[TIMING_UNKNOWN] > ALERT_TIME_MAX_S) {
+        return;
+    }
+    series->loss = (enum rule_loss)(numbers[TIMING_FLAGS] / 8);
+    series->has_unknowns = (numbers[TIMING_FLAGS] & 4) != 0;
+    series->follows_unknowns = (numbers[TIMING_FLAGS] & 2) != 0;
+    series->is_placeholder = (numbers[TIMING_FLAGS] & 1) != 0;
+    series->delays_s[0] = (uint32_t)numbers[TIMING_DELAY];
+    series->delays_s[1] = (uint32_t)numbers[TIMING_EARLIER_DELAY];
+    series->pause_s = (uint32_t)numbers[TIMING_PAUSE];
+    series->newest_ms = series->last_ms + numbers[TIMING_LEAD];
+    series->unknown_s = numbers[TIMING_UNKNOWN];
+    series->lost_s = numbers[TIMING_LOST];
+}
+
+static void print_series(struct rule_state *state, struct rule_series *series) {
     struct rule_subject subject = rule_state_subject(state, series);
+    char value[RULE_VALUE_SIZE];
 
     state->needs_rewrite |=
         state_file_print(
             &state->records,
             "series\t%" PRIu64 "\t%s\t%s\t%s\t%d\t%" PRId64 "\t%" PRId64
-            "\t%" PRId64 "\t%" PRIu64 "\t%" PRId64 "\t%s\n",
+            "\t%" PRId64 "\t%" PRIu64 "\t0\t%s\n",
             subject.fingerprint, subject.rule, subject.stream, subject.series,
             (int)series->phase * 4 + series->is_reported * 2 + series->is_late,
             series->since_ms, series->last_ms, series->seen_s, series->owner,
-            series->interval_ms, series->value) != QRES_OK;
+            rule_value_text(&series->value, value)) != QRES_OK;
+    print_timing(state, series);
+    series->is_unknown_saved = series->unknown_s != 0;
 }
 
-static void parse_series(struct rule_state *state, char *text) {
-    struct rule_series read = {0};
+/* NULL if the record is invalid. */
+static struct rule_series *parse_series(struct rule_state *state, char *text) {
+    struct rule_series read = {.is_restored = true};
     struct rule_subject subject;
     struct rule_series *series;
     char *fields[11];
@@ -116,34 +191,49 @@ static void parse_series(struct rule_state *state, char *text) {
                               &read.since_ms) ||
         !scalar_parse_integer(fields[6], -TIME_MAX_MS, TIME_MAX_MS,
                               &read.last_ms) ||
-        !scalar_parse_integer(fields[9], 0, 2 * TIME_MAX_MS,
-                              &read.interval_ms) ||
         !scalar_parse_integer(fields[7], 0, ALERT_TIME_MAX_S, &read.seen_s)) {
-        return;
+        return NULL;
     }
     subject.rule = fields[1];
     subject.stream = fields[2];
     subject.series = fields[3];
     read.phase = (enum rule_phase)(flags / 4);
     read.is_reported = (flags & 2) != 0;
-    read.is_late = (flags & 1) != 0;
+    read.is_backlog = read.is_late = (flags & 1) != 0;
+    read.newest_ms = read.last_ms;
     read.pace.mark_s = read.seen_s;
     read.pace.mark_delay_s = read.seen_s - read.last_ms / 1000;
-    (void)snprintf(read.value, sizeof read.value, "%s", fields[10]);
+    (void)snprintf(read.value.text, sizeof read.value.text, "%s", fields[10]);
     series = rule_state_claim(state, &subject);
     if (series != NULL) {
         *series = read;
     }
+    return series;
 }
 
 void rule_state_parse(struct rule_state *state,
                       const struct qres_buffer *text) {
+    struct rule_series *previous = NULL;
     size_t at = 0;
     char *line;
 
     while ((line = state_file_line(text, &at)) != NULL && at <= text->size) {
-        if (strncmp(line, "series\t", strlen("series\t")) == 0) {
-            parse_series(state, line + strlen("series\t"));
+        struct rule_series *series = previous;
+        int64_t times_s[2];
+        char *fields[2];
+
+        previous = NULL;
+        if (!alert_split(line, fields, 2)) {
+            continue;
+        }
+        if (strcmp(line, "series") == 0) {
+            previous = parse_series(state, fields[1]);
+        } else if (strcmp(line, "timing") == 0 && series != NULL) {
+            parse_timing(series, fields[1]);
+        } else if (strcmp(line, "listening") == 0 &&
+                   parse_numbers(fields[1], times_s, 2)) {
+            state->listening_s = times_s[0];
+            state->saved_s = times_s[1];
         }
     }
 }
@@ -195,7 +285,9 @@ void rule_state_rewrite(struct rule_state *state) {
     (void)hook_sync_file(state->hook->queue_path);
     state->records.size = 0;
     state->needs_rewrite =
-        state_file_print(&state->records, "confirmed\n") != QRES_OK;
+        state_file_print(&state->records,
+                         "confirmed\nlistening\t%" PRId64 "\t%" PRId64 "\n",
+                         state->listening_s, wall_clock_s()) != QRES_OK;
     for (size_t i = 0; i < state->series.count; i++) {
         print_series(state, &state->series.items[i]);
     }

@@ -5,6 +5,7 @@
  * Module: recorder/monitor. Spec: spec/alerts.md 7.3.
  */
 #include "recorder_monitor_private.h"
+#include "rule_private.h"
 
 #include <stdio.h>
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "setting_keys.h"
+#include "rule_set.h"
 #include "wall_clock.h"
 
 #define PAYLOAD_SIZE_MAX ((size_t)1 << 20)
@@ -117,6 +118,19 @@ static int read_topic(struct delivery *delivery, const struct mqtt_match *match,
 
 /* ---- payloads ----------------------------------------------------------- */
 
+/* A retained value cannot be stored without its time, but it is the newest. */
+static void check_retained(const struct stream_config *config,
+                           const struct series_row *row) {
+    const struct rule_row origin = {.stream = config->name,
+                                    .time_ms = row->time_ns / 1000000,
+                                    .now_s = wall_clock_s(),
+                                    .is_retained = true};
+
+    if (config->hook->rules != NULL) {
+        rule_set_put_series(config->hook->rules, &origin, row);
+    }
+}
+
 static int on_row(void *context, const struct series_row *parsed,
                   struct fault *fault) {
     struct delivery *delivery = context;
@@ -124,6 +138,7 @@ static int on_row(void *context, const struct series_row *parsed,
 
     source_time_check_row(delivery->source, &row, delivery->has_lines);
     if (!row.has_own_time && delivery->message->is_retained) {
+        check_retained(&delivery->source->stream.config, &row);
         return QRES_OK;
     }
     delivery->has_rows = true;

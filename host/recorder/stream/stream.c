@@ -138,8 +138,8 @@ static void observe_cells(struct stream *stream, const struct stream_row *row) {
     if (stream->config.hook->rules != NULL &&
         llabs(row->time_s) < ALERT_TIME_MAX_S) {
         const struct rule_row origin = {stream->config.name, row->time_s * 1000,
-                                        check.now_s, row->has_own_time,
-                                        stream->is_history};
+                                        check.now_s,         row->has_own_time,
+                                        stream->is_history,  false};
 
         rule_set_put_cells(stream->config.hook->rules, &origin, row->header,
                            row->cells);
@@ -221,9 +221,9 @@ static void observe_series(struct stream *stream, const struct series_row *row,
 static inline void apply_rules(const struct stream *stream,
                                const struct series_row *row, int64_t now_s) {
     if (stream->config.hook->rules != NULL) {
-        const struct rule_row origin = {stream->config.name,
-                                        row->time_ns / 1000000, now_s,
-                                        row->has_own_time, stream->is_history};
+        const struct rule_row origin = {
+            stream->config.name, row->time_ns / 1000000, now_s,
+            row->has_own_time,   stream->is_history,     false};
 
         rule_set_put_series(stream->config.hook->rules, &origin, row);
     }

@@ -1,0 +1,243 @@
+/*
+ * rule_alerts.c: lists the alerts of firing rules, and sends their events.
+ *
+ * Module: recorder/monitor. Spec: spec/alerts.md 7.2.
+ */
+#include <inttypes.h>
+
+#include "analysis_hourly.h"
+#include "recorder_monitor_private.h"
+#include "rule_private.h"
+#include "settings.h"
+#include "utf8.h"
+#include "wall_clock.h"
+
+#define FIRINGS_MAX 30 /* per minute; only a rule without `for` flaps so fast */
+
+/* ---- values ------------------------------------------------------------- */
+
+void rule_text_copy(const char *text, char *out, size_t out_size) {
+    size_t size =
+        utf8_prefix_size((const uint8_t *)text, strlen(text), out_size - 1);
+
+    memcpy(out, text, size);
+    out[size] = '\0';
+}
+
+void rule_value_keep(struct rule_value *kept,
+                     const struct series_value *value) {
+    char text[SERIES_LABEL_SIZE];
+
+    kept->is_number = value->type != SERIES_STRING;
+    if (kept->is_number) {
+        kept->number = *value;
+    } else {
+        (void)series_name_label(value->text, qres_cell_of(""), text);
+        rule_text_copy(text, kept->text, sizeof kept->text);
+    }
+}
+
+const char *rule_value_text(const struct rule_value *kept,
+                            char out[RULE_VALUE_SIZE]) {
+    const struct series_value *value = &kept->number;
+    char text[SERIES_LABEL_SIZE] = "";
+
+    if (!kept->is_number) {
+        return kept->text;
+    }
+    if (value->type == SERIES_BOOLEAN) {
+        return value->integer != 0 ? "true" : "false";
+    }
+    if (value->type == SERIES_FLOAT) {
+        text[scalar_put_real(value->real, 15, text)] = '\0';
+    } else if (value->type == SERIES_UNSIGNED) {
+        (void)snprintf(text, sizeof text, "%" PRIu64, value->natural);
+    } else if (value->type == SERIES_INTEGER) {
+        (void)snprintf(text, sizeof text, "%" PRId64, value->integer);
+    }
+    rule_text_copy(text, out, RULE_VALUE_SIZE);
+    return out;
+}
+
+/* ---- texts -------------------------------------------------------------- */
+
+struct rule_words rule_series_words(const struct rule_set *set,
+                                    const struct rule_series *series) {
+    struct rule_subject subject = rule_state_subject(&set->state, series);
+    struct rule_words words = {.rule = subject.rule, .series = subject.series};
+    char number[RULE_VALUE_SIZE];
+    const char *value = rule_value_text(&series->value, number);
+    struct display_name name;
+
+    if (subject.series[0] == '\0' || series->is_placeholder) {
+        words.series = "the stream";
+    }
+    display_name_find(&set->hook->names, subject.stream, subject.series, &name);
+    if (name.unit[0] != '\0' && strspn(value, "+-.0123456789") != 0) {
+        (void)snprintf(words.unit, sizeof words.unit, " %s", name.unit);
+    }
+    (void)snprintf(words.value, sizeof words.value, "%s%s", value, words.unit);
+    return words;
+}
+
+static void describe_phase(const struct rule_set *set,
+                           const struct rule_series *series,
+                           char out[ALERT_RECORD_SIZE]) {
+    const struct rule_setting *setting = series->rule->setting;
+    const struct rule_words words = rule_series_words(set, series);
+    const char *since = UTC_TEXT(series->since_ms / 1000, SECOND);
+    char hint[HOOK_TEXT_SIZE];
+
+    if (series->phase != RULE_FIRING) {
+        (void)snprintf(
+            out, ALERT_RECORD_SIZE, "rule %s has recovered: %s is %s",
+            words.rule, words.series,
+            setting->is_no_data ? "sending data again" : words.value);
+    } else if (series->is_placeholder) {
+        const char *problem = rule_explain(series->rule, hint);
+
+        (void)snprintf(out, ALERT_RECORD_SIZE,
+                       "rule %s is firing: no data has matched it since %s: %s",
+                       words.rule, since,
+                       problem != NULL ? problem : "check the device");
+    } else if (setting->is_no_data) {
+        (void)snprintf(out, ALERT_RECORD_SIZE,
+                       "rule %s is firing: %s has sent no data since %s",
+                       words.rule, words.series, since);
+    } else {
+        (void)snprintf(out, ALERT_RECORD_SIZE,
+                       "rule %s is firing: %s is %s%s%s since %s (value %s)",
+                       words.rule, words.series, setting->comparison->phrase,
+                       setting->limit_text, words.unit, since, words.value);
+    }
+}
+
+/* ---- alerts and events -------------------------------------------------- */
+
+struct alert_key rule_series_key(const struct rule_set *set,
+                                 const struct rule_series *series) {
+    struct rule_subject subject = rule_state_subject(&set->state, series);
+
+    return (struct alert_key){ALERT_RULE, subject.stream,
+                              series->is_placeholder ? "" : subject.series,
+                              alert_hash(0, subject.rule)};
+}
+
+void rule_series_list(struct rule_set *set, const struct rule_series *series) {
+    const struct rule_setting *setting = series->rule->setting;
+    const struct alert_key key = rule_series_key(set, series);
+    const struct alert *known = alert_list_find(&set->hook->alerts.list, &key);
+    const struct rule_words words = rule_series_words(set, series);
+    bool has_duration = setting->duration_text != NULL;
+    char text[ALERT_TEXT_SIZE];
+
+    /* A crash can lose the journal's last second. */
+    if (known != NULL && known->start_s != series->since_ms / 1000) {
+        alert_store_end(&set->hook->alerts, key, series->since_ms / 1000);
+    }
+    if (setting->is_no_data) {
+        (void)snprintf(text, sizeof text, "%s: no data for %s", setting->name,
+                       setting->duration_text);
+    } else {
+        (void)snprintf(text, sizeof text, "%s: %s%s%s%s%s (value %s)",
+                       setting->name, setting->comparison->phrase,
+                       setting->limit_text, words.unit,
+                       has_duration ? " for " : "",
+                       has_duration ? setting->duration_text : "", words.value);
+    }
+    alert_store_raise(&set->hook->alerts, key, series->since_ms / 1000, text);
+}
+
+void rule_series_send(struct rule_set *set, struct rule_series *series,
+                      struct hook_event event) {
+    char text[HOOK_TEXT_SIZE];
+
+    rule_text_copy(event.text, text, sizeof text);
+    event.text = text;
+    hook_send(set->hook, &event);
+    rule_state_touch(&set->state, series);
+}
+
+static void send_phase(struct rule_set *set, struct rule_series *series,
+                       const char *text) {
+    series->is_reported = series->phase == RULE_FIRING;
+    rule_series_send(set, series,
+                     (struct hook_event){
+                         .kind = series->is_reported ? "firing" : "recovered",
+                         .key = rule_series_key(set, series),
+                         .text = text});
+}
+
+bool rule_series_notify(struct rule_set *set, struct rule_series *series) {
+    bool is_firing = series->phase == RULE_FIRING;
+    char text[ALERT_RECORD_SIZE];
+
+    /* A postponed recovery is not sent while the condition is met again. */
+    if (series->phase == RULE_PENDING || is_firing == series->is_reported ||
+        (is_firing && series->is_backlog) ||
+        hook_is_silenced(set->hook, rule_series_key(set, series))) {
+        return false;
+    }
+    /* By the sender's clock, so that a batch loses no excursion. */
+    if (is_firing && !event_limit_take(&series->quota, FIRINGS_MAX,
+                                       series->last_ms / 1000 + wall_clock_s() -
+                                           series->seen_s)) {
+        return false;
+    }
+    describe_phase(set, series, text);
+    send_phase(set, series, text);
+    return true;
+}
+
+void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
+                           enum rule_phase phase) {
+    const struct alert_key key = rule_series_key(set, series);
+    bool was_firing = series->phase == RULE_FIRING;
+
+    series->rule->counts[series->phase]--;
+    series->rule->counts[phase]++;
+    series->phase = phase;
+    rule_state_touch(&set->state, series);
+    if (phase == RULE_FIRING) {
+        series->rule->fired_count += !(series->is_late && series->is_backlog);
+        rule_series_list(set, series);
+    } else if (was_firing) {
+        alert_store_end(&set->hook->alerts, key, series->last_ms / 1000);
+    } else {
+        return;
+    }
+    if (!rule_series_notify(set, series) &&
+        event_limit_take(&set->log_quota, RECORDER_EVENTS_MAX,
+                         wall_clock_s())) {
+        char text[ALERT_RECORD_SIZE];
+
+        describe_phase(set, series, text);
+        news("%s: %s; not sent%s", key.stream, text,
+             hook_is_silenced(set->hook, key) ? ": silenced"
+             : series->is_backlog             ? ": late row"
+             : was_firing                     ? ""
+                          : ": too frequent; add for or clear to the rule");
+    }
+}
+
+void rule_series_retire(struct rule_set *set, struct rule_series *series,
+                        const char *reason) {
+    rule_readings_end_loss(set, series, reason);
+    if (series->rule != NULL) {
+        series->rule->counts[series->phase]--;
+        series->rule->has_placeholder &= !series->is_placeholder;
+    }
+    series->phase = RULE_OK;
+    alert_store_end(&set->hook->alerts, rule_series_key(set, series),
+                    wall_clock_s());
+    if (series->is_reported) {
+        const struct rule_words words = rule_series_words(set, series);
+        char text[ALERT_RECORD_SIZE];
+
+        (void)snprintf(text, sizeof text, "rule %s ended for %s: %s",
+                       words.rule, words.series, reason);
+        send_phase(set, series, text);
+    }
+    series->rule = NULL;
+    series->is_foreign = false;
+}

@@ -1,0 +1,132 @@
+/*
+ * rule_private.h: what the files of the rule engine share.
+ *
+ * Module: recorder/monitor. Spec: spec/alerts.md 7.
+ */
+#ifndef QRES_HOST_RULE_PRIVATE_H
+#define QRES_HOST_RULE_PRIVATE_H
+
+#include "display_names.h"
+#include "rule_set.h"
+
+/* A single burst that reaches further back is an import. */
+#define RULE_FIRST_BATCH_MAX_S 7200
+
+static inline int64_t rule_min(int64_t a, int64_t b) {
+    return a < b ? a : b;
+}
+
+static inline int64_t rule_max(int64_t a, int64_t b) {
+    return a > b ? a : b;
+}
+
+/* ==== Rule state (rule_state.c) =========================================== */
+
+/* Adds a zeroed series if it is new. NULL beyond the limit or the memory. */
+struct rule_series *rule_state_claim(struct rule_state *state,
+                                     const struct rule_subject *subject);
+/* NULL if it is unknown. */
+struct rule_series *rule_state_find(struct rule_state *state,
+                                    const struct rule_subject *subject);
+/* The next flush saves the series. */
+void rule_state_touch(struct rule_state *state, struct rule_series *series);
+/* Removes the series without a rule, and rewrites the file. */
+void rule_state_sweep(struct rule_state *state);
+
+/* Adds the valid records of a text from state_file_read(), which it splits. */
+void rule_state_parse(struct rule_state *state, const struct qres_buffer *text);
+/* Durably replaces the file. Logs a failure. */
+void rule_state_rewrite(struct rule_state *state);
+/* Leaves it empty. */
+void rule_state_free(struct rule_state *state);
+
+/* Sends the events that release 0.5 queued in such a text, which it splits. */
+void rule_upgrade_events(struct hook *hook, const struct qres_buffer *text);
+
+/* ==== Matching (rule_match.c) ============================================= */
+
+/* A value, compared with a rule. */
+struct rule_sample {
+    const struct rule_row *row;
+    const struct series_value *value;
+    bool is_unknown;
+    bool meets_limit;
+    bool meets_clear; /* it keeps a firing rule firing */
+};
+
+/* Finds or adds a series of the rule. NULL if there is no room. */
+struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
+                                      const char *stream, const char *label);
+void rule_note_match(struct rule *rule, enum rule_match match);
+bool rule_set_names_stream(const struct rule_set *set, const char *stream);
+
+/* ==== Stored values (rule_scan.c) ========================================= */
+
+void rule_scan_start(struct rule_set *set, const struct string_array *streams);
+void rule_scan_stop(struct rule_set *set);
+
+/* ==== Time (rule_series.c) ================================================ */
+
+void rule_series_put(struct rule_set *set, struct rule_series *series,
+                     const struct rule_sample *sample);
+/* The newest stored sample. If it meets the limit, all since `since_ms` do. */
+void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
+                            const struct rule_sample *sample, int64_t since_ms);
+/* Fires if the held value completes the duration, and sends what is due. */
+void rule_series_tick(struct rule_set *set, struct rule_series *series,
+                      int64_t now_s);
+/* How long the sender's rows usually take to arrive. */
+int64_t rule_series_delay_s(const struct rule_series *series);
+/* How long the last value is known to have held. */
+int64_t rule_series_held_s(const struct rule_series *series, int64_t now_s);
+/* False while more rows of a burst, or those queued at the start, may come. */
+bool rule_series_is_settled(const struct rule_set *set,
+                            const struct rule_series *series, int64_t now_s);
+
+/* ==== Alerts and events (rule_alerts.c) =================================== */
+
+/* The parts of a message. */
+struct rule_words {
+    const char *rule;
+    const char *series;
+    char unit[DISPLAY_UNIT_SIZE + 1];                /* after a space; or "" */
+    char value[RULE_VALUE_SIZE + DISPLAY_UNIT_SIZE]; /* with the unit */
+};
+
+/* Truncates between UTF-8 characters. */
+void rule_text_copy(const char *text, char *out, size_t out_size);
+void rule_value_keep(struct rule_value *kept, const struct series_value *value);
+struct rule_words rule_series_words(const struct rule_set *set,
+                                    const struct rule_series *series);
+
+struct alert_key rule_series_key(const struct rule_set *set,
+                                 const struct rule_series *series);
+/* Raises the alert of a firing series. */
+void rule_series_list(struct rule_set *set, const struct rule_series *series);
+void rule_series_send(struct rule_set *set, struct rule_series *series,
+                      struct hook_event event);
+/* Sends its phase. False if that is not due, or has to wait. */
+bool rule_series_notify(struct rule_set *set, struct rule_series *series);
+void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
+                           enum rule_phase phase);
+/* Ends its alerts, and leaves it to rule_state_sweep(). */
+void rule_series_retire(struct rule_set *set, struct rule_series *series,
+                        const char *reason);
+
+/* ==== Lost readings (rule_readings.c) ===================================== */
+
+/* The time after which the next value is overdue; 0: never. */
+int64_t rule_readings_hold_s(const struct rule_set *set,
+                             const struct rule_series *series);
+void rule_readings_check(struct rule_set *set, int64_t now_s);
+struct alert_key rule_readings_key(const struct rule_set *set,
+                                   const struct rule_series *series);
+void rule_readings_list(struct rule_set *set, const struct rule_series *series);
+/* `remark` is appended to the message. */
+void rule_readings_notify(struct rule_set *set, struct rule_series *series,
+                          const char *remark);
+/* `reason` is NULL if a value has arrived. */
+void rule_readings_end_loss(struct rule_set *set, struct rule_series *series,
+                            const char *reason);
+
+#endif

@@ -1,0 +1,287 @@
+/*
+ * rule_readings.c: reports rules that have lost their readings.
+ *
+ * Module: recorder/monitor. Spec: spec/alerts.md 7.4. Such a rule cannot fire,
+ * which must not be mistaken for good news.
+ */
+#include "behaviour_table.h"
+#include "recorder_monitor_private.h"
+#include "rule_private.h"
+#include "settings.h"
+#include "wall_clock.h"
+
+#define UNKNOWN_MAX_S 900 /* outlasts a failed reading or a hub's restart */
+#define HOLD_MIN_S    300
+#define MISSED_MAX    4 /* samples in a row */
+#define IN_OUTAGE_MAX 3 /* reports while no row at all arrives */
+
+struct device_loss {
+    int64_t reported_s; /* the latest report; or 0 */
+    uint32_t count;     /* of series without readings */
+};
+
+/* The devices with a series that lacks data. */
+struct loss_survey {
+    struct name_table names;
+    ARRAY(struct device_loss) devices;
+};
+
+/* ---- alerts and events -------------------------------------------------- */
+
+struct alert_key rule_readings_key(const struct rule_set *set,
+                                   const struct rule_series *series) {
+    struct alert_key key = rule_series_key(set, series);
+
+    key.node = 0;
+    return key;
+}
+
+int64_t rule_readings_since_s(const struct rule_series *series) {
+    return series->unknown_s != 0
+               ? series->unknown_s
+               : rule_min(series->last_ms / 1000, series->seen_s);
+}
+
+void rule_readings_list(struct rule_set *set,
+                        const struct rule_series *series) {
+    char text[ALERT_TEXT_SIZE];
+
+    (void)snprintf(text, sizeof text, "%s: no readings; check the sensor",
+                   series->rule->setting->name);
+    alert_store_raise(&set->hook->alerts, rule_readings_key(set, series),
+                      rule_readings_since_s(series), text);
+}
+
+static void send_event(struct rule_set *set, struct rule_series *series,
+                       const char *kind, const char *text) {
+    const struct hook_event event = {
+        .kind = kind, .key = rule_readings_key(set, series), .text = text};
+
+    if (hook_is_silenced(set->hook, event.key)) {
+        news("%s: %s; not sent: silenced", event.key.stream, text);
+    } else {
+        rule_series_send(set, series, event);
+    }
+}
+
+void rule_readings_notify(struct rule_set *set, struct rule_series *series,
+                          const char *remark) {
+    const struct rule_words words = rule_series_words(set, series);
+    char text[ALERT_RECORD_SIZE];
+
+    (void)snprintf(text, sizeof text,
+                   "rule %s has no readings: %s has had no %svalue since %s "
+                   "(last value %s)%s",
+                   words.rule, words.series,
+                   series->unknown_s != 0 ? "valid " : "",
+                   UTC_TEXT(rule_readings_since_s(series), SECOND),
+                   words.value[0] != '\0' ? words.value : "unknown", remark);
+    send_event(set, series, "missing", text);
+}
+
+void rule_readings_end_loss(struct rule_set *set, struct rule_series *series,
+                            const char *reason) {
+    if (series->loss == LOSS_REPORTED) {
+        const struct rule_words words = rule_series_words(set, series);
+        char text[ALERT_RECORD_SIZE];
+
+        if (reason != NULL) {
+            (void)snprintf(text, sizeof text, "rule %s ended for %s: %s",
+                           words.rule, words.series, reason);
+        } else {
+            (void)snprintf(text, sizeof text,
+                           "rule %s has readings again: %s is %s", words.rule,
+                           words.series, words.value);
+        }
+        alert_store_end(&set->hook->alerts, rule_readings_key(set, series),
+                        wall_clock_s());
+        send_event(set, series, "healthy", text);
+    }
+    if (series->rule != NULL) {
+        series->rule->lost_count -= series->loss != LOSS_NONE;
+    }
+    if (series->loss != LOSS_NONE || series->is_unknown_saved) {
+        rule_state_touch(&set->state, series);
+    }
+    series->loss = LOSS_NONE;
+    series->unknown_s = series->lost_s = 0;
+}
+
+/* ---- detection ---------------------------------------------------------- */
+
+static struct behaviour find_behaviour(const struct rule_set *set,
+                                       const struct rule_series *series) {
+    struct rule_subject subject = rule_state_subject(&set->state, series);
+
+    return behaviour_find(set->hook->behaviours, subject.stream,
+                          subject.series);
+}
+
+/* A series with a rule matters, so it gets less time than its model allows. */
+static int64_t shorten_hold_s(struct behaviour known,
+                              const struct rule_series *series) {
+    if (known.has_set_hold) {
+        return known.hold_s;
+    }
+    if (known.is_paced) {
+        return rule_min(known.hold_s, MISSED_MAX * known.gap_s);
+    }
+    return series->present_rows == RULE_PRESENT_ROWS &&
+                   series->absent_rows == RULE_ABSENT_ROWS
+               ? UNKNOWN_MAX_S
+               : known.hold_s;
+}
+
+int64_t rule_readings_hold_s(const struct rule_set *set,
+                             const struct rule_series *series) {
+    int64_t hold_s = shorten_hold_s(find_behaviour(set, series), series);
+    /* The last burst may be the first of regular batches. */
+    int64_t batch_s = series->delays_s[0] <= RULE_FIRST_BATCH_MAX_S
+                          ? series->delays_s[0] - rule_series_delay_s(series)
+                          : 0;
+
+    return hold_s != 0 ? rule_max(hold_s, HOLD_MIN_S) + rule_max(batch_s, 0)
+                       : 0;
+}
+
+/* In a sparse table, nulls fill the rows before and after each value. */
+static bool is_sparse(const struct rule_series *series) {
+    return series->follows_unknowns && series->has_unknowns &&
+           series->unknown_s - series->last_ms / 1000 <= UNKNOWN_MAX_S;
+}
+
+static bool has_lost_readings(const struct rule_set *set,
+                              const struct rule_series *series, int64_t now_s) {
+    int64_t held_s = rule_series_held_s(series, now_s);
+    int64_t hold_s;
+
+    if (series->is_restored) {
+        held_s = rule_min(
+            held_s, llabs(now_s - set->state.listening_s) -
+                        rule_min(rule_series_delay_s(series), series->pause_s));
+    }
+    if (held_s <= HOLD_MIN_S || !rule_series_is_settled(set, series, now_s)) {
+        return false;
+    }
+    if (series->unknown_s != 0 && !is_sparse(series) &&
+        now_s - series->unknown_s >
+            UNKNOWN_MAX_S + rule_series_delay_s(series)) {
+        struct behaviour known = find_behaviour(set, series);
+
+        /* An inverter, for example, has no values every night. */
+        return known.has_set_hold
+                   ? known.hold_s != 0 && held_s > known.hold_s
+                   : !known.is_paced || held_s > known.gap_s * 5 / 4;
+    }
+    hold_s = rule_readings_hold_s(set, series);
+    return hold_s != 0 && held_s > hold_s;
+}
+
+/* ---- one report per device ---------------------------------------------- */
+
+/* NULL without memory. */
+static struct device_loss *claim_device(struct loss_survey *survey,
+                                        const char *stream,
+                                        const char *series) {
+    const char *key = strchr(series, '{');
+    char name[2 * ALERT_TEXT_SIZE];
+    uint32_t number;
+
+    (void)snprintf(name, sizeof name, "%s\t%s", stream, key != NULL ? key : "");
+    number = name_table_find(&survey->names, qres_cell_of(name));
+    if (number == NAME_NONE &&
+        ARRAY_PAD(&survey->devices, (size_t)survey->names.count + 1) ==
+            QRES_OK) {
+        number = name_table_add(&survey->names, qres_cell_of(name));
+    }
+    return number != NAME_NONE ? &survey->devices.items[number] : NULL;
+}
+
+/* A firing `no data` rule reports the series that stopped with its own. */
+static void survey_series(struct loss_survey *survey,
+                          const struct rule_set *set,
+                          const struct rule_series *series) {
+    bool is_silent = series->rule != NULL &&
+                     series->rule->setting->is_no_data &&
+                     series->phase == RULE_FIRING && !series->is_placeholder;
+    struct rule_subject subject;
+    struct device_loss *device;
+
+    if (series->rule == NULL || (series->loss == LOSS_NONE && !is_silent)) {
+        return;
+    }
+    subject = rule_state_subject(&set->state, series);
+    device = claim_device(survey, subject.stream, subject.series);
+    if (device != NULL) {
+        int64_t reported_s = is_silent ? series->seen_s + HOLD_MIN_S
+                             : series->loss == LOSS_REPORTED ? series->lost_s
+                                                             : 0;
+
+        device->reported_s = rule_max(device->reported_s, reported_s);
+        device->count += !is_silent;
+    }
+}
+
+static void report_loss(struct loss_survey *survey, struct rule_set *set,
+                        struct rule_series *series, int64_t now_s) {
+    struct rule_subject subject = rule_state_subject(&set->state, series);
+    struct device_loss *device =
+        claim_device(survey, subject.stream, subject.series);
+
+    if (device == NULL) {
+        return;
+    }
+    if (series->seen_s <= device->reported_s ||
+        set->losses_since_row >= IN_OUTAGE_MAX) {
+        series->lost_s = now_s;
+        return;
+    }
+    /* The other series of a device that has returned need time to follow. */
+    if ((series->lost_s != 0 &&
+         llabs(now_s - rule_max(series->lost_s, set->ready_s)) <
+             rule_max(rule_readings_hold_s(set, series), HOLD_MIN_S)) ||
+        !event_limit_take(&set->loss_quota, RECORDER_EVENTS_MAX, now_s)) {
+        return;
+    }
+    series->loss = LOSS_REPORTED;
+    series->lost_s = device->reported_s = now_s;
+    rule_state_touch(&set->state, series);
+    rule_readings_list(set, series);
+    rule_readings_notify(set, series,
+                         ++set->losses_since_row == IN_OUTAGE_MAX
+                             ? "; more devices may be affected"
+                         : device->count > 1
+                             ? "; other checks of this device have none either"
+                             : "");
+}
+
+void rule_readings_check(struct rule_set *set, int64_t now_s) {
+    struct rule_series *all = set->state.series.items;
+    size_t count = set->state.series.count;
+    struct loss_survey survey = {0};
+
+    for (size_t i = 0; i < count; i++) {
+        struct rule_series *series = &all[i];
+
+        if (series->rule != NULL && series->loss == LOSS_NONE &&
+            !series->rule->setting->is_no_data &&
+            has_lost_readings(set, series, now_s)) {
+            series->loss = LOSS_UNREPORTED;
+            series->rule->lost_count++;
+            rule_state_touch(&set->state, series);
+        }
+        /* Saving it with the row would cost a sync for each null. */
+        if (series->unknown_s != 0 && !series->is_unknown_saved &&
+            !series->follows_unknowns) {
+            rule_state_touch(&set->state, series);
+        }
+        survey_series(&survey, set, series);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (all[i].rule != NULL && all[i].loss == LOSS_UNREPORTED) {
+            report_loss(&survey, set, &all[i], now_s);
+        }
+    }
+    name_table_free(&survey.names);
+    ARRAY_FREE(&survey.devices);
+}

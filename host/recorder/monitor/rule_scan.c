@@ -1,0 +1,233 @@
+/*
+ * rule_scan.c: starts the rules from the newest stored values.
+ *
+ * Module: recorder/monitor. Spec: spec/alerts.md 7.5. A child process reads the
+ * rows, so that ingestion never waits for the archive. It prints a line for
+ * each series, and one for each rule.
+ */
+#include <inttypes.h>
+#include <signal.h>
+
+#include "behaviour_table.h"
+#include "own_program.h"
+#include "recorder_monitor_private.h"
+#include "rule_private.h"
+#include "settings.h"
+#include "wall_clock.h"
+
+#define STREAM_ROW_COUNT 1000000
+#define OUTPUT_SIZE      65536
+
+enum scan_field {
+    SCAN_RULE,
+    SCAN_LEVEL, /* thresholds met: clear, limit; alone, an enum rule_match */
+    SCAN_SINCE,
+    SCAN_LAST,
+    SCAN_STREAM,
+    SCAN_SERIES,
+    SCAN_VALUE,
+    SCAN_FIELD_COUNT
+};
+
+/* ---- the child ---------------------------------------------------------- */
+
+struct rule_scan {
+    struct rule_set set; /* first, for keep_sample() */
+    const char *stream;
+    struct u32_array levels; /* of each series */
+};
+
+static void keep_sample(struct rule_set *set, struct rule_series *series,
+                        const struct rule_sample *sample) {
+    struct u32_array *levels = &((struct rule_scan *)set)->levels;
+    size_t number = (size_t)(series - set->state.series.items);
+
+    if (sample->is_unknown || sample->row->time_ms < series->last_ms ||
+        ARRAY_PAD(levels, number + 1) != QRES_OK) {
+        return;
+    }
+    if (levels->items[number] != 2) {
+        series->since_ms = sample->row->time_ms;
+    }
+    levels->items[number] =
+        (uint32_t)(sample->meets_clear + sample->meets_limit);
+    series->last_ms = sample->row->time_ms;
+    rule_value_keep(&series->value, sample->value);
+}
+
+static void match_stored_row(void *context, const struct series_row *row,
+                             bool is_table) {
+    struct rule_scan *scan = context;
+    const struct rule_row origin = {.stream = scan->stream,
+                                    .time_ms = row->time_ns / 1000000};
+
+    (void)is_table;
+    rule_set_put_series(&scan->set, &origin, row);
+}
+
+static void scan_stream(struct rule_scan *scan, const char *stream) {
+    struct rule_set *set = &scan->set;
+    const struct recent_rows request = {.state = set->directory,
+                                        .stream = stream,
+                                        .end_s = wall_clock_s() + 1,
+                                        .row_count = STREAM_ROW_COUNT,
+                                        .has_fields = true,
+                                        .put = match_stored_row,
+                                        .context = scan};
+
+    scan->stream = stream;
+    recent_rows_visit(&request);
+    for (size_t i = 0; i < scan->levels.count; i++) {
+        const struct rule_series *series = &set->state.series.items[i];
+        char value[RULE_VALUE_SIZE];
+
+        (void)printf("%td\t%" PRIu32 "\t%" PRId64 "\t%" PRId64 "\t%s\t%s\t%s\n",
+                     series->rule - set->rules.items, scan->levels.items[i],
+                     series->since_ms, series->last_ms, stream,
+                     rule_state_subject(&set->state, series).series,
+                     rule_value_text(&series->value, value));
+    }
+    (void)fflush(stdout);
+    rule_state_free(&set->state);
+    ARRAY_FREE(&scan->levels);
+}
+
+int rule_scan_print(char **words) {
+    struct rule_scan scan = {
+        .set = {.directory = *words++, .on_sample = keep_sample}};
+    struct rule_setting *settings = NULL;
+    bool has_failed = false;
+
+    for (; *words != NULL && **words != '\0' && !has_failed; words++) {
+        const char *remedy;
+        struct rule_setting *setting = rule_setting_parse(*words, &remedy);
+
+        has_failed = setting == NULL;
+        if (setting != NULL) {
+            setting->next = settings;
+            settings = setting;
+            has_failed =
+                ARRAY_PUSH(&scan.set.rules,
+                           (struct rule){.setting = setting}) != QRES_OK;
+        }
+    }
+    for (; *words != NULL && !has_failed; words++) {
+        if (**words != '\0' && rule_set_names_stream(&scan.set, *words)) {
+            scan_stream(&scan, *words);
+        }
+    }
+    for (size_t i = 0; i < scan.set.rules.count; i++) {
+        (void)printf("%zu\t%d\n", i, (int)scan.set.rules.items[i].match);
+    }
+    rule_set_close(&scan.set);
+    rule_setting_free_list(settings);
+    return has_failed || fflush(stdout) != 0;
+}
+
+/* ---- the recorder ------------------------------------------------------- */
+
+static void restore_value(struct rule_set *set, struct rule *rule,
+                          char **fields, int64_t level) {
+    const struct series_value value =
+        value_of_text(qres_cell_of(fields[SCAN_VALUE]));
+    struct rule_row row = {.stream = fields[SCAN_STREAM],
+                           .now_s = wall_clock_s()};
+    const struct rule_sample sample = {.row = &row,
+                                       .value = &value,
+                                       .meets_clear = level >= 1,
+                                       .meets_limit = level == 2};
+    struct rule_series *series;
+    int64_t since_ms;
+
+    if (!scalar_parse_integer(fields[SCAN_LAST],
+                              rule_max(row.now_s - ALERT_EXPIRY_S, 1) * 1000,
+                              ALERT_TIME_MAX_S * 1000, &row.time_ms) ||
+        !scalar_parse_integer(fields[SCAN_SINCE], 0, row.time_ms, &since_ms)) {
+        return;
+    }
+    series = rule_claim_series(set, rule, row.stream, fields[SCAN_SERIES]);
+    if (series != NULL) {
+        rule_series_put_stored(set, series, &sample, since_ms);
+    }
+}
+
+static void read_scan_line(struct rule_set *set, char *line) {
+    bool has_value = strchr(line, '\t') != strrchr(line, '\t');
+    char *fields[SCAN_FIELD_COUNT];
+    int64_t number;
+    int64_t level;
+
+    if (!alert_split(line, fields, has_value ? SCAN_FIELD_COUNT : SCAN_SINCE) ||
+        !scalar_parse_integer(fields[SCAN_RULE], 0,
+                              (int64_t)set->rules.count - 1, &number) ||
+        !scalar_parse_integer(fields[SCAN_LEVEL], 0, MATCH_FIELD, &level)) {
+        return;
+    }
+    if (has_value) {
+        restore_value(set, &set->rules.items[number], fields, level);
+    } else {
+        rule_note_match(&set->rules.items[number], (enum rule_match)level);
+    }
+}
+
+static size_t on_scan_lines(void *context, void *output, size_t size) {
+    char *text = output;
+    size_t used = 0;
+
+    for (char *end; (end = memchr(text + used, '\n', size - used)) != NULL;
+         used = (size_t)(end + 1 - text)) {
+        *end = '\0';
+        read_scan_line(context, text + used);
+    }
+    return used;
+}
+
+static void log_unread_values(const char *reason) {
+    news("cannot read the stored values for the rules: %s; new rules start "
+         "with the next row",
+         reason);
+}
+
+static void on_scan_exit(void *context, const struct child_result *result) {
+    const struct rule_set *set = context;
+
+    if (result->has_failed &&
+        !uv_is_closing((const uv_handle_t *)&set->check)) {
+        log_unread_values(result->failure);
+    }
+}
+
+void rule_scan_start(struct rule_set *set, const struct string_array *streams) {
+    const char **words =
+        calloc(set->rules.count + streams->count + 3, sizeof *words);
+    const struct child_config config = {.loop = set->hook->loop,
+                                        .subcommand = RULE_SCAN_OPTION,
+                                        .arguments = words,
+                                        .priority = UV_PRIORITY_BELOW_NORMAL,
+                                        .ends_with_parent = true,
+                                        .output_max = OUTPUT_SIZE,
+                                        .on_output = on_scan_lines,
+                                        .on_end = on_scan_exit,
+                                        .context = set};
+    int result = UV_ENOMEM;
+
+    if (words != NULL) {
+        size_t count = 0;
+
+        words[count++] = set->directory;
+        for (size_t i = 0; i < set->rules.count; i++) {
+            words[count++] = set->rules.items[i].setting->text;
+        }
+        words[count++] = "";
+        memcpy(words + count, streams->items, streams->count * sizeof *words);
+        result = own_program_start(&set->scan, config);
+    }
+    if (result != 0) {
+        log_unread_values(uv_strerror(result));
+    }
+    free(words);
+}
+
+void rule_scan_stop(struct rule_set *set) {
+    child_kill(set->scan, SIGKILL);
+}
