@@ -123,7 +123,8 @@ def device_text_stays_text(node):
                              "--smtp", f"smtp://127.0.0.1:{box.port}"))
         node.wait_for(lambda: len(box.envelopes) == len(hook.posts) == len(NAMES))
     expect(sorted(each["title"] for each in hook.posts), TITLES)
-    expect({mail["Subject"]: mail.get_content().splitlines() for mail in box.messages()},
+    expect({mail["Subject"]: mail.get_content().splitlines()
+            for mail in box.messages()},
            {each["title"]: each["message"].splitlines() for each in hook.posts})
     expect(len({tuple(mail.keys()) for mail in box.messages()}), 1)
     for raw in (each.content for each in box.envelopes):
@@ -233,7 +234,7 @@ def secrets_stay_private_while_delivery_fails(node):
     node.wait_for(lambda: any("kind" in each for each in hook.refused))
     texts = [server.ask("POST", ROUTE).text, json.dumps(node.status()),
              server.ask("GET", "/metrics").text, server.ask("GET", "/health").text,
-             run_program("qresd", "--influx", "yes", "--http", "0", "--show", *words).stdout]
+             run_program("qresd", "--stdin", "x", "--show", *words).stdout]
     assert f"ntfy = {hook.url}/*** " in texts[-1]
     node.crash(server.process)
     files = [node.folder / "environment", *filter(Path.is_file, node.state.rglob("*"))]

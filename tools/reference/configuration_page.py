@@ -25,6 +25,7 @@ These keys also belong in a `[stream NAME]` section. See
 These keys belong in a `[stream NAME]` section. Each stream has exactly one source:
 `stdin`, `follow`, `udp`, `post` or `topic`. On the command line, the stream name is
 part of the argument, as in `--stdin cpu` or `--udp hut=5140`.""",
+    "Notification keys": "See [Get alerts](../guides/alerting.md).",
     "MQTT keys": "See [Record MQTT topics](../guides/mqtt.md).",
     "Forwarding keys": """\
 Each `forward-*` key belongs to the preceding `forward`. See
@@ -63,7 +64,7 @@ value. An invalid line prevents startup and is reported with its line number.
 | Line | `KEY = VALUE` or `[SECTION]`, up to 1 MiB. Surrounding spaces are ignored. |
 | Comment | A line that starts with `;` or `#`, or the rest of a line after a space and `;`. |
 | Quotes | Needed only if a value contains a space and `;`. Otherwise they are part of the value, except in `exec`. |
-| Repeated key | An error, even if one use is on the command line. The exceptions are `join`, `topic`, `schema`, `predictor` and the keys of a `forward` target. |
+| Repeated key | An error, even if one use is on the command line. The exceptions are `join`, `topic`, `schema`, `predictor`, `email`, and the keys of a `forward`, `ntfy` or `webhook` target. |
 | `[stream NAME]` | Holds the stream keys. `NAME` has 1 to 100 letters, digits, `-`, `_` or `.`, and does not start with `.`. Put all other keys before the first section, or in one of the two below. |
 | `[stream NAME/PART]` | One of several sources whose rows are joined into the stream `NAME`. |
 | `[privacy]` | Optional. Here `epsilon` means `privacy`, and the `privacy-` prefix can be omitted. |

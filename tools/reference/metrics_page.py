@@ -114,8 +114,8 @@ EVENTS = {
         "test": "Sent by `qresd --check-notifications` or the dashboard's button.",
     },
     "Broker events": {
-        "broker-lost": "The MQTT broker has been unreachable for a minute. `stream` is "
-        "`mqtt`, and the text has the cause.",
+        "broker-lost": "The MQTT broker has been unreachable for a minute. The text "
+        "has the cause.",
         "broker-back": "The connection is restored after `broker-lost`.",
     },
     "WebSocket events": {
@@ -126,7 +126,8 @@ EVENTS = {
 
 INTRODUCTIONS = {
     "Notification events": """\
-Only the affected target receives this event. Its `stream` is `notifications`.""",
+Only targets receive these events. Their `stream` is `notifications`.""",
+    "Broker events": "In these events, `stream` is `mqtt`.",
     "Stream events": """\
 These are detected as rows arrive. The text names a series as `FIELD{KEY}` and a device
 as `{KEY}`. Booleans, strings, retries and late rows are not checked for anomalies or
@@ -292,6 +293,8 @@ def event_kinds(root: Path) -> set[str]:
         ):
             kinds.update(literals(argument))
     server = read_code(root / "host/protocol/http/http_events.c")
+    check = read_code(recorder / "notify/target_check.c")
+    kinds.update(re.findall(r'\.kind = "([^"]+)"', check))
     return kinds | set(re.findall(r'"kind", "([^"]+)"', server))
 
 

@@ -19,7 +19,7 @@
 #include "wall_clock.h"
 
 #define REPLACEMENT_CHARACTER "\xef\xbf\xbd"
-#define TITLE_SHOWN_SIZE      200 /* receivers accept 250 bytes, with "Reminder: " */
+#define TITLE_SHOWN_SIZE      200 /* some receivers accept only 250 bytes */
 #define PIECE_SIZE            64
 
 /* A string that is truncated between characters. */

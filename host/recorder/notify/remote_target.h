@@ -16,7 +16,7 @@
 
 struct notifier;
 
-/* Adds a target for each URL and each recipient. False after logging why not. */
+/* Adds a target for each URL and recipient. False after logging an error. */
 bool remote_targets_add(struct notifier *notifier,
                         const struct settings *settings,
                         struct uv_loop_s *loop);
