@@ -258,7 +258,7 @@ def hook_errors_are_logged(work):
         assert f"qresd: ./hook: {line}\n" in log, log
     log = run_hook(work, "head -c 200000 /dev/zero | tr '\\0' @ >&2; kill -KILL $$")
     assert "./hook: the exec program was terminated by signal 9" in log, log[-300:]
-    assert log.count("@") == 200000 * log.count("terminated by")
+    assert log.count("@") == 200000 * log.count("exec program was terminated by")
 
 
 def hook_outlives_the_recorder(work):

@@ -62,6 +62,7 @@ def one_cause_is_one_event_even_after_a_crash(node):
     journal = node.state / "alerts/journal"
     node.wait_for(lambda: journal.exists() and journal.read_bytes().endswith(b"\t2\n"))
     assert server.metric("qres_incidents_total") == 1
+    node.wait_for(lambda: node.status()["notifications"]["queued"] == 0)
     node.crash(server.process)
     server = Influx(node, *GROUPED, QRES_CLOCK=clock(time_of(NOW + 1)))
     server.write(fault + lines([NOW + 1], t=90, u=50, v=70))

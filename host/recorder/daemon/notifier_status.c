@@ -67,7 +67,11 @@ void notifier_status_write_health(const struct notifier *notifier,
 }
 
 void notifier_status_write_metrics(const struct notifier *notifier, FILE *out) {
-    static const char *const delivery_metrics[][3] = {
+    static const struct {
+        const char *name;
+        const char *type;
+        const char *help;
+    } delivery_metrics[] = {
         {"qres_notifications_queued", "gauge",
          "Notifications that wait for a target."},
         {"qres_notifications_failing", "gauge",
@@ -81,8 +85,8 @@ void notifier_status_write_metrics(const struct notifier *notifier, FILE *out) {
 
     for (size_t k = 0; k < sizeof delivery_metrics / sizeof delivery_metrics[0];
          k++) {
-        metric_begin(out, delivery_metrics[k][0], delivery_metrics[k][1],
-                     delivery_metrics[k][2]);
+        metric_begin(out, delivery_metrics[k].name, delivery_metrics[k].type,
+                     delivery_metrics[k].help);
         for (size_t i = 0; i < notifier->target_count; i++) {
             const struct notifier_target *target = &notifier->targets[i];
             const struct notify_lane *lane = &notifier->queue.lanes[i];
@@ -93,7 +97,7 @@ void notifier_status_write_metrics(const struct notifier *notifier, FILE *out) {
                 target->delivered_count, target->failed_count,
                 target->dropped_count};
 
-            metric_put(out, delivery_metrics[k][0], &label, 1,
+            metric_put(out, delivery_metrics[k].name, &label, 1,
                        (double)values[k]);
         }
     }

@@ -84,7 +84,7 @@ static void close_broker_target(void *context) {
     }
 }
 
-/* While the disk fails, the client reads no confirmations, so none is awaited. */
+/* It sends ahead, because the client reads nothing while the disk fails. */
 const struct target_type mqtt_target_type = {
     .name = "mqtt",
     .running_max = 500, /* half of the client's outbox */

@@ -162,7 +162,7 @@ static bool add_strike(const struct notify_attempt *attempt) {
     unsigned attempt_max = target->config.type->attempt_max;
 
     if (attempt_max != 0) {
-        /* Otherwise a program that always fails would fall ever further behind. */
+        /* A program that always fails must not fall ever further behind. */
         for (struct notify_entry *each = entry;
              each != NULL && !progress->is_extra; each = each->later) {
             each->progress[target->lane].strikes++;
@@ -171,7 +171,7 @@ static bool add_strike(const struct notify_attempt *attempt) {
 
                (attempt->is_cancelled && entry->later != NULL);
     }
-    /* A target that accepts all but this one rejects it, whatever it replies. */
+    /* A target that accepts all but this one has in effect rejected it. */
     progress->strikes += attempt->outcome == DELIVERY_REJECTED ||
                          (progress->attempts > SUSPECT_ATTEMPTS &&
                           !target->has_failed && entry->later != NULL);
