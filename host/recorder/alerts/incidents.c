@@ -20,6 +20,7 @@
 #define FAULT_SIZE (COLUMN_MAX + 16)
 #define NAMED_MAX  3 /* further columns in the text of an event */
 
+#define GROUPED       (1u << 14)
 #define STUCK_ANOMALY (1u << 15)
 #define OUTAGE_KINDS  (1u << ALERT_MISSING | 1u << ALERT_SILENT)
 #define STUCK_KINDS   (1u << ALERT_FROZEN | 1u << ALERT_STILL | STUCK_ANOMALY)
@@ -342,6 +343,44 @@ void incident_release(struct alert_store *store, const struct alert *fault) {
     }
 }
 
+/* ---- groups ------------------------------------------------------------- */
+
+static const struct alert *find_by_fault(struct alert_list *list,
+                                         const struct alert_key *fault) {
+    struct incident_match match;
+
+    begin_match(&match, fault);
+    alert_list_visit_key(list, &match.key, true, match_fault, &match);
+    return match.found;
+}
+
+void incident_set_grouped(struct alert_store *store, struct alert_key fault,
+                          bool is_grouped) {
+    const struct alert *found = find_by_fault(&store->list, &fault);
+    const struct alert *cause = alert_list_find(&store->list, &fault);
+
+    if (found != NULL && cause != NULL &&
+        (is_grouped ? found->incident.state == INCIDENT_PENDING
+                    : (found->incident.kinds & GROUPED) != 0)) {
+        struct alert alert = *found;
+
+        alert.text = cause->text;
+        alert.incident.kinds =
+            (alert.incident.kinds & ~GROUPED) | (is_grouped ? GROUPED : 0);
+        alert.incident.state =
+            is_grouped ? INCIDENT_REPORTED : INCIDENT_PENDING;
+        alert_store_put(store, &alert);
+    }
+}
+
+bool incident_is_grouped(struct alert_list *list, const struct alert *alert) {
+    if ((1u << alert->key.kind & OUTAGE_KINDS) != 0 &&
+        alert->end_s == ALERT_ACTIVE) {
+        alert = find_by_fault(list, &alert->key);
+    }
+    return alert != NULL && (alert->incident.kinds & GROUPED) != 0;
+}
+
 /* ---- events ------------------------------------------------------------- */
 
 struct incident_tick {
@@ -415,6 +454,7 @@ static void advance_incident(void *context, struct alert *active) {
         return;
     }
     if (incident->state == INCIDENT_REPORTED &&
+        (incident->kinds & GROUPED) == 0 &&
         (incident->kinds & FAULT_KINDS) != 0) {
         if (!report_incident(tick, &alert, true)) {
             return;

@@ -277,6 +277,15 @@ struct incident_finding {
 void incident_add(struct alert_store *store,
                   const struct incident_finding *finding);
 
+/*
+ * A grouped incident sends no events, because another one has the same cause.
+ * Call it after raising `fault`. An incident that was sent cannot be grouped.
+ */
+void incident_set_grouped(struct alert_store *store, struct alert_key fault,
+                          bool is_grouped);
+/* For an incident, or for an active fault in one. */
+bool incident_is_grouped(struct alert_list *list, const struct alert *alert);
+
 /* Reports an `incident` or `resolved` event. False: retry at the next tick. */
 typedef bool incident_reporter(void *context, const char *kind,
                                const struct alert *alert, const char *text);

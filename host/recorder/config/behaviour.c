@@ -22,7 +22,6 @@
 #define BEATS_MIN      4
 #define BEATS_MAX      64
 #define JITTER_MAX_S   30 /* shorter steps need not be regular to be samples */
-#define BUSY_GAP_S     (3 * HOUR_S)  /* it also works at night, like a fridge */
 #define SPARSE_GAP_S   (18 * HOUR_S) /* longer than a night */
 
 static int64_t longer_of(int64_t a, int64_t b) {
@@ -157,13 +156,15 @@ static inline void note_direction(struct series_habits *habits, double value) {
     }
     if (value > habits->last) {
         habits->mean_rise += (size - habits->mean_rise) / 8;
-        if (value > (double)habits->high) {
-            habits->high = to_float(value);
+        if (habits->last > (double)habits->high) {
+            habits->high = to_float(habits->last);
         }
     } else {
         count = 4 * value <= habits->last ? &habits->resets : &habits->falls;
         if (value < (double)habits->low) {
             habits->low = to_float(value);
+        } else if (value > (double)habits->high) {
+            habits->high = to_float(value);
         }
     }
     if (++*count == UINT16_MAX) {
@@ -258,14 +259,15 @@ static enum reporting judge_reporting(const struct series_habits *habits,
     bool never_repeats = 32 * habits->repeats <= habits->steps;
     int uneven = habits->early + habits->late;
 
-    if (rarely_repeats && ((habits->traits & TRAIT_ENTITY) != 0 ||
-                           (known->kind == VALUE_STATE && uneven != 0))) {
+    if (rarely_repeats &&
+        ((habits->traits & TRAIT_ENTITY) != 0 ||
+         (known->kind == VALUE_STATE && 4 * uneven > habits->steps))) {
         return REPORTING_ON_CHANGE;
     }
     if (habits->steps < STEP_COUNT_MIN) {
         return REPORTING_UNKNOWN;
     }
-    if (known->gap_s < JITTER_MAX_S) {
+    if (known->gap_s < JITTER_MAX_S && (habits->traits & TRAIT_ENTITY) == 0) {
         return REPORTING_SAMPLED;
     }
     /* Lost samples make steps late, but never early. */
@@ -321,14 +323,13 @@ static int64_t judge_change_hold(const struct series_habits *habits,
     bool is_mature = habits->span_s >= BEHAVIOUR_MATURE_S;
     bool is_counter = known->kind == VALUE_COUNTER;
     int64_t gap_s = known->gap_s;
-    int64_t generous_s = is_mature ? 8 * gap_s
-                         : is_counter
-                             ? SILENCE_DAY_S
-                             : 20 * recurrence_longest_s(&habits->gaps);
+    int64_t generous_s = is_counter  ? SILENCE_DAY_S
+                         : is_mature ? 8 * gap_s
+                                     : 20 * recurrence_longest_s(&habits->gaps);
 
     if (habits->steps < STEP_COUNT_MIN || known->kind == VALUE_STATE ||
         (!is_counter && is_saturated(habits)) ||
-        (known->can_idle && !(is_mature && gap_s <= BUSY_GAP_S))) {
+        (known->can_idle && !(is_mature && gap_s <= BEHAVIOUR_BUSY_S))) {
         return 0;
     }
     return longer_of(shorter_of(longer_of(generous_s, HOUR_S), SILENCE_DAY_S),

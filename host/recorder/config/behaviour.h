@@ -13,6 +13,7 @@
 #include "cadence.h"
 #include "series_settings.h"
 
+#define BEHAVIOUR_BUSY_S   (3 * 3600)   /* the gap of one that works at night */
 #define BEHAVIOUR_MATURE_S (3 * 86400)  /* of rows: nights have recurred */
 #define BEHAVIOUR_SPAN_S   (21 * 86400) /* weekends have, too */
 
@@ -49,7 +50,7 @@ enum {
 struct series_habits {
     double last; /* a hash for text */
     float low;
-    float high;
+    float high;      /* of two consecutive values, so that no spike sets it */
     float quantum;   /* the smallest change */
     float mean_rise; /* of recent steps */
     uint32_t seen_s;

@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define HOUR_S INT64_C(3600)
 #define DAY_S  (24 * HOUR_S)
@@ -19,6 +20,9 @@
 #define BLOCK_MIN_S     (6 * HOUR_S)
 #define BATCH_MAX_S     (2 * HOUR_S)
 #define DURATION_MAX_S  (366 * DAY_S)
+#define BREAK_FACTOR    3
+#define SCHEDULED_MIN_S (2 * HOUR_S) /* a shorter break may recur at any hour */
+#define BREAKS_PREFIX   "breaks\t"
 #define NUMBER_COUNT    7
 
 static int64_t later(int64_t a, int64_t b) {
@@ -34,7 +38,18 @@ static uint32_t to_duration(int64_t seconds) {
 }
 
 int64_t cadence_limit_s(int64_t interval_s) {
-    return later(SILENCE_MIN_S, SILENCE_FACTOR * interval_s);
+    return later(SILENCE_MIN_S,
+                 earlier_of(SILENCE_FACTOR * interval_s,
+                            later(SILENCE_DAY_S, BREAK_FACTOR * interval_s)));
+}
+
+/* The usual gap; 0 if it is unknown. */
+static int64_t interval_of(const struct cadence *cadence) {
+    return later(cadence->interval_s, cadence->gaps_s[CADENCE_GAP_RANK - 1]);
+}
+
+static int64_t usual_of(const struct cadence *cadence) {
+    return later(cadence->pause_s, interval_of(cadence));
 }
 
 /* ---- recurring durations ------------------------------------------------ */
@@ -66,6 +81,72 @@ int64_t recurrence_usual_s(const struct recurrence *recurrence) {
         later(recurrence->current_s[1], recurrence->previous_s[1]));
 }
 
+/* ---- breaks ------------------------------------------------------------- */
+
+static uint32_t hour_bit(int64_t time_s) {
+    return UINT32_C(1) << (uint64_t)time_s / HOUR_S % 24;
+}
+
+static uint32_t weekday_bit(int64_t time_s) {
+    return UINT32_C(1) << (uint64_t)time_s / DAY_S % 7;
+}
+
+static bool is_break(const struct cadence *cadence, int64_t length_s) {
+    return length_s > SILENCE_MIN_S &&
+           length_s > BREAK_FACTOR * usual_of(cadence);
+}
+
+static bool have_expired(const struct cadence_breaks *breaks, int64_t time_s) {
+    return time_s - breaks->lengths.end_s >= RECURRENCE_PERIOD_S;
+}
+
+/*
+ * Breaks in direct succession are a slower rate, or the time between batches.
+ * Returns that time, or 0. An import can run backwards.
+ */
+static uint32_t add_break(struct cadence *cadence, int64_t from_s,
+                          int64_t to_s) {
+    struct cadence_breaks *breaks = &cadence->breaks;
+    uint32_t length_s = to_duration(llabs(to_s - from_s));
+    int64_t shorter_s = earlier_of(length_s, breaks->last_s);
+    int64_t between_s = llabs(from_s - breaks->end_s);
+    int64_t start_s = earlier_of(from_s, to_s);
+
+    if (have_expired(breaks, to_s)) {
+        *breaks = (struct cadence_breaks){0};
+    }
+    recurrence_add(&breaks->lengths, length_s, (uint32_t)to_s);
+    recurrence_add(&breaks->short_lengths,
+                   length_s <= SCHEDULED_MIN_S ? length_s : 0, (uint32_t)to_s);
+    for (int64_t i = -2; i <= 2 && length_s > SCHEDULED_MIN_S; i++) {
+        breaks->hours |= hour_bit(start_s + i * HOUR_S);
+        breaks->weekdays |=
+            length_s > DAY_S ? weekday_bit(start_s + i * HOUR_S) : 0;
+    }
+    breaks->last_s = length_s;
+    breaks->end_s = (uint32_t)to_s;
+    return between_s <= earlier_of(shorter_s / 4, SILENCE_MIN_S)
+               ? (uint32_t)shorter_s
+               : 0;
+}
+
+/* How long a recurring break that begins at this time may last. */
+static int64_t allow_break(const struct cadence_breaks *breaks,
+                           int64_t start_s) {
+    int64_t usual_s = recurrence_usual_s(&breaks->lengths);
+
+    if (have_expired(breaks, start_s)) {
+        return 0;
+    }
+    if (usual_s <= SCHEDULED_MIN_S ||
+        (breaks->hours & hour_bit(start_s)) == 0) {
+        return 2 * recurrence_usual_s(&breaks->short_lengths);
+    }
+    return (breaks->weekdays & weekday_bit(start_s)) != 0
+               ? usual_s * 5 / 4
+               : earlier_of(usual_s * 3 / 2, DAY_S);
+}
+
 /* ---- learning ----------------------------------------------------------- */
 
 static void add_pause(struct cadence *cadence, uint32_t pause_s,
@@ -85,11 +166,26 @@ static void add_pause(struct cadence *cadence, uint32_t pause_s,
     }
 }
 
+static void note_pause(struct cadence *cadence, int64_t now_s) {
+    uint32_t pause_s = to_duration(now_s - cadence->last_s);
+
+    cadence->has_paused = is_break(cadence, pause_s) &&
+                          (cadence->pause_count == PAUSE_COUNT_MIN ||
+                           cadence_is_overdue(cadence, now_s));
+    if (cadence->has_paused) {
+        pause_s = add_break(cadence, cadence->last_s, now_s);
+    }
+    if (pause_s != 0) {
+        add_pause(cadence, pause_s, now_s);
+    }
+}
+
 void cadence_note_input(struct cadence *cadence, int64_t now_s) {
     /* A pause that includes a restart is the recorder's own. */
-    if (cadence->last_s != 0 && now_s > cadence->last_s &&
-        !cadence->is_restored) {
-        add_pause(cadence, to_duration(now_s - cadence->last_s), now_s);
+    if (cadence->is_restored) {
+        cadence->has_paused = true;
+    } else if (cadence->last_s != 0 && now_s > cadence->last_s) {
+        note_pause(cadence, now_s);
     }
     cadence->last_s = now_s;
     cadence->is_restored = false;
@@ -118,6 +214,20 @@ static void add_gap(struct cadence *cadence, uint32_t gap_s) {
     }
 }
 
+static void note_gap(struct cadence *cadence, int64_t from_s, int64_t to_s) {
+    uint32_t gap_s = to_duration(llabs(to_s - from_s));
+
+    if (is_break(cadence, gap_s) && interval_of(cadence) != 0) {
+        bool is_known = cadence->has_paused;
+
+        cadence->has_paused = false;
+        gap_s = is_known ? 0 : add_break(cadence, from_s, to_s);
+    }
+    if (gap_s != 0) {
+        add_gap(cadence, gap_s);
+    }
+}
+
 /*
  * Only a timestamp that extends the range has a gap. This works for imports in
  * either direction, and for live rows that alternate with a backlog.
@@ -129,24 +239,15 @@ void cadence_note_time(struct cadence *cadence, int64_t time_s, int64_t now_s) {
     if (cadence->newest_s == 0 || cadence->newest_s > now_s + CADENCE_AHEAD_S) {
         cadence->oldest_s = cadence->newest_s = time_s;
     } else if (time_s > cadence->newest_s) {
-        add_gap(cadence, to_duration(time_s - cadence->newest_s));
+        note_gap(cadence, cadence->newest_s, time_s);
         cadence->newest_s = time_s;
     } else if (time_s < cadence->oldest_s) {
-        add_gap(cadence, to_duration(cadence->oldest_s - time_s));
+        note_gap(cadence, cadence->oldest_s, time_s);
         cadence->oldest_s = time_s;
     }
 }
 
 /* ---- judging ------------------------------------------------------------ */
-
-/* The usual gap; 0 if it is unknown. */
-static int64_t interval_of(const struct cadence *cadence) {
-    return later(cadence->interval_s, cadence->gaps_s[CADENCE_GAP_RANK - 1]);
-}
-
-static int64_t usual_of(const struct cadence *cadence) {
-    return later(cadence->pause_s, interval_of(cadence));
-}
 
 /* Very old timestamps are history, or come from a clock that was never set. */
 static bool has_recent_times(const struct cadence *cadence) {
@@ -186,6 +287,7 @@ int64_t cadence_lag_s(const struct cadence *cadence) {
 }
 
 int64_t cadence_due_s(const struct cadence *cadence) {
+    int64_t seen_s = cadence_seen_s(cadence);
     int64_t limit_s = cadence_limit_s(usual_of(cadence));
 
     /* Until the pauses are known, current rows may be one batch of many. */
@@ -195,7 +297,7 @@ int64_t cadence_due_s(const struct cadence *cadence) {
 
         limit_s = later(limit_s, earlier_of(2 * span_s, BATCH_MAX_S));
     }
-    return cadence_seen_s(cadence) + limit_s;
+    return seen_s + later(limit_s, allow_break(&cadence->breaks, seen_s));
 }
 
 bool cadence_is_overdue(const struct cadence *cadence, int64_t now_s) {
@@ -215,6 +317,9 @@ void cadence_restore(struct cadence *cadence, const struct cadence *earlier,
     if (interval_of(cadence) == 0) {
         cadence->interval_s = earlier->interval_s;
     }
+    if (cadence->breaks.lengths.end_s == 0) {
+        cadence->breaks = earlier->breaks;
+    }
     /* Rows followed the last save, or it was made with a wrong clock. */
     if (cadence->is_restored && (cadence->last_s < earlier->last_s ||
                                  cadence->last_s > start_s + CADENCE_AHEAD_S)) {
@@ -227,20 +332,67 @@ void cadence_restore(struct cadence *cadence, const struct cadence *earlier,
     }
 }
 
+/* The numbers of a record of breaks, in their order. */
+#define RECURRENCE_NUMBERS(of)                                                 \
+    &(of).end_s, &(of).current_s[0], &(of).current_s[1], &(of).previous_s[0],  \
+        &(of).previous_s[1]
+#define BREAK_NUMBERS(of)                                                      \
+    RECURRENCE_NUMBERS((of).lengths), RECURRENCE_NUMBERS((of).short_lengths),  \
+        &(of).hours, &(of).weekdays
+
+static size_t format_breaks(const struct cadence_breaks *breaks,
+                            char out[CADENCE_RECORD_SIZE]) {
+    const uint32_t *numbers[] = {BREAK_NUMBERS(*breaks)};
+    size_t size = (size_t)snprintf(out, CADENCE_RECORD_SIZE, BREAKS_PREFIX);
+
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+        size += (size_t)snprintf(out + size, CADENCE_RECORD_SIZE - size,
+                                 "%" PRIu32 "\t", *numbers[i]);
+    }
+    out[size - 1] = '\n';
+    return size;
+}
+
+static struct cadence_breaks parse_breaks(const char *line) {
+    struct cadence_breaks breaks = {0};
+    uint32_t *numbers[] = {BREAK_NUMBERS(breaks)};
+
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+        char *end;
+        uint64_t number = strtoull(line, &end, 10);
+
+        if (end == line || number > UINT32_MAX) {
+            return (struct cadence_breaks){0};
+        }
+        *numbers[i] = (uint32_t)number;
+        line = end;
+    }
+    return breaks;
+}
+
 size_t cadence_format(const struct cadence *cadence, const char *subject,
                       char out[CADENCE_RECORD_SIZE]) {
-    return (size_t)snprintf(
-        out, CADENCE_RECORD_SIZE,
-        "%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRIu32
-        "\t%" PRId64 "\t%u\t%.*s\n",
-        cadence->last_s, cadence->oldest_s, cadence->newest_s,
-        interval_of(cadence), cadence->pause_s, cadence->pause_end_s,
-        (unsigned)cadence->pause_count, ALERT_TEXT_SIZE - 1, subject);
+    size_t size = cadence->breaks.lengths.end_s != 0
+                      ? format_breaks(&cadence->breaks, out)
+                      : 0;
+
+    return size + (size_t)snprintf(
+                      out + size, CADENCE_RECORD_SIZE - size,
+                      "%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRId64
+                      "\t%" PRIu32 "\t%" PRId64 "\t%u\t%.*s\n",
+                      cadence->last_s, cadence->oldest_s, cadence->newest_s,
+                      interval_of(cadence), cadence->pause_s,
+                      cadence->pause_end_s, (unsigned)cadence->pause_count,
+                      ALERT_TEXT_SIZE - 1, subject);
 }
 
 const char *cadence_parse(const char *line, struct cadence *cadence) {
     int64_t numbers[NUMBER_COUNT];
 
+    if (strncmp(line, BREAKS_PREFIX, strlen(BREAKS_PREFIX)) == 0) {
+        cadence->breaks = parse_breaks(line + strlen(BREAKS_PREFIX));
+        return NULL;
+    }
     for (size_t i = 0; i < NUMBER_COUNT; i++) {
         char *end;
 
@@ -252,6 +404,7 @@ const char *cadence_parse(const char *line, struct cadence *cadence) {
         line = end + 1;
     }
     *cadence = (struct cadence){
+        .breaks = cadence->breaks,
         .last_s = numbers[0],
         .oldest_s = numbers[1],
         .newest_s = numbers[2],

@@ -15,13 +15,15 @@
 
 #include "recorder_alerts.h"
 
-#define SILENCE_MIN_S 60
-#define SILENCE_DAY_S (22 * INT64_C(3600)) /* to report it within a day */
-#define SILENCE_TEXT  "no data received; check the device and its connection"
+#define SILENCE_MIN_S       60
+#define SILENCE_DAY_S       (22 * INT64_C(3600)) /* to report it within a day */
+#define SILENCE_ADVICE      "check the device and its connection"
+#define SILENCE_TEXT        "no data received; " SILENCE_ADVICE
+#define SILENCE_ADVICE_SIZE 256
 
 #define CADENCE_AHEAD_S     60 /* a later timestamp comes from a wrong clock */
 #define CADENCE_GAP_RANK    3  /* the two longest gaps may be outages */
-#define CADENCE_RECORD_SIZE (ALERT_TEXT_SIZE + 160)
+#define CADENCE_RECORD_SIZE (ALERT_TEXT_SIZE + 300)
 #define CADENCE_PATH        "%s/cadence/%s"
 #define CADENCE_STREAM      "-" /* the subject of a stream's own record */
 
@@ -50,6 +52,16 @@ static inline void recurrence_add(struct recurrence *recurrence,
     }
 }
 
+/* Pauses and gaps far beyond the usual ones: outages, nights or weekends. */
+struct cadence_breaks {
+    struct recurrence lengths;
+    struct recurrence short_lengths; /* of those up to two hours */
+    uint32_t hours;    /* a bit for each hour of the day at which they begin */
+    uint32_t weekdays; /* likewise, for those longer than a day */
+    uint32_t last_s;   /* the length of the last one */
+    uint32_t end_s;
+};
+
 /* Zeroed is a start. */
 struct cadence {
     int64_t last_s;   /* arrival; 0: none */
@@ -62,9 +74,11 @@ struct cadence {
     uint32_t gaps_s[CADENCE_GAP_RANK]; /* the longest first */
     uint32_t block_s;                  /* the sum of the block's gaps */
     uint32_t interval_s;               /* the result of the previous block */
-    uint8_t gap_count;                 /* of the block; it saturates */
-    uint8_t pause_count;               /* it saturates too */
-    bool is_restored;                  /* and no input has arrived since */
+    struct cadence_breaks breaks;
+    uint8_t gap_count;   /* of the block; it saturates */
+    uint8_t pause_count; /* it saturates too */
+    bool has_paused;     /* the next long gap is a break that is known */
+    bool is_restored;    /* and no input has arrived since */
 };
 
 void cadence_note_input(struct cadence *cadence, int64_t now_s);
@@ -91,10 +105,13 @@ bool cadence_is_overdue(const struct cadence *cadence, int64_t now_s);
 /* Adds what a run before `start_s` saved or stored. */
 void cadence_restore(struct cadence *cadence, const struct cadence *earlier,
                      int64_t start_s);
-/* Writes a line with its line feed and a NUL byte. Returns its length. */
+/* Writes one or two lines, and a NUL byte. Returns their length. */
 size_t cadence_format(const struct cadence *cadence, const char *subject,
                       char out[CADENCE_RECORD_SIZE]);
-/* Parses a line without its line feed. Returns its subject; NULL if invalid. */
+/*
+ * Parses a line without its line feed, and returns its subject or NULL. A line
+ * of breaks only fills in that member, which the next line leaves unchanged.
+ */
 const char *cadence_parse(const char *line, struct cadence *cadence);
 
 #endif

@@ -42,12 +42,14 @@ static struct source *find_or_restore(struct cadence_store *store,
 /* `saved_s` is 0 for a record of the scan. */
 static void restore_record(struct cadence_store *store, const char *stream,
                            const char *line, int64_t saved_s) {
-    struct cadence cadence;
+    struct cadence cadence = {.breaks = store->breaks};
     const char *subject = cadence_parse(line, &cadence);
     bool is_stream = subject != NULL && strcmp(subject, CADENCE_STREAM) == 0;
     struct device_silence *silence;
     struct source *source;
 
+    store->breaks =
+        subject == NULL ? cadence.breaks : (struct cadence_breaks){0};
     if (subject == NULL || !cadence_is_current(&cadence, store->start_s)) {
         return;
     }
@@ -62,6 +64,8 @@ static void restore_record(struct cadence_store *store, const char *stream,
         cadence.oldest_s = cadence.newest_s;
     }
     if (is_stream) {
+        outage_watch_restore(&store->set->outages, cadence.last_s,
+                             store->start_s);
         stream_restore_cadence(&source->stream, &cadence, saved_s,
                                store->start_s);
     }

@@ -208,6 +208,9 @@ static void on_unsilenced(void *context, struct alert *alert) {
     struct recorder *recorder = context;
     const struct alert_key *key = &alert->key;
 
+    if (incident_is_grouped(&recorder->hook.alerts.list, alert)) {
+        return;
+    }
     if (key->kind == ALERT_RULE) {
         rule_set_repeat(&recorder->rules, key);
     } else if (key->kind == ALERT_INCIDENT
@@ -308,6 +311,7 @@ static void is_second(uv_timer_t *timer) {
         is_failing |= recorder->set.sources[i].stream.is_failing;
         is_behind |= source_is_behind(&recorder->set.sources[i]);
     }
+    outage_watch_tick(&recorder->set.outages, &recorder->set, wall_clock_s());
     if (!is_over && has_input_ended(recorder)) {
         source_set_close(&recorder->set);
         continuous_timer_stop(&recorder->continuous);

@@ -197,9 +197,10 @@ struct cadence_store {
     struct child *child;           /* or NULL */
     char stream[STREAM_NAME_SIZE]; /* of the child's next records */
     struct behaviour_reader reader;
-    int64_t scan_s;          /* the end of its rows */
-    uint64_t backfill_count; /* of all tables, when last checked */
-    uint32_t rescan_tick;    /* the earliest */
+    struct cadence_breaks breaks; /* of the next record, also in a file */
+    int64_t scan_s;               /* the end of its rows */
+    uint64_t backfill_count;      /* of all tables, when last checked */
+    uint32_t rescan_tick;         /* the earliest */
 
     uint32_t save_tick;
     int64_t saved_s;

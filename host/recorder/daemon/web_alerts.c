@@ -20,6 +20,7 @@
 static const char *const phases[] = {"ok", "pending", "firing"};
 
 struct alert_query {
+    struct alert_list *list;
     const struct alert_marks *marks;
     const char *state;
     char stream[STREAM_NAME_SIZE]; /* empty: all */
@@ -160,6 +161,7 @@ static void write_alert(void *context, struct alert *alert) {
         json_integer(json, "end_ms", alert->end_s * 1000);
     }
     json_text(json, "text", alert->text);
+    json_bool(json, "is_grouped", incident_is_grouped(query->list, alert));
     write_marks(query, alert);
     json_close(json, '}');
 }
@@ -294,6 +296,7 @@ static void write_rules(struct alert_query *query, const struct rule_set *set) {
 void web_alerts(const struct web_call *call) {
     struct alert_store *store = &call->web->config.hook->alerts;
     struct alert_query query = {.state = call->web->config.status->state,
+                                .list = &store->list,
                                 .marks = &store->marks,
                                 .from_ms = INT64_MIN,
                                 .to_ms = INT64_MAX};

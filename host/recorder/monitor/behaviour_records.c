@@ -157,6 +157,7 @@ static void merge_habits(struct behaviour_table *table, struct qres_cell field,
 
     if (number != NAME_NONE) {
         habits_merge(&table->entries.items[number].habits, habits);
+        table->has_merged = true;
     }
 }
 

@@ -156,6 +156,15 @@ uint32_t behaviour_table_first(const struct behaviour_table *table,
                : NAME_NONE;
 }
 
+struct qres_cell behaviour_table_key(const struct behaviour_table *table,
+                                     const char *label) {
+    uint32_t first = behaviour_table_first(table, label);
+
+    return first != NAME_NONE
+               ? name_table_at(&table->keys, table->entries.items[first].device)
+               : qres_cell_of("");
+}
+
 /* ---- removal ------------------------------------------------------------ */
 
 void behaviour_table_forget(struct behaviour_table *table, const char *label) {

@@ -36,6 +36,7 @@ struct behaviour_table {
     struct name_table keys;
     struct name_table device_ids; /* numbered like the keys */
     struct u32_array firsts;      /* likewise: the first entry of each */
+    bool has_merged; /* saved or stored history, since this was cleared */
     uint32_t backfill_count; /* values older than the history of their series */
 };
 
@@ -48,7 +49,7 @@ void behaviour_table_put(struct behaviour_table *table, uint32_t number,
 /* A cell of CSV, as such a value. */
 struct series_value behaviour_value_of_cell(struct qres_cell cell);
 
-/* These three accept a NULL table. A label is as in the key of an alert. */
+/* These four accept a NULL table. A label is as in the key of an alert. */
 struct behaviour behaviour_table_at(const struct behaviour_table *table,
                                     uint32_t number);
 struct behaviour behaviour_table_find(const struct behaviour_table *table,
@@ -56,6 +57,9 @@ struct behaviour behaviour_table_find(const struct behaviour_table *table,
 /* The first entry of the device {KEY}, or NAME_NONE. */
 uint32_t behaviour_table_first(const struct behaviour_table *table,
                                const char *label);
+/* Its key; empty if it is unknown. */
+struct qres_cell behaviour_table_key(const struct behaviour_table *table,
+                                     const char *label);
 
 /* Resets the series of a device, so that the next sweep removes them. */
 void behaviour_table_forget(struct behaviour_table *table, const char *label);
@@ -82,6 +86,35 @@ struct behaviour_table *behaviour_set_claim(struct behaviour_set *set,
 struct behaviour behaviour_find(const struct behaviour_set *set,
                                 const char *stream, const char *label);
 void behaviour_set_free(struct behaviour_set *set);
+
+/* ==== Device outlook (device_outlook.c) =================================== */
+
+/* When a device should report. Zeroed: at the intervals of its cadence. */
+struct device_outlook {
+    uint32_t hold_s;   /* it is due after this time; 0: no such limit */
+    uint32_t gap_s;    /* the longest recurring one */
+    bool is_irregular; /* its cadence does not apply */
+    bool is_certain;   /* the hold comes from a heartbeat or a setting */
+    bool is_counter;
+    bool is_entity;
+    bool follows_use; /* like a door, it reports only when it is used */
+};
+
+/* `table` may be NULL. */
+struct device_outlook device_outlook_find(const struct behaviour_table *table,
+                                          const char *label);
+
+static inline bool
+device_outlook_is_watched(const struct device_outlook *outlook) {
+    return !outlook->is_irregular || outlook->hold_s != 0;
+}
+
+/* In the names of readings that a device sends about itself. */
+#define DIAGNOSTIC_WORDS                                                       \
+    "battery voltage signal link linkquality lqi rssi uptime device "
+
+/* The first word of a name that is in a list like that one; or empty. */
+struct qres_cell name_find_word(struct qres_cell name, const char *list);
 
 /* ==== Behaviour records (behaviour_records.c) ============================= */
 

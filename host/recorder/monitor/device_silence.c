@@ -11,10 +11,19 @@
 #include "base_collections.h"
 #include "stream_monitor.h"
 
-static struct alert_key key_of(const struct device_silence *silence,
-                               uint32_t number) {
-    return (struct alert_key){ALERT_SILENT, silence->stream,
-                              device_silence_label(silence, number), 0};
+#define UNTAGGED "{}"
+
+struct alert_key device_silence_key(const struct device_silence *silence,
+                                    uint32_t number) {
+    return (struct alert_key){
+        ALERT_SILENT, silence->stream,
+        number != NAME_NONE ? device_silence_label(silence, number) : "", 0};
+}
+
+static struct silence_watch *watch_of(struct device_silence *silence,
+                                      uint32_t number) {
+    return number != NAME_NONE ? &silence->entries.items[number].watch
+                               : &silence->whole;
 }
 
 static void set_silent(struct device_silence *silence, uint32_t number,
@@ -26,7 +35,7 @@ static void set_silent(struct device_silence *silence, uint32_t number,
 
 void device_silence_name(struct qres_cell key, char out[SERIES_LABEL_SIZE]) {
     if (key.size == 0) {
-        (void)snprintf(out, SERIES_LABEL_SIZE, "{}");
+        (void)snprintf(out, SERIES_LABEL_SIZE, UNTAGGED);
     } else {
         (void)series_name_label((struct qres_cell){NULL, 0}, key, out);
     }
@@ -49,7 +58,8 @@ uint32_t device_silence_add(struct device_silence *silence, const char *label) {
 /* A silenced event is only logged, and must not appear in a summary. */
 static bool admit_event(struct device_silence *silence, uint32_t number,
                         enum device_event kind, int64_t now_s) {
-    return hook_is_silenced(silence->hook, key_of(silence, number)) ||
+    return hook_is_silenced(silence->hook,
+                            device_silence_key(silence, number)) ||
            event_limit_admit(&silence->limit, silence->hook, kind, now_s);
 }
 
@@ -78,14 +88,18 @@ void device_silence_note(struct device_silence *silence, uint32_t number,
         return;
     }
     if (entry->is_silent || entry->cadence.last_s == 0) {
-        alert_store_end(&silence->hook->alerts, key_of(silence, number), now_s);
+        alert_store_end(&silence->hook->alerts,
+                        device_silence_key(silence, number), now_s);
     }
-    if (entry->is_silent && admit_event(silence, number, EVENT_BACK, now_s)) {
-        hook_tell(hook_for(silence->hook, key_of(silence, number)), "back",
-                  silence->stream, "receiving data from device %s again",
-                  device_silence_label(silence, number));
+    if (entry->is_silent && !entry->watch.is_grouped &&
+        admit_event(silence, number, EVENT_BACK, now_s)) {
+        hook_alert(silence->hook, "back", device_silence_key(silence, number),
+                   "receiving data from device %s again",
+                   device_silence_label(silence, number));
     }
     set_silent(silence, number, false);
+    entry->watch.is_judged = entry->watch.is_grouped = entry->watch.has_group =
+        false;
     note_outage(silence, now_s);
     cadence_note_input(&entry->cadence, now_s);
     cadence_note_time(&entry->cadence, time_s, now_s);
@@ -96,47 +110,162 @@ void device_silence_note(struct device_silence *silence, uint32_t number,
 /* ---- checks ------------------------------------------------------------- */
 
 /* After an outage of the stream, a device gets time for its next row. */
-static bool is_excused(const struct device_silence *silence,
-                       const struct cadence *device, struct outage outage) {
+static bool is_excused(const struct cadence *device, struct outage outage,
+                       int64_t until_s) {
     int64_t grace_s = cadence_grace_s(device);
 
     return outage.start_s <= cadence_seen_s(device) + grace_s &&
-           silence->all.last_s <= outage.end_s + grace_s;
+           until_s <= outage.end_s + grace_s;
 }
 
-/* A device is silent only while others report: the stream has its own event. */
-static bool has_gone_silent(const struct device_silence *silence,
-                            const struct cadence *device, int64_t now_s) {
+/* Unless it is mixed, a stream whose devices all stop has its own alert. */
+static bool has_missed_samples(const struct device_silence *silence,
+                               const struct cadence *device, int64_t now_s) {
+    int64_t until_s = silence->is_mixed ? now_s : silence->all.last_s;
+    struct outage restart = silence->restart;
+
+    if (silence->is_mixed) {
+        restart.end_s = silence->start_s;
+    }
     return cadence_is_overdue(device, now_s) &&
-           cadence_seen_s(&silence->all) > cadence_due_s(device) &&
-           !is_excused(silence, device, silence->longest) &&
-           !(device->is_restored &&
-             (now_s - silence->start_s <= SILENCE_MIN_S ||
-              is_excused(silence, device, silence->restart)));
+           (silence->is_mixed ||
+            cadence_seen_s(&silence->all) > cadence_due_s(device)) &&
+           !is_excused(device, silence->longest, until_s) &&
+           !(device->is_restored && is_excused(device, restart, until_s));
+}
+
+static bool has_exceeded_hold(const struct device_outlook *outlook,
+                              const struct cadence *cadence, int64_t now_s) {
+    int64_t batch_s =
+        cadence->pause_s / 3 > outlook->gap_s ? cadence->pause_s : 0;
+
+    return outlook->hold_s != 0 && cadence->last_s != 0 &&
+           (outlook->is_certain || cadence_is_known(cadence)) &&
+           now_s > cadence_seen_s(cadence) + outlook->hold_s + batch_s;
+}
+
+/* Nothing is due before this, so fast senders are never judged. */
+static bool is_pausing(const struct device_silence *silence,
+                       const struct cadence *cadence, int64_t now_s) {
+    return now_s - cadence->last_s > SILENCE_MIN_S &&
+           !(cadence->is_restored && now_s - silence->start_s <= SILENCE_MIN_S);
+}
+
+bool device_silence_is_single(const struct device_silence *silence) {
+    return silence->entries.count == 0 ||
+           (silence->entries.count == 1 &&
+            strcmp(device_silence_label(silence, 0), UNTAGGED) == 0);
+}
+
+static void set_due(struct device_silence *silence, struct silence_watch *watch,
+                    bool is_due) {
+    silence->has_news |= is_due && !watch->is_due;
+    watch->is_due = is_due;
+}
+
+static void judge_devices(struct device_silence *silence, int64_t now_s) {
+    struct behaviour_table *table = silence->behaviours;
+    bool has_merged = table != NULL && table->has_merged;
+
+    if (has_merged) {
+        table->has_merged = silence->whole.is_judged = false;
+    }
+    silence->is_mixed = false;
+    for (uint32_t i = 0; i < silence->entries.count; i++) {
+        struct silence_entry *entry = &silence->entries.items[i];
+        struct silence_watch *watch = &entry->watch;
+
+        watch->is_judged &= !has_merged;
+        if (!watch->is_judged &&
+            now_s - entry->cadence.last_s > SILENCE_MIN_S) {
+            watch->outlook =
+                device_outlook_find(table, device_silence_label(silence, i));
+            watch->is_judged = true;
+        }
+        /* The alert predates a setting, or the knowledge that it idles. */
+        if (entry->is_silent && !device_outlook_is_watched(&watch->outlook)) {
+            alert_store_end(&silence->hook->alerts,
+                            device_silence_key(silence, i), now_s);
+            set_silent(silence, i, false);
+        }
+        silence->is_mixed |=
+            watch->outlook.is_irregular || watch->outlook.hold_s != 0;
+    }
 }
 
 void device_silence_check(struct device_silence *silence, int64_t now_s) {
-    for (uint32_t i = 0; i < silence->entries.count; i++) {
-        const struct silence_entry *entry = &silence->entries.items[i];
-        int64_t seen_s;
-
-        if (entry->is_silent ||
-            !has_gone_silent(silence, &entry->cadence, now_s)) {
-            continue;
-        }
-        seen_s = cadence_seen_s(&entry->cadence);
-        set_silent(silence, i, true);
-        alert_store_raise(&silence->hook->alerts, key_of(silence, i), seen_s,
-                          SILENCE_TEXT);
-        if (admit_event(silence, i, EVENT_SILENT, now_s)) {
-            hook_tell(hook_for(silence->hook, key_of(silence, i)), "silent",
-                      silence->stream,
-                      "no data received from device %s for %lld s; check the "
-                      "device and its connection",
-                      device_silence_label(silence, i),
-                      (long long)(now_s - seen_s));
-        }
+    if (device_silence_is_single(silence)) {
+        return;
     }
+    judge_devices(silence, now_s);
+    for (uint32_t i = 0; i < silence->entries.count; i++) {
+        struct silence_watch *watch = &silence->entries.items[i].watch;
+        const struct cadence *cadence = &silence->entries.items[i].cadence;
+
+        set_due(silence, watch,
+                is_pausing(silence, cadence, now_s) &&
+                    (has_exceeded_hold(&watch->outlook, cadence, now_s) ||
+                     (!watch->outlook.is_irregular &&
+                      has_missed_samples(silence, cadence, now_s))));
+    }
+}
+
+void device_silence_check_stream(struct device_silence *silence,
+                                 const struct cadence *cadence, int64_t now_s) {
+    struct behaviour_table *table = silence->behaviours;
+    struct silence_watch *whole = &silence->whole;
+
+    if (!is_pausing(silence, cadence, now_s)) {
+        whole->is_due = false;
+        return;
+    }
+    if (!device_silence_is_single(silence)) {
+        whole->outlook =
+            (struct device_outlook){.is_irregular = silence->is_mixed};
+    } else if (table != NULL && (!whole->is_judged || table->has_merged)) {
+        whole->outlook = device_outlook_find(table, UNTAGGED);
+        whole->is_judged = true;
+        table->has_merged = false;
+    }
+    set_due(silence, whole,
+            has_exceeded_hold(&whole->outlook, cadence, now_s) ||
+                (!whole->outlook.is_irregular &&
+                 cadence_is_overdue(cadence, now_s)));
+}
+
+/* ---- alerts ------------------------------------------------------------- */
+
+void device_silence_raise(struct device_silence *silence, uint32_t number,
+                          int64_t seen_s, struct silence_report report) {
+    const struct alert_key key = device_silence_key(silence, number);
+    bool is_device = number != NAME_NONE;
+    char text[ALERT_TEXT_SIZE];
+
+    (void)snprintf(text, sizeof text, "no data received; %s", report.advice);
+    alert_store_raise(&silence->hook->alerts, key, seen_s, text);
+    incident_set_grouped(&silence->hook->alerts, key, report.is_grouped);
+    watch_of(silence, number)->is_grouped = report.is_grouped;
+    if (is_device) {
+        set_silent(silence, number, true);
+    }
+    if (!report.is_grouped &&
+        (!is_device ||
+         admit_event(silence, number, EVENT_SILENT, report.now_s))) {
+        hook_alert(silence->hook, "silent", key,
+                   "no data received%s%s for %lld s; %s",
+                   is_device ? " from device " : "", key.series,
+                   (long long)(report.now_s - seen_s), report.advice);
+    }
+}
+
+bool device_silence_resume(struct device_silence *silence, uint32_t number) {
+    struct alert_list *list = &silence->hook->alerts.list;
+    const struct alert_key key = device_silence_key(silence, number);
+    const struct alert *alert = alert_list_find(list, &key);
+
+    watch_of(silence, number)->is_grouped =
+        alert != NULL && incident_is_grouped(list, alert);
+    return alert != NULL;
 }
 
 /* ---- life cycle --------------------------------------------------------- */
@@ -155,11 +284,9 @@ void device_silence_restore(struct device_silence *silence, const char *label,
     }
     number = device_silence_add(silence, label);
     if (number != NAME_NONE) {
-        const struct alert_key key = key_of(silence, number);
-
         cadence_restore(&silence->entries.items[number].cadence, earlier,
                         start_s);
-        if (alert_list_find(&silence->hook->alerts.list, &key) != NULL) {
+        if (device_silence_resume(silence, number)) {
             set_silent(silence, number, true);
         }
     }
@@ -185,7 +312,8 @@ void device_silence_sweep(struct device_silence *silence,
     for (uint32_t i = 0; i < old.entries.count; i++) {
         const struct silence_entry *entry = &old.entries.items[i];
         bool is_kept = entry->is_indexed ||
-                       (!entry->is_silent &&
+                       ((!entry->is_silent || entry->watch.has_group ||
+                         entry->watch.outlook.is_irregular) &&
                         cadence_is_current(&entry->cadence, old.all.last_s));
         uint32_t number =
             is_kept ? device_silence_add(silence, device_silence_label(&old, i))
@@ -193,6 +321,7 @@ void device_silence_sweep(struct device_silence *silence,
 
         if (number != NAME_NONE) {
             silence->entries.items[number].cadence = entry->cadence;
+            silence->entries.items[number].watch = entry->watch;
             set_silent(silence, number, entry->is_silent);
         }
     }
@@ -211,7 +340,8 @@ void device_silence_forget(struct device_silence *silence, const char *label) {
 
 void device_silence_withdraw(struct device_silence *silence, int64_t now_s) {
     for (uint32_t i = 0; i < silence->entries.count; i++) {
-        alert_store_end(&silence->hook->alerts, key_of(silence, i), now_s);
+        alert_store_end(&silence->hook->alerts, device_silence_key(silence, i),
+                        now_s);
     }
     device_silence_free(silence);
 }

@@ -143,7 +143,7 @@ uint32_t device_silence_add(struct device_silence *silence, const char *label);
 /* A row of that device with the timestamp `time_s` has arrived. */
 void device_silence_note(struct device_silence *silence, uint32_t number,
                          int64_t time_s, int64_t now_s);
-/* Once a second. */
+/* Once a second: updates the watch of each device. */
 void device_silence_check(struct device_silence *silence, int64_t now_s);
 /*
  * Forgets the devices that are silent or cannot become so, unless they are

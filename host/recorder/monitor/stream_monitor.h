@@ -128,8 +128,25 @@ void event_limit_report_incidents(struct hook *hook, bool is_last);
  * slow ones must outlast its daily sweep.
  */
 
+/* Of a device or a whole stream. Zeroed is a start. */
+struct silence_watch {
+    struct device_outlook outlook;
+    bool is_judged;  /* the outlook includes its last row */
+    bool is_due;     /* as of the last check */
+    bool is_grouped; /* it is silent, but another alert was sent instead */
+    bool has_group;  /* likewise, or it has that other alert */
+    int64_t alone_s; /* when that alert stopped covering it; or 0 */
+};
+
+struct silence_report {
+    const char *advice;
+    int64_t now_s;
+    bool is_grouped;
+};
+
 struct silence_entry {
     struct cadence cadence;
+    struct silence_watch watch;
     bool is_silent;
     bool is_indexed; /* see device_silence_sweep() */
 };
@@ -149,6 +166,9 @@ struct device_silence {
     struct name_table labels;
     ARRAY(struct silence_entry) entries; /* numbered like the labels */
     uint32_t silent_count;
+    struct silence_watch whole; /* of the stream */
+    bool is_mixed; /* some devices are irregular, so each one stands alone */
+    bool has_news; /* something has become due; see outage_watch.h */
     struct cadence all;    /* of all devices together */
     struct outage longest; /* of the recent ones */
     struct outage restart; /* it ends with the first input of this run */
@@ -157,6 +177,19 @@ struct device_silence {
 
 /* The label of a device, "{KEY}". */
 void device_silence_name(struct qres_cell key, char out[SERIES_LABEL_SIZE]);
+/* Whether the stream is one device: a table, or series without tags. */
+bool device_silence_is_single(const struct device_silence *silence);
+/* In these three, NAME_NONE is the whole stream. */
+struct alert_key device_silence_key(const struct device_silence *silence,
+                                    uint32_t number);
+/* Raises `silent`, with an event unless it is grouped. */
+void device_silence_raise(struct device_silence *silence, uint32_t number,
+                          int64_t seen_s, struct silence_report report);
+/* Whether an earlier run left an active alert. Restores its grouping. */
+bool device_silence_resume(struct device_silence *silence, uint32_t number);
+/* Updates `whole`. The stream's cadence also counts input that has no rows. */
+void device_silence_check_stream(struct device_silence *silence,
+                                 const struct cadence *cadence, int64_t now_s);
 /* As cadence_restore(); `label` can also be CADENCE_STREAM. */
 void device_silence_restore(struct device_silence *silence, const char *label,
                             const struct cadence *earlier, int64_t start_s);
@@ -338,7 +371,7 @@ void monitor_put_cells(struct row_check *check, struct qres_cell header,
                        struct qres_cell cells);
 /* `numbers` has the series of each field. */
 void monitor_put_series(struct row_check *check, const uint32_t *numbers);
-/* Once a second: reports silence and omitted events, and saves detectors. */
+/* Once a second: finds due devices, reports omitted events, saves state. */
 void monitor_tick(struct stream_monitor *monitor, int64_t now_s);
 /* Call it after series_index_sweep(), with its result. */
 void monitor_renumber(struct stream_monitor *monitor, const uint32_t *moved);

@@ -11,6 +11,7 @@
 
 #include "base_collections.h"
 #include "lines.h"
+#include "outage_watch.h"
 #include "radio_predictive.h"
 #include "recorder_stream.h"
 #include "replica_forward.h"
@@ -245,6 +246,7 @@ struct source_set {
     struct name_table names; /* of the streams, numbered like the sources */
     struct stream_locator locator;
     int64_t swept_s;
+    struct outage_watch outages;
 };
 
 /*

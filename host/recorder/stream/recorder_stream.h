@@ -279,8 +279,10 @@ void stream_end(struct stream *stream);
 
 /* Logs the number of columns, or that the input is only text, once each. */
 void stream_log_format(struct stream *stream);
-/* Raises `silent` after an unusually long pause; ticks the monitor. */
+/* Ticks the monitor, and finds out whether the stream is due. */
 void stream_check_silence(struct stream *stream);
+/* Its `silent` alert is active. */
+void stream_set_silent(struct stream *stream);
 /* Closes the files of past days, unless the worker is busy. */
 void stream_release_files(struct stream *stream);
 

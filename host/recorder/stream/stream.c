@@ -405,19 +405,21 @@ void stream_end(struct stream *stream) {
 /* ---- events ------------------------------------------------------------- */
 
 static struct alert_key silence_key(const struct stream *stream) {
-    return (struct alert_key){ALERT_SILENT, stream->config.name, "", 0};
+    return device_silence_key(&stream->monitor.silence, NAME_NONE);
 }
 
 static void note_life(struct stream *stream, int64_t now_s) {
+    struct silence_watch *watch = &stream->monitor.silence.whole;
+
     if (stream->stats.is_silent || stream->cadence.last_s == 0) {
         alert_store_end(&stream->config.hook->alerts, silence_key(stream),
                         now_s);
     }
-    if (stream->stats.is_silent) {
-        stream->stats.is_silent = false;
+    if (stream->stats.is_silent && !watch->is_grouped) {
         hook_alert(stream->config.hook, "back", silence_key(stream),
                    "receiving data again");
     }
+    stream->stats.is_silent = watch->is_grouped = watch->is_judged = false;
     cadence_note_input(&stream->cadence, now_s);
     stream->stats.last_input_s = now_s;
 }
@@ -437,7 +439,7 @@ void stream_note_time(struct stream *stream, int64_t time_s) {
     cadence_note_time(&stream->cadence, time_s, stream->stats.last_input_s);
 }
 
-static void set_silent(struct stream *stream) {
+void stream_set_silent(struct stream *stream) {
     stream->stats.is_silent = true;
     stream->stats.last_input_s = stream->cadence.last_s; /* if restored */
 }
@@ -445,7 +447,6 @@ static void set_silent(struct stream *stream) {
 void stream_restore_cadence(struct stream *stream,
                             const struct cadence *earlier, int64_t saved_s,
                             int64_t start_s) {
-    const struct alert_key key = silence_key(stream);
     int64_t grace_s = cadence_grace_s(earlier);
 
     if (stream->cadence.last_s == 0) {
@@ -458,8 +459,8 @@ void stream_restore_cadence(struct stream *stream,
             (was_on_time && grace_s > SILENCE_MIN_S ? grace_s : SILENCE_MIN_S);
     }
     cadence_restore(&stream->cadence, earlier, start_s);
-    if (alert_list_find(&stream->config.hook->alerts.list, &key) != NULL) {
-        set_silent(stream);
+    if (device_silence_resume(&stream->monitor.silence, NAME_NONE)) {
+        stream_set_silent(stream);
     }
 }
 
@@ -472,21 +473,22 @@ void stream_withdraw_cadence(struct stream *stream) {
 }
 
 void stream_check_silence(struct stream *stream) {
-    const struct cadence *cadence = &stream->cadence;
+    struct device_silence *silence = &stream->monitor.silence;
     int64_t now_s = wall_clock_s();
 
-    if (!stream->stats.is_silent && !stream->config.is_predictive &&
-        !(cadence->is_restored && now_s <= stream->grace_end_s) &&
-        cadence_is_overdue(cadence, now_s)) {
-        set_silent(stream);
-        alert_store_raise(&stream->config.hook->alerts, silence_key(stream),
-                          cadence_seen_s(cadence), SILENCE_TEXT);
-        hook_alert(
-            stream->config.hook, "silent", silence_key(stream),
-            "no data received for %lld s; check the device and its connection",
-            (long long)(now_s - cadence_seen_s(cadence)));
-    }
     monitor_tick(&stream->monitor, now_s);
+    if (stream->config.is_predictive ||
+        (stream->cadence.is_restored && now_s <= stream->grace_end_s)) {
+        return;
+    }
+    device_silence_check_stream(silence, &stream->cadence, now_s);
+    /* The alert predates a setting, or the knowledge that the stream idles. */
+    if (stream->stats.is_silent &&
+        !device_outlook_is_watched(&silence->whole.outlook)) {
+        alert_store_end(&stream->config.hook->alerts, silence_key(stream),
+                        now_s);
+        stream->stats.is_silent = false;
+    }
 }
 
 void stream_log_format(struct stream *stream) {

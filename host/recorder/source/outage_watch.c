@@ -1,0 +1,304 @@
+/*
+ * outage_watch.c: raises `silent`, with one notification for each cause.
+ *
+ * Module: recorder/source. Spec: spec/behaviour.md 7. The first alert of a
+ * cause leads it and is sent. The others are grouped for as long as it lasts.
+ */
+#include "outage_watch.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "recorder_source.h"
+#include "utf8.h"
+
+#define RECHECK_S       60
+#define REPORTERS_PER_S 2000 /* a large site is checked less often */
+#define PAUSE_MIN_S     1800
+#define OTHERS_MIN      2 /* devices that stop with another suggest a hub */
+#define OTHERS_NAMED    3
+#define NAME_MAX_SIZE   48
+
+struct outage_leader {
+    const struct reporter *reporter;
+    bool is_shared; /* its alert names other devices, which are still down */
+};
+
+struct outage_check {
+    struct outage_watch *watch;
+    struct hook *hook;
+    struct reporter_list list;
+    ARRAY(struct reporter *) stopped; /* silent, due or well on the way */
+    ARRAY(struct outage_leader) leaders;
+};
+
+/* Distinct physical devices that stopped together with a reporter. */
+struct other_devices {
+    const struct reporter *items[OTHERS_NAMED + 1];
+    size_t count;
+};
+
+/* ---- causes ------------------------------------------------------------- */
+
+static bool has_stopped(const struct reporter *reporter, int64_t now_s) {
+    const struct device_outlook *outlook = &reporter->watch->outlook;
+
+    return reporter->is_silent || reporter->watch->is_due ||
+           (device_outlook_is_watched(outlook) && reporter->gap_s != 0 &&
+            now_s - reporter->seen_s > reporter->gap_s * 3 / 2 &&
+            (reporter->device != NAME_NONE ||
+             device_silence_is_single(&reporter->stream->monitor.silence)));
+}
+
+static bool stopped_together(const struct reporter *a,
+                             const struct reporter *b) {
+    return a->seen_s <= b->seen_s + b->gap_s &&
+           b->seen_s <= a->seen_s + a->gap_s;
+}
+
+static bool overlaps(const struct reporter *a, const struct reporter *b) {
+    return a == b || reporters_share_device(a, b) ||
+           (a->stream == b->stream &&
+            (a->device == NAME_NONE || b->device == NAME_NONE));
+}
+
+static struct other_devices find_others(const struct outage_check *check,
+                                        const struct reporter *reporter) {
+    struct other_devices others = {0};
+
+    for (size_t i = 0; i < check->stopped.count && others.count <= OTHERS_NAMED;
+         i++) {
+        const struct reporter *each = check->stopped.items[i];
+        bool is_new =
+            stopped_together(reporter, each) && !overlaps(reporter, each);
+
+        for (size_t k = 0; is_new && k < others.count; k++) {
+            is_new = !overlaps(others.items[k], each);
+        }
+        if (is_new && !reporter_is_resting(&check->list, each)) {
+            others.items[others.count++] = each;
+        }
+    }
+    return others;
+}
+
+static void add_leader(struct outage_check *check,
+                       const struct reporter *reporter, bool is_shared) {
+    const struct outage_leader leader = {reporter, is_shared};
+
+    (void)ARRAY_PUSH(&check->leaders, leader);
+    check->watch->is_settled &= !is_shared;
+}
+
+static const struct outage_leader *
+find_leader(const struct outage_check *check, const struct reporter *reporter) {
+    for (size_t i = 0; i < check->leaders.count; i++) {
+        const struct outage_leader *leader = &check->leaders.items[i];
+        const struct reporter *first = leader->reporter;
+
+        /* If it outlived the leader, the device has failed in a new way. */
+        if (reporters_share_device(first, reporter)
+                ? reporter->seen_s <= first->seen_s + 2 * first->gap_s
+                : leader->is_shared && stopped_together(first, reporter)) {
+            return leader;
+        }
+    }
+    return NULL;
+}
+
+/* ---- alerts ------------------------------------------------------------- */
+
+static void write_advice(const struct outage_check *check,
+                         const struct other_devices *others,
+                         char out[SILENCE_ADVICE_SIZE]) {
+    char names[OTHERS_NAMED * (NAME_MAX_SIZE + 2) + 1] = "";
+
+    for (size_t i = 0; i < others->count && i < OTHERS_NAMED; i++) {
+        const struct alert_key key = reporter_key(others->items[i]);
+        size_t size = strlen(names);
+        struct display_name name;
+
+        display_name_find(&check->hook->names, key.stream, key.series, &name);
+        (void)snprintf(
+            names + size, sizeof names - size, "%s%.*s", i != 0 ? ", " : "",
+            (int)utf8_prefix_size((const uint8_t *)name.device,
+                                  strlen(name.device), NAME_MAX_SIZE),
+            name.device);
+    }
+    (void)snprintf(out, SILENCE_ADVICE_SIZE,
+                   "check the hub, broker or network, because other devices "
+                   "also stopped: %s%s",
+                   names, others->count > OTHERS_NAMED ? " and more" : "");
+}
+
+static void raise_silent(struct reporter *reporter,
+                         struct silence_report report) {
+    device_silence_raise(&reporter->stream->monitor.silence, reporter->device,
+                         reporter->seen_s, report);
+    if (reporter->device == NAME_NONE) {
+        stream_set_silent(reporter->stream);
+    }
+    reporter->is_silent = true;
+}
+
+static void lead_outage(struct outage_check *check, struct reporter *reporter) {
+    const struct other_devices others = find_others(check, reporter);
+    /* Silencing one device must not hide the others. */
+    bool is_shared = others.count >= OTHERS_MIN &&
+                     !hook_is_silenced(check->hook, reporter_key(reporter));
+    char advice[SILENCE_ADVICE_SIZE] = SILENCE_ADVICE;
+
+    if (is_shared) {
+        write_advice(check, &others, advice);
+    }
+    raise_silent(reporter,
+                 (struct silence_report){advice, check->list.now_s, false});
+    add_leader(check, reporter, is_shared);
+}
+
+/* A change during a pause of the recorder is lost, so wait for the next one. */
+static bool awaits_change(const struct outage_check *check,
+                          const struct reporter *reporter) {
+    const struct outage pause = check->watch->pause;
+
+    return reporter->watch->outlook.is_irregular &&
+           reporter->seen_s <= pause.start_s &&
+           2 * (pause.end_s - pause.start_s) > pause.end_s - reporter->seen_s &&
+           check->list.now_s <= pause.end_s + reporter->gap_s;
+}
+
+/* When its group has ended, a reporter gets time for its next row. */
+static bool has_outlasted_group(const struct reporter *reporter,
+                                int64_t now_s) {
+    struct silence_watch *watch = reporter->watch;
+
+    if (watch->alone_s == 0 || watch->alone_s > now_s) {
+        watch->alone_s = now_s;
+    }
+    return watch->is_due &&
+           now_s - watch->alone_s >= SILENCE_MIN_S + reporter->gap_s;
+}
+
+static void check_reporter(struct outage_check *check,
+                           struct reporter *reporter) {
+    const struct outage_leader *leader = find_leader(check, reporter);
+    struct silence_watch *watch = reporter->watch;
+    int64_t now_s = check->list.now_s;
+
+    if (leader == NULL) {
+        if ((reporter->is_silent ? has_outlasted_group(reporter, now_s)
+                                 : watch->is_due) &&
+            !awaits_change(check, reporter) &&
+            !reporter_is_resting(&check->list, reporter)) {
+            lead_outage(check, reporter);
+        }
+        return;
+    }
+    /* Otherwise a slow sensor could become due just after the hub's return. */
+    if (!reporter->is_silent &&
+        (watch->is_due || (leader->is_shared && watch->outlook.is_irregular)) &&
+        !reporter_is_resting(&check->list, reporter)) {
+        raise_silent(reporter,
+                     (struct silence_report){SILENCE_ADVICE, now_s, true});
+    }
+    watch->alone_s = 0;
+    watch->has_group |= reporter->is_silent;
+    leader->reporter->watch->has_group |= reporter->is_silent;
+}
+
+/* ---- checks ------------------------------------------------------------- */
+
+static void restore_leader(struct outage_check *check,
+                           const struct reporter *reporter) {
+    const struct alert_key key = reporter_key(reporter);
+    const struct alert *alert =
+        alert_list_find(&check->hook->alerts.list, &key);
+
+    if (alert != NULL) {
+        add_leader(check, reporter,
+                   strcmp(alert->text, SILENCE_TEXT) != 0 &&
+                       find_others(check, reporter).count >= OTHERS_MIN);
+    }
+}
+
+static bool is_reported(const struct reporter *reporter) {
+    return reporter->is_silent && !reporter->watch->is_grouped;
+}
+
+static void check_outages(struct outage_watch *watch, struct source_set *set,
+                          int64_t now_s) {
+    struct outage_check check = {
+        .watch = watch, .hook = set->config.hook, .list.now_s = now_s};
+
+    reporters_collect(&check.list, set);
+    watch->reporter_count = check.list.all.count;
+    watch->checked_s = now_s;
+    watch->has_news = false;
+    watch->is_settled = true;
+    for (size_t i = 0; i < check.list.all.count; i++) {
+        if (has_stopped(&check.list.all.items[i], now_s)) {
+            (void)ARRAY_PUSH(&check.stopped, &check.list.all.items[i]);
+        }
+    }
+    for (size_t i = 0; i < check.stopped.count; i++) {
+        if (is_reported(check.stopped.items[i])) {
+            restore_leader(&check, check.stopped.items[i]);
+        }
+    }
+    for (size_t i = 0; i < check.stopped.count; i++) {
+        struct reporter *each = check.stopped.items[i];
+
+        if (!is_reported(each)) {
+            check_reporter(&check, each);
+            watch->is_settled &= !each->is_silent && !each->watch->is_due;
+        }
+    }
+    ARRAY_FREE(&check.list.all);
+    ARRAY_FREE(&check.stopped);
+    ARRAY_FREE(&check.leaders);
+}
+
+void outage_watch_restore(struct outage_watch *watch, int64_t input_s,
+                          int64_t start_s) {
+    if (input_s > watch->pause.start_s) {
+        watch->pause = (struct outage){input_s, start_s};
+    }
+}
+
+/* A shorter pause replaces a longer one as that recedes. */
+static void note_site_input(struct outage_watch *watch, int64_t input_s,
+                            int64_t now_s) {
+    if (watch->input_s == 0 || watch->input_s > now_s) {
+        watch->input_s = now_s;
+    } else if (input_s > watch->input_s) {
+        if (input_s - watch->input_s >= PAUSE_MIN_S &&
+            input_s - watch->input_s + now_s - watch->pause.end_s >
+                watch->pause.end_s - watch->pause.start_s) {
+            watch->pause = (struct outage){watch->input_s, input_s};
+        }
+        watch->input_s = input_s;
+    }
+}
+
+void outage_watch_tick(struct outage_watch *watch, struct source_set *set,
+                       int64_t now_s) {
+    int64_t rest_s = (int64_t)(watch->reporter_count / REPORTERS_PER_S);
+    int64_t input_s = 0;
+
+    for (size_t i = 0; i < set->count; i++) {
+        struct stream *stream = &set->sources[i].stream;
+
+        watch->has_news |= stream->monitor.silence.has_news;
+        stream->monitor.silence.has_news = false;
+        if (stream->cadence.last_s > input_s) {
+            input_s = stream->cadence.last_s;
+        }
+    }
+    note_site_input(watch, input_s, now_s);
+    if ((watch->has_news || !watch->is_settled) &&
+        llabs(now_s - watch->checked_s) >=
+            rest_s + (watch->has_news ? 0 : RECHECK_S)) {
+        check_outages(watch, set, now_s);
+    }
+}
