@@ -66,7 +66,8 @@ EVENTS = {
         "frozen": "A sensor is stuck while similar sensors change.",
         "missing": "A sensor is offline: it has had no readings for six hours while "
         "others report. If all columns of a stream or node, or all series of a "
-        "device, are offline, that is one event.",
+        "device, are offline, that is one event. A rule that has lost its readings "
+        "also sends this kind, whatever `notify` selects.",
         "healthy": "A `suspect`, `frozen` or `missing` condition has ended.",
     },
     "Swarm events": {

@@ -30,6 +30,7 @@ struct hook_listener {
 enum event_reach {
     EVENT_FOR_ALL,
     EVENT_DETAIL,    /* it is routed as a notice */
+    EVENT_REDUNDANT, /* only for those who also receive notices */
     EVENT_ESCALATION /* it follows a detail, for those who receive no notices */
 };
 
@@ -77,6 +78,9 @@ struct hook {
     struct alert_store alerts;
     struct behaviour_set *behaviours; /* or NULL */
     struct rule_set *rules;           /* NULL without rules */
+    /* Whether a rule has reported the same; set with `rules`. */
+    bool (*is_redundant)(struct rule_set *rules, const struct alert *incident,
+                         bool is_resolved);
 };
 
 /* Passes every event to `on_event`, until its context is removed. */

@@ -745,7 +745,8 @@ const struct setting_key setting_keys[] = {
     {"rule", "RULE", TOPIC_GENERAL, .type = "text", .put = rule_settings_put,
      .get = rule_settings_get, .can_repeat = true,
      .help = "raise an alert while a condition holds, as in 'freezer: "
-             "kitchen:temp{device=f1} > -15 for 10m'; may be repeated",
+             "kitchen:temp{device=f1} > -15 for 10m', 'low: *:battery < 20' "
+             "or 'dead: kitchen:temp no data for 30m'; may be repeated",
      .details = "See [Alert rules](../guides/alerting.md#write-a-rule)."},
     {"series", "SETTING", TOPIC_GENERAL, .type = "text",
      .put = series_settings_put, .get = series_settings_get, .can_repeat = true,

@@ -87,8 +87,14 @@ static bool on_incident(void *context, const char *kind,
         return true;
     }
     if (event_limit_take(&quota->events, RECORDER_EVENTS_MAX, now_s)) {
+        bool is_redundant = hook->rules != NULL &&
+                            hook->is_redundant(hook->rules, alert,
+                                               strcmp(kind, "resolved") == 0);
+
         hook_send(hook,
-                  &(struct hook_event){kind, text, alert->key, .alert = alert});
+                  &(struct hook_event){kind, text, alert->key, .alert = alert,
+                                       .reach = is_redundant ? EVENT_REDUNDANT
+                                                             : EVENT_FOR_ALL});
     } else {
         quota->omitted++;
         (void)snprintf(quota->stream, sizeof quota->stream, "%s", stream);

@@ -129,7 +129,7 @@ static int64_t shorten_hold_s(struct behaviour known,
     return series->present_rows == RULE_PRESENT_ROWS &&
                    series->absent_rows == RULE_ABSENT_ROWS
                ? UNKNOWN_MAX_S
-               : known.hold_s;
+               : known.hold_s * 15 / 16; /* before the incident of its device */
 }
 
 int64_t rule_readings_hold_s(const struct rule_set *set,
@@ -179,15 +179,23 @@ static bool has_lost_readings(const struct rule_set *set,
 
 /* ---- one report per device ---------------------------------------------- */
 
+static const char *device_of(const char *series) {
+    return series + strcspn(series, "{");
+}
+
+static bool reports_no_data(const struct rule_series *series) {
+    return series->rule != NULL && series->rule->setting->is_no_data &&
+           series->is_reported && !series->is_placeholder;
+}
+
 /* NULL without memory. */
 static struct device_loss *claim_device(struct loss_survey *survey,
                                         const char *stream,
                                         const char *series) {
-    const char *key = strchr(series, '{');
     char name[2 * ALERT_TEXT_SIZE];
     uint32_t number;
 
-    (void)snprintf(name, sizeof name, "%s\t%s", stream, key != NULL ? key : "");
+    (void)snprintf(name, sizeof name, "%s\t%s", stream, device_of(series));
     number = name_table_find(&survey->names, qres_cell_of(name));
     if (number == NAME_NONE &&
         ARRAY_PAD(&survey->devices, (size_t)survey->names.count + 1) ==
@@ -201,9 +209,7 @@ static struct device_loss *claim_device(struct loss_survey *survey,
 static void survey_series(struct loss_survey *survey,
                           const struct rule_set *set,
                           const struct rule_series *series) {
-    bool is_silent = series->rule != NULL &&
-                     series->rule->setting->is_no_data &&
-                     series->phase == RULE_FIRING && !series->is_placeholder;
+    bool is_silent = reports_no_data(series);
     struct rule_subject subject;
     struct device_loss *device;
 
@@ -284,4 +290,47 @@ void rule_readings_check(struct rule_set *set, int64_t now_s) {
     }
     name_table_free(&survey.names);
     ARRAY_FREE(&survey.devices);
+}
+
+/* ---- incidents ---------------------------------------------------------- */
+
+static bool has_reported_outage(const struct rule_set *set,
+                                const struct alert *incident) {
+    /* Any other text names further devices or columns. */
+    if (incident->incident.kinds != 1u << ALERT_SILENT ||
+        strstr(incident->text, SILENCE_TEXT) == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        const struct rule_series *series = &set->state.series.items[i];
+
+        if ((series->loss == LOSS_REPORTED || reports_no_data(series)) &&
+            llabs(series->last_ms / 1000 - incident->start_s) <=
+                UNKNOWN_MAX_S) {
+            struct rule_subject subject =
+                rule_state_subject(&set->state, series);
+
+            if (strcmp(subject.stream, incident->key.stream) == 0 &&
+                strcmp(device_of(subject.series), incident->key.series) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool rule_readings_cover_incident(struct rule_set *set,
+                                  const struct alert *incident,
+                                  bool is_resolved) {
+    struct u64_array *covered = &set->covered_incidents;
+    uint64_t id = alert_id(incident);
+
+    for (size_t i = 0; i < covered->count; i++) {
+        if (covered->items[i] == id) {
+            ARRAY_REMOVE(covered, i, 1);
+            return is_resolved;
+        }
+    }
+    return !is_resolved && has_reported_outage(set, incident) &&
+           ARRAY_PUSH(covered, id) == QRES_OK;
 }

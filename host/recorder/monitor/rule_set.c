@@ -208,6 +208,7 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
         set->directory = state;
         set->on_sample = rule_series_put;
         hook->rules = settings->rules != NULL ? set : NULL;
+        hook->is_redundant = rule_readings_cover_incident;
         restore_state(set, path);
     }
     confirm_foreign_alerts(set, true);
@@ -334,7 +335,8 @@ void rule_set_tick(struct rule_set *set, enum rule_input input) {
     if (must_sweep) {
         rule_state_sweep(state);
     }
-    if (llabs(now_s - set->checked_s) >= LOSS_INTERVAL_S) {
+    if (!set->has_input_ended &&
+        llabs(now_s - set->checked_s) >= LOSS_INTERVAL_S) {
         set->checked_s = now_s;
         rule_readings_check(set, now_s);
     }
@@ -365,6 +367,7 @@ void rule_set_close(struct rule_set *set) {
     ARRAY_FREE(&set->binding_ends);
     ARRAY_FREE(&set->bindings);
     ARRAY_FREE(&set->rules);
+    ARRAY_FREE(&set->covered_incidents);
     qres_buffer_free(&set->unquoted);
     qres_buffer_free(&set->unquoted_name);
 }

@@ -186,7 +186,8 @@ struct rule_set {
     bool has_input_ended;
     unsigned losses_since_row; /* that were reported */
     struct hook_quota loss_quota;
-    struct hook_quota log_quota; /* of changes that send no event */
+    struct u64_array covered_incidents; /* alert_id() of the unresolved ones */
+    struct hook_quota log_quota;        /* of changes that send no event */
     unsigned ticks;
 };
 
@@ -207,8 +208,8 @@ enum rule_input {
 };
 
 /*
- * Restores the state, after the hook's alerts and queue. Sets hook->rules if there are
- * rules. Returns false, after logging why, if it cannot evaluate them.
+ * Restores the state, after the hook's alerts and queue. Sets hook->rules if
+ * there are rules. Returns false, after logging why, if they cannot run.
  */
 bool rule_set_open(struct rule_set *set, const struct settings *settings,
                    struct hook *hook);
