@@ -223,6 +223,11 @@ if(openssl AND curl)
   recorder_tests(peers https)
 endif()
 
+if(curl AND http_server)
+  recorder_test(alert_model GROUP extended)
+  sized_recorder_test(alert_model recorder test_alert_model.py 200 2000)
+endif()
+
 if(curl AND mosquitto AND http_server)
   recorder_test(forward GROUP extended)
   recorder_tests(peers forward_databases forward_fields forward_mqtt
