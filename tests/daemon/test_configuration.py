@@ -170,6 +170,7 @@ SAMPLES = ENABLED | UPLINKS | {
     "speaks": "a:x", "predictor": "a:x=g", "time-zone": "+02:00", "date-order": "dmy",
     "keep-size": str(2**63 - 1), "anomaly-sensitivity": "2", "late-after": "2d",
     "contacts": "127.0.0.1:7", "notify-repeat": "4h",
+    "series": "a:x hold=1h",
     "rule": "a: a:x > 1", "integer": "17", "number": "0.125", "size": "4096",
     "interval": "7s", "address": "9", "path": "a ;b", "boolean": "yes", "`yes`": "yes"}
 # In the order in which release 0.4 resolves an abbreviation.

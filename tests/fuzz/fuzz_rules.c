@@ -1,8 +1,10 @@
 /*
- * fuzz_rules.c: any bytes as a rule, as the state of rules and as marks.
+ * fuzz_rules.c: any bytes as a rule, a series setting, or their saved state.
  *
  * Tests: fuzz of module recorder/rules.
  */
+#include "behaviour_table.h"
+#include "directories.h"
 #include "fuzz.h"
 #include "recorder_config_private.h"
 #include "rule_private.h"
@@ -59,9 +61,47 @@ static void check_marks(const struct qres_buffer *text) {
     alert_marks_free(&marks);
 }
 
+static void check_series_setting(const struct qres_buffer *text) {
+    static struct settings settings;
+    char reason[REASON_SIZE] = "";
+    bool is_valid =
+        series_settings_put(NULL, &settings, (const char *)text->data, reason);
+
+    FUZZ_REQUIRE(is_valid == (reason[0] == '\0'));
+    series_settings_free(&settings);
+}
+
+static void check_behaviours(const struct qres_buffer *text) {
+    const struct series_value value = value_of_integer(7);
+    struct behaviour_table table = {0};
+    struct behaviour_reader reader = {.table = &table};
+    struct cadence cadence = {0};
+    struct qres_buffer saved = {0};
+    char record[CADENCE_RECORD_SIZE];
+    const char *line;
+
+    for (size_t at = 0; (line = state_file_line(text, &at)) != NULL;) {
+        if (!behaviour_reader_put(&reader, line) &&
+            (line = cadence_parse(line, &cadence)) != NULL) {
+            FUZZ_REQUIRE(cadence_due_s(&cadence) > cadence_seen_s(&cadence));
+            FUZZ_REQUIRE(cadence_format(&cadence, line, record) <
+                         sizeof record);
+        }
+    }
+    for (uint32_t i = 0; i < table.entries.count; i++) {
+        behaviour_table_put(&table, i, 1800000000, &value);
+        FUZZ_REQUIRE(behaviour_table_at(&table, i).hold_s >= 0);
+    }
+    behaviour_table_sweep(&table);
+    FUZZ_REQUIRE(behaviour_table_format(&table, &saved) == QRES_OK);
+    qres_buffer_free(&saved);
+    behaviour_table_free(&table);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static void (*const checks[])(const struct qres_buffer *) = {
-        check_rule, check_state, check_old_events, check_marks};
+        check_rule,  check_state,          check_old_events,
+        check_marks, check_series_setting, check_behaviours};
 
     for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++) {
         struct qres_buffer text = {0};

@@ -381,6 +381,19 @@ bool incident_is_grouped(struct alert_list *list, const struct alert *alert) {
     return alert != NULL && (alert->incident.kinds & GROUPED) != 0;
 }
 
+bool incident_groups_outage(struct alert_list *list, struct alert_key key) {
+    const struct alert *alert;
+
+    key.kind = ALERT_MISSING;
+    alert = alert_list_find(list, &key);
+    if (alert == NULL) {
+        key.kind = ALERT_SILENT;
+        key.series = incident_find_device(key.series);
+        alert = alert_list_find(list, &key);
+    }
+    return alert != NULL && incident_is_grouped(list, alert);
+}
+
 /* ---- events ------------------------------------------------------------- */
 
 struct incident_tick {

@@ -285,6 +285,8 @@ void incident_set_grouped(struct alert_store *store, struct alert_key fault,
                           bool is_grouped);
 /* For an incident, or for an active fault in one. */
 bool incident_is_grouped(struct alert_list *list, const struct alert *alert);
+/* Whether a grouped incident covers the lack of readings of this series. */
+bool incident_groups_outage(struct alert_list *list, struct alert_key key);
 
 /* Reports an `incident` or `resolved` event. False: retry at the next tick. */
 typedef bool incident_reporter(void *context, const char *kind,

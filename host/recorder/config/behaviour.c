@@ -309,7 +309,7 @@ static bool judge_idling(const struct series_habits *habits,
     return known->kind == VALUE_MEASUREMENT &&
            (has_levels || habits->idle_votes >= 2 ||
             (is_near_zero(habits) &&
-             (habits->idle_votes != 0 || habits->span_s < BEHAVIOUR_MATURE_S)));
+             (habits->idle_votes != 0 || !known->is_mature)));
 }
 
 /* A percentage such as humidity can stay at its limit for days. */
@@ -320,16 +320,16 @@ static bool is_saturated(const struct series_habits *habits) {
 /* Of a series that sends nothing but its changes. */
 static int64_t judge_change_hold(const struct series_habits *habits,
                                  const struct behaviour *known) {
-    bool is_mature = habits->span_s >= BEHAVIOUR_MATURE_S;
     bool is_counter = known->kind == VALUE_COUNTER;
     int64_t gap_s = known->gap_s;
-    int64_t generous_s = is_counter  ? SILENCE_DAY_S
-                         : is_mature ? 8 * gap_s
-                                     : 20 * recurrence_longest_s(&habits->gaps);
+    int64_t generous_s = is_counter ? SILENCE_DAY_S
+                         : known->is_mature
+                             ? 8 * gap_s
+                             : 20 * recurrence_longest_s(&habits->gaps);
 
     if (habits->steps < STEP_COUNT_MIN || known->kind == VALUE_STATE ||
         (!is_counter && is_saturated(habits)) ||
-        (known->can_idle && !(is_mature && gap_s <= BEHAVIOUR_BUSY_S))) {
+        (known->can_idle && !(known->is_mature && gap_s <= BEHAVIOUR_BUSY_S))) {
         return 0;
     }
     return longer_of(shorter_of(longer_of(generous_s, HOUR_S), SILENCE_DAY_S),
@@ -352,6 +352,7 @@ static int64_t judge_hold(const struct series_habits *habits,
 struct behaviour habits_judge(const struct series_habits *habits,
                               struct series_overrides overrides) {
     struct behaviour found = {
+        .is_mature = habits->span_s >= BEHAVIOUR_MATURE_S,
         .is_constant = (habits->traits & TRAIT_CHANGED) == 0,
         .has_set_hold = overrides.has_hold,
         .is_exempt = overrides.is_exempt,

@@ -21,7 +21,8 @@
 struct behaviour {
     enum reporting reporting;
     enum value_kind kind;
-    bool can_idle;      /* it may keep a value for any time, like a lamp */
+    bool can_idle; /* it may keep a value for any time, like a lamp */
+    bool is_mature;
     bool is_constant;   /* it has never changed */
     bool is_paced;      /* sampled, or too new to tell and regular so far */
     bool has_heartbeat; /* it repeats an unchanged value at intervals */

@@ -14,6 +14,8 @@
 #define DAY_S  (24 * HOUR_S)
 
 #define SILENCE_FACTOR  10
+#define SLOW_FACTOR     5
+#define SLOW_LIMIT_S    (5 * HOUR_S)
 #define PAUSE_COUNT_MIN 3
 #define PAUSE_MEMORY_S  (8 * DAY_S) /* a weekly pause is not forgotten */
 #define BLOCK_COUNT_MIN 32
@@ -37,10 +39,13 @@ static uint32_t to_duration(int64_t seconds) {
     return (uint32_t)earlier_of(seconds, DURATION_MAX_S);
 }
 
+/* Slow senders are due before the hourly check, or at least within a day. */
 int64_t cadence_limit_s(int64_t interval_s) {
-    return later(SILENCE_MIN_S,
-                 earlier_of(SILENCE_FACTOR * interval_s,
-                            later(SILENCE_DAY_S, BREAK_FACTOR * interval_s)));
+    int64_t limit_s = earlier_of(SILENCE_FACTOR * interval_s, SLOW_LIMIT_S);
+
+    limit_s =
+        later(limit_s, earlier_of(SLOW_FACTOR * interval_s, SILENCE_DAY_S));
+    return later(limit_s, later(BREAK_FACTOR * interval_s, SILENCE_MIN_S));
 }
 
 /* The usual gap; 0 if it is unknown. */

@@ -96,6 +96,7 @@ struct device_outlook {
     bool is_irregular; /* its cadence does not apply */
     bool is_certain;   /* the hold comes from a heartbeat or a setting */
     bool is_counter;
+    bool is_mature;
     bool is_entity;
     bool follows_use; /* like a door, it reports only when it is used */
 };

@@ -78,6 +78,7 @@ static void consider_hold(struct device_outlook *outlook,
         outlook->hold_s = (uint32_t)field->hold_s;
         outlook->gap_s = (uint32_t)field->gap_s;
         outlook->is_counter = field->kind == VALUE_COUNTER;
+        outlook->is_mature = field->is_mature && !field->has_set_hold;
         outlook->is_certain = field->has_set_hold || field->has_heartbeat;
     } else if (outlook->gap_s == 0) {
         outlook->gap_s = (uint32_t)field->gap_s;

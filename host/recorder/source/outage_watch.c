@@ -16,6 +16,7 @@
 #define RECHECK_S       60
 #define REPORTERS_PER_S 2000 /* a large site is checked less often */
 #define PAUSE_MIN_S     1800
+#define HUB_QUIET_S     7200
 #define OTHERS_MIN      2 /* devices that stop with another suggest a hub */
 #define OTHERS_NAMED    3
 #define NAME_MAX_SIZE   48
@@ -168,6 +169,20 @@ static bool awaits_change(const struct outage_check *check,
            check->list.now_s <= pause.end_s + reporter->gap_s;
 }
 
+static bool is_hub_quiet(const struct outage_watch *watch, int64_t now_s) {
+    return watch->change_s != 0 && now_s - watch->change_s >= HUB_QUIET_S &&
+           now_s - watch->change_s < SILENCE_DAY_S;
+}
+
+/* One thermometer can be steady for hours, but not a whole house. */
+static bool has_lost_hub(const struct outage_check *check,
+                         const struct reporter *reporter) {
+    return is_hub_quiet(check->watch, check->list.now_s) &&
+           reporter->watch->outlook.is_irregular &&
+           reporter->watch->outlook.is_mature &&
+           find_others(check, reporter).count > OTHERS_MIN;
+}
+
 /* When its group has ended, a reporter gets time for its next row. */
 static bool has_outlasted_group(const struct reporter *reporter,
                                 int64_t now_s) {
@@ -187,8 +202,9 @@ static void check_reporter(struct outage_check *check,
     int64_t now_s = check->list.now_s;
 
     if (leader == NULL) {
-        if ((reporter->is_silent ? has_outlasted_group(reporter, now_s)
-                                 : watch->is_due) &&
+        if ((reporter->is_silent
+                 ? has_outlasted_group(reporter, now_s)
+                 : watch->is_due || has_lost_hub(check, reporter)) &&
             !awaits_change(check, reporter) &&
             !reporter_is_resting(&check->list, reporter)) {
             lead_outage(check, reporter);
@@ -291,12 +307,16 @@ void outage_watch_tick(struct outage_watch *watch, struct source_set *set,
 
         watch->has_news |= stream->monitor.silence.has_news;
         stream->monitor.silence.has_news = false;
+        if (stream->monitor.silence.is_mixed &&
+            stream->cadence.last_s > watch->change_s) {
+            watch->change_s = stream->cadence.last_s;
+        }
         if (stream->cadence.last_s > input_s) {
             input_s = stream->cadence.last_s;
         }
     }
     note_site_input(watch, input_s, now_s);
-    if ((watch->has_news || !watch->is_settled) &&
+    if ((watch->has_news || !watch->is_settled || is_hub_quiet(watch, now_s)) &&
         llabs(now_s - watch->checked_s) >=
             rest_s + (watch->has_news ? 0 : RECHECK_S)) {
         check_outages(watch, set, now_s);

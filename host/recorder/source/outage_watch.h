@@ -52,6 +52,7 @@ bool reporter_is_resting(const struct reporter_list *list,
 struct outage_watch {
     int64_t input_s;     /* the last arrival in any stream, or the start */
     struct outage pause; /* the last long one of all streams */
+    int64_t change_s;    /* the last arrival in a mixed stream */
     int64_t checked_s;
     size_t reporter_count; /* of the last check */
     bool has_news;         /* a reporter has become due since */

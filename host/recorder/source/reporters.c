@@ -214,6 +214,10 @@ bool reporter_is_resting(const struct reporter_list *list,
 
         if (other != reporter && other->device != NAME_NONE &&
             are_siblings(reporter, other)) {
+            if (other->watch->is_grouped && other->seen_s > reporter->seen_s &&
+                !reporter->is_silent) {
+                return true; /* the device stopped later, and has its alert */
+            }
             is_alive |= is_long_after(list, reporter, other->seen_s);
             is_appliance |=
                 its->follows_use && !its->is_counter && !other->is_diagnostic;

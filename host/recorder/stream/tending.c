@@ -63,10 +63,12 @@ static void take_line(struct tending *tending, char *line, FILE *lasting) {
             char series[ALERT_TEXT_SIZE] = "";
             struct alert_key key = {.stream = stream, .series = series};
 
-            if (verdicts_identify(text, &key.kind, series)) {
-                hook_alert(tending->hook, line, key, "%s", text);
-            } else {
+            if (!verdicts_identify(text, &key.kind, series)) {
                 hook_tell(tending->hook, line, stream, "%s", text);
+            } else if (key.kind != ALERT_MISSING ||
+                       !incident_groups_outage(&tending->hook->alerts.list,
+                                               key)) {
+                hook_alert(tending->hook, line, key, "%s", text);
             }
         }
     } else if (strncmp(line, "alert ", strlen("alert ")) == 0) {
