@@ -103,7 +103,8 @@ def totals_are_exact_at_every_step() -> None:
                        {"Content-Type": "text/csv"})
                 compare(it, {"stream": "box", "field": "v"}, table)
                 it.stop()
-            run_program("qresd", "--state", it.state, "--tend")
+            run_program("qresd", "--state", it.state, *OPTIONS, "--http", "0", "--tend",
+                        check=True)
 
 
 def a_value_holds_until_now_or_until_it_is_unavailable() -> None:

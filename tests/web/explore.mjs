@@ -18,6 +18,18 @@ export const faultyStations = () =>
     encoding: "utf8",
   });
 
+export async function settle(page) {
+  await page.waitForSelector(".explore[aria-busy=false]");
+  await page.evaluate(async () => {
+    for (let i = 0; i < 3; i++) await new Promise(requestAnimationFrame);
+  });
+}
+
+export async function go(page, query) {
+  await page.evaluate((hash) => new Promise((done) => ((onhashchange = () => done()), (location.hash = hash))), `explore?${query}`);
+  await settle(page);
+}
+
 /** A line of a chart as rows of time, value, lower and upper limit; null is a gap. */
 export async function plotted(page, label) {
   await page.waitForSelector(READY);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { isAccessible, open, shows, withBrowser } from "./browser.mjs";
-import { exported, HOUR, iso, plotted, READY } from "./explore.mjs";
+import { exported, go, HOUR, iso, plotted, READY, settle } from "./explore.mjs";
 import { Recorder } from "./recorder.mjs";
 import { END, GAP, OUTLIERS, ROWS, START, startStations, STATIONS } from "./station_fixture.mjs";
 
@@ -18,18 +18,6 @@ const titles = (page) => page.locator("figcaption b").allTextContents();
 withBrowser();
 before(() => startStations(recorder));
 after(() => recorder.end());
-
-async function settle(page) {
-  await page.waitForSelector(".explore[aria-busy=false]");
-  await page.evaluate(async () => {
-    for (let i = 0; i < 3; i++) await new Promise(requestAnimationFrame);
-  });
-}
-
-async function go(page, query) {
-  await page.evaluate((hash) => new Promise((done) => ((onhashchange = () => done()), (location.hash = hash))), `explore?${query}`);
-  await settle(page);
-}
 
 /** The scales and the position of each plot. `at` gives the pixel of a time and a value. */
 async function plots(page) {
@@ -87,7 +75,7 @@ test("twenty stations", (t) =>
       const [x] = at(SPIKE.time, 0);
       assert.equal(strongest(await ink(page, [x - 2, top - 20], [x + 2, top])), 255);
       await page.mouse.move(x, top - 8);
-      await shows(tooltip, /Anomaly\s+temp\{device=st05\}124 is outside/);
+      await shows(tooltip, /Anomaly\s+st05 temp124 is outside/);
       await page.getByLabel("Alert bands").check();
       await settle(page);
       const opacity = strongest(await aboveLines());
@@ -98,8 +86,8 @@ test("twenty stations", (t) =>
     await t.test("the tooltip is beside the pointer, and marks the nearest series", async () => {
       const [x, y] = (await plots(page))[0].at(SPIKE.time, 120);
       await page.mouse.move(x + 2, y);
-      await shows(tooltip.locator(".target"), /st05\}\s+124/);
-      const values = (await tooltip.locator(".row").allTextContents()).map((text) => +text.split("}")[1].replace("−", "-"));
+      await shows(tooltip.locator(".target"), /st05 temp\s+124/);
+      const values = (await tooltip.locator(".row").allTextContents()).map((text) => +text.split("temp")[1].replace("−", "-"));
       assert.deepEqual(values, ROWS.filter(({ time }) => time === SPIKE.time).map(({ temp }) => temp).sort((a, b) => b - a));
       const box = await tooltip.boundingBox();
       assert.ok(Math.hypot(box.x - x, box.y - y) < 30);
@@ -134,12 +122,12 @@ test("twenty stations", (t) =>
         return (await ink(page, [x, top], [x + 5, bottom])).reduce((sum, pixel) => sum + pixel[3], 0);
       };
       const all = await inGap();
-      await button(page, "temp{device=st03}").hover();
+      await button(page, "st03 temp").hover();
       assert.ok((await inGap()) < all / 3);
-      await button(page, "temp{device=st03}").click();
+      await button(page, "st03 temp").click();
       await page.reload();
       assert.equal(await inGap(), 0);
-      await button(page, "temp{device=st04}").click({ modifiers: ["Shift"] });
+      await button(page, "st04 temp").click({ modifiers: ["Shift"] });
       assert.ok((await inGap()) > 0);
       assert.equal(await page.locator(".statistics tbody tr").count(), 2);
     });
@@ -163,7 +151,7 @@ test("twenty stations", (t) =>
 test("each field has a chart; they line up, and share the cursor and zoom", () =>
   explore("stream=weather&key=device%3Dst01&y.hum=0..10000000", async (page) => {
     const [hum, , wind] = await plots(page);
-    assert.deepEqual(await titles(page), ["hum", "temp", "wind"].map((field) => `${field}{device=st01}`));
+    assert.deepEqual(await titles(page), ["hum", "temp", "wind"].map((field) => `st01 ${field}`));
     assert.ok(wind.values[1] < 5 && wind.bottom > 700 && wind.bottom < 850);
     assert.deepEqual([hum.left, hum.right], [wind.left, wind.right]);
     await page.mouse.move(...wind.at(GAP.from, 2));
@@ -181,7 +169,7 @@ test("on a phone, a tap opens the tooltip within the window", () =>
     TEMPS,
     async (page) => {
       await page.touchscreen.tap(...(await plots(page))[0].at(DIP.time, -35));
-      await shows(page.locator(".target"), /st11\}\s+−39/);
+      await shows(page.locator(".target"), /st11 temp\s+−39/);
       await settle(page);
       const { x, y, width, height } = await page.getByRole("tooltip").boundingBox();
       assert.ok(x >= 0 && y >= 0 && x + width <= 390 && y + height <= 844);

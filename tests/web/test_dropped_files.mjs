@@ -11,22 +11,22 @@ const flag = () => "AAEF"[(seed = (seed * 48271) % 2147483647) % 4];
 const csv = (header, row) => `${[header, ...Array.from({ length: 48 }, (_, i) => row(i))].join("\n")}\n`;
 const clock = (i) => `${String((i % 24) + 1).padStart(2, "0")}:00`;
 const day = (i) => 13 + Math.floor(i / 24);
-const pair = (tag, values = "ab") => [...values].map((value) => `v{${tag}=${value}}`);
+const pair = (tag, values = "ab", field = "v") => [...values].map((value) => `${field}{${tag}=${value}}`);
 
 /** The header, a function for the rows, the series, and the start of the axis. */
 const LAYOUTS = {
   "elapsed seconds": ["Time (s),v", (i) => [(0.5 + i / 4000).toExponential(5), i], ["v"], "0.5"],
   "elapsed time of two devices": ["t_ms,who,v", (i) => [100 + (i >> 1), "ab"[i % 2], i], pair("who"), "100"],
   "Unix time": ["ts,v", (i) => [T0 / 1000 + 60.5 * i, i], ["v"]],
-  "no time": ["v,mark", (i) => [i, flag()], ["v"], "1"],
+  "no time": ["v,mark", (i) => [i, flag()], ["v", "mark"], "1"],
   "a response time": ["response time,v", (i) => [(i * 7) % 11, i], ["response time", "v"], "1"],
-  "date and time": ["Date,Time,v,mark", (i) => [`01/${day(i)}/2026`, clock(i), i, flag()], ["v"], "2026-01-13 01:00"],
+  "date and time": ["Date,Time,v,mark", (i) => [`01/${day(i)}/2026`, clock(i), i, flag()], ["v", "mark"], "2026-01-13 01:00"],
   "calendar columns": ["year,month,day,hour,v", (i) => [2026, 1, day(i), i % 24, i], ["v"]],
   "spreadsheet dates": ["Date,v,", (i) => [46035 + i / 4, i, ""], ["v"]],
   "past midnight": ["Time,v", (i) => [`${i < 24 ? "23" : "00"}:${10 + i}:00`, i], ["v"], "1970-01-01 23:10"],
   intervals: ["period,v", (i) => [`${at(i)}/${at(i + 1)}`, i], ["v"]],
-  "flags at coarse times": ["time,mark,v", (i) => [at(i >> 3), flag(), i], ["v"]],
-  "flags beside devices": ["time,mark,who,quality,v", (i) => [at(i >> 1), flag(), "ab"[i % 2], flag(), i], pair("who")],
+  "flags at coarse times": ["time,mark,v", (i) => [at(i >> 3), flag(), i], ["v", "mark"]],
+  "flags beside devices": ["time,mark,who,quality,v", (i) => [at(i >> 1), flag(), "ab"[i % 2], flag(), i], ["v", "mark", "quality"].flatMap((field) => pair("who", "ab", field))],
   "devices in turn": ["time,who,v", (i) => [at(i), "ab"[i % 2], i], pair("who")],
   "devices in blocks": ["time,who,v", (i) => [at(i % 23.5), "ab"[+(i > 23)], i], pair("who")],
   "a rare device": ["time,device,v", (i) => [at(i), "ab"[+(i === 9)], i], pair("device")],
@@ -37,7 +37,7 @@ const LAYOUTS = {
 
 async function load(page, name) {
   await drop(page, name, csv(...LAYOUTS[name]));
-  await shows(page.locator(".statistics"), `${name}:`);
+  await page.locator(`.statistics th[title^="${name}:"]`).first().waitFor();
   await page.waitForSelector(READY);
 }
 
@@ -49,7 +49,7 @@ test("layouts", (t) =>
         await load(page, name);
         assert.deepEqual((await page.locator(".catalog label").allTextContents()).map((text) => text.trim()), series);
         assert.equal(await page.getByLabel("From", { exact: true }).inputValue(), start);
-        const counts = await page.locator(".statistics tr", { hasText: ":v" }).locator("td:last-child").allTextContents();
+        const counts = await page.locator('.statistics tr:has([title*=":v"])').locator("td:last-child").allTextContents();
         assert.equal(counts.reduce((sum, text) => sum + Number(text), 0), 48);
       });
     }

@@ -125,7 +125,7 @@ test("a device with markup in its name keeps its spike and its gap", () =>
     assert.equal(await page.getByRole("group", { name: "plugs" }).locator("label").count(), 3);
     await page.getByRole("searchbox").fill("PLUGS onerror pow");
     await page.getByRole("button", { name: "Plot all" }).click();
-    await shows(page.locator(".statistics"), MARKUP.replaceAll('"', '""'));
+    await shows(page.locator(".statistics"), MARKUP);
     assert.equal(await page.locator("main img").count(), 0);
     const label = `readings power{device=${MARKUP.replace(/[,=]/g, "\\$&")}}`;
     const query = (...more) =>

@@ -1,10 +1,9 @@
 <!-- Alerts.svelte: lists the alerts that the charts mark. -->
 <script lang="ts">
   import Status from "../marks/Status.svelte";
-  import { stateOf } from "../states";
   import { count } from "../words";
   import { timeLabel } from "../zone.svelte";
-  import { isFault, subjectOf, textOf } from "./appearance";
+  import { isFault, reasonOf, subjectOf, textOf } from "./appearance";
   import type { Alert, Naming, Range } from "./series";
 
   interface Props {
@@ -42,7 +41,7 @@
 <ul aria-label="Alerts">
   {#each faultsFirst.slice(0, limit) as alert, i (i)}
     <li>
-      <Status state={stateOf(alert.kind)} />
+      <Status state={reasonOf(alert)} />
       <span>{describe(alert)}</span>
       <button class="quiet" onclick={() => zoom(alert)}>Zoom</button>
     </li>

@@ -3,7 +3,7 @@
   import { onDestroy, untrack, type Snippet } from "svelte";
   import type uPlot from "uplot";
   import { zone } from "../zone.svelte";
-  import { limitLabel, roundedLabel } from "./appearance";
+  import { colourOf, limitLabel, roundedLabel, stateColours } from "./appearance";
   import { nearest } from "./lines";
   import { alertsOf, type Plotted } from "./loader.svelte";
   import { limitsOf, type Panel } from "./panels";
@@ -20,19 +20,22 @@
     panel: Panel;
     vertical: ReturnType<typeof yRange>;
     hasLabels: boolean;
+    /** The shared legend is directly below. */
+    isAlone: boolean;
     /** A fraction of the range, so that it stays under the pointer when the range changes. */
     cursor: number | undefined;
     onzoom: ((range: Range) => void) | undefined;
     onscale: (scale: string) => void;
     children: Snippet;
   }
-  let { data, panel, range, vertical, gutter, hasBands, hasLabels, focus, cursor = $bindable(), onzoom, onscale, children }: Props =
+  let { data, panel, range, vertical, gutter, hasBands, hasLabels, isAlone, focus, cursor = $bindable(), onzoom, onscale, children }: Props =
     $props();
 
   /** Pixels from the top left corner of the plot. The keyboard selects an exact time. */
   type Point = { x: number; y: number; time?: number };
   /** Pixels; a shorter drag is a click. */
   const DRAG_MIN = 6;
+  const KEYS_MAX = 5;
   const id = $props.id();
   let element: HTMLElement;
   let width = $state(0);
@@ -48,6 +51,12 @@
   const alerts = $derived(alertsOf(data, lines));
   const scene = $derived({ lines, alerts, axis: source.axis, naming: source.naming, range, step, y, gutter, hasBands, focus });
   const fixed = $derived(fixedHeight(scene, hasLabels));
+  /** The meaning of the colours, where neither the title nor the legend gives it. */
+  const keys = $derived.by(() => {
+    const { states = [] } = lines[0]!;
+    if (lines.length === 1) return stateColours(states).map(({ fill }, i) => [fill, states[i]!.name]);
+    return isAlone || fixed ? [] : lines.map((line) => [colourOf(line.index), line.title]);
+  });
   const content = $derived(layersOf(lines, range, step));
   const layout = $derived(JSON.stringify([content.layers, zone.name, source.axis.title, hasLabels, gutter, fixed]));
   /** A clearly vertical drag selects values, and any other selects times. */
@@ -137,6 +146,7 @@
 <figure aria-label={title} style:flex={fixed ? "none" : `1 0 ${hasLabels ? 172 : 140}px`}>
   <figcaption>
     <b>{title}</b>
+    {#each keys.length <= KEYS_MAX ? keys : [] as [colour, name], i (i)}<span class="key" style:--key={colour}>{name}</span>{/each}
     <small>
       {#if clipped.some((value) => value !== undefined)}Clipped:{/if}
       {#if clipped[0] !== undefined}▼ to {roundedLabel(clipped[0])}{/if}
@@ -202,6 +212,12 @@
   }
   small {
     margin: 0 auto 0 6px;
+  }
+  .key::before {
+    content: "";
+    margin-left: 6px;
+    border: 5px solid var(--key);
+    border-radius: 3px;
   }
   .chart {
     flex: 1 0 110px;

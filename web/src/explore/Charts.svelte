@@ -56,6 +56,7 @@
     {range}
     vertical={verticals[i]!}
     {gutter}
+    isAlone={panels.length === 1}
     hasBands={view.bands}
     hasLabels={small.current || i === panels.length - 1 || (i + 1) % STACK_COUNT === 0}
     focus={lines.some(({ entry }) => entry === focus) ? focus : undefined}

@@ -12,9 +12,10 @@
   const text = $derived(query);
   let view = $derived(readView(text, [], recorderSource.axis));
   const loader = new Loader(() => [recorderSource, view, Math.ceil(width / 200) * 200]);
+  const isShort = $derived(!loader.data?.sheets && loader.data?.traces.every(({ states }) => states));
 </script>
 
-<div class="embedded" aria-busy={loader.isBusy || width === 0} bind:offsetWidth={width}>
+<div class="embedded" class:short={isShort} aria-busy={loader.isBusy || width === 0} bind:offsetWidth={width}>
   {#each [...view.problems, loader.error].filter(Boolean) as error, i (i)}<p role="alert">{error}</p>{/each}
   {#if view.query === undefined && view.series.length === 0}
     <p>This view names no field. Open it in Explore and pin a chart.</p>
@@ -32,6 +33,9 @@
     gap: 8px;
     min-width: 0;
     min-height: 220px;
+  }
+  .short {
+    min-height: 0;
   }
   [role="alert"] {
     color: var(--fault);

@@ -1,8 +1,7 @@
 <!-- Tooltip.svelte: the readings at the pointer, or the alerts if it is on their strip. -->
 <script lang="ts">
   import Status from "../marks/Status.svelte";
-  import { stateOf } from "../states";
-  import { colourOf, roundedLabel, stateColours, subjectOf, textOf, valueLabel } from "./appearance";
+  import { colourOf, reasonOf, roundedLabel, stateColours, subjectOf, textOf, valueLabel } from "./appearance";
   import { bucketLabel, lengthLabel } from "./axis";
   import { distanceTo, endOf, heldAt, nearest, weightOf } from "./lines";
   import type { Line } from "./panels";
@@ -122,7 +121,7 @@
   {/each}
   {#each alerts.slice(0, ALERTS_MAX) as alert, i (i)}
     <p class="alert">
-      <Status state={stateOf(alert.kind)} />
+      <Status state={reasonOf(alert)} />
       {subjectOf(alert, naming)}<br /><small>{textOf(alert, naming)}</small>
     </p>
   {/each}

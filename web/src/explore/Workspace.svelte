@@ -72,7 +72,7 @@
   $effect(() => {
     const facts = [
       data && data.step > 1 && lines.some((line) => !line.isHeld) && `Line: mean per ${source.axis.spanLabel(data.step)}. Bars: minimum to maximum.`,
-      lines.some((line) => line.isHeld && !line.states) && "Steps: a value holds until the next. Means are weighted by time.",
+      lines.some((line) => line.isHeld && !line.states) && "Steps: means are weighted by time.",
       lines.some((line) => line.estimates) && "Dashed: estimate, 95 % interval.",
       lines.some((line) => line.forecast) && "Dotted: forecast, 90 % interval.",
     ];

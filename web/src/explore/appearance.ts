@@ -1,6 +1,6 @@
 /* appearance.ts: colours of series and alerts, and labels of values. */
 import { nameLabel, splitSeries, withLabels } from "../naming";
-import { LOOKS, stateOf, type Look } from "../states";
+import { LOOKS, stateOf, type Look, type State } from "../states";
 import { theme } from "../theme.svelte";
 import { withZone } from "../zone.svelte";
 import type { Alert, Limit, Naming } from "./series";
@@ -30,22 +30,26 @@ export function cssColour(name: string): string {
   return color;
 }
 
-/** Rest is grey and its opposite amber. Other states keep their colour as the range changes, unless two collide. */
+/**
+ * Rest is grey and its opposite amber. Other states keep their colour as the range changes, unless two collide.
+ * Text on a strong colour needs the colour of the background.
+ */
 export function stateColours(states: { text: string }[]): { fill: string; isStrong: boolean }[] {
-  const [grey, amber] = theme.current === "dark" ? ["#394145", "#e9b63f"] : ["#d9dcdb", "#a86a00"];
+  const [faint, grey, amber] = theme.current === "dark" ? ["#1b2022", "#394145", "#e9b63f"] : ["#f1f2f0", "#d9dcdb", "#dd9100"];
   const choices = [0, 2, 3, 7, 6, 9, 10, 11].map(colourOf);
   const taken = new Set<string>();
   return states.map(({ text }) => {
-    if (isUnknown(text)) return { fill: "#80808014", isStrong: false };
+    if (isUnknown(text)) return { fill: faint, isStrong: false };
     const first = [...text].reduce((sum, letter) => sum + letter.charCodeAt(0), 0) % choices.length;
     const wishes = [[grey, amber][levelOf(text) ?? -1], ...choices.slice(first), ...choices];
     const fill = wishes.find((one) => one && !taken.has(one)) ?? choices[first]!;
     taken.add(fill);
-    return { fill, isStrong: fill !== grey };
+    return { fill, isStrong: fill !== grey && (fill !== amber || theme.current === "dark") };
   });
 }
 
-export const lookOf = ({ kind }: Alert): Look => LOOKS[stateOf(kind)];
+export const reasonOf = ({ kind, no_readings }: Alert): State => stateOf(no_readings ? "unread" : kind);
+export const lookOf = (alert: Alert): Look => LOOKS[reasonOf(alert)];
 export const isFault = (alert: Alert): boolean => lookOf(alert).severity === "fault";
 
 export function subjectOf({ series, stream }: Alert, naming: Naming | undefined): string {

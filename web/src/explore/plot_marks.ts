@@ -1,16 +1,16 @@
 /* plot_marks.ts: draws steps, timelines of states and the thresholds of rules. */
 import uPlot from "uplot";
 import { colourOf, cssColour, limitLabel, stateColours } from "./appearance";
-import { endOf, gapsOf, totalsOf } from "./lines";
+import { endOf, gapsOf, totalsOf, weightOf } from "./lines";
 import { limitsOf, type Line } from "./panels";
 import type { Scene } from "./plot";
-import { isUnknown } from "./state_names";
 
 export const FONT = "system-ui, sans-serif";
 /** Pixels of a timeline: its bar, and the name above it if the chart has several. */
 const [BAR_HEIGHT, NAME_HEIGHT] = [28, 22];
 /** The width of the shortest state. */
 const STATE_WIDTH_MIN = 2;
+const CROWDED_OPACITY_MIN = 0.3;
 
 export const timelineHeight = (count: number): number => count * (BAR_HEIGHT + (count > 1 ? NAME_HEIGHT : 0));
 export const opacityOf = ({ entry }: { entry: string }, { focus }: Scene): number => (focus && focus !== entry ? 0.12 : 1);
@@ -41,28 +41,37 @@ function drawSteps(plot: uPlot, curve: Line, { step, y: [low, high] }: Scene): v
   ctx.fill(extremes);
 }
 
-/** Rarer states are drawn over commoner ones, so that a brief one is never hidden. */
-function drawTimeline(plot: uPlot, line: Line, top: number): void {
+/**
+ * Brief periods are widened and drawn last, the rarest state on top, so that none is hidden.
+ * If that would fill much of the bar, their opacity shows their real share.
+ */
+function drawTimeline(plot: uPlot, line: Line, top: number, { range }: Scene): void {
   const { ctx, bbox } = plot;
   const ratio = uPlot.pxRatio;
   const colours = stateColours(line.states!);
   const x = (time: number) => Math.round(plot.valToPos(time, "x", true));
   const least = STATE_WIDTH_MIN * ratio;
-  const [ground, ink] = [cssColour("--bg"), cssColour("--ink")];
-  for (const { state, buckets } of totalsOf(line)) {
-    const { text, name } = line.states![state]!;
-    const { fill, isStrong } = colours[state]!;
-    const textWidth = ctx.measureText(name).width + 12 * ratio;
-    for (const bucket of buckets) {
-      const left = Math.min(x(bucket[0]), bbox.left + bbox.width - least);
-      const width = Math.max(x(endOf(bucket)) - left, least);
-      if (isUnknown(text)) ctx.clearRect(left, top, width, BAR_HEIGHT * ratio);
-      ctx.fillStyle = fill;
-      ctx.fillRect(left, top, width, BAR_HEIGHT * ratio);
-      ctx.fillStyle = isStrong ? ground : ink;
-      if (width > textWidth) ctx.fillText(name, left + 6 * ratio, top + (BAR_HEIGHT / 2) * ratio);
-    }
+  const brief = (least * (range.to - range.from)) / bbox.width;
+  const [ground, ink, opacity] = [cssColour("--bg"), cssColour("--ink"), ctx.globalAlpha];
+  for (const isBrief of [false, true]) {
+    totalsOf(line).forEach(({ state, buckets }, rank) => {
+      const { name } = line.states![state]!;
+      const { fill, isStrong } = colours[state]!;
+      const own = buckets.filter((bucket) => weightOf(bucket) < brief === isBrief);
+      const isCrowded = isBrief && rank > 0 && own.length * least > 0.7 * bbox.width;
+      for (const bucket of own) {
+        const left = Math.min(x(bucket[0]), bbox.left + bbox.width - least);
+        const width = Math.max(x(endOf(bucket)) - left, least);
+        ctx.globalAlpha = opacity * (isCrowded ? Math.max(weightOf(bucket) / brief, CROWDED_OPACITY_MIN) : 1);
+        ctx.fillStyle = fill;
+        ctx.fillRect(left, top, width, BAR_HEIGHT * ratio);
+        if (isBrief || width < ctx.measureText(name).width + 12 * ratio) continue;
+        ctx.fillStyle = isStrong ? ground : ink;
+        ctx.fillText(name, left + 6 * ratio, top + (BAR_HEIGHT / 2) * ratio);
+      }
+    });
   }
+  ctx.globalAlpha = opacity;
 }
 
 export function drawHeld(plot: uPlot, scene: Scene): void {
@@ -77,7 +86,7 @@ export function drawHeld(plot: uPlot, scene: Scene): void {
   lines.forEach((line, i) => {
     const top = Math.round(bbox.top + (bbox.height * (i + 1)) / lines.length - BAR_HEIGHT * ratio);
     ctx.globalAlpha = opacityOf(line, scene);
-    if (line.states) drawTimeline(plot, line, top);
+    if (line.states) drawTimeline(plot, line, top, scene);
     else if (line.isHeld) drawSteps(plot, line, scene);
     if (!line.states || lines.length === 1) return;
     ctx.fillStyle = cssColour("--ink2");

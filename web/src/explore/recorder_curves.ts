@@ -4,7 +4,7 @@ import { display } from "../display.svelte";
 import { queryAll } from "../health/archive";
 import { keyOf } from "../naming";
 import { identifier, request, selection } from "./influxql";
-import { concerns, groupBy, idOf, unique } from "./series";
+import { concerns, groupBy, idOf, isOutage, unique } from "./series";
 import type { Alert, Bucket, Curve, CurveRequest, Range, Series } from "./series";
 import { curveOf, withoutOutages, type Span } from "./spans";
 import { HOUR } from "./time";
@@ -92,9 +92,11 @@ async function loadHeld(wanted: CurveRequest[], signal: AbortSignal): Promise<Ma
   for (const [i, series] of wanted.entries()) {
     const { spans, omits_expired } = found[i]!;
     const expired = omits_expired && !series.isText ? await loadExpired(series, spans[0]?.[0] ?? series.range.to, signal) : [];
-    const outages = alerts.filter((alert) => alert.kind === "silent" && concerns(alert, series));
+    const outages = alerts.filter((alert) => isOutage(alert) && concerns(alert, series));
     const { unit, deviceClass, isEntity } = display.of(series);
-    const isState = !series.draw && !unit && behaviourOf(series)?.kind === "state";
+    // A quantity may have been only 0 and 1 so far.
+    const isQuantity = unit !== "" || (isEntity && /^(sensor|counter|(input_)?number)\./.test(series.stream));
+    const isState = !series.draw && !isQuantity && behaviourOf(series)?.kind === "state";
     const curve = curveOf([...expired, ...withoutOutages(spans, outages, series.range)], isState, isEntity ? deviceClass : undefined);
     curves.set(idOf(series), { ...curve, hasExpired: omits_expired });
   }

@@ -66,6 +66,8 @@ export interface Alert {
   start_ms: number;
   end_ms: number | null;
   text: string;
+  /** Of a rule that has lost its readings. */
+  no_readings?: boolean;
 }
 
 /** Neighbour estimates or a forecast. `note` explains them, or their absence. */
@@ -106,6 +108,8 @@ export const idOf = ({ stream, field, key }: Series): string =>
 export function unitOf(field: string): string {
   return /[([](?!\d+[)\]])([^()[\]]+)[)\]]\s*$/.exec(field)?.[1] ?? "";
 }
+
+export const isOutage = ({ kind, no_readings }: Alert): boolean => kind === "silent" || no_readings === true;
 
 export function concerns(alert: Alert, series: Series): boolean {
   const names = [null, nameOf(series), `{${series.key}}`];

@@ -17,10 +17,10 @@ export function withoutOutages(spans: Span[], outages: Alert[], { to }: Range): 
     (rest, { start_ms, end_ms }) =>
       rest.flatMap((span): Span[] => {
         const [start, end, held, count, value, min, max] = span;
-        const isExact = held === end - start && min === max;
+        const isKnown = held === end - start && min === max && !isUnknown(String(value));
         const isLast = span === rest.at(-1);
         const covers = (count === 0 || start <= start_ms + ALERT_SLACK) && (isLast || end >= (end_ms ?? to) - ALERT_SLACK);
-        if (!isExact || !covers || end <= start_ms || start >= (end_ms ?? to)) return [span];
+        if (!isKnown || !covers || end <= start_ms || start >= (end_ms ?? to)) return [span];
         const part = (from: number, until: number, readings: number) => [from, until, until - from, readings, value, min, max] as Span;
         return [
           ...(count > 0 || start < start_ms ? [part(start, Math.max(start_ms, start + 1), count)] : []),

@@ -1,4 +1,7 @@
-/* gaps.ts: finds missing readings and splits curves there, so that gaps are drawn as gaps. */
+/*
+ * gaps.ts: finds missed samples and splits curves there, so that gaps are drawn as gaps.
+ * Only for sampled series and files; the recorder decides how long other values hold.
+ */
 
 /** Intervals on each side that determine the local sampling interval. */
 const CONTEXT = 4;

@@ -61,6 +61,8 @@
   .pin {
     display: flex;
     flex-direction: column;
+  }
+  .pin:not(:has(:global(.short))) {
     min-height: 274px;
   }
   /* The pin's title replaces that of its only chart. */
