@@ -312,7 +312,8 @@ def host_in_several_streams_is_reported_once(node: Node) -> None:
 
 
 def quiet_hub_is_reported_before_any_hold_ends(node: Node) -> None:
-    with Site(node, without(house(), "^z", -1), WEEK + 9 * HOUR) as site:
+    rows = without(house(), "^z", -1) + entity("°C", "cellar_temperature", temperature)
+    with Site(node, rows, WEEK + 9 * HOUR) as site:
         site.rows = []
         expect_one(site.live(site.time_s + 8 * HOUR), "check the hub")
         expect_none(site.live(site.time_s + 2 * DAY))
