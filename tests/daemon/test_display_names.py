@@ -43,6 +43,7 @@ def names_and_units_come_from_the_data(node: Node) -> None:
         site,
         ("°C", VALUE, "Kühl truhe", "°C"),
         ("°C", f"battery{{{KEY}}}", "Kühl truhe battery", ""),
+        ("°C", "", "Kühl truhe", "°C"),
         ("state", VALUE, "Cold box", "steps"),
         ("W", VALUE, "ü" * 63, "W"),
         ("%", f"value{{{KEY},friendly_name=A\\,B}}", "A,B", "%"),

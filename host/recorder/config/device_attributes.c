@@ -141,18 +141,39 @@ struct qres_cell display_names_attribute(const struct display_names *names,
     return qres_cell_of(text != NULL ? text : "");
 }
 
-void display_names_drop(struct display_names *names, const char *stream,
-                        const struct name_table *keys) {
+/* False if the device belongs to another stream. */
+static bool find_key_in(const struct display_names *names, uint32_t number,
+                        const char *stream, struct qres_cell *key) {
+    struct qres_cell id = name_table_at(&names->ids, number);
     size_t size = strlen(stream);
 
-    for (uint32_t i = 0; i < names->ids.count; i++) {
-        struct qres_cell id = name_table_at(&names->ids, i);
+    if (qres_cell_byte(id, size) != '\t' ||
+        memcmp(id.text, stream, size) != 0) {
+        return false;
+    }
+    *key = qres_cell_after(id, size + 1);
+    return true;
+}
 
-        if (qres_cell_byte(id, size) == '\t' &&
-            memcmp(id.text, stream, size) == 0 &&
-            (keys->count == 0 ||
-             name_table_find(keys, qres_cell_after(id, size + 1)) !=
-                 NAME_NONE)) {
+struct qres_cell display_names_sole_key(const struct display_names *names,
+                                        const char *stream) {
+    struct qres_cell key = {0};
+    unsigned count = 0;
+
+    for (uint32_t i = 0; i < names->ids.count && count < 2; i++) {
+        count += names->devices.items[i].texts[ATTRIBUTE_NAME] != NULL &&
+                 find_key_in(names, i, stream, &key);
+    }
+    return count == 1 ? key : qres_cell_of("");
+}
+
+void display_names_drop(struct display_names *names, const char *stream,
+                        const struct name_table *keys) {
+    for (uint32_t i = 0; i < names->ids.count; i++) {
+        struct qres_cell key;
+
+        if (find_key_in(names, i, stream, &key) &&
+            (keys->count == 0 || name_table_find(keys, key) != NAME_NONE)) {
             clear_attributes(&names->devices.items[i]);
             names->has_changed = true;
             names->wait_s = 0;

@@ -262,6 +262,9 @@ void display_name_find(const struct display_names *names, const char *stream,
         ADD_WORDS(naming.measurement, qres_cell_of(stream));
     }
     split_label(series, &naming);
+    if (series[0] == '\0') {
+        naming.key = display_names_sole_key(names, stream);
+    }
     *out = (struct display_name){0};
     out->is_entity = read_tag(&naming, "entity_id").size != 0 &&
                      read_tag(&naming, "domain").size != 0;

@@ -61,6 +61,9 @@ struct qres_cell display_names_attribute(const struct display_names *names,
                                          const char *stream,
                                          struct qres_cell key,
                                          enum device_attribute attribute);
+/* The key of the only device with a name in a stream; otherwise empty. */
+struct qres_cell display_names_sole_key(const struct display_names *names,
+                                        const char *stream);
 /* Forgets the devices with these keys or, without any, the whole stream. */
 void display_names_drop(struct display_names *names, const char *stream,
                         const struct name_table *keys);
