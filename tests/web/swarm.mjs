@@ -23,16 +23,17 @@ export function swarm(count, stormy = Math.floor(count / 5)) {
 }
 
 /** By path; `members` may change in between, as `stamps` of theirs say. */
-export function answering(members, more = {}, isPublishing = () => false) {
+export function answering(members, { alerts = [], ...more } = {}, isPublishing = () => false) {
   const answer = {
     ...{ serial: 1, address: "192.0.2.1:7387", swarm: "hill", round: 9, model: null },
     ...{ authors: 0, shown: 0, same: 0, trouble: null, peers: [], speakers: [] },
     ...{ regime: "calm", sent_bytes: 4200, revoked: [] },
   };
   const bodies = {
-    "/api/v1/storage": () => ({}),
+    "/api/v1/names": () => ({ names: [] }),
+    "/api/v1/behaviour": () => ({ now_ms: Date.now(), streams: [] }),
     "/api/v1/reputation": () => ({ reputation: [] }),
-    "/api/v1/alerts": () => ({ alerts: [], dropped: 0, writes: true }),
+    "/api/v1/alerts": () => ({ alerts, dropped: 0, writes: true }),
     "/api/v1/query": () => ({ results: [] }),
     "/api/v1/storage": () => ({}),
     "/api/status": (query) => {

@@ -108,9 +108,9 @@ test("the findings of one cause are one row, unless they are requested", async (
   const lines = [...noise(1200), 500].map((value, i) => `mast,id=m1 a=${value},b=${value} ${start + 600 * i}\n`);
   await cluster.post(1, "write?precision=s", lines.join(""), "text/plain");
   await visit("health", async (page) => {
-    const rows = row(page, "Past alerts", "id=m1").filter({ hasText: "500" });
+    const rows = row(page, "Past alerts", "mast m1").filter({ hasText: "500" });
     await shows(rows, /Anomaly.*affects a, b; from late rows/s);
-    await page.getByLabel("Show individual findings").check();
+    await page.getByLabel("List every reason").check();
     await shows(rows.nth(1), "one reading");
     assert.equal(await rows.count(), 2);
   });

@@ -11,7 +11,7 @@ import { OPTIONS, OUTLIERS, startStations } from "./station_fixture.mjs";
 
 const TOKENS = { "token-file": "the-token-of-the-writer", "read-token-file": "the-token-of-the-reader" };
 const RULES = ["warm: kitchen:temp > -15", "thawed: kitchen:temp > -13", "long: kitchen:temp > -15 for 9h", "typo: kitchen:tmep > 0"];
-const FREEZER = 'temp{device="a,b=c"}';
+const FREEZER = "a,b=c temp";
 const recorder = new Recorder();
 const options = [
   ...Object.keys(TOKENS).flatMap((name) => [`--${name}`, join(recorder.state, name)]),
@@ -102,9 +102,9 @@ test("a past alert opens at its time, and the remembered zone applies to every p
     await menu.selectOption("Asia/Tokyo");
     await shows(row(page, "Active alerts", "st07"), /Offline.*UTC\+09:00/s);
     await page.reload();
-    await page.getByLabel("Show individual findings").check();
+    await page.getByLabel("List every reason").check();
     await page.getByRole("searchbox").fill("124 is outside");
-    await row(page, "Past alerts", shown).getByRole("link", { name: "temp{device=st05}" }).click();
+    await row(page, "Past alerts", shown).getByRole("link", { name: "st05 temp" }).click();
     await page.waitForSelector(READY);
     const range = await page.locator(".chart").evaluate(({ plot }) => [plot.scales.x.min, plot.scales.x.max]);
     assert.deepEqual(range, [time - 3 * HOUR, time + 3 * HOUR]);

@@ -98,6 +98,7 @@ test("devices, targets, neighbours and a thousand streams are listed, the worst 
   streams[700].uplinks = { devices: [device] };
   const target = { url: "http://hub.example", problem: "timed out", last_contact: 86400 };
   const forward = { targets: [{ ...target, sent: 9, backlog: 1200, rejected: 1, dropped: 0 }] };
+  const alerts = [{ kind: "forward-failed", stream: "site", series: target.url, node: null, start_ms: 1, end_ms: null, text: target.problem }];
   const places = ["healthy", "suspect", "frozen", "missing"].map((state, i) => ({
     ...{ place: i + 1, column: "t", state, value: 11, expected: 11.9, bound: 1.2, since_s: 1.7e9 },
   }));
@@ -110,11 +111,11 @@ test("devices, targets, neighbours and a thousand streams are listed, the worst 
       await shows(row(page, "Forwarding", "hub"), /1970-01-02.*1 row rejected1,200 rows unsent/s);
       await shows(row(page, "Neighbouring", "Node 4"), "11.9 ± 1.2");
       const subjects = await row(page, "Active alerts", "").locator("th").allTextContents();
-      assert.deepEqual(subjects, [target.url, "Node 4: t", "Node 3: t", "Node 2: t", "<b>barn"]);
+      assert.deepEqual(subjects, [`Forwarding ${target.url}`, "Node 4: t hill", "Node 3: t hill", "Node 2: t hill", "<b>barn s700"]);
       await page.getByRole("link", { name: "Node 2: t" }).first().click();
       await shows(fact(page, "Status"), "Faulty");
     },
-    { ...alone({ streams, forward, neighbourhood }), timezoneId: "UTC" },
+    { ...alone({ streams, forward, neighbourhood, alerts }), timezoneId: "UTC" },
   );
 });
 

@@ -171,5 +171,5 @@ test("the header counts the stored streams, and an outage is listed once", () =>
     await shows(page.locator("header"), "6 streams recorded");
     await shows(rowsOf(page, "Sensors", "device=b"), "Offline");
     assert.equal((await rowsOf(page, "Sensors", "device=b").textContent()).match(/Offline/g).length, 1);
-    assert.equal(await rowsOf(page, "Active alerts", "device=b").count(), 1);
+    assert.equal(await rowsOf(page, "Active alerts", /^b /).count(), 1);
   }));

@@ -27,8 +27,8 @@ const write = (recorder, lines) => post(recorder, "write?precision=ms", lines.jo
 
 test("after a restart, dead stations come first and cards have the stored values", () =>
   visit(stations, "overview", async (page) => {
-    await shows(verdict(page), "2 devices need attention");
-    assert.deepEqual((await titles(page)).slice(0, 3), [...Object.keys(DEAD), "st01"].map((name) => `{device=${name}}`));
+    await shows(verdict(page), "2 active alerts");
+    assert.deepEqual((await titles(page)).slice(0, 3), [...Object.keys(DEAD), "st01"]);
     for (const [device, state] of [["st16", "Offline"], ["st02", "No alerts"]]) {
       const { hum, temp, wind } = ROWS.findLast((row) => row.device === device);
       const values = await card(page, device).locator("b").allTextContents();
@@ -41,7 +41,7 @@ test("after a restart, dead stations come first and cards have the stored values
     await fits(page, true);
     await isAccessible(page);
     await card(page, "st16").getByRole("link", { name: "hum" }).click();
-    await shows(page.locator(".statistics"), "hum{device=st16}");
+    await shows(page.locator(".statistics"), "st16");
     assert.equal(await page.getByText("No readings in this range").count(), 0);
   }));
 
@@ -68,21 +68,20 @@ test("a chart is pinned, survives a crash, and is removed without the pin of ano
 test("tables, texts, booleans and gaps, whatever the browser's clock shows", () =>
   visit(site, "overview", async (page) => {
     await shows(verdict(page), "No readings yet");
-    await shows(card(page, "box"), "Waiting for data");
     const now = Date.now();
     const tags = String.raw`my\ doors,at=<i>'a\,b"`;
     await site.post(`time,a,b,c,d,e,f,g\n${new Date(now).toISOString()},1,2,3,4,5,6,0.30000000000000004\n`);
     await write(site, [
       `${tags} firmware="1.0" ${now - 900 * HOUR}`,
-      ...count(24, (i) => (i > 8 && i < 16 ? [] : `${tags} open=false,mode="<eco>",v=${i} ${now - i * HOUR}`)),
+      ...count(24, (i) => (i > 8 && i < 16 ? [] : `${tags} open=false,mode="<eco>",v=${i} ${now - i * HOUR}`)).reverse(),
     ]);
     const door = card(page, "my doors");
-    const path = await door.locator("li > svg path").getAttribute("d");
+    const path = await door.locator("li > svg .line").getAttribute("d");
     assert.deepEqual([path.match(/M/g).length, path.match(/L/g).length], [2, 15]);
     assert.deepEqual(await door.locator("b").allTextContents(), ["1.0", "<eco>", "false", "0"]);
-    await shows(door.locator("li").first(), "No recent data");
-    await shows(verdict(page), "All is well");
-    await page.getByRole("button", { name: "Show 2 more fields" }).click();
+    await shows(door.locator("li").first(), "Last reading 37 d");
+    await shows(verdict(page), "No active alerts");
+    await page.getByRole("button", { name: "Show 1 more" }).click();
     await shows(card(page, "box").locator("b"), /^0\.3$/);
     await site.kill();
     await shows(verdict(page), "The current state is unknown");
@@ -99,20 +98,21 @@ test("1,000 devices in 21 streams take few requests, and one that is dead for mo
   await visit(fleet, "overview", async (page) => {
     const polls = queries.filter((text) => text.includes("SHOW+FIELD")).length;
     assert.ok(polls > 0 && queries.length <= 7 * polls, `${queries.length} queries`);
-    await shows(verdict(page), "1 device needs attention");
+    await shows(page.locator(".totals"), "1,000 devices");
+    await shows(page.locator("article").nth(1), /box.*Waiting for data/s);
     assert.equal(await page.locator("article").count(), 24);
-    await shows(page.locator("article").first(), /id=d900.*No recent data.*902.*Last contact (99|100) d/s);
+    await shows(page.locator("article").first(), /room d900.*No recent data.*902.*Last contact (99|100) d/s);
     await page.getByRole("button", { name: "Next" }).click();
     await shows(page.locator(".pager"), "25 to 48 of 1,001");
     await page.getByRole("searchbox").fill("ROOM d777");
     await card(page, "d777").getByRole("img", { name: "Means from 777 to 779" }).waitFor();
     await page.reload();
     await card(page, "d777").waitFor();
-    assert.deepEqual(await titles(page), ["{id=d777}"]);
+    assert.deepEqual(await titles(page), ["room d777"]);
   }, { route, ready: "li > svg" });
 });
 
-test("Health shows the storage figures, and a filling disk needs attention", async (context) => {
+test("Health shows the storage figures, and Overview warns of a filling disk", async (context) => {
   const backup = new Recorder();
   context.after(() => backup.end());
   await visit(stations, "health", async (page) => {
@@ -125,7 +125,8 @@ test("Health shows the storage figures, and a filling disk needs attention", asy
     const json = { ...(await stations.ask("/api/v1/storage")), outlook: "filling", full_in_s: 300000, daily_bytes: 999999 };
     await page.route("**/api/v1/storage", (route) => route.fulfill({ json }));
     await page.getByRole("link", { name: /^Overview/ }).click();
-    await shows(verdict(page), "2 devices and 1 other problem need attention");
+    await shows(page.locator(".verdict li"), "The disk will be full in 3 days");
+    await shows(verdict(page), "2 active alerts");
     await page.getByRole("link", { name: "Details in Health" }).click();
     await shows(fact("Disk full"), "In 3 days at 1 MB per day");
     await shows(fact("Last backup"), / ago /);
@@ -138,10 +139,10 @@ test("a firing rule comes first, and acknowledged alerts need no attention", asy
   await write(stations, [`weather,device=st20 wind=35 ${Date.now()}`]);
   await visit(stations, "overview", async (page) => {
     await shows(page.locator("article").first(), /st20.*Rule firing.*gale: above 30/s);
-    await shows(verdict(page), "3 devices need attention");
+    await shows(verdict(page), "3 active alerts");
     const { alerts, incidents } = await stations.ask("/api/v1/alerts?active=yes");
     for (const { id } of [...alerts, ...incidents]) await post(stations, `api/v1/alerts/${id}/acknowledge`);
-    await shows(verdict(page), "No new problems");
+    await shows(page.locator(".totals"), "3 acknowledged");
     await shows(card(page, "st20"), /Rule firing.*Acknowledged/s);
   });
 });

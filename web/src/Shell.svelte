@@ -274,6 +274,10 @@
       display: block;
       margin: 1px 0 0 auto;
     }
+    button + ul a {
+      padding-inline: 6px;
+      font-size: 12px;
+    }
     nav p,
     nav .folded {
       display: none;

@@ -79,6 +79,7 @@
   small {
     display: block;
     font-size: 11px;
+    line-height: 15px;
   }
   small,
   h2 span,
@@ -105,7 +106,7 @@
     white-space: nowrap;
   }
   thead th:first-child {
-    width: 28%;
+    width: 24%;
   }
   thead th:nth-child(2) {
     width: 13%;

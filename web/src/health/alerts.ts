@@ -48,14 +48,14 @@ export const nodeLink = (serial: number): string => `#hive?mark=node+${serial}`;
 /** The subjects of the recorder's own failures, which have no chart. */
 const SERVICES: Record<string, string> = { "broker-lost": "MQTT broker", "forward-failed": "Forwarding", stalled: "Training" };
 
-export function namesOf(stream: string, series: string) {
+function namesOf(stream: string, series: string) {
   const [field, key] = splitSeries(series);
   return display.of({ stream, field, key });
 }
 
 export function subjectOf({ kind, stream, series, node }: Pick<Alert, "kind" | "stream" | "series" | "node">): string {
   if (node !== null) return `Node ${node}${series ? `: ${nameLabel(series)}` : ""}`;
-  return SERVICES[kind] ?? (series ? namesOf(stream, series).name : stream);
+  return SERVICES[kind] ?? namesOf(stream, series ?? "").name;
 }
 
 /** Replaces each FIELD{KEY} in a reason by its display name. */
@@ -211,15 +211,19 @@ export const activeAlerts = (said: Said): Problem[] => groupProblems(activeProbl
 export const alertCount = ({ length }: Problem[]): string => (length > 0 ? some(length, "active alert") : "No active alerts");
 export const isHandled = ({ acknowledged, silencedUntil }: Problem): boolean => (acknowledged ?? silencedUntil) !== undefined;
 
+/** Without the value at which a rule fired, which would seem to contradict the current one. */
+export const briefReason = ({ text }: Problem): string => text.replace(/ \(value .*\)$/, "");
+
 /** ["1 acknowledged", "2 silenced"] */
 export function handledCounts(alerts: Problem[]): string[] {
   const lists = { acknowledged: alerts.filter((one) => one.acknowledged), silenced: alerts.filter((one) => one.silence) };
   return Object.entries(lists).flatMap(([word, { length }]) => (length > 0 ? `${count(length)} ${word}` : []));
 }
 
-/** The stream or swarm, unless it is only the unit or ID of an entity. */
+/** The address, swarm or stream, unless that is only the unit or ID of an entity. */
 export function originOf({ noun, stream, subject, series }: Problem): string {
-  return noun === "connection" || subject === stream || (series && namesOf(stream, series).isEntity) ? "" : stream;
+  if (noun === "connection") return series || stream;
+  return subject === stream || (series !== undefined && namesOf(stream, series).isEntity) ? "" : stream;
 }
 
 /** "2 sensors, 1 node" */

@@ -27,7 +27,7 @@ interface Reading {
 
 /** With its latest reading. */
 export interface Sensor extends Reading {
-  /** As the recorder judges it. */
+  /** As the recorder judges it. It only greys the value. */
   isOverdue: boolean;
 }
 
@@ -128,7 +128,7 @@ export async function readSensors(signal: AbortSignal, stream?: string): Promise
     latest = [...new Map([...latest, ...current].map((one) => [idOf(one), one])).values()];
   }
   await display.load(latest.map((one) => ({ ...one, field: "" })));
-  return latest.map((one) => ({ ...one, isOverdue: behaviours.get(idOf(one))?.is_overdue ?? one.time < now - FORGOTTEN_MS }));
+  return latest.map((one) => ({ ...one, isOverdue: behaviours.get(idOf(one))?.is_overdue || one.time < now - FORGOTTEN_MS }));
 }
 
 export async function storedSensors(stream: string, signal: AbortSignal): Promise<StoredSensor[]> {

@@ -1,4 +1,5 @@
 /* graph.ts: the nodes and links that a recorder reports, with the facts of each node. */
+import { display } from "../display.svelte";
 import { describeStanding, type Problem } from "../health/alerts";
 import { groupBy } from "../health/group";
 import { MEANINGS as REGIME_MEANINGS } from "../marks/meanings";
@@ -123,7 +124,8 @@ function recorderGraph({ status: { process, streams } }: Said, all: Problem[]): 
       ["Last seen", silent_s === null ? "not since the start" : ago(silent_s)],
       ["Stored", summary],
     ];
-    return { id: `source ${name}`, name, label: name, state, problems, summary, facts, progress: rows_read };
+    const label = display.of({ stream: name, field: "", key: "" }).name;
+    return { id: `source ${name}`, name, label, state, problems, summary, facts, progress: rows_read };
   });
   const problems = all.filter(({ noun }) => noun === "connection" || noun === "node");
   const state = problems.length > 0 ? "trouble" : "online";

@@ -6,7 +6,7 @@
   import { LOOKS } from "../states";
   import { ago, count, duration } from "../words";
   import { timestamp } from "../zone.svelte";
-  import { collapsedRows, rowLabel, type Card, type Row } from "./cards";
+  import { collapsedRows, rowLabel, subjectOf, type Card, type Row } from "./cards";
   import Icon from "./Icon.svelte";
   import Reasons from "./Reasons.svelte";
   import SensorRow from "./SensorRow.svelte";
@@ -27,6 +27,8 @@
   const isCurrent = $derived(Math.abs(now - period.to) < (period.to - period.from) / 4);
   const when = $derived(isCurrent ? period.span : { start: period.from, end: period.to });
   const hiddenCount = $derived(card.rows.length - rows.length);
+  /** A card spans only the 4 px rows of the grid that it needs, so short ones leave no holes. */
+  let height = $state(0);
 
   function describeContact(time: number): string {
     const age = (now - time) / 1000;
@@ -34,9 +36,15 @@
   }
 </script>
 
-<article class="panel" class:urgent={card.need === "alert"} style:--accent={state === "healthy" ? undefined : `var(${LOOKS[state].colour})`}>
+<article
+  class="panel"
+  class:urgent={card.need === "alert"}
+  style:--accent={state === "healthy" ? undefined : `var(${LOOKS[state].colour})`}
+  style:grid-row="span {Math.round(height / 4) + 3}"
+  bind:offsetHeight={height}
+>
   <div class="ends">
-    <Icon kind={device ? (rows[0]?.sensor.field ?? "") : title} />
+    <Icon kind={subjectOf(card)} />
     <h3>
       {#if device && rows.length > 0}<a href={exploreLink(device, when)}>{title}</a>{:else}{title}{/if}
       {#if device && !`${title} `.startsWith(`${device.stream} `)}<span>{device.stream}</span>{/if}
@@ -59,7 +67,7 @@
     {/if}
     {#if rows.length > 0}
       {#if device}<span title={timestamp(device.time)}>{describeContact(device.time)}</span>{/if}
-      <span class="period">{isCurrent ? "" : "its last"} {period.label}</span>
+      <span class="period">{isCurrent ? "last" : "its last"} {period.label}</span>
     {:else}
       No readings are stored yet
     {/if}
@@ -111,9 +119,6 @@
   button {
     margin: -5px 0 -5px -9px;
     color: var(--adapting);
-  }
-  .contact {
-    margin-top: auto;
   }
   .period {
     margin-left: auto;

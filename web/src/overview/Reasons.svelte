@@ -1,6 +1,6 @@
 <!-- Reasons.svelte: the alerts of a device or series, and the states of its other rules. -->
 <script lang="ts">
-  import { isHandled } from "../health/alerts";
+  import { briefReason, isHandled } from "../health/alerts";
   import { RULE_STATES } from "../health/tables";
   import Status from "../marks/Status.svelte";
   import { duration } from "../words";
@@ -15,7 +15,7 @@
 {#each alerts as alert, i (i)}
   <small>
     <Status state={alert.state} />{#if isHandled(alert)}{alert.acknowledged ? "Acknowledged" : "Silenced"}.{/if}
-    {alert.text}
+    {briefReason(alert)}
   </small>
 {/each}
 {#each others as { rule, state, since_ms }, i (i)}
@@ -31,7 +31,7 @@
 <style>
   small {
     grid-column: 1 / -1;
-    margin-top: 2px;
+    margin-top: 4px;
     font-size: 12px;
     color: var(--ink2);
   }

@@ -37,7 +37,7 @@
   {#if line}<Sparkline {line} />{/if}
   <p><b>{text}</b> {unit}</p>
   <Reasons condition={row} {now} />
-  {#if sensor.isOverdue && showsAge && !state}<small>Last reading {ago((now - sensor.time) / 1000)}</small>{/if}
+  {#if sensor.isOverdue && showsAge}<small>Last reading {ago((now - sensor.time) / 1000)}</small>{/if}
 </li>
 
 <style>
@@ -55,10 +55,12 @@
     background: var(--bg);
   }
   li.marked {
+    --sparkline: var(--state);
     background: color-mix(in srgb, var(--state) 9%, var(--raised));
   }
   a {
     text-decoration: none;
+    text-wrap: balance;
   }
   /* The whole row is the link. */
   a::after {
@@ -81,10 +83,15 @@
   }
   small {
     grid-column: 1 / -1;
+    margin-top: 2px;
     font-size: 12px;
   }
+  .old {
+    --sparkline: var(--calm);
+  }
   small,
-  .old:not(.marked) b {
-    color: var(--ink3);
+  .old b {
+    color: var(--ink2);
+    font-weight: 400;
   }
 </style>

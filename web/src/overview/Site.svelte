@@ -127,6 +127,8 @@
   .cards {
     display: grid;
     grid-template-columns: repeat(auto-fill, minmax(min(340px, 100%), 1fr));
-    gap: 12px;
+    grid-auto-rows: minmax(4px, auto);
+    align-items: start;
+    column-gap: 12px;
   }
 </style>

@@ -1,6 +1,6 @@
 <!-- Summary.svelte: the number of alerts, the first few of them, and advice that is not an alert. -->
 <script lang="ts">
-  import { alertCount, handledCounts, isHandled, type Problem } from "../health/alerts";
+  import { alertCount, briefReason, handledCounts, isHandled, type Problem } from "../health/alerts";
   import Status from "../marks/Status.svelte";
   import type { Said } from "../recorder";
   import { count, some } from "../words";
@@ -49,8 +49,8 @@
   <p class="totals">{totals}</p>
   {#if alerts.length > 0 || diskWarning}<a class="details" href="#health">Details in Health</a>{/if}
   <ul>
-    {#each open.slice(0, NAMED_MAX) as { state, subject, text, href }, i (i)}
-      <li><Status {state} /> <a class="subject" href={href ?? "#health"}>{subject}</a> {text}</li>
+    {#each open.slice(0, NAMED_MAX) as one, i (i)}
+      <li><Status state={one.state} /> <a class="subject" href={one.href ?? "#health"}>{one.subject}</a> <span>{briefReason(one)}</span></li>
     {/each}
     {#each idleRules.slice(0, NAMED_MAX) as { name, problem } (name)}<li>Rule {name}: {problem}</li>{/each}
     {#if diskWarning}<li>{diskWarning}</li>{/if}
@@ -93,5 +93,11 @@
     color: var(--ink);
     text-decoration-color: var(--calm);
     text-underline-offset: 3px;
+  }
+  @media (max-width: 700px) {
+    span {
+      display: block;
+      padding-left: 20px;
+    }
   }
 </style>

@@ -29,9 +29,11 @@ export interface Card extends Condition {
   need: Need;
 }
 
-const ROWS_SHOWN = 6;
+const FIELDS_SHOWN = 6;
+const ENTITIES_SHOWN = 8;
+const OTHERS = "Other entities";
 /** These only decide what comes first when there is too much to show. */
-const PRIMARY = /(^|[._ ])(temp|temperature|tc|humidity|co2|contact|door|window|motion|occupancy|leak|smoke|state|output|a?power|energy)$/i;
+const PRIMARY = /(^|[._ ])(temp|temperature|tc|humidity|co2|contact|door|window|motion|occupancy|leak|moisture|smoke|state|switch|light|output|a?power|energy)$/i;
 const DIAGNOSTIC = /linkquality|rssi|signal|uptime|update|firmware|last_seen|unit$|(^|[._])(id|ts)$/i;
 const prominence = (name: string): number => (DIAGNOSTIC.test(name) ? 2 : PRIMARY.test(name) ? 0 : 1);
 
@@ -58,7 +60,7 @@ function toCard(id: string, title: string, rows: Row[], own = merge([])): Card {
 
 function deviceCard(device: Device, conditionOf: ConditionOf): Card {
   const sensors = [...device.sensors];
-  if (sensors.length > ROWS_SHOWN) sensors.sort((a, b) => +a.isOverdue - +b.isOverdue || prominence(a.field) - prominence(b.field));
+  if (sensors.length > FIELDS_SHOWN) sensors.sort((a, b) => +a.isOverdue - +b.isOverdue || prominence(a.field) - prominence(b.field));
   const rows = sensors.map((sensor) => toRow(device, sensor, conditionOf(device, sensor)));
   return { ...toCard(device.id, device.names.device, rows, conditionOf(device)), device };
 }
@@ -78,18 +80,26 @@ function entityRows(device: Device, conditionOf: ConditionOf): Row[] {
 }
 
 function groupTitle({ need, device: { names, key } }: Row): string {
-  if (need !== "none") return "Alerts and rules";
+  if (need !== "none" && need !== "rule") return "Alerts and pending rules";
   const kind = names.deviceClass || (new Map(tagsOf(key)).get("domain") ?? "");
-  return kind.charAt(0).toUpperCase() + kind.slice(1).replaceAll("_", " ");
+  return kind.endsWith("sensor") ? OTHERS : kind.charAt(0).toUpperCase() + kind.slice(1).replaceAll("_", " ");
 }
 
-/** The most urgent first. Cards of similar height are neighbours. */
+/** A card for each device class or domain, unless it would have a single, minor row. */
+function entityCards(entities: Row[]): Card[] {
+  const kinds = groupBy(entities, groupTitle);
+  const groups = groupBy(entities, (row) => {
+    const title = groupTitle(row);
+    return kinds.get(title)!.length > 1 || row.need !== "none" || PRIMARY.test(title) ? title : OTHERS;
+  });
+  return [...groups]
+    .map(([title, rows]) => toCard(title, title === OTHERS && groups.size === 1 ? "Entities" : title, rows))
+    .sort((a, b) => prominence(a.title) - prominence(b.title) || b.rows.length - a.rows.length || compare(a.title, b.title));
+}
+
+/** The most urgent first. */
 export function arrangeCards(devices: Device[], conditionOf: ConditionOf): Card[] {
-  const entities = devices.filter(({ names }) => names.isEntity).flatMap((one) => entityRows(one, conditionOf));
-  const height = ({ rows }: Card): number => Math.min(rows.length, ROWS_SHOWN + 1);
-  const groups = [...groupBy(entities, groupTitle)]
-    .map(([title, rows]) => toCard(title, title, rows))
-    .sort((a, b) => height(b) - height(a) || prominence(a.title) - prominence(b.title) || compare(a.title, b.title));
+  const groups = entityCards(devices.filter(({ names }) => names.isEntity).flatMap((one) => entityRows(one, conditionOf)));
   const cards = devices.filter(({ names }) => !names.isEntity).map((one) => deviceCard(one, conditionOf));
   return [...groups, ...cards].sort((a, b) => byNeed(a, b) || rank(a.state) - rank(b.state));
 }
@@ -113,8 +123,13 @@ export function filterCards(cards: Card[], filter: string): Card[] {
 }
 
 /** The rows of a collapsed card. Those with a rule or an alert may make it twice as long. */
-export function collapsedRows({ rows }: Card): Row[] {
-  return rows.filter(({ need }, i) => i < (need === "none" ? 1 : 2) * ROWS_SHOWN);
+export function collapsedRows({ rows, device }: Card): Row[] {
+  return rows.filter(({ need }, i) => i < (need === "none" ? 1 : 2) * (device ? FIELDS_SHOWN : ENTITIES_SHOWN));
+}
+
+/** What a card mainly shows, for its icon. */
+export function subjectOf({ device, title, rows }: Card): string {
+  return device ? rows.map(({ sensor }) => sensor.field).filter((field) => PRIMARY.test(field)).join() : title;
 }
 
 /** Under the title "Temperature", "Hall Temperature" is just "Hall". */

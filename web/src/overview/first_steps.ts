@@ -42,11 +42,11 @@ export function firstSteps(settings: Settings, base: string): Step[] {
     const text = `Point an InfluxDB 1.x client at this recorder${login}, or send a test reading:`;
     steps.push({ title: HTTP_TITLE, text, code: curl("write", "-d 'kitchen,device=Freezer temp=-18.5'") });
   } else {
-    steps.push({ title: HTTP_TITLE, text: "Not enabled. To accept InfluxDB line protocol, restart the recorder with:", code: "--influx yes" });
+    steps.push({ title: HTTP_TITLE, text: "Not enabled. To accept InfluxDB line protocol, add to the recorder's options:", code: "--influx yes" });
   }
   if (!settings.streams.some(({ source }) => source === "topic")) {
     const code = `${settings.mqtt ? "" : "--mqtt mqtt://localhost:1883 "}--topic 'zigbee=zigbee2mqtt/+device'`;
-    steps.push({ title: "Zigbee2MQTT, Tasmota, Shelly and ESPHome", text: "Not enabled. To record MQTT topics, restart the recorder with:", code });
+    steps.push({ title: "Zigbee2MQTT, Tasmota, Shelly and ESPHome", text: "Not enabled. To record MQTT topics, add to the recorder's options:", code });
   }
   return steps;
 }

@@ -1,0 +1,122 @@
+/* test_home.mjs: from an empty recorder to a home with rules and notifications. The tests share it. */
+import assert from "node:assert/strict";
+import { execSync } from "node:child_process";
+import { createServer } from "node:http";
+import { after, before, test } from "node:test";
+import { fits, isAccessible, open, shows, withBrowser } from "./browser.mjs";
+import { Recorder } from "./recorder.mjs";
+
+const MINUTE = 60000;
+const PHONE = [[390, 844]];
+const OPTIONS = [
+  ...["--influx", "yes", "--watch-days", "0", "--series", "z:temp unit=°C"],
+  ...["--rule", "warm: z:temp > -15", "--rule", "weak: z:voltage < 2000 for 9h"],
+];
+const home = new Recorder();
+let status = 500;
+const receiver = createServer((request, response) => request.resume().on("end", () => response.writeHead(status).end()));
+withBrowser();
+before(() => new Promise((done) => receiver.listen(0, "127.0.0.1", done)));
+after(() => Promise.all([home.end(), receiver.close()]));
+
+const visit = (hash, use, options) => open(hash, use, { at: home.address, ...options });
+const region = (page, name) => page.getByRole("region", { name, exact: true });
+const card = (page, hasText) => page.locator("article").filter({ has: page.locator("h3", { hasText }) });
+
+async function restart(...options) {
+  await home.kill();
+  await home.start(...options);
+}
+
+async function write(...lines) {
+  const response = await fetch(`${home.address}write?precision=ms`, { method: "POST", body: lines.join("\n") });
+  assert.equal(response.status, 204);
+}
+
+test("an empty recorder opens Overview, whose commands fit its settings and work", async () => {
+  await restart();
+  await visit("", async (page) => {
+    await shows(region(page, "Send data"), /Not enabled.*--influx yes/s);
+    assert.equal(new URL(page.url()).hash, "#overview");
+    assert.equal(await page.locator("pre", { hasText: "curl" }).count(), 1);
+    assert.equal(await page.getByRole("list", { name: "Swarm views" }).getByRole("link").count(), 4);
+  });
+  await restart(...OPTIONS);
+  await visit("", async (page) => {
+    await shows(region(page, "Send data"), "/write");
+    await fits(page, true, PHONE);
+    for (const command of await page.locator("pre", { hasText: "curl" }).allTextContents()) execSync(`${command} -sf --noproxy '*'`);
+    for (const name of ["box", "Freezer"]) await shows(card(page, name), "−18.5");
+    await page.goto(`${home.address}#?stream=box`);
+    await shows(page.locator("h1"), "Explore");
+    await page.getByRole("button", { name: "Swarm views" }).click();
+    await page.getByRole("link", { name: "Hive Mind" }).click();
+    await shows(page.locator("h1"), "Hive Mind");
+  });
+  const body = new URLSearchParams({ q: "DROP MEASUREMENT kitchen" });
+  assert.ok((await fetch(`${home.address}query`, { method: "POST", body })).ok);
+});
+
+test("entities are rows with names and units, and an idle door is no problem", async () => {
+  const door = (value, age) =>
+    `binary_sensor.d,domain=binary_sensor,entity_id=d value=${value},state="${value ? "on" : "off"}",` +
+    `device_class_str="door",friendly_name_str="<i>Shed" ${Date.now() - age * MINUTE}`;
+  await write(
+    ...[3000, 2990, 2500, 2499, 2100, 2097].map((age, i) => door(1 - (i % 2), age)),
+    ...["Hall", "Attic"].map((room, i) => `°C,domain=sensor,entity_id=t${i} value=2${i}.5,device_class_str="temperature",friendly_name_str="${room} Temperature"`),
+    `shelly,device=plug ${[0, 1, 2].map((i) => `switch:0.returned_aenergy.by_minute.${i}=5`).join()}`,
+  );
+  await visit("overview", async (page) => {
+    await shows(card(page, "Temperature"), /Attic.*21\.5 °C.*Hall.*20\.5 °C/s);
+    await shows(card(page, "Door").locator("li:only-child:not(.old) b"), "Closed");
+    await shows(page.locator(".verdict h2"), "No active alerts");
+    assert.doesNotMatch(await page.locator("main").innerText(), /entity_id|_str/);
+    await fits(page, true, PHONE);
+    const overflows = await card(page, "plug").locator("li a").evaluateAll((all) => all.map((one) => one.scrollWidth > one.clientWidth));
+    assert.deepEqual(overflows, [false, false, false]);
+    await page.getByRole("searchbox").fill("shed");
+    assert.deepEqual(await page.locator("article li a").allTextContents(), ["<i>Shed"]);
+  });
+});
+
+test("fields with rules come first with their states, and every page has the same count", async () => {
+  const now = Date.now();
+  await write(
+    ...Array.from({ length: 281 }, (_, i) => `z,device=Cellar rssi=${-60 - (i % 5)}${i < 240 ? `,temp=${-19 - (i % 7 >> 1)}` : ""} ${now - (280 - i) * 5 * MINUTE}`),
+    "z,device=Chest a=1,b=2,c=3,d=4,e=5,f=6,temp=-6.5,voltage=1900",
+  );
+  await visit("overview", async (page) => {
+    await shows(card(page, "Chest").locator("li").nth(0), /temp.*−6\.5 °C.*Rule firing/s);
+    await shows(card(page, "Chest").locator("li").nth(1), /voltage.*1900.*Rule pending\s*weak/s);
+    await shows(card(page, "Cellar").locator("li").first(), /temp.*No readings/s);
+    await shows(region(page, "Summary"), /2 active alerts.*Nobody is notified/s);
+    await isAccessible(page);
+    for (const name of [/^Hive Mind/, /^Health/]) {
+      await page.getByRole("link", { name }).click();
+      await shows(page.locator("h1"), name);
+      await shows(page.locator(".answer"), "2 active alerts");
+      await shows(page.locator("nav .count"), /^2$/);
+    }
+    await shows(region(page, "Notifications"), "No target is set");
+  });
+});
+
+test("Health shows a failing target and a lost broker, and sends a test message", async () => {
+  const host = `127.0.0.1:${receiver.address().port}`;
+  await restart(...OPTIONS, "--webhook", `http://${host}/secret-path`, "--mqtt", `mqtt://${host}`, "--topic", "m=a/+device");
+  await write("z,device=Upright temp=3");
+  await visit("health", async (page) => {
+    const targets = region(page, "Notifications");
+    await shows(targets.locator("tbody tr"), /Failing.*failed.*500.*notifications? queued/s);
+    await shows(region(page, "Active alerts"), "Notifications to webhook");
+    await shows(region(page, "Forwarding and brokers"), /Failing.*not connected/s);
+    await page.getByRole("button", { name: "Send test message" }).click();
+    await shows(targets, /Test failed.*500.*Target/s);
+    await fits(page, true, PHONE);
+    status = 200;
+    await page.getByRole("button", { name: "Send test message" }).click();
+    await shows(targets, /Test delivered.*Working/s);
+    await shows(targets.locator("[data-header=Backlog]"), "none");
+    assert.doesNotMatch(await page.locator("main").textContent(), /secret-path/);
+  });
+});
