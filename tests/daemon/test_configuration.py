@@ -163,7 +163,8 @@ ENABLED = {
     "mqtt-key-file": "k", "receive": "r", "receive-secret-file": "s",
     "forward": "mqtts://localhost/f", "forward-secret-file": "s",
     "forward-cert-file": "c", "forward-key-file": "k",
-    "tls-cert-file": "c", "tls-key-file": "k"}
+    "ntfy": "/n", "webhook": "/w", "smtp": "smtp://localhost", "email": "a@b",
+    "email-from": "c@d", "tls-cert-file": "c", "tls-key-file": "k"}
 UPLINKS = {"uplinks": "yes", "schema": "60s temp"}
 # By key, or else by type.
 SAMPLES = ENABLED | UPLINKS | {

@@ -234,7 +234,9 @@ def secrets_stay_private_while_delivery_fails(node):
     node.wait_for(lambda: any("kind" in each for each in hook.refused))
     texts = [server.ask("POST", ROUTE).text, json.dumps(node.status()),
              server.ask("GET", "/metrics").text, server.ask("GET", "/health").text,
+             server.ask("GET", "/api/config").text,
              run_program("qresd", "--stdin", "x", "--show", *words).stdout]
+    assert f'"url": "{hook.url}/***"' in texts[-2]
     assert f"ntfy = {hook.url}/*** " in texts[-1]
     node.crash(server.process)
     files = [node.folder / "environment", *filter(Path.is_file, node.state.rglob("*"))]

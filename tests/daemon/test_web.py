@@ -384,6 +384,9 @@ def lists_all_settings() -> None:
         "forward-interval", "forward-credentials-file", "forward-ca-file",  # nested
         "forward-cert-file", "forward-key-file", "forward-secret-file",  # nested
         "forward-kind",  # nested
+        "ntfy-credentials-file", "ntfy-ca-file", "webhook-credentials-file",  # nested
+        "webhook-ca-file", "smtp-credentials-file", "smtp-ca-file",  # nested
+        "check-notifications",
         "privacy-delta", "privacy-releases", "privacy-bound", "privacy-days",  # nested
         "config", "show", "test", "tend", "trust-clock", "help", "version"}, options
 

@@ -123,6 +123,9 @@ static const struct wording_case {
      "Resolved: hut t",
      "hut t had this problem: no data for 2 h 30 min\nSince " LOCAL
      "\nResolved " NOW},
+    {"an outage names no field", NOTIFY_INCIDENT, false, "",
+     "incident since " UTC ": no data; also stopped: b", "No data from hut",
+     "hut: no data; also stopped: b\nSince " LOCAL},
     {"any other text", NOTIFY_FINDING, false, "t",
      "column t is offline since 2026-07-01 22:30 UTC", "Check hut t",
      "Column t is offline since " LOCAL "\nAt " NOW}};

@@ -12,6 +12,7 @@
 #include "protocol_http.h"
 #include "recorder_daemon_private.h"
 #include "recorder_node.h"
+#include "remote_settings.h"
 #include "setting_keys.h"
 #include "source_type.h"
 
@@ -316,6 +317,26 @@ static void write_privacy(const struct settings *settings, struct json *json) {
     json_close(json, '}');
 }
 
+static void write_remotes(const struct settings *settings,
+                          enum remote_kind kind, struct json *json) {
+    struct remote_server server;
+
+    json_open(json, remote_settings_key(kind, REMOTE_URL)->name, '[');
+    for (const struct remote_setting *at = settings->remotes; at != NULL;
+         at = at->next) {
+        if (at->kind == kind) {
+            json_open(json, NULL, '{');
+            json_text(json, "url",
+                      remote_settings_shown(at, REMOTE_URL, &server));
+            json_text(json, "credentials-file",
+                      at->options[REMOTE_CREDENTIALS_FILE]);
+            json_text(json, "ca-file", at->options[REMOTE_CA_FILE]);
+            json_close(json, '}');
+        }
+    }
+    json_close(json, ']');
+}
+
 /* As they hold, defaults too. Files of secrets are named, not read. */
 void web_write_settings(const struct web_call *call, struct json *json) {
     const struct settings *settings = call->web->config.settings;
@@ -324,6 +345,9 @@ void web_write_settings(const struct web_call *call, struct json *json) {
     json_text(json, "state", call->web->config.status->state);
     write_keys(settings, false, json);
     write_privacy(settings, json);
+    write_remotes(settings, REMOTE_NTFY, json);
+    write_remotes(settings, REMOTE_WEBHOOK, json);
+    write_remotes(settings, REMOTE_SMTP, json);
     forward_status_write_settings(call->web->config.status, json);
     json_open(json, "streams", '[');
     for (size_t i = 0; i < settings->count; i++) {

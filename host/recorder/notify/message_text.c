@@ -326,7 +326,10 @@ static bool word_incident(struct message_draft *draft) {
             parts.time) {
         return false;
     }
-    put_words(&draft->title, draft->event->is_end ? "Resolved: " : "Check ");
+    put_words(&draft->title, draft->event->is_end ? "Resolved: "
+                             : skip_start(parts.reason, "no data") != NULL
+                                 ? "No data from "
+                                 : "Check ");
     put_words(&draft->title, parts.subject.name);
     put_words(&draft->body, parts.subject.name);
     put_words(&draft->body,
