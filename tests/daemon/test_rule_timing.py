@@ -105,6 +105,18 @@ def one_backlog_is_reported_and_postpones_nothing(site):
     site.expect(4410.1, "(value -5)")
 
 
+def downtime_is_not_learned_as_the_delay_of_a_sender(site):
+    site.begin(DOOR)
+    site.send(1, 'h door="closed"')
+    for minute in (60, 120):
+        site.stop()
+        site.set_clock(NOON + 60 * minute)
+        site.begin(DOOR)
+        site.send(minute, ('h door="closed"', minute - 50))
+    site.send(120, 'h door="open"')
+    site.expect(125.1, "firing")
+
+
 def wrong_clocks_neither_cause_nor_prevent_an_alert(site):
     site.begin(DOOR)
     site.send(1, 'h,d=a door="open"', 'h,d=b door="open"', ('h,d=c door="open"', -120))
@@ -165,7 +177,8 @@ def an_irregular_device_that_omits_its_probe_is_reported(site):
     for i in range(33):
         site.expect(minute)
         minute += (1, 40, 7, 22, 3)[i % 5]
-        site.send(minute, f"k rssi={i}" + (f",temp={-19 - i % 7 / 9}" if i < 30 else ""))
+        probe = f",temp={-19 - i % 7 / 9}" if i < 30 else ""
+        site.send(minute, f"k rssi={i}{probe}")
     site.expect(minute + 1, "rule f has no readings")
 
 
@@ -238,6 +251,7 @@ CASES = (
     a_threshold_fires_without_another_reading,
     batches_get_their_usual_delay,
     one_backlog_is_reported_and_postpones_nothing,
+    downtime_is_not_learned_as_the_delay_of_a_sender,
     wrong_clocks_neither_cause_nor_prevent_an_alert,
     patterns_select_streams_fields_and_tags,
     unknown_values_end_nothing_and_are_reported,

@@ -295,11 +295,11 @@ def mqtt_delivers_after_an_outage_and_a_crash(node):
 def retained_values_replace_the_restored_ones(node):
     with Broker(node.folder) as broker:
         words = (*options("door: z:contact = false for 5m"), "--mqtt", broker.url)
-        for contacts, at in ((("false", "false"), NOON), (("true", "false"), NOON + 900)):
-            broker.publish([(f"{at}/{name}", f'{{"contact":{contact}}}')
-                            for name, contact in zip("ab", contacts, strict=True)], True)
+        for contact, at in (("false", NOON), ("true", NOON + 900)):
+            broker.publish([(f"{at}/a", f'{{"contact":{contact}}}'),
+                            (f"{at}/b", '{"contact":false}')], retain=True)
             server = Influx(node, *words, "--topic", f"z={at}/+d",
-                            QRES_CLOCK=clock(at, 1 if at == NOON else 5))
+                            QRES_CLOCK=clock(at, 1 if at == NOON else 2))
             wanted = (2, 0) if at == NOON else (0, 1)
             node.wait_for(lambda server=server, wanted=wanted: wanted == tuple(
                 listing(server)["rules"][0][key] for key in ("pending", "firing")))

@@ -67,9 +67,16 @@ bool series_name_label(struct qres_cell field, struct qres_cell key,
     uint8_t text[SERIES_FULL_NAME_SIZE];
     struct qres_cell name = series_name_join(field, key, text);
     size_t length = 0;
-    size_t cut = 0;
+    size_t cut;
 
-    for (size_t at = 0; at < name.size;) {
+    /* Rules label every value, and most names are plain ASCII. */
+    for (; length < name.size && length < SERIES_LABEL_MAX - SUFFIX_LENGTH &&
+           text[length] >= ' ' && text[length] < 0x7f;
+         length++) {
+        out[length] = (char)text[length];
+    }
+    cut = length;
+    for (size_t at = length; at < name.size;) {
         size_t size = measure_printable(text + at, name.size - at);
 
         if (length + (size != 0 ? size : ESCAPE_LENGTH) > SERIES_LABEL_MAX) {

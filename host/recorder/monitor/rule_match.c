@@ -204,7 +204,7 @@ struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
     return series;
 }
 
-/* Completes the sample. Returns whether its value is of the rule's type, or null. */
+/* Completes the sample. False if its value has another type than the rule. */
 static bool compare_sample(struct rule *rule, struct rule_sample *sample) {
     const struct rule_setting *setting = rule->setting;
     struct series_value value = convert_value(setting, *sample->value);

@@ -294,6 +294,20 @@ void rule_readings_check(struct rule_set *set, int64_t now_s) {
 
 /* ---- incidents ---------------------------------------------------------- */
 
+/* A stream with one device has the incident in place of that device. */
+static bool is_same_device(const struct rule_set *set,
+                           struct rule_subject subject,
+                           const struct alert_key *key) {
+    const struct behaviour_table *table;
+
+    if (strcmp(subject.stream, key->stream) != 0) {
+        return false;
+    }
+    table = behaviour_set_claim(set->hook->behaviours, key->stream);
+    return strcmp(device_of(subject.series), key->series) == 0 ||
+           (table != NULL && table->keys.count == 1);
+}
+
 static bool has_reported_outage(const struct rule_set *set,
                                 const struct alert *incident) {
     /* Any other text names further devices or columns. */
@@ -306,14 +320,10 @@ static bool has_reported_outage(const struct rule_set *set,
 
         if ((series->loss == LOSS_REPORTED || reports_no_data(series)) &&
             llabs(series->last_ms / 1000 - incident->start_s) <=
-                UNKNOWN_MAX_S) {
-            struct rule_subject subject =
-                rule_state_subject(&set->state, series);
-
-            if (strcmp(subject.stream, incident->key.stream) == 0 &&
-                strcmp(device_of(subject.series), incident->key.series) == 0) {
-                return true;
-            }
+                UNKNOWN_MAX_S &&
+            is_same_device(set, rule_state_subject(&set->state, series),
+                           &incident->key)) {
+            return true;
         }
     }
     return false;

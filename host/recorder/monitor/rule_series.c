@@ -11,9 +11,10 @@
 #define CLOCK_SLACK_S   60
 #define SAVE_INTERVAL_S 3600 /* of a series that does not change */
 #define START_GRACE_S   10   /* a queued message may end a restored state */
-#define BURST_PAUSE_S   10   /* rows that arrive closer together are a burst */
-#define UNDATED_PAUSE_S 2    /* ends the backlog of a file without timestamps */
-#define IMPORT_WAIT_S   600  /* for the late rows of other series to end */
+#define RECONNECT_S     300 /* in which senders deliver what a downtime held up */
+#define BURST_PAUSE_S   10  /* rows that arrive closer together are a burst */
+#define UNDATED_PAUSE_S 2   /* ends the backlog of a file without timestamps */
+#define IMPORT_WAIT_S   600 /* for the late rows of other series to end */
 
 /* ---- the sender's delay ------------------------------------------------- */
 
@@ -27,13 +28,24 @@ static int64_t lag_of(const struct rule_series *series) {
 }
 
 /* Returns whether the change is worth saving. */
-static bool note_burst(struct rule_series *series, const struct rule_row *row) {
+static bool note_burst(const struct rule_set *set, struct rule_series *series,
+                       const struct rule_row *row) {
     uint32_t *delays_s = series->delays_s;
     int64_t before_s = rule_min(delays_s[0], delays_s[1]);
+    int64_t delay_s = row->now_s - row->time_ms / 1000;
 
+    if (delay_s >= BURST_PAUSE_S && series->is_restored &&
+        row->now_s - set->start_s < RECONNECT_S) {
+        return false;
+    }
+    /* The batch may have begun with rows that lacked a value. */
+    if (delay_s >= BURST_PAUSE_S &&
+        (series->unknown_s != 0 || series->absent_rows != 0)) {
+        delay_s = rule_max(delay_s, before_s);
+    }
     series->pause_s = to_duration(row->now_s - series->seen_s);
     delays_s[1] = delays_s[0];
-    delays_s[0] = to_duration(row->now_s - row->time_ms / 1000);
+    delays_s[0] = to_duration(delay_s);
     return llabs(delays_s[0] - before_s) > BURST_PAUSE_S + before_s / 8;
 }
 
@@ -44,12 +56,13 @@ static bool note_burst(struct rule_series *series, const struct rule_row *row) {
 int64_t rule_series_delay_s(const struct rule_series *series) {
     const uint32_t *delays_s = series->delays_s;
     int64_t lag_s = lag_of(series);
-    /* A batch covers at most the pause before it, unlike part of an import. */
-    int64_t usual_s =
-        rule_min(rule_min(delays_s[0], delays_s[1]), lag_s + series->pause_s);
+    int64_t usual_s = rule_min(delays_s[0], delays_s[1]);
 
-    if (delays_s[1] > RULE_FIRST_BATCH_MAX_S && delays_s[1] / 4 > delays_s[0]) {
-        return 0;
+    /* Unlike an import, a batch recurs, and covers only the pause before it. */
+    if (delays_s[1] > RULE_FIRST_BATCH_MAX_S) {
+        usual_s = delays_s[1] / 4 > delays_s[0]
+                      ? 0
+                      : rule_min(usual_s, lag_s + series->pause_s);
     }
     return usual_s + rule_max(usual_s - lag_s, 0) / 4;
 }
@@ -140,7 +153,7 @@ static void note_lateness(struct rule_set *set, struct rule_series *series,
 static void note_arrival(struct rule_set *set, struct rule_series *series,
                          const struct rule_row *row) {
     if ((llabs(row->now_s - series->seen_s) >= BURST_PAUSE_S &&
-         note_burst(series, row)) ||
+         note_burst(set, series, row)) ||
         row->now_s / SAVE_INTERVAL_S != series->seen_s / SAVE_INTERVAL_S) {
         rule_state_touch(&set->state, series);
     }

@@ -34,7 +34,7 @@ struct rule_setting;
 /* The values are part of the format. */
 enum rule_phase { RULE_OK, RULE_PENDING, RULE_FIRING, RULE_PHASE_COUNT };
 
-/* Whether it lacks readings. Another report may cover it. Part of the format. */
+/* Whether it lacks readings. The values are part of the format. */
 enum rule_loss { LOSS_NONE, LOSS_UNREPORTED, LOSS_REPORTED };
 
 /* A field that was in so many rows of its device, and then not, is gone. */
