@@ -11,7 +11,7 @@
 #define CLOCK_SLACK_S   60
 #define SAVE_INTERVAL_S 3600 /* of a series that does not change */
 #define START_GRACE_S   10   /* a queued message may end a restored state */
-#define RECONNECT_S     300 /* in which senders deliver what a downtime held up */
+#define RECONNECT_S     300 /* for rows that a downtime held up */
 #define BURST_PAUSE_S   10  /* rows that arrive closer together are a burst */
 #define UNDATED_PAUSE_S 2   /* ends the backlog of a file without timestamps */
 #define IMPORT_WAIT_S   600 /* for the late rows of other series to end */
