@@ -133,6 +133,16 @@ def device_text_stays_text(node):
         assert not any(mark in each["text"] for mark in ("<", "@all", "](")), each
 
 
+def an_ascii_subject_is_not_decoded(node):
+    name = "=?UTF-8?B?T0s=?="
+    with mail_server() as box:
+        server = start(node, "--rule", "r: W:value > 1", "--email", USER,
+                       "--smtp", f"smtp://127.0.0.1:{box.port}")
+        post(server, reading(2, name=name.encode()).replace("°C".encode(), b"W"))
+        node.wait_for(lambda: box.envelopes)
+    expect(box.messages()[0]["Subject"], f"{name} is above 1 W")
+
+
 def a_reminder_is_a_new_email(node):
     with mail_server() as box:
         post(start(node, *RULE, "--smtp", f"smtp://127.0.0.1:{box.port}", "--email",
@@ -368,6 +378,7 @@ CASES = [
     a_rule_gives_name_unit_and_local_time,
     an_incident_gives_name_unit_and_local_time,
     device_text_stays_text,
+    an_ascii_subject_is_not_decoded,
     a_reminder_is_a_new_email,
     email_logs_in_over_verified_tls,
     *[the_ntfy_server_shows_what_was_sent] * bool(NTFY),
