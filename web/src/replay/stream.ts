@@ -1,4 +1,5 @@
 /* stream.ts: reads the newest rows of one series through the recorder's query engine. */
+import { display } from "../display.svelte";
 import { labelOf, unescaped } from "../naming";
 import { describe, type Field } from "../recording";
 import { Timeline } from "./timeline";
@@ -44,7 +45,8 @@ export async function listSeries(): Promise<string[]> {
 /** "air,device=north" -> "air{device=north}" */
 export function keyLabel(text: string): string {
   const [, stream = "", key = ""] = /^((?:\\.|[^,])*),?(.*)/s.exec(text)!;
-  return labelOf({ field: unescaped(stream), key });
+  const { isEntity, device } = display.of({ stream: unescaped(stream), field: "", key });
+  return isEntity ? device : labelOf({ field: unescaped(stream), key });
 }
 
 /** Removes the escapes of line protocol. */
