@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""test_behaviour.py: the learned behaviour of series, and the offline checks that use it.
+"""test_behaviour.py: the learned behaviour of series, and offline checks.
 
 Usage: test_behaviour.py BUILD [CASE...]. Prints TAP. The clock moves only in steps.
 """
@@ -134,7 +134,8 @@ def door(name: str, heartbeat_s: int) -> Rows:
 def house() -> Rows:
     rows = (door("plain", 9 * WEEK) + door("beating", 3000)
             + entity("kWh", "meter_day_tariff", meter(is_work_time))
-            + entity("kWh", "meter_night_tariff", meter(lambda at: not is_work_time(at)))
+            + entity("kWh", "meter_night_tariff",
+                     meter(lambda at: not is_work_time(at)))
             + entity("L", "water", meter(lambda at: at % DAY > 7 * HOUR))
             + entity("W", "lamp_power", lambda at: 8 * (at % DAY // HOUR == 20)))
     for room in "attic", "hall", "shed":
@@ -217,7 +218,8 @@ def columns_of_a_table_are_learned(node: Node) -> None:
     with Site(node, [], 2 * DAY, "--post", "t") as site:
         site.fetch("streams/t/samples", table.encode())
         found = site.behaviours()
-        assert {name: (one["kind"], one["is_overdue"]) for name, one in found.items()} == {
+        assert {name: (one["kind"], one["is_overdue"])
+                for name, one in found.items()} == {
             "t:t, in": ("measurement", True), "t:total": ("counter", False),
             "t:door": ("state", False)}, found
         site.restart(forgets=True)
@@ -231,12 +233,15 @@ def settings_override_the_model(node: Node) -> None:
         rows += samples(f"k,d={name}", range(0, 3 * WEEK, 900))
     with Site(node, rows, 3 * WEEK) as site:
         site.restart("--series", "k kind=state", "--series", "k{d=ex*} alerts=off",
-                     "--series", "*:v{d=for*} kind=counter reporting=on-change hold=forever",
+                     "--series", "*:v{d=for*} kind=counter reporting=on-change",
+                     "--series", "k{d=forever} hold=forever",
+                     "--series", "k:typo alerts=off",
                      "--series", "z:contact hold=30h")
         one = site.behaviours()["k:v{d=forever}"]
         assert (one["reporting"], one["kind"], one["hold_ms"]) == (
             "on_change", "counter", None), one
         expect_one(site.live(3 * WEEK + 31 * HOUR), "d=plain")
+        assert re.findall(r'"(.*)" matches no', site.log) == ["k:typo alerts=off"]
 
 
 def invalid_settings_are_refused(node: Node) -> None:
@@ -277,7 +282,8 @@ def absence_is_no_outage(node: Node) -> None:
 
 
 def each_dead_device_is_reported_once_within_a_day(node: Node) -> None:
-    start_s, names, rows = 2 * WEEK + 12 * HOUR, ("attic", "meter", "beating", "water"), house()
+    start_s, rows = 2 * WEEK + 12 * HOUR, house()
+    names = "attic", "meter", "beating", "water"
     for day, name in enumerate(names):
         rows = without(rows, name, start_s + day * DAY)
     with Site(node, rows, start_s) as site:

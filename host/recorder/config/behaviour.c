@@ -15,6 +15,8 @@
 
 #define STEP_COUNT_MIN 8
 #define STEP_COUNT_MAX 1024
+#define STEADY_STEPS   32
+#define MOVE_COUNT_MAX 60000
 #define RISE_COUNT_MIN 8
 #define VOTES_MAX      4
 #define BEAT_MIN_S     60
@@ -24,15 +26,15 @@
 #define JITTER_MAX_S   30 /* shorter steps need not be regular to be samples */
 #define SPARSE_GAP_S   (18 * HOUR_S) /* longer than a night */
 
-static int64_t longer_of(int64_t a, int64_t b) {
+static inline int64_t longer_of(int64_t a, int64_t b) {
     return a > b ? a : b;
 }
 
-static int64_t shorter_of(int64_t a, int64_t b) {
+static inline int64_t shorter_of(int64_t a, int64_t b) {
     return a < b ? a : b;
 }
 
-static bool is_about(uint32_t a_s, uint32_t b_s) {
+static inline bool is_about(uint32_t a_s, uint32_t b_s) {
     return (a_s > b_s ? a_s - b_s : b_s - a_s) <= b_s / 8 + 1;
 }
 
@@ -41,7 +43,7 @@ static void cast_vote(uint8_t *votes, bool is_for) {
                               : *votes - (*votes > 0));
 }
 
-static float to_float(double value) {
+static inline float to_float(double value) {
     return fabs(value) < (double)FLT_MAX ? (float)value
            : value > 0                   ? FLT_MAX
                                          : -FLT_MAX;
@@ -123,14 +125,15 @@ static inline void note_step(struct series_habits *habits, uint32_t time_s,
 
     if (step_s != habits->interval_s) {
         note_uneven_step(habits, step_s, value);
+        habits->unsteady = STEADY_STEPS;
+    } else if (habits->unsteady != 0) {
+        habits->unsteady--;
     }
     if (step_s >= BEAT_MIN_S) {
         note_beat(habits, step_s, is_repeat);
     }
     recurrence_add(&habits->gaps, step_s, time_s);
-    if (habits->span_s < BEHAVIOUR_SPAN_S) {
-        habits->span_s += (uint32_t)shorter_of(step_s, DAY_S);
-    }
+    habits->span_s += (uint32_t)shorter_of(step_s, DAY_S);
     habits->step_s = step_s;
     habits->seen_s = time_s;
     habits->repeats += is_repeat;
@@ -167,7 +170,8 @@ static inline void note_direction(struct series_habits *habits, double value) {
             habits->high = to_float(value);
         }
     }
-    if (++*count == UINT16_MAX) {
+    ++*count;
+    if (habits->rises + habits->falls + habits->resets >= MOVE_COUNT_MAX) {
         habits->rises /= 2;
         habits->falls /= 2;
         habits->resets /= 2;
@@ -211,6 +215,9 @@ static void add_reading(struct series_habits *habits, uint32_t time_s,
 
 void habits_add_number(struct series_habits *habits, uint32_t time_s,
                        double value) {
+    if (habits_skim(habits, time_s, value)) {
+        return;
+    }
     if ((habits->traits & TRAIT_NUMERIC) == 0 && islessgreater(value, 0.0) &&
         islessgreater(value, 1.0)) {
         habits->traits |= TRAIT_NUMERIC;
@@ -218,12 +225,38 @@ void habits_add_number(struct series_habits *habits, uint32_t time_s,
     add_reading(habits, time_s, value);
 }
 
+static void add_text_hash(struct series_habits *habits, uint32_t time_s,
+                          uint32_t hash) {
+    double value = hash * 0x1p-32;
+
+    if (islessgreater(value, habits->last) && habits->last >= 0 &&
+        habits->last < 1) {
+        habits->other_text = (uint32_t)(habits->last * 0x1p32);
+    }
+    if (!habits_skim(habits, time_s, value)) {
+        add_reading(habits, time_s, value);
+    }
+}
+
+bool habits_add_known_text(struct series_habits *habits, uint32_t time_s,
+                           struct qres_cell text) {
+    uint32_t hash = (habits->traits & TRAIT_NUMERIC) == 0
+                        ? qres_crc32c(0, text.text, text.size)
+                        : 0;
+    bool is_known = hash != 0 && (hash == habits->other_text ||
+                                  !islessgreater(hash * 0x1p-32, habits->last));
+
+    if (is_known) {
+        add_text_hash(habits, time_s, hash);
+    }
+    return is_known;
+}
+
 /* Among numbers, a word such as "error" is not a reading. */
 void habits_add_text(struct series_habits *habits, uint32_t time_s,
                      struct qres_cell text) {
     if ((habits->traits & TRAIT_NUMERIC) == 0) {
-        add_reading(habits, time_s,
-                    qres_crc32c(0, text.text, text.size) * 0x1p-32);
+        add_text_hash(habits, time_s, qres_crc32c(0, text.text, text.size));
     }
 }
 

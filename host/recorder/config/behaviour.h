@@ -7,6 +7,7 @@
 #ifndef QRES_HOST_BEHAVIOUR_H
 #define QRES_HOST_BEHAVIOUR_H
 
+#include <math.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -44,7 +45,8 @@ static inline bool behaviour_is_overdue(const struct behaviour *behaviour,
 enum {
     TRAIT_ENTITY = 1,  /* of Home Assistant, which writes only changes */
     TRAIT_NUMERIC = 2, /* it has had a number other than 0 and 1 */
-    TRAIT_CHANGED = 4
+    TRAIT_CHANGED = 4,
+    TRAIT_CAPTION = 8 /* a text attribute of an entity; only its time counts */
 };
 
 /* The evidence for a behaviour; see the specification. Zeroed is a start. */
@@ -56,9 +58,10 @@ struct series_habits {
     float mean_rise; /* of recent steps */
     uint32_t seen_s;
     uint32_t moved_s;
-    uint32_t span_s; /* the sum of the steps, up to BEHAVIOUR_SPAN_S */
+    uint32_t span_s; /* the sum of the steps */
     uint32_t step_s; /* the last one */
     uint32_t interval_s;
+    uint32_t other_text; /* the hash of the text before the last; not saved */
     struct recurrence gaps;
     struct recurrence rests;
     uint16_t beat_s;
@@ -77,6 +80,7 @@ struct series_habits {
     uint8_t idle_votes;  /* long rests are near zero */
     uint8_t stall_votes; /* nothing happened during long steps */
     uint8_t traits;
+    uint8_t unsteady; /* even steps until habits_skim() applies; not saved */
 };
 
 /* `time_s` is at least `seen_s`, and the value is finite. */
@@ -84,6 +88,39 @@ void habits_add_number(struct series_habits *habits, uint32_t time_s,
                        double value);
 void habits_add_text(struct series_habits *habits, uint32_t time_s,
                      struct qres_cell text);
+/* Adds the text only if it is one of the last two, which spares parsing it. */
+bool habits_add_known_text(struct series_habits *habits, uint32_t time_s,
+                           struct qres_cell text);
+
+/*
+ * A steady series has little left to teach, so most of its finite values are
+ * only counted. Returns false if this one requires habits_add_number().
+ */
+static inline bool habits_skim(struct series_habits *habits, uint32_t time_s,
+                               double value) {
+    uint32_t step_s = time_s - habits->seen_s;
+
+    if (step_s != habits->interval_s || habits->unsteady != 0 ||
+        habits->steps % 32 == 0) {
+        return step_s == 0 && habits->interval_s == 1;
+    }
+    if (!islessgreater(value, habits->last)) {
+        habits->repeats++;
+    } else if (time_s - habits->moved_s > habits->rests.current_s[1] ||
+               (habits->traits & TRAIT_NUMERIC) == 0 ||
+               (value < habits->last && habits->falls <= habits->resets)) {
+        return false;
+    } else {
+        ++*(value > habits->last ? &habits->rises : &habits->falls);
+        habits->moved_s = time_s;
+        habits->last = value;
+    }
+    habits->steps++;
+    habits->span_s += step_s;
+    habits->seen_s = time_s;
+    return true;
+}
+
 /* Keeps the longer history of the two, and the newer value. */
 void habits_merge(struct series_habits *habits,
                   const struct series_habits *other);

@@ -27,15 +27,15 @@
 #define BREAKS_PREFIX   "breaks\t"
 #define NUMBER_COUNT    7
 
-static int64_t later(int64_t a, int64_t b) {
+static inline int64_t later(int64_t a, int64_t b) {
     return a > b ? a : b;
 }
 
-static int64_t earlier_of(int64_t a, int64_t b) {
+static inline int64_t earlier_of(int64_t a, int64_t b) {
     return a < b ? a : b;
 }
 
-static uint32_t to_duration(int64_t seconds) {
+static inline uint32_t to_duration(int64_t seconds) {
     return (uint32_t)earlier_of(seconds, DURATION_MAX_S);
 }
 
@@ -49,11 +49,11 @@ int64_t cadence_limit_s(int64_t interval_s) {
 }
 
 /* The usual gap; 0 if it is unknown. */
-static int64_t interval_of(const struct cadence *cadence) {
+static inline int64_t interval_of(const struct cadence *cadence) {
     return later(cadence->interval_s, cadence->gaps_s[CADENCE_GAP_RANK - 1]);
 }
 
-static int64_t usual_of(const struct cadence *cadence) {
+static inline int64_t usual_of(const struct cadence *cadence) {
     return later(cadence->pause_s, interval_of(cadence));
 }
 
@@ -96,7 +96,7 @@ static uint32_t weekday_bit(int64_t time_s) {
     return UINT32_C(1) << (uint64_t)time_s / DAY_S % 7;
 }
 
-static bool is_break(const struct cadence *cadence, int64_t length_s) {
+static inline bool is_break(const struct cadence *cadence, int64_t length_s) {
     return length_s > SILENCE_MIN_S &&
            length_s > BREAK_FACTOR * usual_of(cadence);
 }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "hook.h"
 #include "recorder_config_private.h"
 #include "series_selector.h"
 #include "setting_keys.h"
@@ -28,6 +29,7 @@ struct series_setting {
         const char *value;
     } properties[PROPERTY_MAX];
     size_t property_count;
+    bool has_matched;
     char text[]; /* as typed, followed by its words */
 };
 
@@ -189,8 +191,7 @@ struct series_options series_options_find(const struct settings *settings,
                                           const char *state, const char *stream,
                                           struct qres_cell field,
                                           struct qres_cell key) {
-    const struct series_setting *setting =
-        settings != NULL ? settings->series : NULL;
+    struct series_setting *setting = settings != NULL ? settings->series : NULL;
     struct series_options options = {0};
 
     for (; setting != NULL; setting = setting->next) {
@@ -200,10 +201,22 @@ struct series_options series_options_find(const struct settings *settings,
             bool is_device = series_selector_matches(selector, state, stream,
                                                      qres_cell_of(""), key);
 
+            setting->has_matched = true;
             for (size_t i = 0; i < setting->property_count; i++) {
                 (void)set_property(&options, setting->properties[i], is_device);
             }
         }
     }
     return options;
+}
+
+void series_settings_log_unmatched(const struct settings *settings) {
+    for (const struct series_setting *each = settings->series; each != NULL;
+         each = each->next) {
+        if (!each->has_matched) {
+            news("the series setting \"%s\" matches no series so far; check "
+                 "its stream, field and tags",
+                 each->text);
+        }
+    }
 }

@@ -42,5 +42,7 @@ struct series_options series_options_find(const struct settings *settings,
                                           const char *state, const char *stream,
                                           struct qres_cell field,
                                           struct qres_cell key);
+/* Logs the settings that no such call has found. */
+void series_settings_log_unmatched(const struct settings *settings);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * cadence_scan.c: the child process that derives cadences from stored rows.
  *
- * Module: recorder/daemon. Spec: spec/alerts.md 4. It also learns the behaviours
- * of series, from fewer rows.
+ * Module: recorder/daemon. Spec: spec/alerts.md 4. It also learns the
+ * behaviours of series, from fewer rows.
  */
 #include "recorder_daemon.h"
 

@@ -21,6 +21,7 @@
 #define SCAN_BUFFER_SIZE 65536
 #define BACKFILL_MIN     16 /* values */
 #define BACKFILL_TICKS   5  /* without any: the import has ended */
+#define UNMATCHED_TICK   60
 #define CLAIM_TICKS      20
 #define SAVE_TICKS_MIN   2
 #define SAVE_TICKS_MAX   3600
@@ -373,6 +374,9 @@ void cadence_store_tick(struct cadence_store *store) {
     }
     if (++store->ticks == SCAN_TICK && store->unscanned.count != 0) {
         start_scan(store, store->start_s);
+    }
+    if (store->ticks == UNMATCHED_TICK) {
+        series_settings_log_unmatched(store->set->settings);
     }
     if (store->ticks % BACKFILL_TICKS == 0) {
         scan_backfills(store);

@@ -53,6 +53,15 @@ static bool is_entity(struct qres_cell key) {
            series_key_value(&reader, key, qres_cell_of("entity_id")).size != 0;
 }
 
+static uint8_t traits_of(struct qres_cell field, struct qres_cell key) {
+    bool is_caption =
+        field.size > 4 && memcmp(field.text + field.size - 4, "_str", 4) == 0;
+
+    return !is_entity(key) ? 0
+           : is_caption    ? TRAIT_ENTITY | TRAIT_CAPTION
+                           : TRAIT_ENTITY;
+}
+
 uint32_t behaviour_table_add(struct behaviour_table *table,
                              struct qres_cell field, struct qres_cell key) {
     struct series_budget *budget = table->budget;
@@ -76,7 +85,7 @@ uint32_t behaviour_table_add(struct behaviour_table *table,
         (number = add_id(&table->ids, label)) == NAME_NONE) {
         return NAME_NONE;
     }
-    entry.habits.traits = is_entity(key) ? TRAIT_ENTITY : 0;
+    entry.habits.traits = traits_of(field, key);
     entry.overrides = series_options_find(table->settings, table->state,
                                           table->stream, field, key)
                           .overrides;
@@ -111,12 +120,16 @@ void behaviour_table_put(struct behaviour_table *table, uint32_t number,
         return;
     }
     habits = &table->entries.items[number].habits;
-    if (time_s < habits->seen_s) {
+    if ((habits->traits & TRAIT_CAPTION) != 0) {
+        habits->seen_s =
+            time_s > habits->seen_s ? (uint32_t)time_s : habits->seen_s;
+    } else if (time_s < habits->seen_s) {
         table->backfill_count += habits->span_s < BEHAVIOUR_SPAN_S &&
                                  time_s + habits->span_s < habits->seen_s;
     } else if (value->type == SERIES_FLOAT && isfinite(value->real)) {
         habits_add_number(habits, (uint32_t)time_s, value->real);
-    } else {
+    } else if (value->type != SERIES_STRING ||
+               !habits_add_known_text(habits, (uint32_t)time_s, value->text)) {
         put_converted(habits, (uint32_t)time_s, *value);
     }
 }
@@ -172,8 +185,8 @@ void behaviour_table_forget(struct behaviour_table *table, const char *label) {
          i = table->entries.items[i].next) {
         struct series_habits *habits = &table->entries.items[i].habits;
 
-        *habits =
-            (struct series_habits){.traits = habits->traits & TRAIT_ENTITY};
+        *habits = (struct series_habits){
+            .traits = habits->traits & (TRAIT_ENTITY | TRAIT_CAPTION)};
     }
 }
 

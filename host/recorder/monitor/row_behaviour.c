@@ -10,36 +10,52 @@
 #include "device_message.h"
 #include "stream_monitor.h"
 
-static inline void learn_value(const struct row_check *check, uint32_t number,
-                               const struct series_value *value) {
-    struct behaviour_table *table = check->monitor->silence.behaviours;
-    int64_t latest_s = check->now_s + CADENCE_AHEAD_S;
+/* 0 if it is out of range. */
+static uint32_t choose_time(const struct row_check *check) {
+    int64_t time_s = check->time_s > check->now_s + CADENCE_AHEAD_S
+                         ? check->now_s
+                         : check->time_s;
 
-    if (number < table->entries.count) {
-        struct series_habits *habits = &table->entries.items[number].habits;
+    return time_s > 0 && time_s <= UINT32_MAX ? (uint32_t)time_s : 0;
+}
 
-        if (habits->seen_s > latest_s) { /* the recorder's clock was set back */
-            habits->seen_s = habits->moved_s = (uint32_t)check->now_s;
-        }
-        behaviour_table_put(
-            table, number,
-            check->time_s > latest_s ? check->now_s : check->time_s, value);
+__attribute__((always_inline)) static inline void
+learn_value(const struct row_check *check, struct behaviour_table *table,
+            uint32_t number, uint32_t time_s,
+            const struct series_value *value) {
+    struct series_habits *habits = &table->entries.items[number].habits;
+
+    if (value->type == SERIES_FLOAT
+            ? isfinite(value->real) && habits_skim(habits, time_s, value->real)
+            : value->type == SERIES_INTEGER &&
+                  habits_skim(habits, time_s, (double)value->integer)) {
+        return;
     }
+    /* The recorder's clock was set back. */
+    if (habits->seen_s > check->now_s + CADENCE_AHEAD_S) {
+        habits->seen_s = habits->moved_s = (uint32_t)check->now_s;
+    }
+    behaviour_table_put(table, number, time_s, value);
 }
 
 void row_behaviour_put_series(const struct row_check *check,
                               const uint32_t *numbers) {
     struct behaviour_table *table = check->monitor->silence.behaviours;
-    const struct series_row *row = check->row;
+    struct series_slot *slots = check->monitor->series.items;
+    const struct series_field *field = check->row->fields;
+    size_t count = table != NULL ? check->row->field_count : 0;
+    uint32_t time_s = choose_time(check);
 
-    for (size_t i = 0; table != NULL && i < row->field_count; i++) {
-        struct series_slot *slot = &check->monitor->series.items[numbers[i]];
+    for (size_t i = 0; i < count; i++, field++) {
+        uint32_t *entry = &slots[numbers[i]].behaviour;
 
-        if (slot->behaviour == 0) {
-            slot->behaviour =
-                behaviour_table_add(table, row->fields[i].name, row->key) + 1;
+        if (*entry == 0) {
+            *entry =
+                behaviour_table_add(table, field->name, check->row->key) + 1;
         }
-        learn_value(check, slot->behaviour - 1, &row->fields[i].value);
+        if (*entry != 0) {
+            learn_value(check, table, *entry - 1, time_s, &field->value);
+        }
     }
 }
 
@@ -64,7 +80,10 @@ void row_behaviour_put_cell(const struct row_check *check,
     if (isnan(real)) {
         value = behaviour_value_of_cell(cell);
     }
-    learn_value(check, column->behaviour - 1, &value);
+    if (column->behaviour != 0) {
+        learn_value(check, table, column->behaviour - 1, choose_time(check),
+                    &value);
+    }
 }
 
 void row_behaviour_renumber(struct stream_monitor *monitor,
