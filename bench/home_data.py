@@ -228,7 +228,6 @@ RECORDINGS = {
     "passive": Recording("Reconstruction_of_indoor_temperatures", read_passive_house,
                          "2016-02-01", 28),
     "july": Recording("Smart-House", read_smart_house, "2023-06-22", 28, 7),
-    "november": Recording("Smart-House", read_smart_house, "2023-11-01", 28),
     "flat": Recording("OpenSmartHomeData", read_open_smart_home, "2017-03-19", 28),
 }
 

@@ -32,12 +32,10 @@ COLUMNS = {
 
 @dataclass
 class Trial:
-    """One recording and one build. Each part returns the cells of its table row."""
+    """One recording. Each part returns the cells of its table row."""
 
     args: argparse.Namespace
     name: str
-    label: str
-    build: Path
 
     def __post_init__(self) -> None:
         self.recording = RECORDINGS[self.name]
@@ -45,7 +43,7 @@ class Trial:
         self.departure_s = self.span.stop - self.recording.absent_days * DAY
         restart_s = self.span[len(self.span) // 2]
         options = [f"--{setting}" for setting in self.args.set]
-        self.replay = Replay(self.build, restart_s, self.args.check_hours, options)
+        self.replay = Replay(self.args.build, restart_s, self.args.check_hours, options)
 
     @cached_property
     def home(self) -> Home:
@@ -56,10 +54,10 @@ class Trial:
     def note(self, time_s: int, text: str) -> None:
         if self.args.verbose:
             day = time.strftime("%a %F %R", time.gmtime(time_s))
-            print(f"{self.name}, {self.label}: {day} {text}", file=sys.stderr)
+            print(f"{self.name}: {day} {text}", file=sys.stderr)
 
     def record(self, home: Home, end_s: int, run: int | str) -> list[Event]:
-        folder = self.args.keep and self.args.keep / f"{self.name}-{self.label}-{run}"
+        folder = self.args.keep and self.args.keep / f"{self.name}-{run}"
         if folder:
             folder.mkdir(parents=True)
         lines = format_lines(home, force_update=self.args.force_update)
@@ -120,7 +118,7 @@ class Trial:
                 len(found.unexpected)]
 
     def measure(self) -> dict[str, list[object]]:
-        return {part: [self.name, self.label, *getattr(self, part)()]
+        return {part: [self.name, self.args.label, *getattr(self, part)()]
                 for part in self.args.parts}
 
 
@@ -130,15 +128,28 @@ def summarize_delays(delays_s: list[int]) -> str:
     return f"{len(timely)}/{len(delays_s)}{usual}" if delays_s else "-"
 
 
+def update_table(page: Path, lines: list[str]) -> None:
+    """Keeps the rows of other homes and builds."""
+    text = page.read_text()
+    table = re.search(re.escape(lines[0]) + r"(\|.*\n)*", text)
+    assert table, f"{page} has no table with the header {lines[0]}"
+    rows = {}
+    for line in table[0].splitlines(keepends=True)[2:] + lines[2:]:
+        name, label = line[2:].split(" | ")[:2]
+        rows[list(RECORDINGS).index(name), label] = line
+    merged = lines[:2] + [rows[key] for key in sorted(rows)]
+    page.write_text(text.replace(table[0], "".join(merged)))
+
+
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     add = parser.add_argument
-    add("build", type=Path)
+    add("build", type=lambda text: Path(text).resolve())
     add("--data", type=Path, required=True, help="directory of the cloned sources")
     add("--homes", nargs="+", choices=RECORDINGS, default=["february"])
     add("--parts", nargs="+", choices=COLUMNS, default=list(COLUMNS))
     add("--seeds", nargs="+", type=int, default=[1], help="one run with faults each")
-    add("--release", type=Path, metavar="BUILD", help="also measure this build of 0.5")
+    add("--label", default="current", help="name of the build in the tables")
     add("--step", type=int, default=300, help="seconds by which the clock advances")
     add("--check-hours", type=int, default=1, metavar="N",
         help="run the hourly check every N hours, which is faster")
@@ -146,7 +157,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--force-update", action="store_true", help="write repeated values too")
     add("--set", action="append", default=[], metavar="KEY=VALUE", help="for qresd")
     add("--keep", type=Path, metavar="DIRECTORY", help="keep the states and logs")
-    add("--page", type=Path, help="replace the tables in this file")
+    add("--page", type=Path, help="update the measured rows in this file")
     add("--jobs", type=int, default=1)
     add("-v", "--verbose", action="count", default=0,
         help="list incidents, faults and wrong firings; twice: all events")
@@ -159,21 +170,17 @@ def main() -> int:
         if not (directory := args.data / RECORDINGS[name].repository).is_dir():
             print(f"SKIPPED: dataset directory {directory} not found", file=sys.stderr)
             return 77
-    builds = {"0.5": args.release, "current": args.build}
-    trials = [Trial(args, name, label, build.resolve())
-              for name in args.homes for label, build in builds.items() if build]
+    trials = [Trial(args, name) for name in args.homes]
     with ProcessPoolExecutor(args.jobs) as pool:
         results = list(pool.map(Trial.measure, trials))
     for part in args.parts:
-        header = ["Home", "Version", *COLUMNS[part]]
-        rows = [header, ["---"] * len(header), *(each[part] for each in results)]
+        header: list[object] = ["Home", "Version", *COLUMNS[part]]
+        rows = [header, *(each[part] for each in results)]
+        rows.insert(1, ["---"] * len(header))
         lines = [f"| {' | '.join(map(str, row))} |\n" for row in rows]
         print("".join(lines))
         if args.page:
-            table = re.escape(lines[0]) + r"(\|.*\n)*"
-            text, count = re.subn(table, "".join(lines), args.page.read_text())
-            assert count == 1, f"{args.page} has no table with the header {lines[0]}"
-            args.page.write_text(text)
+            update_table(args.page, lines)
     return 0
 
 
