@@ -17,6 +17,7 @@ from math import isnan
 from pathlib import Path
 from typing import Any
 
+from home_replay import Replay
 from run_anomalies import HERE, SHARED, table_row
 from run_anomaly_events import DAY, EPOCH, WEEK, Station, list_starts, load_stations
 
@@ -25,7 +26,8 @@ sys.path.insert(0, str(HERE.parent / "tests/support"))
 import numpy as np
 from recorder_fixture import Recorder
 
-SPEED = 14400  # four weeks take three minutes
+STEP_S = 600  # by which the clock advances
+CHECK_HOURS = 24  # between sensor checks, which take most of the time
 RUNS_MAX = 6  # of each source
 FAULTS = ("spike", "step", "stuck", "all stuck", "all zero", "outage")
 FINDING = re.compile(
@@ -40,16 +42,14 @@ def format_lines(series: str, run: Station) -> Lines:
     for time_s, row in zip(run.times.tolist(), run.values.tolist()):
         fields = ",".join(f"{k}={x:.7g}" for k, x in zip(names, row) if not isnan(x))
         if fields:
-            lines.append((time_s, f"{series} {fields} {time_s}\n"))
+            lines.append((time_s, f"{series} {fields} {time_s}000000000\n"))
     return lines
 
 
-def record(build: Path, lines: Lines, is_live: bool) -> tuple[Any, Any, str]:
-    """Returns the arguments of each hook call, the stored alerts and the log."""
+def record_import(build: Path, lines: Lines) -> tuple[Any, Any]:
+    """Returns the arguments of each hook call, and the stored alerts."""
     lines.sort()
-    times = np.array([time_s for time_s, _ in lines])
-    start_s, speed = (times[0], SPEED) if is_live else (times[-1], 1)
-    origin = int(time.time()) + 2 * is_live
+    clock = f"{int(time.time())},{lines[-1][0]},1"
     with tempfile.TemporaryDirectory() as folder, Recorder(build, folder) as recorder:
         events = Path(folder) / "events"
         events.touch()
@@ -58,34 +58,27 @@ def record(build: Path, lines: Lines, is_live: bool) -> tuple[Any, Any, str]:
             recorder.start(
                 *("--influx", "yes", "--http", "0"),
                 *("--exec", "sh -c 'echo \"$1 $2 ${QRES_TEXT:-$3}\" >>events' sh"),
-                # An hour lasts 250 ms, so a busy machine would hide events.
-                *("--late-after", "off") * is_live,
-                *("--notify", "incidents" if is_live else "all"),
-                QRES_CLOCK=f"{origin},{start_s},{speed}",
+                *("--notify", "all"),
+                QRES_CLOCK=clock,
             )
             recorder.wait_for_http()
 
         start()
         sent = 0
         while sent < len(lines):
-            now_s = start_s + (time.time() - origin) * speed
-            end = min(int(np.searchsorted(times, now_s, "right")), sent + 5000)
-            body = "".join(line for _, line in lines[sent:end]).encode()
-            if body:
-                status = recorder.request("POST", "/write?precision=s", body).status
-                assert status in (204, 503), status
-                sent = end if status == 204 else sent
+            body = "".join(line for _, line in lines[sent:sent + 5000]).encode()
+            status = recorder.request("POST", "/write", body).status
+            assert status in (204, 503), status
+            sent += 5000 * (status == 204)
             time.sleep(0.02)
-        if not is_live:  # the sensor check also runs soon after a start
-            recorder.stop()
-            start()
-            time.sleep(90)  # and silence takes a minute
-        time.sleep(4)  # for incidents that wait for the hook
+        recorder.stop()
+        start()  # the sensor check runs soon after a start
+        time.sleep(94)  # and silence takes a minute
         alerts = recorder.request("GET", "/api/v1/alerts").json()
         recorder.stop()
         assert "not run for the incident" not in recorder.log
         calls = [line.split(" ", 2) for line in events.read_text().splitlines()]
-        return calls, alerts, recorder.log
+        return calls, alerts
 
 
 def choose_runs(args: argparse.Namespace) -> dict[str, list[Station]]:
@@ -125,9 +118,12 @@ def measure_source(args: argparse.Namespace, runs: list[Station]) -> tuple[str, 
             faulty, start_s = inject(run, fault, list(run.steps)[i])
             lines += format_lines(f"s{i}f{k},id=a", faulty)
             cases.append((fault, f"s{i}", f"s{i}f{k}", start_s, faulty.times[-1]))
-    events, _, log = record(args.build, lines, True)
+    lines.sort()
+    times = range(lines[0][0], lines[-1][0] + 2 * STEP_S, STEP_S)
+    events = Replay(args.build, times.stop, CHECK_HOURS).run(lines, times)
+    log = "".join(f"Z {event.stream}: {event.text}\n" for event in events)
     starts = defaultdict(list)
-    for kind, stream, text in events:
+    for _, kind, stream, text in events:
         if kind == "incident":
             since = re.findall(r"since (\S+)Z", text)[0]
             is_outage = re.search("Z: (no data|.*no readings)", text) is not None
@@ -166,7 +162,7 @@ def measure_import(args: argparse.Namespace) -> None:
     for i in range(20):
         run = Station("", ["temp", "hum", "wind"], times, values[:, i], {}, 0)
         lines += format_lines(f"weather,device=st{i:02}", run)
-    events, found, _ = record(args.build, lines, False)
+    events, found = record_import(args.build, lines)
     print("hook calls:", dict(Counter(kind for kind, *_ in events)))
     print("alerts:", dict(Counter(each["kind"] for each in found["alerts"])))
     print("incidents:", len(found.get("incidents", ())))
