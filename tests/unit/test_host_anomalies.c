@@ -102,7 +102,7 @@ static unsigned count_events(const struct scenario *scenario, bool restarts) {
         if (qres_anomaly_step(&detector, &sample, 0, &finding) ||
             anomaly_escalate(&history, &finding)) {
             struct anomaly_evidence evidence = anomaly_weigh(
-                &history, &detector, scenario->column, &finding, 0);
+                &history, &detector, scenario->column, &finding, 0, 1);
 
             assert_true(row >= scenario->row);
             findings++;

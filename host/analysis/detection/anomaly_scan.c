@@ -133,7 +133,7 @@ static int add_finding(struct anomaly_scan *scan,
         .device = series->device,
         .evidence = anomaly_weigh(&series->history, &series->detector,
                                   quantity != NULL ? quantity : series->name,
-                                  event, scan->sensitivity)};
+                                  event, scan->sensitivity, 1)};
     int result;
 
     while (scan->tables.is_one_table && table != scan->tables.tables) {

@@ -297,5 +297,7 @@ void incidents_tick(struct alert_store *store, incident_reporter *report,
 
 /* Moves the first entry of a list to `entry`. False if there is none. */
 bool incident_next_entry(const char **list, struct qres_cell *entry);
+/* The {KEY} at the end of a label. A column such as "t {C}" has none. */
+const char *incident_find_device(const char *series);
 
 #endif

@@ -55,7 +55,4 @@ void alert_store_unmark(struct alert_store *store, uint64_t id);
 /* A fault has ended, and no longer keeps its incident active. */
 void incident_release(struct alert_store *store, const struct alert *fault);
 
-/* The {KEY} at the end of a label. A column such as "t {C}" has none. */
-const char *incident_find_device(const char *series);
-
 #endif

@@ -12,6 +12,7 @@
 #include "base_os.h"
 #include "change_notes.h"
 #include "remote_settings.h"
+#include "series_role.h"
 #include "setting_keys.h"
 #include "recorder_node.h"
 #include "source_type.h"
@@ -478,6 +479,7 @@ int recorder_open(struct recorder *recorder) {
         database_routes_open(&recorder->routes, recorder->state,
                              recorder->settings.separate_databases);
         alert_store_open(&recorder->hook.alerts, recorder->state);
+        series_end_exempt_alerts(&recorder->hook.alerts, &recorder->settings);
         group_commit_open(&recorder->group);
     }
     bad = !init_sources(recorder) || !learner_set_open(&recorder->learners) ||

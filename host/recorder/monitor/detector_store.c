@@ -67,6 +67,7 @@ add_detector(struct detector_store *store, const struct stored_detector *from) {
         free(detector);
         return NULL;
     }
+    store->saver->detector_count++;
     *detector = *from;
     detector->waveform = has_shape ? (void *)(detector + 1) : NULL;
     store->detectors.items[store->detectors.count - 1] = detector;
@@ -190,6 +191,7 @@ static void sweep_detectors(struct detector_store *store, uint32_t elapsed_s) {
         all[i]->idle_s = all[i]->claims != 0 ? 0 : all[i]->idle_s + elapsed_s;
         if (all[i]->idle_s > IDLE_MAX_S ||
             (is_released && ++released > RELEASED_MAX)) {
+            store->saver->detector_count--;
             free(all[i]);
         } else {
             all[kept++] = all[i];
@@ -441,6 +443,7 @@ void detector_store_close(struct detector_store *store) {
         end_save(store);
     }
     for (size_t i = 0; i < store->detectors.count; i++) {
+        store->saver->detector_count--;
         free(store->detectors.items[i]);
     }
     ARRAY_FREE(&store->detectors);

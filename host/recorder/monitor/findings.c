@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define CHANGING_HOURS_MIN 24
+
 /* `first` is the hour of the findings at which the sensor's clock starts. */
 static int note_hours(struct findings *findings, const struct sensor *sensor,
                       size_t first) {
@@ -38,6 +40,16 @@ static bool changes_after(const struct sensor *sensor, size_t hour) {
     return false;
 }
 
+/* A battery's voltage, or the meter of a lamp, changes only now and then. */
+static bool changes_often(const struct sensor *sensor) {
+    size_t count = 0;
+
+    for (size_t i = 0; i < sensor->hours.count; i++) {
+        count += sensor->hours.items[i].changes;
+    }
+    return count >= CHANGING_HOURS_MIN;
+}
+
 static void describe_stuck(const struct watcher *watcher, size_t number,
                            struct finding *finding) {
     const struct sensor *sensor = &watcher->sensors[number];
@@ -52,7 +64,7 @@ static void describe_stuck(const struct watcher *watcher, size_t number,
         }
     }
     finding->decimals = (int)sensor->decimals;
-    finding->has_changed = changes_after(sensor, 0);
+    finding->has_changed = changes_often(sensor);
     for (size_t i = 0; i < post->neighbour_count; i++) {
         finding->changing_count +=
             changes_after(&watcher->sensors[post->neighbours[i]], hour + 1);
@@ -99,27 +111,126 @@ static int compare_focus(struct sensor_focus *focus, struct watcher *watcher) {
     return QRES_OK;
 }
 
+static bool applies_to(const struct watch_event *event,
+                       const struct shift_group *group,
+                       const struct reviewed_sensor *sensor) {
+    const struct watch_post *post = &group->watcher->posts[event->sensor];
+    bool has_neighbours = post->method == WATCH_NEIGHBOURS;
+
+    if (event->kind == WATCH_MISSING) {
+        return true;
+    }
+    if (sensor->role == ROLE_COUNTER || sensor->role == ROLE_IGNORED) {
+        return false;
+    }
+    if (event->kind == WATCH_STILL) {
+        return true;
+    }
+    /* The use of power or light is a fault only beside very similar sensors. */
+    if (post->view.is_amount) {
+        return has_neighbours && !sensor->is_held;
+    }
+    return sensor->role == ROLE_LEVEL &&
+           !shift_explains(group, &sensor->saved.shift, event);
+}
+
+static int add_change(struct findings *findings, struct finding finding,
+                      const struct lasting_change *change,
+                      struct saved_sensor *saved) {
+    if (change->due_s != 0 && change->due_s < saved->due_s) {
+        saved->due_s = change->due_s;
+    }
+    finding.from_s = change->from_s;
+    finding.is_explained = true;
+    return change->text[0] != '\0'
+               ? findings_add(findings, finding, qres_cell_of(change->text))
+               : QRES_OK;
+}
+
+static int collect_faults(struct findings *findings,
+                          const struct shift_group *group,
+                          struct reviewed_sensor *const *sensors, size_t index,
+                          uint32_t number) {
+    const struct watcher *watcher = group->watcher;
+    const struct watch_post *post = &watcher->posts[index];
+    struct reviewed_sensor *own = sensors[index];
+    size_t end = watcher_first_event(watcher, index + 1);
+    struct lasting_change suspect = {0};
+    struct lasting_change stop = {0};
+
+    own->saved.due_s = INT64_MAX;
+    own->saved.shift = (struct shift_model){0};
+    if (own->role == ROLE_COUNTER) {
+        RETURN_IF_ERROR(meter_check_leak(watcher, index, &suspect));
+        meter_check_stop(watcher, sensors, index, &stop);
+    } else if (own->role == ROLE_LEVEL && !post->view.is_amount) {
+        shift_check(group, index, &own->saved.shift, &suspect);
+    }
+    for (size_t i = watcher_first_event(watcher, index); i < end; i++) {
+        const struct watch_event *event = &watcher->events.items[i];
+
+        if (event->to_s == WATCH_LASTS && applies_to(event, group, own)) {
+            RETURN_IF_ERROR(add_event(findings, watcher, event, number));
+            if (event->kind != WATCH_MISSING || !own->is_held) {
+                suspect = (struct lasting_change){0}; /* the event says more */
+                own->saved.shift.limit = 0;
+            }
+        }
+    }
+    RETURN_IF_ERROR(add_change(
+        findings, (struct finding){.sensor = number, .kind = WATCH_SUSPECT},
+        &suspect, &own->saved));
+    return add_change(findings,
+                      (struct finding){.sensor = number, .kind = WATCH_STILL},
+                      &stop, &own->saved);
+}
+
+static int judge_sensors(struct findings *findings, struct watcher *watcher,
+                         const uint32_t *numbers,
+                         struct reviewed_sensor *const *sensors) {
+    struct shift_group group;
+    int result = QRES_OK;
+
+    RETURN_IF_ERROR(watcher_judge(watcher));
+    RETURN_IF_ERROR(shift_group_open(&group, watcher, sensors));
+    for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
+        result = collect_faults(findings, &group, sensors, i, numbers[i]);
+    }
+    shift_group_close(&group);
+    return result;
+}
+
+static int resume_sensors(struct watcher *watcher,
+                          struct reviewed_sensor *const *sensors) {
+    struct watch_memo *memos[COLUMN_GROUP_MAX] = {NULL};
+
+    for (size_t i = 0; i < watcher->sensor_count; i++) {
+        memos[i] = &sensors[i]->saved.memo;
+    }
+    RETURN_IF_ERROR(watcher_resume(watcher, memos));
+    for (size_t i = 0; i < watcher->sensor_count; i++) {
+        if (watcher->sensors[i].last_s >= sensors[i]->saved.due_s ||
+            shift_is_possible(watcher, sensors, i)) {
+            return QRES_E_STATE;
+        }
+    }
+    return QRES_OK;
+}
+
 int findings_compare(struct findings *findings, struct watcher *watcher,
                      const uint32_t *numbers,
-                     struct watch_memo *const *resumed) {
+                     struct reviewed_sensor *const *sensors, bool is_resumed) {
     size_t first = (size_t)((watcher->clock.start_s - findings->clock.start_s) /
                             findings->clock.hour_s);
 
     if (findings->focus != NULL) {
         return compare_focus(findings->focus, watcher);
     }
-    RETURN_IF_ERROR(resumed != NULL ? watcher_resume(watcher, resumed)
-                                    : watcher_judge(watcher));
+    RETURN_IF_ERROR(is_resumed
+                        ? resume_sensors(watcher, sensors)
+                        : judge_sensors(findings, watcher, numbers, sensors));
     for (size_t i = 0; i < watcher->sensor_count; i++) {
         RETURN_IF_ERROR(note_hours(findings, &watcher->sensors[i], first));
-    }
-    for (size_t i = 0; i < watcher->events.count; i++) {
-        const struct watch_event *event = &watcher->events.items[i];
-
-        if (event->to_s == WATCH_LASTS) {
-            RETURN_IF_ERROR(
-                add_event(findings, watcher, event, numbers[event->sensor]));
-        }
     }
     return QRES_OK;
 }

@@ -6,9 +6,12 @@
 #ifndef QRES_HOST_RECORDER_MONITOR_PRIVATE_H
 #define QRES_HOST_RECORDER_MONITOR_PRIVATE_H
 
+#include "series_role.h"
 #include "state_file.h"
 #include "stream_monitor.h"
 #include "stream_snapshot.h"
+
+struct reviewed_sensor;
 
 /* ==== Arrival pace ======================================================== */
 
@@ -156,16 +159,6 @@ void device_silence_free(struct device_silence *silence);
 
 /* ==== Column detectors (gauge.c) ========================================== */
 
-/* A rain gauge or a solar panel is not stuck at zero. */
-static inline bool gauge_rests_at_zero(const struct gauge *gauge) {
-    int64_t run = gauge->still.run;
-
-    return gauge->still.last == 0 &&
-           (gauge->anomaly == NULL ||
-            gauge->anomaly->history.zeros - run >
-                (gauge->anomaly->history.samples - run) / 16);
-}
-
 /* Replaces the compact model with a learner, unless that is NULL. */
 void gauge_bind(struct gauge *gauge, struct learner *learner);
 /* The gauge is about to be discarded, because its column is gone. */
@@ -174,6 +167,34 @@ void gauge_unbind(struct gauge *gauge, enum detector_claim claim);
 void gauge_set_decimals(struct gauge *gauge, uint32_t decimals);
 /* Adds a sample. Returns whether the value is stuck. */
 bool gauge_step(struct gauge *gauge, int64_t sample);
+
+/* ==== Gauge triage (gauge_triage.c) ======================================= */
+
+enum anomaly_triage {
+    TRIAGE_ORDINARY, /* not reported */
+    TRIAGE_NOTABLE,  /* a finding that opens no incident */
+    TRIAGE_FAULT     /* opens one if it is strong */
+};
+
+enum anomaly_triage
+gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
+                     const struct qres_anomaly_event *event);
+/* How many times stronger than that of a lone device an anomaly must be. */
+double gauge_caution(const struct row_check *check, const struct gauge *gauge);
+/* Whether it runs away with other devices, of which one has reported that. */
+bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
+                         const struct anomaly_evidence *evidence);
+/* Whether it gets an alert and an event of its own. */
+bool anomaly_is_listed(const struct row_anomaly *found,
+                       const struct qres_anomaly_event *event, double caution);
+/* Whether a storm, or the current repetition of a value, is ordinary. */
+bool gauge_may_swing(const struct row_check *check, struct gauge *gauge);
+bool gauge_may_rest(const struct row_check *check, struct gauge *gauge);
+/* Whether it has been stuck for long enough to be an incident. */
+bool gauge_is_dead(const struct row_check *check, const struct gauge *gauge);
+/* Before the first sample: recalls its usual rests and its alert. */
+void gauge_resume_still(const struct row_check *check, struct gauge *gauge,
+                        int64_t sample);
 
 /* ==== Learner store (learner_store.c) ===================================== */
 
@@ -219,10 +240,11 @@ struct finding {
     uint32_t sensor; /* the caller's number */
     enum watch_kind kind;
     int64_t from_s;
+    bool is_explained; /* by `details` alone */
     /* The evidence that a sensor is stuck. */
     double value;
     int decimals;
-    bool has_changed;        /* before, in the period of the check */
+    bool has_changed;        /* often, in the period of the check */
     unsigned changing_count; /* neighbours that have changed since */
     /* The caller sets all of these but `details`. The texts are allocated. */
     uint32_t device;
@@ -256,16 +278,67 @@ struct findings {
 
 /*
  * Judges the sensors of a watcher, which the caller frees. `numbers` has the
- * caller's number of each. With memos, it acts as watcher_resume() instead.
+ * caller's number of each. With `is_resumed`, it acts as watcher_resume().
  */
 int findings_compare(struct findings *findings, struct watcher *watcher,
                      const uint32_t *numbers,
-                     struct watch_memo *const *resumed);
+                     struct reviewed_sensor *const *sensors, bool is_resumed);
 int findings_add(struct findings *findings, struct finding finding,
                  struct qres_cell details);
 /* After the last group: drops uncertain ones, and sorts by sensor and time. */
 void findings_settle(struct findings *findings);
 void findings_free(struct findings *findings);
+
+/* ==== Meter check (meter_check.c) ========================================= */
+
+/* The result of a check that follows watcher_judge(). Zeroed is none. */
+struct lasting_change {
+    int64_t from_s;
+    int64_t due_s;  /* readings from then on can change the result; 0: none */
+    char text[200]; /* empty without a fault */
+};
+
+/* Returns 0 or QRES_E_MEMORY. */
+int meter_check_leak(const struct watcher *watcher, size_t index,
+                     struct lasting_change *change);
+void meter_check_stop(const struct watcher *watcher,
+                      struct reviewed_sensor *const *sensors, size_t index,
+                      struct lasting_change *change);
+
+/* ==== Shift check (shift_check.c) ========================================= */
+
+#define SHIFT_DAY_HOURS 24
+#define SHIFT_PEER_MAX  3
+
+/* A level is a mean above the sensor's middle, in sixteenths of its step. */
+struct shift_model {
+    float usual[SHIFT_DAY_HOURS]; /* levels for the current day */
+    float gains[SHIFT_PEER_MAX];
+    float mean;                          /* size of its departures */
+    float limit;                         /* of a departure; 0: not checked */
+    uint8_t sensors[1 + SHIFT_PEER_MAX]; /* its own index, then its peers' */
+    uint8_t peer_count;
+};
+
+struct shift_group {
+    const struct watcher *watcher;
+    float *levels;     /* [sensor][hour]; NaN: unknown */
+    float *departures; /* [hour][sensor]; 0: unknown */
+};
+
+/* Returns 0 or QRES_E_MEMORY. */
+int shift_group_open(struct shift_group *group, const struct watcher *watcher,
+                     struct reviewed_sensor *const *sensors);
+void shift_group_close(struct shift_group *group);
+void shift_check(const struct shift_group *group, size_t sensor,
+                 struct shift_model *model, struct lasting_change *change);
+/* Whether ordinary conditions explain a `suspect` event of its sensor. */
+bool shift_explains(const struct shift_group *group,
+                    const struct shift_model *model,
+                    const struct watch_event *event);
+/* After watcher_resume(): whether the latest hour exceeds the saved limit. */
+bool shift_is_possible(const struct watcher *today,
+                       struct reviewed_sensor *const *sensors, size_t index);
 
 /* ==== Gauge names (gauge.c) =============================================== */
 
@@ -296,6 +369,9 @@ void row_behaviour_put_series(const struct row_check *check,
 void row_behaviour_put_cell(const struct row_check *check,
                             struct column_gauge *column, struct qres_cell cell,
                             double real);
+/* Includes the current row. NULL if the table has no room for the series. */
+const struct series_habits *gauge_habits(const struct row_check *check,
+                                         const struct gauge *gauge);
 /* Applies a change after which the series must look up their entries again. */
 void row_behaviour_renumber(struct stream_monitor *monitor,
                             void (*change)(struct behaviour_table *table));
@@ -317,6 +393,7 @@ struct review_request {
     const char *state;
     int64_t now_s;
     const char *saved_path; /* for the results of completed days; or NULL */
+    const struct settings *settings; /* NULL: behaviours are not read */
     /* The rest applies to series. */
     const struct series_log *log; /* NULL: the check reads the logs */
     size_t memory_size;  /* for summaries; more are read in several passes */
@@ -355,6 +432,8 @@ struct reviewed_device {
 
 struct saved_sensor {
     struct watch_memo memo;
+    struct shift_model shift;
+    int64_t due_s;       /* the earliest of its lasting_change results */
     int64_t end_s;       /* of its device */
     uint32_t group;      /* checksum of the numbers of its members */
     uint32_t hour_count; /* before the current day */
@@ -375,6 +454,8 @@ struct reviewed_sensor {
     uint32_t field;
     unsigned pass;
     bool is_current; /* its saved findings still hold */
+    bool is_held;    /* it reports only changes */
+    uint8_t role;    /* enum series_role */
 };
 
 /* A sensor that is checked. */
@@ -398,6 +479,7 @@ struct sensor_review {
     struct u32_array
         recent; /* the last sensor of each field of `rows`, plus 1 */
     struct track_budget budget;
+    struct behaviour_table behaviours; /* of one stream at a time */
     struct name_table keys;
     struct name_table fields;
     struct name_table pairs; /* of a device and a field; numbers the sensors */

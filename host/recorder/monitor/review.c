@@ -118,6 +118,7 @@ int review(const struct settings *settings, const char *state) {
         .settings = settings,
         .request = {.state = state,
                     .now_s = now_s,
+                    .settings = settings,
                     .saved_path = STATE_PATH("%s/watched/:last", state),
                     .log = &log,
                     .memory_size = REVIEW_MEMORY_SIZE,

@@ -99,12 +99,28 @@ void row_behaviour_renumber(struct stream_monitor *monitor,
     }
 }
 
-struct behaviour gauge_behaviour(const struct row_check *check,
+static uint32_t find_gauge_entry(const struct row_check *check,
                                  const struct gauge *gauge) {
     const struct stream_monitor *monitor = check->monitor;
     uint32_t entry = check->row != NULL
                          ? monitor->series.items[gauge->number].behaviour
                          : monitor->columns[gauge->number].behaviour;
 
-    return behaviour_table_at(monitor->silence.behaviours, entry - 1);
+    return entry - 1;
+}
+
+struct behaviour gauge_behaviour(const struct row_check *check,
+                                 const struct gauge *gauge) {
+    return behaviour_table_at(check->monitor->silence.behaviours,
+                              find_gauge_entry(check, gauge));
+}
+
+const struct series_habits *gauge_habits(const struct row_check *check,
+                                         const struct gauge *gauge) {
+    const struct behaviour_table *table = check->monitor->silence.behaviours;
+    uint32_t entry = find_gauge_entry(check, gauge);
+
+    return table != NULL && entry < table->entries.count
+               ? &table->entries.items[entry].habits
+               : NULL;
 }

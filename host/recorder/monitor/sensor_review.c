@@ -56,6 +56,87 @@ static char *name_sensor(const struct sensor_review *review,
     return strdup(label);
 }
 
+/* ---- behaviours --------------------------------------------------------- */
+
+/* Also sets the role of the sensor. */
+static struct behaviour find_behaviour(struct sensor_review *review,
+                                       struct reviewed_sensor *sensor) {
+    const struct review_request *request = review->request;
+    bool is_table = review->tables != NULL;
+    const char *stream = is_table ? review->tables->streams[sensor->device].name
+                                  : review->stream;
+    char label[SERIES_LABEL_SIZE];
+    char series[ALERT_TEXT_SIZE];
+    struct behaviour found;
+
+    if (request->settings != NULL && review->behaviours.stream != stream) {
+        behaviour_table_free(&review->behaviours);
+        behaviour_table_load(&review->behaviours, request->settings,
+                             request->state, stream);
+    }
+    (void)series_name_label(name_table_at(&review->fields, sensor->field),
+                            is_table
+                                ? qres_cell_of("")
+                                : name_table_at(&review->keys, sensor->device),
+                            label);
+    unquote_alert_name(qres_cell_of(label), series);
+    found = behaviour_table_find(&review->behaviours, series);
+    if (found.seen_s == 0) { /* the table forgets series that are gone */
+        found.is_exempt =
+            series_options_find(
+                request->settings, request->state, stream,
+                name_table_at(&review->fields, sensor->field),
+                is_table ? qres_cell_of("")
+                         : name_table_at(&review->keys, sensor->device))
+                .overrides.is_exempt;
+    }
+    sensor->role =
+        (uint8_t)series_role_of(&found, series_is_radio(stream, series));
+    sensor->is_held = found.reporting == REPORTING_ON_CHANGE;
+    return found;
+}
+
+/* Depends on the time, so it also applies to saved findings. */
+static bool is_ordinary(struct sensor_review *review,
+                        const struct finding *finding) {
+    struct reviewed_sensor *sensor = &review->sensors.items[finding->sensor];
+    const struct reviewed_device *device =
+        &review->devices.items[sensor->device];
+    const struct behaviour behaviour = find_behaviour(review, sensor);
+    int64_t length_s = device->end_s - finding->from_s;
+
+    if (sensor->role == ROLE_IGNORED) {
+        return true;
+    }
+    if (finding->kind == WATCH_STILL && !finding->is_explained) {
+        return (sensor->role == ROLE_IDLE && !behaviour.is_constant) ||
+               series_may_rest(&behaviour, finding->value, length_s);
+    }
+    if (finding->kind != WATCH_MISSING) {
+        return false;
+    }
+    if (!sensor->is_held && !behaviour.has_set_hold) {
+        return length_s < behaviour.gap_s * 3 / 2;
+    }
+    /* If the whole device has stopped, the recorder reports it as silent. */
+    return behaviour.hold_s == 0 || length_s < behaviour.hold_s ||
+           device->missing_count == device->checked_count;
+}
+
+static void drop_ordinary_findings(struct sensor_review *review) {
+    struct findings *findings = review->findings;
+    size_t count = 0;
+
+    for (size_t i = 0; i < findings->list.count; i++) {
+        if (is_ordinary(review, &findings->list.items[i])) {
+            free(findings->list.items[i].details);
+        } else {
+            findings->list.items[count++] = findings->list.items[i];
+        }
+    }
+    findings->list.count = count;
+}
+
 /* ---- groups ------------------------------------------------------------- */
 
 static int compare_quantities(const struct review_member *a,
@@ -95,6 +176,7 @@ static int add_member(struct sensor_review *review, uint32_t number) {
                name[1 + strspn(name + 1, "0123456789")] == '\0') {
         member.quantity = NULL; /* "c1" is a position */
     }
+    (void)find_behaviour(review, &review->sensors.items[number]);
     device->checked_count++;
     return ARRAY_PUSH(&review->members, member);
 }
@@ -196,7 +278,7 @@ static int compare_group(struct sensor_review *review, size_t first,
                               .clock = review->findings->clock};
     size_t day =
         (size_t)((review->today_s - watcher.clock.start_s) / QUERY_DAY_S);
-    struct watch_memo *memos[COLUMN_GROUP_MAX] = {NULL};
+    struct reviewed_sensor *sensors[COLUMN_GROUP_MAX] = {NULL};
     char *texts[COLUMN_GROUP_MAX][2] = {{NULL}};
     uint32_t numbers[COLUMN_GROUP_MAX] = {0};
     bool is_brief = reads_today(review);
@@ -207,17 +289,17 @@ static int compare_group(struct sensor_review *review, size_t first,
     }
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
         numbers[i] = members[i].number;
-        memos[i] = &review->sensors.items[numbers[i]].saved.memo;
+        sensors[i] = &review->sensors.items[numbers[i]];
         result = unpack_member(review, &members[i], &watcher.clock,
                                &review->group[i], texts[i]);
     }
     if (result == QRES_OK) {
-        result = findings_compare(review->findings, &watcher, numbers,
-                                  is_brief ? memos : NULL);
+        result = findings_compare(review->findings, &watcher, numbers, sensors,
+                                  is_brief);
     }
     for (size_t i = 0; i < count; i++) {
         if (result == QRES_OK && !is_brief && review->findings->focus == NULL) {
-            watcher_remember(&watcher, i, day, memos[i]);
+            watcher_remember(&watcher, i, day, &sensors[i]->saved.memo);
         }
         free(texts[i][0]);
         free(texts[i][1]);
@@ -242,6 +324,7 @@ static void find_current_groups(struct sensor_review *review) {
         size = measure_group(review, first);
         for (size_t i = first; i < first + size; i++) {
             group = qres_crc32c(group, &review->members.items[i].number, 4);
+            group = qres_crc32c(group, &sensor_of_member(review, i)->role, 1);
         }
         for (size_t i = first; i < first + size; i++) {
             is_current &= sensor_of_member(review, i)->saved.group == group;
@@ -316,6 +399,7 @@ static int name_findings(struct sensor_review *review) {
             finding->kind == WATCH_MISSING;
     }
     findings_settle(findings);
+    drop_ordinary_findings(review);
     for (size_t i = 0; i < findings->list.count; i++) {
         struct finding *finding = &findings->list.items[i];
         const struct reviewed_sensor *sensor =
@@ -405,6 +489,7 @@ static void close_review(struct sensor_review *review) {
     }
     release_tracks(review);
     stream_snapshot_close(&review->snapshot);
+    behaviour_table_free(&review->behaviours);
     ARRAY_FREE(&review->recent);
     name_table_free(&review->keys);
     name_table_free(&review->fields);

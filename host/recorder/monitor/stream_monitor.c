@@ -20,7 +20,6 @@
 
 #define FUTURE_S       86400 /* a later timestamp comes from a wrong clock */
 #define EVENT_NAME_MAX 200   /* bytes, so that the reason fits */
-#define DEAD_FACTOR    4     /* calm weather often just exceeds the limit */
 #define LATE_ROWS_MAX  100   /* more in a row mean that a clock was set back */
 
 /* With neither bit of a pair, a gauge leaves a restored alert alone. */
@@ -153,17 +152,29 @@ static void report_anomaly(const struct row_check *check,
 }
 
 __attribute__((cold)) static void
-weigh_anomaly(const struct row_check *check, const struct gauge *gauge,
-              double value, const struct qres_anomaly_event *event) {
+weigh_anomaly(const struct row_check *check, struct gauge *gauge, double value,
+              const struct qres_anomaly_event *event) {
+    enum anomaly_triage triage = gauge_triage_anomaly(check, gauge, event);
+    double caution = gauge_caution(check, gauge);
     struct row_anomaly found = {.gauge = gauge,
-                                .is_stuck = event->kind == ANOMALY_FROZEN};
+                                .is_stuck = event->kind == ANOMALY_FROZEN,
+                                .is_minor = triage != TRIAGE_FAULT};
     char label[SERIES_LABEL_SIZE];
 
+    if (triage == TRIAGE_ORDINARY) {
+        return;
+    }
     unquote_alert_name(name_gauge(check, gauge, label), found.series);
     anomaly_reason(event, value, found.reason);
-    found.evidence =
-        anomaly_weigh(&gauge->anomaly->history, &gauge->anomaly->state,
-                      found.series, event, check->monitor->sensitivity);
+    found.evidence = anomaly_weigh(&gauge->anomaly->history,
+                                   &gauge->anomaly->state, found.series, event,
+                                   check->monitor->sensitivity, caution);
+    found.is_minor |=
+        !found.is_stuck && gauge_follows_peers(check, gauge, &found.evidence);
+    if (check->hook != NULL && anomaly_is_listed(&found, event, caution)) {
+        report_anomaly(check, gauge, value, event);
+    }
+    found.is_minor |= caution > 1 && found.evidence.strength < 1;
     if (found.evidence.strength > 0) {
         gauge->anomaly->finding_ms = found.evidence.time_ms;
         (void)ARRAY_PUSH(&check->monitor->row_anomalies, found);
@@ -179,6 +190,23 @@ static int compare_strengths(const void *left, const void *right) {
     return order != 0 ? order
                       : (a->gauge->number > b->gauge->number) -
                             (a->gauge->number < b->gauge->number);
+}
+
+/*
+ * Returns whether it is part of an event. Every series is a chance of a weak
+ * finding, so one opens an event only after a pause in the whole recorder.
+ */
+static bool add_to_event(const struct row_check *check,
+                         const struct row_anomaly *found) {
+    struct detector_saver *site = check->monitor->store.saver;
+    struct anomaly_grouper *grouper = &check->group->grouper;
+
+    grouper->finding_ms = site->finding_ms;
+    grouper->has_finding = site->finding_ms != 0;
+    site->finding_ms = found->evidence.time_ms;
+    return !found->is_minor &&
+           anomaly_grouper_add(grouper, &found->evidence,
+                               site->detector_count) != ANOMALY_WEAK;
 }
 
 /* The strongest anomaly of a row comes first, so that weak ones can join it. */
@@ -199,9 +227,7 @@ group_anomalies(const struct row_check *check) {
             .text = found->reason,
             .is_late = check->is_late};
 
-        finding.is_weak =
-            anomaly_grouper_add(grouper, &found->evidence,
-                                check->group->count) == ANOMALY_WEAK;
+        finding.is_weak = !add_to_event(check, found);
         finding.until_s = anomaly_grouper_end_ms(grouper) / 1000;
         if (check->hook != NULL) {
             incident_add(&check->hook->alerts, &finding);
@@ -211,11 +237,10 @@ group_anomalies(const struct row_check *check) {
 }
 
 /* Otherwise a restart would count as a long time without findings. */
-static void resume_grouper(struct anomaly_grouper *grouper,
-                           const struct stored_detector *detector) {
-    if (detector != NULL && detector->finding_ms > grouper->finding_ms) {
-        grouper->finding_ms = detector->finding_ms;
-        grouper->has_finding = true;
+static void resume_findings(struct detector_saver *site,
+                            const struct stored_detector *detector) {
+    if (detector != NULL && detector->finding_ms > site->finding_ms) {
+        site->finding_ms = detector->finding_ms;
     }
 }
 
@@ -233,7 +258,7 @@ static void check_anomaly(const struct row_check *check, struct gauge *gauge,
         gauge->anomaly = detector_store_claim(
             &monitor->store, name_exactly(check, field, text),
             row != NULL ? CLAIM_SERIES : CLAIM_COLUMN);
-        resume_grouper(&check->group->grouper, gauge->anomaly);
+        resume_findings(monitor->store.saver, gauge->anomaly);
     }
     if (gauge->anomaly != NULL &&
         (row == NULL ||
@@ -246,17 +271,13 @@ static void check_anomaly(const struct row_check *check, struct gauge *gauge,
         monitor->store.has_changed = true;
         anomaly_history_add(&own->history, value, sample.time_ms);
         /* The direct call saves 1 % of all instructions. */
-        if (own->waveform == NULL
-                ? qres_anomaly_step(&own->state, &sample, monitor->sensitivity,
-                                    &event)
-                : qres_waveform_step(own->waveform, &own->state, &sample,
-                                     monitor->sensitivity, &event)) {
-            weigh_anomaly(check, gauge, value, &event);
-            if (check->hook != NULL) {
-                report_anomaly(check, gauge, value, &event);
-            }
-        } else if (own->history.probation != 0 &&
-                   anomaly_escalate(&own->history, &event)) {
+        if ((own->waveform == NULL
+                 ? qres_anomaly_step(&own->state, &sample, monitor->sensitivity,
+                                     &event)
+                 : qres_waveform_step(own->waveform, &own->state, &sample,
+                                      monitor->sensitivity, &event)) ||
+            (own->history.probation != 0 &&
+             anomaly_escalate(&own->history, &event))) {
             weigh_anomaly(check, gauge, value, &event);
         }
     }
@@ -266,15 +287,27 @@ static void check_anomaly(const struct row_check *check, struct gauge *gauge,
 static inline bool check_sample(const struct row_check *check,
                                 struct gauge *gauge, int64_t sample,
                                 uint32_t decimals) {
+    bool was_storm = gauge_regime(gauge) == QRES_REGIME_STORM;
     bool is_still;
 
-    check->group->storm_count -= gauge_is_storm(gauge);
+    check->group->storm_count -= was_storm && !gauge->may_swing;
     gauge_set_decimals(gauge, decimals);
+    if (gauge->still.run == 0) {
+        gauge_resume_still(check, gauge, sample);
+    }
     is_still = gauge_step(gauge, sample);
     if (gauge->still.run == 1) {
         gauge->moved_s = check->time_s;
+    } else {
+        is_still =
+            gauge->was_still || (is_still && !gauge_may_rest(check, gauge));
     }
-    check->group->storm_count += gauge_is_storm(gauge);
+    if (gauge_regime(gauge) == QRES_REGIME_STORM) {
+        if (!was_storm || gauge->has_learner) {
+            gauge->may_swing = gauge_may_swing(check, gauge);
+        }
+        check->group->storm_count += !gauge->may_swing;
+    }
     return is_still != gauge->was_still && check->hook != NULL;
 }
 
@@ -332,9 +365,15 @@ static void change_alerts(const struct row_check *check, struct gauge *gauge,
 
     unquote_alert_name(name_gauge(check, gauge, label), column);
     if ((entered & (GAUGE_STUCK | GAUGE_DEAD | GAUGE_STUCK_NOW)) != 0) {
-        (void)snprintf(text, sizeof text, "the value is stuck at %.*f",
-                       (int)gauge->decimals,
-                       reading_to_real(gauge->still.last, gauge->decimals));
+        const struct alert *known = alert_list_find(&store->list, &key);
+
+        if (known != NULL) { /* an earlier run may have seen more decimals */
+            (void)snprintf(text, sizeof text, "%s", known->text);
+        } else {
+            (void)snprintf(text, sizeof text, "the value is stuck at %.*f",
+                           (int)gauge->decimals,
+                           reading_to_real(gauge->still.last, gauge->decimals));
+        }
         alert_store_raise(store, key, check->time_s, text);
         if (gauge->was_still_late && !check->is_late) {
             send_withheld_still(check, gauge);
@@ -362,11 +401,7 @@ static int grade_stuck(const struct row_check *check,
                        const struct gauge *gauge) {
     int stuck = GAUGE_STUCK | (check->is_late ? 0 : GAUGE_STUCK_NOW);
 
-    if (gauge->still.run / DEAD_FACTOR < qres_still_limit(&gauge->still) ||
-        gauge_rests_at_zero(gauge)) {
-        return stuck;
-    }
-    return stuck | GAUGE_DEAD;
+    return gauge_is_dead(check, gauge) ? stuck | GAUGE_DEAD : stuck;
 }
 
 /* The storm of a gauge counts only while its group is in one. */

@@ -62,6 +62,8 @@ struct detector_saver {
     bool is_hourly;    /* also in the first hour, to spare the flash */
     bool is_busy;      /* one save at a time leaves threads for the rows */
     bool has_failed;   /* and logged that */
+    size_t detector_count;
+    int64_t finding_ms; /* the last anomaly of any of them; 0: none */
 };
 
 /* Zeroed, with the first two filled in, is a start. */
@@ -237,8 +239,14 @@ struct gauge {
     bool has_learner;
     bool is_matched; /* the caller has looked for a learner */
     bool has_sample;
-    bool has_moved;    /* two samples of this run have differed */
-    uint8_t condition; /* that its alerts show */
+    bool has_moved;        /* two samples of this run have differed */
+    uint8_t condition;     /* that its alerts show */
+    bool may_swing;        /* its current storm is ordinary use */
+    bool has_run_away : 1; /* among its recent anomalies */
+    bool is_named : 1;     /* the next three are set */
+    bool is_radio : 1;
+    bool is_temperature : 1;
+    bool is_load : 1; /* power, current or light */
 };
 
 static inline bool gauge_has_model(const struct gauge *gauge) {
@@ -252,7 +260,7 @@ static inline enum qres_regime gauge_regime(const struct gauge *gauge) {
 }
 
 static inline bool gauge_is_storm(const struct gauge *gauge) {
-    return gauge_regime(gauge) == QRES_REGIME_STORM;
+    return gauge_regime(gauge) == QRES_REGIME_STORM && !gauge->may_swing;
 }
 
 /* What the HTTP API shows of a gauge that has a model. */
@@ -306,6 +314,7 @@ struct row_anomaly {
     const struct gauge *gauge;
     struct anomaly_evidence evidence;
     bool is_stuck;
+    bool is_minor; /* it can only join an incident */
     char series[ALERT_TEXT_SIZE];
     char reason[ANOMALY_REASON_SIZE];
 };

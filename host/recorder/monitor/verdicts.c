@@ -169,7 +169,9 @@ static void describe(const struct finding *finding, const char *details,
                      char text[ALERT_TEXT_SIZE]) {
     const char *separator = details[0] != '\0' ? "; " : "";
 
-    if (finding->kind != WATCH_STILL) {
+    if (finding->is_explained) {
+        (void)snprintf(text, ALERT_TEXT_SIZE, "%s", details);
+    } else if (finding->kind != WATCH_STILL) {
         (void)snprintf(text, ALERT_TEXT_SIZE, "%s%s%s",
                        finding->kind == WATCH_MISSING
                            ? "no readings while other sensors report"
@@ -183,10 +185,10 @@ static void describe(const struct finding *finding, const char *details,
             finding->decimals, finding->value, finding->changing_count,
             finding->changing_count == 1 ? "" : "s", separator, details);
     } else {
-        (void)snprintf(text, ALERT_TEXT_SIZE,
-                       "the value has stayed at %.*f for much longer than any "
-                       "earlier value",
-                       finding->decimals, finding->value);
+        (void)snprintf(
+            text, ALERT_TEXT_SIZE,
+            "the value has stayed at %.*f for much longer than usual",
+            finding->decimals, finding->value);
     }
 }
 
@@ -224,10 +226,11 @@ void verdicts_add(struct verdicts *verdicts, const struct finding *finding) {
         return;
     }
     /*
-     * A value that has never changed is probably a setting. A known fault goes
+     * A value that has hardly changed is probably a setting. A known fault goes
      * on, though, when its start leaves the period of the check.
      */
     if (kind == WATCH_STILL && !finding->has_changed &&
+        !finding->is_explained &&
         (finding->changing_count == 0 || !mark_known(verdicts, kind, name))) {
         return;
     }

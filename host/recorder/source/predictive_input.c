@@ -121,6 +121,17 @@ static void on_notice(void *context, enum predictive_notice notice,
     ((struct alert_key){kind, (config)->name,                                  \
                         STATE_PATH("{device=%s}", (device)->name), 0})
 
+static bool is_device_exempt(const struct stream_config *config,
+                             const struct predictive_device *device) {
+    const struct behaviour_set *set = config->hook->behaviours;
+
+    return set != NULL &&
+           series_options_find(
+               set->settings, set->state, config->name, qres_cell_of(""),
+               qres_cell_of(STATE_PATH("device=%s", device->name)))
+               .overrides.is_exempt;
+}
+
 /* A silenced event is only logged, and must not appear in a summary. */
 static bool admit(struct predictive_input *input,
                   const struct predictive_device *device,
@@ -132,8 +143,9 @@ static bool admit(struct predictive_input *input,
                    kind == EVENT_STORM || kind == EVENT_CALM ? ALERT_STORM
                                                              : ALERT_SILENT));
 
-    return hook == NULL ||
-           event_limit_admit(&input->limit, hook, kind, wall_clock_s());
+    return !is_device_exempt(config, device) &&
+           (hook == NULL ||
+            event_limit_admit(&input->limit, hook, kind, wall_clock_s()));
 }
 
 /* Raises an alert of a device, or ends it if `text` is NULL. */
@@ -144,7 +156,7 @@ static void set_alert(const struct stream_config *config,
     const struct alert_key key = {kind, config->name, series, 0};
 
     (void)snprintf(series, sizeof series, "{device=%s}", device->name);
-    if (text != NULL) {
+    if (text != NULL && !is_device_exempt(config, device)) {
         int64_t now_s = wall_clock_s();
         const struct incident_finding finding = {
             key, now_s, now_s + STORM_GROUP_S, .text = text};

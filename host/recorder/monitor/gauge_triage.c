@@ -1,0 +1,371 @@
+/*
+ * gauge_triage.c: tells ordinary use from faults, for the live detectors.
+ *
+ * Module: recorder/monitor. Spec: spec/alerts.md 9. The detectors learn every
+ * value. These functions run only when one of them has found something.
+ */
+#include "recorder_monitor_private.h"
+
+#include <math.h>
+
+#define PEAK_FACTOR   3  /* times the usual peak of use is a finding */
+#define SURGE_FACTOR  30 /* and this can be an incident */
+#define BUSY_REST_S   3600
+#define DEAD_FACTOR   4 /* calm weather often just exceeds the limit */
+#define DEAD_S        (20 * 3600)
+#define STEPS_MIN     64
+#define PEER_REACH    256 /* series on either side that are searched */
+#define TOGETHER_MS   (5 * 864e5)
+#define STORM_ONSET   16 /* samples from an anomaly to its storm */
+#define DEVICES_MAX   9  /* more require no further caution */
+#define DEVICE_SERIES 8  /* a wide table has the series of several devices */
+
+static bool is_among(const char *unit, const char *list) {
+    char word[DISPLAY_UNIT_SIZE + 2];
+
+    (void)snprintf(word, sizeof word, " %s ", unit);
+    return strstr(list, word) != NULL;
+}
+
+/* A known unit or field name settles what the first days of rows cannot. */
+static void read_name(const struct row_check *check, struct gauge *gauge) {
+    static const char *const temperatures[] = {"temp", "temperature", NULL};
+    static const char *const loads[] = {"power",       "apower", "current",
+                                        "illuminance", "lux",    NULL};
+    const char *stream = check->monitor->store.stream;
+    char label[SERIES_LABEL_SIZE];
+    char series[ALERT_TEXT_SIZE];
+    struct display_name name = {0};
+
+    unquote_alert_name(name_gauge(check, gauge, label), series);
+    if (check->hook != NULL) {
+        display_name_find(&check->hook->names, stream, series, &name);
+        gauge->is_named = true;
+    }
+    gauge->is_radio = series_is_radio(stream, series);
+    gauge->is_temperature = is_among(name.unit, " °C °F ") ||
+                            series_is_named(stream, series, temperatures);
+    gauge->is_load = is_among(name.unit, " W kW VA var A mA lx ") ||
+                     series_is_named(stream, series, loads);
+}
+
+static enum series_role find_role(const struct row_check *check,
+                                  struct gauge *gauge,
+                                  const struct behaviour *behaviour) {
+    const struct series_habits *habits = gauge_habits(check, gauge);
+    enum series_role role;
+
+    if (!gauge->is_named) {
+        read_name(check, gauge);
+    }
+    role = series_role_of(behaviour, gauge->is_radio);
+    /* The model sees one row a second, so a fast import looks constant. */
+    return role == ROLE_IDLE && habits != NULL && habits->steps < STEPS_MIN
+               ? ROLE_LEVEL
+               : role;
+}
+
+/* In the detector's unit. The first hour has only a moving average. */
+static double find_daily_mean(const struct qres_anomaly_baseline *baseline) {
+    double sum = 0;
+    unsigned hours = 0;
+
+    for (size_t i = 0; i < QRES_ANOMALY_HOUR_COUNT; i++) {
+        sum += (double)baseline->profile[i];
+        hours += baseline->days[i] != 0;
+    }
+    return hours != 0 ? sum / hours : (double)baseline->level;
+}
+
+/* Like power or light, it is never negative, and mostly far below its peaks. */
+static bool is_bursty(const struct gauge *gauge) {
+    const struct qres_anomaly_baseline *baseline;
+    double mean;
+
+    if (gauge->anomaly == NULL || gauge->is_temperature) {
+        return false;
+    }
+    baseline = &gauge->anomaly->state.baseline;
+    mean = find_daily_mean(baseline);
+    if (gauge->is_load) { /* unless it is steady, like that of a pump */
+        return 2 * (double)baseline->scale > fabs(mean);
+    }
+    return baseline->known[0].low >= 0 &&
+           (double)baseline->known[0].low <= 0.75 * mean &&
+           (double)baseline->scale > 3 * mean;
+}
+
+/* ---- anomalies ---------------------------------------------------------- */
+
+/* How many times the usual peak a reading or an increase is. */
+static double compare_with_peak(const struct stored_detector *detector,
+                                const struct qres_anomaly_event *event) {
+    if (event->kind == QRES_ANOMALY_RANGE && event->nearest != 0) {
+        return event->observed < 0 && event->nearest >= 0
+                   ? (double)-event->observed /
+                         fmax((double)detector->state.baseline.scale, 1)
+                   : fabs((double)event->observed) /
+                         fmax(fabs((double)event->nearest), 1);
+    }
+    return 1;
+}
+
+enum anomaly_triage
+gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
+                     const struct qres_anomaly_event *event) {
+    const struct behaviour behaviour = gauge_behaviour(check, gauge);
+    enum series_role role = find_role(check, gauge, &behaviour);
+    const struct stored_detector *detector = gauge->anomaly;
+    double peaks = compare_with_peak(detector, event) *
+                   check->monitor->sensitivity / QRES_ANOMALY_ONE;
+    bool has_bursts = is_bursty(gauge);
+
+    if (role == ROLE_IGNORED) {
+        return TRIAGE_ORDINARY;
+    }
+    /* The first change of a constant shows nothing about its role. */
+    if (role == ROLE_LEVEL && detector->history.changes < 2) {
+        role = ROLE_IDLE;
+    }
+    if (event->kind == ANOMALY_FROZEN) {
+        return gauge_may_rest(check, gauge) ? TRIAGE_ORDINARY : TRIAGE_FAULT;
+    }
+    /* A steady freezer looks like a setpoint, but must not be missed. */
+    if (role == ROLE_IDLE &&
+        (gauge->is_temperature || detector->state.baseline.known[0].high < 0)) {
+        role = ROLE_LEVEL;
+    }
+    if (role == ROLE_LEVEL && !has_bursts) {
+        return TRIAGE_FAULT;
+    }
+    if (behaviour.kind != VALUE_STATE &&
+        peaks >
+            (has_bursts || role == ROLE_COUNTER ? SURGE_FACTOR : PEAK_FACTOR)) {
+        return TRIAGE_FAULT;
+    }
+    if (role == ROLE_IDLE) {
+        return detector->history.changes == 0 || peaks > PEAK_FACTOR
+                   ? TRIAGE_NOTABLE
+                   : TRIAGE_ORDINARY;
+    }
+    if (event->kind == QRES_ANOMALY_STEP || event->kind == QRES_ANOMALY_RANGE ||
+        event->kind == QRES_ANOMALY_RARE) {
+        return has_bursts && peaks <= PEAK_FACTOR ? TRIAGE_ORDINARY
+                                                  : TRIAGE_NOTABLE;
+    }
+    /* The hourly check judges the lasting changes of a meter. */
+    return event->kind == ANOMALY_RUNAWAY || (has_bursts && event->is_counter)
+               ? TRIAGE_ORDINARY
+               : TRIAGE_NOTABLE;
+}
+
+/* Lists the gauges of the same field in nearby devices. Returns their count. */
+static size_t list_peers(const struct row_check *check,
+                         const struct gauge *gauge, const struct gauge **peers,
+                         size_t count_max) {
+    const struct stream_monitor *monitor = check->monitor;
+    uint32_t at = gauge->number > PEER_REACH ? gauge->number - PEER_REACH : 0;
+    uint32_t own_field;
+    uint32_t key;
+    size_t count = 0;
+
+    if (check->row == NULL) {
+        return 0;
+    }
+    series_index_at(monitor->index, gauge->number, &key, &own_field);
+    for (; at < monitor->series.count && at <= gauge->number + PEER_REACH &&
+           count < count_max;
+         at++) {
+        const struct gauge *peer = monitor->series.items[at].gauge;
+        uint32_t field;
+
+        series_index_at(monitor->index, at, &key, &field);
+        if (field == own_field && peer != gauge && peer != NULL &&
+            peer->anomaly != NULL) {
+            peers[count++] = peer;
+        }
+    }
+    return count;
+}
+
+/*
+ * Each device is another chance of a false alarm, above all before a week has
+ * shown its habits. The hourly check compares them to find smaller faults.
+ */
+double gauge_caution(const struct row_check *check, const struct gauge *gauge) {
+    const struct series_habits *habits = gauge_habits(check, gauge);
+    const struct gauge *peers[DEVICES_MAX - 1];
+    size_t count = 1 + list_peers(check, gauge, peers, DEVICES_MAX - 1);
+    size_t width = check->group->count / DEVICE_SERIES;
+    double youth =
+        habits != NULL ? fmax(2 - habits->span_s / (7 * 864e2), 1) : 1;
+
+    count = count > width ? count : width;
+    return 1 + youth * (sqrt(fmin((double)count, DEVICES_MAX)) - 1);
+}
+
+/* An escalation replaces the weak finding that caution has withheld. */
+bool anomaly_is_listed(const struct row_anomaly *found,
+                       const struct qres_anomaly_event *event, double caution) {
+    if (caution <= 1) {
+        return event->kind < ANOMALY_RUNAWAY;
+    }
+    /* A new texture comes from the sensor or machine, not from the weather. */
+    return (!found->is_minor && (found->evidence.strength >= 1 ||
+                                 event->kind == QRES_ANOMALY_NOISE ||
+                                 event->kind == QRES_WAVEFORM_REPETITION ||
+                                 event->kind == QRES_WAVEFORM_ROUGHNESS)) ||
+           event->score * found->evidence.sensitivity >=
+               caution * caution * QRES_ANOMALY_ONE;
+}
+
+/* How far its last reading is above the mean of the last days. */
+static double measure_excursion(const struct stored_detector *detector) {
+    return detector->history.last -
+           ldexp(find_daily_mean(&detector->state.baseline),
+                 detector->state.exponent);
+}
+
+static bool has_just_run_away(const struct gauge *gauge, int64_t time_ms) {
+    return gauge->has_run_away &&
+           fabs((double)time_ms - (double)gauge->anomaly->finding_ms) <
+               TOGETHER_MS;
+}
+
+bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
+                         const struct anomaly_evidence *evidence) {
+    const struct gauge *peers[PEER_REACH];
+    bool runs_away = evidence->cause_ms != evidence->time_ms;
+    bool is_reported = has_just_run_away(gauge, evidence->time_ms);
+    double own = measure_excursion(gauge->anomaly);
+    unsigned count = 0;
+
+    gauge->has_run_away = runs_away || is_reported;
+    if (!runs_away) {
+        return false;
+    }
+    for (size_t i = list_peers(check, gauge, peers, PEER_REACH); i-- > 0;) {
+        if (3 * measure_excursion(peers[i]->anomaly) * own > own * own) {
+            count++;
+            is_reported |= has_just_run_away(peers[i], evidence->time_ms);
+        }
+    }
+    return count >= 2 && is_reported;
+}
+
+/* ---- storms ------------------------------------------------------------- */
+
+bool gauge_may_swing(const struct row_check *check, struct gauge *gauge) {
+    const struct behaviour behaviour = gauge_behaviour(check, gauge);
+
+    if (gauge->has_learner) { /* the user has chosen this series */
+        return behaviour.is_exempt;
+    }
+    /* Among several devices, sunshine or a shower causes one every day. */
+    if (gauge->anomaly != NULL && gauge_caution(check, gauge) > 1 &&
+        gauge->anomaly->state.baseline.daily_hours != 0 &&
+        check->time_s - gauge->anomaly->finding_ms / 1000 >
+            STORM_ONSET * behaviour.interval_s) {
+        return true;
+    }
+    return find_role(check, gauge, &behaviour) != ROLE_LEVEL ||
+           behaviour.reporting == REPORTING_ON_CHANGE || is_bursty(gauge);
+}
+
+/* ---- repeated values ---------------------------------------------------- */
+
+bool gauge_may_rest(const struct row_check *check, struct gauge *gauge) {
+    const struct series_habits *habits = gauge_habits(check, gauge);
+    const struct behaviour behaviour = gauge_behaviour(check, gauge);
+    enum series_role role = find_role(check, gauge, &behaviour);
+
+    if (role == ROLE_IGNORED) {
+        return true;
+    }
+    /* Rows without timestamps can arrive too fast for the model. */
+    if (habits == NULL || behaviour.interval_s == 0) {
+        return false;
+    }
+    /* The hourly check knows the nights and tariffs of the other meters. */
+    if (role == ROLE_COUNTER && (habits->span_s < BEHAVIOUR_MATURE_S ||
+                                 behaviour.rest_s > BUSY_REST_S)) {
+        return true;
+    }
+    return role == ROLE_IDLE || series_may_rest(&behaviour, habits->last,
+                                                check->time_s - gauge->moved_s);
+}
+
+/* A rain gauge or a solar panel is not stuck at zero. */
+static bool is_usual_zero(const struct gauge *gauge) {
+    int64_t run = gauge->still.run;
+
+    return gauge->still.last == 0 &&
+           (gauge->anomaly == NULL ||
+            gauge->anomaly->history.zeros - run >
+                (gauge->anomaly->history.samples - run) / 16);
+}
+
+bool gauge_is_dead(const struct row_check *check, const struct gauge *gauge) {
+    int64_t length_s = check->time_s - gauge->moved_s;
+
+    return !is_usual_zero(gauge) &&
+           (gauge->still.run / DEAD_FACTOR >= qres_still_limit(&gauge->still) ||
+            (length_s >= DEAD_S &&
+             length_s >= DEAD_FACTOR * gauge_behaviour(check, gauge).rest_s));
+}
+
+/* Its text ends with the value. */
+static const struct alert *find_still_alert(const struct row_check *check,
+                                            const struct gauge *gauge) {
+    char label[SERIES_LABEL_SIZE];
+    char series[ALERT_TEXT_SIZE];
+    const struct alert_key key = {ALERT_STILL, check->monitor->store.stream,
+                                  series, 0};
+
+    if (check->hook == NULL || check->hook->alerts.list.active_count == 0) {
+        return NULL;
+    }
+    unquote_alert_name(name_gauge(check, gauge, label), series);
+    return alert_list_find(&check->hook->alerts.list, &key);
+}
+
+void gauge_resume_still(const struct row_check *check, struct gauge *gauge,
+                        int64_t sample) {
+    const struct series_habits *habits = gauge_habits(check, gauge);
+    const struct alert *alert;
+
+    if (habits == NULL) {
+        return;
+    }
+    if (habits->interval_s != 0 &&
+        habits->rises + habits->falls + habits->resets >= QRES_STILL_ARM) {
+        int64_t run = recurrence_usual_s(&habits->rests) / habits->interval_s;
+
+        gauge->still.runs = QRES_STILL_ARM;
+        gauge->still.longest =
+            run < QRES_STILL_MAX ? (uint32_t)run : QRES_STILL_MAX;
+    }
+    if (gauge->has_sample) {
+        return;
+    }
+    alert = find_still_alert(check, gauge);
+    gauge->was_still = alert != NULL;
+    check->monitor->stuck_series += gauge->was_still && check->row != NULL;
+    /* After a crash, the alert is newer than the saved habits. */
+    gauge->has_moved =
+        alert != NULL
+            ? islessgreater(
+                  strtod(alert->text + strcspn(alert->text, "-0123456789"),
+                         NULL),
+                  reading_to_real(sample, gauge->decimals))
+            : (habits->traits & TRAIT_CHANGED) != 0 &&
+                  habits->moved_s == habits->seen_s;
+    if (!gauge->has_moved && (gauge->was_still || gauge->still.runs != 0)) {
+        gauge->still.last = sample;
+        gauge->still.run =
+            gauge->anomaly != NULL && gauge->anomaly->history.run > 1
+                ? gauge->anomaly->history.run
+                : 1;
+        gauge->moved_s = habits->moved_s;
+    }
+}

@@ -1,0 +1,152 @@
+/*
+ * series_role.c: which findings of the detectors are faults of a series.
+ *
+ * Module: recorder/monitor. Spec: spec/alerts.md 9.
+ */
+#include "series_role.h"
+
+#include <ctype.h>
+#include <string.h>
+#include <strings.h>
+
+#include "recorder_alerts.h"
+#include "wall_clock.h"
+
+#define UNPACED_REST_S (12 * 3600)
+
+/* Whether the letters end with those of `term`, from the start of a word. */
+static bool ends_with_term(const char *name, size_t size, const char *term) {
+    size_t left = strlen(term);
+
+    while (left != 0 && size != 0) {
+        int letter = tolower((unsigned char)name[--size]);
+
+        if (isalpha(letter) && letter != term[--left]) {
+            return false;
+        }
+    }
+    return left == 0 && (size == 0 || !isalpha((unsigned char)name[size - 1]) ||
+                         isupper((unsigned char)name[size]));
+}
+
+static bool ends_with_any(const char *name, size_t size,
+                          const char *const *terms) {
+    for (; *terms != NULL; terms++) {
+        if (ends_with_term(name, size, *terms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool series_is_named(const char *stream, const char *label,
+                     const char *const *terms) {
+    size_t size = strcspn(label, "{");
+
+    if (size != strlen("value") || strncasecmp(label, "value", size) != 0) {
+        return ends_with_any(label, size, terms);
+    }
+    /* The stream or a tag names the quantity. */
+    for (label += size; *label != '\0'; label += size) {
+        size = 1 + strcspn(label + 1, ",");
+        if (ends_with_any(label, size, terms)) {
+            return true;
+        }
+    }
+    return ends_with_any(stream, strlen(stream), terms);
+}
+
+/*
+ * Rows cannot tell a link's strength from a temperature that jumps. These terms
+ * come from protocols and firmware, so they are the same in every language.
+ */
+bool series_is_radio(const char *stream, const char *label) {
+    static const char *const terms[] = {
+        "rssi", "lqi",        "linkquality",    "snr", "rsrp", "rsrq",
+        "dbm",  "wifisignal", "signalstrength", NULL};
+
+    return series_is_named(stream, label, terms);
+}
+
+enum series_role series_role_of(const struct behaviour *behaviour,
+                                bool is_radio) {
+    if (behaviour->is_exempt || is_radio) {
+        return ROLE_IGNORED;
+    }
+    if (behaviour->kind == VALUE_COUNTER) {
+        return ROLE_COUNTER;
+    }
+    return behaviour->can_idle ? ROLE_IDLE : ROLE_LEVEL;
+}
+
+bool series_may_rest(const struct behaviour *behaviour, double value,
+                     int64_t length_s) {
+    /* Fog saturates a hygrometer, and a full battery stays full. */
+    if (value >= 99 && value <= 100 &&
+        behaviour->rest_s > 4 * behaviour->interval_s) {
+        return true;
+    }
+    /* Each change of another field repeats the value. */
+    if (behaviour->reporting == REPORTING_ON_CHANGE &&
+        length_s < UNPACED_REST_S) {
+        return true;
+    }
+    return behaviour->rest_s > 1 && length_s < 2 * behaviour->rest_s;
+}
+
+/* ---- exemptions --------------------------------------------------------- */
+
+struct exemption_sweep {
+    struct alert_store *store;
+    const struct settings *settings;
+};
+
+static bool is_field_exempt(const struct exemption_sweep *sweep,
+                            const struct alert *alert, struct qres_cell field) {
+    struct qres_cell key =
+        qres_cell_of(incident_find_device(alert->key.series));
+
+    if (key.size != 0) { /* without its braces */
+        key = (struct qres_cell){key.text + 1, key.size - 2};
+    }
+    return series_options_find(sweep->settings, sweep->store->state,
+                               alert->key.stream, field, key)
+        .overrides.is_exempt;
+}
+
+static void end_exempt_finding(void *context, struct alert *alert) {
+    const struct exemption_sweep *sweep = context;
+    const char *series = alert->key.series;
+    struct qres_cell field = {(const uint8_t *)series,
+                              (size_t)(incident_find_device(series) - series)};
+
+    if ((alert->key.kind <= ALERT_SILENT || alert->key.kind == ALERT_STORM) &&
+        alert->key.node == 0 && is_field_exempt(sweep, alert, field)) {
+        alert_store_end(sweep->store, alert->key, wall_clock_s());
+    }
+}
+
+/* It need not wait for a relapse, so the next tick resolves it. */
+static void release_exempt_incident(void *context, struct alert *alert) {
+    const char *columns = alert->incident.columns;
+    struct qres_cell field = qres_cell_of("");
+
+    if (alert->key.kind != ALERT_INCIDENT || alert->key.node != 0) {
+        return;
+    }
+    (void)incident_next_entry(&columns, &field);
+    do {
+        if (!is_field_exempt(context, alert, field)) {
+            return;
+        }
+    } while (incident_next_entry(&columns, &field));
+    alert->incident.hold_s = 0;
+}
+
+void series_end_exempt_alerts(struct alert_store *store,
+                              const struct settings *settings) {
+    struct exemption_sweep sweep = {store, settings};
+
+    alert_list_visit_active(&store->list, end_exempt_finding, &sweep);
+    alert_list_visit_active(&store->list, release_exempt_incident, &sweep);
+}

@@ -1,0 +1,176 @@
+#!/usr/bin/env python3
+"""test_quiet_house.py: the detectors report a home's faults, but not its daily life.
+
+Usage: test_quiet_house.py BUILD [CASE...]. Prints TAP.
+"""
+
+import math
+import random
+import re
+import signal
+import sys
+
+from harness import DAY_S, NOON, clock, main
+from influx_recorder import Influx
+
+HOOK = ("--exec", "sh -c 'echo \"$1 $QRES_TEXT\" >>events' sh", "--notify", "all",
+        "--late-after", "off")
+DAY = 96  # rows
+FAULT = 15 * DAY + 4
+ROOMS = ("bad", "flur", "kueche", "stube", "buero")
+
+
+def time_of(row):
+    return NOON - DAY_S // 2 - 22 * DAY_S + 900 * row
+
+
+def live(absent_day=99):
+    """Yields the values of each quarter of an hour, by device and field."""
+    draw = random.Random(1)
+    tariffs, water, lamp_energy, weather = [8000.0, 9000.0], 50.0, 3.0, 0.0
+    for row in range(21 * DAY):
+        day, hour = divmod(row / 4, 24)
+        is_awake = 7 <= hour < 23 and day < absent_day
+        load = draw.uniform(90, 150) + is_awake * draw.expovariate(1 / 20) ** 2
+        tariffs[day % 7 < 5 and 7 <= hour < 21] += load / 4000
+        water += is_awake * (draw.random() < 0.4) * draw.expovariate(60)
+        lamp = 40 * (is_awake and hour > 19 and day % 5 < 3 or day == 12)
+        lamp_energy += lamp / 4000
+        weather += draw.gauss(0, 0.03) - weather / 100
+        cooling = 6 * (1 - math.exp(-max(row / DAY - absent_day, 0)))
+        values = {
+            ("strom", "nacht"): tariffs[0], ("strom", "tag"): tariffs[1],
+            ("strom", "leistung"): round(load), ("wasser", "stand"): water,
+            ("lampe", "leistung"): lamp, ("lampe", "summe"): lamp_energy,
+            ("lampe", "an"): int(lamp > 0),
+            ("lampe", "linkquality"): draw.randrange(5) + (200 if day < 13 else 60),
+            ("truhe", "grad"): round(-19 + math.sin(row) + draw.gauss(0, 0.1), 1)}
+        for i, room in enumerate(ROOMS):
+            swing = 0.6 * math.sin((hour - i) * math.pi / 12) + draw.gauss(0, 0.06)
+            values[room, "grad"] = round(19 + i / 2 + swing + weather - cooling, 1)
+        yield values
+
+
+def format_rows(rows, first=0, only_changes=False):
+    lines, last = [], {}
+    for row, values in enumerate(rows):
+        lines += [f"haus,d={key[0]} {key[1]}={value:.3f} {time_of(row)}\n"
+                  for key, value in values.items()
+                  if row >= first and not (only_changes and last.get(key) == value)]
+        last = values
+    return "".join(lines)
+
+
+def record(node, rows, *options, **form):
+    """Returns the events of the live detectors."""
+    path = node.folder / "events"
+    path.write_text("")
+    process = node.start("--stdin", "x", "--watch-days", "0", *HOOK, *options,
+                         QRES_CLOCK=clock(time_of(len(rows))))
+    assert node.end(process, format_rows(rows, **form)) == 0, node.said
+    return path.read_text().splitlines()
+
+
+def check(node, row, *options):
+    """Returns the faults that the hourly check finds at the time of that row."""
+    process = node.start("--tend", "--stdin", "x", *options,
+                         QRES_CLOCK=clock(time_of(row) - 600))
+    assert node.end(process) == 0, node.said
+    return set(re.findall(r"^(?:new|old) (\w+) haus: \w+ (\S+)", node.printed, re.M))
+
+
+def name_devices(events, kind):
+    return sorted(re.search(r"{d=(\w+)}", event)[1]
+                  for event in events if event.startswith(kind))
+
+
+def add_faults():
+    """The rows up to 23 hours after their start."""
+    rows = list(live())[:FAULT + 92]
+    for age, values in enumerate(rows[FAULT:]):
+        values["bad", "grad"] += 4
+        values["flur", "grad"] -= round(4 * age / DAY, 1)
+        values["truhe", "grad"] += round(age / 4, 1)
+        values["wasser", "stand"] += 0.003 * age
+        for key in ("stube", "grad"), ("strom", "tag"), ("strom", "nacht"):
+            values[key] = rows[FAULT][key]
+    return rows
+
+
+def daily_life_is_no_fault(node):
+    for only_changes in False, True:
+        node.state = node.folder / str(only_changes)
+        events = record(node, list(live()), only_changes=only_changes)
+        assert len(events) <= 3 and not name_devices(events, ("incident", "st")), events
+        for day in 7, 10, 13, 14, 21:
+            assert not check(node, day * DAY), node.printed
+
+
+def a_cooling_house_is_one_incident(node):
+    events = record(node, list(live(absent_day=16)), only_changes=True)
+    assert len(name_devices(events, "incident")) == 1, events
+    for day in 17, 19, 21:
+        assert not check(node, day * DAY), node.printed
+
+
+def faults_are_reported_within_a_day(node):
+    rows = add_faults()
+    events = record(node, rows)
+    assert {"bad", "stube", "truhe"} <= set(name_devices(events, "incident")), events
+    assert "truhe" in name_devices(events, "anomaly"), events
+    assert not check(node, FAULT), node.printed  # the next check resumes from this one
+    assert check(node, len(rows)) == {
+        ("suspect", "grad{d=bad}"), ("suspect", "grad{d=flur}"),
+        ("suspect", "grad{d=truhe}"), ("suspect", "stand{d=wasser}"),
+        ("frozen", "grad{d=stube}"), ("frozen", "nacht{d=strom}")}, node.printed
+
+
+def exempt_series_keep_only_their_rules(node):
+    rows = add_faults()
+    options = ("--series", "haus:grad alerts=off", "--series", "*{d=strom} alerts=off")
+    events = record(node, rows, *options, "--rule", "warm: haus:grad{d=truhe} > -10")
+    kinds = [event.split()[0] for event in events if "grad" in event]
+    assert set(kinds) == {"firing", "recovered"}, events
+    assert check(node, len(rows), *options) == {("suspect", "stand{d=wasser}")}
+
+
+def a_reload_ends_exempt_alerts(node):
+    def list_active():
+        found = server.ask("GET", "/api/v1/alerts").json()
+        return {re.search(r"{d=(\w+)}", each.get("series") or each["device"])[1]
+                for each in found["alerts"] + found["incidents"] if not each["end_ms"]}
+
+    rows = add_faults()
+    record(node, rows)
+    config = node.folder / "qresd.conf"
+    config.write_text("")
+    server = Influx(node, "--config", config, QRES_CLOCK=clock(time_of(len(rows))))
+    node.wait_for(lambda: list_active() >= {"flur", "stube", "strom", "wasser"})
+    config.write_text("series = haus:grad alerts=off\nseries = *{d=strom} alerts=off\n")
+    start = len(server.process.log)
+    server.process.send_signal(signal.SIGHUP)
+    server.port = int(node.wait_for_log(r"listening on \S+:(\d+)\s", start)[1])
+    node.wait_for(lambda: list_active() == {"wasser"})
+    server.stop()
+
+
+def a_stuck_value_spans_restarts(node):
+    rows = add_faults()
+    rows.append({("stube", "grad"): rows[-1]["stube", "grad"] + 0.1})
+    record(node, rows[:FAULT])
+    for first, end, kinds in ((0, 60, ["still"]), (60, 92, []), (92, 93, ["moves"])):
+        events = record(node, rows[:FAULT + end], first=FAULT + first)
+        assert re.findall("^(still|moves) ", "\n".join(events), re.M) == kinds, events
+
+
+CASES = (
+    daily_life_is_no_fault,
+    a_cooling_house_is_one_incident,
+    faults_are_reported_within_a_day,
+    exempt_series_keep_only_their_rules,
+    a_reload_ends_exempt_alerts,
+    a_stuck_value_spans_restarts,
+)
+
+if __name__ == "__main__":
+    sys.exit(main(CASES))
