@@ -133,6 +133,9 @@ static const char *parse_series_setting(struct series_setting *setting) {
     const char *remedy =
         series_selector_parse(&setting->selector, &reader, "=" WORD_BLANKS);
 
+    if (strstr(setting->text, "\xc2\xa0") != NULL) {
+        return "replace the no-break spaces with ordinary ones";
+    }
     if (remedy == NULL && word_reader_skip(&reader, "=")) {
         return "start with a selector, as in \"plugs:power{device=tv} "
                "alerts=off\"";
