@@ -323,13 +323,17 @@ static void report_still(const struct row_check *check, struct gauge *gauge,
                     is_withheld)) {
         char label[SERIES_LABEL_SIZE];
         struct qres_cell name = name_gauge(check, gauge, label);
+        char series[ALERT_TEXT_SIZE];
+        const struct alert_key key = {ALERT_STILL, check->monitor->store.stream,
+                                      series, 0};
 
-        hook_tell(is_withheld ? NULL : check->hook,
-                  gauge->was_still ? "still" : "moves",
-                  check->monitor->store.stream, "%s %.*s is %s %.*s",
-                  name_kind(check), (int)name.size, (const char *)name.text,
-                  gauge->was_still ? "stuck at" : "no longer stuck; new value",
-                  (int)value.size, (const char *)value.text);
+        unquote_alert_name(name, series);
+        hook_alert(is_withheld ? NULL : check->hook,
+                   gauge->was_still ? "still" : "moves", key,
+                   "%s %.*s is %s %.*s", name_kind(check), (int)name.size,
+                   (const char *)name.text,
+                   gauge->was_still ? "stuck at" : "no longer stuck; new value",
+                   (int)value.size, (const char *)value.text);
     }
 }
 
@@ -342,13 +346,18 @@ static void send_withheld_still(const struct row_check *check,
         char label[SERIES_LABEL_SIZE];
         struct qres_cell name = name_gauge(check, gauge, label);
         char text[ALERT_TEXT_SIZE];
+        char series[ALERT_TEXT_SIZE];
+        const struct alert_key key = {ALERT_STILL, check->monitor->store.stream,
+                                      series, 0};
 
+        unquote_alert_name(name, series);
         (void)snprintf(
             text, sizeof text, "%s %.*s is stuck at %.*f", name_kind(check),
             (int)utf8_prefix_size(name.text, name.size, EVENT_NAME_MAX),
             (const char *)name.text, (int)gauge->decimals,
             reading_to_real(gauge->still.last, gauge->decimals));
-        hook_pass(check->hook, "still", check->monitor->store.stream, text);
+        hook_pass_event(check->hook,
+                        (struct hook_event){"still", text, .key = key});
     }
 }
 
