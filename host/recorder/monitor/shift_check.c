@@ -172,12 +172,36 @@ static void learn_departures(const struct shift_group *group, size_t day,
             1 + (double)(2 * DAY_HOURS) / (double)history->hour_count;
 
         model->mean = (float)fmax(mean, LEVEL_STEP);
-        model->limit = (float)((is_lone ? LONE_MARGIN : MARGIN) * youth *
-                               (history->record / 2 + (double)model->mean));
+        model->limit =
+            (float)((is_lone ? LONE_MARGIN : MARGIN) * youth *
+                    (fmax(history->record, mean) / 2 + (double)model->mean));
     }
 }
 
 /* ---- faults ------------------------------------------------------------- */
+
+/* The peers of a sunny room are outdoors, but it cools with the other rooms. */
+static bool is_widespread(const struct shift_group *group, size_t sensor,
+                          size_t hour, double size) {
+    const struct watcher *watcher = group->watcher;
+    const char *quantity = watcher->sensors[sensor].quantity;
+    size_t count = 0;
+    size_t moved = 0;
+
+    for (size_t i = 0; quantity != NULL && i < watcher->sensor_count; i++) {
+        const char *other = watcher->sensors[i].quantity;
+
+        if (i != sensor && other != NULL && strcmp(other, quantity) == 0) {
+            float departure =
+                read_level(group, i, hour) -
+                find_usual_level(group, i, hour / DAY_HOURS, hour);
+
+            count += fabsf(departure) > 0;
+            moved += (double)departure / size > 0.5;
+        }
+    }
+    return moved >= 2 && 2 * moved > count;
+}
 
 /* The hour in which it has been back for half a day, or is the new normal. */
 static size_t find_shift_end(const struct shift_group *group,
@@ -220,6 +244,7 @@ void shift_check(const struct shift_group *group, size_t sensor,
     const struct watcher *watcher = group->watcher;
     struct shift_history history = {.low = INFINITY, .high = -INFINITY};
     size_t day = 0; /* the next one to learn */
+    size_t fault_day = 0;
 
     while (day < watcher->hour_count && isnan(read_level(group, sensor, day))) {
         day++;
@@ -242,16 +267,21 @@ void shift_check(const struct shift_group *group, size_t sensor,
             size = find_lasting_departure(
                 group, model, hour, (is_new ? 1 : 2) * (double)model->limit);
         }
-        if (fabs(size) > 0) {
+        /* After a fault, the usual levels are its own for some days. */
+        if (fabs(size) > 0 && hour / DAY_HOURS < day &&
+            !(find_departure(group, model, fault_day, hour) / size > 0.5)) {
+            continue;
+        }
+        if (fabs(size) > 0 && !is_widespread(group, sensor, hour, size)) {
             size_t end = find_shift_end(group, model, hour, size);
 
             if (end == watcher->hour_count) {
                 describe_shift(group, model, hour, change);
             }
             history.record = fmax(history.record, (double)model->limit / 2);
-            /* Until then, the usual levels are those of the fault. */
-            hour = end + (USUAL_DAYS - 1) * DAY_HOURS;
-            day = hour / DAY_HOURS + 1;
+            fault_day = hour / DAY_HOURS;
+            hour = end;
+            day = hour / DAY_HOURS + USUAL_DAYS;
         }
     }
     day = watcher->hour_count / DAY_HOURS;
@@ -292,7 +322,7 @@ bool shift_explains(const struct shift_group *group,
 
     /* The rooms of an unheated house do not all cool by the same amount. */
     if (watcher->posts[event->sensor].method == WATCH_NEIGHBOURS) {
-        return has_site_changed && size < shared / 4;
+        return has_site_changed && size < shared / 3;
     }
     return has_site_changed || size < 2 * model->mean;
 }
