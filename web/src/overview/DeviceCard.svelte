@@ -23,7 +23,7 @@
   }
   const { card, rows, period, lines, now, ontoggle }: Props = $props();
 
-  const { device, title, state } = $derived(card);
+  const { device, title } = $derived(card);
   const isCurrent = $derived(Math.abs(now - period.to) < (period.to - period.from) / 4);
   const when = $derived(isCurrent ? period.span : { start: period.from, end: period.to });
   const hiddenCount = $derived(card.rows.length - rows.length);
@@ -39,7 +39,7 @@
 <article
   class="panel"
   class:urgent={card.need === "alert"}
-  style:--accent={state === "healthy" ? undefined : `var(${LOOKS[state].colour})`}
+  style:--accent={card.state === "healthy" ? undefined : `var(${LOOKS[card.state].colour})`}
   style:grid-row="span {Math.round(height / 4) + 3}"
   bind:offsetHeight={height}
 >
@@ -49,7 +49,7 @@
       {#if device && rows.length > 0}<a href={exploreLink(device, when)}>{title}</a>{:else}{title}{/if}
       {#if device && !`${title} `.startsWith(`${device.stream} `)}<span>{device.stream}</span>{/if}
     </h3>
-    {#if device}<p class="states"><Status {state} /></p>{/if}
+    {#if device}<p class="states"><Status state={card.state} /></p>{/if}
   </div>
   <Reasons condition={card} {now} />
   <ul>
