@@ -169,6 +169,7 @@ struct qres_cell display_names_sole_key(const struct display_names *names,
 
 void display_names_drop(struct display_names *names, const char *stream,
                         const struct name_table *keys) {
+    memset(names->recent, 0, sizeof names->recent);
     for (uint32_t i = 0; i < names->ids.count; i++) {
         struct qres_cell key;
 

@@ -43,6 +43,7 @@ struct display_names {
     const char *state;
     struct name_table ids;                   /* STREAM, a tab and KEY */
     ARRAY(struct device_attributes) devices; /* numbered like the ids */
+    uint64_t recent[256];                    /* see display_names_is_due() */
     bool has_changed;
     bool is_saving;
     uint32_t save_count;
@@ -56,6 +57,35 @@ void display_names_open(struct display_names *names,
                         const struct settings *settings, const char *state);
 void display_names_note(struct display_names *names, const char *stream,
                         const struct series_row *row);
+/*
+ * Whether a row is worth noting. Devices repeat their attributes in every row,
+ * so once a second suffices unless the length of the strings changes. `series`
+ * numbers the row's first series, and the address of `stream` is constant.
+ */
+static inline bool display_names_is_due(struct display_names *names,
+                                        const char *stream, uint32_t series,
+                                        const struct series_row *row,
+                                        int64_t now_s) {
+    const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
+    uint64_t hash = 0;
+
+    for (size_t i = 0; i < row->field_count; i++) {
+        if (row->fields[i].value.type == SERIES_STRING) {
+            hash += row->fields[i].value.text.size;
+        }
+    }
+    if (hash == 0) {
+        return false;
+    }
+    hash = (hash << 32 | series) * odd + (uintptr_t)stream;
+    hash = (hash * odd + (uint64_t)now_s) * odd;
+    if (names->recent[hash >> 56] == hash) {
+        return false;
+    }
+    names->recent[hash >> 56] = hash;
+    return true;
+}
+
 /* Empty if the device has not sent it. */
 struct qres_cell display_names_attribute(const struct display_names *names,
                                          const char *stream,

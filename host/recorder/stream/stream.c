@@ -293,7 +293,12 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
     RETURN_IF_ERROR(
         fault_code(fault, row_buffer_add_series(stream, row, memo)));
     stream->stats.read[STREAM_ROWS]++;
-    display_names_note(&stream->config.hook->names, stream->config.name, row);
+    if (numbers != NULL && row->field_count != 0 &&
+        display_names_is_due(&stream->config.hook->names, stream->config.name,
+                             numbers[0], row, now_s)) {
+        display_names_note(&stream->config.hook->names, stream->config.name,
+                           row);
+    }
     apply_rules(stream, row, now_s);
     if (numbers != NULL) {
         observe_series(stream, row, numbers, now_s);
