@@ -24,6 +24,7 @@ nav:
       - tutorials/install.md
       - tutorials/compress-a-csv.md
       - tutorials/record-a-sensor.md
+      - tutorials/get-an-alert.md
       - tutorials/send-from-a-sensor.md
       - tutorials/use-python.md
   - Files:
@@ -41,6 +42,7 @@ nav:
       - guides/migrate-from-influxdb.md
       - guides/dashboard.md
       - guides/alerting.md
+      - guides/send-notifications.md
       - guides/retention.md
       - guides/forward.md
       - guides/backup.md
