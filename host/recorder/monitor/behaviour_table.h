@@ -114,7 +114,14 @@ device_outlook_is_watched(const struct device_outlook *outlook) {
 #define DIAGNOSTIC_WORDS                                                       \
     "battery voltage signal link linkquality lqi rssi uptime device "
 
-/* The first word of a name that is in a list like that one; or empty. */
+/* Home Assistant names an entity after its device, followed by one of these. */
+#define QUANTITY_WORDS                                                         \
+    DIAGNOSTIC_WORDS "temperature temp humidity pressure illuminance "         \
+                     "moisture co2 carbon voc pm25 pm10 power energy current " \
+                     "total tariff day night peak offpeak motion occupancy "   \
+                     "contact tamper "
+
+/* The first word of a name that is in a list like these; or empty. */
 struct qres_cell name_find_word(struct qres_cell name, const char *list);
 
 /* ==== Behaviour records (behaviour_records.c) ============================= */
@@ -147,8 +154,9 @@ struct recent_rows {
     const char *state;
     const char *stream;
     int64_t end_s;
-    uint64_t row_count; /* of series, roughly */
-    bool has_fields;    /* and the 30 days end with the stream's last row */
+    uint64_t row_count;       /* of series, roughly */
+    uint64_t table_row_count; /* 0: a few thousand */
+    bool has_fields; /* and the 30 days end with the stream's last row */
     /* The cells of a table are strings. */
     void (*put)(void *context, const struct series_row *row, bool is_table);
     void *context;

@@ -148,6 +148,8 @@ static void visit_recent_table(const struct recent_rows *request) {
     struct time_zone *zone = NULL;
     struct fault ignored = {0};
     struct archive_list days;
+    uint64_t wanted = request->table_row_count != 0 ? request->table_row_count
+                                                    : TABLE_ROW_COUNT;
     uint64_t total = 0;
     size_t first;
 
@@ -159,8 +161,8 @@ static void visit_recent_table(const struct recent_rows *request) {
         return;
     }
     (void)query_time_zone(&zone, request->state, request->stream, &ignored);
-    for (first = days.count; first > 0 && total < TABLE_ROW_COUNT &&
-                             days.count - first < TABLE_DAY_COUNT;
+    for (first = days.count;
+         first > 0 && total < wanted && days.count - first < TABLE_DAY_COUNT;
          first--) {
         uint64_t rows = 0;
 
@@ -168,10 +170,10 @@ static void visit_recent_table(const struct recent_rows *request) {
         total += rows;
     }
     for (size_t i = first; i < days.count; i++) {
-        bool is_partial = i == first && total > TABLE_ROW_COUNT;
+        bool is_partial = i == first && total > wanted;
 
         visit_recent_day(request, days.paths[i],
-                         is_partial ? total - TABLE_ROW_COUNT : 0, zone);
+                         is_partial ? total - wanted : 0, zone);
     }
     time_zone_close(zone);
     archive_list_free(&days);

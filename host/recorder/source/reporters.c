@@ -12,13 +12,6 @@
 #define DAILY_GAP_S    (30 * 3600) /* of something that is used every day */
 #define SIBLING_FACTOR 3
 
-/* Home Assistant names an entity after its device, followed by one of these. */
-#define QUANTITY_WORDS                                                         \
-    DIAGNOSTIC_WORDS "temperature temp humidity pressure illuminance "         \
-                     "moisture co2 carbon voc pm25 pm10 power energy current " \
-                     "total tariff day night peak offpeak motion occupancy "   \
-                     "contact tamper "
-
 struct host_list {
     struct name_table names;
     ARRAY(int64_t) seen_s;
