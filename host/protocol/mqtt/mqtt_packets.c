@@ -37,15 +37,17 @@ void mqtt_end(struct mqtt_connection *connection, const char *reason) {
 /* ---- CONNACK and DISCONNECT --------------------------------------------- */
 
 /*
- * Retained messages are requested only for a new subscription, because a
- * session that has continued has received them before.
+ * A session that has continued has received the retained messages before,
+ * except for those published with QoS 0 while it was disconnected.
  */
 static void subscribe(struct mqtt_client *client) {
     const struct mqtt_library *library = mqtt_library();
     const struct mqtt_client_config *config = &client->config;
     struct mqtt_connection *connection = client->connection;
     int options =
-        client->protocol == MQTT_PROTOCOL_V5 ? MQTT_SUB_OPT_SEND_RETAIN_NEW : 0;
+        client->protocol == MQTT_PROTOCOL_V5 && !config->wants_retained
+            ? MQTT_SUB_OPT_SEND_RETAIN_NEW
+            : 0;
     int result = MOSQ_ERR_SUCCESS;
 
     for (size_t i = 0; i < config->filters->count && result == 0; i++) {

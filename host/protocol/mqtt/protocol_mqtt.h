@@ -146,7 +146,8 @@ struct mqtt_client_config {
     struct uv_loop_s *loop;
     struct mqtt_broker broker;
     const char *client_id;
-    bool is_persistent; /* the broker queues messages between connections */
+    bool is_persistent;  /* the broker queues messages between connections */
+    bool wants_retained; /* on every connection, also with MQTT 5 */
     /* At least 5. A sync is requested within three quarters of it. */
     uint16_t keep_alive_s;
     const struct string_array *filters;

@@ -30,6 +30,7 @@ struct mqtt_link {
     struct mqtt_session session;
     struct mqtt_client *client;
     struct broker_watch watch;
+    bool repeats_retained; /* the broker sends them only for the rules */
     uint64_t skipped[MQTT_SKIP_COUNT];
     uint64_t lost_session_count;
     char signature[SIGNATURE_SIZE]; /* the start of each of its events */
@@ -54,6 +55,7 @@ static bool is_own_event(const struct mqtt_link *link,
 static bool on_message(void *context, const struct mqtt_message *message) {
     struct mqtt_link *link = context;
     enum topic_outcome outcome = TOPIC_NO_MATCH;
+    bool is_repeat = message->is_retained && link->repeats_retained;
 
     /* A wide pattern would record the batches that carry its own rows. */
     if (forward_message_is_one(message->topic, message->payload)) {
@@ -68,7 +70,8 @@ static bool on_message(void *context, const struct mqtt_message *message) {
         struct source *source = link->sources[i];
         /* A test closes each stream after its first row. */
         enum topic_outcome own =
-            source->is_over ? TOPIC_LOST : topic_source_put(source, message);
+            source->is_over ? TOPIC_LOST
+                            : topic_source_put(source, message, is_repeat);
 
         outcome = own > outcome ? own : outcome;
         if (own == TOPIC_KEPT && stream_is_full(&source->stream)) {
@@ -137,6 +140,9 @@ static void on_unsubscribed(void *context) {
 static void on_connected(void *context, bool is_resumed) {
     struct mqtt_link *link = context;
 
+    link->repeats_retained = link->set->settings->rules != NULL && is_resumed &&
+                             !link->session.has_new_filters &&
+                             strcmp(mqtt_link_stats(link)->protocol, "5") == 0;
     if (mqtt_session_connect(&link->session, is_resumed)) {
         link->lost_session_count++;
         news("mqtt: warning: the broker has lost the session of %s, so "
@@ -214,6 +220,7 @@ static bool open_client(struct mqtt_link *link) {
         .broker = settings_mqtt_broker(set->settings),
         .client_id = link->session.client_id,
         .is_persistent = !set->config.is_test,
+        .wants_retained = set->settings->rules != NULL,
         .keep_alive_s = choose_keep_alive_s(set->settings),
         .filters = &link->filters,
         .obsolete = (const char *const *)link->session.obsolete.items,

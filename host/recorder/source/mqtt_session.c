@@ -171,6 +171,7 @@ bool mqtt_session_connect(struct mqtt_session *session, bool is_resumed) {
         return false;
     }
     session->has_existed = true;
+    session->has_new_filters = false;
     (void)unlink(SESSION_PATH(session, "new"));
     return has_existed && !is_resumed;
 }
@@ -199,6 +200,7 @@ int mqtt_session_open(struct mqtt_session *session, const char *state,
     recall_existence(session);
     if (read_topics(session, &current_count, fault) == QRES_OK &&
         current_count != session->filters->count) {
+        session->has_new_filters = true;
         write_topics(session, session->obsolete.count);
     }
     return fault->result;

@@ -352,8 +352,9 @@ struct mqtt_session {
     char client_id[MQTT_CLIENT_ID_MAX + 1];
     const struct string_array *filters;
     struct string_array obsolete; /* filters of earlier configurations */
-    char *prefix;     /* STATE/mqtt/ID; NULL if the session has no files */
-    bool has_existed; /* at the broker, with subscriptions */
+    char *prefix;         /* STATE/mqtt/ID; NULL if the session has no files */
+    bool has_existed;     /* at the broker, with subscriptions */
+    bool has_new_filters; /* until the next connection */
     int lock;
     bool has_lock;
 };
@@ -451,9 +452,13 @@ enum topic_outcome {
  */
 int topic_source_attach(struct source *source, struct string_array *filters,
                         struct mqtt_client *const *client);
-/* Stores a message under the first of the source's patterns that matches. */
+/*
+ * Stores a message under the first of the source's patterns that matches. With
+ * `is_repeat`, only the rules see it.
+ */
 enum topic_outcome topic_source_put(struct source *source,
-                                    const struct mqtt_message *message);
+                                    const struct mqtt_message *message,
+                                    bool is_repeat);
 /* Whether all messages that need an acknowledgement are durable. */
 bool topic_source_is_durable(const struct source *source);
 

@@ -38,6 +38,7 @@ struct delivery {
     bool has_names; /* the payload names its own fields */
     bool has_lines; /* as line protocol */
     bool has_rows;
+    bool is_repeat;
     bool is_lost;
 };
 
@@ -118,13 +119,14 @@ static int read_topic(struct delivery *delivery, const struct mqtt_match *match,
 
 /* ---- payloads ----------------------------------------------------------- */
 
-/* A retained value cannot be stored without its time, but it is the newest. */
+/* A retained value that is undated or repeated is still the newest. */
 static void check_retained(const struct stream_config *config,
                            const struct series_row *row) {
     const struct rule_row origin = {.stream = config->name,
                                     .time_ms = row->time_ns / 1000000,
                                     .now_s = wall_clock_s(),
-                                    .is_retained = true};
+                                    .has_own_time = row->has_own_time,
+                                    .is_retained = !row->has_own_time};
 
     if (config->hook->rules != NULL) {
         rule_set_put_series(config->hook->rules, &origin, row);
@@ -137,7 +139,8 @@ static int on_row(void *context, const struct series_row *parsed,
     struct series_row row = *parsed;
 
     source_time_check_row(delivery->source, &row, delivery->has_lines);
-    if (!row.has_own_time && delivery->message->is_retained) {
+    if (delivery->is_repeat ||
+        (!row.has_own_time && delivery->message->is_retained)) {
         check_retained(&delivery->source->stream.config, &row);
         return QRES_OK;
     }
@@ -252,10 +255,13 @@ static void deliver(struct delivery *delivery, const struct mqtt_match *match) {
 }
 
 enum topic_outcome topic_source_put(struct source *source,
-                                    const struct mqtt_message *message) {
+                                    const struct mqtt_message *message,
+                                    bool is_repeat) {
     struct topic_reader *reader = source->state;
-    struct delivery delivery = {
-        .source = source, .reader = reader, .message = message};
+    struct delivery delivery = {.source = source,
+                                .reader = reader,
+                                .message = message,
+                                .is_repeat = is_repeat};
     const char *pattern = reader->patterns;
     struct mqtt_match match;
 
