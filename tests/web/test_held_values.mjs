@@ -1,9 +1,12 @@
 /* test_held_values.mjs: Explore draws series that report only changes as steps and timelines. */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { fits, isAccessible, open, shows, withBrowser } from "./browser.mjs";
+import { TIMEOUT_MS } from "./chromium.mjs";
 import { drop, go, HOUR, iso, opacityAt, READY } from "./explore.mjs";
 import { Recorder } from "./recorder.mjs";
 
@@ -62,7 +65,10 @@ before(async () => {
   const alert = ["silent", 0, start, end, end, "binary_sensor.front_door", "{domain=binary_sensor,entity_id=front_door}", "no data received"];
   appendFileSync(join(recorder.state, "alerts/journal"), `\n${alert.join("\t")}\n`);
   await recorder.start(...options);
-});
+  // After a crash, it learns the behaviours again from the stored rows.
+  const known = async () => (await recorder.ask("/api/v1/behaviour")).streams.filter(({ series }) => series.length > 0);
+  while ((await known()).length < 4) await setTimeout(50);
+}, { timeout: TIMEOUT_MS });
 after(() => recorder.end());
 
 test("entities that report changes", (t) =>
@@ -80,6 +86,15 @@ test("entities that report changes", (t) =>
       assert.deepEqual(await cells(page), ["8 W", "8 W", "8 W", "0"]);
       await go(page, `${lamp.query}&${range(WEEK, END)}&draw=lines`);
       assert.equal((await cells(page))[1], "4 W");
+    });
+
+    await t.test("a chart is corrected once the recorder knows the behaviour", async () => {
+      await page.route("**/behaviour?*", (route) => route.fulfill({ json: { now_ms: Date.now(), streams: [] } }));
+      await go(page, `${lamp.query}&${range(WEEK, END)}`);
+      await page.reload();
+      await shows(page.locator(".statistics td"), /^4 W/);
+      await page.unrouteAll({ behavior: "wait" });
+      await shows(page.locator(".statistics td"), "0.3333 W");
     });
 
     await t.test("an outage and `unavailable` are gaps, and a rule is a line", async () => {
@@ -120,6 +135,11 @@ test("entities that report changes", (t) =>
       assert.equal(await page.locator(".catalog label").count(), 4);
     });
 
+    await t.test("a link to a device opens its value, not its attributes", async () => {
+      await go(page, door.query.replace("&field=value", ""));
+      assert.deepEqual(await titles(page), ["Front door"]);
+    });
+
     await t.test("the link of a rule on a Boolean opens its timeline", async () => {
       await page.locator("nav").getByRole("link", { name: /^Health/ }).click();
       await page.locator('a[href*="field=contact"][href*="to=now"]').first().click();
@@ -134,6 +154,28 @@ test("entities that report changes", (t) =>
       assert.match(path, /^M0 20.0h.01H([\d.]+)L\1 0.0H([\d.]+)L\2 20.0H4[78]/);
     });
   }));
+
+test("hourly means stand in for readings that have expired", async (t) => {
+  const old = new Recorder();
+  t.after(() => old.end());
+  const then = END - 100 * DAY;
+  const run = (time, input, ...words) => {
+    const env = { ...process.env, QRES_CLOCK: `${Math.floor(Date.now() / 1000)},${time / 1000},1` };
+    const retention = ["--keep-days", "10", "--keep-hours-days", "400"];
+    execFileSync(join(process.env.QRES_BUILD, "qresd"), ["--state", old.state, "--stdin", "x", ...retention, ...words], { input, env, stdio: "pipe" });
+  };
+  run(then + HOUR, `${lamp.row("value=60", then / 1000)}\n`);
+  run(END, undefined, "--trust-clock");
+  run(END, `${lamp.row("value=0", (END - 2 * HOUR) / 1000)}\n`);
+  run(END, undefined, "--tend");
+  run(END); // deletes the file that now has a rollup
+  await old.start();
+  await explore(`${lamp.query}&${range(then - DAY, END)}`, async (page) => {
+    await shows(page.locator(".charts"), "Retention has deleted older readings");
+    const [min, , max, count] = await cells(page);
+    assert.deepEqual([min, max, count], ["0 W", "60 W", "2"]);
+  }, { at: old.address });
+});
 
 test("a file has timelines for its states, and steps on request", () =>
   open("explore", async (page) => {

@@ -33,6 +33,8 @@ export interface Data extends Plotted {
 
 /** Refreshes take at most a fifth of the time. */
 const REST_FACTOR = 4;
+/** For so long after its start, the recorder may still be learning from the stored rows. */
+const RESTORING_S = 300;
 
 export const messageOf = (error: unknown): string =>
   error instanceof Error ? error.message : String(error);
@@ -106,7 +108,8 @@ export class Loader {
   }
 
   #refresh(): void {
-    const isOutdated = isMoving(this.#request()[1]) || this.#version !== recorderVersion() || this.error;
+    const awaitsModel = connection.said!.status.process.uptime_s < RESTORING_S && this.data?.traces.some((one) => one.lacksModel);
+    const isOutdated = awaitsModel || isMoving(this.#request()[1]) || this.#version !== recorderVersion() || this.error;
     if (isOutdated && performance.now() >= this.#nextRefresh) void this.#run(...this.#request());
   }
 

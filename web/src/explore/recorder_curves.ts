@@ -109,6 +109,7 @@ export async function loadCurves(wanted: CurveRequest[], signal: AbortSignal): P
   const [held, sampled] = await Promise.all([loadHeld(wanted.filter(holds), signal), loadBuckets(wanted.filter((one) => !holds(one)), signal)]);
   return wanted.map((one) => {
     const model = behaviourOf(one);
-    return held.get(idOf(one)) ?? { buckets: sampled.get(idOf(one))!, hold: model?.reporting === "on_change" ? (model.hold_ms ?? Infinity) : undefined };
+    const hold = model?.reporting === "on_change" ? (model.hold_ms ?? Infinity) : undefined;
+    return { ...(held.get(idOf(one)) ?? { buckets: sampled.get(idOf(one))!, hold }), lacksModel: !model };
   });
 }

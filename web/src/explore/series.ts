@@ -37,6 +37,8 @@ export interface Curve {
   hold?: number | undefined;
   /** Retention has left only rollups for a part of the range. */
   hasExpired?: boolean;
+  /** The recorder does not know its behaviour, at least not yet. */
+  lacksModel?: boolean;
 }
 
 export const DRAWINGS = ["lines", "steps"] as const;
