@@ -12,15 +12,15 @@
 #include "base_json.h"
 #include "value_math.h"
 
-#define MS_NS         INT64_C(1000000)
-#define TEXT_MAX      255 /* bytes of a state */
-#define SUMMARY_COUNT 8   /* per step, besides that of all other states */
+#define MS_NS          INT64_C(1000000)
+#define STATE_TEXT_MAX 255 /* bytes of a state */
+#define SUMMARY_COUNT  8   /* per step, besides that of all other states */
 
 /* A span with the memory of its text. */
 struct owned_span {
     struct value_span span;
     double area; /* the integral of the differences from its first number */
-    uint8_t text[TEXT_MAX];
+    uint8_t text[STATE_TEXT_MAX];
 };
 
 struct span_scan {
@@ -150,7 +150,7 @@ static struct series_value interpret_text(struct qres_cell text) {
                           HUGE_VAL, &real)) {
         return make_number(real);
     }
-    text.size = text.size < TEXT_MAX ? text.size : TEXT_MAX;
+    text.size = text.size < STATE_TEXT_MAX ? text.size : TEXT_MAX;
     return value_of_text(text);
 }
 
