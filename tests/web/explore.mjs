@@ -25,6 +25,7 @@ export async function settle(page) {
   });
 }
 
+/** `query` must differ from the current one. */
 export async function go(page, query) {
   await page.evaluate((hash) => new Promise((done) => ((onhashchange = () => done()), (location.hash = hash))), `explore?${query}`);
   await settle(page);

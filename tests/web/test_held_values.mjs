@@ -89,12 +89,14 @@ test("entities that report changes", (t) =>
     });
 
     await t.test("a chart is corrected once the recorder knows the behaviour", async () => {
-      await page.route("**/behaviour?*", (route) => route.fulfill({ json: { now_ms: Date.now(), streams: [] } }));
-      await go(page, `${lamp.query}&${range(WEEK, END)}`);
+      let isKnown = false;
+      const json = { now_ms: Date.now(), streams: [] };
+      await page.route("**/behaviour?*", (route) => (isKnown ? route.continue() : route.fulfill({ json })));
+      await go(page, `${freezer.query}&${range(WEEK, END)}&split=1`);
       await page.reload();
-      await shows(page.locator(".statistics td"), /^4 W/);
-      await page.unrouteAll({ behavior: "wait" });
-      await shows(page.locator(".statistics td"), "0.3333 W");
+      await shows(page.locator(".statistics td"), "−19.81 °C");
+      isKnown = true;
+      await shows(page.locator(".statistics td"), "−19.38 °C");
     });
 
     await t.test("an outage and `unavailable` are gaps, and a rule is a line", async () => {

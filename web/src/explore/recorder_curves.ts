@@ -94,18 +94,25 @@ async function loadHeld(wanted: CurveRequest[], signal: AbortSignal): Promise<Ma
     const expired = omits_expired && !series.isText ? await loadExpired(series, spans[0]?.[0] ?? series.range.to, signal) : [];
     const outages = alerts.filter((alert) => isOutage(alert) && concerns(alert, series));
     const { unit, deviceClass, isEntity } = display.of(series);
+    const model = behaviourOf(series);
     // A quantity may have been only 0 and 1 so far.
     const isQuantity = unit !== "" || (isEntity && /^(sensor|counter|(input_)?number)\./.test(series.stream));
-    const isState = !series.draw && !isQuantity && behaviourOf(series)?.kind === "state";
+    const isState = !series.draw && !isQuantity && (model ? model.kind === "state" : isEntity);
     const curve = curveOf([...expired, ...withoutOutages(spans, outages, series.range)], isState, isEntity ? deviceClass : undefined);
     curves.set(idOf(series), { ...curve, hasExpired: omits_expired });
   }
   return curves;
 }
 
+/** A recorder has no model of a stream that none of its inputs can write. Entities always report changes. */
+function holdsByDefault(series: Series): boolean {
+  const model = behaviourOf(series);
+  return model ? isHeld(model) : display.of(series).isEntity;
+}
+
 export async function loadCurves(wanted: CurveRequest[], signal: AbortSignal): Promise<Curve[]> {
   await loadModels(wanted, signal);
-  const holds = (one: CurveRequest) => one.isText || (one.draw ? one.draw === "steps" : isHeld(behaviourOf(one)));
+  const holds = (one: CurveRequest) => one.isText || (one.draw ? one.draw === "steps" : holdsByDefault(one));
   const [held, sampled] = await Promise.all([loadHeld(wanted.filter(holds), signal), loadBuckets(wanted.filter((one) => !holds(one)), signal)]);
   return wanted.map((one) => {
     const model = behaviourOf(one);
