@@ -14,6 +14,7 @@
 #define DEAD_FACTOR   4 /* calm weather often just exceeds the limit */
 #define DEAD_S        (20 * 3600)
 #define STEPS_MIN     64
+#define CYCLES_MIN    8   /* resets; a young counter with as many is no meter */
 #define PEER_REACH    256 /* series on either side that are searched */
 #define TOGETHER_MS   (5 * 864e5)
 #define STORM_ONSET   16 /* samples from an anomaly to its storm */
@@ -287,8 +288,9 @@ bool gauge_may_rest(const struct row_check *check, struct gauge *gauge) {
         return false;
     }
     /* The hourly check knows the nights and tariffs of the other meters. */
-    if (role == ROLE_COUNTER && (habits->span_s < BEHAVIOUR_MATURE_S ||
-                                 behaviour.rest_s > BUSY_REST_S)) {
+    if (role == ROLE_COUNTER &&
+        ((habits->span_s < BEHAVIOUR_MATURE_S && habits->resets < CYCLES_MIN) ||
+         behaviour.rest_s > BUSY_REST_S)) {
         return true;
     }
     return role == ROLE_IDLE || series_may_rest(&behaviour, habits->last,
