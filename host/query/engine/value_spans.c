@@ -150,7 +150,7 @@ static struct series_value interpret_text(struct qres_cell text) {
                           HUGE_VAL, &real)) {
         return make_number(real);
     }
-    text.size = text.size < STATE_TEXT_MAX ? text.size : TEXT_MAX;
+    text.size = text.size < STATE_TEXT_MAX ? text.size : STATE_TEXT_MAX;
     return value_of_text(text);
 }
 
