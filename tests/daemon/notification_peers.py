@@ -7,6 +7,7 @@ import logging
 import ssl
 import subprocess
 import threading
+import time
 import warnings
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -35,9 +36,11 @@ class WebhookHandler(BaseHTTPRequestHandler):
     def do_POST(self):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])).decode())
         status = self.server.status
-        body.update(path=self.path, headers=self.headers)
+        body.update(path=self.path, headers=self.headers, arrival_s=time.time())
         (self.server.posts if status == 200 else self.server.refused).append(body)
         self.send_response(status)
+        if status == 429:
+            self.send_header("Retry-After", "600")
         # Like many error pages, the reply quotes the request.
         reply = f"{self.server.prefix}{self.path} {self.headers}".encode()
         self.send_header("Content-Length", str(len(reply)))

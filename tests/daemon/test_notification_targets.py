@@ -2,7 +2,7 @@
 """test_notification_targets.py: webhooks, ntfy, e-mail and what they receive.
 
 Usage: test_notification_targets.py BUILD [CASE...]. Prints TAP. The case for the
-real ntfy server runs if that program is in PATH.
+real ntfy server is skipped unless that program is in PATH.
 """
 
 import json
@@ -10,6 +10,7 @@ import shutil
 import socket
 import sys
 from pathlib import Path
+from unittest import SkipTest
 
 from harness import NOON, clock, controlled_disk, free_ports, run_program
 from http_api import check_answer
@@ -155,6 +156,26 @@ def a_reminder_is_a_new_email(node):
     assert second["Message-ID"] != first["Message-ID"]
 
 
+def a_reminder_gives_the_present_value(node):
+    hook = Webhook()
+    server = start(node, *RULE, *PROGRAM, "--webhook", hook.url, "--notify-repeat",
+                   "1m", "--late-after", "off", speed=60)
+    post(server, reading(-14) + reading(3.5, NOON + 1))
+    first, second = hook.wait(1), hook.wait(2)
+    assert "3.5 °C\n" in second["message"], second
+    assert "value 3.5 °C" in events(node, 2)[1]
+    expect(second["notification_id"], first["notification_id"])
+
+
+def odd_limits_and_values_arrive_unchanged(node):
+    hook = Webhook()
+    server = start(node, "--webhook", hook.url, "--rule", 'r: ups:s = "off since 9"')
+    post(server, b'ups s="off since 9" %d\nups s="on for 600 s" %d' % (NOON - 1, NOON))
+    assert "off since 9" in hook.wait(1)["title"], hook.posts
+    expect(hook.wait(1)["message"].splitlines()[1], "Since Sun 20 Dec 12:59 CET")
+    assert hook.wait(2)["title"].endswith("on for 600 s"), hook.posts
+
+
 # ---- servers ----------------------------------------------------------------
 
 
@@ -187,6 +208,8 @@ def email_logs_in_over_verified_tls(node):
 
 
 def the_ntfy_server_shows_what_was_sent(node):
+    if NTFY is None:
+        raise SkipTest("ntfy is not installed")
     with ntfy_server(NTFY, node.folder) as (url, token, poll):
         words = "--ntfy", f"{url}/s3cret?priority=5"
         check(node, 3, "HTTP 403", *words)
@@ -218,6 +241,16 @@ def http_failures_name_a_remedy(node):
     expect((hook.posts[0]["path"], hook.posts[0]["topic"]), ("/proxy/", "s3cret"))
     hook.prefix = "<html>"
     check(node, 3, "login form", *words)
+
+
+def a_busy_server_gets_the_pause_it_asks_for(node):
+    hook, speed = Webhook(), 600
+    hook.status = 429
+    post(start(node, "--webhook", hook.url, *RULE, "--late-after", "off", speed=speed),
+         reading(0))
+    node.wait_for(lambda: hook.refused)
+    hook.status = 200
+    assert (hook.wait(1)["arrival_s"] - hook.refused[-1]["arrival_s"]) * speed >= 599
 
 
 def a_hanging_server_holds_up_nothing(node):
@@ -323,7 +356,9 @@ def an_unreached_broker_is_one_alert_across_restarts(node):
         expect_one_alert(server, hook, "broker-lost", "broker-back")
     expect(hook.wait(3)["kind"], "broker-lost")
     server.stop()
-    assert not active(start(node), "broker-lost")
+    expect(node.record("a,b\n1,2\n"), 0)  # another recorder, which has no broker
+    assert not active(start(node, "--webhook", hook.url), "broker-lost")
+    node.wait_for(lambda: hook.posts[-1]["title"] == "The MQTT broker was removed")
 
 
 def a_restart_of_the_broker_is_no_alert(node):
@@ -372,6 +407,22 @@ def a_failing_disk_is_one_notification(node):
     expect([each["kind"] for each in hook.posts], ["unwritten", "written"])
 
 
+def a_disk_failure_ends_with_a_write_after_a_restart(node):
+    hook = Webhook()
+    process = node.start("--stdin", "a", "--webhook", hook.url, file_size_limit=2000)
+    process.write("".join(f"{i},{i**5 % 99991}\n" for i in range(3000)))
+    hook.wait(1)
+    journal = node.state / "alerts/journal"
+    node.wait_for(lambda: journal.exists() and journal.stat().st_size)
+    node.crash(process)
+    server = start(node, "--webhook", hook.url)
+    assert active(server, "unwritten")
+    post(server, b"b v=3")
+    node.wait_for(lambda: hook.posts[-1]["kind"] == "written")
+    expect(hook.posts[-1]["alert_id"], hook.posts[0]["alert_id"])
+    assert not active(server, "unwritten")
+
+
 CASES = [
     a_hanging_server_holds_up_nothing,
     an_unreached_broker_is_one_alert_across_restarts,
@@ -380,8 +431,11 @@ CASES = [
     device_text_stays_text,
     an_ascii_subject_is_not_decoded,
     a_reminder_is_a_new_email,
+    a_reminder_gives_the_present_value,
+    odd_limits_and_values_arrive_unchanged,
+    a_busy_server_gets_the_pause_it_asks_for,
     email_logs_in_over_verified_tls,
-    *[the_ntfy_server_shows_what_was_sent] * bool(NTFY),
+    the_ntfy_server_shows_what_was_sent,
     http_failures_name_a_remedy,
     secrets_stay_private_while_delivery_fails,
     the_command_and_the_route_test_every_target,
@@ -389,6 +443,7 @@ CASES = [
     a_restart_of_the_broker_is_no_alert,
     only_lasting_forwarding_failures_reach_people,
     a_failing_disk_is_one_notification,
+    a_disk_failure_ends_with_a_write_after_a_restart,
 ]
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@
 #include "fuzz.h"
 #include "message_text.h"
 #include "remote_target.h"
+#include "rule_report.h"
 #include "visible.h"
 
 static void require_lines(const char *text, unsigned count_max) {
@@ -42,34 +43,49 @@ static void require_payload(const struct notification *event,
     free(text);
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+/* The text stands for each part of a rule's report or an incident. */
+static void compose(uint8_t flags, struct notification *event,
+                    struct message_texts *texts) {
     const struct display_names names = {0};
-    char title[NOTIFICATION_TITLE_SIZE];
-    char message[NOTIFICATION_MESSAGE_SIZE];
+    const struct alert alert = {.key.kind = ALERT_INCIDENT,
+                                .text = event->text,
+                                .incident.columns = event->text};
+    struct rule_report report = {
+        (enum rule_report_kind)((flags >> 4) % (REPORT_ENDED + 1)), event->text,
+        .series = event->series};
+    const struct hook_event source = {
+        .report = event->class == NOTIFY_RULE ? &report : NULL,
+        .alert = event->class == NOTIFY_INCIDENT ? &alert : NULL};
+
+    (void)snprintf(report.statement, sizeof report.statement, "%s",
+                   event->text);
+    (void)snprintf(report.value, sizeof report.value, "%s", event->text);
+    (void)snprintf(report.remark, sizeof report.remark, "%s", event->text);
+    message_compose(&names, &source, event, texts);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    struct message_texts texts;
     char *series = size != 0 && size <= 2000
                        ? strndup((const char *)data + 1, size - 1)
                        : NULL;
     char *tab = series != NULL ? strchr(series, '\t') : NULL;
 
     if (tab != NULL) {
-        const struct notification event = {
-            .class =
-                (enum notification_class)((data[0] & 7) % NOTIFY_CLASS_COUNT),
-            .is_end = (data[0] & 8) != 0,
-            .repeat = data[0] >> 7,
-            .kind = "",
-            .stream = "x",
-            .series = series,
-            .text = tab + 1,
-            .title = title,
-            .message = message};
+        struct notification event = {.class = (enum notification_class)(
+                                         (data[0] & 7) % NOTIFY_CLASS_COUNT),
+                                     .is_end = (data[0] & 8) != 0,
+                                     .repeat = data[0] >> 7,
+                                     .kind = "",
+                                     .stream = "x",
+                                     .series = series,
+                                     .text = tab + 1};
 
         *tab = '\0';
-        message_write_line(&names, &event, message);
-        require_lines(message, 1);
-        message_compose(&names, &event, title, message);
-        require_lines(title, 1);
-        require_lines(message, 3);
+        compose(data[0], &event, &texts);
+        require_lines(texts.line, 1);
+        require_lines(texts.title, 1);
+        require_lines(texts.message, 3);
         require_payload(&event, REMOTE_NTFY);
         require_payload(&event, REMOTE_WEBHOOK);
         require_payload(&event, REMOTE_SMTP);

@@ -23,6 +23,8 @@ struct receiver {
     const char *refused; /* texts that contain this; NULL: none */
     enum delivery_outcome refusal;
     bool hangs;
+    unsigned pause_s;
+    unsigned omitted_classes;
     unsigned attempt_count;
     struct notification last; /* without its strings */
     struct qres_buffer texts; /* that it accepted, each with a space */
@@ -46,6 +48,7 @@ static void receive(void *context, struct delivery *delivery) {
     receiver->attempt_count++;
     receiver->last = *delivery->notification;
     if (receiver->refused != NULL && strstr(text, receiver->refused) != NULL) {
+        delivery->pause_s = receiver->pause_s;
         if (!receiver->hangs) {
             delivery->on_done(delivery, receiver->refusal, "refused");
         }
@@ -78,8 +81,9 @@ static void start(void) {
 
     own.notifier = (struct notifier){0};
     for (size_t i = 0; i < 2; i++) {
-        const struct notify_target target = {
-            &own.type, receivers[i], receivers[i]->address, "test", ~0u};
+        const struct notify_target target = {&own.type, receivers[i],
+                                             receivers[i]->address, "test",
+                                             ~receivers[i]->omitted_classes};
 
         notifier_add_target(&own.notifier, &target);
     }
@@ -322,6 +326,73 @@ static void reminders_last_as_long_as_the_alert(void **state) {
     end();
 }
 
+static void rejected_state_waits_for_a_repair(void **state) {
+    (void)state;
+    begin("");
+    own.first.refusal = DELIVERY_REJECTED;
+    raise_event("firing", "a", "warm");
+    raise_event("firing", "b", "bad");
+    pass(8 * HOUR_S);
+    own.first.refused = "bad";
+    pass(24 * HOUR_S);
+    assert_string_equal(texts_of(&own.first), "warm ");
+    assert_int_equal(own.notifier.targets[0].dropped_count, 1);
+    end();
+}
+
+static void rules_come_first_after_a_pause(void **state) {
+    (void)state;
+    begin("");
+    own.first.pause_s = 600;
+    hook_pass(&own.hook, "incident", "a", "1");
+    pass(0);
+    own.first.refused = NULL;
+    hook_pass(&own.hook, "incident", "b", "2");
+    raise_event("firing", "a", "warm");
+    pass(500);
+    assert_int_equal(own.first.attempt_count, 1);
+    pass(120);
+    assert_string_equal(texts_of(&own.first), "warm 2 1 ");
+    end();
+}
+
+static void program_that_fails_at_every_end_gets_starts(void **state) {
+    (void)state;
+    begin("end");
+    own.type.attempt_max = 8;
+    raise_event("recovered", "a", "end");
+    pass(HOUR_S);
+    raise_event("firing", "a", "1");
+    raise_event("recovered", "a", "end");
+    pass(60);
+    raise_event("firing", "a", "2");
+    pass(0);
+    assert_string_equal(texts_of(&own.first), "1 2 ");
+    end();
+}
+
+static void redundant_and_foreign_alerts_have_no_reminders(void **state) {
+    const struct alert_key incident = {ALERT_INCIDENT, "k", "", 0};
+    const struct alert_key rule = key_of("a");
+
+    (void)state;
+    begin(NULL);
+    stop();
+    own.second.omitted_classes = ~NOTIFY_ALERTS;
+    start();
+    alert_store_raise(&own.hook.alerts, rule, START_S, "warm");
+    raise_event("firing", "a", "1");
+    alert_list_find(&own.hook.alerts.list, &rule)->is_confirmed = false;
+    alert_store_raise(&own.hook.alerts, incident, START_S, "no data");
+    hook_pass_event(&own.hook, (struct hook_event){"incident", "2", incident,
+                                                   .reach = EVENT_REDUNDANT});
+    pass(5 * HOUR_S);
+    assert_true(own.first.last.alert_id != 0);
+    assert_string_equal(texts_of(&own.first), "1 2 ");
+    assert_string_equal(texts_of(&own.second), "1 ");
+    end();
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -334,5 +405,9 @@ int main(void) {
     ROWS_TEST(&rows, findings_never_displace_a_rule);
     ROWS_TEST(&rows, corrected_address_inherits_the_backlog);
     ROWS_TEST(&rows, reminders_last_as_long_as_the_alert);
+    ROWS_TEST(&rows, rejected_state_waits_for_a_repair);
+    ROWS_TEST(&rows, rules_come_first_after_a_pause);
+    ROWS_TEST(&rows, program_that_fails_at_every_end_gets_starts);
+    ROWS_TEST(&rows, redundant_and_foreign_alerts_have_no_reminders);
     return rows_run("recorder_notifier", &rows);
 }

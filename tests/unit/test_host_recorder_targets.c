@@ -8,9 +8,11 @@
 
 #include "display_names.h"
 #include "message_text.h"
+#include "recorder_alerts_private.h"
 #include "recorder_source.h"
 #include "remote_settings.h"
 #include "rows.h"
+#include "rule_report.h"
 
 /* ---- settings ----------------------------------------------------------- */
 
@@ -88,64 +90,88 @@ static void settings_select_the_server(void **state) {
 
 /* ---- wording ------------------------------------------------------------ */
 
-#define UTC   "2026-07-01T22:30:00Z"
-#define LOCAL "Thu 02 Jul 00:30 CEST"
-#define NOW   "Thu 01 Jan 01:00 CET"
+#define START_S 1782945000 /* 2026-07-01 22:30 UTC */
+#define LOCAL   "Thu 02 Jul 00:30 CEST"
+#define NOW     "Thu 01 Jan 01:00 CET"
+
+#define RULE(...)                                                              \
+    {                                                                          \
+        .report = &(const struct rule_report) {                                \
+            __VA_ARGS__                                                        \
+        }                                                                      \
+    }
+#define INCIDENT(cause, names, reason)                                         \
+    {                                                                          \
+        .alert = &(const struct alert) {                                       \
+            .key.kind = ALERT_INCIDENT, .start_s = START_S, .text = (reason),  \
+            .incident = {                                                      \
+                .kinds = 1u << (cause),                                        \
+                .columns = (names)                                             \
+            }                                                                  \
+        }                                                                      \
+    }
 
 static const struct wording_case {
     const char *name;
-    enum notification_class class;
     bool is_end;
     const char *series;
-    const char *text;
+    struct hook_event source;
     const char *title;
     const char *message;
 } wording_cases[] = {
-    {"a column with the name of its rule", NOTIFY_RULE, false, "t",
-     "rule t is firing: t is above 5 since " UTC " (value 6)",
+    {"a column with the name of its rule", false, "t",
+     RULE(REPORT_FIRING, "t", "t", " is above 5", START_S, .value = "6"),
      "hut t is above 5", "hut t: 6\nSince " LOCAL "\nRule: t"},
-    {"a value adds no line", NOTIFY_RULE, false, "t",
-     "rule r is firing: t is not ok since " UTC " (value a\r\n\xff)",
+    {"a value adds no line", false, "t",
+     RULE(REPORT_FIRING, "r", "t", " is not ok", START_S, .value = "a\r\n\xff"),
      "hut t is not ok", "hut t: a  \xef\xbf\xbd\nSince " LOCAL "\nRule: r"},
-    {"a removed rule has not recovered", NOTIFY_RULE, true, "t",
-     "rule r ended for t: removed", "Rule ended: hut t",
+    {"a removed rule has not recovered", true, "t",
+     RULE(REPORT_ENDED, "r", "t", .remark = ": removed"), "Rule ended: hut t",
      "hut t: removed\nAt " NOW "\nRule: r"},
-    {"lost readings", NOTIFY_RULE, false, "t",
-     "rule r has no readings: t has had no value since " UTC " (last value 6)",
+    {"lost readings", false, "t",
+     RULE(REPORT_NO_READINGS, "r", "t", " has had no value", START_S, "6",
+          .is_stale = true),
      "hut t has had no value",
-     "hut t has had no value since " LOCAL " (last value 6)\nRule: r"},
-    {"a stuck column", NOTIFY_INCIDENT, false, "",
-     "incident since " UTC ": t (°C): the value is stuck at 85.0; also h2",
+     "hut t: no readings, last value 6\nSince " LOCAL "\nRule: r"},
+    {"a stuck column", false, "",
+     INCIDENT(ALERT_FROZEN, "t (°C)" INCIDENT_SEPARATOR "h2" INCIDENT_SEPARATOR,
+              "t (°C): the value is stuck at 85.0"),
      "Check hut t",
      "hut t: the value is stuck at 85.0 °C; also h2\nSince " LOCAL},
-    {"a duration has no unit of a reading", NOTIFY_INCIDENT, true, "",
-     "resolved: incident since " UTC ": t (°C): no data for 9000 s",
+    {"a column with punctuation", false, "",
+     INCIDENT(ALERT_FROZEN, "a: b; c" INCIDENT_SEPARATOR, "a: b; c: stuck"),
+     "Check hut a: b; c", "hut a: b; c: stuck\nSince " LOCAL},
+    {"a duration has no unit of a reading", true, "",
+     INCIDENT(ALERT_MISSING, "t (°C)" INCIDENT_SEPARATOR,
+              "t (°C): no data for 9000 s"),
      "Resolved: hut t",
      "hut t had this problem: no data for 2 h 30 min\nSince " LOCAL
      "\nResolved " NOW},
-    {"an outage names no field", NOTIFY_INCIDENT, false, "",
-     "incident since " UTC ": no data; also stopped: b", "No data from hut",
+    {"an outage names no field", false, "",
+     INCIDENT(ALERT_SILENT, "", "no data; also stopped: b"), "No data from hut",
      "hut: no data; also stopped: b\nSince " LOCAL},
-    {"any other text", NOTIFY_FINDING, false, "t",
-     "column t is offline since 2026-07-01 22:30 UTC", "Check hut t",
+    {"any other text",
+     false,
+     "t",
+     {.text = "column t is offline since 2026-07-01 22:30 UTC"},
+     "Check hut t",
      "Column t is offline since " LOCAL "\nAt " NOW}};
 
 static void events_are_worded_for_people(void **state) {
     const struct wording_case *row = *state;
-    const struct notification event = {.class = row->class,
-                                       .is_end = row->is_end,
-                                       .kind = "",
-                                       .stream = "hut",
-                                       .series = row->series,
-                                       .text = row->text};
+    struct notification event = {.class = NOTIFY_FINDING,
+                                 .is_end = row->is_end,
+                                 .kind = "",
+                                 .stream = "hut",
+                                 .series = row->series,
+                                 .text = row->source.text};
     const struct display_names names = {0};
-    char title[NOTIFICATION_TITLE_SIZE];
-    char message[NOTIFICATION_MESSAGE_SIZE];
+    struct message_texts texts;
 
     assert_int_equal(setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1), 0);
-    message_compose(&names, &event, title, message);
-    assert_string_equal(title, row->title);
-    assert_string_equal(message, row->message);
+    message_compose(&names, &row->source, &event, &texts);
+    assert_string_equal(event.title, row->title);
+    assert_string_equal(event.message, row->message);
 }
 
 int main(void) {

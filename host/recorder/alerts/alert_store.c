@@ -220,13 +220,6 @@ static void finish_change(struct alert_store *store) {
 
 /* ---- life cycle --------------------------------------------------------- */
 
-/* A failure to write belongs to the run that had the rows in memory. */
-static void end_write_failure(void *context, struct alert *alert) {
-    if (alert->key.kind == ALERT_UNWRITTEN) {
-        alert_store_end(context, alert->key, wall_clock_s());
-    }
-}
-
 /* A journal of version 1.2 has faults without incidents. */
 static void adopt_fault(void *context, struct alert *alert) {
     const struct incident_finding finding = {alert->key, alert->start_s,
@@ -244,7 +237,6 @@ void alert_store_open(struct alert_store *store, const char *state) {
     store->state = state;
     (void)alert_marks_read(&store->marks, state, &ignored);
     (void)alert_journal_read(state, &store->list);
-    alert_list_visit_active(&store->list, end_write_failure, store);
     alert_list_visit_active(&store->list, adopt_fault, store);
 }
 

@@ -403,21 +403,44 @@ struct incident_tick {
     int64_t now_s;
 };
 
-/* Names the columns besides the one with which the text starts. */
-static void print_other_columns(FILE *out, const struct alert *alert) {
+/* The text of an incident starts with the column that it is about, if any. */
+static struct qres_cell find_main_column(const struct alert *alert) {
     const char *list = alert->incident.columns;
-    unsigned count = 0;
+    struct qres_cell found = qres_cell_of("");
 
     for (struct qres_cell name; incident_next_entry(&list, &name);) {
-        if ((strncmp(alert->text, (const char *)name.text, name.size) != 0 ||
-             alert->text[name.size] != ':') &&
-            ++count <= NAMED_MAX) {
-            (void)fprintf(out, "%s%.*s", count == 1 ? "; also " : ", ",
-                          (int)name.size, (const char *)name.text);
+        if (name.size > found.size &&
+            strncmp(alert->text, (const char *)name.text, name.size) == 0 &&
+            strncmp(alert->text + name.size, ": ", 2) == 0) {
+            found = name;
+        }
+    }
+    return found;
+}
+
+void incident_describe(const struct alert *alert,
+                       struct incident_report *report) {
+    const struct qres_cell column = find_main_column(alert);
+    const char *list = alert->incident.columns;
+    char *reason = report->reason;
+    const size_t size = sizeof report->reason;
+    unsigned count = 0;
+
+    report->is_outage = (alert->incident.kinds & OUTAGE_KINDS) != 0;
+    (void)snprintf(report->column, sizeof report->column, "%.*s",
+                   (int)column.size, alert->text);
+    (void)snprintf(reason, size, "%s",
+                   alert->text + (column.size != 0 ? column.size + 2 : 0));
+    for (struct qres_cell name; incident_next_entry(&list, &name);) {
+        if (name.text != column.text && ++count <= NAMED_MAX) {
+            (void)snprintf(strchr(reason, '\0'), size - strlen(reason),
+                           "%s%.*s", count == 1 ? "; also " : ", ",
+                           (int)name.size, (const char *)name.text);
         }
     }
     if (count > NAMED_MAX) {
-        (void)fprintf(out, " and %u more", count - NAMED_MAX);
+        (void)snprintf(strchr(reason, '\0'), size - strlen(reason),
+                       " and %u more", count - NAMED_MAX);
     }
 }
 
@@ -425,6 +448,7 @@ static bool report_incident(const struct incident_tick *tick,
                             const struct alert *alert, bool is_resolved) {
     char text[ALERT_RECORD_SIZE] = "";
     FILE *out = fmemopen(text, sizeof text - 1, "w");
+    struct incident_report report;
 
     if (out == NULL) {
         return false;
@@ -435,9 +459,10 @@ static bool report_incident(const struct incident_tick *tick,
     } else if (alert->key.series[0] != '\0') {
         (void)fprintf(out, " on device %s", alert->key.series);
     }
-    (void)fprintf(out, " since %s: %s", UTC_TEXT(alert->start_s, SECOND),
-                  alert->text);
-    print_other_columns(out, alert);
+    incident_describe(alert, &report);
+    (void)fprintf(out, " since %s: %s%s%s", UTC_TEXT(alert->start_s, SECOND),
+                  report.column, report.column[0] != '\0' ? ": " : "",
+                  report.reason);
     (void)fclose(out);
     text[utf8_prefix_size((const uint8_t *)text, strlen(text),
                           ALERT_TEXT_SIZE - 1)] = '\0';

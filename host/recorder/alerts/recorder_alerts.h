@@ -288,6 +288,16 @@ bool incident_is_grouped(struct alert_list *list, const struct alert *alert);
 /* Whether a grouped incident covers the lack of readings of this series. */
 bool incident_groups_outage(struct alert_list *list, struct alert_key key);
 
+/* What an incident says, apart from its device and its start. */
+struct incident_report {
+    char column[ALERT_TEXT_SIZE]; /* empty for the whole device */
+    char reason[2 * ALERT_TEXT_SIZE];
+    bool is_outage;
+};
+
+void incident_describe(const struct alert *alert,
+                       struct incident_report *report);
+
 /* Reports an `incident` or `resolved` event. False: retry at the next tick. */
 typedef bool incident_reporter(void *context, const char *kind,
                                const struct alert *alert, const char *text);

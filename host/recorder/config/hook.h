@@ -42,6 +42,8 @@ struct hook_event {
     const char *target;        /* the only one to receive it; or NULL */
     bool is_repeat;            /* of the alert's last event, in other words */
     enum event_reach reach;
+    const struct rule_report *report; /* the parts of `text`; or NULL */
+    const char *title; /* in place of that of its kind; or NULL */
 };
 
 /* Events of the current minute; see "Event limit" in stream_monitor.h. */
@@ -74,6 +76,7 @@ struct hook {
         char stream[ALERT_TEXT_SIZE]; /* of the last omitted one */
     } incidents[2];                   /* that begin, and that are resolved */
     uint64_t disk_key_id; /* the `unwritten` alert that stands for all; or 0 */
+    bool has_stored_rows; /* in this run */
     struct display_names names;
     struct alert_store alerts;
     struct behaviour_set *behaviours; /* or NULL */
@@ -81,6 +84,9 @@ struct hook {
     /* Whether a rule has reported the same; set with `rules`. */
     bool (*is_redundant)(struct rule_set *rules, const struct alert *incident,
                          bool is_resolved);
+    /* The present state of a rule's alert, unless false; set with `rules`. */
+    bool (*report_rule)(struct rule_set *rules, const struct alert_key *key,
+                        struct rule_report *report);
 };
 
 /* Passes every event to `on_event`, until its context is removed. */

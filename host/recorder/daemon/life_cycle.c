@@ -12,6 +12,7 @@
 #include "base_os.h"
 #include "change_notes.h"
 #include "remote_settings.h"
+#include "row_delivery.h"
 #include "series_role.h"
 #include "setting_keys.h"
 #include "recorder_node.h"
@@ -297,6 +298,7 @@ static void is_second(uv_timer_t *timer) {
     display_names_tick(&recorder->hook.names, &recorder->loop);
     learner_set_tick(&recorder->learners, &recorder->loop);
     event_limit_report_incidents(&recorder->hook, false);
+    recorder_end_restored_failures(recorder);
     alert_store_tick(&recorder->hook.alerts, &recorder->loop);
     group_commit_tick(&recorder->group);
     if (!recorder->is_test) {
@@ -381,20 +383,6 @@ static bool init_sources(struct recorder *recorder) {
     return true;
 }
 
-/* Nothing would end the alert of a broker, target or swarm that was removed. */
-static void end_obsolete_failure(void *context, struct alert *alert) {
-    struct recorder *recorder = context;
-    const struct settings *settings = &recorder->settings;
-    enum alert_kind kind = alert->key.kind;
-
-    if ((kind == ALERT_BROKER_LOST && settings->mqtt.url == NULL) ||
-        (kind == ALERT_STALLED && settings->join_count == 0) ||
-        (kind == ALERT_FORWARD_FAILED &&
-         !forwarders_own_alert(&recorder->forwarders, &alert->key))) {
-        alert_store_end(&recorder->hook.alerts, alert->key, wall_clock_s());
-    }
-}
-
 static bool open_notifier(struct recorder *recorder) {
     if (!recorder_add_targets(recorder)) {
         return false;
@@ -418,8 +406,9 @@ static void start_alerting(struct recorder *recorder) {
     recorder->hook.alerts.on_unsilenced = on_unsilenced;
     recorder->hook.alerts.context = recorder;
     mqtt_link_attach(recorder->mqtt, &recorder->mqtt_events);
-    alert_list_visit_active(&recorder->hook.alerts.list, end_obsolete_failure,
-                            recorder);
+    recorder->shares_state = recorder->notifier.file.has_neighbours ||
+                             row_delivery_has_other_recorder(recorder->state);
+    recorder_end_restored_failures(recorder);
     notifier_start(&recorder->notifier);
 }
 

@@ -53,6 +53,7 @@ static bool connect_for_check(struct recorder *recorder) {
 
 static bool run_check(struct recorder *recorder, struct target_check *check) {
     bool has_passed = true;
+    bool has_webhook = false;
 
     target_check_start(check, &recorder->notifier, &recorder->loop);
     while (check->is_running) {
@@ -65,6 +66,11 @@ static bool run_check(struct recorder *recorder, struct target_check *check) {
         (void)printf("%s (%s): %s%s\n", target->name, target->config.label,
                      error[0] == '\0' ? "delivered" : "failed: ", error);
         has_passed &= error[0] == '\0';
+        has_webhook |= error[0] == '\0' && strcmp(target->name, "webhook") == 0;
+    }
+    if (has_webhook) {
+        (void)puts("Check that the message has arrived: Home Assistant and "
+                   "Apprise also accept a wrong key.");
     }
     return has_passed;
 }

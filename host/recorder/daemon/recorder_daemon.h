@@ -258,8 +258,9 @@ struct recorder {
     char *state;
     unsigned last_ticks; /* in vain, since all sources are over */
     bool is_test;
-    bool is_stopped; /* somebody waits for its end */
-    bool is_again;   /* with the settings as they are now */
+    bool shares_state; /* with another recorder, as seen at the start */
+    bool is_stopped;   /* somebody waits for its end */
+    bool is_again;     /* with the settings as they are now */
     bool is_ending;
     bool is_reload_due; /* once the buffered rows can be written */
     bool is_joining;    /* again, once nothing is left of the last time */
@@ -321,6 +322,11 @@ void recorder_close(struct recorder *recorder);
  * skipped. Returns the exit status.
  */
 int cadence_scan_print(char **words);
+
+/* ==== Restored failures (restored_failures.c) ============================= */
+
+/* At the start, and once a second. */
+void recorder_end_restored_failures(struct recorder *recorder);
 
 /* ==== Notification targets (notify_setup.c) =============================== */
 

@@ -80,36 +80,73 @@ struct rule_words rule_series_words(const struct rule_set *set,
     return words;
 }
 
-static void describe_phase(const struct rule_set *set,
-                           const struct rule_series *series,
-                           char out[ALERT_RECORD_SIZE]) {
+static struct rule_report report_phase(const struct rule_set *set,
+                                       const struct rule_series *series) {
     const struct rule_setting *setting = series->rule->setting;
     const struct rule_words words = rule_series_words(set, series);
-    const char *since = UTC_TEXT(series->since_ms / 1000, SECOND);
+    struct rule_report report = {REPORT_FIRING, words.rule, words.series,
+                                 .since_s = series->since_ms / 1000,
+                                 .is_stale = series->loss != LOSS_NONE};
+    const size_t size = sizeof report.statement;
     char hint[HOOK_TEXT_SIZE];
 
     if (series->phase != RULE_FIRING) {
-        (void)snprintf(
-            out, ALERT_RECORD_SIZE, "rule %s has recovered: %s is %s",
-            words.rule, words.series,
-            setting->is_no_data ? "sending data again" : words.value);
+        report.kind = REPORT_RECOVERED;
+        (void)snprintf(report.statement, size, " is %s",
+                       setting->is_no_data ? "sending data again"
+                                           : words.value);
     } else if (series->is_placeholder) {
         const char *problem = rule_explain(series->rule, hint);
 
-        (void)snprintf(out, ALERT_RECORD_SIZE,
-                       "rule %s is firing: no data has matched it since %s: %s",
-                       words.rule, since,
+        report.series = "";
+        rule_text_copy("no data has matched it", report.statement, size);
+        (void)snprintf(report.remark, sizeof report.remark, ": %s",
                        problem != NULL ? problem : "check the device");
     } else if (setting->is_no_data) {
-        (void)snprintf(out, ALERT_RECORD_SIZE,
-                       "rule %s is firing: %s has sent no data since %s",
-                       words.rule, words.series, since);
+        rule_text_copy(" has sent no data", report.statement, size);
     } else {
-        (void)snprintf(out, ALERT_RECORD_SIZE,
-                       "rule %s is firing: %s is %s%s%s since %s (value %s)",
-                       words.rule, words.series, setting->comparison->phrase,
-                       setting->limit_text, words.unit, since, words.value);
+        (void)snprintf(report.statement, size, " is %s%s%s",
+                       setting->comparison->phrase, setting->limit_text,
+                       words.unit);
+        rule_text_copy(words.value, report.value, sizeof report.value);
     }
+    return report;
+}
+
+struct rule_report rule_series_report_end(const struct rule_set *set,
+                                          const struct rule_series *series,
+                                          const char *reason) {
+    const struct rule_words words = rule_series_words(set, series);
+    struct rule_report report = {REPORT_ENDED, words.rule,
+                                 .series = words.series};
+
+    (void)snprintf(report.remark, sizeof report.remark, ": %s", reason);
+    return report;
+}
+
+bool rule_set_report(struct rule_set *set, const struct alert_key *key,
+                     struct rule_report *report) {
+    for (size_t i = 0; i < set->rules.count; i++) {
+        const struct rule_setting *setting = set->rules.items[i].setting;
+        const struct rule_subject subject = {
+            setting->fingerprint, setting->name, key->stream, key->series};
+        const struct rule_series *series =
+            rule_state_find(&set->state, &subject);
+
+        if (series == NULL || series->rule == NULL) {
+            continue;
+        }
+        if (key->node == 0 && series->loss == LOSS_REPORTED) {
+            *report = rule_readings_report(set, series);
+            return true;
+        }
+        if (key->node == alert_hash(0, setting->name) &&
+            series->phase == RULE_FIRING) {
+            *report = report_phase(set, series);
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- alerts and events -------------------------------------------------- */
@@ -152,25 +189,23 @@ void rule_series_send(struct rule_set *set, struct rule_series *series,
                       struct hook_event event) {
     char text[HOOK_TEXT_SIZE];
 
-    rule_text_copy(event.text, text, sizeof text);
-    event.text = text;
+    event.text = rule_report_text(event.report, text);
     hook_send(set->hook, &event);
     rule_state_touch(&set->state, series);
 }
 
 static void send_phase(struct rule_set *set, struct rule_series *series,
-                       const char *text) {
+                       struct rule_report report) {
     series->is_reported = series->phase == RULE_FIRING;
     rule_series_send(set, series,
                      (struct hook_event){
                          .kind = series->is_reported ? "firing" : "recovered",
                          .key = rule_series_key(set, series),
-                         .text = text});
+                         .report = &report});
 }
 
 bool rule_series_notify(struct rule_set *set, struct rule_series *series) {
     bool is_firing = series->phase == RULE_FIRING;
-    char text[ALERT_RECORD_SIZE];
 
     /* A postponed recovery is not sent while the condition is met again. */
     if (series->phase == RULE_PENDING || is_firing == series->is_reported ||
@@ -184,8 +219,7 @@ bool rule_series_notify(struct rule_set *set, struct rule_series *series) {
                                            series->seen_s)) {
         return false;
     }
-    describe_phase(set, series, text);
-    send_phase(set, series, text);
+    send_phase(set, series, report_phase(set, series));
     return true;
 }
 
@@ -209,10 +243,10 @@ void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
     if (!rule_series_notify(set, series) &&
         event_limit_take(&set->log_quota, RECORDER_EVENTS_MAX,
                          wall_clock_s())) {
-        char text[ALERT_RECORD_SIZE];
+        const struct rule_report report = report_phase(set, series);
+        char text[HOOK_TEXT_SIZE];
 
-        describe_phase(set, series, text);
-        news("%s: %s; not sent%s", key.stream, text,
+        news("%s: %s; not sent%s", key.stream, rule_report_text(&report, text),
              hook_is_silenced(set->hook, key) ? ": silenced"
              : series->is_backlog             ? ": late row"
              : was_firing                     ? ""
@@ -231,12 +265,7 @@ void rule_series_retire(struct rule_set *set, struct rule_series *series,
     alert_store_end(&set->hook->alerts, rule_series_key(set, series),
                     wall_clock_s());
     if (series->is_reported) {
-        const struct rule_words words = rule_series_words(set, series);
-        char text[ALERT_RECORD_SIZE];
-
-        (void)snprintf(text, sizeof text, "rule %s ended for %s: %s",
-                       words.rule, words.series, reason);
-        send_phase(set, series, text);
+        send_phase(set, series, rule_series_report_end(set, series, reason));
     }
     series->rule = NULL;
     series->is_foreign = false;

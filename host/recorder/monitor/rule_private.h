@@ -7,6 +7,7 @@
 #define QRES_HOST_RULE_PRIVATE_H
 
 #include "display_names.h"
+#include "rule_report.h"
 #include "rule_set.h"
 
 /* A single burst that reaches further back is an import. */
@@ -103,6 +104,14 @@ struct alert_key rule_series_key(const struct rule_set *set,
                                  const struct rule_series *series);
 /* Raises the alert of a firing series. */
 void rule_series_list(struct rule_set *set, const struct rule_series *series);
+/* For hook->report_rule. */
+bool rule_set_report(struct rule_set *set, const struct alert_key *key,
+                     struct rule_report *report);
+/* The report of an alert that ends without a recovery. */
+struct rule_report rule_series_report_end(const struct rule_set *set,
+                                          const struct rule_series *series,
+                                          const char *reason);
+/* The text of the event comes from its report. */
 void rule_series_send(struct rule_set *set, struct rule_series *series,
                       struct hook_event event);
 /* Sends its phase. False if that is not due, or has to wait. */
@@ -126,6 +135,8 @@ bool rule_readings_cover_incident(struct rule_set *set,
 struct alert_key rule_readings_key(const struct rule_set *set,
                                    const struct rule_series *series);
 void rule_readings_list(struct rule_set *set, const struct rule_series *series);
+struct rule_report rule_readings_report(const struct rule_set *set,
+                                        const struct rule_series *series);
 /* `remark` is appended to the message. */
 void rule_readings_notify(struct rule_set *set, struct rule_series *series,
                           const char *remark);

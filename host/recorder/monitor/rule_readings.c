@@ -53,49 +53,58 @@ void rule_readings_list(struct rule_set *set,
 }
 
 static void send_event(struct rule_set *set, struct rule_series *series,
-                       const char *kind, const char *text) {
+                       const char *kind, const struct rule_report *report) {
     const struct hook_event event = {
-        .kind = kind, .key = rule_readings_key(set, series), .text = text};
+        .kind = kind, .key = rule_readings_key(set, series), .report = report};
+    char text[HOOK_TEXT_SIZE];
 
     if (hook_is_silenced(set->hook, event.key)) {
-        news("%s: %s; not sent: silenced", event.key.stream, text);
+        news("%s: %s; not sent: silenced", event.key.stream,
+             rule_report_text(report, text));
     } else {
         rule_series_send(set, series, event);
     }
 }
 
+struct rule_report rule_readings_report(const struct rule_set *set,
+                                        const struct rule_series *series) {
+    const struct rule_words words = rule_series_words(set, series);
+    struct rule_report report = {REPORT_NO_READINGS, words.rule, words.series,
+                                 .since_s = rule_readings_since_s(series),
+                                 .is_stale = true};
+
+    (void)snprintf(report.statement, sizeof report.statement,
+                   " has had no %svalue",
+                   series->unknown_s != 0 ? "valid " : "");
+    rule_text_copy(words.value[0] != '\0' ? words.value : "unknown",
+                   report.value, sizeof report.value);
+    return report;
+}
+
 void rule_readings_notify(struct rule_set *set, struct rule_series *series,
                           const char *remark) {
-    const struct rule_words words = rule_series_words(set, series);
-    char text[ALERT_RECORD_SIZE];
+    struct rule_report report = rule_readings_report(set, series);
 
-    (void)snprintf(text, sizeof text,
-                   "rule %s has no readings: %s has had no %svalue since %s "
-                   "(last value %s)%s",
-                   words.rule, words.series,
-                   series->unknown_s != 0 ? "valid " : "",
-                   UTC_TEXT(rule_readings_since_s(series), SECOND),
-                   words.value[0] != '\0' ? words.value : "unknown", remark);
-    send_event(set, series, "missing", text);
+    rule_text_copy(remark, report.remark, sizeof report.remark);
+    send_event(set, series, "missing", &report);
 }
 
 void rule_readings_end_loss(struct rule_set *set, struct rule_series *series,
                             const char *reason) {
     if (series->loss == LOSS_REPORTED) {
         const struct rule_words words = rule_series_words(set, series);
-        char text[ALERT_RECORD_SIZE];
+        struct rule_report report = {REPORT_READINGS_AGAIN, words.rule,
+                                     .series = words.series};
 
         if (reason != NULL) {
-            (void)snprintf(text, sizeof text, "rule %s ended for %s: %s",
-                           words.rule, words.series, reason);
+            report = rule_series_report_end(set, series, reason);
         } else {
-            (void)snprintf(text, sizeof text,
-                           "rule %s has readings again: %s is %s", words.rule,
-                           words.series, words.value);
+            (void)snprintf(report.statement, sizeof report.statement, " is %s",
+                           words.value);
         }
         alert_store_end(&set->hook->alerts, rule_readings_key(set, series),
                         wall_clock_s());
-        send_event(set, series, "healthy", text);
+        send_event(set, series, "healthy", &report);
     }
     if (series->rule != NULL) {
         series->rule->lost_count -= series->loss != LOSS_NONE;

@@ -209,6 +209,7 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
         set->on_sample = rule_series_put;
         hook->rules = settings->rules != NULL ? set : NULL;
         hook->is_redundant = rule_readings_cover_incident;
+        hook->report_rule = rule_set_report;
         restore_state(set, path);
     }
     confirm_foreign_alerts(set, true);

@@ -1,9 +1,9 @@
 /*
  * message_text.c: words an event for the person who is notified.
  *
- * Module: recorder/notify. Spec: spec/notification-targets.md 1. It starts from
- * the text of the log, because that is all that restored alerts and the hourly
- * check provide. A text of an unexpected form still arrives whole.
+ * Module: recorder/notify. Spec: spec/notification-targets.md 1. Rules and
+ * incidents are worded from their parts. Other events, and the reasons that
+ * detectors give, are sentences in which it replaces names and times.
  */
 #include "message_text.h"
 
@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "hook.h"
+#include "rule_report.h"
 #include "text_time.h"
 #include "utf8.h"
 #include "visible.h"
@@ -34,6 +34,7 @@ struct message_draft {
     struct display_name subject;
     struct prose title;
     struct prose body;
+    struct prose line;
 };
 
 /* ---- text --------------------------------------------------------------- */
@@ -92,15 +93,19 @@ static const char *skip_start(const char *text, const char *start) {
                                                     : NULL;
 }
 
-/* The first `mark` before `end`; or `end`. */
-static const char *find_before(const char *text, const char *end,
-                               const char *mark) {
-    const char *found = strstr(text, mark);
-
-    return found != NULL && found < end ? found : end;
-}
-
 /* ---- times -------------------------------------------------------------- */
+
+static const char *format_local_time(int64_t time_s, char out[PIECE_SIZE]) {
+    const time_t time = (time_t)time_s;
+    struct tm local;
+
+    tzset();
+    if (localtime_r(&time, &local) == NULL ||
+        strftime(out, PIECE_SIZE, "%a %d %b %H:%M %Z", &local) == 0) {
+        (void)snprintf(out, PIECE_SIZE, "%s", UTC_TEXT(time_s, SECOND));
+    }
+    return out;
+}
 
 /* These return the number of bytes that `out` replaces, or 0. */
 
@@ -108,8 +113,6 @@ static size_t localise_time(const char *text, char out[PIECE_SIZE]) {
     char iso[] = "2026-12-20T10:00:00Z"; /* as long as "2026-12-20 10:00 UTC" */
     const size_t size = strlen(iso);
     struct qres_moment moment;
-    struct tm local;
-    time_t time_s;
 
     if (strnlen(text, size) != size) {
         return 0;
@@ -121,12 +124,8 @@ static size_t localise_time(const char *text, char out[PIECE_SIZE]) {
         qres_moment_is_far(&moment)) {
         return 0;
     }
-    time_s = (time_t)(qres_moment_utc(&moment) / 1000000000);
-    tzset();
-    return localtime_r(&time_s, &local) != NULL &&
-                   strftime(out, PIECE_SIZE, "%a %d %b %H:%M %Z", &local) != 0
-               ? size
-               : 0;
+    (void)format_local_time(qres_moment_utc(&moment) / 1000000000, out);
+    return size;
 }
 
 static size_t round_duration(const char *text, char out[PIECE_SIZE]) {
@@ -162,31 +161,31 @@ static void put_with_local_times(struct prose *out, const char *text,
     }
 }
 
-static void put_event_time(struct message_draft *draft, const char *label) {
-    const char *utc = UTC_TEXT(draft->event->time_ms / 1000, SECOND);
+static void put_time_line(struct prose *out, const char *label,
+                          int64_t time_s) {
+    char time[PIECE_SIZE];
 
-    begin_line(&draft->body, label);
-    put_with_local_times(&draft->body, utc, strchr(utc, '\0'));
+    begin_line(out, label);
+    put_words(out, format_local_time(time_s, time));
 }
 
 /* ---- names and units ---------------------------------------------------- */
 
 /* Replaces the first mention of the event's series with its display name. */
-static void put_with_name(const struct message_draft *draft, struct prose *out,
-                          const char *text, const char *end) {
+static void put_with_name(const struct message_draft *draft,
+                          struct prose *out) {
     const char *series = draft->event->series;
+    const char *text = draft->event->text;
+    /* The name of a column can be any word, so only a key is certain. */
     const char *found =
-        series[0] != '\0' ? find_before(text, end, series) : end;
+        strchr(series, '{') != NULL ? strstr(text, series) : NULL;
 
-    /* The name of a column can be any word, so only its place identifies it. */
-    if (found != end &&
-        (strchr(series, '{') != NULL ||
-         (found == text && draft->event->class == NOTIFY_RULE))) {
+    if (found != NULL) {
         put_with_local_times(out, text, found);
         put_words(out, draft->subject.name);
         text = found + strlen(series);
     }
-    put_with_local_times(out, text, end);
+    put_with_local_times(out, text, strchr(text, '\0'));
 }
 
 /* The first number of a finding is a reading, unless a noun follows it. */
@@ -212,157 +211,100 @@ static void put_with_unit(struct prose *out, const char *text,
 
 /* ---- rules -------------------------------------------------------------- */
 
-/* The parts of "rule NAME VERB SERIES CONDITION". */
-struct rule_parts {
-    const char *verb;
-    const char *series;
-    const char *heading; /* of the title */
-};
+static void word_rule_title(struct message_draft *draft,
+                            const struct rule_report *report) {
+    static const char *const headings[] = {[REPORT_FIRING] = "",
+                                           [REPORT_RECOVERED] = "Recovered: ",
+                                           [REPORT_NO_READINGS] = "",
+                                           [REPORT_READINGS_AGAIN] =
+                                               "Reporting again: ",
+                                           [REPORT_ENDED] = "Rule ended: "};
 
-/* After any end but a recovery, the freezer can still be warm. */
-static bool split_rule(const struct notification *event,
-                       struct rule_parts *parts) {
-    static const char *const verbs[][2] = {
-        {" is firing: ", ""},
-        {" has recovered: ", "Recovered: "},
-        {" has no readings: ", ""},
-        {" has readings again: ", "Reporting again: "},
-        {" ended for ", "Rule ended: "}};
-
-    *parts = (struct rule_parts){.verb = strchr(event->text, '\0')};
-    for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++) {
-        const char *verb = find_before(event->text, parts->verb, verbs[i][0]);
-
-        if (verb != parts->verb) {
-            *parts = (struct rule_parts){verb, verb + strlen(verbs[i][0]),
-                                         verbs[i][1]};
-        }
+    if (report->series[0] == '\0') {
+        put_words(&draft->title, "No data for the rule ");
+        put_words(&draft->title, report->rule);
+    } else {
+        put_words(&draft->title, headings[report->kind]);
+        put_words(&draft->title, draft->subject.name);
+        put_words(&draft->title, report->statement);
     }
-    return event->class == NOTIFY_RULE && parts->series != NULL;
 }
 
-/* The condition of a start ends with " since TIME[ (value VALUE)]". */
-static bool word_rule(struct message_draft *draft) {
-    const struct notification *event = draft->event;
-    const char *end = strchr(event->text, '\0');
-    struct rule_parts parts;
-    const char *condition = split_rule(event, &parts)
-                                ? skip_start(parts.series, event->series)
-                                : NULL;
-    const char *value;
-    const char *since;
+static void word_rule(struct message_draft *draft,
+                      const struct rule_report *report) {
+    const char *name = report->series[0] != '\0' ? draft->subject.name : "";
+    struct prose *body = &draft->body;
+    char sentence[ALERT_RECORD_SIZE];
+    char since[PIECE_SIZE];
 
-    if (condition == NULL || condition == parts.series) {
-        return false;
-    }
-    value = event->is_end || end[-1] != ')'
-                ? end
-                : find_before(condition, end, " (value ");
-    since = event->is_end ? end : find_before(condition, value, " since ");
-    put_words(&draft->title, parts.heading);
-    put_with_name(draft, &draft->title, parts.series,
-                  *condition == ':' ? condition : since);
-    if (value != end && since != value) {
-        put_words(&draft->body, draft->subject.name);
-        put_words(&draft->body, ": ");
-        put_span(&draft->body, value + strlen(" (value "), end - 1);
-        begin_line(&draft->body, "Since ");
-        put_with_local_times(&draft->body, since + strlen(" since "), value);
+    rule_report_join(report, name, format_local_time(report->since_s, since),
+                     sentence);
+    put_words(&draft->line, sentence);
+    word_rule_title(draft, report);
+    put_words(body, name);
+    if (report->value[0] != '\0') {
+        put_words(body, report->is_stale ? ": no readings, last value " : ": ");
+        put_words(body, report->value);
     } else {
-        put_with_name(draft, &draft->body, parts.series, end);
+        put_words(body, report->statement);
     }
-    if (since == end) {
-        put_event_time(draft, "At ");
+    put_words(body, report->remark);
+    if (rule_report_is_start(report)) {
+        put_time_line(body, "Since ", report->since_s);
+    } else {
+        put_time_line(body, "At ", draft->event->time_ms / 1000);
     }
-    begin_line(&draft->body, "Rule: ");
-    put_span(&draft->body, event->text + strlen("rule "), parts.verb);
-    return true;
+    begin_line(body, "Rule: ");
+    put_words(body, report->rule);
 }
 
 /* ---- incidents ---------------------------------------------------------- */
 
-/* The parts of "... incident on device {KEY} since TIME: [FIELD: ]REASON". */
-struct incident_parts {
-    const char *time;
-    const char *finding;
-    const char *reason;
-    struct display_name subject;
-};
+static void begin_incident_line(struct message_draft *draft, int64_t start_s,
+                                const char *field) {
+    struct prose *line = &draft->line;
+    char since[PIECE_SIZE];
 
-static bool split_incident(const struct message_draft *draft,
-                           struct incident_parts *parts) {
-    const struct notification *event = draft->event;
-    const char *device = strstr(event->text, event->series);
-    const char *since = device != NULL
-                            ? strstr(device + strlen(event->series), " since ")
-                            : NULL;
-    const char *colon = since != NULL ? strstr(since, ": ") : NULL;
-    const char *clause_end;
-    char series[2 * HOOK_TEXT_SIZE];
-
-    if (event->class != NOTIFY_INCIDENT || colon == NULL) {
-        return false;
+    put_words(line, draft->event->is_end ? "resolved: incident" : "incident");
+    if (draft->event->series[0] != '\0') {
+        put_words(line, " on device ");
+        put_words(line, draft->subject.name);
     }
-    *parts = (struct incident_parts){since + strlen(" since "), colon + 2,
-                                     colon + 2, draft->subject};
-    clause_end = parts->finding + strcspn(parts->finding, ";");
-    colon = find_before(parts->finding, clause_end, ": ");
-    if (colon != clause_end) {
-        (void)snprintf(series, sizeof series, "%.*s%s",
-                       (int)(colon - parts->finding), parts->finding,
-                       event->series);
-        display_name_find(draft->names, event->stream, series, &parts->subject);
-        parts->reason = colon + 2;
-    }
-    return true;
+    put_words(line, " since ");
+    put_words(line, format_local_time(start_s, since));
+    put_words(line, ": ");
+    put_words(line, field);
+    put_words(line, field[0] != '\0' ? ": " : "");
 }
 
-/* Only the text names the node of a neighbourhood. */
-static bool word_incident(struct message_draft *draft) {
-    struct incident_parts parts;
+static void word_incident(struct message_draft *draft,
+                          const struct alert *alert) {
+    const struct notification *event = draft->event;
+    struct incident_report report;
+    struct display_name subject;
+    char series[2 * ALERT_TEXT_SIZE];
+    const char *unit;
 
-    if (!split_incident(draft, &parts) ||
-        find_before(draft->event->text, parts.time, "incident on node ") !=
-            parts.time) {
-        return false;
+    incident_describe(alert, &report);
+    (void)snprintf(series, sizeof series, "%s%s", report.column, event->series);
+    display_name_find(draft->names, event->stream, series, &subject);
+    unit = report.is_outage ? "" : subject.unit;
+    begin_incident_line(draft, alert->start_s, subject.field);
+    put_with_unit(&draft->line, report.reason, unit);
+    put_words(&draft->title, event->is_end      ? "Resolved: "
+                             : report.is_outage ? "No data from "
+                                                : "Check ");
+    put_words(&draft->title, subject.name);
+    put_words(&draft->body, subject.name);
+    put_words(&draft->body, event->is_end ? " had this problem: " : ": ");
+    put_with_unit(&draft->body, report.reason, unit);
+    put_time_line(&draft->body, "Since ", alert->start_s);
+    if (event->is_end) {
+        put_time_line(&draft->body, "Resolved ", event->time_ms / 1000);
     }
-    put_words(&draft->title, draft->event->is_end ? "Resolved: "
-                             : skip_start(parts.reason, "no data") != NULL
-                                 ? "No data from "
-                                 : "Check ");
-    put_words(&draft->title, parts.subject.name);
-    put_words(&draft->body, parts.subject.name);
-    put_words(&draft->body,
-              draft->event->is_end ? " had this problem: " : ": ");
-    put_with_unit(&draft->body, parts.reason, parts.subject.unit);
-    begin_line(&draft->body, "Since ");
-    put_with_local_times(&draft->body, parts.time, parts.finding - 2);
-    if (draft->event->is_end) {
-        put_event_time(draft, "Resolved ");
-    }
-    return true;
 }
 
 /* ---- any event ---------------------------------------------------------- */
-
-static void put_sentence(struct message_draft *draft) {
-    const char *text = draft->event->text;
-    struct prose *out = &draft->body;
-    struct incident_parts parts;
-    struct rule_parts rule;
-
-    if (split_rule(draft->event, &rule)) {
-        put_span(out, text, rule.series);
-        put_with_name(draft, out, rule.series, strchr(text, '\0'));
-    } else if (split_incident(draft, &parts)) {
-        put_with_name(draft, out, text, parts.finding);
-        put_words(out, parts.subject.field);
-        put_words(out, parts.subject.field[0] != '\0' ? ": " : "");
-        put_with_unit(out, parts.reason, parts.subject.unit);
-    } else {
-        put_with_name(draft, out, text, strchr(text, '\0'));
-    }
-}
 
 static void word_title(struct message_draft *draft) {
     static const char *const titles[][2] = {
@@ -390,15 +332,20 @@ static void word_title(struct message_draft *draft) {
     put_words(&draft->title, draft->subject.name);
 }
 
-static void word_other(struct message_draft *draft) {
+static void word_other(struct message_draft *draft, const char *title) {
     const struct notification *event = draft->event;
     char *first = draft->body.at;
     char host[256] = "";
 
-    word_title(draft);
-    put_sentence(draft);
+    if (title != NULL) {
+        put_words(&draft->title, title);
+    } else {
+        word_title(draft);
+    }
+    put_with_name(draft, &draft->line);
+    put_with_name(draft, &draft->body);
     *first = (char)toupper((unsigned char)*first);
-    put_event_time(draft, "At ");
+    put_time_line(&draft->body, "At ", event->time_ms / 1000);
     if (event->class == NOTIFY_FAILURE || event->class == NOTIFY_NOTICE) {
         (void)gethostname(host, sizeof host - 1);
         begin_line(&draft->body, "Recorder: ");
@@ -406,26 +353,25 @@ static void word_other(struct message_draft *draft) {
     }
 }
 
-void message_write_line(const struct display_names *names,
-                        const struct notification *event,
-                        char line[NOTIFICATION_MESSAGE_SIZE]) {
-    struct message_draft draft = {
-        names, event, .body = begin_prose(line, NOTIFICATION_MESSAGE_SIZE)};
-
-    display_name_find(names, event->stream, event->series, &draft.subject);
-    put_sentence(&draft);
-}
-
 void message_compose(const struct display_names *names,
-                     const struct notification *event,
-                     char title[NOTIFICATION_TITLE_SIZE],
-                     char message[NOTIFICATION_MESSAGE_SIZE]) {
+                     const struct hook_event *source,
+                     struct notification *event, struct message_texts *texts) {
+    const struct alert *alert = source->alert;
     struct message_draft draft = {
-        names, event, .title = begin_prose(title, TITLE_SHOWN_SIZE),
-        .body = begin_prose(message, NOTIFICATION_MESSAGE_SIZE)};
+        names, event, .title = begin_prose(texts->title, TITLE_SHOWN_SIZE),
+        .body = begin_prose(texts->message, sizeof texts->message),
+        .line = begin_prose(texts->line, sizeof texts->line)};
 
     display_name_find(names, event->stream, event->series, &draft.subject);
-    if (!word_rule(&draft) && !word_incident(&draft)) {
-        word_other(&draft);
+    if (source->report != NULL) {
+        word_rule(&draft, source->report);
+    } else if (alert != NULL && alert->key.kind == ALERT_INCIDENT &&
+               alert->key.node == 0) {
+        word_incident(&draft, alert);
+    } else {
+        word_other(&draft, source->title);
     }
+    event->title = texts->title;
+    event->message = texts->message;
+    event->line = texts->line;
 }

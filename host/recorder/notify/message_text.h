@@ -6,20 +6,22 @@
 #ifndef QRES_HOST_MESSAGE_TEXT_H
 #define QRES_HOST_MESSAGE_TEXT_H
 
+#include "hook.h"
 #include "notification.h"
 
-struct display_names;
+/* They are valid UTF-8, and text of devices adds no line to them. */
+struct message_texts {
+    char title[NOTIFICATION_TITLE_SIZE];
+    char message[NOTIFICATION_MESSAGE_SIZE];
+    char line[NOTIFICATION_MESSAGE_SIZE];
+};
 
-/* The results are valid UTF-8, and text of devices adds no line to them. */
-
-/* The text of the log, with the display name of the series and local times. */
-void message_write_line(const struct display_names *names,
-                        const struct notification *event,
-                        char line[NOTIFICATION_MESSAGE_SIZE]);
-
+/*
+ * Writes the texts, and points the notification to them. Of `source`, it reads
+ * only the optional report, alert and title.
+ */
 void message_compose(const struct display_names *names,
-                     const struct notification *event,
-                     char title[NOTIFICATION_TITLE_SIZE],
-                     char message[NOTIFICATION_MESSAGE_SIZE]);
+                     const struct hook_event *source,
+                     struct notification *event, struct message_texts *texts);
 
 #endif

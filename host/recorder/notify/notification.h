@@ -28,6 +28,7 @@ struct notification {
     const char *text;    /* as in the log */
     const char *title;   /* for people */
     const char *message; /* likewise; may have several lines */
+    const char *line;    /* likewise, as one sentence */
 };
 
 enum delivery_outcome {
@@ -49,6 +50,8 @@ struct delivery {
      * interrupts the attempt, the next one receives that here; otherwise 0.
      */
     int process;
+    /* Set before on_done(): the receiver wants no request for so long. */
+    unsigned pause_s;
 };
 
 /* A back end. Its functions run on the loop, and must not block. */

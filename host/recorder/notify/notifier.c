@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base_platform.h"
-#include "message_text.h"
+#include "rule_report.h"
 #include "settings.h"
 #include "state_paths.h"
 #include "wall_clock.h"
@@ -71,8 +71,7 @@ static void queue_notification(struct notifier *notifier,
     const struct event_pair *pair = event_pair_find(event->kind);
     struct notify_file *file = &notifier->file;
     char stream[STREAM_NAME_SIZE];
-    char title[NOTIFICATION_TITLE_SIZE];
-    char message[NOTIFICATION_MESSAGE_SIZE];
+    struct message_texts texts;
     struct notify_entry model = {
         {.time_ms = (int64_t)(wall_clock_us() / 1000),
          .class = hook_event_class(event),
@@ -80,9 +79,7 @@ static void queue_notification(struct notifier *notifier,
          .kind = event->kind,
          .stream = hook_name_stream(event->key.stream, stream),
          .series = event->key.series != NULL ? event->key.series : "",
-         .text = event->text,
-         .title = title,
-         .message = message},
+         .text = event->text},
         .sent_s = wall_clock_s(),
         .waiting = targets & notify_queue_route(&notifier->queue,
                                                 hook_event_class(event)),
@@ -92,8 +89,10 @@ static void queue_notification(struct notifier *notifier,
     if (model.waiting == 0) {
         return;
     }
-    message_compose(&notifier->hook->names, &model.notification, title,
-                    message);
+    message_compose(&notifier->hook->names, event, &model.notification, &texts);
+    if (event->reach == EVENT_REDUNDANT) { /* its reminders would reach all */
+        model.notification.class = NOTIFY_NOTICE;
+    }
     identify_entry(notifier, event, pair->end, &model);
     if (notify_queue_add(&notifier->queue, &model) == NULL) {
         news("cannot queue the %s notification: out of memory", event->kind);
@@ -178,20 +177,71 @@ static bool wants_reminders(const struct notifier *notifier,
                             const struct alert *alert) {
     const struct alert_marks *marks = &notifier->hook->alerts.marks;
 
+    /* This recorder would never see the alert of another one's rule end. */
     return notifier->repeat_s != 0 &&
+           (alert->key.kind != ALERT_RULE || alert->is_confirmed) &&
            alert_marks_find(marks, alert_id(alert)) == NULL &&
            alert_marks_cover(marks, alert) == NULL;
 }
 
-static void review_alert(void *context, struct alert *alert) {
-    struct notifier *notifier = context;
+/* The entry that reminders of an active alert repeat; or NULL. */
+static struct notify_entry *find_start(struct notifier *notifier,
+                                       const struct alert *alert) {
     struct notify_entry *entry =
         notify_queue_find(&notifier->queue, identify_subject(alert));
+
+    return entry != NULL && !entry->notification.is_end &&
+                   notify_entry_is_alert(entry)
+               ? entry
+               : NULL;
+}
+
+bool notifier_has_reported(struct notifier *notifier,
+                           const struct alert *alert) {
+    return find_start(notifier, alert) != NULL;
+}
+
+struct reminder_search {
+    const struct hook *hook;
+    struct outgoing_notification *out;
+};
+
+static void update_reminder(void *context, struct alert *alert) {
+    const struct reminder_search *search = context;
+    const struct hook *hook = search->hook;
+    struct outgoing_notification *out = search->out;
+    struct rule_report report;
+
+    if (alert->key.kind == ALERT_RULE &&
+        strcmp(alert->key.series, out->notification.series) == 0 &&
+        alert_id(alert) == out->notification.alert_id &&
+        hook->report_rule(hook->rules, &alert->key, &report)) {
+        out->notification.text = rule_report_text(&report, out->text);
+        message_compose(&hook->names, &(struct hook_event){.report = &report},
+                        &out->notification, &out->texts);
+    }
+}
+
+void notifier_prepare(struct notifier *notifier,
+                      const struct notify_entry *entry,
+                      struct outgoing_notification *out) {
+    struct reminder_search search = {notifier->hook, out};
+
+    out->notification = entry->notification;
+    if (entry->notification.repeat != 0 && !entry->notification.is_end &&
+        notifier->hook->rules != NULL) {
+        alert_list_visit_active(&notifier->hook->alerts.list, update_reminder,
+                                &search);
+    }
+}
+
+static void review_alert(void *context, struct alert *alert) {
+    struct notifier *notifier = context;
+    struct notify_entry *entry = find_start(notifier, alert);
     int64_t now_s = wall_clock_s();
     unsigned targets;
 
-    if (entry == NULL || entry->notification.is_end ||
-        !notify_entry_is_alert(entry)) {
+    if (entry == NULL) {
         return;
     }
     entry->is_active = true;
@@ -227,8 +277,8 @@ static void adopt_alert(void *context, struct alert *alert) {
     struct notifier *notifier = context;
     const struct alert_store *store = &notifier->hook->alerts;
 
-    if (alert->key.kind == ALERT_RULE && alert->is_confirmed &&
-        store->on_unsilenced != NULL && wants_reminders(notifier, alert) &&
+    if (alert->key.kind == ALERT_RULE && store->on_unsilenced != NULL &&
+        wants_reminders(notifier, alert) &&
         notify_queue_find(&notifier->queue, identify_subject(alert)) == NULL) {
         store->on_unsilenced(store->context, alert);
     }

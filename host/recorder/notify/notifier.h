@@ -7,6 +7,7 @@
 #define QRES_HOST_NOTIFIER_H
 
 #include "hook.h"
+#include "message_text.h"
 #include "notify_queue.h"
 
 struct settings;
@@ -21,6 +22,8 @@ struct notifier_target {
     unsigned running;
     bool has_failed;      /* its last attempt has */
     bool has_overflowed;  /* since it last had nothing waiting */
+    bool refuses_ends;    /* it gave up on the last end of a rule */
+    uint64_t resume_ms;   /* of all attempts, after it has asked for a pause */
     uint64_t probe_ms;    /* the earliest next retry while it fails */
     uint64_t progress_ms; /* monotonic: when it was last idle or successful */
     int64_t logged_s;
@@ -74,11 +77,25 @@ void notifier_start(struct notifier *notifier);
 void notifier_tick(struct notifier *notifier);
 /* Whether a recorder whose input has ended should wait for deliveries. */
 bool notifier_is_busy(const struct notifier *notifier);
+/* Whether the start of an active alert was queued, also in an earlier run. */
+bool notifier_has_reported(struct notifier *notifier,
+                           const struct alert *alert);
 /* Gives deliveries a few seconds. The rest wait for the next start. */
 void notifier_stop(struct notifier *notifier, bool is_reloading);
 /* After the loop has ended. */
 void notifier_close(struct notifier *notifier);
 
+/* A copy of a notification, with room for other texts. */
+struct outgoing_notification {
+    struct notification notification;
+    struct message_texts texts;
+    char text[HOOK_TEXT_SIZE];
+};
+
+/* What to send for an entry. The reminder of a rule gets the present value. */
+void notifier_prepare(struct notifier *notifier,
+                      const struct notify_entry *entry,
+                      struct outgoing_notification *out);
 /* Serves the targets in the next turn of the loop. */
 void notifier_wake(struct notifier *notifier);
 /* Changes and saves the targets that await an entry, which may free it. */

@@ -17,6 +17,8 @@
 #define HANGING_MS       600000
 #define REAL_WAIT_MIN_MS 5000 /* $QRES_CLOCK makes no target faster */
 #define REJECTION_MAX    3
+#define LATEST_REJECTION_MAX                                                   \
+    288                     /* about a day, to correct the URL or a proxy */
 #define SUSPECT_ATTEMPTS 16 /* about an hour */
 #define LOG_INTERVAL_S   600
 
@@ -118,6 +120,11 @@ static void finish_entry(struct notifier_target *target,
     target->has_overflowed &= lane_of(target)->waiting_count != 0;
 }
 
+static bool ends_rule_alert(const struct notify_entry *entry) {
+    return entry->notification.class == NOTIFY_RULE &&
+           entry->notification.is_end;
+}
+
 static void give_up(struct notifier_target *target, struct notify_entry *entry,
                     const char *reason) {
     char problem[NOTIFY_PROBLEM_SIZE];
@@ -127,6 +134,7 @@ static void give_up(struct notifier_target *target, struct notify_entry *entry,
                    "%.180s",
                    entry->notification.kind, entry->notification.stream,
                    entry->progress[target->lane].attempts, reason);
+    target->refuses_ends |= ends_rule_alert(entry);
     finish_entry(target, entry);
     target->dropped_count++;
     target->logged_s = 0;
@@ -138,6 +146,7 @@ static void settle_success(struct notifier_target *target,
                            struct notify_entry *entry) {
     struct notify_entry *earlier;
 
+    target->refuses_ends &= !ends_rule_alert(entry);
     target->delivered_count++;
     target->delivered_s = wall_clock_s();
     target->progress_ms = monotonic_ms();
@@ -167,15 +176,21 @@ static bool add_strike(const struct notify_attempt *attempt) {
              each != NULL && !progress->is_extra; each = each->later) {
             each->progress[target->lane].strikes++;
         }
+        /* A script such as `[ "$1" = firing ] && notify` fails at every end. */
         return progress->strikes >= attempt_max ||
-
-               (attempt->is_cancelled && entry->later != NULL);
+               (entry->later != NULL &&
+                (attempt->is_cancelled ||
+                 (target->refuses_ends && ends_rule_alert(entry))));
+    }
+    if (attempt->delivery.pause_s != 0) {
+        return false;
     }
     /* A target that accepts all but this one has in effect rejected it. */
     progress->strikes += attempt->outcome == DELIVERY_REJECTED ||
                          (progress->attempts > SUSPECT_ATTEMPTS &&
                           !target->has_failed && entry->later != NULL);
-    return progress->strikes >= REJECTION_MAX;
+    return progress->strikes >=
+           (entry->later != NULL ? REJECTION_MAX : LATEST_REJECTION_MAX);
 }
 
 /* Unlimited retries write nothing, however long the target is down. */
@@ -204,7 +219,12 @@ static uint64_t choose_retry_ms(const struct target_type *type,
 static void settle_failure(const struct notify_attempt *attempt) {
     struct notifier_target *target = attempt->target;
     struct notify_progress *progress = &attempt->entry->progress[target->lane];
+    uint64_t resume_ms =
+        target->notifier->now_ms + UINT64_C(1000) * attempt->delivery.pause_s;
 
+    if (resume_ms > target->resume_ms) {
+        target->resume_ms = resume_ms;
+    }
     target->failed_count++;
     progress->process = 0;
     if (add_strike(attempt)) {
@@ -283,17 +303,19 @@ static void start_attempt(struct notifier_target *target,
     struct notify_progress *progress = &entry->progress[target->lane];
     struct notify_attempt **link = &target->attempts;
     struct notify_attempt *attempt = malloc(sizeof *attempt);
+    struct outgoing_notification outgoing;
 
     if (attempt == NULL) {
         note_problem(target, "out of memory");
         return;
     }
-    *attempt =
-        (struct notify_attempt){{&entry->notification, progress->attempts + 1,
-                                 on_attempt_done, attempt, progress->process},
-                                target,
-                                entry,
-                                .start_ms = monotonic_ms()};
+    *attempt = (struct notify_attempt){{.attempt = progress->attempts + 1,
+                                        .on_done = on_attempt_done,
+                                        .context = attempt,
+                                        .process = progress->process},
+                                       target,
+                                       entry,
+                                       .start_ms = monotonic_ms()};
     while (*link != NULL) {
         link = &(*link)->next;
     }
@@ -309,7 +331,10 @@ static void start_attempt(struct notifier_target *target,
         return;
     }
     progress->attempts++;
+    notifier_prepare(target->notifier, entry, &outgoing);
+    attempt->delivery.notification = &outgoing.notification;
     type->send(target->config.context, &attempt->delivery);
+    attempt->delivery.notification = NULL;
     progress->process = attempt->delivery.process;
     save_progress(target, entry);
 }
@@ -374,7 +399,12 @@ uint64_t notifier_target_send(struct notifier_target *target) {
     if (lane_of(target)->waiting_count == target->running) {
         return UINT64_MAX;
     }
-    send_classes(target, NOTIFY_ALERTS, running_max, &retry);
+    if (now_ms < target->resume_ms) {
+        return target->resume_ms;
+    }
+    send_classes(target, 1u << NOTIFY_RULE, running_max, &retry);
+    send_classes(target, NOTIFY_ALERTS & ~(1u << NOTIFY_RULE), running_max,
+                 &retry);
     send_classes(target, ~NOTIFY_ALERTS, (running_max + 1) / 2, &retry);
     if (retry == NULL || target->running == running_max) {
         return UINT64_MAX;

@@ -125,6 +125,7 @@ static void adopt_slot(struct notify_file *file, unsigned slot) {
                    : QRES_E_STATE;
 
     if (lock == QRES_E_STATE) {
+        file->has_neighbours |= !is_vacant(path);
         return;
     }
     /* A read-only disk prevents the lock, but must not prevent delivery. */

@@ -50,7 +50,8 @@ static struct notify_entry *copy_entry(const struct notify_entry *model,
                                        size_t lane_count) {
     struct notification moved = model->notification;
     const char **texts[] = {&moved.kind, &moved.stream, &moved.series,
-                            &moved.text, &moved.title,  &moved.message};
+                            &moved.text, &moved.title,  &moved.message,
+                            &moved.line};
     size_t size = sizeof *model + lane_count * sizeof model->progress[0];
     struct notify_entry *entry;
     char *space;

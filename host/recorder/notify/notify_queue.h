@@ -127,7 +127,8 @@ struct notify_file {
     uint64_t size;
     uint64_t compacted_size;
     uint64_t retry_ms;
-    bool is_stale; /* it lacks changes */
+    bool is_stale;       /* it lacks changes */
+    bool has_neighbours; /* the queues of other recorders, at the start */
     bool has_warned;
     bool needs_sync;
     bool is_syncing;

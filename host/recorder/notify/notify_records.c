@@ -17,7 +17,7 @@
 
 #define CHECKSUM_SIZE 9 /* with its space */
 #define NUMBER_MAX    10
-#define STRING_MAX    6
+#define STRING_MAX    7
 
 enum record_type { OWNER, TARGET, ENTRY, STATE, ATTEMPT, RECORD_TYPE_COUNT };
 enum { FLAG_END = 1, FLAG_SINGLE = 2 };
@@ -28,7 +28,7 @@ static const struct {
     size_t string_count;
 } layouts[RECORD_TYPE_COUNT] = {{"owner", 2, 0},
                                 {"target", 3, 1},
-                                {"entry", 10, 6},
+                                {"entry", 10, 7},
                                 {"state", 5, 0},
                                 {"attempt", 6, 0}};
 
@@ -96,7 +96,7 @@ int notify_print_entry(const struct notify_entry *entry,
          (uint64_t)own->time_ms, own->class,
          (own->is_end ? FLAG_END : 0u) | (entry->is_single ? FLAG_SINGLE : 0u)},
         {own->kind, own->stream, own->series, own->text, own->title,
-         own->message}};
+         own->message, own->line}};
 
     return print_record(&record, out);
 }
@@ -174,7 +174,7 @@ static bool parse_record(char *line, struct queue_record *record) {
     char *fields[NUMBER_MAX + STRING_MAX];
     size_t count;
 
-    *record = (struct queue_record){OWNER, {0}, {"", "", "", "", "", ""}};
+    *record = (struct queue_record){OWNER, {0}, {"", "", "", "", "", "", ""}};
     if (!alert_split(line, fields, 2)) {
         return false;
     }
@@ -279,7 +279,8 @@ static struct notify_entry *load_entry(struct notify_queue *queue,
          .series = record->strings[2],
          .text = record->strings[3],
          .title = record->strings[4],
-         .message = record->strings[5]},
+         .message = record->strings[5],
+         .line = record->strings[6]},
         .subject = numbers[0],
         .serial = numbers[1],
         .is_single = (numbers[9] & FLAG_SINGLE) != 0};

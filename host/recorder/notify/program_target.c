@@ -14,7 +14,6 @@
 #include "base_cli.h"
 #include "base_os.h"
 #include "hook.h"
-#include "message_text.h"
 #include "state_file.h"
 #include "wall_clock.h"
 
@@ -139,8 +138,7 @@ static int print_variables(const struct delivery *delivery,
 static int start_run(struct program_run *run) {
     struct program_target *program = run->program;
     const struct notification *own = run->delivery->notification;
-    char line[NOTIFICATION_MESSAGE_SIZE];
-    const char *event[EVENT_ARGUMENTS] = {own->kind, own->stream, line};
+    const char *event[EVENT_ARGUMENTS] = {own->kind, own->stream, own->line};
     const char *variables[VARIABLE_COUNT + 1] = {0};
     const struct child_config config = {.loop = program->hook->loop,
                                         .program = program->name,
@@ -161,7 +159,6 @@ static int start_run(struct program_run *run) {
     for (size_t i = 1; i < VARIABLE_COUNT; i++) {
         variables[i] = variables[i - 1] + strlen(variables[i - 1]) + 1;
     }
-    message_write_line(&program->hook->names, own, line);
     memcpy(program->words + program->word_count, event, sizeof event);
     error = child_start(&run->child, &config);
     qres_buffer_free(&text);

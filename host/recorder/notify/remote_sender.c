@@ -12,6 +12,8 @@
 #include "curl_client.h"
 
 #define CONNECT_TIMEOUT_S 15L
+#define PAUSE_DEFAULT_S   10  /* ntfy names none */
+#define PAUSE_MAX_S       900 /* a maintenance page may ask for days */
 
 struct remote_attempt {
     struct remote_request request;
@@ -98,6 +100,19 @@ static void explain_http_status(struct remote_attempt *attempt, long status) {
     }
 }
 
+static unsigned read_pause_s(const struct curl_client *client, long status) {
+    curl_off_t pause_s = 0;
+
+    if (status == 429 || status == 503) {
+        (void)client->curl.easy_getinfo(client->handle, CURLINFO_RETRY_AFTER,
+                                        &pause_s);
+    }
+    if (pause_s <= 0) {
+        return status == 429 ? PAUSE_DEFAULT_S : 0;
+    }
+    return pause_s < PAUSE_MAX_S ? (unsigned)pause_s : PAUSE_MAX_S;
+}
+
 static void post_json(struct remote_attempt *attempt) {
     struct curl_client *client = &attempt->client;
     CURLcode code = curl_client_request(
@@ -108,6 +123,7 @@ static void post_json(struct remote_attempt *attempt) {
         explain_connection(attempt, code);
     } else if (status / 100 != 2) {
         explain_http_status(attempt, status);
+        attempt->reply.pause_s = read_pause_s(client, status);
     } else if (attempt->request.kind == REMOTE_NTFY &&
                client->body[strspn((const char *)client->body, " \r\n")] ==
                    '<') {

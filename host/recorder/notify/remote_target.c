@@ -58,6 +58,9 @@ static size_t on_remote_reply(void *context, void *output, size_t size) {
         return 0;
     }
     child_set_timeout(run->child, KILL_DELAY_MS);
+    if (run->target != NULL) {
+        run->delivery->pause_s = reply->pause_s;
+    }
     finish_remote_run(run, reply->outcome, reply->reason);
     return size;
 }

@@ -68,6 +68,7 @@ static void on_check_timer(uv_timer_t *timer) {
     for (size_t i = 0; i < notifier->target_count; i++) {
         if (notifier->phase == NOTIFIER_RUNNING &&
             check->results[i].error[0] == '\0') {
+            notifier->targets[i].resume_ms = 0;
             notifier_target_recover(&notifier->targets[i]);
         }
     }
@@ -80,21 +81,18 @@ static void on_check_timer(uv_timer_t *timer) {
 void target_check_start(struct target_check *check, struct notifier *notifier,
                         uv_loop_t *loop) {
     const struct display_names no_names = {0};
-    char title[NOTIFICATION_TITLE_SIZE];
-    char message[NOTIFICATION_MESSAGE_SIZE];
-    const struct notification test = {
+    struct message_texts texts;
+    struct notification test = {
         .id = alert_hash(wall_clock_us(), "test"),
         .time_ms = (int64_t)(wall_clock_us() / 1000),
         .class = NOTIFY_NOTICE,
         .kind = "test",
         .stream = "notifications",
         .series = "",
-        .text = "this is a test; alerts will arrive in the same way",
-        .title = title,
-        .message = message};
+        .text = "this is a test; alerts will arrive in the same way"};
 
     QRES_ASSERT(!check->is_running);
-    message_compose(&no_names, &test, title, message);
+    message_compose(&no_names, &(struct hook_event){0}, &test, &texts);
     check->is_running = true;
     check->notifier = notifier;
     check->deadline_ms = monotonic_ms() + CHECK_TIMEOUT_MS;

@@ -306,6 +306,8 @@ static void finish_stream(struct stream *stream) {
     for (struct stream *each = stream; each != NULL; each = each->next_part) {
         for (unsigned i = 0; i < STREAM_INPUT_COUNT; i++) {
             each->stats.durable[i] += each->writer.appended[i];
+            stream->config.hook->has_stored_rows |=
+                each->writer.appended[i] != 0;
             each->writer.appended[i] = 0;
         }
         each->stats.durable_journal_size = each->writer.appended_journal_size;

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <signal.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
@@ -137,6 +138,18 @@ static enum inbox_reply offer_rows(const char *state, enum inbox_request kind,
                ? reply
                : ask_inbox(state, (long)getppid(), INBOX_CHILD_ROWS, body,
                            fault);
+}
+
+bool row_delivery_has_other_recorder(const char *state) {
+    struct dir_list sockets;
+    long pid;
+
+    (void)dir_list_open(&sockets, STATE_PATH("%s/run", state));
+    do {
+        pid = next_inbox(&sockets, INBOX_PREFIX);
+    } while (pid > 0 && (pid == getpid() || kill((pid_t)pid, 0) != 0));
+    dir_list_close(&sockets);
+    return pid > 0;
 }
 
 void row_delivery_notify(const char *state) {

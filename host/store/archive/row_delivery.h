@@ -59,6 +59,8 @@ int row_delivery_put(struct row_delivery *delivery,
  */
 int row_delivery_close(struct row_delivery *delivery, struct fault *fault);
 
+/* Whether a recorder other than this process runs in the state directory. */
+bool row_delivery_has_other_recorder(const char *state);
 /* Waits briefly until the running recorders have noticed a changed state. */
 void row_delivery_notify(const char *state);
 /*

@@ -1,0 +1,43 @@
+/*
+ * rule_report.h: what an event of a rule says, in parts.
+ *
+ * Module: recorder/config. Spec: spec/alerts.md 7.2. The log and notifications
+ * name series and times differently, so each joins the parts itself.
+ */
+#ifndef QRES_HOST_RULE_REPORT_H
+#define QRES_HOST_RULE_REPORT_H
+
+#include "hook.h"
+
+enum rule_report_kind {
+    REPORT_FIRING,
+    REPORT_RECOVERED,
+    REPORT_NO_READINGS,
+    REPORT_READINGS_AGAIN,
+    REPORT_ENDED /* without a recovery, so the freezer can still be warm */
+};
+
+/* Unused parts are empty. */
+struct rule_report {
+    enum rule_report_kind kind;
+    const char *rule;
+    const char *series; /* as in the log; empty if the rule has matched none */
+    char statement[HOOK_TEXT_SIZE]; /* follows the series: " is above 5 °C" */
+    int64_t since_s;                /* of a start */
+    char value[DISPLAY_TEXT_SIZE];  /* of a start, with its unit */
+    bool is_stale;                  /* readings have stopped since that value */
+    char remark[HOOK_TEXT_SIZE];    /* with its punctuation: ": removed" */
+};
+
+static inline bool rule_report_is_start(const struct rule_report *report) {
+    return report->kind == REPORT_FIRING || report->kind == REPORT_NO_READINGS;
+}
+
+/* One sentence, with these texts for the series and for `since_s`. */
+void rule_report_join(const struct rule_report *report, const char *series,
+                      const char *since, char out[ALERT_RECORD_SIZE]);
+/* The sentence of the log. Returns `out`. */
+const char *rule_report_text(const struct rule_report *report,
+                             char out[HOOK_TEXT_SIZE]);
+
+#endif
