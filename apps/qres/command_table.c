@@ -271,9 +271,9 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "unusual value or step, a change of level or noise, or a departure "
          "from the daily pattern. The first 150 values are only learned. FILE "
          "may be a .qres file or any table that compress accepts, with or "
-         "without timestamps. The output starts with events, which group the "
-         "simultaneous findings of a device if they are strong enough for an "
-         "alert.",
+         "without timestamps. The output starts with alerts, which group the "
+         "strong, simultaneous anomalies of a device and give a reason for "
+         "each column.",
          1, SIZE_MAX,
          "qres anomalies stations.csv --summary\n"
          "# Plot only the clear cases\n"
@@ -283,7 +283,7 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "Compares columns that measure the same quantity, either in one table "
          "or in one file per device, aligned by timestamp. Correlated columns, "
          "called neighbours, are found automatically and provide an estimate "
-         "for each sensor. Each finding has a time range and one of these "
+         "for each sensor. Each fault has a time range and one of these "
          "kinds:\n"
          "faulty\tthe readings deviate from the estimate (\"suspect\" in "
          "JSON). Detection requires "

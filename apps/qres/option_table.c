@@ -446,9 +446,9 @@ static const struct cli_option last_option_table[] = {
      FIELD(svg), KNOWN_BY(WATCH), 0, OPTION_TEXT},
     {"sensitivity", "S", NULL,
      "report scores above 1/S; from 0.01 to 10, and higher values give more "
-     "findings (default: 1)",
+     "anomalies (default: 1)",
      FIELD(sensitivity), KNOWN_BY(ANOMALIES), 0, OPTION_TEXT},
-    {"summary", NULL, NULL, "print only the events, not every finding",
+    {"summary", NULL, NULL, "print only the alerts, not every anomaly",
      FIELD(summary), KNOWN_BY(ANOMALIES), 0, OPTION_FLAG},
     {"no-shape", NULL, NULL,
      "skip the tests for malformed cycles and for changes of roughness",

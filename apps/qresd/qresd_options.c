@@ -34,7 +34,7 @@ static const struct cli_option own_options[] = {
      FIELD_OF(check_notifications), 0, 0, OPTION_FLAG},
     {"tend", NULL, NULL,
      "run the hourly maintenance once: compact old days, compare columns and "
-     "report the findings; without a source, compact all streams",
+     "report faulty sensors; without a source, compact all streams",
      FIELD_OF(tend), 0, 0, OPTION_FLAG},
     {"trust-clock", NULL, NULL,
      "confirm that the clock is right and exit, so that retention resumes "

@@ -104,15 +104,15 @@ groups:
           label_replace(qres_alert_silenced{kind="incident"}, "device", "$1", "series", "(.*)")
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: incident in {{ $labels.stream }}{{ $labels.device }}"
-          description: "A device has unusual readings, is faulty or is silent. The dashboard's Health page gives the reason."
+          summary: "{{ $labels.instance }}: check {{ $labels.stream }}{{ $labels.device }}"
+          description: "A device has unusual readings, is faulty or is offline. The dashboard's Health page gives the reason."
       - alert: QresManyIncidents
         expr: |
           qres_incidents_active > 20 unless on (instance)
           qres_incidents_active <= on (instance) count by (instance) (qres_alert_silenced{kind="incident"})
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} active incidents"
+          summary: "{{ $labels.instance }}: {{ $value }} automatic alerts are active"
           description: "Look for a common cause, such as a gateway. The dashboard's Health page lists the devices."
       - alert: QresRule
         expr: qres_rule_firing == 1 unless on (instance, rule, stream, series) qres_alert_silenced

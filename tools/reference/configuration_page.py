@@ -25,7 +25,7 @@ These keys also belong in a `[stream NAME]` section. See
 These keys belong in a `[stream NAME]` section. Each stream has exactly one source:
 `stdin`, `follow`, `udp`, `post` or `topic`. On the command line, the stream name is
 part of the argument, as in `--stdin cpu` or `--udp hut=5140`.""",
-    "Notification keys": "See [Get alerts](../guides/alerting.md).",
+    "Notification keys": "See [Send notifications](../guides/send-notifications.md).",
     "MQTT keys": "See [Record MQTT topics](../guides/mqtt.md).",
     "Forwarding keys": """\
 Each `forward-*` key belongs to the preceding `forward`. See

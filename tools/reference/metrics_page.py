@@ -29,9 +29,9 @@ EVENTS = {
     "Stream events": {
         "incident": "One cause has affected a device, whatever the number of columns "
         "and detectors that found it. It is sent if `notify` selects it. See "
-        "[Incidents](../guides/alerting.md#incidents).",
-        "resolved": "The faults of an incident have ended. An incident of only "
-        "anomalies ends without an event.",
+        "[Automatic alerts](../guides/alerting.md#automatic-alerts).",
+        "resolved": "The faults of such an alert have ended. One that has only "
+        "anomalies ends without a notification.",
         "anomaly": "One column or series has an "
         "[unusual reading](../guides/find-anomalies.md). The text has its name, the "
         "timestamp, the reason and the score. No event marks its end.",
@@ -41,12 +41,12 @@ EVENTS = {
         "column stays in a storm, further anomalies raise further events. "
         "A predictive sender reports its own regime.",
         "calm": "The anomaly has ended: none of them is in the storm regime.",
-        "still": "A column or series has repeated its value for longer than ever "
-        "before. The text has its name and the value.",
+        "still": "A column or series has repeated its value for much longer than "
+        "usual. The text has its name and the value.",
         "moves": "That column or series has changed again.",
-        "silent": "No input has arrived for over a minute, and for over ten times the "
-        "usual interval, also across restarts. This applies to a stream, and to a "
-        "device while others in its stream report. A predictive sender is silent after "
+        "silent": "A stream or device is "
+        "[offline](../guides/alerting.md#offline-sensors). Devices that fail together "
+        "send one notification. A predictive sender is silent after "
         "a minute and two heartbeats without a frame.",
         "back": "Input has resumed after `silent`.",
         "unwritten": "Writing has failed. Rows are buffered in memory, and the "
@@ -62,8 +62,9 @@ EVENTS = {
     },
     "Sensor events": {
         "suspect": "A sensor is faulty: it drifts or is offset relative to similar "
-        "sensors.",
-        "frozen": "A sensor is stuck while similar sensors change.",
+        "sensors. For a counter, this is a possible leak.",
+        "frozen": "A sensor is stuck while similar sensors change, or a meter has "
+        "stopped.",
         "missing": "A sensor is offline: it has had no readings for six hours while "
         "others report. If all columns of a stream or node, or all series of a "
         "device, are offline, that is one event. A rule that has lost its readings "
@@ -193,6 +194,7 @@ accepts it. To check the other metrics, filter the page through
 EVENTS_HEAD = """\
 ## Events
 
+An *event* is a [notification](../guides/send-notifications.md) as programs receive it.
 The recorder logs each event to standard error, sends it as JSON to WebSocket clients of
 `/api/v1/events`, and runs the [`exec` program](configuration.md) with `kind`, `stream`
 and `text` as its last three arguments. The program's text has display names and local

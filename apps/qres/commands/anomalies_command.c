@@ -134,7 +134,7 @@ static void print_event(const struct anomaly_scan *scan,
                         const struct anomaly_group *event) {
     char time[QRES_MOMENT_TEXT_SIZE];
 
-    (void)printf("Event at ");
+    (void)printf("Alert at ");
     if (format_time(event->findings[0], time) != NULL) {
         (void)printf("%s, ", time);
     }
@@ -166,10 +166,10 @@ static void print_scan(const struct anomaly_scan *scan, bool is_summary) {
         print_event(scan, &scan->events.items[i]);
     }
     if (checked != 0) {
-        (void)printf("%zu event%s\n", events, events == 1 ? "" : "s");
+        (void)printf("%zu alert%s\n", events, events == 1 ? "" : "s");
     }
     if (findings != 0 && !is_summary) {
-        (void)printf("\nAll findings, including any too weak for an event "
+        (void)printf("\nAll anomalies, including any too weak for an alert "
                      "(--summary omits them):\n");
         for (size_t i = 0; i < scan->series_count; i++) {
             if (scan->series[i].findings.count != 0) {

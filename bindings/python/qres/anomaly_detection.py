@@ -61,7 +61,7 @@ class AnomalyEvent:
     findings: tuple[Anomaly, ...]
 
     def __str__(self) -> str:
-        return "\n  ".join([f"Event at row {self.row}", *map(str, self.findings)])
+        return "\n  ".join([f"Alert at row {self.row}", *map(str, self.findings)])
 
 
 class Anomalies(list[Anomaly]):

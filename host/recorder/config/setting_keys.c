@@ -414,8 +414,9 @@ const struct setting_key setting_keys[] = {
      .details = "Detection needs at least " DIGITS(SETTINGS_WATCH_LEAST) "."},
     {"exec", "PROGRAM", TOPIC_GENERAL, TEXT("command"), OF(exec),
      .is_command = true,
-     .help = "run PROGRAM with the arguments KIND STREAM TEXT for each event; "
-             "the manual lists the kinds under Metrics and events",
+     .help = "run PROGRAM with the arguments KIND STREAM TEXT for each "
+             "notification, and retry unless it exits with status 0; the "
+             "manual lists the kinds under Metrics and events",
      .details = "The [event](metrics-and-events.md) is appended to the "
                 "command's own arguments. Quotes group words; no shell is "
                 "used."},
@@ -555,7 +556,7 @@ const struct setting_key setting_keys[] = {
      .details = "Rows that would exceed it are rejected."},
     {"anomaly-sensitivity", "S", TOPIC_GENERAL, 10, TEXT("number or `off`"),
      OF(anomaly_sensitivity), .check = check_sensitivity, .initial = "1",
-     .help = "sensitivity of `anomaly` events, from 0.01 to 10, or off",
+     .help = "sensitivity of anomaly detection, from 0.01 to 10, or off",
      .details = "With `off`, each series needs 1 KB less memory. See "
                 "[Find anomalies](../guides/find-anomalies.md)."},
     {"mqtt", "URL", TOPIC_MQTT, TEXT("URL"), OF(mqtt.url),
@@ -588,7 +589,7 @@ const struct setting_key setting_keys[] = {
      .help = "unencrypted PEM key of the client certificate"},
     {"mqtt-events", "TOPIC", TOPIC_MQTT, TEXT("topic"), OF(mqtt.events),
      .check = settings_mqtt_check_events,
-     .help = "publish each event as JSON to TOPIC"},
+     .help = "publish each notification as JSON to TOPIC"},
     {"mqtt-naming", "NAME", TOPIC_MQTT, TEXT("`qres` or `telegraf`"),
      OF(mqtt.naming), .choices = "qres telegraf", .initial = "qres",
      .help = "with telegraf, join nested field names with `_` instead of `.`, "
@@ -719,21 +720,21 @@ const struct setting_key setting_keys[] = {
              "0.4 or earlier, as a new one always does; cannot be undone",
      .details =
          "See [Databases](../guides/migrate-from-influxdb.md#use-databases)."},
-    {"notify", "EVENTS", TOPIC_GENERAL, TEXT("name"), OF(notify),
+    {"notify", "WHICH", TOPIC_GENERAL, TEXT("name"), OF(notify),
      .choices = "all incidents findings alerts rules", .initial = "findings",
      .is_quiet = true,
-     .help = "events for --exec, MQTT and WebSocket clients: rules (only "
-             "those), alerts (also incidents and the recorder's failures), "
-             "incidents (all but single findings of detectors), findings (all "
-             "but incidents) or all",
-     .details = "A webhook, ntfy and e-mail always receive `alerts`. See "
-                "[Incidents](../guides/alerting.md#incidents)."},
+     .help = "notifications for --exec, MQTT and WebSocket clients: rules "
+             "(only those), alerts (all alerts, one per cause), incidents "
+             "(also notices, such as swarm changes), findings (like incidents, "
+             "but one per reason) or all",
+     .details = "See [Choose what is sent]"
+                "(../guides/send-notifications.md#choose-what-is-sent)."},
     {"late-after", "DURATION", TOPIC_GENERAL, TEXT("duration or `off`"),
      OF(late_after), .check = check_late_after, .initial = "1h",
      .is_quiet = true,
-     .help = "send no events for rows that arrive this long after their "
-             "timestamps, unless that delay is usual for the device; off "
-             "sends them",
+     .help = "send no notifications for rows that arrive this long after their "
+             "timestamps, unless they are a known device's batch or backlog; "
+             "off sends them",
      .details = "The units are s, m, h and d. See "
                 "[Late rows](../guides/alerting.md#late-rows)."},
     {"anomaly-shape", "yes|no", TOPIC_GENERAL, BOOLEAN, OF(anomaly_shape),
@@ -796,8 +797,8 @@ const struct setting_key setting_keys[] = {
     {"notify-repeat", "DURATION", TOPIC_GENERAL, TEXT("duration or `off`"),
      OF(notify_repeat), .check = check_notify_repeat, .initial = "off",
      .is_quiet = true,
-     .help = "repeat the notification of a rule, incident or failure at this "
-             "interval, until its alert ends or is acknowledged",
+     .help = "repeat the notification of an alert at this interval, until the "
+             "alert ends or is acknowledged",
      .details = "The units are m, h and d."},
     {"ntfy", "URL", TOPIC_NOTIFICATION, REMOTE("URL or path", NTFY, URL),
      .can_repeat = true,

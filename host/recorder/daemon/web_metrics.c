@@ -330,10 +330,10 @@ static void write_mqtt(const struct mqtt_link *link, FILE *out) {
                      "MQTT messages whose acknowledgement waits for a sync.",
                      (double)stats->unacknowledged);
     metric_write_one(out, "qres_mqtt_events_published_total", "counter",
-                     "Events that the MQTT broker confirmed.",
+                     "Notifications that the MQTT broker confirmed.",
                      (double)stats->published);
     metric_write_one(out, "qres_mqtt_events_dropped_total", "counter",
-                     "Events that could not be published.",
+                     "Notifications that could not be published.",
                      (double)stats->unpublished);
     metric_begin(out, "qres_mqtt_skipped_total", "counter",
                  "MQTT messages that were not stored, by reason.");

@@ -26,7 +26,7 @@ static const struct described_metric stream_metrics[] = {
     {"qres_stream_time_outliers_total", "counter",
      "Rows whose timestamp is far from those of the other rows."},
     {"qres_stream_rows_late_total", "counter",
-     "Rows that arrived too late to send events; see late-after."},
+     "Rows that arrived too late to send notifications; see late-after."},
     {"qres_stream_last_timestamp_seconds", "gauge",
      "Unix time at which the source last delivered input."},
     {"qres_stream_writes", "gauge",
