@@ -106,12 +106,12 @@ def mail_server(**options):
 
 
 @contextmanager
-def ntfy_server(program, folder):
+def ntfy_server(program, folder, anonymous="read-only"):
     """Yields its URL, a token, and a function that lists a topic."""
     (port,) = free_ports(1)
     config, log = folder / "ntfy.yml", folder / "ntfy.log"
     config.write_text(f"listen-http: 127.0.0.1:{port}\nauth-file: {folder}/users.db\n"
-                      "auth-default-access: read-only\n")
+                      f"auth-default-access: {anonymous}\n")
 
     def run(command, *words):
         done = subprocess.run([program, command, "-c", config, *words], text=True,
