@@ -111,6 +111,7 @@ def ntfy_server(program, folder, anonymous="read-only"):
     (port,) = free_ports(1)
     config, log = folder / "ntfy.yml", folder / "ntfy.log"
     config.write_text(f"listen-http: 127.0.0.1:{port}\nauth-file: {folder}/users.db\n"
+                      "visitor-request-limit-exempt-hosts: 127.0.0.1\n"
                       f"auth-default-access: {anonymous}\n")
 
     def run(command, *words):
