@@ -268,6 +268,7 @@ def a_full_queue_keeps_the_latest_state_of_each_alert(node):
                             for i in range(chance.choice((2, 3, 200, 201)))]
              for number in range(130)}
     with Site(node.folder, [rule]) as site:
+        site.busy_limit_s *= 10  # one step delivers the whole queue
         (site.folder / "failing").touch()
         for device, rows in doors.items():
             site.step(NOON, "".join(format_line("door", device, row) for row in rows))

@@ -26,6 +26,8 @@ class SteppedRecorder(Recorder):
     for its time of day. The costly hourly work then runs that much less often.
     """
 
+    busy_limit_s = HANG_LIMIT_S  # for all the work of one step
+
     def __init__(self, build: Path, folder: str | Path, start_s: int,
                  dilation: int = 1) -> None:
         self.directory = Path(folder) / "stepped"
@@ -54,7 +56,7 @@ class SteppedRecorder(Recorder):
     def start(self, *arguments: str | Path, **options: Any) -> Process:
         process = super().start("--influx", "yes", "--http", "0", *arguments, **options)
         self.control = self.listener.accept()[0]
-        self.control.settimeout(HANG_LIMIT_S)
+        self.control.settimeout(self.busy_limit_s)
         self.writer: socket.socket | None = None
         assert self.settle(), self.log
         return process
