@@ -369,7 +369,7 @@ int stream_query_print(char **words) {
 
     prepare_output();
     if (strcmp(words[1], "spans") == 0) {
-        return span_query_print(words[0], words[2], words[3]);
+        return span_query_print(words[0], words[2], words[3], stdout);
     }
     refusal = strcmp(words[1], "samples") == 0  ? answer_samples(&answer, words)
               : strcmp(words[1], "checks") == 0 ? answer_checks(&answer, words)

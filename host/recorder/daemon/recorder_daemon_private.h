@@ -321,7 +321,8 @@ web_page web_stream_query;
 web_page web_spans;
 
 /* span_child.c: stream_query_print() for STATE spans TIMEOUT BODY. */
-int span_query_print(const char *state, const char *timeout_s, char *body);
+int span_query_print(const char *state, const char *timeout_s, char *body,
+                     FILE *out);
 
 /* web_influx.c */
 web_page web_influx_ping;

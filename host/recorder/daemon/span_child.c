@@ -77,7 +77,8 @@ static bool parse_span_query(char *line, struct span_query *query) {
 }
 
 /* Prints the refusal if it fails. */
-static bool parse_span_queries(char *body, struct span_queries *queries) {
+static bool parse_span_queries(char *body, struct span_queries *queries,
+                               FILE *out) {
     char *rest = NULL;
 
     for (char *line = strtok_r(body, "\r\n", &rest); line != NULL;
@@ -85,14 +86,15 @@ static bool parse_span_queries(char *body, struct span_queries *queries) {
         struct span_query query;
 
         if (!parse_span_query(line, &query)) {
-            (void)printf("n400 query invalid line %zu: expected stream=NAME&"
-                         "field=NAME&from=MS&to=MS&step=MS with from before "
-                         "to, and optionally key=TAGS and hold=MS",
-                         queries->count + 1);
+            (void)fprintf(out,
+                          "n400 query invalid line %zu: expected stream=NAME&"
+                          "field=NAME&from=MS&to=MS&step=MS with from before "
+                          "to, and optionally key=TAGS and hold=MS",
+                          queries->count + 1);
             return false;
         }
         if (ARRAY_PUSH(queries, query) != QRES_OK) {
-            (void)printf("n503 memory out of memory");
+            (void)fprintf(out, "n503 memory out of memory");
             return false;
         }
     }
@@ -171,8 +173,8 @@ static void write_span_series(struct span_answer *answer,
 }
 
 static void write_span_answer(const char *state, unsigned timeout_s,
-                              const struct span_queries *queries) {
-    struct span_answer answer = {.state = state};
+                              const struct span_queries *queries, FILE *out) {
+    struct span_answer answer = {.state = state, .json.to = out};
     struct fault *fault = &answer.control.fault;
 
     query_control_start(&answer.control, timeout_s);
@@ -196,15 +198,16 @@ static void write_span_answer(const char *state, unsigned timeout_s,
     series_log_free(&answer.log);
 }
 
-int span_query_print(const char *state, const char *timeout_s, char *body) {
+int span_query_print(const char *state, const char *timeout_s, char *body,
+                     FILE *out) {
     struct span_queries queries = {0};
-    bool is_valid = body != NULL && parse_span_queries(body, &queries);
+    bool is_valid = body != NULL && parse_span_queries(body, &queries, out);
 
     if (is_valid) {
-        (void)putchar('y');
+        (void)fputc('y', out);
         write_span_answer(state, (unsigned)strtoul(timeout_s, NULL, 10),
-                          &queries);
+                          &queries, out);
     }
     ARRAY_FREE(&queries);
-    return fflush(stdout) != 0 || !is_valid;
+    return fflush(out) != 0 || !is_valid;
 }
