@@ -125,6 +125,13 @@ def faults_are_reported_within_a_day(node):
         ("frozen", "grad{d=stube}"), ("frozen", "nacht{d=strom}")}, node.printed
 
 
+def outages_hide_no_later_fault(node):
+    rows = [{} if row // DAY in (9, 12) else values
+            for row, values in enumerate(add_faults())]
+    events = record(node, rows)
+    assert {"bad", "stube"} <= set(name_devices(events, "incident")), events
+
+
 def exempt_series_keep_only_their_rules(node):
     rows = add_faults()
     options = ("--series", "haus:grad alerts=off", "--series", "*{d=strom} alerts=off")
@@ -167,6 +174,7 @@ CASES = (
     daily_life_is_no_fault,
     a_cooling_house_is_one_incident,
     faults_are_reported_within_a_day,
+    outages_hide_no_later_fault,
     exempt_series_keep_only_their_rules,
     a_reload_ends_exempt_alerts,
     a_stuck_value_spans_restarts,

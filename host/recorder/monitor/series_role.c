@@ -68,6 +68,14 @@ bool series_is_radio(const char *stream, const char *label) {
     return series_is_named(stream, label, terms);
 }
 
+/* Outages and weekends without samples do not show that a value can rest. */
+static bool rests_in_gaps(const struct behaviour *behaviour) {
+    return behaviour->is_paced && behaviour->kind == VALUE_MEASUREMENT &&
+           !behaviour->is_constant &&
+           behaviour->gap_s > 4 * behaviour->interval_s &&
+           behaviour->rest_s <= behaviour->gap_s * 5 / 4;
+}
+
 enum series_role series_role_of(const struct behaviour *behaviour,
                                 bool is_radio) {
     if (behaviour->is_exempt || is_radio) {
@@ -76,11 +84,15 @@ enum series_role series_role_of(const struct behaviour *behaviour,
     if (behaviour->kind == VALUE_COUNTER) {
         return ROLE_COUNTER;
     }
-    return behaviour->can_idle ? ROLE_IDLE : ROLE_LEVEL;
+    return behaviour->can_idle && !rests_in_gaps(behaviour) ? ROLE_IDLE
+                                                            : ROLE_LEVEL;
 }
 
 bool series_may_rest(const struct behaviour *behaviour, double value,
                      int64_t length_s) {
+    if (rests_in_gaps(behaviour)) {
+        return false;
+    }
     /* Fog saturates a hygrometer, and a full battery stays full. */
     if (value >= 99 && value <= 100 &&
         behaviour->rest_s > 4 * behaviour->interval_s) {
