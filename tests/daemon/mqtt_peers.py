@@ -116,6 +116,11 @@ class Client:
         self.socket.sendall(pack(0x32 | retain, string(topic) + b"\0\1" + data))
         assert read_packet(self.file)[0] == PUBACK << 4
 
+    def retain_unqueued(self, topic: str, payload: str) -> None:
+        """With QoS 0, which the broker does not queue for absent subscribers."""
+        self.socket.sendall(pack(0x31, string(topic) + payload.encode()))
+        self.publish("barrier", "")
+
     def subscribe(self, topic: str) -> None:
         self.socket.sendall(pack(0x82, b"\0\1" + string(topic) + b"\0"))
         assert read_packet(self.file)[0] == SUBACK << 4

@@ -126,6 +126,44 @@ def wrong_clocks_neither_cause_nor_prevent_an_alert(site):
     site.expect(5.9)
     site.expect(6.1, "door{d=b} is open")
     site.expect(7.1, "door{d=a} is open")
+    site.send(8, ('h,d=e door="closed"', 8.8))
+    site.send(8.3, 'h,d=e door="open"')
+    site.expect(13.4, "door{d=e} is open")
+
+
+def outages_of_a_fast_sender_are_not_its_usual_delay(site):
+    site.begin(DOOR)
+    for minute in (1, 61, 121):
+        site.send(minute, ('h door="closed"', minute - 50))
+        for step in range(50):
+            site.send(minute + step * 0.12, 'h door="closed"')
+    site.send(127, 'h door="open"')
+    site.until(132.1)
+    assert site.rules()[0]["firing"] == 1
+
+
+def a_repeated_reading_postpones_nothing(site):
+    site.begin(FREEZER)
+    for minute in range(1, 11):
+        site.send(minute, ("k temp=-6", 1))
+    site.expect(11.1, "firing")
+
+
+def a_recorder_clock_that_is_set_back_postpones_nothing(site):
+    site.begin(FREEZER)
+    site.send(61, "k temp=-6")
+    site.clock_us[1] -= 3600 * 10**6
+    site.expect(1.1)
+    site.expect(11.2, "firing")
+
+
+def quoting_a_star_ends_the_alerts_of_other_names(site):
+    site.begin("low: z*:b < 20")
+    site.send(1, "z* b=5", "zz b=5")
+    site.expect(2, "firing", "firing")
+    site.stop()
+    site.begin('low: "z*":b < 20')
+    site.expect(3, "recovered zz")
 
 
 def patterns_select_streams_fields_and_tags(site):
@@ -171,6 +209,17 @@ def a_failed_probe_is_reported_once_and_an_idle_door_never(site):
     site.expect(401, "readings again: temp is -20")
 
 
+def only_its_own_recurring_dropouts_excuse_a_probe(site):
+    site.begin(FREEZER)
+    site.send(1, *((f"k rssi=1,temp={-19 - minute % 7}", minute)
+                   for minute in range(-1190, 1, 10) if minute % 400 not in range(200)))
+    for minute in range(10, 900, 10):
+        probe = f",temp={-19 - minute % 7}" if minute % 300 <= 200 else ""
+        site.send(minute, f"k rssi=1{probe}")
+        site.expect(minute + 1, *["no readings"] * (minute in (240, 540)),
+                    *["readings again"] * (minute in (300, 600)))
+
+
 def an_irregular_device_that_omits_its_probe_is_reported(site):
     site.begin(FREEZER)
     minute = 0
@@ -201,6 +250,30 @@ def a_dead_device_sends_one_notification(site):
     site.expect(700, "has readings again")
 
 
+def a_dead_hub_sends_few_notifications_while_other_data_arrives(site):
+    site.begin(FREEZER)
+    for minute in range(1, 160):
+        is_alive = minute < 100
+        site.send(minute, "cpu load=1",
+                  *[f"k,d={minute % 10} temp={-19 - minute % 7}"] * is_alive)
+    site.expect(160, "{d=0}", "{d=1}", "more devices may be affected")
+
+
+def entities_of_one_device_send_one_notification(site):
+    def rows(device, minute):
+        return [(f"{unit},domain=sensor,entity_id={device}_{quantity} "
+                 f"value={20 + minute % 17 / 10}", minute)
+                for unit, quantity in (("%", "humidity"), ("°C", "temperature"))]
+
+    site.begin("hot: °C:value > 40", "damp: %:value > 80", notify="alerts")
+    site.send(1, *(row for minute in range(-6000, 1) if minute % 40 in (0, 3, 10)
+                   for row in rows("attic", minute) + rows("hall", minute)))
+    for minute in range(10, 400, 20):
+        site.send(minute, *rows("hall", minute))
+        site.expect(minute + 1, *["other checks of this device"] * (minute == 130))
+    assert "incident on" in site.log, site.log
+
+
 def an_outage_of_all_devices_sends_few_notifications(site):
     site.begin(FREEZER)
     for minute in range(10, 110, 10):
@@ -225,6 +298,19 @@ def no_data_watches_a_field_a_device_or_a_stream(site):
         site.expect(start + 30.1, "field is firing: temp{d=a} has sent no data")
         site.expect(start + 35.1, "device is firing: {d=a}")
         site.expect(start + 40.1, "device is firing: {d=b}", "stream is firing")
+
+
+def regular_restarts_do_not_disable_a_longer_limit(site):
+    rule = "gone: k:temp no data for 10h"
+    site.begin(rule)
+    site.send(1, "k temp=1")
+    for minute, end in ((250, site.stop), (500, site.kill)):
+        site.until(minute)
+        end()
+        site.set_clock(NOON + 60 * (minute + 2))
+        site.begin(rule)
+    site.expect(600)
+    site.expect(602, "gone is firing")
 
 
 def no_data_continues_after_a_restart_and_excuses_downtime(site):
@@ -253,14 +339,22 @@ CASES = (
     one_backlog_is_reported_and_postpones_nothing,
     downtime_is_not_learned_as_the_delay_of_a_sender,
     wrong_clocks_neither_cause_nor_prevent_an_alert,
+    outages_of_a_fast_sender_are_not_its_usual_delay,
+    a_repeated_reading_postpones_nothing,
+    a_recorder_clock_that_is_set_back_postpones_nothing,
+    quoting_a_star_ends_the_alerts_of_other_names,
     patterns_select_streams_fields_and_tags,
     unknown_values_end_nothing_and_are_reported,
     a_failed_probe_is_reported_once_and_an_idle_door_never,
+    only_its_own_recurring_dropouts_excuse_a_probe,
     an_irregular_device_that_omits_its_probe_is_reported,
     nulls_between_the_values_of_a_slow_field_are_normal,
     a_dead_device_sends_one_notification,
+    a_dead_hub_sends_few_notifications_while_other_data_arrives,
+    entities_of_one_device_send_one_notification,
     an_outage_of_all_devices_sends_few_notifications,
     no_data_watches_a_field_a_device_or_a_stream,
+    regular_restarts_do_not_disable_a_longer_limit,
     no_data_continues_after_a_restart_and_excuses_downtime,
 )
 

@@ -13,7 +13,7 @@ from harness import DAY_S, NOON, clock, controlled_disk, run_program, stamp, sta
 from http_api import check_answer, read_metrics
 from influx_recorder import TOKEN, Influx
 from mqtt_peers import Broker, Client
-from mqtt_recorder import expect, run_cases, run_qresd
+from mqtt_recorder import expect, rows, run_cases, run_qresd
 from test_incidents import HOOK, NOW, kinds, lines, time_of
 from uplink_devices import UPLINKS, simulate
 
@@ -293,12 +293,12 @@ def mqtt_delivers_after_an_outage_and_a_crash(node):
 
 
 def retained_values_replace_the_restored_ones(node):
-    with Broker(node.folder) as broker:
+    with Broker(node.folder) as broker, Client(broker.port) as client:
         words = (*options("door: z:contact = false for 5m"), "--mqtt", broker.url)
+        client.retain_unqueued("z/b", f'{{"time":"{stamp(NOON)}","contact":false}}')
         for contact, at in (("false", NOON), ("true", NOON + 900)):
-            broker.publish([(f"{at}/a", f'{{"contact":{contact}}}'),
-                            (f"{at}/b", '{"contact":false}')], retain=True)
-            server = Influx(node, *words, "--topic", f"z={at}/+d",
+            client.retain_unqueued("z/a", f'{{"contact":{contact}}}')
+            server = Influx(node, *words, "--topic", "z=z/+d",
                             QRES_CLOCK=clock(at, 1 if at == NOON else 2))
             wanted = (2, 0) if at == NOON else (0, 1)
             node.wait_for(lambda server=server, wanted=wanted: wanted == tuple(
@@ -307,12 +307,27 @@ def retained_values_replace_the_restored_ones(node):
             server.stop()
     (event,) = events(node)
     assert "contact{d=b} is false" in event, event
+    expect(rows(node, "z"), [{"d": "b", "contact": False}])
+
+
+def a_stale_retained_measurement_ends_no_alert(node):
+    with Broker(node.folder) as broker:
+        broker.publish([("k", '{"t":-19}')], retain=True)
+        for value in (9.5, 9.7):
+            server = Influx(node, *options(HOT), "--mqtt", broker.url, "--topic", "k=k")
+            node.wait_for(lambda: node.status()["mqtt"]["skipped"]["retained"])
+            broker.publish([("k", f'{{"t":{value}}}')])
+            node.wait_for(lambda: node.status()["mqtt"]["received"] >= 2)
+            events(node, 1)
+            server.stop()
+    assert "recovered" not in node.said + str(events(node)), node.said
 
 
 def a_reload_starts_new_rules_from_stored_values(node):
     config = node.folder / "qresd.ini"
     config.write_text("watch-days = 0\n")
-    run(node, f"time,battery\n{stamp(NOON - 60)},7\n", stream="table")
+    others = "".join(f"{stamp(at)},,1\n" for at in range(NOON - 5000, NOON))
+    run(node, f"time,battery,t\n{stamp(NOON - 6000)},7,1\n{others}", stream="table")
     server = Influx(node, *HOOK, "--config", str(config), "--post", "table",
                     QRES_CLOCK=clock(NOON, 10))
     server.write("z,d=a battery=5\nz,d=b battery=50")
@@ -521,6 +536,7 @@ CASES = (
     other_recorders_leave_the_rules_of_a_stopped_one,
     mqtt_delivers_after_an_outage_and_a_crash,
     retained_values_replace_the_restored_ones,
+    a_stale_retained_measurement_ends_no_alert,
     a_reload_starts_new_rules_from_stored_values,
     errors_name_the_remedy,
     a_typo_is_visible,

@@ -42,7 +42,8 @@ static bool has_literal_star(const struct series_selector *selector) {
     bool has_star = strchr(selector->target, '*') != NULL;
 
     for (size_t i = 0; i < selector->tag_count; i++) {
-        has_star |= strchr(selector->tags[i].pattern, '*') != NULL;
+        has_star |= !selector->tags[i].is_negated &&
+                    strchr(selector->tags[i].pattern, '*') != NULL;
     }
     return has_star;
 }
@@ -85,14 +86,16 @@ static const char *find_field(const struct rule_setting *setting,
     return field != NULL && field[0] != '\0' ? field : NULL;
 }
 
-bool rule_set_names_stream(const struct rule_set *set, const char *stream) {
-    for (size_t i = 0; i < set->rules.count; i++) {
-        if (find_field(set->rules.items[i].setting, set->directory, stream) !=
-            NULL) {
-            return true;
-        }
-    }
-    return false;
+bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
+                       const char *stream) {
+    return find_field(rule->setting, set->directory, stream) != NULL;
+}
+
+/* Quotes do not change the fingerprint. */
+bool rule_was_narrowed(const struct rule *rule, struct rule_subject subject) {
+    return has_literal_star(&rule->setting->selector) &&
+           strchr(subject.series, '*') == NULL &&
+           strstr(subject.stream, "%2A") == NULL;
 }
 
 static uint32_t bind_stream(struct rule_set *set, const char *stream) {

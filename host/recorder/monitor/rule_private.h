@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_RULE_PRIVATE_H
 #define QRES_HOST_RULE_PRIVATE_H
 
+#include "behaviour.h"
 #include "display_names.h"
 #include "rule_report.h"
 #include "rule_set.h"
@@ -31,6 +32,8 @@ struct rule_series *rule_state_find(struct rule_state *state,
                                     const struct rule_subject *subject);
 /* The next flush saves the series. */
 void rule_state_touch(struct rule_state *state, struct rule_series *series);
+/* The next flush saves that the recorder is running. */
+void rule_state_note_running(struct rule_state *state);
 /* Removes the series without a rule, and rewrites the file. */
 void rule_state_sweep(struct rule_state *state);
 
@@ -59,7 +62,10 @@ struct rule_sample {
 struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
                                       const char *stream, const char *label);
 void rule_note_match(struct rule *rule, enum rule_match match);
-bool rule_set_names_stream(const struct rule_set *set, const char *stream);
+bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
+                       const char *stream);
+/* Whether only a * that has since been quoted can have matched the subject. */
+bool rule_was_narrowed(const struct rule *rule, struct rule_subject subject);
 
 /* ==== Stored values (rule_scan.c) ========================================= */
 
@@ -80,6 +86,9 @@ void rule_series_tick(struct rule_set *set, struct rule_series *series,
 int64_t rule_series_delay_s(const struct rule_series *series);
 /* How long the last value is known to have held. */
 int64_t rule_series_held_s(const struct rule_series *series, int64_t now_s);
+/* How long a restored series has had to report; INT64_MAX: long enough. */
+int64_t rule_series_awaited_s(const struct rule_set *set,
+                              const struct rule_series *series, int64_t now_s);
 /* False while more rows of a burst, or those queued at the start, may come. */
 bool rule_series_is_settled(const struct rule_set *set,
                             const struct rule_series *series, int64_t now_s);
@@ -124,6 +133,8 @@ void rule_series_retire(struct rule_set *set, struct rule_series *series,
 
 /* ==== Lost readings (rule_readings.c) ===================================== */
 
+struct behaviour rule_readings_behaviour(const struct rule_set *set,
+                                         const struct rule_series *series);
 /* The time after which the next value is overdue; 0: never. */
 int64_t rule_readings_hold_s(const struct rule_set *set,
                              const struct rule_series *series);

@@ -13,7 +13,9 @@
 #define UNKNOWN_MAX_S 900 /* outlasts a failed reading or a hub's restart */
 #define HOLD_MIN_S    300
 #define MISSED_MAX    4 /* samples in a row */
-#define IN_OUTAGE_MAX 3 /* reports while no row at all arrives */
+#define IN_OUTAGE_MAX 3 /* reports of devices that stopped together */
+
+#define DEVICE_NAME_SIZE ((size_t)2 * ALERT_TEXT_SIZE)
 
 struct device_loss {
     int64_t reported_s; /* the latest report; or 0 */
@@ -24,7 +26,19 @@ struct device_loss {
 struct loss_survey {
     struct name_table names;
     ARRAY(struct device_loss) devices;
+    struct u32_array reported; /* numbers of series */
 };
+
+static bool is_omitted(const struct rule_series *series) {
+    return series->present_rows == RULE_PRESENT_ROWS &&
+           series->absent_rows == RULE_ABSENT_ROWS;
+}
+
+/* Whether its device reports without it, which is not its habit. */
+static bool is_unusual_dropout(const struct rule_series *series) {
+    return series->dropouts < RULE_USUAL_DROPOUTS &&
+           (series->unknown_s != 0 || is_omitted(series));
+}
 
 /* ---- alerts and events -------------------------------------------------- */
 
@@ -112,38 +126,57 @@ void rule_readings_end_loss(struct rule_set *set, struct rule_series *series,
     if (series->loss != LOSS_NONE || series->is_unknown_saved) {
         rule_state_touch(&set->state, series);
     }
+    if (series->loss != LOSS_NONE && is_unusual_dropout(series)) {
+        series->dropouts++;
+    }
     series->loss = LOSS_NONE;
     series->unknown_s = series->lost_s = 0;
 }
 
 /* ---- detection ---------------------------------------------------------- */
 
-static struct behaviour find_behaviour(const struct rule_set *set,
-                                       const struct rule_series *series) {
+struct behaviour rule_readings_behaviour(const struct rule_set *set,
+                                         const struct rule_series *series) {
     struct rule_subject subject = rule_state_subject(&set->state, series);
 
     return behaviour_find(set->hook->behaviours, subject.stream,
                           subject.series);
 }
 
+/* Outages of the whole device do not excuse a failed probe. */
+static int64_t choose_step_s(struct behaviour known,
+                             const struct rule_series *series) {
+    return is_unusual_dropout(series) ? known.interval_s : known.gap_s;
+}
+
 /* A series with a rule matters, so it gets less time than its model allows. */
 static int64_t shorten_hold_s(struct behaviour known,
                               const struct rule_series *series) {
+    int64_t hold_s = known.hold_s * 15 / 16; /* before its device is offline */
+
     if (known.has_set_hold) {
         return known.hold_s;
     }
     if (known.is_paced) {
-        return rule_min(known.hold_s, MISSED_MAX * known.gap_s);
+        return rule_min(known.hold_s,
+                        MISSED_MAX * choose_step_s(known, series));
     }
-    return series->present_rows == RULE_PRESENT_ROWS &&
-                   series->absent_rows == RULE_ABSENT_ROWS
-               ? UNKNOWN_MAX_S
-               : known.hold_s * 15 / 16; /* before the incident of its device */
+    if (is_omitted(series)) {
+        return UNKNOWN_MAX_S;
+    }
+    if (known.has_heartbeat ||
+        (known.is_mature && known.kind == VALUE_MEASUREMENT &&
+         !known.can_idle)) {
+        return rule_min(hold_s,
+                        rule_max(MISSED_MAX * known.gap_s, UNKNOWN_MAX_S));
+    }
+    return hold_s;
 }
 
 int64_t rule_readings_hold_s(const struct rule_set *set,
                              const struct rule_series *series) {
-    int64_t hold_s = shorten_hold_s(find_behaviour(set, series), series);
+    int64_t hold_s =
+        shorten_hold_s(rule_readings_behaviour(set, series), series);
     /* The last burst may be the first of regular batches. */
     int64_t batch_s = series->delays_s[0] <= RULE_FIRST_BATCH_MAX_S
                           ? series->delays_s[0] - rule_series_delay_s(series)
@@ -161,26 +194,23 @@ static bool is_sparse(const struct rule_series *series) {
 
 static bool has_lost_readings(const struct rule_set *set,
                               const struct rule_series *series, int64_t now_s) {
-    int64_t held_s = rule_series_held_s(series, now_s);
+    int64_t held_s = rule_min(rule_series_held_s(series, now_s),
+                              rule_series_awaited_s(set, series, now_s));
     int64_t hold_s;
 
-    if (series->is_restored) {
-        held_s = rule_min(
-            held_s, llabs(now_s - set->state.listening_s) -
-                        rule_min(rule_series_delay_s(series), series->pause_s));
-    }
     if (held_s <= HOLD_MIN_S || !rule_series_is_settled(set, series, now_s)) {
         return false;
     }
     if (series->unknown_s != 0 && !is_sparse(series) &&
         now_s - series->unknown_s >
             UNKNOWN_MAX_S + rule_series_delay_s(series)) {
-        struct behaviour known = find_behaviour(set, series);
+        struct behaviour known = rule_readings_behaviour(set, series);
 
         /* An inverter, for example, has no values every night. */
         return known.has_set_hold
                    ? known.hold_s != 0 && held_s > known.hold_s
-                   : !known.is_paced || held_s > known.gap_s * 5 / 4;
+                   : !known.is_paced ||
+                         held_s > choose_step_s(known, series) * 5 / 4;
     }
     hold_s = rule_readings_hold_s(set, series);
     return hold_s != 0 && held_s > hold_s;
@@ -188,8 +218,41 @@ static bool has_lost_readings(const struct rule_set *set,
 
 /* ---- one report per device ---------------------------------------------- */
 
-static const char *device_of(const char *series) {
-    return series + strcspn(series, "{");
+/*
+ * A device has the same tags in all streams, except that the entities of Home
+ * Assistant differ in a word such as "temperature".
+ */
+static void name_device(const char *stream, const char *series,
+                        char out[DEVICE_NAME_SIZE]) {
+    static const char entity_tag[] = "entity_id=";
+    const char *tags = series + strcspn(series, "{");
+    const char *id = strstr(tags, entity_tag);
+    struct qres_cell word = {0};
+
+    if (id != NULL) {
+        const char *rest;
+
+        id += strlen(entity_tag);
+        rest = id + strcspn(id, "_,}");
+        word = name_find_word(
+            (struct qres_cell){(const uint8_t *)rest, strcspn(rest, ",}")},
+            QUANTITY_WORDS);
+    }
+    if (word.size != 0) {
+        const char *start = (const char *)word.text;
+
+        (void)snprintf(out, DEVICE_NAME_SIZE, "%.*s%s", (int)(start - id), id,
+                       start + word.size);
+    } else {
+        (void)snprintf(out, DEVICE_NAME_SIZE, "%s",
+                       strlen(tags) > strlen("{}") ? tags : stream);
+    }
+}
+
+static void note_report(struct loss_survey *survey, const struct rule_set *set,
+                        const struct rule_series *series) {
+    (void)ARRAY_PUSH(&survey->reported,
+                     (uint32_t)(series - set->state.series.items));
 }
 
 static bool reports_no_data(const struct rule_series *series) {
@@ -201,10 +264,10 @@ static bool reports_no_data(const struct rule_series *series) {
 static struct device_loss *claim_device(struct loss_survey *survey,
                                         const char *stream,
                                         const char *series) {
-    char name[2 * ALERT_TEXT_SIZE];
+    char name[DEVICE_NAME_SIZE];
     uint32_t number;
 
-    (void)snprintf(name, sizeof name, "%s\t%s", stream, device_of(series));
+    name_device(stream, series, name);
     number = name_table_find(&survey->names, qres_cell_of(name));
     if (number == NAME_NONE &&
         ARRAY_PAD(&survey->devices, (size_t)survey->names.count + 1) ==
@@ -225,6 +288,9 @@ static void survey_series(struct loss_survey *survey,
     if (series->rule == NULL || (series->loss == LOSS_NONE && !is_silent)) {
         return;
     }
+    if (series->loss == LOSS_REPORTED) {
+        note_report(survey, set, series);
+    }
     subject = rule_state_subject(&set->state, series);
     device = claim_device(survey, subject.stream, subject.series);
     if (device != NULL) {
@@ -237,17 +303,39 @@ static void survey_series(struct loss_survey *survey,
     }
 }
 
+/* The reports of its rule for devices that stopped with it, as behind a hub. */
+static unsigned count_shared_reports(const struct loss_survey *survey,
+                                     const struct rule_set *set,
+                                     const struct rule_series *series) {
+    unsigned count = 0;
+
+    for (size_t i = 0; i < survey->reported.count && count < IN_OUTAGE_MAX;
+         i++) {
+        const struct rule_series *other =
+            &set->state.series.items[survey->reported.items[i]];
+        int64_t apart_s =
+            rule_readings_since_s(series) - rule_readings_since_s(other);
+        const struct rule_series *first = apart_s > 0 ? other : series;
+
+        count += other->rule == series->rule &&
+                 series->seen_s <= other->lost_s &&
+                 llabs(apart_s) <= rule_readings_behaviour(set, first).gap_s;
+    }
+    return count;
+}
+
 static void report_loss(struct loss_survey *survey, struct rule_set *set,
                         struct rule_series *series, int64_t now_s) {
     struct rule_subject subject = rule_state_subject(&set->state, series);
     struct device_loss *device =
         claim_device(survey, subject.stream, subject.series);
+    int64_t outage_count = rule_max(count_shared_reports(survey, set, series),
+                                    set->losses_since_row);
 
     if (device == NULL) {
         return;
     }
-    if (series->seen_s <= device->reported_s ||
-        set->losses_since_row >= IN_OUTAGE_MAX) {
+    if (series->seen_s <= device->reported_s || outage_count >= IN_OUTAGE_MAX) {
         series->lost_s = now_s;
         return;
     }
@@ -260,14 +348,15 @@ static void report_loss(struct loss_survey *survey, struct rule_set *set,
     }
     series->loss = LOSS_REPORTED;
     series->lost_s = device->reported_s = now_s;
+    set->losses_since_row++;
+    note_report(survey, set, series);
     rule_state_touch(&set->state, series);
     rule_readings_list(set, series);
-    rule_readings_notify(set, series,
-                         ++set->losses_since_row == IN_OUTAGE_MAX
-                             ? "; more devices may be affected"
-                         : device->count > 1
-                             ? "; other checks of this device have none either"
-                             : "");
+    rule_readings_notify(
+        set, series,
+        outage_count + 1 == IN_OUTAGE_MAX ? "; more devices may be affected"
+        : device->count > 1 ? "; other checks of this device have none either"
+                            : "");
 }
 
 void rule_readings_check(struct rule_set *set, int64_t now_s) {
@@ -299,6 +388,7 @@ void rule_readings_check(struct rule_set *set, int64_t now_s) {
     }
     name_table_free(&survey.names);
     ARRAY_FREE(&survey.devices);
+    ARRAY_FREE(&survey.reported);
 }
 
 /* ---- incidents ---------------------------------------------------------- */
@@ -307,14 +397,22 @@ void rule_readings_check(struct rule_set *set, int64_t now_s) {
 static bool is_same_device(const struct rule_set *set,
                            struct rule_subject subject,
                            const struct alert_key *key) {
-    const struct behaviour_table *table;
+    const struct behaviour_table *table =
+        behaviour_set_claim(set->hook->behaviours, key->stream);
+    const char *device = key->series;
+    char label[SERIES_LABEL_SIZE];
+    char names[2][DEVICE_NAME_SIZE];
 
-    if (strcmp(subject.stream, key->stream) != 0) {
-        return false;
+    if (table != NULL && table->keys.count == 1) {
+        if (strcmp(subject.stream, key->stream) == 0) {
+            return true;
+        }
+        device_silence_name(name_table_at(&table->keys, 0), label);
+        device = label;
     }
-    table = behaviour_set_claim(set->hook->behaviours, key->stream);
-    return strcmp(device_of(subject.series), key->series) == 0 ||
-           (table != NULL && table->keys.count == 1);
+    name_device(subject.stream, subject.series, names[0]);
+    name_device(key->stream, device, names[1]);
+    return strcmp(names[0], names[1]) == 0;
 }
 
 static bool has_reported_outage(const struct rule_set *set,
@@ -329,7 +427,8 @@ static bool has_reported_outage(const struct rule_set *set,
 
         if ((series->loss == LOSS_REPORTED || reports_no_data(series)) &&
             llabs(series->last_ms / 1000 - incident->start_s) <=
-                UNKNOWN_MAX_S &&
+                rule_max(rule_readings_behaviour(set, series).gap_s,
+                         UNKNOWN_MAX_S) &&
             is_same_device(set, rule_state_subject(&set->state, series),
                            &incident->key)) {
             return true;

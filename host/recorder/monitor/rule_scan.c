@@ -17,6 +17,9 @@
 
 #define STREAM_ROW_COUNT 1000000
 #define OUTPUT_SIZE      65536
+/* A new rule has no saved values, and a battery may report once a month. */
+#define NEW_RULE_ROW_COUNT       50000000
+#define NEW_RULE_TABLE_ROW_COUNT 3000000
 
 enum scan_field {
     SCAN_RULE,
@@ -33,6 +36,7 @@ enum scan_field {
 
 struct rule_scan {
     struct rule_set set; /* first, for keep_sample() */
+    const char *flags;   /* '1' for each rule without saved series */
     const char *stream;
     struct u32_array levels; /* of each series */
 };
@@ -67,14 +71,27 @@ static void match_stored_row(void *context, const struct series_row *row,
 
 static void scan_stream(struct rule_scan *scan, const char *stream) {
     struct rule_set *set = &scan->set;
-    const struct recent_rows request = {.state = set->directory,
-                                        .stream = stream,
-                                        .end_s = wall_clock_s() + 1,
-                                        .row_count = STREAM_ROW_COUNT,
-                                        .has_fields = true,
-                                        .put = match_stored_row,
-                                        .context = scan};
+    struct recent_rows request = {.state = set->directory,
+                                  .stream = stream,
+                                  .end_s = wall_clock_s() + CADENCE_AHEAD_S,
+                                  .row_count = STREAM_ROW_COUNT,
+                                  .has_fields = true,
+                                  .put = match_stored_row,
+                                  .context = scan};
+    bool is_named = false;
 
+    for (size_t i = 0; i < set->rules.count && scan->flags[i] != '\0'; i++) {
+        if (rule_names_stream(set, &set->rules.items[i], stream)) {
+            is_named = true;
+            if (scan->flags[i] == '1') {
+                request.row_count = NEW_RULE_ROW_COUNT;
+                request.table_row_count = NEW_RULE_TABLE_ROW_COUNT;
+            }
+        }
+    }
+    if (!is_named) {
+        return;
+    }
     scan->stream = stream;
     recent_rows_visit(&request);
     for (size_t i = 0; i < scan->levels.count; i++) {
@@ -98,6 +115,7 @@ int rule_scan_print(char **words) {
     struct rule_setting *settings = NULL;
     bool has_failed = false;
 
+    scan.flags = *words != NULL ? *words++ : "";
     for (; *words != NULL && **words != '\0' && !has_failed; words++) {
         const char *remedy;
         struct rule_setting *setting = rule_setting_parse(*words, &remedy);
@@ -112,7 +130,7 @@ int rule_scan_print(char **words) {
         }
     }
     for (; *words != NULL && !has_failed; words++) {
-        if (**words != '\0' && rule_set_names_stream(&scan.set, *words)) {
+        if (**words != '\0') {
             scan_stream(&scan, *words);
         }
     }
@@ -199,7 +217,8 @@ static void on_scan_exit(void *context, const struct child_result *result) {
 
 void rule_scan_start(struct rule_set *set, const struct string_array *streams) {
     const char **words =
-        calloc(set->rules.count + streams->count + 3, sizeof *words);
+        calloc(set->rules.count + streams->count + 4, sizeof *words);
+    char *flags = calloc(set->rules.count + 1, 1);
     const struct child_config config = {.loop = set->hook->loop,
                                         .subcommand = RULE_SCAN_OPTION,
                                         .arguments = words,
@@ -211,12 +230,14 @@ void rule_scan_start(struct rule_set *set, const struct string_array *streams) {
                                         .context = set};
     int result = UV_ENOMEM;
 
-    if (words != NULL) {
+    if (words != NULL && flags != NULL) {
         size_t count = 0;
 
         words[count++] = set->directory;
+        words[count++] = flags;
         for (size_t i = 0; i < set->rules.count; i++) {
             words[count++] = set->rules.items[i].setting->text;
+            flags[i] = rule_count_series(&set->rules.items[i]) == 0 ? '1' : '0';
         }
         words[count++] = "";
         memcpy(words + count, streams->items, streams->count * sizeof *words);
@@ -225,6 +246,7 @@ void rule_scan_start(struct rule_set *set, const struct string_array *streams) {
     if (result != 0) {
         log_unread_values(uv_strerror(result));
     }
+    free(flags);
     free(words);
 }
 

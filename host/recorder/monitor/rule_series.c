@@ -11,10 +11,12 @@
 #define CLOCK_SLACK_S   60
 #define SAVE_INTERVAL_S 3600 /* of a series that does not change */
 #define START_GRACE_S   10   /* a queued message may end a restored state */
-#define RECONNECT_S     300 /* for rows that a downtime held up */
-#define BURST_PAUSE_S   10  /* rows that arrive closer together are a burst */
-#define UNDATED_PAUSE_S 2   /* ends the backlog of a file without timestamps */
-#define IMPORT_WAIT_S   600 /* for the late rows of other series to end */
+#define RECONNECT_S     300  /* for rows that a downtime held up */
+#define BURST_PAUSE_S   10   /* rows that arrive closer together are a burst */
+#define BURST_MAX_S     300  /* or only outages would start a fast sender's */
+#define AWAIT_MIN_S     3600 /* for a row that a short downtime has cost */
+#define UNDATED_PAUSE_S 2    /* ends the backlog of a file without timestamps */
+#define IMPORT_WAIT_S   600  /* for the late rows of other series to end */
 
 /* ---- the sender's delay ------------------------------------------------- */
 
@@ -41,7 +43,8 @@ static bool note_burst(const struct rule_set *set, struct rule_series *series,
     /* The batch may have begun with rows that lacked a value. */
     if (delay_s >= BURST_PAUSE_S &&
         (series->unknown_s != 0 || series->absent_rows != 0)) {
-        delay_s = rule_max(delay_s, before_s);
+        delay_s = rule_max(
+            delay_s, rule_min(before_s, row->now_s - series->last_ms / 1000));
     }
     series->pause_s = to_duration(row->now_s - series->seen_s);
     delays_s[1] = delays_s[0];
@@ -72,6 +75,18 @@ int64_t rule_series_held_s(const struct rule_series *series, int64_t now_s) {
            rule_series_delay_s(series);
 }
 
+/* Without the bound, a nightly restart would disable a limit of two days. */
+int64_t rule_series_awaited_s(const struct rule_set *set,
+                              const struct rule_series *series, int64_t now_s) {
+    int64_t awaited_s = llabs(now_s - set->state.listening_s) -
+                        rule_min(rule_series_delay_s(series), series->pause_s);
+
+    return series->is_restored &&
+                   awaited_s < rule_max(set->state.downtime_s, AWAIT_MIN_S)
+               ? awaited_s
+               : INT64_MAX;
+}
+
 bool rule_series_is_settled(const struct rule_set *set,
                             const struct rule_series *series, int64_t now_s) {
     int64_t idle_s = llabs(now_s - series->seen_s);
@@ -99,6 +114,8 @@ static bool is_clock_set_back(struct rule_series *series,
                               const struct rule_row *row) {
     int64_t passed_s = row->now_s - series->behind_s;
     bool was_ahead = series->last_ms > (series->seen_s + CLOCK_SLACK_S) * 1000;
+    bool is_corrected = series->last_ms / 1000 > row->now_s + 1 &&
+                        llabs(row->time_ms / 1000 - row->now_s) <= 1;
     bool keeps_pace = false;
 
     if (series->behind_s == 0 || llabs(passed_s) >= CLOCK_SLACK_S) {
@@ -108,7 +125,7 @@ static bool is_clock_set_back(struct rule_series *series,
         series->behind_s = row->now_s;
         series->behind_ms = row->time_ms;
     }
-    return keeps_pace || !row->has_own_time ||
+    return keeps_pace || is_corrected || !row->has_own_time ||
            (was_ahead && row->time_ms <= (row->now_s + CLOCK_SLACK_S) * 1000 &&
             row->time_ms >= (series->seen_s - CLOCK_SLACK_S) * 1000);
 }
@@ -152,8 +169,12 @@ static void note_lateness(struct rule_set *set, struct rule_series *series,
 
 static void note_arrival(struct rule_set *set, struct rule_series *series,
                          const struct rule_row *row) {
-    if ((llabs(row->now_s - series->seen_s) >= BURST_PAUSE_S &&
-         note_burst(set, series, row)) ||
+    int64_t idle_s = llabs(row->now_s - series->seen_s);
+    bool starts_burst =
+        idle_s >= BURST_PAUSE_S || series->burst_s >= BURST_MAX_S;
+
+    series->burst_s = starts_burst ? 0 : series->burst_s + (uint32_t)idle_s;
+    if ((starts_burst && note_burst(set, series, row)) ||
         row->now_s / SAVE_INTERVAL_S != series->seen_s / SAVE_INTERVAL_S) {
         rule_state_touch(&set->state, series);
     }
@@ -238,11 +259,43 @@ static void put_unknown(struct rule_set *set, struct rule_series *series,
     }
 }
 
+static bool confirms_phase(const struct rule_series *series,
+                           const struct rule_sample *sample) {
+    return series->seen_s != 0 && series->unknown_s == 0 &&
+           is_met(series, sample) == (series->phase != RULE_OK);
+}
+
+/*
+ * Returns whether the broker had the same measurement last time, in which case
+ * the device has probably stopped retaining. States repeat too often to tell.
+ */
+static bool note_retained(struct rule_set *set, struct rule_series *series,
+                          const struct rule_sample *sample) {
+    struct rule_value value;
+    char text[RULE_VALUE_SIZE];
+    uint32_t hash;
+
+    rule_value_keep(&value, sample->value);
+    hash = (uint32_t)alert_hash(0, rule_value_text(&value, text));
+    if (hash == series->retained_hash) {
+        const struct behaviour known = rule_readings_behaviour(set, series);
+
+        return !series->rule->setting->comparison->is_for_states &&
+               known.kind != VALUE_STATE &&
+               (known.is_constant || !known.can_idle);
+    }
+    series->retained_hash = hash;
+    rule_state_touch(&set->state, series);
+    return false;
+}
+
 /* Its age is unknown: it completes no duration, and is no sign of life. */
 static void put_retained(struct rule_set *set, struct rule_series *series,
                          const struct rule_sample *sample) {
-    if (series->seen_s != 0 && series->unknown_s == 0 &&
-        is_met(series, sample) == (series->phase != RULE_OK)) {
+    if (note_retained(set, series, sample) && !is_met(series, sample)) {
+        return;
+    }
+    if (confirms_phase(series, sample)) {
         rule_value_keep(&series->value, sample->value);
         return;
     }
@@ -261,6 +314,11 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
         (row->time_ms < series->last_ms
              ? !is_clock_set_back(series, row)
              : setting->is_no_data && row->time_ms == series->last_ms)) {
+        return;
+    }
+    /* Pollers and brokers repeat a reading, whose age is then no delay. */
+    if (row->time_ms == series->last_ms && confirms_phase(series, sample)) {
+        rule_value_keep(&series->value, sample->value);
         return;
     }
     note_lateness(set, series, row);
@@ -314,12 +372,10 @@ void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
 static bool awaits_first_row(const struct rule_set *set,
                              const struct rule_series *series, int64_t now_s) {
     const struct rule_setting *setting = series->rule->setting;
-    int64_t waited_s = llabs(now_s - set->state.listening_s) -
-                       rule_min(rule_series_delay_s(series), series->pause_s);
+    int64_t waited_s = rule_series_awaited_s(set, series, now_s);
     int64_t hold_s;
 
-    if (!setting->is_no_data || !series->is_restored ||
-        waited_s >= setting->duration_ms / 1000) {
+    if (!setting->is_no_data || waited_s >= setting->duration_ms / 1000) {
         return false;
     }
     hold_s = rule_readings_hold_s(set, series);
@@ -332,6 +388,9 @@ void rule_series_tick(struct rule_set *set, struct rule_series *series,
         (series->phase == RULE_OK && !series->is_reported &&
          !series->rule->setting->is_no_data)) {
         return;
+    }
+    if (!series->is_restored && series->seen_s > now_s + CLOCK_SLACK_S) {
+        series->seen_s = now_s; /* the recorder's clock was set back */
     }
     if (rule_series_is_settled(set, series, now_s) &&
         !awaits_first_row(set, series, now_s)) {

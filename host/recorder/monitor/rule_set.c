@@ -18,6 +18,7 @@
 #define LOADING_MAX_S   60 /* restored rules wait so long for newer values */
 #define DOWNTIME_MIN_S  60 /* a shorter one counts as listening */
 #define LOSS_INTERVAL_S 10
+#define RUNNING_NOTE_S  3600 /* bounds the downtime after a crash */
 
 /* Follows all input. */
 static void on_check(uv_check_t *check) {
@@ -131,7 +132,9 @@ static void restore_series(struct rule_set *set, struct rule_series *series) {
         const struct rule_setting *setting = set->rules.items[i].setting;
 
         is_foreign &= strcmp(setting->name, subject.rule) != 0;
-        if (setting->fingerprint == subject.fingerprint) {
+        if (setting->fingerprint == subject.fingerprint &&
+            (series->is_placeholder ||
+             !rule_was_narrowed(&set->rules.items[i], subject))) {
             series->owner = set->owner;
             series->rule = &set->rules.items[i];
             series->rule->counts[series->phase]++;
@@ -153,6 +156,21 @@ static void restore_series(struct rule_set *set, struct rule_series *series) {
     }
 }
 
+/* What remains of the wait after the previous downtime carries over. */
+static void note_downtime(struct rule_state *state, int64_t start_s) {
+    int64_t downtime_s = llabs(start_s - state->saved_s);
+
+    if (downtime_s >= DOWNTIME_MIN_S) {
+        state->downtime_s =
+            state->saved_s == 0
+                ? 0
+                : rule_max(downtime_s,
+                           state->downtime_s -
+                               llabs(state->saved_s - state->listening_s));
+        state->listening_s = start_s;
+    }
+}
+
 static void restore_state(struct rule_set *set, const char *path) {
     struct qres_buffer text = {0};
     struct fault ignored = {0}; /* read_state() reports it */
@@ -161,9 +179,7 @@ static void restore_state(struct rule_set *set, const char *path) {
     rule_upgrade_events(set->hook, &text);
     qres_buffer_free(&text);
     read_state(&set->state, path);
-    if (llabs(set->start_s - set->state.saved_s) >= DOWNTIME_MIN_S) {
-        set->state.listening_s = set->start_s;
-    }
+    note_downtime(&set->state, set->start_s);
     for (size_t i = 0; i < set->state.series.count; i++) {
         restore_series(set, &set->state.series.items[i]);
     }
@@ -343,6 +359,9 @@ void rule_set_tick(struct rule_set *set, enum rule_input input) {
     }
     if (now_s - set->start_s >= WARN_AFTER_S && set->scan == NULL) {
         warn_of_problems(set);
+    }
+    if (llabs(now_s - state->saved_s) >= RUNNING_NOTE_S) {
+        rule_state_note_running(state);
     }
     rule_state_flush(state);
     if (set->rules.count == 0) {

@@ -40,6 +40,9 @@ enum rule_loss { LOSS_NONE, LOSS_UNREPORTED, LOSS_REPORTED };
 /* A field that was in so many rows of its device, and then not, is gone. */
 enum { RULE_PRESENT_ROWS = 16, RULE_ABSENT_ROWS = 3 };
 
+/* After so many, dropouts are a habit, like those of an inverter at night. */
+enum { RULE_USUAL_DROPOUTS = 2 };
+
 /* A number is formatted only when it is shown. Zeroed is none. */
 struct rule_value {
     union {
@@ -70,11 +73,14 @@ struct rule_series {
     bool is_backlog;     /* `firing` waits for the end of an import */
     bool is_changed;
     bool is_unknown_saved;
-    bool has_unknowns;     /* several since the last sample */
-    bool follows_unknowns; /* several before it */
-    uint8_t present_rows;  /* of its device, with this field among others */
-    uint8_t absent_rows;   /* since then */
-    uint32_t pause_s;      /* before the last burst of rows */
+    bool has_unknowns;      /* several since the last sample */
+    bool follows_unknowns;  /* several before it */
+    uint8_t present_rows;   /* of its device, with this field among others */
+    uint8_t absent_rows;    /* since then */
+    uint8_t dropouts;       /* losses during which its device kept reporting */
+    uint32_t retained_hash; /* of the last retained value; or 0 */
+    uint32_t burst_s;       /* the length of the last burst so far */
+    uint32_t pause_s;       /* before the last burst of rows */
     uint32_t
         delays_s[2];   /* of the first row of that burst, and the one before */
     int64_t since_ms;  /* the timestamp at which the condition began */
@@ -101,7 +107,8 @@ struct rule_state {
     uint64_t size;              /* of the file */
     uint64_t compacted_size;
     int64_t listening_s; /* the end of the last downtime */
-    int64_t saved_s;     /* when the file that was read had been written */
+    int64_t downtime_s;  /* its length */
+    int64_t saved_s;     /* when the file last noted that the recorder ran */
     bool needs_sync;
     bool needs_rewrite; /* appends have stopped */
     bool is_failing;
@@ -244,7 +251,7 @@ static inline uint32_t rule_count_series(const struct rule *rule) {
 
 /* ---- rule_scan.c -------------------------------------------------------- */
 
-/* qresd --scan-rules STATE RULE... "" STREAM... */
+/* qresd --scan-rules STATE NEW_RULE_FLAGS RULE... "" STREAM... */
 #define RULE_SCAN_OPTION "--scan-rules"
 
 /* Prints the newest stored value of each series. Returns the exit status. */

@@ -110,21 +110,23 @@ enum timing_field {
     TIMING_LEAD,
     TIMING_UNKNOWN,
     TIMING_LOST,
+    TIMING_RETAINED,
+    TIMING_DROPOUTS,
     TIMING_FIELD_COUNT
 };
 
 static void print_timing(struct rule_state *state,
                          const struct rule_series *series) {
     state->needs_rewrite |=
-        state_file_print(&state->records,
-                         "timing\t%d\t%" PRIu32 "\t%" PRIu32 "\t%" PRIu32
-                         "\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\n",
-                         (int)series->loss * 8 + series->has_unknowns * 4 +
-                             series->follows_unknowns * 2 +
-                             series->is_placeholder,
-                         series->delays_s[0], series->delays_s[1],
-                         series->pause_s, series->newest_ms - series->last_ms,
-                         series->unknown_s, series->lost_s) != QRES_OK;
+        state_file_print(
+            &state->records,
+            "timing\t%d\t%" PRIu32 "\t%" PRIu32 "\t%" PRIu32 "\t%" PRId64
+            "\t%" PRId64 "\t%" PRId64 "\t%" PRIu32 "\t%d\n",
+            (int)series->loss * 8 + series->has_unknowns * 4 +
+                series->follows_unknowns * 2 + series->is_placeholder,
+            series->delays_s[0], series->delays_s[1], series->pause_s,
+            series->newest_ms - series->last_ms, series->unknown_s,
+            series->lost_s, series->retained_hash, series->dropouts) != QRES_OK;
 }
 
 static bool parse_numbers(char *text, int64_t *numbers, size_t count) {
@@ -156,6 +158,17 @@ static void parse_timing(struct rule_series *series, char *text) {
     series->newest_ms = series->last_ms + numbers[TIMING_LEAD];
     series->unknown_s = numbers[TIMING_UNKNOWN];
     series->lost_s = numbers[TIMING_LOST];
+    series->retained_hash = (uint32_t)numbers[TIMING_RETAINED];
+    series->dropouts = (uint8_t)numbers[TIMING_DROPOUTS];
+}
+
+void rule_state_note_running(struct rule_state *state) {
+    state->saved_s = wall_clock_s();
+    state->needs_rewrite |=
+        state_file_print(&state->records,
+                         "listening\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\n",
+                         state->listening_s, state->saved_s,
+                         state->downtime_s) != QRES_OK;
 }
 
 static void print_series(struct rule_state *state, struct rule_series *series) {
@@ -219,7 +232,7 @@ void rule_state_parse(struct rule_state *state,
 
     while ((line = state_file_line(text, &at)) != NULL && at <= text->size) {
         struct rule_series *series = previous;
-        int64_t times_s[2];
+        int64_t times_s[3];
         char *fields[2];
 
         previous = NULL;
@@ -231,9 +244,10 @@ void rule_state_parse(struct rule_state *state,
         } else if (strcmp(line, "timing") == 0 && series != NULL) {
             parse_timing(series, fields[1]);
         } else if (strcmp(line, "listening") == 0 &&
-                   parse_numbers(fields[1], times_s, 2)) {
+                   parse_numbers(fields[1], times_s, 3)) {
             state->listening_s = times_s[0];
             state->saved_s = times_s[1];
+            state->downtime_s = times_s[2];
         }
     }
 }
@@ -285,9 +299,8 @@ void rule_state_rewrite(struct rule_state *state) {
     (void)hook_sync_file(state->hook->queue_path);
     state->records.size = 0;
     state->needs_rewrite =
-        state_file_print(&state->records,
-                         "confirmed\nlistening\t%" PRId64 "\t%" PRId64 "\n",
-                         state->listening_s, wall_clock_s()) != QRES_OK;
+        state_file_print(&state->records, "confirmed\n") != QRES_OK;
+    rule_state_note_running(state);
     for (size_t i = 0; i < state->series.count; i++) {
         print_series(state, &state->series.items[i]);
     }

@@ -97,6 +97,9 @@ int gettimeofday(struct timeval *restrict now, void *restrict zone) {
         return NEXT(gettimeofday)(now, zone);
     }
     now_us = clock_us[0] + clock_us[1];
+    if (now_us < last_us - 60000000) { /* the test has set it back */
+        last_us = 0;
+    }
     last_us = now_us > last_us ? now_us : last_us + 1;
     *now = (struct timeval){last_us / 1000000, last_us % 1000000};
     return 0;
