@@ -410,7 +410,7 @@ def a_failing_disk_is_one_notification(node):
 def a_disk_failure_ends_with_a_write_after_a_restart(node):
     hook = Webhook()
     process = node.start("--stdin", "a", "--webhook", hook.url, file_size_limit=2000)
-    process.write("".join(f"{i},{i**5 % 99991}\n" for i in range(3000)))
+    process.write("".join(f"{i},{i}\n" for i in range(3000)))
     hook.wait(1)
     journal = node.state / "alerts/journal"
     node.wait_for(lambda: journal.exists() and journal.stat().st_size)

@@ -371,8 +371,26 @@ static void program_that_fails_at_every_end_gets_starts(void **state) {
     end();
 }
 
+static void program_that_never_succeeds_gets_fewer_attempts(void **state) {
+    (void)state;
+    for (unsigned has_succeeded = 0; has_succeeded < 2; has_succeeded++) {
+        begin("bad");
+        own.type.attempt_max = 8;
+        raise_event("firing", "a", has_succeeded ? "good" : "bad");
+        raise_event("firing", "b", "bad");
+        pass(HOUR_S);
+        own.first.attempt_count = 0;
+        raise_event("firing", "c", "bad");
+        pass(250);
+        assert_int_equal(own.notifier.queue.waiting_count, 1);
+        pass(HOUR_S);
+        assert_int_equal(own.first.attempt_count, has_succeeded ? 8 : 2);
+        end();
+    }
+}
+
 static void redundant_and_foreign_alerts_have_no_reminders(void **state) {
-    const struct alert_key incident = {ALERT_INCIDENT, "k", "", 0};
+    const struct alert_key outage = {ALERT_SILENT, "k", "", 0};
     const struct alert_key rule = key_of("a");
 
     (void)state;
@@ -383,8 +401,8 @@ static void redundant_and_foreign_alerts_have_no_reminders(void **state) {
     alert_store_raise(&own.hook.alerts, rule, START_S, "warm");
     raise_event("firing", "a", "1");
     alert_list_find(&own.hook.alerts.list, &rule)->is_confirmed = false;
-    alert_store_raise(&own.hook.alerts, incident, START_S, "no data");
-    hook_pass_event(&own.hook, (struct hook_event){"incident", "2", incident,
+    alert_store_raise(&own.hook.alerts, outage, START_S, "no data");
+    hook_pass_event(&own.hook, (struct hook_event){"incident", "2", outage,
                                                    .reach = EVENT_REDUNDANT});
     pass(5 * HOUR_S);
     assert_true(own.first.last.alert_id != 0);
@@ -409,5 +427,6 @@ int main(void) {
     ROWS_TEST(&rows, rules_come_first_after_a_pause);
     ROWS_TEST(&rows, program_that_fails_at_every_end_gets_starts);
     ROWS_TEST(&rows, redundant_and_foreign_alerts_have_no_reminders);
+    ROWS_TEST(&rows, program_that_never_succeeds_gets_fewer_attempts);
     return rows_run("recorder_notifier", &rows);
 }

@@ -20,9 +20,11 @@ struct notifier_target {
     size_t lane;
     struct notify_attempt *attempts; /* oldest first */
     unsigned running;
-    bool has_failed;      /* its last attempt has */
-    bool has_overflowed;  /* since it last had nothing waiting */
-    bool refuses_ends;    /* it gave up on the last end of a rule */
+    bool has_failed;     /* its last attempt has */
+    bool has_overflowed; /* since it last had nothing waiting */
+    /* Each has a bit for the starts, and one for the ends, of each class. */
+    unsigned accepted_sorts;
+    unsigned abandoned_sorts;
     uint64_t resume_ms;   /* of all attempts, after it has asked for a pause */
     uint64_t probe_ms;    /* the earliest next retry while it fails */
     uint64_t progress_ms; /* monotonic: when it was last idle or successful */

@@ -120,9 +120,16 @@ static void finish_entry(struct notifier_target *target,
     target->has_overflowed &= lane_of(target)->waiting_count != 0;
 }
 
-static bool ends_rule_alert(const struct notify_entry *entry) {
-    return entry->notification.class == NOTIFY_RULE &&
-           entry->notification.is_end;
+static unsigned sort_of(const struct notify_entry *entry) {
+    return (entry->notification.is_end ? 2u : 1u)
+           << 2 * entry->notification.class;
+}
+
+/* Some programs fail after their work, or for the events that they ignore. */
+static bool always_fails(const struct notifier_target *target,
+                         const struct notify_entry *entry) {
+    return (target->abandoned_sorts & ~target->accepted_sorts &
+            sort_of(entry)) != 0;
 }
 
 static void give_up(struct notifier_target *target, struct notify_entry *entry,
@@ -134,7 +141,7 @@ static void give_up(struct notifier_target *target, struct notify_entry *entry,
                    "%.180s",
                    entry->notification.kind, entry->notification.stream,
                    entry->progress[target->lane].attempts, reason);
-    target->refuses_ends |= ends_rule_alert(entry);
+    target->abandoned_sorts |= sort_of(entry);
     finish_entry(target, entry);
     target->dropped_count++;
     target->logged_s = 0;
@@ -146,7 +153,7 @@ static void settle_success(struct notifier_target *target,
                            struct notify_entry *entry) {
     struct notify_entry *earlier;
 
-    target->refuses_ends &= !ends_rule_alert(entry);
+    target->accepted_sorts |= sort_of(entry);
     target->delivered_count++;
     target->delivered_s = wall_clock_s();
     target->progress_ms = monotonic_ms();
@@ -176,11 +183,12 @@ static bool add_strike(const struct notify_attempt *attempt) {
              each != NULL && !progress->is_extra; each = each->later) {
             each->progress[target->lane].strikes++;
         }
-        /* A script such as `[ "$1" = firing ] && notify` fails at every end. */
+        if (always_fails(target, entry) && progress->strikes < attempt_max) {
+            progress->strikes = attempt_max - 1;
+        }
         return progress->strikes >= attempt_max ||
                (entry->later != NULL &&
-                (attempt->is_cancelled ||
-                 (target->refuses_ends && ends_rule_alert(entry))));
+                (attempt->is_cancelled || always_fails(target, entry)));
     }
     if (attempt->delivery.pause_s != 0) {
         return false;
