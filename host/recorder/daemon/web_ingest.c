@@ -221,6 +221,7 @@ static int put_lines(struct web_write *write, struct measurement_input *input,
     struct line_protocol *parser = &write->web->ingest.parser;
     size_t start = write->rest.size;
     size_t stream_count = source_set_measurement_count(set);
+    struct fault ignored = {0};
 
     parser->known_max = (size_t)set->budget.count + SLICE_LINE_COUNT;
     parser->now_ns = write->now_ns;
@@ -230,17 +231,20 @@ static int put_lines(struct web_write *write, struct measurement_input *input,
          start - write->rest.size < SLICE_SIZE &&
          source_set_measurement_count(set) < stream_count + SLICE_NEW_STREAMS;
          i++) {
+        struct fault *result = input->is_refused ? &ignored : fault;
+
         write->line_count++;
         input->last = NULL;
+        result->result = QRES_OK;
         if (write->is_prometheus) {
-            put_next_sample(write, input, fault);
+            put_next_sample(write, input, result);
         } else {
-            put_next_line(write, input, fault);
+            put_next_line(write, input, result);
         }
         if (fault->result == QRES_E_DATA || fault->result == QRES_E_LIMIT) {
             reject(write, input->last, fault);
             fault->result = QRES_OK;
-        } else if (fault->result != QRES_OK) {
+        } else if (fault->result != QRES_OK && !input->is_refused) {
             break;
         }
     }

@@ -5,6 +5,8 @@
  */
 #include "recorder_source_private.h"
 
+#include "rule_set.h"
+
 #define LIST_PATH(config)                                                      \
     STATE_PATH("%s/archive/%s/measurements", (config)->state, (config)->name)
 
@@ -134,6 +136,21 @@ static int add_target(struct measurement_input *input,
     return QRES_OK;
 }
 
+/* A freezer also gets warm while the disk is full. */
+static int refuse_unwritable(const struct measurement_input *input,
+                             const struct series_row *row,
+                             const struct fault *cause, struct fault *fault) {
+    const struct stream_config *config = &input->last->config;
+    const struct rule_row origin = {config->name, row->time_ns / 1000000,
+                                    input->now_s,
+                                    .has_own_time = row->has_own_time};
+
+    if (config->hook->rules != NULL) {
+        rule_set_put_series(config->hook->rules, &origin, row);
+    }
+    return fault_set(fault, QRES_E_IO, "%s", cause->reason);
+}
+
 int measurement_input_put(struct measurement_input *input,
                           struct qres_cell measurement,
                           const struct series_row *row, struct row_memo *memo,
@@ -157,12 +174,13 @@ int measurement_input_put(struct measurement_input *input,
         return fault->result;
     }
     /* Every retry of a request would buffer the same rows again. */
-    if (own == NULL && into->is_failing) {
-        return fault_set(fault, QRES_E_IO, "%s", into->failure.reason);
+    if (own == NULL && (into->is_failing || input->is_refused)) {
+        input->is_refused = true;
+        return refuse_unwritable(input, row, &into->failure, fault);
     }
     /* Its rows would fill the buffer that all measurements share. */
     if (own != NULL && own->config.is_lossy && into->writer.unstored != NULL) {
-        return fault_set(fault, QRES_E_IO, "%s", into->writer.unstored->reason);
+        return refuse_unwritable(input, row, into->writer.unstored, fault);
     }
     if (into->stats.last_input_s != input->now_s || into->stats.is_silent) {
         stream_note_input(into);

@@ -94,6 +94,7 @@ struct measurement_input {
     uint64_t row_count;       /* that those got */
     size_t saved_count;       /* targets in the list */
     bool has_logged_failure;
+    bool is_refused; /* a stream was unwritable, so only rules see the rest */
 };
 
 /*
