@@ -90,6 +90,9 @@ static struct rule_report report_phase(const struct rule_set *set,
     const size_t size = sizeof report.statement;
     char hint[HOOK_TEXT_SIZE];
 
+    if (!setting->is_no_data && strlen(words.value) < sizeof report.state) {
+        rule_text_copy(words.value, report.state, sizeof report.state);
+    }
     if (series->phase != RULE_FIRING) {
         report.kind = REPORT_RECOVERED;
         (void)snprintf(report.statement, size, " is %s",

@@ -211,8 +211,38 @@ static void put_with_unit(struct prose *out, const char *text,
 
 /* ---- rules -------------------------------------------------------------- */
 
+/* Home Assistant sends 1 for an open door. NULL for other kinds of series. */
+static const char *word_binary_state(const struct display_name *subject,
+                                     const struct rule_report *report) {
+    static const char *const phrases[][3] = {
+        {" door garage_door opening window ", " is closed", " is open"},
+        {" carbon_monoxide gas motion occupancy smoke sound tamper vibration ",
+         ": clear", ": detected"},
+        {" battery ", " is normal", " is low"},
+        {" connectivity ", " is disconnected", " is connected"},
+        {" lock ", " is locked", " is unlocked"},
+        {" moisture ", " is dry", " is wet"}};
+    const char *state = report->state;
+    bool is_on = strcmp(state, "1") == 0 || strcmp(state, "on") == 0;
+    bool is_off = strcmp(state, "0") == 0 || strcmp(state, "off") == 0;
+    char word[sizeof subject->device_class + 2];
+
+    if (!(is_on || is_off) || subject->field[0] != '\0' ||
+        strstr(report->series, "domain=binary_sensor") == NULL) {
+        return NULL;
+    }
+    (void)snprintf(word, sizeof word, " %s ", subject->device_class);
+    for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++) {
+        if (strstr(phrases[i][0], word) != NULL) {
+            return phrases[i][1 + is_on];
+        }
+    }
+    return is_on ? " is on" : " is off";
+}
+
 static void word_rule_title(struct message_draft *draft,
-                            const struct rule_report *report) {
+                            const struct rule_report *report,
+                            const char *statement) {
     static const char *const headings[] = {[REPORT_FIRING] = "",
                                            [REPORT_RECOVERED] = "Recovered: ",
                                            [REPORT_NO_READINGS] = "",
@@ -226,13 +256,15 @@ static void word_rule_title(struct message_draft *draft,
     } else {
         put_words(&draft->title, headings[report->kind]);
         put_words(&draft->title, draft->subject.name);
-        put_words(&draft->title, report->statement);
+        put_words(&draft->title, statement);
     }
 }
 
 static void word_rule(struct message_draft *draft,
                       const struct rule_report *report) {
     const char *name = report->series[0] != '\0' ? draft->subject.name : "";
+    const char *state = word_binary_state(&draft->subject, report);
+    const char *statement = state != NULL ? state : report->statement;
     struct prose *body = &draft->body;
     char sentence[ALERT_RECORD_SIZE];
     char since[PIECE_SIZE];
@@ -240,13 +272,13 @@ static void word_rule(struct message_draft *draft,
     rule_report_join(report, name, format_local_time(report->since_s, since),
                      sentence);
     put_words(&draft->line, sentence);
-    word_rule_title(draft, report);
+    word_rule_title(draft, report, statement);
     put_words(body, name);
-    if (report->value[0] != '\0') {
+    if (report->value[0] != '\0' && (state == NULL || report->is_stale)) {
         put_words(body, report->is_stale ? ": no readings, last value " : ": ");
         put_words(body, report->value);
     } else {
-        put_words(body, report->statement);
+        put_words(body, statement);
     }
     put_words(body, report->remark);
     if (rule_report_is_start(report)) {
