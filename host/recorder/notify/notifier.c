@@ -173,13 +173,12 @@ static void on_queue_unsynced(void *context) {
 
 /* ---- reminders ---------------------------------------------------------- */
 
-static bool wants_reminders(const struct notifier *notifier,
+static bool needs_attention(const struct notifier *notifier,
                             const struct alert *alert) {
     const struct alert_marks *marks = &notifier->hook->alerts.marks;
 
     /* This recorder would never see the alert of another one's rule end. */
-    return notifier->repeat_s != 0 &&
-           (alert->key.kind != ALERT_RULE || alert->is_confirmed) &&
+    return (alert->key.kind != ALERT_RULE || alert->is_confirmed) &&
            alert_marks_find(marks, alert_id(alert)) == NULL &&
            alert_marks_cover(marks, alert) == NULL;
 }
@@ -249,8 +248,9 @@ static void review_alert(void *context, struct alert *alert) {
         entry->sent_s = now_s;
     }
     targets = notify_queue_route(&notifier->queue, entry->notification.class);
-    if (now_s - entry->sent_s >= notifier->repeat_s &&
-        (targets & ~entry->waiting) != 0 && wants_reminders(notifier, alert)) {
+    if (notifier->repeat_s != 0 &&
+        now_s - entry->sent_s >= notifier->repeat_s &&
+        (targets & ~entry->waiting) != 0 && needs_attention(notifier, alert)) {
         entry->sent_s = now_s;
         entry->notification.repeat++;
         notifier_set_waiting(notifier, entry, entry->waiting | targets);
@@ -272,14 +272,34 @@ static void review_alerts(struct notifier *notifier) {
     }
 }
 
-/* A rule that fired before there was a queue has no entry to repeat. */
+/* One that receives notices may be a program that release 0.5 has notified. */
+static unsigned find_new_targets(const struct notify_queue *queue) {
+    unsigned targets = 0;
+
+    for (size_t i = 0; i < queue->lane_count; i++) {
+        targets |= (unsigned)!queue->lanes[i].is_restored << i;
+    }
+    return targets & ~notify_queue_route(queue, NOTIFY_NOTICE);
+}
+
+/*
+ * New targets learn of the rules that are firing. One that fired before there
+ * was a queue has no entry yet, which its reminders also need.
+ */
 static void adopt_alert(void *context, struct alert *alert) {
     struct notifier *notifier = context;
     const struct alert_store *store = &notifier->hook->alerts;
+    unsigned targets = find_new_targets(&notifier->queue);
+    struct notify_entry *entry =
+        notify_queue_find(&notifier->queue, identify_subject(alert));
 
-    if (alert->key.kind == ALERT_RULE && store->on_unsilenced != NULL &&
-        wants_reminders(notifier, alert) &&
-        notify_queue_find(&notifier->queue, identify_subject(alert)) == NULL) {
+    if (alert->key.kind != ALERT_RULE || !needs_attention(notifier, alert)) {
+        return;
+    }
+    if (entry != NULL && !entry->notification.is_end && targets != 0) {
+        notifier_set_waiting(notifier, entry, entry->waiting | targets);
+    } else if (entry == NULL && store->on_unsilenced != NULL &&
+               (notifier->repeat_s != 0 || targets != 0)) {
         store->on_unsilenced(store->context, alert);
     }
 }

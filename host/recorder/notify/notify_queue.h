@@ -49,6 +49,7 @@ struct notify_entry {
 struct notify_lane {
     uint64_t digest; /* of its type and address */
     unsigned classes;
+    bool is_restored; /* a file of the queue listed it */
     size_t waiting_count;
     int64_t failing_since_s;
     char problem[NOTIFY_PROBLEM_SIZE]; /* empty unless it is failing */

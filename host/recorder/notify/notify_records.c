@@ -236,6 +236,7 @@ static void load_target(struct queue_loader *loader,
             record->numbers[0] < NOTIFY_TARGET_MAX) {
             loader->lanes[record->numbers[0]] |= 1u << i;
             loader->known |= 1u << i;
+            lane->is_restored = true;
             lane->failing_since_s =
                 limit_number(record->numbers[2], ALERT_TIME_MAX_S);
             (void)snprintf(lane->problem, sizeof lane->problem, "%s",
