@@ -250,6 +250,30 @@ def a_dead_device_sends_one_notification(site):
     site.expect(700, "has readings again")
 
 
+def a_restart_adds_no_notification_about_a_dead_device(site):
+    site.begin(FREEZER, notify="alerts")
+    for minute in range(10, 500, 10):
+        if not 200 < minute < 410:
+            site.send(minute, f"k,d=a temp={-19 - minute % 7}")
+        elif minute == 400:
+            site.expect(minute, "has no readings")
+            assert "incident" in site.log, site.log
+            site.stop()
+            site.begin(FREEZER, notify="alerts")
+    site.expect(500, "has readings again")
+    assert "resolved" in site.log, site.log
+
+
+def a_sender_whose_clock_goes_back_keeps_the_duration(site):
+    site.begin(FREEZER)
+    for minute in (1, 4, 7):
+        site.send(minute, "k temp=-19")
+    for minute in (10, 13, 16, 19):
+        site.send(minute, ("k temp=-6", minute - 60))
+    site.expect(19.9)
+    site.expect(23.1, "firing")
+
+
 def a_dead_hub_sends_few_notifications_while_other_data_arrives(site):
     site.begin(FREEZER)
     for minute in range(1, 160):
@@ -350,6 +374,8 @@ CASES = (
     an_irregular_device_that_omits_its_probe_is_reported,
     nulls_between_the_values_of_a_slow_field_are_normal,
     a_dead_device_sends_one_notification,
+    a_restart_adds_no_notification_about_a_dead_device,
+    a_sender_whose_clock_goes_back_keeps_the_duration,
     a_dead_hub_sends_few_notifications_while_other_data_arrives,
     entities_of_one_device_send_one_notification,
     an_outage_of_all_devices_sends_few_notifications,

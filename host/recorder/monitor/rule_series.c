@@ -309,6 +309,7 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
     const struct rule_setting *setting = series->rule->setting;
     const struct rule_row *row = sample->row;
     bool is_first = series->seen_s == 0;
+    bool is_older = !is_first && row->time_ms < series->last_ms;
 
     if (!is_first &&
         (row->time_ms < series->last_ms
@@ -326,6 +327,10 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
         hold_until_row(set, series, sample);
     }
     note_arrival(set, series, row);
+    if (is_older) { /* its lag is the error of a clock, not time that has passed */
+        series->delays_s[0] = series->delays_s[1] =
+            to_duration(rule_max(series->delays_s[0], lag_of(series)));
+    }
     apply_value(set, series, sample, row->time_ms);
     if (series->phase == RULE_PENDING &&
         row->time_ms - series->since_ms >= setting->duration_ms) {
