@@ -22,6 +22,7 @@ void rule_note_match(struct rule *rule, enum rule_match match) {
         rule->match = match;
         rule->near = (struct near_word){0};
         rule->near_tries = 0;
+        rule->has_warned &= rule->is_overfull;
     }
 }
 
@@ -35,6 +36,53 @@ static void suggest_name(struct rule *rule, enum rule_match match,
         rule->near.size = typed.size;
         rule->near_tries++;
         near_word_try(&rule->near, label);
+    }
+}
+
+static void suggest_tags(struct rule *rule, struct qres_cell key) {
+    const struct series_selector *selector = &rule->setting->selector;
+    struct series_key_reader reader;
+
+    for (size_t i = 0; i < selector->tag_count; i++) {
+        const struct selector_tag *tag = &selector->tags[i];
+        struct qres_cell value = series_key_value(&reader, key, tag->name);
+        /* Home Assistant shows "sensor.freezer", but sends "freezer". */
+        const char *dot = qres_cell_is(tag->name, "entity_id")
+                              ? strchr(tag->pattern, '.')
+                              : NULL;
+
+        if (!tag->is_negated && !name_pattern_matches(tag->pattern, value)) {
+            suggest_name(rule, MATCH_STREAM,
+                         qres_cell_of(dot != NULL ? dot + 1 : tag->pattern),
+                         value);
+        }
+    }
+}
+
+static bool is_either_word(struct series_value value, const char *one,
+                           const char *other) {
+    return value.type == SERIES_STRING && (scalar_is_word(value.text, one) ||
+                                           scalar_is_word(value.text, other));
+}
+
+/* Home Assistant shows a door as "Open", but sends "on". */
+static void note_value_match(struct rule *rule, struct series_value value,
+                             bool is_comparable) {
+    bool is_switch = is_either_word(value, "on", "off");
+    const char *sent = is_switch                      ? "on or off"
+                       : value.type == SERIES_BOOLEAN ? "true or false"
+                       : value_is_number(&value)      ? "numbers such as 1"
+                                                      : NULL;
+
+    if (is_comparable && !(is_switch && is_either_word(rule->setting->limit,
+                                                       "open", "closed"))) {
+        rule_note_match(rule, MATCH_VALUE);
+        return;
+    }
+    rule_note_match(rule, MATCH_FIELD);
+    if (sent != NULL && rule->near.hint[0] == '\0') {
+        (void)snprintf(rule->near.hint, sizeof rule->near.hint,
+                       "; the device sends %s", sent);
     }
 }
 
@@ -217,7 +265,9 @@ static bool compare_sample(struct rule *rule, struct rule_sample *sample) {
         (setting->is_no_data ||
          value_is_number(&value) == value_is_number(&setting->limit));
 
-    rule_note_match(rule, is_comparable ? MATCH_VALUE : MATCH_FIELD);
+    if (rule->match != MATCH_VALUE) {
+        note_value_match(rule, *sample->value, is_comparable);
+    }
     sample->is_unknown = value.type == SERIES_NULL ||
                          !(is_comparable || setting->comparison->is_for_states);
     if (!sample->is_unknown && !setting->is_no_data) {
@@ -293,6 +343,9 @@ static bool has_tags(struct rule *rule, struct qres_cell key) {
     bool is_selected = series_selector_has_tags(&rule->setting->selector, key);
 
     rule_note_match(rule, is_selected ? MATCH_TAGS : MATCH_STREAM);
+    if (rule->match == MATCH_STREAM && rule->near_tries < NEAR_TRIES_MAX) {
+        suggest_tags(rule, key);
+    }
     return is_selected;
 }
 
