@@ -373,13 +373,26 @@ static bool scan_line(struct scan *scan) {
                 "separate fields with commas, and quote strings");
 }
 
+/* Only if its last quote can be an opening one, or an escaped one. */
+static bool may_end_in_string(const uint8_t *line, size_t size) {
+    const uint8_t *quote = line + size - 1;
+
+    if (memchr(line, '"', size) == NULL) {
+        return false;
+    }
+    while (*quote != '"') {
+        quote--;
+    }
+    return quote != line && (quote[-1] == '=' || quote[-1] == '\\');
+}
+
 /* The size of the first line, which is not a comment, without its line feed. */
 static size_t measure_line(struct qres_cell text, size_t first_size) {
     struct scan scan = {.at = text.text, .end = text.text + text.size};
     int64_t time;
 
     /* A line with an unbalanced quote fails, and ends at its line feed. */
-    if (first_size == text.size || memchr(text.text, '"', first_size) == NULL ||
+    if (first_size == text.size || !may_end_in_string(text.text, first_size) ||
         !scan_line(&scan) ||
         (scan.timestamp.size != 0 &&
          !scalar_read_signed(scan.timestamp, &time))) {
