@@ -29,6 +29,7 @@ class Site(SteppedRecorder):
     def __init__(self, node: Node, rows: Rows, start_s: int, *options: str) -> None:
         super().__init__(node.build, node.folder, MONDAY + start_s, dilation=100)
         self.rows, self.time_s = sorted(rows, reverse=True), start_s
+        self.earlier_log = ""
         self.options = ("--watch-days", "0", "--anomaly-sensitivity", "off", *options)
         self.start(*self.options)
         self.send_due()
@@ -44,20 +45,27 @@ class Site(SteppedRecorder):
         self.put(due)
 
     def live(self, end_s: int, step_s: int = 900) -> list[str]:
-        """Returns the new incidents, each of which must have one `silent` event."""
+        """Returns the new incidents."""
         known = len(self.log)
         while self.time_s < end_s:
             self.time_s += step_s
             self.advance(MONDAY + self.time_s)
             self.send_due()
         self.run_next_timer()
-        log = self.log[known:]
-        found = re.findall(r"qresd: (\S+: incident .*no (?:data|readings).*)", log)
-        assert len(re.findall(r"no data received.* for \d+ s", log)) == len(found), log
-        return found
+        return re.findall(r"qresd: (\S+: incident .*no (?:data|readings).*)",
+                          self.log[known:])
+
+    def findings(self) -> tuple[list[str], list[str]]:
+        """The subjects of all `silent` events, and those of all `back` events."""
+        silent = r"(\S+): no data received(?: from device (\S+))? for"
+        back = (r"(\S+): (?:receiving data|regular data is no longer expected)"
+                r"(?: from device (\S+))?")
+        return (sorted(map("".join, re.findall(silent, self.earlier_log + self.log))),
+                sorted(map("".join, re.findall(back, self.earlier_log + self.log))))
 
     def restart(self, *options: str, forgets: bool = False) -> None:
         self.stop()
+        self.earlier_log += self.log
         if forgets:
             shutil.rmtree(self.state / "cadence")
         self.start(*self.options, *options)
@@ -291,6 +299,7 @@ def each_dead_device_is_reported_once_within_a_day(node: Node) -> None:
             expect_one(site.live(site.time_s + DAY), name)
             site.restart()
         expect_none(site.live(site.time_s + 2 * DAY))
+        assert len(site.findings()[0]) == len(names), site.log
 
 
 def hub_outage_is_reported_once_and_hides_no_dead_device(node: Node) -> None:
@@ -302,6 +311,102 @@ def hub_outage_is_reported_once_and_hides_no_dead_device(node: Node) -> None:
         expect_none(site.live(start_s + 3 * DAY))
         expect_one(site.live(start_s + 4 * DAY), "shed", "check the device")
         assert site.log.count("resolved: ") == 1, site.log
+        silent, back = site.findings()
+        assert sorted(re.findall("entity_id=([a-z]+)", "".join(silent))) == [
+            "attic", "hall", "meter", "shed", "water"], silent
+        assert back == [one for one in silent if "shed" not in one], back
+
+
+def program_hears_of_each_device_of_an_outage(node: Node) -> None:
+    rows = [row for stream in ("cpu", "mem") for host in "abcde"
+            for row in samples(f"{stream},host={host}", range(0, 2 * DAY, 900))]
+    with Site(node, without(rows, "host=[a-d]", DAY, DAY + 6 * HOUR), DAY) as site:
+        events = node.folder / "events"
+        site.dilation = 2
+        site.options += ("--exec", f"sh -c 'echo $0 $QRES_SERIES >> {events}'")
+        site.restart()
+        expect_one(site.live(DAY + 4 * HOUR), "check the hub")
+        site.restart()
+        expect_none(site.live(DAY + 8 * HOUR))
+        sent = sorted(re.findall("(?:silent|back) .*", events.read_text()))
+        assert sent == [f"{kind} {{host={host}}}"
+                        for kind in ("back", "silent") for host in "abcd"], sent
+
+
+def probe_that_outlasts_an_outage_is_reported(node: Node) -> None:
+    rows = [(at, row + f",probe={temperature(at)}" * (name != "c" or at <= WEEK))
+            for name in "abcdefg"
+            for at, row in samples(f"k,d={name}", range(0, 2 * WEEK, 1800))]
+    with Site(node, without(rows, "d=[abc]", WEEK, WEEK + 9 * HOUR), WEEK) as site:
+        site.dilation, site.options = 2, ("--anomaly-sensitivity", "off")
+        site.restart()
+        expect_one(site.live(WEEK + 8 * HOUR), "d=a", "check the hub")
+        expect_one(site.live(WEEK + 16 * HOUR), "d=c", "probe")
+
+
+def setting_ends_an_outage_with_an_event(node: Node) -> None:
+    rows = samples("j", range(0, DAY, 900)) + samples("k", range(0, DAY, 900))
+    with Site(node, rows, DAY) as site:
+        site.live(DAY + 3 * HOUR)
+        site.restart("--series", "j alerts=off", "--series", "k hold=forever")
+        site.live(DAY + 4 * HOUR)
+        assert site.findings() == (["j", "k"], ["j", "k"]), site.log
+
+
+def uneven_senders_are_reported_soon(node: Node) -> None:
+    chance, end_s = random.Random(3), 4 * DAY
+
+    def times(span_s: int, *steps_s: int) -> list[int]:
+        found = [end_s]
+        while found[-1] > end_s - span_s:
+            found.append(found[-1] - chance.choice(steps_s))
+        return found
+
+    rows = (samples("jitter", times(2 * HOUR, 15, 40, 60, 60, 80, 100))
+            + [(at, "bursts w=0") for at in times(3 * HOUR, 2, 3, 9, 120)]
+            + [(at, "lossy wet=false") for at in times(DAY, 20, 20, 40, 60, 180)]
+            + [(at, f"meter v={DAY + at}") for at in times(end_s, 10, 20, 30, 200)]
+            + [(at, "gate online=1") for at in times(DAY, 60)]
+            + [(end_s - at, f"gate open={at % 2}") for at in (0, 21, 900, 941, 9000)])
+    with Site(node, rows, end_s) as site:
+        site.live(end_s + 3 * HOUR, 300)  # an import may be the first of many batches
+        assert site.findings()[0] == ["bursts", "gate", "jitter", "lossy", "meter"]
+        holds = {name: one["hold_ms"] for name, one in site.behaviours().items()}
+        assert holds.pop("gate:open") is None and max(holds.values()) <= 2000_000, holds
+
+
+def outages_at_different_hours_are_not_learned(node: Node) -> None:
+    rows = samples("k,d=a", range(0, 3 * DAY, 900))
+    for start_s in DAY, DAY + 16 * HOUR:
+        rows = without(rows, "", start_s, start_s + 10 * HOUR)
+    with Site(node, rows, 20 * HOUR) as site:
+        assert len(site.live(3 * DAY)) == 2
+        expect_one(site.live(3 * DAY + 3 * HOUR))
+        assert site.behaviours()["k:v{d=a}"]["is_overdue"]
+
+
+def repeated_downtime_is_not_learned(node: Node) -> None:
+    rows = entity("°C", "freezer_temperature", temperature)
+    with Site(node, rows, WEEK) as site:
+        for _ in range(2):
+            site.stop()
+            site.time_s += DAY
+            site.rows = without(site.rows, "", 0, site.time_s)
+            site.set_clock(MONDAY + site.time_s)
+            site.start(*site.options)
+            expect_none(site.live(site.time_s + 12 * HOUR))
+        site.rows = []
+        expect_one(site.live(site.time_s + DAY), "freezer")
+
+
+def hub_with_only_doors_is_reported(node: Node) -> None:
+    rows = door("front", 9 * WEEK) + door("back", 9 * WEEK)
+    with Site(node, without(rows, "", WEEK + 2 * DAY), WEEK) as site:
+        expect_none(site.live(WEEK + 2 * DAY))
+        expect_one(site.live(WEEK + 3 * DAY + 6 * HOUR))
+        site.restart()
+        expect_none(site.live(site.time_s + HOUR))
+        assert site.findings() == (["z"], []), site.log
 
 
 def host_in_several_streams_is_reported_once(node: Node) -> None:
@@ -314,6 +419,7 @@ def host_in_several_streams_is_reported_once(node: Node) -> None:
         found = site.fetch("alerts?active=yes")["incidents"]
         assert sorted(one["is_grouped"] for one in found) == [False] + 4 * [True], found
         expect_none(site.live(2 * DAY + 3 * HOUR))
+        assert site.findings()[0] == site.findings()[1], site.log
         assert site.log.count("receiving data") == site.log.count("resolved: ") == 1
 
 
@@ -369,6 +475,13 @@ CASES = (
     absence_is_no_outage,
     each_dead_device_is_reported_once_within_a_day,
     hub_outage_is_reported_once_and_hides_no_dead_device,
+    program_hears_of_each_device_of_an_outage,
+    probe_that_outlasts_an_outage_is_reported,
+    setting_ends_an_outage_with_an_event,
+    uneven_senders_are_reported_soon,
+    outages_at_different_hours_are_not_learned,
+    repeated_downtime_is_not_learned,
+    hub_with_only_doors_is_reported,
     host_in_several_streams_is_reported_once,
     quiet_hub_is_reported_before_any_hold_ends,
     hourly_check_adds_no_incident_to_an_outage,

@@ -16,10 +16,12 @@
 #define HOUR_S     INT64_C(3600)
 #define DAY_S      (24 * HOUR_S)
 #define HOLD_MIN_S 300 /* long enough for Prometheus to see the incident */
-#define COLUMN_MAX 100 /* bytes */
+#define REVIEW_S   (3 * HOUR_S) /* until the sensor check has seen a return */
+#define COLUMN_MAX 100          /* bytes */
 #define FAULT_SIZE (COLUMN_MAX + 16)
 #define NAMED_MAX  3 /* further columns in the text of an event */
 
+#define MUTED         (1u << 13)
 #define GROUPED       (1u << 14)
 #define STUCK_ANOMALY (1u << 15)
 #define OUTAGE_KINDS  (1u << ALERT_MISSING | 1u << ALERT_SILENT)
@@ -354,44 +356,50 @@ static const struct alert *find_by_fault(struct alert_list *list,
     return match.found;
 }
 
-void incident_set_grouped(struct alert_store *store, struct alert_key fault,
-                          bool is_grouped) {
+static void set_role(struct incident *incident, enum outage_role role) {
+    incident->kinds = (incident->kinds & ~(GROUPED | MUTED)) |
+                      (role != OUTAGE_LEADER ? GROUPED : 0) |
+                      (role == OUTAGE_MUTED ? MUTED : 0);
+    incident->state =
+        role != OUTAGE_LEADER ? INCIDENT_REPORTED : INCIDENT_PENDING;
+}
+
+void incident_set_role(struct alert_store *store, struct alert_key fault,
+                       enum outage_role role) {
     const struct alert *found = find_by_fault(&store->list, &fault);
     const struct alert *cause = alert_list_find(&store->list, &fault);
 
     if (found != NULL && cause != NULL &&
-        (is_grouped ? found->incident.state == INCIDENT_PENDING
-                    : (found->incident.kinds & GROUPED) != 0)) {
+        ((found->incident.kinds & GROUPED) != 0 ||
+         (role != OUTAGE_LEADER &&
+          found->incident.state == INCIDENT_PENDING))) {
         struct alert alert = *found;
 
         alert.text = cause->text;
-        alert.incident.kinds =
-            (alert.incident.kinds & ~GROUPED) | (is_grouped ? GROUPED : 0);
-        alert.incident.state =
-            is_grouped ? INCIDENT_REPORTED : INCIDENT_PENDING;
+        set_role(&alert.incident, role);
         alert_store_put(store, &alert);
     }
 }
 
-bool incident_is_grouped(struct alert_list *list, const struct alert *alert) {
-    if ((1u << alert->key.kind & OUTAGE_KINDS) != 0 &&
+enum outage_role incident_role(struct alert_list *list,
+                               const struct alert *alert) {
+    if (alert != NULL && (1u << alert->key.kind & OUTAGE_KINDS) != 0 &&
         alert->end_s == ALERT_ACTIVE) {
         alert = find_by_fault(list, &alert->key);
     }
-    return alert != NULL && (alert->incident.kinds & GROUPED) != 0;
+    if (alert == NULL || (alert->incident.kinds & GROUPED) == 0) {
+        return OUTAGE_LEADER;
+    }
+    return (alert->incident.kinds & MUTED) != 0 ? OUTAGE_MUTED : OUTAGE_MEMBER;
 }
 
-bool incident_groups_outage(struct alert_list *list, struct alert_key key) {
-    const struct alert *alert;
-
-    key.kind = ALERT_MISSING;
-    alert = alert_list_find(list, &key);
-    if (alert == NULL) {
-        key.kind = ALERT_SILENT;
-        key.series = incident_find_device(key.series);
-        alert = alert_list_find(list, &key);
-    }
-    return alert != NULL && incident_is_grouped(list, alert);
+/* Its device has returned, but without one of its probes. */
+static bool has_outlasted_outage(const struct incident *incident,
+                                 int64_t now_s) {
+    return (incident->kinds & GROUPED) != 0 && incident->faults[0] != '\0' &&
+           find_entry(incident->faults, "silent:") == NULL &&
+           find_entry(incident->faults, "missing:") == NULL &&
+           now_s > incident->until_s + REVIEW_S;
 }
 
 /* ---- events ------------------------------------------------------------- */
@@ -477,6 +485,9 @@ static void advance_incident(void *context, struct alert *active) {
 
     if (alert.key.kind != ALERT_INCIDENT) {
         return;
+    }
+    if (has_outlasted_outage(incident, tick->now_s)) {
+        set_role(incident, OUTAGE_LEADER);
     }
     if (incident->state == INCIDENT_PENDING) {
         if (report_incident(tick, &alert, false)) {

@@ -277,16 +277,18 @@ struct incident_finding {
 void incident_add(struct alert_store *store,
                   const struct incident_finding *finding);
 
-/*
- * A grouped incident sends no events, because another one has the same cause.
- * Call it after raising `fault`. An incident that was sent cannot be grouped.
- */
-void incident_set_grouped(struct alert_store *store, struct alert_key fault,
-                          bool is_grouped);
-/* For an incident, or for an active fault in one. */
-bool incident_is_grouped(struct alert_list *list, const struct alert *alert);
-/* Whether a grouped incident covers the lack of readings of this series. */
-bool incident_groups_outage(struct alert_list *list, struct alert_key key);
+enum outage_role {
+    OUTAGE_LEADER,
+    OUTAGE_MEMBER, /* its incident is not sent: another has the same cause */
+    OUTAGE_MUTED   /* nor are its findings */
+};
+
+/* Call it after raising `fault`. An incident that was sent stays a leader. */
+void incident_set_role(struct alert_store *store, struct alert_key fault,
+                       enum outage_role role);
+/* For an incident, or for an active fault in one. `alert` may be NULL. */
+enum outage_role incident_role(struct alert_list *list,
+                               const struct alert *alert);
 
 /* What an incident says, apart from its device and its start. */
 struct incident_report {

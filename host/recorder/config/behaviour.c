@@ -24,6 +24,8 @@
 #define BEATS_MIN      4
 #define BEATS_MAX      64
 #define JITTER_MAX_S   30 /* shorter steps need not be regular to be samples */
+#define BRISK_GAP_S    900
+#define BRISK_HOLD_S   600 /* at least; a hub takes minutes to restart */
 #define SPARSE_GAP_S   (18 * HOUR_S) /* longer than a night */
 
 static inline int64_t longer_of(int64_t a, int64_t b) {
@@ -192,6 +194,19 @@ static inline void note_change(struct series_habits *habits, double value) {
     habits->last = value;
 }
 
+/* Shortens the step that ends at `time_s` to a usual one. */
+static void skip_outage(struct series_habits *habits, uint32_t time_s) {
+    uint32_t step_s = time_s - habits->seen_s;
+
+    if (habits->interval_s != 0 && step_s > habits->interval_s) {
+        habits->span_s +=
+            (uint32_t)shorter_of(step_s - habits->interval_s, DAY_S);
+        habits->seen_s += step_s - habits->interval_s;
+        habits->moved_s += step_s - habits->interval_s;
+    }
+    habits->traits &= (uint8_t)~TRAIT_INTERRUPTED;
+}
+
 static void add_reading(struct series_habits *habits, uint32_t time_s,
                         double value) {
     bool is_change = islessgreater(value, habits->last);
@@ -202,6 +217,9 @@ static void add_reading(struct series_habits *habits, uint32_t time_s,
         habits->quantum = FLT_MAX;
         habits->last = value;
         return;
+    }
+    if ((habits->traits & TRAIT_INTERRUPTED) != 0 && time_s != habits->seen_s) {
+        skip_outage(habits, time_s);
     }
     if (time_s != habits->seen_s) {
         note_step(habits, time_s, value, !is_change);
@@ -286,6 +304,13 @@ static enum value_kind judge_kind(const struct series_habits *habits) {
                                                  : VALUE_MEASUREMENT;
 }
 
+/* Jitter has a limit, while the times between changes have a long tail. */
+static bool has_timer(const struct series_habits *habits,
+                      const struct behaviour *known) {
+    return known->gap_s <= shorter_of(3 * known->interval_s, BRISK_GAP_S) &&
+           habits->steps >= 2 * STEP_COUNT_MIN;
+}
+
 static enum reporting judge_reporting(const struct series_habits *habits,
                                       const struct behaviour *known) {
     bool rarely_repeats = 4 * habits->repeats <= habits->steps;
@@ -300,7 +325,8 @@ static enum reporting judge_reporting(const struct series_habits *habits,
     if (habits->steps < STEP_COUNT_MIN) {
         return REPORTING_UNKNOWN;
     }
-    if (known->gap_s < JITTER_MAX_S && (habits->traits & TRAIT_ENTITY) == 0) {
+    if ((known->gap_s < JITTER_MAX_S || has_timer(habits, known)) &&
+        (habits->traits & TRAIT_ENTITY) == 0) {
         return REPORTING_SAMPLED;
     }
     /* Lost samples make steps late, but never early. */
@@ -369,17 +395,40 @@ static int64_t judge_change_hold(const struct series_habits *habits,
                      is_counter ? gap_s * 3 / 2 : gap_s * 5 / 2);
 }
 
+/* Whether it keeps reporting, even if in bursts or with heavy losses. */
+static bool never_pauses(const struct series_habits *habits,
+                         const struct behaviour *known) {
+    int64_t busy_s =
+        habits->span_s - shorter_of(recurrence_longest_s(&habits->gaps), DAY_S);
+
+    if (2 * habits->repeats > habits->steps) {
+        return known->gap_s <= BEHAVIOUR_BUSY_S && busy_s >= 20 * known->gap_s;
+    }
+    /* A tariff can run for a whole weekend, and then rest. */
+    if (known->kind == VALUE_COUNTER ? !known->is_mature
+                                     : is_saturated(habits)) {
+        return false;
+    }
+    return known->gap_s <= BRISK_GAP_S && busy_s >= DAY_S;
+}
+
 static int64_t judge_hold(const struct series_habits *habits,
                           const struct behaviour *known) {
+    int64_t brisk_s = longer_of(cadence_limit_s(known->gap_s), BRISK_HOLD_S);
+    int64_t hold_s;
+
     if (known->is_paced) {
         return habits->steps < CADENCE_GAP_RANK
                    ? 0
                    : longer_of(cadence_limit_s(known->interval_s),
                                known->gap_s * 3 / 2);
     }
-    return known->has_heartbeat
-               ? longer_of(cadence_limit_s(habits->beat_s), 2 * known->gap_s)
-               : judge_change_hold(habits, known);
+    hold_s = known->has_heartbeat
+                 ? longer_of(cadence_limit_s(habits->beat_s), 2 * known->gap_s)
+                 : judge_change_hold(habits, known);
+    return (hold_s == 0 || brisk_s < hold_s) && never_pauses(habits, known)
+               ? brisk_s
+               : hold_s;
 }
 
 struct behaviour habits_judge(const struct series_habits *habits,

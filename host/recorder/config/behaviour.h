@@ -17,6 +17,7 @@
 #define BEHAVIOUR_BUSY_S   (3 * 3600)   /* the gap of one that works at night */
 #define BEHAVIOUR_MATURE_S (3 * 86400)  /* of rows: nights have recurred */
 #define BEHAVIOUR_SPAN_S   (21 * 86400) /* weekends have, too */
+#define DAILY_GAP_S        (30 * 3600) /* of something that is used every day */
 
 /* Zeroed is an unknown series. */
 struct behaviour {
@@ -46,7 +47,8 @@ enum {
     TRAIT_ENTITY = 1,  /* of Home Assistant, which writes only changes */
     TRAIT_NUMERIC = 2, /* it has had a number other than 0 and 1 */
     TRAIT_CHANGED = 4,
-    TRAIT_CAPTION = 8 /* a text attribute of an entity; only its time counts */
+    TRAIT_CAPTION = 8,     /* a text attribute of an entity; only times count */
+    TRAIT_INTERRUPTED = 16 /* its next step is an outage */
 };
 
 /* The evidence for a behaviour; see the specification. Zeroed is a start. */

@@ -116,6 +116,7 @@ static uint32_t add_break(struct cadence *cadence, int64_t from_s,
     int64_t shorter_s = earlier_of(length_s, breaks->last_s);
     int64_t between_s = llabs(from_s - breaks->end_s);
     int64_t start_s = earlier_of(from_s, to_s);
+    uint32_t hours = 0;
 
     if (have_expired(breaks, to_s)) {
         *breaks = (struct cadence_breaks){0};
@@ -124,10 +125,12 @@ static uint32_t add_break(struct cadence *cadence, int64_t from_s,
     recurrence_add(&breaks->short_lengths,
                    length_s <= SCHEDULED_MIN_S ? length_s : 0, (uint32_t)to_s);
     for (int64_t i = -2; i <= 2 && length_s > SCHEDULED_MIN_S; i++) {
-        breaks->hours |= hour_bit(start_s + i * HOUR_S);
+        hours |= hour_bit(start_s + i * HOUR_S);
         breaks->weekdays |=
             length_s > DAY_S ? weekday_bit(start_s + i * HOUR_S) : 0;
     }
+    breaks->usual_hours |= (breaks->hours & hour_bit(start_s)) != 0 ? hours : 0;
+    breaks->hours |= hours;
     breaks->last_s = length_s;
     breaks->end_s = (uint32_t)to_s;
     return between_s <= earlier_of(shorter_s / 4, SILENCE_MIN_S)
@@ -144,7 +147,7 @@ static int64_t allow_break(const struct cadence_breaks *breaks,
         return 0;
     }
     if (usual_s <= SCHEDULED_MIN_S ||
-        (breaks->hours & hour_bit(start_s)) == 0) {
+        (breaks->usual_hours & hour_bit(start_s)) == 0) {
         return 2 * recurrence_usual_s(&breaks->short_lengths);
     }
     return (breaks->weekdays & weekday_bit(start_s)) != 0
@@ -291,6 +294,13 @@ int64_t cadence_lag_s(const struct cadence *cadence) {
            (cadence->pause_s > 2 * interval_of(cadence) ? cadence->pause_s : 0);
 }
 
+bool cadence_is_off_schedule(const struct cadence *cadence, int64_t now_s) {
+    int64_t seen_s = cadence_seen_s(cadence);
+
+    return is_break(cadence, now_s - seen_s) && cadence->breaks.hours != 0 &&
+           (cadence->breaks.hours & hour_bit(seen_s)) == 0;
+}
+
 int64_t cadence_due_s(const struct cadence *cadence) {
     int64_t seen_s = cadence_seen_s(cadence);
     int64_t limit_s = cadence_limit_s(usual_of(cadence));
@@ -343,7 +353,7 @@ void cadence_restore(struct cadence *cadence, const struct cadence *earlier,
         &(of).previous_s[1]
 #define BREAK_NUMBERS(of)                                                      \
     RECURRENCE_NUMBERS((of).lengths), RECURRENCE_NUMBERS((of).short_lengths),  \
-        &(of).hours, &(of).weekdays
+        &(of).hours, &(of).usual_hours, &(of).weekdays
 
 static size_t format_breaks(const struct cadence_breaks *breaks,
                             char out[CADENCE_RECORD_SIZE]) {

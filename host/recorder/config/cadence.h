@@ -56,9 +56,10 @@ static inline void recurrence_add(struct recurrence *recurrence,
 struct cadence_breaks {
     struct recurrence lengths;
     struct recurrence short_lengths; /* of those up to two hours */
-    uint32_t hours;    /* a bit for each hour of the day at which they begin */
-    uint32_t weekdays; /* likewise, for those longer than a day */
-    uint32_t last_s;   /* the length of the last one */
+    uint32_t hours; /* a bit for each hour of the day at which one began */
+    uint32_t usual_hours; /* at which that has recurred */
+    uint32_t weekdays;    /* on which one of over a day began */
+    uint32_t last_s;      /* the length of the last one */
     uint32_t end_s;
 };
 
@@ -97,6 +98,8 @@ int64_t cadence_seen_s(const struct cadence *cadence);
 int64_t cadence_grace_s(const struct cadence *cadence);
 /* How far batches or a slow clock keep its timestamps behind. */
 int64_t cadence_lag_s(const struct cadence *cadence);
+/* Whether it is in a break, and earlier long ones began at other hours. */
+bool cadence_is_off_schedule(const struct cadence *cadence, int64_t now_s);
 /* Data is missing if there is none for the time after this. */
 int64_t cadence_due_s(const struct cadence *cadence);
 /* Whether that time has passed, and input has also stopped arriving. */

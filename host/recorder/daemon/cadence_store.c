@@ -102,6 +102,9 @@ static void load_file(struct cadence_store *store, const char *stream) {
             restore_record(store, stream, line, saved_s);
         }
     }
+    if (store->start_s - saved_s > BEHAVIOUR_BUSY_S) {
+        behaviour_table_interrupt(reader.table, ""); /* the recorder was down */
+    }
     qres_buffer_free(&text);
 }
 

@@ -210,7 +210,8 @@ static void on_unsilenced(void *context, struct alert *alert) {
     struct recorder *recorder = context;
     const struct alert_key *key = &alert->key;
 
-    if (incident_is_grouped(&recorder->hook.alerts.list, alert)) {
+    if (incident_role(&recorder->hook.alerts.list, alert) >=
+        (key->kind == ALERT_INCIDENT ? OUTAGE_MEMBER : OUTAGE_MUTED)) {
         return;
     }
     if (key->kind == ALERT_RULE) {
@@ -468,7 +469,6 @@ int recorder_open(struct recorder *recorder) {
         database_routes_open(&recorder->routes, recorder->state,
                              recorder->settings.separate_databases);
         alert_store_open(&recorder->hook.alerts, recorder->state);
-        series_end_exempt_alerts(&recorder->hook.alerts, &recorder->settings);
         group_commit_open(&recorder->group);
     }
     bad = !init_sources(recorder) || !learner_set_open(&recorder->learners) ||
@@ -476,6 +476,7 @@ int recorder_open(struct recorder *recorder) {
     if (bad == 0 && !recorder->is_test) {
         database_routes_warn(&recorder->set);
         cadence_store_open(&recorder->cadences, &recorder->set);
+        series_end_exempt_alerts(&recorder->hook.alerts, &recorder->settings);
     }
     for (size_t i = 0; i < recorder->settings.count && bad == 0; i++) {
         bad = source_open(&recorder->set.sources[i]);

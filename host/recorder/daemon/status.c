@@ -99,7 +99,9 @@ static void write_stream(const struct status *status,
         json_integer(json, "silent_s",
                      wall_clock_s() - stream->stats.last_input_s);
     }
-    json_bool(json, "is_silent", stream->stats.is_silent);
+    json_bool(json, "is_silent",
+              stream->stats.is_silent ||
+                  device_silence_is_total(&stream->monitor.silence));
     json_bool(json, "is_storm",
               stream->monitor.storm_groups != 0 ||
                   stream->stats.storm_devices != 0 ||

@@ -161,7 +161,8 @@ static void write_alert(void *context, struct alert *alert) {
         json_integer(json, "end_ms", alert->end_s * 1000);
     }
     json_text(json, "text", alert->text);
-    json_bool(json, "is_grouped", incident_is_grouped(query->list, alert));
+    json_bool(json, "is_grouped",
+              incident_role(query->list, alert) != OUTAGE_LEADER);
     write_marks(query, alert);
     json_close(json, '}');
 }

@@ -178,6 +178,17 @@ struct qres_cell behaviour_table_key(const struct behaviour_table *table,
                : qres_cell_of("");
 }
 
+void behaviour_table_interrupt(struct behaviour_table *table,
+                               const char *label) {
+    bool is_all = label[0] == '\0';
+
+    for (uint32_t i = is_all ? 0 : behaviour_table_first(table, label);
+         table != NULL && i < table->entries.count;
+         i = is_all ? i + 1 : table->entries.items[i].next) {
+        table->entries.items[i].habits.traits |= TRAIT_INTERRUPTED;
+    }
+}
+
 /* ---- removal ------------------------------------------------------------ */
 
 void behaviour_table_forget(struct behaviour_table *table, const char *label) {

@@ -61,6 +61,9 @@ uint32_t behaviour_table_first(const struct behaviour_table *table,
 struct qres_cell behaviour_table_key(const struct behaviour_table *table,
                                      const char *label);
 
+/* The current silence of a device, or of all for "", is not to be learned. */
+void behaviour_table_interrupt(struct behaviour_table *table,
+                               const char *label);
 /* Resets the series of a device, so that the next sweep removes them. */
 void behaviour_table_forget(struct behaviour_table *table, const char *label);
 /* Removes series that have long been gone, and renumbers the others. */

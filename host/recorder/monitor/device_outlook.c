@@ -40,11 +40,12 @@ struct qres_cell name_find_word(struct qres_cell name, const char *list) {
 
 struct field_survey {
     bool has_any;
-    bool has_telling;         /* a field that changes, or has a setting */
     bool has_state;           /* that changes */
+    struct behaviour newest;  /* of the telling fields */
     struct behaviour trigger; /* the newest such state that is not paced */
 };
 
+/* Whether the field changes, or has a setting. */
 static bool is_telling(const struct behaviour *field, bool is_entity) {
     return field->is_exempt ? is_entity
                             : !field->is_constant || field->has_set_hold;
@@ -58,8 +59,10 @@ static struct field_survey survey_fields(const struct behaviour_table *table,
         const struct behaviour field = behaviour_table_at(table, i);
 
         survey.has_any |= field.seen_s != 0 || field.is_exempt;
-        survey.has_telling |=
-            field.seen_s != 0 && is_telling(&field, is_entity);
+        if (field.seen_s > survey.newest.seen_s &&
+            is_telling(&field, is_entity)) {
+            survey.newest = field;
+        }
         if (field.kind == VALUE_STATE && !field.is_constant) {
             survey.has_state = true;
             if (!field.is_paced && field.seen_s > survey.trigger.seen_s) {
@@ -81,16 +84,26 @@ static void consider_hold(struct device_outlook *outlook,
         outlook->is_mature = field->is_mature && !field->has_set_hold;
         outlook->is_certain = field->has_set_hold || field->has_heartbeat;
     } else if (outlook->gap_s == 0) {
+        outlook->is_mature = field->is_mature;
         outlook->gap_s = (uint32_t)field->gap_s;
         outlook->is_counter = field->kind == VALUE_COUNTER;
     }
+}
+
+/* A constant such as online=1, which is sampled in rows of its own. */
+static bool is_sign_of_life(const struct behaviour *field,
+                            const struct behaviour *newest) {
+    return field->reporting == REPORTING_SAMPLED &&
+           !behaviour_is_overdue(field, newest->seen_s) &&
+           (field->seen_s > newest->seen_s || 2 * field->gap_s < newest->gap_s);
 }
 
 static void consider_field(struct device_outlook *outlook,
                            const struct field_survey *survey,
                            struct behaviour field, struct qres_cell name) {
     bool is_attribute =
-        survey->has_telling && !is_telling(&field, outlook->is_entity);
+        survey->newest.seen_s != 0 && !is_telling(&field, outlook->is_entity) &&
+        (outlook->is_entity || !is_sign_of_life(&field, &survey->newest));
     bool is_companion = field.seen_s == survey->trigger.seen_s &&
                         field.interval_s == survey->trigger.interval_s;
 

@@ -58,7 +58,8 @@ uint32_t device_silence_add(struct device_silence *silence, const char *label) {
 /* A silenced event is only logged, and must not appear in a summary. */
 static bool admit_event(struct device_silence *silence, uint32_t number,
                         enum device_event kind, int64_t now_s) {
-    return hook_is_silenced(silence->hook,
+    return number == NAME_NONE ||
+           hook_is_silenced(silence->hook,
                             device_silence_key(silence, number)) ||
            event_limit_admit(&silence->limit, silence->hook, kind, now_s);
 }
@@ -78,6 +79,21 @@ static void note_outage(struct device_silence *silence, int64_t now_s) {
     }
 }
 
+static void end_silence(struct device_silence *silence, uint32_t number,
+                        int64_t now_s) {
+    struct silence_entry *entry = &silence->entries.items[number];
+    const struct alert_key key = device_silence_key(silence, number);
+
+    alert_store_end(&silence->hook->alerts, key, now_s);
+    if (entry->is_silent && entry->watch.role != OUTAGE_MUTED &&
+        admit_event(silence, number, EVENT_BACK, now_s)) {
+        hook_alert(silence->hook, "back", key,
+                   "receiving data from device %s again", key.series);
+    }
+    set_silent(silence, number, false);
+    entry->watch = (struct silence_watch){.outlook = entry->watch.outlook};
+}
+
 void device_silence_note(struct device_silence *silence, uint32_t number,
                          int64_t time_s, int64_t now_s) {
     struct silence_entry *entry = &silence->entries.items[number];
@@ -88,18 +104,9 @@ void device_silence_note(struct device_silence *silence, uint32_t number,
         return;
     }
     if (entry->is_silent || entry->cadence.last_s == 0) {
-        alert_store_end(&silence->hook->alerts,
-                        device_silence_key(silence, number), now_s);
+        end_silence(silence, number, now_s);
     }
-    if (entry->is_silent && !entry->watch.is_grouped &&
-        admit_event(silence, number, EVENT_BACK, now_s)) {
-        hook_alert(silence->hook, "back", device_silence_key(silence, number),
-                   "receiving data from device %s again",
-                   device_silence_label(silence, number));
-    }
-    set_silent(silence, number, false);
-    entry->watch.is_judged = entry->watch.is_grouped = entry->watch.has_group =
-        false;
+    entry->watch.is_judged = false;
     note_outage(silence, now_s);
     cadence_note_input(&entry->cadence, now_s);
     cadence_note_time(&entry->cadence, time_s, now_s);
@@ -182,10 +189,8 @@ static void judge_devices(struct device_silence *silence, int64_t now_s) {
                 device_outlook_find(table, device_silence_label(silence, i));
             watch->is_judged = true;
         }
-        /* The alert predates a setting, or the knowledge that it idles. */
         if (entry->is_silent && !device_outlook_is_watched(&watch->outlook)) {
-            alert_store_end(&silence->hook->alerts,
-                            device_silence_key(silence, i), now_s);
+            device_silence_retract(silence, i, now_s);
             set_silent(silence, i, false);
         }
         silence->is_mixed |=
@@ -210,6 +215,34 @@ void device_silence_check(struct device_silence *silence, int64_t now_s) {
     }
 }
 
+/* No single door is ever due, so only their stream can reveal a dead hub. */
+static struct device_outlook
+combine_outlooks(const struct device_silence *silence) {
+    struct device_outlook all = {.is_irregular = silence->is_mixed};
+    uint32_t gap_s = DAILY_GAP_S;
+    size_t daily_count = 0;
+
+    for (size_t i = 0; silence->is_mixed && i < silence->entries.count; i++) {
+        const struct device_outlook *each =
+            &silence->entries.items[i].watch.outlook;
+
+        if (device_outlook_is_watched(each) || each->is_entity) {
+            return all;
+        }
+        if (each->follows_use && each->is_mature &&
+            each->gap_s <= DAILY_GAP_S) {
+            gap_s = each->gap_s < gap_s ? each->gap_s : gap_s;
+            daily_count++;
+        }
+    }
+    if (daily_count > 1) {
+        all.follows_use = true;
+        all.gap_s = gap_s;
+        all.hold_s = gap_s > SILENCE_DAY_S / 2 ? 2 * gap_s : SILENCE_DAY_S;
+    }
+    return all;
+}
+
 void device_silence_check_stream(struct device_silence *silence,
                                  const struct cadence *cadence, int64_t now_s) {
     struct behaviour_table *table = silence->behaviours;
@@ -220,8 +253,7 @@ void device_silence_check_stream(struct device_silence *silence,
         return;
     }
     if (!device_silence_is_single(silence)) {
-        whole->outlook =
-            (struct device_outlook){.is_irregular = silence->is_mixed};
+        whole->outlook = combine_outlooks(silence);
     } else if (table != NULL && (!whole->is_judged || table->has_merged)) {
         whole->outlook = device_outlook_find(table, UNTAGGED);
         whole->is_judged = true;
@@ -236,21 +268,25 @@ void device_silence_check_stream(struct device_silence *silence,
 /* ---- alerts ------------------------------------------------------------- */
 
 void device_silence_raise(struct device_silence *silence, uint32_t number,
-                          int64_t seen_s, struct silence_report report) {
+                          const struct cadence *cadence,
+                          struct silence_report report) {
+    int64_t seen_s = cadence_seen_s(cadence);
     const struct alert_key key = device_silence_key(silence, number);
     bool is_device = number != NAME_NONE;
     char text[ALERT_TEXT_SIZE];
 
     (void)snprintf(text, sizeof text, "no data received; %s", report.advice);
     alert_store_raise(&silence->hook->alerts, key, seen_s, text);
-    incident_set_grouped(&silence->hook->alerts, key, report.is_grouped);
-    watch_of(silence, number)->is_grouped = report.is_grouped;
+    incident_set_role(&silence->hook->alerts, key, report.role);
+    watch_of(silence, number)->role = report.role;
     if (is_device) {
         set_silent(silence, number, true);
     }
-    if (!report.is_grouped &&
-        (!is_device ||
-         admit_event(silence, number, EVENT_SILENT, report.now_s))) {
+    if (cadence_is_off_schedule(cadence, report.now_s)) {
+        behaviour_table_interrupt(silence->behaviours, key.series);
+    }
+    if (report.role != OUTAGE_MUTED && !report.is_sent &&
+        admit_event(silence, number, EVENT_SILENT, report.now_s)) {
         hook_alert(silence->hook, "silent", key,
                    "no data received%s%s for %lld s; %s",
                    is_device ? " from device " : "", key.series,
@@ -258,13 +294,27 @@ void device_silence_raise(struct device_silence *silence, uint32_t number,
     }
 }
 
+void device_silence_retract(struct device_silence *silence, uint32_t number,
+                            int64_t now_s) {
+    const struct alert_key key = device_silence_key(silence, number);
+    struct silence_watch *watch = watch_of(silence, number);
+
+    alert_store_end(&silence->hook->alerts, key, now_s);
+    if (watch->role != OUTAGE_MUTED &&
+        admit_event(silence, number, EVENT_BACK, now_s)) {
+        hook_alert(silence->hook, "back", key,
+                   "regular data is no longer expected%s%s",
+                   number != NAME_NONE ? " from device " : "", key.series);
+    }
+    watch->role = OUTAGE_LEADER;
+}
+
 bool device_silence_resume(struct device_silence *silence, uint32_t number) {
     struct alert_list *list = &silence->hook->alerts.list;
     const struct alert_key key = device_silence_key(silence, number);
     const struct alert *alert = alert_list_find(list, &key);
 
-    watch_of(silence, number)->is_grouped =
-        alert != NULL && incident_is_grouped(list, alert);
+    watch_of(silence, number)->role = incident_role(list, alert);
     return alert != NULL;
 }
 

@@ -133,17 +133,19 @@ void event_limit_report_incidents(struct hook *hook, bool is_last);
 /* Of a device or a whole stream. Zeroed is a start. */
 struct silence_watch {
     struct device_outlook outlook;
-    bool is_judged;  /* the outlook includes its last row */
-    bool is_due;     /* as of the last check */
-    bool is_grouped; /* it is silent, but another alert was sent instead */
-    bool has_group;  /* likewise, or it has that other alert */
-    int64_t alone_s; /* when that alert stopped covering it; or 0 */
+    bool is_judged;        /* the outlook includes its last row */
+    bool is_due;           /* as of the last check */
+    bool has_group;        /* its alert is grouped, or leads others */
+    enum outage_role role; /* while it is silent */
+    int64_t alone_s;       /* when a leader stopped covering it; or 0 */
+    int64_t muted_s; /* when `silent` of the same device last covered it */
 };
 
 struct silence_report {
     const char *advice;
     int64_t now_s;
-    bool is_grouped;
+    enum outage_role role;
+    bool is_sent; /* `silent` was, in an earlier role */
 };
 
 struct silence_entry {
@@ -181,12 +183,16 @@ struct device_silence {
 void device_silence_name(struct qres_cell key, char out[SERIES_LABEL_SIZE]);
 /* Whether the stream is one device: a table, or series without tags. */
 bool device_silence_is_single(const struct device_silence *silence);
-/* In these three, NAME_NONE is the whole stream. */
+/* In these four, NAME_NONE is the whole stream. */
 struct alert_key device_silence_key(const struct device_silence *silence,
                                     uint32_t number);
-/* Raises `silent`, with an event unless it is grouped. */
+/* Raises `silent`, with an event unless it is muted. */
 void device_silence_raise(struct device_silence *silence, uint32_t number,
-                          int64_t seen_s, struct silence_report report);
+                          const struct cadence *cadence,
+                          struct silence_report report);
+/* Ends an alert that predates a setting, or the knowledge that it idles. */
+void device_silence_retract(struct device_silence *silence, uint32_t number,
+                            int64_t now_s);
 /* Whether an earlier run left an active alert. Restores its grouping. */
 bool device_silence_resume(struct device_silence *silence, uint32_t number);
 /* Updates `whole`. The stream's cadence also counts input that has no rows. */
@@ -199,6 +205,12 @@ void device_silence_restore(struct device_silence *silence, const char *label,
 void device_silence_forget(struct device_silence *silence, const char *label);
 /* Ends the alerts without an event, and forgets all devices. */
 void device_silence_withdraw(struct device_silence *silence, int64_t now_s);
+
+static inline bool
+device_silence_is_total(const struct device_silence *silence) {
+    return silence->silent_count != 0 &&
+           silence->silent_count == silence->entries.count;
+}
 
 static inline const char *
 device_silence_label(const struct device_silence *silence, uint32_t number) {

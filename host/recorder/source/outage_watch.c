@@ -32,6 +32,9 @@ struct outage_check {
     struct reporter_list list;
     ARRAY(struct reporter *) stopped; /* silent, due or well on the way */
     ARRAY(struct outage_leader) leaders;
+    /* The latest reporter that has sent `silent`, by each of its identities. */
+    struct name_table identities;
+    ARRAY(const struct reporter *) senders;
 };
 
 /* Distinct physical devices that stopped together with a reporter. */
@@ -92,20 +95,75 @@ static void add_leader(struct outage_check *check,
     check->watch->is_settled &= !is_shared;
 }
 
+/* If so, their device has failed in a new way. */
+static bool has_outlived(const struct reporter *reporter,
+                         const struct reporter *first) {
+    return reporter->seen_s > first->seen_s + 2 * first->gap_s;
+}
+
 static const struct outage_leader *
 find_leader(const struct outage_check *check, const struct reporter *reporter) {
     for (size_t i = 0; i < check->leaders.count; i++) {
         const struct outage_leader *leader = &check->leaders.items[i];
         const struct reporter *first = leader->reporter;
 
-        /* If it outlived the leader, the device has failed in a new way. */
         if (reporters_share_device(first, reporter)
-                ? reporter->seen_s <= first->seen_s + 2 * first->gap_s
+                ? !has_outlived(reporter, first)
                 : leader->is_shared && stopped_together(first, reporter)) {
             return leader;
         }
     }
     return NULL;
+}
+
+/* ---- physical devices --------------------------------------------------- */
+
+static bool has_sent(const struct reporter *reporter) {
+    return reporter->is_silent && reporter->watch->role != OUTAGE_MUTED;
+}
+
+/* NULL if the identity is 0, or without memory. */
+static const struct reporter **find_sender(struct outage_check *check,
+                                           uint32_t identity) {
+    const struct qres_cell name = {(const uint8_t *)&identity, sizeof identity};
+    uint32_t number =
+        identity != 0 ? name_table_add(&check->identities, name) : NAME_NONE;
+
+    return number != NAME_NONE && ARRAY_PAD(&check->senders,
+                                            check->identities.count) == QRES_OK
+               ? &check->senders.items[number]
+               : NULL;
+}
+
+static void add_sender(struct outage_check *check,
+                       const struct reporter *reporter) {
+    const uint32_t ids[] = {reporter->tags, reporter->host, reporter->stem};
+
+    for (size_t i = 0; has_sent(reporter) && i < sizeof ids / sizeof *ids;
+         i++) {
+        const struct reporter **sender = find_sender(check, ids[i]);
+
+        if (sender != NULL &&
+            (*sender == NULL || (*sender)->seen_s < reporter->seen_s)) {
+            *sender = reporter;
+        }
+    }
+}
+
+static bool has_device_sent(struct outage_check *check,
+                            const struct reporter *reporter) {
+    const uint32_t ids[] = {reporter->tags, reporter->host, reporter->stem};
+
+    for (size_t i = 0; i < sizeof ids / sizeof *ids; i++) {
+        const struct reporter **sender = find_sender(check, ids[i]);
+
+        if (sender != NULL && *sender != NULL &&
+            reporters_share_device(*sender, reporter) &&
+            !has_outlived(reporter, *sender)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- alerts ------------------------------------------------------------- */
@@ -133,14 +191,22 @@ static void write_advice(const struct outage_check *check,
                    names, others->count > OTHERS_NAMED ? " and more" : "");
 }
 
-static void raise_silent(struct reporter *reporter,
-                         struct silence_report report) {
-    device_silence_raise(&reporter->stream->monitor.silence, reporter->device,
-                         reporter->seen_s, report);
+static void raise_silent(struct outage_check *check, struct reporter *reporter,
+                         enum outage_role role, const char *advice) {
+    struct device_silence *silence = &reporter->stream->monitor.silence;
+    const struct silence_report report = {advice, check->list.now_s, role,
+                                          has_sent(reporter)};
+    const struct cadence *cadence =
+        reporter->device != NAME_NONE
+            ? &silence->entries.items[reporter->device].cadence
+            : &reporter->stream->cadence;
+
+    device_silence_raise(silence, reporter->device, cadence, report);
     if (reporter->device == NAME_NONE) {
         stream_set_silent(reporter->stream);
     }
     reporter->is_silent = true;
+    add_sender(check, reporter);
 }
 
 static void lead_outage(struct outage_check *check, struct reporter *reporter) {
@@ -153,8 +219,7 @@ static void lead_outage(struct outage_check *check, struct reporter *reporter) {
     if (is_shared) {
         write_advice(check, &others, advice);
     }
-    raise_silent(reporter,
-                 (struct silence_report){advice, check->list.now_s, false});
+    raise_silent(check, reporter, OUTAGE_LEADER, advice);
     add_leader(check, reporter, is_shared);
 }
 
@@ -195,6 +260,29 @@ static bool has_outlasted_group(const struct reporter *reporter,
            now_s - watch->alone_s >= SILENCE_MIN_S + reporter->gap_s;
 }
 
+/* Programs act on single devices, so each one that is due sends `silent`. */
+static void join_outage(struct outage_check *check, struct reporter *reporter,
+                        const struct outage_leader *leader) {
+    struct silence_watch *watch = reporter->watch;
+    int64_t now_s = check->list.now_s;
+    /* Otherwise a slow sensor could become due just after the hub's return. */
+    bool is_listed =
+        watch->is_due || (leader->is_shared && watch->outlook.is_irregular);
+    bool is_sent;
+
+    if (reporters_share_device(leader->reporter, reporter) ||
+        has_device_sent(check, reporter)) {
+        watch->muted_s = now_s;
+    }
+    is_sent = watch->is_due &&
+              llabs(now_s - watch->muted_s) > SILENCE_MIN_S + reporter->gap_s;
+    if ((reporter->is_silent ? is_sent : is_listed) &&
+        !reporter_is_resting(&check->list, reporter)) {
+        raise_silent(check, reporter, is_sent ? OUTAGE_MEMBER : OUTAGE_MUTED,
+                     SILENCE_ADVICE);
+    }
+}
+
 static void check_reporter(struct outage_check *check,
                            struct reporter *reporter) {
     const struct outage_leader *leader = find_leader(check, reporter);
@@ -211,12 +299,8 @@ static void check_reporter(struct outage_check *check,
         }
         return;
     }
-    /* Otherwise a slow sensor could become due just after the hub's return. */
-    if (!reporter->is_silent &&
-        (watch->is_due || (leader->is_shared && watch->outlook.is_irregular)) &&
-        !reporter_is_resting(&check->list, reporter)) {
-        raise_silent(reporter,
-                     (struct silence_report){SILENCE_ADVICE, now_s, true});
+    if (!has_sent(reporter)) {
+        join_outage(check, reporter, leader);
     }
     watch->alone_s = 0;
     watch->has_group |= reporter->is_silent;
@@ -239,7 +323,7 @@ static void restore_leader(struct outage_check *check,
 }
 
 static bool is_reported(const struct reporter *reporter) {
-    return reporter->is_silent && !reporter->watch->is_grouped;
+    return reporter->is_silent && reporter->watch->role == OUTAGE_LEADER;
 }
 
 static void check_outages(struct outage_watch *watch, struct source_set *set,
@@ -258,6 +342,7 @@ static void check_outages(struct outage_watch *watch, struct source_set *set,
         }
     }
     for (size_t i = 0; i < check.stopped.count; i++) {
+        add_sender(&check, check.stopped.items[i]);
         if (is_reported(check.stopped.items[i])) {
             restore_leader(&check, check.stopped.items[i]);
         }
@@ -273,6 +358,8 @@ static void check_outages(struct outage_watch *watch, struct source_set *set,
     ARRAY_FREE(&check.list.all);
     ARRAY_FREE(&check.stopped);
     ARRAY_FREE(&check.leaders);
+    ARRAY_FREE(&check.senders);
+    name_table_free(&check.identities);
 }
 
 void outage_watch_restore(struct outage_watch *watch, int64_t input_s,
@@ -302,6 +389,9 @@ void outage_watch_tick(struct outage_watch *watch, struct source_set *set,
     int64_t rest_s = (int64_t)(watch->reporter_count / REPORTERS_PER_S);
     int64_t input_s = 0;
 
+    if (watch->change_s > now_s) { /* the clock was set back */
+        watch->change_s = 0;
+    }
     for (size_t i = 0; i < set->count; i++) {
         struct stream *stream = &set->sources[i].stream;
 

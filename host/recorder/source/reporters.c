@@ -5,11 +5,11 @@
  */
 #include "outage_watch.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "recorder_source.h"
 
-#define DAILY_GAP_S    (30 * 3600) /* of something that is used every day */
 #define SIBLING_FACTOR 3
 
 struct host_list {
@@ -181,6 +181,10 @@ static bool is_site_unused(const struct reporter_list *list,
     for (size_t i = 0; i < list->all.count; i++) {
         const struct reporter *each = &list->all.items[i];
 
+        if (each->watch->role == OUTAGE_MEMBER &&
+            llabs(each->seen_s - meter->seen_s) <= meter->gap_s) {
+            return false; /* their hub has stopped */
+        }
         if (each->watch->outlook.follows_use && each->gap_s <= DAILY_GAP_S &&
             each->seen_s + DAILY_GAP_S > meter->seen_s) {
             daily++;
@@ -188,6 +192,19 @@ static bool is_site_unused(const struct reporter_list *list,
         }
     }
     return 4 * unused > daily;
+}
+
+static bool has_later_changes(const struct reporter_list *list,
+                              const struct reporter *reporter) {
+    for (size_t i = 0; i < list->all.count; i++) {
+        const struct reporter *each = &list->all.items[i];
+
+        if (each->watch->outlook.is_irregular &&
+            is_long_after(list, reporter, each->seen_s)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool reporter_is_resting(const struct reporter_list *list,
@@ -201,14 +218,17 @@ bool reporter_is_resting(const struct reporter_list *list,
     if (!outlook->is_irregular || outlook->is_certain) {
         return false;
     }
+    if (outlook->follows_use) { /* a stream of doors; nobody may be home */
+        return has_later_changes(list, reporter);
+    }
     for (size_t i = 0; reporter->stem != 0 && i < list->all.count; i++) {
         const struct reporter *other = &list->all.items[i];
         const struct device_outlook *its = &other->watch->outlook;
 
         if (other != reporter && other->device != NAME_NONE &&
             are_siblings(reporter, other)) {
-            if (other->watch->is_grouped && other->seen_s > reporter->seen_s &&
-                !reporter->is_silent) {
+            if (other->watch->role != OUTAGE_LEADER &&
+                other->seen_s > reporter->seen_s && !reporter->is_silent) {
                 return true; /* the device stopped later, and has its alert */
             }
             is_alive |= is_long_after(list, reporter, other->seen_s);

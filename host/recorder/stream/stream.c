@@ -420,11 +420,12 @@ static void note_life(struct stream *stream, int64_t now_s) {
         alert_store_end(&stream->config.hook->alerts, silence_key(stream),
                         now_s);
     }
-    if (stream->stats.is_silent && !watch->is_grouped) {
+    if (stream->stats.is_silent && watch->role != OUTAGE_MUTED) {
         hook_alert(stream->config.hook, "back", silence_key(stream),
                    "receiving data again");
     }
-    stream->stats.is_silent = watch->is_grouped = watch->is_judged = false;
+    stream->stats.is_silent = watch->is_judged = false;
+    watch->role = OUTAGE_LEADER;
     cadence_note_input(&stream->cadence, now_s);
     stream->stats.last_input_s = now_s;
 }
@@ -487,11 +488,9 @@ void stream_check_silence(struct stream *stream) {
         return;
     }
     device_silence_check_stream(silence, &stream->cadence, now_s);
-    /* The alert predates a setting, or the knowledge that the stream idles. */
     if (stream->stats.is_silent &&
         !device_outlook_is_watched(&silence->whole.outlook)) {
-        alert_store_end(&stream->config.hook->alerts, silence_key(stream),
-                        now_s);
+        device_silence_retract(silence, NAME_NONE, now_s);
         stream->stats.is_silent = false;
     }
 }

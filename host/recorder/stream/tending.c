@@ -47,6 +47,23 @@ static bool cut(char *line, char **stream, char **text) {
     return true;
 }
 
+/* Whether another measurement of the same device reports this outage. */
+static bool mute_missing(struct alert_store *store, struct alert_key key,
+                         bool is_end) {
+    struct alert_list *list = &store->list;
+    const struct alert_key device = {ALERT_SILENT, key.stream,
+                                     incident_find_device(key.series), 0};
+
+    if (incident_role(list, alert_list_find(list, &key)) != OUTAGE_MUTED) {
+        return false;
+    }
+    if (is_end || alert_list_find(list, &device) != NULL) {
+        return true;
+    }
+    incident_set_role(store, key, OUTAGE_MEMBER); /* the device has returned */
+    return false;
+}
+
 static void take_line(struct tending *tending, char *line, FILE *lasting) {
     bool is_old = strncmp(line, "old ", 4) == 0;
     bool is_end = strncmp(line, "end ", 4) == 0;
@@ -66,8 +83,7 @@ static void take_line(struct tending *tending, char *line, FILE *lasting) {
             if (!verdicts_identify(text, &key.kind, series)) {
                 hook_tell(tending->hook, line, stream, "%s", text);
             } else if (key.kind != ALERT_MISSING ||
-                       !incident_groups_outage(&tending->hook->alerts.list,
-                                               key)) {
+                       !mute_missing(&tending->hook->alerts, key, is_end)) {
                 hook_alert(tending->hook, line, key, "%s", text);
             }
         }
