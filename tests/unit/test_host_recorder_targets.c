@@ -131,7 +131,7 @@ static const struct wording_case {
     {"lost readings", false, "t",
      RULE(REPORT_NO_READINGS, "r", "t", " has had no value", START_S, "6",
           .is_stale = true),
-     "hut t has had no value",
+     "No readings from hut t",
      "hut t: no readings, last value 6\nSince " LOCAL "\nRule: r"},
     {"a stuck column", false, "",
      INCIDENT(ALERT_FROZEN, "t (°C)" INCIDENT_SEPARATOR "h2" INCIDENT_SEPARATOR,

@@ -94,8 +94,12 @@ void recorder_reload(struct recorder *recorder) {
             return;
         }
     }
-    recorder->is_again =
-        recorder->check_settings(recorder) && !postpone_reload(recorder);
+    recorder->is_again = false;
+    if (!recorder->check_settings(recorder)) {
+        news("the previous configuration stays in effect");
+        return;
+    }
+    recorder->is_again = !postpone_reload(recorder);
     if (recorder->is_again) {
         news("reloading the configuration");
         for (size_t i = 0; i < recorder->settings.count; i++) {

@@ -327,7 +327,7 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
         hold_until_row(set, series, sample);
     }
     note_arrival(set, series, row);
-    if (is_older) { /* its lag is the error of a clock, not time that has passed */
+    if (is_older) { /* its lag is the error of a clock */
         series->delays_s[0] = series->delays_s[1] =
             to_duration(rule_max(series->delays_s[0], lag_of(series)));
     }

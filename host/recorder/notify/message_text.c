@@ -245,7 +245,6 @@ static void word_rule_title(struct message_draft *draft,
                             const char *statement) {
     static const char *const headings[] = {[REPORT_FIRING] = "",
                                            [REPORT_RECOVERED] = "Recovered: ",
-                                           [REPORT_NO_READINGS] = "",
                                            [REPORT_READINGS_AGAIN] =
                                                "Reporting again: ",
                                            [REPORT_ENDED] = "Rule ended: "};
@@ -253,6 +252,9 @@ static void word_rule_title(struct message_draft *draft,
     if (report->series[0] == '\0') {
         put_words(&draft->title, "No data for the rule ");
         put_words(&draft->title, report->rule);
+    } else if (report->kind == REPORT_NO_READINGS) {
+        put_words(&draft->title, "No readings from ");
+        put_words(&draft->title, draft->subject.name);
     } else {
         put_words(&draft->title, headings[report->kind]);
         put_words(&draft->title, draft->subject.name);
