@@ -399,6 +399,31 @@ def repeated_downtime_is_not_learned(node: Node) -> None:
         expect_one(site.live(site.time_s + DAY), "freezer")
 
 
+def thermometer_with_stored_outages_can_still_be_offline(node: Node) -> None:
+    rows = entity("°C", "freezer_temperature", temperature)
+    for start_s in WEEK, WEEK + 3 * DAY:
+        rows = without(rows, "", start_s, start_s + 20 * HOUR)
+    with Site(node, without(rows, "", 2 * WEEK), 2 * WEEK) as site:
+        expect_one(site.live(2 * WEEK + 3 * DAY), "freezer")
+
+
+def first_rounds_of_devices_are_no_outage(node: Node) -> None:
+    rows = [row for i in range(5)
+            for row in samples(f"k,d={i}", range(5 * i, 1500, 300))]
+    with Site(node, rows, 0) as site:
+        expect_none(site.live(1500, 5))
+        expect_one(site.live(HOUR + 1500, 300))
+
+
+def restart_adds_no_alert_for_the_stream_of_a_dead_device(node: Node) -> None:
+    rows = samples("z,d=freezer", range(0, HOUR, 300))
+    rows += [(600, "z,d=door open=true"), (900, "z,d=door open=false")]
+    with Site(node, rows, 0) as site:
+        expect_one(site.live(3 * HOUR, 300), "freezer")
+        site.restart()
+        expect_none(site.live(4 * HOUR, 300))
+
+
 def hub_with_only_doors_is_reported(node: Node) -> None:
     rows = door("front", 9 * WEEK) + door("back", 9 * WEEK)
     with Site(node, without(rows, "", WEEK + 2 * DAY), WEEK) as site:
@@ -481,6 +506,9 @@ CASES = (
     uneven_senders_are_reported_soon,
     outages_at_different_hours_are_not_learned,
     repeated_downtime_is_not_learned,
+    thermometer_with_stored_outages_can_still_be_offline,
+    first_rounds_of_devices_are_no_outage,
+    restart_adds_no_alert_for_the_stream_of_a_dead_device,
     hub_with_only_doors_is_reported,
     host_in_several_streams_is_reported_once,
     quiet_hub_is_reported_before_any_hold_ends,

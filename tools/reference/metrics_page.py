@@ -48,7 +48,7 @@ EVENTS = {
         "[offline](../guides/alerting.md#offline-sensors). Devices that fail together "
         "send one notification. A predictive sender is silent after "
         "a minute and two heartbeats without a frame.",
-        "back": "Input has resumed after `silent`.",
+        "back": "Input has resumed after `silent`, or is no longer expected.",
         "unwritten": "Writing has failed. Rows are buffered in memory, and the "
         "recorder retries every second. The text has the cause.",
         "written": "Writing has resumed and the buffered rows are saved.",

@@ -360,9 +360,14 @@ static bool judge_idling(const struct series_habits *habits,
     /* Like a setpoint, it jumps between a few levels. */
     bool has_levels = habits->quantum > 1 &&
                       (habits->high - habits->low) / 4 <= habits->quantum;
+    /* A thermometer that changes every hour has outages, not days of rest. */
+    bool is_lively =
+        known->kind == VALUE_MEASUREMENT && !known->is_paced &&
+        known->interval_s <= HOUR_S && known->rest_s <= known->gap_s + HOUR_S &&
+        habits->idle_votes == 0 && habits->steps >= STEP_COUNT_MAX / 4;
 
     if (known->kind == VALUE_STATE || known->is_constant ||
-        known->rest_s > SPARSE_GAP_S) {
+        (known->rest_s > SPARSE_GAP_S && !is_lively)) {
         return true;
     }
     return known->kind == VALUE_MEASUREMENT &&

@@ -11,7 +11,8 @@
 #include "base_collections.h"
 #include "stream_monitor.h"
 
-#define UNTAGGED "{}"
+#define UNTAGGED       "{}"
+#define FIRST_ROUNDS_S 7200
 
 struct alert_key device_silence_key(const struct device_silence *silence,
                                     uint32_t number) {
@@ -243,6 +244,17 @@ combine_outlooks(const struct device_silence *silence) {
     return all;
 }
 
+/* The time between different devices says nothing about their next round. */
+static bool awaits_round(const struct device_silence *silence, int64_t now_s) {
+    for (size_t i = 0; i < silence->entries.count; i++) {
+        if (cadence_is_known(&silence->entries.items[i].cadence)) {
+            return false;
+        }
+    }
+    return silence->entries.count > 1 &&
+           now_s - cadence_seen_s(&silence->all) < FIRST_ROUNDS_S;
+}
+
 void device_silence_check_stream(struct device_silence *silence,
                                  const struct cadence *cadence, int64_t now_s) {
     struct behaviour_table *table = silence->behaviours;
@@ -262,7 +274,9 @@ void device_silence_check_stream(struct device_silence *silence,
     set_due(silence, whole,
             has_exceeded_hold(&whole->outlook, cadence, now_s) ||
                 (!whole->outlook.is_irregular &&
-                 cadence_is_overdue(cadence, now_s)));
+                 cadence_is_overdue(cadence, now_s) &&
+                 !device_silence_is_total(silence) &&
+                 !awaits_round(silence, now_s)));
 }
 
 /* ---- alerts ------------------------------------------------------------- */
