@@ -379,13 +379,13 @@ void web_write_incident_metrics(const struct web *web, FILE *out) {
     struct alert_metrics metrics = {web->config.status->state, out, 0, NULL};
 
     metric_begin(out, "qres_incident", "gauge",
-                 "1 for each of up to 1,000 active incidents.");
+                 "1 for each of up to 1,000 active automatic alerts.");
     alert_list_visit_active(&store->list, put_incident_metric, &metrics);
     metric_write_one(out, "qres_incidents_active", "gauge",
-                     "Active incidents, except those of late rows.",
+                     "Active automatic alerts, except those of late rows.",
                      metrics.count);
     metric_write_one(out, "qres_incidents_total", "counter",
-                     "Incidents reported since the recorder started.",
+                     "Automatic alerts since the recorder started.",
                      (double)store->incident_count);
 }
 
@@ -496,10 +496,10 @@ void web_write_mark_metrics(const struct web *web, FILE *out) {
                                     &store->marks};
 
     metric_begin(out, "qres_alert_silenced", "gauge",
-                 "1 for each active alert or incident that a silence covers.");
+                 "1 for each active alert or reason that a silence covers.");
     alert_list_visit_active(&store->list, put_silenced, &metrics);
     metric_write_one(out, "qres_alerts_acknowledged", "gauge",
-                     "Active alerts and incidents that are acknowledged.",
+                     "Active alerts and reasons that are acknowledged.",
                      metrics.count);
     metric_begin(out, "qres_silence_end_timestamp_seconds", "gauge",
                  "Unix time at which a silence ends.");
