@@ -190,3 +190,14 @@ test("a file has timelines for its states, and steps on request", () =>
     await page.getByLabel("Line style").selectOption("Steps");
     await shows(page.locator(".statistics td"), "0.3333");
   }));
+
+test("Weather Replay joins the changes of an entity, and shows their unit", () =>
+  open(
+    `weather?${new URLSearchParams({ stream: "W,domain=sensor,entity_id=reading_lamp" })}`,
+    async (page) => {
+      await shows(page.locator("header"), "Reading lamp");
+      assert.equal((await page.locator(".strip .curve").getAttribute("d")).match(/M/g).length, 1);
+      await shows(page.locator("main"), /± \d+ W/);
+    },
+    { at: recorder.address, ready: ".track" },
+  ));

@@ -1,6 +1,7 @@
 /* stream.ts: reads the newest rows of one series through the recorder's query engine. */
+import { behaviourOf, loadBehaviours } from "../behaviour";
 import { display } from "../display.svelte";
-import { labelOf, unescaped } from "../naming";
+import { keyOf, labelOf, tagsOf, unescaped } from "../naming";
 import { describe, type Field } from "../recording";
 import { Timeline } from "./timeline";
 
@@ -42,11 +43,16 @@ export async function listSeries(): Promise<string[]> {
   return found?.values.map(([key]) => key) ?? [];
 }
 
+function deviceOf(text: string) {
+  const [, stream = "", key = ""] = /^((?:\\.|[^,])*),?(.*)/s.exec(text)!;
+  return { stream: unescaped(stream), key: keyOf(tagsOf(key)) };
+}
+
 /** "air,device=north" -> "air{device=north}" */
 export function keyLabel(text: string): string {
-  const [, stream = "", key = ""] = /^((?:\\.|[^,])*),?(.*)/s.exec(text)!;
-  const { isEntity, device } = display.of({ stream: unescaped(stream), field: "", key });
-  return isEntity ? device : labelOf({ field: unescaped(stream), key });
+  const { stream, key } = deviceOf(text);
+  const { isEntity, device } = display.of({ stream, field: "", key });
+  return isEntity ? device : labelOf({ field: stream, key });
 }
 
 /** Removes the escapes of line protocol. */
@@ -76,6 +82,9 @@ export class LiveSeries {
       for (const name of cells.keys()) this.#names.add(name);
       return { time: row[0], cells };
     });
+    if (since === undefined) {
+      await Promise.all([loadBehaviours(AbortSignal.timeout(TIMEOUT_MS), deviceOf(this.key).stream), display.load(this.#series())]);
+    }
     // An overlapping call has already applied these rows.
     if (since !== this.#rows.at(-1)?.time) return true;
     const kept = this.#rows.filter(({ time }) => time !== since);
@@ -90,13 +99,19 @@ export class LiveSeries {
   }
 
   timeline(): Timeline {
-    return new Timeline(Float64Array.from(this.#rows, ({ time }) => Date.parse(time) / 1000), true);
+    const changes = this.#series().map(behaviourOf).filter((model) => model?.reporting === "on_change");
+    const hold = changes.length > 0 ? Math.min(...changes.map((model) => model!.hold_ms ?? Infinity)) / 1000 : undefined;
+    return new Timeline(Float64Array.from(this.#rows, ({ time }) => Date.parse(time) / 1000), true, hold);
   }
 
   fields(): Field[] {
-    return [...this.#names]
-      .map((name) => describe(name, "", Float64Array.from(this.#rows, ({ cells }) => cells.get(name) ?? NaN)))
+    return this.#series()
+      .map((one) => describe(one.field, display.of(one).unit, Float64Array.from(this.#rows, ({ cells }) => cells.get(one.field) ?? NaN)))
       .filter(({ values }) => values.some(Number.isFinite));
+  }
+
+  #series() {
+    return [...this.#names].map((field) => ({ ...deviceOf(this.key), field }));
   }
 
   /** Includes the row at `since`, which may have gained fields. */

@@ -17,15 +17,17 @@ export class Timeline {
   /** Axes need the offset of every reading in each frame, and a lookup is slow. */
   #offsets = { zone: "", known: [] as number[] };
 
-  /** `times` are seconds since 1970, or row numbers unless `isTimed`. */
+  /** `times` are seconds since 1970, or row numbers unless `isTimed`. Changes of a value have a `hold` in seconds. */
   constructor(
     readonly times: Float64Array,
     readonly isTimed: boolean,
+    hold?: number,
   ) {
     const steps = times.slice(1).map((time, i) => Math.abs(time - times[i]!));
     this.step = isTimed ? (steps.sort()[steps.length >> 1] ?? 0) : 0;
     // Times of arrival vary by up to a second.
-    this.gaps = isTimed ? findGaps([...times], 1) : [];
+    if (hold === undefined) this.gaps = isTimed ? findGaps([...times], 1) : [];
+    else this.gaps = Array.from(times, (time, i) => time - (times[i - 1] ?? time) > hold);
   }
 
   get length(): number {
