@@ -9,10 +9,10 @@ export class Qresd {
   #closed;
 
   /** `port` is a promise of the HTTP port. It is rejected with the log. */
-  constructor(words, cwd) {
+  constructor(words, cwd, environment) {
     const program = join(process.env.QRES_BUILD, "qresd");
     const stdio = ["ignore", "ignore", "pipe"];
-    this.#process = spawn(program, ["--dashboard", dist, ...words], { cwd, stdio });
+    this.#process = spawn(program, ["--dashboard", dist, ...words], { cwd, stdio, env: { ...process.env, ...environment } });
     this.#closed = new Promise((done) => this.#process.once("close", done));
     this.port = new Promise((done, fail) => {
       let log = "";

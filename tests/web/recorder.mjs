@@ -11,6 +11,8 @@ export class Recorder {
   #folder = mkdtempSync(join(tmpdir(), "web_recorder_"));
   #process;
   port = 0;
+  /** Further variables for the next start. */
+  environment = {};
 
   get state() {
     return this.#folder;
@@ -23,7 +25,7 @@ export class Recorder {
   /** With a stream `box` that accepts rows by HTTP, and further options of qresd. */
   async start(...options) {
     const words = ["--state", this.#folder, "--post", "box", "--http", String(this.port)];
-    this.#process = new Qresd([...words, ...options]);
+    this.#process = new Qresd([...words, ...options], undefined, this.environment);
     this.port = await this.#process.port;
   }
 

@@ -11,6 +11,7 @@ const PHONE = [[390, 844]];
 const OPTIONS = [
   ...["--influx", "yes", "--watch-days", "0", "--series", "z:temp unit=°C"],
   ...["--rule", "warm: z:temp > -15", "--rule", "weak: z:voltage < 2000 for 9h"],
+  ...["--rule", "fire: °C:value{entity_id=t1} > 90"],
 ];
 const home = new Recorder();
 let status = 500;
@@ -101,10 +102,21 @@ test("fields with rules come first with their states, and every page has the sam
   });
 });
 
+test("a device's link plots the fields with rules, and a threshold names its only series", () =>
+  visit("overview", async (page) => {
+    await card(page, "Chest").locator("h3 a").click();
+    await shows(page.locator(".statistics tbody"), /^\s*Chest temp.*Chest voltage.*Chest a/s);
+    const labels = await page.getByRole("group", { name: "z", exact: true }).locator("label").allInnerTexts();
+    assert.deepEqual(labels.slice(0, 3), ["Cellar rssi", "Cellar temp", "Chest a"]);
+    await page.goto(`${home.address}#explore?stream=°C`);
+    await shows(page.locator("figcaption"), "Rule fire (Attic Temperature): > 90 °C");
+  }));
+
 test("Health shows a failing target and a lost broker, and sends a test message", async () => {
   const host = `127.0.0.1:${receiver.address().port}`;
   await restart(...OPTIONS, "--webhook", `http://${host}/secret-path`, "--mqtt", `mqtt://${host}`, "--topic", "m=a/+device");
-  await write("z,device=Upright temp=3");
+  await write(...[1, 2, 3, 4].map((i) => `z,device=Upright${i} temp=3`));
+  await visit("overview", (page) => shows(region(page, "Summary"), /began.*Notifications to webhook.*and \d more/s));
   await visit("health", async (page) => {
     const targets = region(page, "Notifications");
     await shows(targets.locator("tbody tr"), /Failing.*failed.*500.*notifications? queued/s);
@@ -119,4 +131,41 @@ test("Health shows a failing target and a lost broker, and sends a test message"
     await shows(targets.locator("[data-header=Backlog]"), "none");
     assert.doesNotMatch(await page.locator("main").textContent(), /secret-path/);
   });
+});
+
+test("a dead device of three entities is one alert, and a lost recorder leaves nothing green", async (t) => {
+  const site = new Recorder();
+  t.after(() => site.end());
+  const now = Math.floor(Date.now() / 1000);
+  site.environment = { QRES_CLOCK: `${now},${now},300` };
+  await site.start("--influx", "yes", "--watch-days", "0", "--anomaly-sensitivity", "off");
+  const { now_ms } = await site.ask("/api/v1/behaviour");
+  const lines = Array.from({ length: 200 }, (_, i) =>
+    Object.entries({ "°C": "Temperature", "%": "Humidity", hPa: "Pressure" }).map(
+      ([unit, name]) =>
+        `${unit},domain=sensor,entity_id=shed_${name.toLowerCase()} value=${20 + ((i % 7) >> 1)},` +
+        `friendly_name_str="Shed ${name}" ${now_ms - (199 - i) * MINUTE}`,
+    ),
+  );
+  const body = [...lines.flat(), "z,device=Button battery=90"].join("\n");
+  assert.ok((await fetch(`${site.address}write?precision=ms`, { method: "POST", body })).ok);
+  const use = async (page) => {
+    await shows(card(page, "Alerts"), /(Shed.*Offline.*){3}/s);
+    await shows(page.locator(".verdict h2"), /^1 active alert$/);
+    for (const name of [/^Hive Mind/, /^Health/]) {
+      await page.getByRole("link", { name }).click();
+      await shows(page.locator("h1"), name);
+      await shows(page.locator(".answer"), /1 active alert(?!s)/);
+      await shows(page.locator("nav .count"), /^1$/);
+    }
+    const source = (name) => region(page, "Sources").locator("tbody tr").filter({ has: page.getByRole("link", { name, exact: true }) });
+    for (const name of ["Temperature", "Humidity", "Pressure"]) await shows(source(`Shed ${name}`), /Offline|Alerts on/);
+    await shows(source("z"), "No alerts");
+    const colour = () => source("z").locator("svg").evaluate((symbol) => getComputedStyle(symbol).color);
+    const green = await colour();
+    await site.kill();
+    await shows(page.getByRole("alert"), "not responding");
+    assert.notEqual(await colour(), green);
+  };
+  await visit("overview", use, { at: site.address, losing: true });
 });

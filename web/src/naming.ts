@@ -55,3 +55,10 @@ export function nameLabel(name: string): string {
 /** Rewrites the names in a text of the recorder. */
 export const withLabels = (text: string): string =>
   text.replace(/\{(?:[^{}]|\{[^{}]*\})*\}/g, (name) => (name.includes("\\") ? nameLabel(name) : name));
+
+export const { compare } = new Intl.Collator("en", { numeric: true });
+
+/** These only decide what comes first when there is too much to show. */
+export const PRIMARY = /(^|[._ ])(temp|temperature|tc|humidity|co2|contact|door|window|motion|occupancy|leak|moisture|smoke|state|switch|light|output|a?power|energy)$/i;
+const DIAGNOSTIC = /linkquality|rssi|signal|uptime|update|firmware|last_seen|unit$|(^|[._])(id|ts)$/i;
+export const prominence = (name: string): number => (DIAGNOSTIC.test(name) ? 2 : PRIMARY.test(name) ? 0 : 1);

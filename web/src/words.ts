@@ -50,5 +50,7 @@ export function duration(seconds: number): string {
 }
 
 export const ago = (seconds: number): string => `${duration(seconds)} ago`;
+/** Without seconds after the first minute, so that a list does not keep changing. */
+export const roughlyAgo = (seconds: number): string => ago(seconds < 60 ? seconds : seconds - (seconds % 60));
 export const percent = (share: number): string => `${decimal(100 * share, 1)} %`;
 export const megabytes = (bytes: number): string => `${decimal(bytes / 1e6, 1)} MB`;

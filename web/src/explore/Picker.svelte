@@ -1,6 +1,6 @@
 <!-- Picker.svelte: searches streams, devices and fields, and selects series. -->
 <script lang="ts">
-  import { labelOf } from "../naming";
+  import { compare, labelOf } from "../naming";
   import { count } from "../words";
   import { colourOf, kindLabel } from "./appearance";
   import { legendOf } from "./panels";
@@ -19,14 +19,23 @@
   let search = $state("");
   let limit = $state(PAGE_SIZE);
   let showsAttributes = $state(false);
-  const texts = $derived(catalog.map((one) => `${one.stream} ${labelOf(one)} ${deviceOf(one)?.name ?? ""} ${headingOf(one)}`.toLowerCase()));
+  const sorted = $derived(byDevice(catalog));
+  const texts = $derived(sorted.map((one) => `${one.stream} ${labelOf(one)} ${deviceOf(one)?.name ?? ""} ${headingOf(one)}`.toLowerCase()));
   const terms = $derived(search.toLowerCase().split(/\s+/));
   const selected = $derived(view.query === undefined ? view.series : []);
   const { looks } = $derived(legendOf(selected, view));
   const ids = $derived(selected.map(idOf));
   const isListed = (one: Series): boolean => !one.isAttribute || showsAttributes || ids.includes(idOf(one));
-  const matches = $derived(catalog.filter((one, i) => terms.every((t) => texts[i]!.includes(t)) && isListed(one)));
-  const groups = $derived(groupBy(matches.slice(0, limit), headingOf).sort(([a], [b]) => a.localeCompare(b)));
+  const matches = $derived(sorted.filter((one, i) => terms.every((t) => texts[i]!.includes(t)) && isListed(one)));
+  const groups = $derived(groupBy(matches.slice(0, limit), headingOf));
+
+  /** The fields of a device keep their order. */
+  function byDevice(all: Series[]): Series[] {
+    return all
+      .map((series) => ({ series, heading: headingOf(series), device: deviceOf(series)?.name ?? "" }))
+      .sort((a, b) => compare(a.heading, b.heading) || compare(a.device, b.device))
+      .map(({ series }) => series);
+  }
 
   function deviceOf(series: Series) {
     return naming?.of({ ...series, field: "" });

@@ -66,7 +66,11 @@
     {/if}
   </caption>
   <thead>
-    <tr><th>Series</th><th>Min</th><th>Mean</th><th>Max</th><th>Readings</th></tr>
+    <tr>
+      <th>Series</th>
+      {#if lines.every(({ states }) => states)}<th colspan="3">Time in each state</th>{:else}<th>Min</th><th>Mean</th><th>Max</th>{/if}
+      <th>Readings</th>
+    </tr>
   </thead>
   <tbody>
     {#each lines as trace (idOf(trace.series))}

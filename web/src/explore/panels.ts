@@ -51,10 +51,14 @@ function titleOf(lines: Line[], naming: Naming | undefined): string {
   return !unit || states || [`(${unit})`, `[${unit}]`].some((end) => title.endsWith(end)) ? title : title ? `${title} (${unit})` : unit;
 }
 
-/** The thresholds of a chart, the highest first. */
-export function limitsOf(traces: Trace[]): Limit[] {
-  const all = traces.flatMap(({ limits = [], states }) => (states ? [] : limits));
-  return groupBy(all, ({ rule }) => rule).map(([, same]) => same[0]!).sort((a, b) => b.value - a.value);
+/** The thresholds of a chart, the highest first. The name of a rule shows if it checks only some of the lines. */
+export function limitsOf(lines: Line[]): Limit[] {
+  const all = lines.flatMap(({ limits = [], states, title }) => (states ? [] : limits.map((limit) => ({ ...limit, title }))));
+  const limits = groupBy(all, ({ rule }) => rule).map(([rule, same]) => {
+    const scope = same.length === 1 ? same[0]!.title : `${same.length} of ${lines.length} series`;
+    return { ...same[0]!, rule: same.length < lines.length ? `${rule} (${scope})` : rule };
+  });
+  return limits.sort((a, b) => b.value - a.value);
 }
 
 export function arrange({ traces, source, sheets }: Plotted, view: View) {

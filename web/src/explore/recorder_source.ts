@@ -51,6 +51,7 @@ async function list(signal: AbortSignal): Promise<Series[]> {
   );
   const parts = (keys[0]?.values ?? []).map(([text]) => /^((?:\\.|[^,])*),?(.*)/s.exec(text)!);
   const devices = new Map(groupBy(parts, ([, stream]) => unescaped(stream!)));
+  const checked = new Set(connection.said?.rules.flatMap(({ checks = [] }) => checks.map(({ stream, series }) => `${stream}\n${series}`)));
   const found: Series[][] = [];
   for (const { name: stream, values } of streams) {
     const fields = unique(values.map(([field]) => field));
@@ -60,7 +61,7 @@ async function list(signal: AbortSignal): Promise<Series[]> {
     const isAmbiguous = own.length > 1 && fields.length > 1;
     // If counting exceeds a query limit, every combination is offered.
     const series = isAmbiguous ? await listDevices(stream, fields, signal).catch(all) : all();
-    found.push(series.map((one) => ({ ...one, isText: texts.has(one.field) })));
+    found.push(series.map((one) => ({ ...one, isText: texts.has(one.field), hasRule: checked.has(`${stream}\n${nameOf(one)}`) })));
   }
   await display.load(found.flat().map((one) => ({ ...one, field: "" })));
   return found.flatMap(withAttributes);

@@ -13,6 +13,7 @@ export interface Series {
   isText?: boolean;
   /** In a list: it only describes an entity of Home Assistant. */
   isAttribute?: boolean;
+  hasRule?: boolean;
 }
 
 /** Milliseconds since 1970; `to` is exclusive. */

@@ -3,7 +3,7 @@
  * of the preceding `stream`, and a `key` after it selects the device.
  */
 import { parseSpan } from "../calendar";
-import { keyOf, tagsOf } from "../naming";
+import { keyOf, prominence, tagsOf } from "../naming";
 import type { Axis } from "./axis";
 import { DRAWINGS, groupBy, idOf, unitOf, type Drawing, type Range, type Series } from "./series";
 import { LIMITS, PRESETS } from "./time";
@@ -56,13 +56,14 @@ export function checkRange(range: View["range"], axis: Axis): string {
   return times.from < times.to ? "" : "Invalid range: the start must be before the end.";
 }
 
-/** For a URL without fields: the fields of the device, or the first series of one kind. */
+/** For a URL without fields: the fields of the device, or the first series of one kind. Those with a rule come first. */
 function defaultSeries(query: URLSearchParams, catalog: Series[]): Series[] {
   const stream = query.get("stream") ?? catalog[0]?.stream;
   const key = keyOf(tagsOf(query.get("key") ?? ""));
   const all = catalog.filter((one) => one.stream === stream && !one.isAttribute && (!key || one.key === key));
-  const numbersFirst = all.sort((a, b) => Number(a.isText ?? false) - Number(b.isText ?? false));
-  const kinds = groupBy(numbersFirst, (one) => (key ? "" : one.key || one.isText ? one.field : unitOf(one.field)));
+  // The columns of a table keep their order.
+  const rank = (one: Series): number => (one.hasRule ? -1 : one.isText ? 3 : one.key && all.length > DEFAULT_COUNT ? prominence(one.field) : 1);
+  const kinds = groupBy(all.sort((a, b) => rank(a) - rank(b)), (one) => (key ? "" : one.key || one.isText ? one.field : unitOf(one.field)));
   return kinds[0]?.[1].slice(0, DEFAULT_COUNT) ?? [];
 }
 

@@ -24,7 +24,7 @@
   });
 </script>
 
-<div class="status-page">
+<div class="status-page" style:--ok={connection.state === "lost" ? "var(--calm)" : undefined}>
   {#if connection.said}
     {#if connection.state === "lost"}
       <p class="panel stale" role="alert">
@@ -53,6 +53,9 @@
     min-height: 100%;
   }
   .stale {
+    position: sticky;
+    top: 0;
+    z-index: 1;
     border-color: var(--fault);
     font-weight: 600;
   }

@@ -8,7 +8,7 @@
   import type { Alerts, Said, SensorCheck } from "../recorder";
   import Storage from "../storage/Storage.svelte";
   import { count, megabytes, percent, some } from "../words";
-  import { activeAlerts, activeProblems, affected, alertCount, fromAlert, groupProblems, handledCounts } from "./alerts";
+  import { activeAlerts, activeProblems, affected, alertCount, fromAlert, groupedOutages, groupProblems, handledCounts } from "./alerts";
   import { storedSensors, storedStreams, type StoredSensor, type StoredStream } from "./archive";
   import Notifications from "./Notifications.svelte";
   import { Polled } from "./polled.svelte";
@@ -30,8 +30,8 @@
   const isLive = $derived(connection.state === "live");
   const problems = $derived(activeProblems(said));
   const alerts = $derived(activeAlerts(said));
-  const sources = $derived(sourceRows(said, streams.value, alerts));
-  const stream = $derived(address.get("stream") ?? sources[0]?.name);
+  const sources = $derived(sourceRows(said, streams.value, [...alerts, ...groupedOutages(said)]));
+  const stream = $derived(address.get("stream") ?? sources[0]?.stream);
   const readings = $derived([...(streams.value?.values() ?? [])].reduce((sum, one) => sum + one.readings, 0));
   const sensorTable = $derived(stream === undefined ? [] : sensorRows(stream, sensors.value ?? [], problems, checks.value?.sensors));
   const hasSensors = $derived(Boolean(sensors.value?.length));
@@ -109,7 +109,7 @@
     {filter}
   >
     <select class="field" aria-label="Stream" value={stream} onchange={(event) => address.note("stream", event.currentTarget.value)}>
-      {#each sources as { name } (name)}<option value={name}>{name}</option>{/each}
+      {#each sources as one (one.stream)}<option value={one.stream}>{one.name}</option>{/each}
     </select>
     {#if uncheckedCount > 0}<span>{count(uncheckedCount)} unchecked for offset and drift</span>{/if}
   </Table>

@@ -20,6 +20,7 @@
   }
   let { title, headers, rows, filter, empty = "", pageSize = 12, children }: Props = $props();
 
+  const TIME = /^[-\d]+ [:\d]+ UTC\S*$/;
   let extra = $state(0);
   const textOf = (row: Row): string =>
     [row.name, row.detail, ...row.states.map((one) => LOOKS[one].label), ...row.cells].join("\n").toLowerCase();
@@ -49,10 +50,13 @@
             <tr>
               <th scope="row">
                 {#if href}<a {href}>{name}</a>{:else}{name}{/if}
-                {#if detail}<small>{#each detail.split(/(?<=[,=])/) as part, k (k)}{part}<wbr />{/each}</small>{/if}
+                {#if detail}<small>{#each detail.split(/(?<=[,=.])/) as part, k (k)}{part}<wbr />{/each}</small>{/if}
               </th>
               {#if hasStates}<td class="status">{#each states as one (one)}<Status state={one} {label} />{/each}</td>{/if}
-              {#each cells as cell, k (k)}<td data-header={headers[k + 1]}>{cell}</td>{/each}
+              {#each cells as cell, k (k)}
+                {@const [text = "", ...notes] = cell.split("\n")}
+                <td data-header={headers[k + 1]} class:time={TIME.test(text)}>{text}{#if notes.length > 0}<small>{notes.join(" ")}</small>{/if}</td>
+              {/each}
               {#if hasActions}<td class="actions">{#if handling}<Actions {name} {handling} />{/if}</td>{/if}
             </tr>
           {/each}
@@ -118,6 +122,9 @@
     min-width: 7.5em;
     color: var(--ink2);
   }
+  .time {
+    white-space: nowrap;
+  }
   .actions {
     width: 220px;
     padding-right: 0;
@@ -145,8 +152,12 @@
     }
     [data-header] {
       display: grid;
-      grid-template-columns: 108px minmax(0, 1fr);
+      grid-template-columns: 96px minmax(0, 1fr);
       width: 100%;
+      white-space: normal;
+    }
+    small {
+      grid-column: 2;
     }
     .actions {
       width: 100%;

@@ -208,6 +208,8 @@ export function activeProblems(said: Said): Problem[] {
 
 /** The alerts that every page counts. */
 export const activeAlerts = (said: Said): Problem[] => groupProblems(activeProblems(said), said.incidents);
+/** Every device of a common outage is offline, although they have one alert together. */
+export const groupedOutages = (said: Said): Problem[] => activeProblems(said).filter(({ isGrouped }) => isGrouped);
 export const alertCount = ({ length }: Problem[]): string => (length > 0 ? some(length, "active alert") : "No active alerts");
 export const isHandled = ({ acknowledged, silencedUntil }: Problem): boolean => (acknowledged ?? silencedUntil) !== undefined;
 

@@ -18,9 +18,12 @@ export interface Row {
   states: State[];
   /** Replaces the label of the state. */
   label?: string | undefined;
+  /** A line break starts a note in small print. */
   cells: string[];
   handling?: Handling;
 }
+
+type SourceRow = Row & { stream: string };
 
 const NOT_YET = "none since the start";
 const WAITING: Pick<Row, "states" | "label"> = { states: ["waiting"] };
@@ -46,7 +49,7 @@ function statesOf(problems: Problem[], otherwise: State = "healthy"): State[] {
 }
 
 const worstRank = ({ states }: Row): number => Math.min(...states.map(rank));
-const worstFirst = (rows: Row[]): Row[] => rows.sort((a, b) => worstRank(a) - worstRank(b));
+const worstFirst = <Kind extends Row>(rows: Kind[]): Kind[] => rows.sort((a, b) => worstRank(a) - worstRank(b));
 
 /** "2 rows lost, 1 frame discarded", without the amounts that are zero. */
 function amounts(...parts: [value: number | undefined, noun: string, fate: string][]): string {
@@ -80,7 +83,7 @@ export function targetRows({ targets }: Notifications): Row[] {
     label: is_failing ? undefined : last_delivered ? "Working" : "Idle",
     cells: [
       last_delivered ? timestamp(1000 * last_delivered) : NOT_YET,
-      amounts([failed_attempts, "attempt", "failed"], [dropped, "notification", "dropped"]) + (problem ? `: ${problem}` : ""),
+      amounts([failed_attempts, "attempt", "failed"], [dropped, "notification", "dropped"]) + (problem ? `\n${problem}` : ""),
       amounts([queued, "notification", "queued"]),
     ],
   }));
@@ -93,7 +96,7 @@ export function silenceRows({ silences }: Said): Row[] {
   });
 }
 
-function sourceRow(name: string, live: Stream | undefined, stored: StoredStream | undefined, problems: Problem[]): Row {
+function sourceRow(name: string, live: Stream | undefined, stored: StoredStream | undefined, problems: Problem[]): SourceRow {
   const own = problems.filter(({ noun }) => noun === "stream");
   const silent = live?.silent_s ?? null;
   const input = live?.source ?? live?.input ?? (live?.rows_read ? "import or query" : NOT_YET);
@@ -116,10 +119,11 @@ function sourceRow(name: string, live: Stream | undefined, stored: StoredStream 
     ),
     amounts([live && Math.max(live.rows_read - live.rows_safe, 0), "row", "not synced"]),
   ];
-  return { name, href: seriesLink(name, ""), ...status, cells };
+  const { isEntity, device } = display.of({ stream: name, field: "", key: "" });
+  return { stream: name, ...(isEntity ? { name: device, detail: name } : { name }), href: seriesLink(name, ""), ...status, cells };
 }
 
-export function sourceRows({ status }: Said, stored: Map<string, StoredStream> | undefined, problems: Problem[]): Row[] {
+export function sourceRows({ status }: Said, stored: Map<string, StoredStream> | undefined, problems: Problem[]): SourceRow[] {
   const live = new Map(status.streams.map((stream) => [stream.name, stream]));
   const byStream = groupBy(problems, ({ stream }) => stream);
   const names = [...new Set([...live.keys(), ...(stored?.keys() ?? [])])];
@@ -155,7 +159,8 @@ export function sensorRows(stream: string, sensors: StoredSensor[], problems: Pr
   const findStates = sensorStates(stream, problems);
   const findChecks = finder(checks, ({ name }) => name);
   const newest = sensors.reduce((most, { time }) => Math.max(most, time), -Infinity);
-  const measured = sensors.filter((one) => typeof one.value === "number" || !isAttribute(one, sensors));
+  const devices = groupBy(sensors, ({ key }) => key);
+  const measured = sensors.filter((one) => typeof one.value === "number" || !isAttribute(one, devices.get(one.key)));
   const rows = measured.map((sensor): Row => {
     const { name, readings, time, isOverdue } = sensor;
     const names = display.of(sensor);
@@ -167,7 +172,7 @@ export function sensorRows(stream: string, sensors: StoredSensor[], problems: Pr
       states: findStates({ name, isOverdue }).concat(unchecked ? "unchecked" : []),
       cells: [
         withUnit(valueText(sensor), names.unit),
-        timestamp(time) + (newest - time >= 60000 ? `, ${duration((newest - time) / 1000)} before the newest row` : ""),
+        timestamp(time) + (newest - time >= 60000 ? `\n${duration((newest - time) / 1000)} before the newest row` : ""),
         count(readings),
         unchecked ? `none: ${unchecked}` : CHECKS[check],
       ],

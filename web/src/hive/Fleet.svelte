@@ -5,7 +5,7 @@
   import { connection } from "../connection.svelte";
   import { roundedLabel } from "../explore/appearance";
   import { frame } from "../frame.svelte";
-  import { activeAlerts, affected, alertCount, originOf } from "../health/alerts";
+  import { activeAlerts, affected, alertCount, groupedOutages, originOf } from "../health/alerts";
   import { groupBy } from "../health/group";
   import { LOOKS, STATES } from "../states";
   import Status from "../marks/Status.svelte";
@@ -34,7 +34,7 @@
   const learning = $derived(node?.learning);
   const committee = $derived(node?.committee);
   const problems = $derived(activeAlerts(said));
-  const graph = $derived(buildGraph(said, problems));
+  const graph = $derived(buildGraph(said, [...problems, ...groupedOutages(said)]));
   const mark = $derived(address.get("mark")?.replace(/^place (\d+).*/s, "node $1"));
   const selected = $derived(Math.max(graph.vertices.findIndex(({ id }) => id === mark), 0));
   const byState = $derived(groupBy(graph.vertices, (one) => one.state));

@@ -26,6 +26,7 @@ export interface Particle {
 export const TRAVEL_MS = 1200;
 /** The room, in px, from which a node has a label, a status and a card. */
 const LABEL_ROOM = 34;
+const LONG_LABEL_ROOM = 56;
 const STATUS_ROOM = 110;
 const CARD_ROOM = 280;
 const CARD_FACTS = 7;
@@ -122,6 +123,8 @@ function drawDisc(context: Context, vertex: Vertex, { palette }: Scene, room: nu
     const lines = room >= STATUS_ROOM ? [vertex.name, LOOKS[vertex.state].label, vertex.summary] : [vertex.label];
     const length = Math.floor(room / 5);
     lines.forEach((line, i) => {
+      // Shortened further, the names would overlap and look alike.
+      if (line.length > length && room < LONG_LABEL_ROOM && !isSelected) return;
       const text = line.length > length ? `${line.slice(0, length - 1)}…` : line;
       const { width } = context.measureText(text);
       context.fillStyle = palette["--raised"]!;

@@ -4,7 +4,7 @@
   import { idOf } from "../explore/series";
   import Status from "../marks/Status.svelte";
   import { LOOKS } from "../states";
-  import { ago, count, duration } from "../words";
+  import { count, duration, roughlyAgo } from "../words";
   import { timestamp } from "../zone.svelte";
   import { collapsedRows, rowLabel, subjectOf, type Card, type Row } from "./cards";
   import Icon from "./Icon.svelte";
@@ -32,7 +32,7 @@
 
   function describeContact(time: number): string {
     const age = (now - time) / 1000;
-    return age < -60 ? `Timestamps ${duration(-age)} ahead` : `Last contact ${ago(age < 60 ? age : age - (age % 60))}`;
+    return age < -60 ? `Timestamps ${duration(-age)} ahead` : `Last contact ${roughlyAgo(age)}`;
   }
 </script>
 

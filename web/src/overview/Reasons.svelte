@@ -6,7 +6,7 @@
   import { duration } from "../words";
   import type { Condition } from "./devices";
 
-  const { condition, now }: { condition: Condition; now: number } = $props();
+  const { condition, now, isOverdue = false }: { condition: Condition; now: number; isOverdue?: boolean } = $props();
 
   const { alerts, checks } = $derived(condition);
   const others = $derived(checks.filter(({ rule, state }) => !alerts.some((one) => one.state === RULE_STATES[state] && one.rule === rule)));
@@ -20,8 +20,10 @@
 {/each}
 {#each others as { rule, state, since_ms }, i (i)}
   <small>
-    {#if state === "ok"}
-      <Status state="healthy" label="Rule OK" /> {rule}
+    {#if state === "ok" && isOverdue}
+      <Status state="stale" /> Rule “{rule}”
+    {:else if state === "ok"}
+      <Status state="healthy" label="OK" /> Rule “{rule}”
     {:else}
       <Status state={RULE_STATES[state]} /> {rule}{#if since_ms}, for {duration((now - since_ms) / 1000)}{/if}
     {/if}

@@ -3,7 +3,7 @@
   import { display, withUnit } from "../display.svelte";
   import { valueText } from "../health/values";
   import { LOOKS } from "../states";
-  import { ago } from "../words";
+  import { roughlyAgo } from "../words";
   import { timestamp } from "../zone.svelte";
   import { worstState, type Row } from "./cards";
   import Reasons from "./Reasons.svelte";
@@ -36,8 +36,8 @@
   <a {href}>{#each label.split(/(?<=[._/])/) as part, i (i)}{part}<wbr />{/each}</a>
   {#if line}<Sparkline {line} />{/if}
   <p><b>{text}</b> {unit}</p>
-  <Reasons condition={row} {now} />
-  {#if sensor.isOverdue && showsAge}<small>Last reading {ago((now - sensor.time) / 1000)}</small>{/if}
+  <Reasons condition={row} {now} isOverdue={sensor.isOverdue} />
+  {#if sensor.isOverdue && showsAge}<small>Last reading {roughlyAgo((now - sensor.time) / 1000)}</small>{/if}
 </li>
 
 <style>

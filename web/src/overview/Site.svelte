@@ -5,7 +5,7 @@
   import { address } from "../address.svelte";
   import { recorderNow } from "../behaviour";
   import { connection } from "../connection.svelte";
-  import { activeAlerts, activeProblems } from "../health/alerts";
+  import { activeAlerts, groupedOutages } from "../health/alerts";
   import { readSensors, type Sensor } from "../health/archive";
   import { Polled } from "../health/polled.svelte";
   import PinnedCharts from "../pins/PinnedCharts.svelte";
@@ -33,8 +33,8 @@
   /** Advances with each new status. */
   const now = $derived(said && devices ? recorderNow() : 0);
   const alerts = $derived(activeAlerts(said));
-  // Every device of a common outage is offline, although they have one alert together.
-  const conditionOf = $derived(conditionFinder([...alerts, ...activeProblems(said).filter(({ isGrouped }) => isGrouped)], said));
+  const conditionOf = $derived(conditionFinder([...alerts, ...groupedOutages(said)], said));
+  const ruleStates = $derived(said.rules.map(({ pending, firing }) => [pending, firing]).join());
   const cards = $derived(devices?.length ? arrangeCards([...devices, ...awaitedDevices(devices, said)], conditionOf) : []);
 
   const filter = $derived(address.get("filter") ?? "");
@@ -44,6 +44,11 @@
   const shown = $derived(matching.slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE).map(layOut));
   const plotted = $derived(JSON.stringify(shown.map((one) => [one.card.id, one.period, one.sensors.map(({ name }) => name)])));
 
+  // A rule must not seem to fire on the value before.
+  $effect(() => {
+    void ruleStates;
+    sensors.hurry();
+  });
   $effect(() => (isLive ? sensors.start(readSensors) : undefined));
   $effect(() => (isLive ? storage.start(loadFigures, 600000) : undefined));
   $effect(() => {
@@ -78,7 +83,7 @@
   }
 </script>
 
-<Summary {said} {alerts} {devices} diskWarning={storage.value ? diskWarning(storage.value) : ""} isKnown={isLive && !sensors.error} />
+<Summary {said} {alerts} {devices} {now} diskWarning={storage.value ? diskWarning(storage.value) : ""} isKnown={isLive && !sensors.error} />
 {#if isLive && (sensors.error || lines.error)}
   <p class="panel" role="alert">Cannot query the archive: {sensors.error || lines.error}</p>
 {/if}

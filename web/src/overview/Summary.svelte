@@ -3,7 +3,7 @@
   import { alertCount, briefReason, handledCounts, isHandled, type Problem } from "../health/alerts";
   import Status from "../marks/Status.svelte";
   import type { Said } from "../recorder";
-  import { count, some } from "../words";
+  import { count, roughlyAgo, some } from "../words";
   import type { Device } from "./devices";
   import Icon from "./Icon.svelte";
 
@@ -11,13 +11,17 @@
     said: Said;
     alerts: Problem[];
     devices: Device[] | undefined;
+    /** By the recorder's clock; 0 while loading. */
+    now: number;
     diskWarning: string;
     isKnown: boolean;
   }
-  const { said, alerts, devices, diskWarning, isKnown }: Props = $props();
+  const { said, alerts, devices, now, diskWarning, isKnown }: Props = $props();
 
   const NAMED_MAX = 4;
   const open = $derived(alerts.filter((one) => !isHandled(one)));
+  /** A failing target or broker has no card, so this is its only place on the page. */
+  const named = $derived(open.filter(({ noun }, i) => i < NAMED_MAX || noun === "connection"));
   const idleRules = $derived(devices?.length ? said.rules.filter(({ problem }) => problem) : []);
   const pendingCount = $derived(said.rules.filter(({ pending }) => pending > 0).length);
   const isUnheard = $derived(said.rules.length + alerts.length > 0 && said.status.notifications?.targets.length === 0);
@@ -38,8 +42,8 @@
       deviceCount > 0 && some(deviceCount, "device"),
       entityCount > 0 && `${count(entityCount)} ${entityCount > 1 ? "entities" : "entity"}`,
       said.rules.length > 0 && some(said.rules.length, "rule"),
-    ];
-    return [...handledCounts(alerts), parts.filter(Boolean).join(", ")].filter(Boolean).join("; ");
+    ].filter(Boolean);
+    return [...handledCounts(alerts), parts.length > 0 && `monitoring ${parts.join(", ")}`].filter(Boolean).join("; ");
   });
 </script>
 
@@ -49,9 +53,14 @@
   <p class="totals">{totals}</p>
   {#if alerts.length > 0 || diskWarning}<a class="details" href="#health">Details in Health</a>{/if}
   <ul>
-    {#each open.slice(0, NAMED_MAX) as one, i (i)}
-      <li><Status state={one.state} /> <a class="subject" href={one.href ?? "#health"}>{one.subject}</a> <span>{briefReason(one)}</span></li>
+    {#each named as one, i (i)}
+      <li>
+        <Status state={one.state} />
+        <a class="subject" href={one.href ?? "#health"}>{one.subject}</a>
+        <span>{briefReason(one)}{one.start && now ? ` (began ${roughlyAgo((now - one.start) / 1000)})` : ""}</span>
+      </li>
     {/each}
+    {#if open.length > named.length}<li><a href="#health">and {count(open.length - named.length)} more</a></li>{/if}
     {#each idleRules.slice(0, NAMED_MAX) as { name, problem } (name)}<li>Rule {name}: {problem}</li>{/each}
     {#if diskWarning}<li>{diskWarning}</li>{/if}
     {#if isUnheard}<li>Nobody is notified of alerts. <a href="#health">Set up notifications</a></li>{/if}

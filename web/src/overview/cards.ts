@@ -4,9 +4,9 @@ import { isHandled } from "../health/alerts";
 import type { Sensor } from "../health/archive";
 import { groupBy } from "../health/group";
 import { RULE_STATES } from "../health/tables";
-import { tagsOf } from "../naming";
+import { compare, PRIMARY, prominence, tagsOf } from "../naming";
 import { LOOKS, rank, type State } from "../states";
-import { compare, type Condition, type ConditionOf, type Device } from "./devices";
+import type { Condition, ConditionOf, Device } from "./devices";
 
 /** In the order of display. `handled`: all its alerts are acknowledged or silenced. */
 const NEEDS = ["alert", "pending", "handled", "rule", "none"] as const;
@@ -32,10 +32,6 @@ export interface Card extends Condition {
 const FIELDS_SHOWN = 6;
 const ENTITIES_SHOWN = 8;
 const OTHERS = "Other entities";
-/** These only decide what comes first when there is too much to show. */
-const PRIMARY = /(^|[._ ])(temp|temperature|tc|humidity|co2|contact|door|window|motion|occupancy|leak|moisture|smoke|state|switch|light|output|a?power|energy)$/i;
-const DIAGNOSTIC = /linkquality|rssi|signal|uptime|update|firmware|last_seen|unit$|(^|[._])(id|ts)$/i;
-const prominence = (name: string): number => (DIAGNOSTIC.test(name) ? 2 : PRIMARY.test(name) ? 0 : 1);
 
 const byNeed = (a: { need: Need }, b: { need: Need }): number => NEEDS.indexOf(a.need) - NEEDS.indexOf(b.need);
 const merge = (all: Condition[]): Condition => ({ alerts: all.flatMap(({ alerts }) => alerts), checks: all.flatMap(({ checks }) => checks) });
@@ -54,7 +50,9 @@ const toRow = (device: Device, sensor: Sensor, condition: Condition): Row => ({ 
 
 function toCard(id: string, title: string, rows: Row[], own = merge([])): Card {
   const all = merge([own, ...rows]);
-  const quiet = rows.length === 0 ? "waiting" : rows.every(({ sensor }) => sensor.isOverdue) ? "stale" : "healthy";
+  const overdue = rows.filter(({ sensor }) => sensor.isOverdue);
+  const isStale = overdue.length === rows.length || overdue.some(({ checks }) => checks.length > 0);
+  const quiet = rows.length === 0 ? "waiting" : isStale ? "stale" : "healthy";
   return { ...own, id, title, rows: rows.sort(byNeed), state: worstState(all) ?? quiet, need: needOf(all) };
 }
 

@@ -4,6 +4,7 @@ import { isHandled, type Problem } from "../health/alerts";
 import type { Sensor } from "../health/archive";
 import { groupBy } from "../health/group";
 import { finder, problemFinder } from "../health/tables";
+import { compare } from "../naming";
 import type { RuleCheck, Said } from "../recorder";
 
 /** One set of tags of a stream, or a stream without tags. */
@@ -27,7 +28,6 @@ export interface Condition {
 export type ConditionOf = (device: Device, sensor?: Sensor) => Condition;
 
 const deviceId = ({ stream, key }: { stream: string; key: string }): string => JSON.stringify([stream, key]);
-export const { compare } = new Intl.Collator("en", { numeric: true });
 
 function toDevice(stream: string, key: string, sensors: Sensor[]): Device {
   const time = Math.max(...sensors.map((one) => one.time));
