@@ -1,1 +1,0 @@
-import{$t as e}from"./index-CLeOmcRH.js";e();

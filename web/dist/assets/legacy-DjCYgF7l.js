@@ -1,0 +1,1 @@
+import{Bn as e}from"./index-CSC9nDFK.js";e();
