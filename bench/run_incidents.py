@@ -91,11 +91,14 @@ def choose_runs(args: argparse.Namespace) -> dict[str, list[Station]]:
     return {name: own[:: -(-len(own) // RUNS_MAX)] for name, own in runs.items()}
 
 
-def inject(run: Station, fault: str, column: int) -> tuple[Station, int]:
+def inject(run: Station, fault: str, number: int) -> tuple[Station, int]:
     """Adds a fault that starts after nine days of readings, and lasts three."""
+    column = list(run.steps)[number]
     day = int(DAY / np.median(np.diff(run.times)))
     run = run.select(np.arange(12 * day))
     row = 9 * day + int(np.argmax(~np.isnan(run.values[9 * day :, column])))
+    if fault == "outage":  # simultaneous ones would be one incident
+        row += number * day // 2
     rest = run.values[row:]
     if fault == "spike":
         rest[0, column] += 2 * run.steps[column]
@@ -113,10 +116,10 @@ def measure_source(args: argparse.Namespace, runs: list[Station]) -> tuple[str, 
     lines: Lines = []
     cases = []
     for i, run in enumerate(runs):
-        lines += format_lines(f"s{i},id=a", run)
+        lines += format_lines(f"s{i},id={i}", run)
         for k, fault in enumerate(FAULTS if i < 3 else ()):
-            faulty, start_s = inject(run, fault, list(run.steps)[i])
-            lines += format_lines(f"s{i}f{k},id=a", faulty)
+            faulty, start_s = inject(run, fault, i)
+            lines += format_lines(f"s{i}f{k},id={i}f{k}", faulty)
             cases.append((fault, f"s{i}", f"s{i}f{k}", start_s, faulty.times[-1]))
     lines.sort()
     times = range(lines[0][0], lines[-1][0] + 2 * STEP_S, STEP_S)
