@@ -78,7 +78,7 @@ static double find_leak_limit(const struct consumption *usual) {
         return HUGE_VAL;
     }
     return usual->base +
-           fmax((usual->base + usual->sum / (double)usual->hour_count) / 4, 1);
+           fmax((usual->base + usual->sum / (double)usual->hour_count) / 6, 1);
 }
 
 /* A lamp that is left on consumes as much as it always does when it is on. */

@@ -14,6 +14,7 @@
 #define DAY_HOURS       ((size_t)SHIFT_DAY_HOURS)
 #define USUAL_DAYS      3 /* whose median is the usual value of an hour */
 #define SHIFT_HOURS     3 /* longer than a shower or an open window */
+#define DRIFT_HOURS     8 /* longer than the sun shines into a room */
 #define LEARNED_MIN     (3 * DAY_HOURS)
 #define MEMORY_DAYS     28
 #define CORRELATION_MIN 0.3
@@ -28,8 +29,6 @@ struct shift_history {
     double squares[COLUMN_GROUP_MAX];  /* of the other's */
     double sizes;                      /* of its own */
     double record; /* unexplained departure that lasted for SHIFT_HOURS */
-    float low;     /* level */
-    float high;
     size_t hour_count;
 };
 
@@ -149,11 +148,6 @@ static void learn_departures(const struct shift_group *group, size_t day,
             history->squares[i] += (double)row[i] * (double)row[i];
         }
         history->sizes += fabs((double)row[sensor]);
-        if (!group->watcher->posts[sensor].words[hour].is_outlier) {
-            history->low = fminf(history->low, read_level(group, sensor, hour));
-            history->high =
-                fmaxf(history->high, read_level(group, sensor, hour));
-        }
         history->hour_count++;
     }
     choose_peers(history, count, model);
@@ -179,6 +173,30 @@ static void learn_departures(const struct shift_group *group, size_t day,
 }
 
 /* ---- faults ------------------------------------------------------------- */
+
+/*
+ * A departure beyond the limit, or 0. Unless it is twice as large, it must have
+ * stayed above a line that rises to the limit in DRIFT_HOURS.
+ */
+static double find_shift(const struct shift_group *group,
+                         const struct shift_model *model, size_t hour) {
+    double limit = (double)model->limit;
+    double size = find_departure(group, model, hour / DAY_HOURS, hour);
+
+    if (!(fabs(size) > limit)) {
+        return 0;
+    }
+    for (size_t age = 1; age < DRIFT_HOURS; age++) {
+        size_t at = hour - age;
+        double share = find_departure(group, model, at / DAY_HOURS, at) /
+                       copysign(limit, size);
+
+        if (!(share > 1 - (double)age / DRIFT_HOURS)) {
+            return find_lasting_departure(group, model, hour, 2 * limit);
+        }
+    }
+    return size;
+}
 
 /* The peers of a sunny room are outdoors, but it cools with the other rooms. */
 static bool is_widespread(const struct shift_group *group, size_t sensor,
@@ -242,7 +260,7 @@ static void describe_shift(const struct shift_group *group,
 void shift_check(const struct shift_group *group, size_t sensor,
                  struct shift_model *model, struct lasting_change *change) {
     const struct watcher *watcher = group->watcher;
-    struct shift_history history = {.low = INFINITY, .high = -INFINITY};
+    struct shift_history history = {0};
     size_t day = 0; /* the next one to learn */
     size_t fault_day = 0;
 
@@ -260,12 +278,7 @@ void shift_check(const struct shift_group *group, size_t sensor,
         }
         if (model->limit > 0 &&
             watcher->posts[sensor].means[hour] != SENSOR_NONE) {
-            float level = read_level(group, sensor, hour);
-            bool is_new = level < history.low - 2 * model->mean ||
-                          level > history.high + 2 * model->mean;
-
-            size = find_lasting_departure(
-                group, model, hour, (is_new ? 1 : 2) * (double)model->limit);
+            size = find_shift(group, model, hour);
         }
         /* After a fault, the usual levels are its own for some days. */
         if (fabs(size) > 0 && hour / DAY_HOURS < day &&
@@ -290,11 +303,10 @@ void shift_check(const struct shift_group *group, size_t sensor,
     }
 }
 
-/* How far the last day is from its median, if a peer shares that; or else 0. */
-static float measure_shared_shift(const struct shift_group *group,
-                                  const struct shift_model *model) {
+/* Adds to zeroed `means` how far the last day is from each sensor's median. */
+static void measure_last_day(const struct shift_group *group,
+                             const struct shift_model *model, float *means) {
     size_t end = group->watcher->hour_count;
-    float means[1 + SHIFT_PEER_MAX] = {0};
 
     for (size_t i = 0; i <= model->peer_count; i++) {
         float count = 0;
@@ -307,7 +319,17 @@ static float measure_shared_shift(const struct shift_group *group,
             }
         }
     }
-    return fabsf(subtract_peers(model, means)) > 0 ? 0 : fabsf(means[0]);
+}
+
+/* Whether several peers have all moved by the same amount. */
+static bool peers_agree(const struct shift_model *model, const float *means,
+                        float tolerance) {
+    for (size_t i = 2; i <= model->peer_count; i++) {
+        if (fabsf(means[i] - means[1]) > tolerance) {
+            return false;
+        }
+    }
+    return model->peer_count > 1;
 }
 
 bool shift_explains(const struct shift_group *group,
@@ -317,12 +339,18 @@ bool shift_explains(const struct shift_group *group,
     float size = (float)(fmax(fabs(event->by), fabs(event->by_last)) /
                          sensor_value(&watcher->sensors[event->sensor],
                                       1.0 / LEVEL_STEP));
-    float shared = model->limit > 0 ? measure_shared_shift(group, model) : 0;
-    bool has_site_changed = shared > 4 * model->mean;
+    float means[1 + SHIFT_PEER_MAX] = {0};
+    bool has_site_changed;
 
+    if (model->limit > 0) {
+        measure_last_day(group, model, means);
+    }
+    has_site_changed = fabsf(means[0]) > 4 * model->mean &&
+                       !(fabsf(subtract_peers(model, means)) > 0);
     /* The rooms of an unheated house do not all cool by the same amount. */
     if (watcher->posts[event->sensor].method == WATCH_NEIGHBOURS) {
-        return has_site_changed && size < shared / 3;
+        return has_site_changed && size < fabsf(means[0]) / 3 &&
+               !peers_agree(model, means, size / 10);
     }
     return has_site_changed || size < 2 * model->mean;
 }
