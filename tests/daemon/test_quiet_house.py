@@ -9,6 +9,7 @@ import random
 import re
 import signal
 import sys
+import time
 
 from harness import DAY_S, NOON, clock, main
 from influx_recorder import Influx
@@ -80,7 +81,7 @@ def check(node, row, *options):
 
 
 def name_devices(events, kind):
-    return sorted(re.search(r"{d=(\w+)}", event)[1]
+    return sorted(re.search(r"{d=(\w+)[,}]", event)[1]
                   for event in events if event.startswith(kind))
 
 
@@ -132,6 +133,44 @@ def outages_hide_no_later_fault(node):
     assert {"bad", "stube"} <= set(name_devices(events, "incident")), events
 
 
+def machines_are_not_taken_for_household_use(node):
+    draw = random.Random(2)
+    rows = []
+    for row in range(FAULT + 8):
+        is_faulty = row >= FAULT
+        values = {(f"web{i}", "requests"): draw.gauss(500, 50) for i in range(9)}
+        values["web0", "requests"] *= not is_faulty
+        values["boiler", "bar"] = 0.3 if is_faulty else 1.8 + row // 200 % 2 / 10
+        values["queue", "errors"] = is_faulty * draw.randrange(200, 300)
+        for key in ("disk", "wait"), ("a,host=a", "cpu"), ("b,host=b", "cpu"):
+            values[key] = 200 if row == FAULT else 100 * draw.random() ** 5
+        rows.append(values)
+    day = time.strftime("%F", time.gmtime(time_of(FAULT)))
+    events = [event for event in record(node, rows) if day in event]
+    assert {"boiler", "queue", "web0"} <= set(name_devices(events, "incident")), events
+    assert {"disk", "a", "b"} <= set(name_devices(events, "anomaly")), events
+
+
+def each_thawing_freezer_is_an_incident(node):
+    rows = list(live())[:FAULT + DAY]
+    for row, values in enumerate(rows):
+        for i in range(3):
+            warming = max(row - FAULT - 16 * i, 0) / 4
+            values[f"truhe{i}", "grad"] = values["truhe", "grad"] + warming
+    found = set(name_devices(record(node, rows), "incident"))
+    assert found == {"truhe0", "truhe1", "truhe2"}, found
+
+
+def a_lasting_shift_counts_but_sunshine_does_not(node):
+    rows = list(live())[:FAULT + 48]
+    for values in rows[FAULT:]:
+        values["flur", "grad"] -= 0.7
+    for values in rows[-20:]:
+        values["buero", "grad"] += 0.7
+    record(node, rows)
+    assert check(node, len(rows)) == {("suspect", "grad{d=flur}")}, node.printed
+
+
 def exempt_series_keep_only_their_rules(node):
     rows = add_faults()
     options = ("--series", "haus:grad alerts=off", "--series", "*{d=strom} alerts=off")
@@ -175,6 +214,9 @@ CASES = (
     a_cooling_house_is_one_incident,
     faults_are_reported_within_a_day,
     outages_hide_no_later_fault,
+    machines_are_not_taken_for_household_use,
+    each_thawing_freezer_is_an_incident,
+    a_lasting_shift_counts_but_sunshine_does_not,
     exempt_series_keep_only_their_rules,
     a_reload_ends_exempt_alerts,
     a_stuck_value_spans_restarts,

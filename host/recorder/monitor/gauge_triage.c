@@ -8,18 +8,21 @@
 
 #include <math.h>
 
-#define PEAK_FACTOR   3  /* times the usual peak of use is a finding */
-#define SURGE_FACTOR  30 /* and this can be an incident */
-#define BUSY_REST_S   3600
-#define DEAD_FACTOR   4 /* calm weather often just exceeds the limit */
-#define DEAD_S        (20 * 3600)
-#define STEPS_MIN     64
-#define CYCLES_MIN    8   /* resets; a young counter with as many is no meter */
-#define PEER_REACH    256 /* series on either side that are searched */
-#define TOGETHER_MS   (5 * 864e5)
-#define STORM_ONSET   16 /* samples from an anomaly to its storm */
-#define DEVICES_MAX   9  /* more require no further caution */
-#define DEVICE_SERIES 8  /* a wide table has the series of several devices */
+#define PEAK_FACTOR    3  /* times the usual peak of use is a finding */
+#define SURGE_FACTOR   30 /* and this can be an incident */
+#define WEEK_S         (7 * 86400) /* shows the habits of a series */
+#define COLD_STORE_MAX 8           /* degrees Celsius */
+#define BUSY_CHANGES   16          /* the history counts no further */
+#define BUSY_REST_S    3600
+#define DEAD_FACTOR    4 /* calm weather often just exceeds the limit */
+#define DEAD_S         (20 * 3600)
+#define STEPS_MIN      64
+#define CYCLES_MIN     8 /* resets; a young counter with as many is no meter */
+#define PEER_REACH     256 /* series on either side that are searched */
+#define TOGETHER_MS    (5 * 864e5)
+#define STORM_ONSET    16 /* samples from an anomaly to its storm */
+#define DEVICES_MAX    9  /* more require no further caution */
+#define DEVICE_SERIES  8  /* a wide table has the series of several devices */
 
 static bool is_among(const char *unit, const char *list) {
     char word[DISPLAY_UNIT_SIZE + 2];
@@ -28,11 +31,33 @@ static bool is_among(const char *unit, const char *list) {
     return strstr(list, word) != NULL;
 }
 
+static bool has_tag(const char *series, const char *name) {
+    size_t size = strlen(name);
+
+    for (const char *at = strchr(series, '{'); at != NULL;
+         at = strchr(at + 1, ',')) {
+        if (strncmp(at + 1, name, size) == 0 && at[1 + size] == '=') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Telegraf and Prometheus also add their tag to the sensors that they relay. */
+static bool names_server(const char *series) {
+    return (has_tag(series, "host") || has_tag(series, "instance")) &&
+           !has_tag(series, "topic") && !has_tag(series, "sensor") &&
+           !has_tag(series, "entity") && !has_tag(series, "entity_id");
+}
+
 /* A known unit or field name settles what the first days of rows cannot. */
 static void read_name(const struct row_check *check, struct gauge *gauge) {
     static const char *const temperatures[] = {"temp", "temperature", NULL};
-    static const char *const loads[] = {"power",       "apower", "current",
-                                        "illuminance", "lux",    NULL};
+    /* Digits are skipped, so "powerl" matches the phase in power_l1. */
+    static const char *const loads[] = {
+        "power",       "apower", "powerl",      "w",       "kw",
+        "watt",        "watts",  "consumption", "current", "currentl",
+        "illuminance", "lux",    "brightness",  NULL};
     const char *stream = check->monitor->store.stream;
     char label[SERIES_LABEL_SIZE];
     char series[ALERT_TEXT_SIZE];
@@ -48,6 +73,8 @@ static void read_name(const struct row_check *check, struct gauge *gauge) {
                             series_is_named(stream, series, temperatures);
     gauge->is_load = is_among(name.unit, " W kW VA var A mA lx ") ||
                      series_is_named(stream, series, loads);
+    gauge->is_server =
+        names_server(series) && !gauge->is_temperature && !gauge->is_load;
 }
 
 static enum series_role find_role(const struct row_check *check,
@@ -111,6 +138,52 @@ static double compare_with_peak(const struct stored_detector *detector,
     return 1;
 }
 
+/* The mean of the last days, in the unit of the readings. */
+static double measure_mean(const struct stored_detector *detector) {
+    return ldexp(find_daily_mean(&detector->state.baseline),
+                 detector->state.exponent);
+}
+
+static double measure_excursion(const struct stored_detector *detector) {
+    return detector->history.last - measure_mean(detector);
+}
+
+static bool is_established(const struct row_check *check,
+                           const struct gauge *gauge) {
+    const struct series_habits *habits = gauge_habits(check, gauge);
+
+    return habits != NULL && habits->span_s >= WEEK_S;
+}
+
+/* Such as latencies or errors: nothing shows that people switch it at will. */
+static bool is_metric(const struct gauge *gauge,
+                      const struct behaviour *behaviour) {
+    return behaviour->kind != VALUE_STATE && behaviour->kind != VALUE_COUNTER &&
+           behaviour->reporting != REPORTING_ON_CHANGE && !gauge->is_load;
+}
+
+/* Whether the peak or change of a metric counts although it has bursts or rests. */
+static bool is_telling(const struct row_check *check, const struct gauge *gauge,
+                       double peaks) {
+    unsigned changes = gauge->anomaly->history.changes;
+
+    return (changes >= BUSY_CHANGES && gauge_caution(check, gauge) <= 1) ||
+           (is_established(check, gauge) &&
+            (peaks > PEAK_FACTOR || changes == 0));
+}
+
+/* A steady freezer or boiler looks like a setpoint, but must not be missed. */
+static bool is_steady_level(const struct gauge *gauge) {
+    const struct stored_detector *detector = gauge->anomaly;
+    const struct qres_anomaly_baseline *baseline = &detector->state.baseline;
+
+    return gauge->is_temperature || baseline->known[0].high < 0 ||
+           (detector->history.changes >= 2 && !gauge->is_load &&
+            detector->history.zeros <= 1 &&
+            2 * detector->history.largest < measure_mean(detector) &&
+            4 * fabs(measure_excursion(detector)) > measure_mean(detector));
+}
+
 enum anomaly_triage
 gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
                      const struct qres_anomaly_event *event) {
@@ -131,12 +204,13 @@ gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
     if (event->kind == ANOMALY_FROZEN) {
         return gauge_may_rest(check, gauge) ? TRIAGE_ORDINARY : TRIAGE_FAULT;
     }
-    /* A steady freezer looks like a setpoint, but must not be missed. */
-    if (role == ROLE_IDLE &&
-        (gauge->is_temperature || detector->state.baseline.known[0].high < 0)) {
+    if (role == ROLE_IDLE && is_steady_level(gauge)) {
         role = ROLE_LEVEL;
     }
     if (role == ROLE_LEVEL && !has_bursts) {
+        return TRIAGE_FAULT;
+    }
+    if (is_metric(gauge, &behaviour) && is_telling(check, gauge, peaks)) {
         return TRIAGE_FAULT;
     }
     if (behaviour.kind != VALUE_STATE &&
@@ -189,9 +263,19 @@ static size_t list_peers(const struct row_check *check,
     return count;
 }
 
+/* It has fallen to a tenth of its mean, as when a service or pump stops. */
+static bool has_collapsed(const struct gauge *gauge) {
+    const struct stored_detector *detector = gauge->anomaly;
+
+    return !gauge->is_temperature && detector->history.zeros <= 1 &&
+           detector->state.baseline.known[0].low >= 0 && !is_bursty(gauge) &&
+           10 * detector->history.last < measure_mean(detector);
+}
+
 /*
  * Each device is another chance of a false alarm, above all before a week has
- * shown its habits. The hourly check compares them to find smaller faults.
+ * shown its habits. The hourly check compares them to find smaller faults,
+ * but cannot do that for the load of servers.
  */
 double gauge_caution(const struct row_check *check, const struct gauge *gauge) {
     const struct series_habits *habits = gauge_habits(check, gauge);
@@ -199,8 +283,12 @@ double gauge_caution(const struct row_check *check, const struct gauge *gauge) {
     size_t count = 1 + list_peers(check, gauge, peers, DEVICES_MAX - 1);
     size_t width = check->group->count / DEVICE_SERIES;
     double youth =
-        habits != NULL ? fmax(2 - habits->span_s / (7 * 864e2), 1) : 1;
+        habits != NULL ? fmax(2 - habits->span_s / (double)WEEK_S, 1) : 1;
 
+    if (gauge->is_server ||
+        (is_established(check, gauge) && has_collapsed(gauge))) {
+        return 1;
+    }
     count = count > width ? count : width;
     return 1 + youth * (sqrt(fmin((double)count, DEVICES_MAX)) - 1);
 }
@@ -220,13 +308,6 @@ bool anomaly_is_listed(const struct row_anomaly *found,
                caution * caution * QRES_ANOMALY_ONE;
 }
 
-/* How far its last reading is above the mean of the last days. */
-static double measure_excursion(const struct stored_detector *detector) {
-    return detector->history.last -
-           ldexp(find_daily_mean(&detector->state.baseline),
-                 detector->state.exponent);
-}
-
 static bool has_just_run_away(const struct gauge *gauge, int64_t time_ms) {
     return gauge->has_run_away &&
            fabs((double)time_ms - (double)gauge->anomaly->finding_ms) <
@@ -242,7 +323,9 @@ bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
     unsigned count = 0;
 
     gauge->has_run_away = runs_away || is_reported;
-    if (!runs_away) {
+    /* Each freezer that thaws has contents of its own. */
+    if (!runs_away ||
+        (own > 0 && measure_mean(gauge->anomaly) < COLD_STORE_MAX)) {
         return false;
     }
     for (size_t i = list_peers(check, gauge, peers, PEER_REACH); i-- > 0;) {
@@ -258,6 +341,7 @@ bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
 
 bool gauge_may_swing(const struct row_check *check, struct gauge *gauge) {
     const struct behaviour behaviour = gauge_behaviour(check, gauge);
+    enum series_role role = find_role(check, gauge, &behaviour);
 
     if (gauge->has_learner) { /* the user has chosen this series */
         return behaviour.is_exempt;
@@ -269,8 +353,8 @@ bool gauge_may_swing(const struct row_check *check, struct gauge *gauge) {
             STORM_ONSET * behaviour.interval_s) {
         return true;
     }
-    return find_role(check, gauge, &behaviour) != ROLE_LEVEL ||
-           behaviour.reporting == REPORTING_ON_CHANGE || is_bursty(gauge);
+    return role != ROLE_LEVEL || behaviour.reporting == REPORTING_ON_CHANGE ||
+           is_bursty(gauge);
 }
 
 /* ---- repeated values ---------------------------------------------------- */

@@ -255,8 +255,9 @@ struct gauge {
     uint8_t condition;     /* that its alerts show */
     bool may_swing;        /* its current storm is ordinary use */
     bool has_run_away : 1; /* among its recent anomalies */
-    bool is_named : 1;     /* the next three are set */
+    bool is_named : 1;     /* the next four are set */
     bool is_radio : 1;
+    bool is_server : 1;
     bool is_temperature : 1;
     bool is_load : 1; /* power, current or light */
 };
