@@ -232,6 +232,7 @@ if(curl AND mosquitto AND http_server)
   recorder_test(forward GROUP extended)
   recorder_tests(peers forward_databases forward_fields forward_mqtt
                  notification_targets alert_mishaps alert_tutorial)
+  long_recorder_test(ntfy recorder test_ntfy.py)
   sized_recorder_test(forward.kills forward test_forward.py 60 500
     kills_lose_and_duplicate_nothing)
   long_recorder_test(forward.sites forward test_forward_mqtt.py

@@ -1,16 +1,13 @@
 #!/usr/bin/env python3
 """test_notification_targets.py: webhooks, ntfy, e-mail and what they receive.
 
-Usage: test_notification_targets.py BUILD [CASE...]. Prints TAP. The case for the
-real ntfy server is skipped unless that program is in PATH.
+Usage: test_notification_targets.py BUILD [CASE...]. Prints TAP.
 """
 
 import json
-import shutil
 import socket
 import sys
 from pathlib import Path
-from unittest import SkipTest
 
 from harness import NOON, clock, controlled_disk, free_ports, run_program
 from http_api import check_answer
@@ -22,12 +19,10 @@ from notification_peers import (
     USER,
     Webhook,
     mail_server,
-    ntfy_server,
     server_tls,
 )
 from test_rules import active, events, listing
 
-NTFY = shutil.which("ntfy")
 ZONE = "CET-1"
 ROUTE = "/api/v1/notifications/test"
 PROGRAM = ("--exec", "sh -c 'env >environment; printf \"%s\\n\" \"$3\" >>events' sh")
@@ -205,26 +200,6 @@ def email_logs_in_over_verified_tls(node):
         check(node, 0, "delivered", "--email", USER, "--smtp", "smtp+insecure" + place,
               *login, "--email-from", "me@example.org")
         expect((box.logins, box.envelopes[0].mail_from), ([False], "me@example.org"))
-
-
-def the_ntfy_server_shows_what_was_sent(node):
-    if NTFY is None:
-        raise SkipTest("ntfy is not installed")
-    with ntfy_server(NTFY, node.folder) as (url, token, poll):
-        words = "--ntfy", f"{url}/s3cret?priority=5"
-        check(node, 3, "HTTP 403", *words)
-        for login in f"{USER}:{PASSWORD}", token:
-            credentials = "--ntfy-credentials-file", secret_file(node, login)
-            check(node, 0, "delivered", *words, *credentials)
-        expect([each["priority"] for each in poll("s3cret")], [5, 5])
-        post_odd_names(start(node, "--ntfy", f"{url}/home", *credentials, *RULE))
-        node.wait_for(lambda: node.status()["notifications"]["targets"][0]["delivered"]
-                      == len(NAMES))
-        messages = poll("home")
-    expect(sorted(each["title"] for each in messages), TITLES)
-    for each in messages:
-        expect((each["priority"], each["tags"]), (4, ["warning"]))
-        assert ": -6.5 °C\nSince " in each["message"], each
 
 
 def http_failures_name_a_remedy(node):
@@ -435,7 +410,6 @@ CASES = [
     odd_limits_and_values_arrive_unchanged,
     a_busy_server_gets_the_pause_it_asks_for,
     email_logs_in_over_verified_tls,
-    the_ntfy_server_shows_what_was_sent,
     http_failures_name_a_remedy,
     secrets_stay_private_while_delivery_fails,
     the_command_and_the_route_test_every_target,
