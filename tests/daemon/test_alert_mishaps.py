@@ -6,10 +6,12 @@ Usage: test_alert_mishaps.py BUILD [CASE...]. Prints TAP.
 
 import sys
 
-from harness import NOON, controlled_disk
+from harness import NOON, controlled_disk, wait_until
+from mqtt_peers import Broker
 from mqtt_recorder import expect, run_cases
 from notification_peers import Webhook
 from test_notification_targets import RULE, post, reading, start
+from test_rule_timing import make_site
 from test_rules import act, active, listing
 
 WARM = "Chest freezer is above -15 °C"
@@ -91,11 +93,55 @@ def a_mistyped_rule_gets_a_correction(node):
         server.process.wait_for_log(f"rule {rule['name']}: .*{hint}")
 
 
+def lose_the_broker(site):
+    def wait_for(condition, step_s):
+        wait_until(lambda: site.advance(site.now_s + step_s) or condition(), "MQTT")
+
+    def publish(streams, count):
+        for i in range(count):
+            site.advance(site.now_s + 120)
+            wanted = site.status()["mqtt"]["received"] + len(streams)
+            broker.publish((name, f'{{"temp":{-19 - i % 7}}}') for name in streams)
+            wait_for(lambda n=wanted: site.status()["mqtt"]["received"] >= n, 0.01)
+
+    def expect_after(minutes, *parts):
+        site.expect((site.now_s - NOON) / 60 + minutes, *parts)
+
+    def begin():
+        site.begin("warm: k*:temp > -15", notify="alerts", options=[
+            f"--mqtt={broker.url}", *(f"--topic={name}={name}" for name in names)])
+
+    names = "door", "k1", "k2"
+    with Broker(site.folder) as broker:
+        begin()
+        wait_for(lambda: "subscribed" in site.log, 0.1)
+        publish(names, 20)
+    wait_for(lambda: "no connection to" in site.log, 2)
+    expect_after(60, "broker-lost")
+    assert "door: incident" in site.log, site.log
+    site.stop()
+    with broker:
+        begin()
+        wait_for(lambda: "is restored" in site.log, 1)
+        publish(["k1"], 3)
+        expect_after(0, "broker-back")
+        publish(["k1"], 12)
+        expect_after(0, "incident door", " k2 ")
+        publish(names, 5)
+        expect_after(0, "resolved door", " k2 ")
+
+
+def a_lost_broker_covers_its_devices_until_they_can_report(_):
+    with make_site() as site:
+        lose_the_broker(site)
+
+
 CASES = [
     rules_see_rows_that_a_failing_disk_refuses,
     a_new_target_receives_the_firing_rules_once,
     a_door_of_home_assistant_is_open_or_closed,
     a_mistyped_rule_gets_a_correction,
+    a_lost_broker_covers_its_devices_until_they_can_report,
 ]
 
 if __name__ == "__main__":

@@ -22,8 +22,8 @@ DOOR = "door: h:door = open for 5m"
 class Site(SteppedRecorder):
     """Times are minutes after NOON."""
 
-    def begin(self, *rules, notify="rules"):
-        self.start(*HOOK, "--notify", notify, "--watch-days", "0",
+    def begin(self, *rules, notify="rules", options=()):
+        self.start(*HOOK, "--notify", notify, "--watch-days", "0", *options,
                    *(f"--rule={rule}" for rule in rules))
         self.advance(self.now_s + 1)
 
@@ -93,7 +93,8 @@ def batches_get_their_usual_delay(site):
     upload(121, range(58, 64))
     upload(181, range(180, 182))
     site.expect(255)
-    site.expect(263, "rule f has no readings")  # the next batch is overdue
+    site.expect(263)  # the next batch is overdue, but `gone` governs that
+    assert site.rules()[0]["checks"][0]["state"] == "no_readings"
     site.expect(266, "rule f is firing")
 
 
@@ -324,6 +325,42 @@ def no_data_watches_a_field_a_device_or_a_stream(site):
         site.expect(start + 40.1, "device is firing: {d=b}", "stream is firing")
 
 
+def lose_a_governed_device(site, selector):
+    """Ends between its offline alert and the firing of `gone`."""
+    rules = FREEZER, "low: k:battery < 20", f"gone: {selector} no data for 3h"
+    site.begin(*rules, notify="alerts")
+    for minute in range(10, 210, 10):
+        site.send(minute, f"k,d=a temp={-19 - minute % 7},battery=90")
+    site.expect(340)
+    assert "incident" in site.log, site.log
+    site.stop()
+    return rules
+
+
+def no_data_is_the_only_notification_about_its_device(site):
+    site.begin(*lose_a_governed_device(site, "k:temp"), notify="alerts")
+    site.expect(400, "gone is firing")
+    for minute in range(410, 460, 10):
+        site.send(minute, f"k,d=a temp={-19 - minute % 7},battery=90")
+    site.expect(460, "gone has recovered")
+    assert "resolved" in site.log, site.log
+
+
+def a_withheld_incident_is_sent_when_its_rule_is_removed(site):
+    lose_a_governed_device(site, "k{d=*}")
+    site.begin(notify="alerts")
+    site.expect(350, "incident")
+    site.send(360, "k,d=a temp=-19,battery=90")
+    site.expect(375, "resolved")
+
+
+def no_data_that_fires_late_or_never_hides_no_failed_probe(site):
+    site.begin(FREEZER, "a: k{d=*} no data for 1h", "b: k:temp no data for 7d")
+    for minute in range(10, 150, 10):
+        site.send(minute, "k,d=a rssi=1" + f",temp={-19 - minute % 7}" * (minute < 110))
+    site.expect(141, "rule f has no readings")
+
+
 def regular_restarts_do_not_disable_a_longer_limit(site):
     rule = "gone: k:temp no data for 10h"
     site.begin(rule)
@@ -380,6 +417,9 @@ CASES = (
     entities_of_one_device_send_one_notification,
     an_outage_of_all_devices_sends_few_notifications,
     no_data_watches_a_field_a_device_or_a_stream,
+    no_data_is_the_only_notification_about_its_device,
+    a_withheld_incident_is_sent_when_its_rule_is_removed,
+    no_data_that_fires_late_or_never_hides_no_failed_probe,
     regular_restarts_do_not_disable_a_longer_limit,
     no_data_continues_after_a_restart_and_excuses_downtime,
 )

@@ -21,6 +21,7 @@
 #define FAULT_SIZE (COLUMN_MAX + 16)
 #define NAMED_MAX  3 /* further columns in the text of an event */
 
+#define WITHHELD      (1u << 12)
 #define MUTED         (1u << 13)
 #define GROUPED       (1u << 14)
 #define STUCK_ANOMALY (1u << 15)
@@ -396,7 +397,7 @@ enum outage_role incident_role(struct alert_list *list,
 /* Its device has returned, but without one of its probes. */
 static bool has_outlasted_outage(const struct incident *incident,
                                  int64_t now_s) {
-    return (incident->kinds & GROUPED) != 0 && incident->faults[0] != '\0' &&
+    return incident->faults[0] != '\0' &&
            find_entry(incident->faults, "silent:") == NULL &&
            find_entry(incident->faults, "missing:") == NULL &&
            now_s > incident->until_s + REVIEW_S;
@@ -486,7 +487,8 @@ static void advance_incident(void *context, struct alert *active) {
     if (alert.key.kind != ALERT_INCIDENT) {
         return;
     }
-    if (has_outlasted_outage(incident, tick->now_s)) {
+    if ((incident->kinds & GROUPED) != 0 &&
+        has_outlasted_outage(incident, tick->now_s)) {
         set_role(incident, OUTAGE_LEADER);
     }
     if (incident->state == INCIDENT_PENDING) {
@@ -519,4 +521,38 @@ void incidents_tick(struct alert_store *store, incident_reporter *report,
     struct incident_tick tick = {store, report, context, wall_clock_s()};
 
     alert_list_visit_active(&store->list, advance_incident, &tick);
+}
+
+/* ---- outages that another alert covers ---------------------------------- */
+
+bool incident_is_withheld(const struct alert *alert) {
+    return (alert->incident.kinds & WITHHELD) != 0;
+}
+
+bool incident_is_offline(const struct alert *alert) {
+    return alert->key.kind == ALERT_INCIDENT &&
+           find_entry(alert->incident.faults, "silent:") != NULL;
+}
+
+void incident_set_withheld(struct alert_store *store, const struct alert *alert,
+                           bool is_withheld) {
+    if (is_withheld != incident_is_withheld(alert)) {
+        struct alert changed = *alert;
+
+        changed.incident.kinds ^= WITHHELD;
+        alert_store_put(store, &changed);
+    }
+}
+
+void incident_escalate(struct alert_store *store, const struct alert *alert,
+                       incident_reporter *report, void *context) {
+    const struct incident_tick tick = {store, report, context, wall_clock_s()};
+
+    if (alert->incident.state == INCIDENT_REPORTED &&
+        (alert->incident.kinds & GROUPED) == 0 &&
+        (incident_is_offline(alert) ||
+         has_outlasted_outage(&alert->incident, tick.now_s)) &&
+        report_incident(&tick, alert, false)) {
+        incident_set_withheld(store, alert, false);
+    }
 }

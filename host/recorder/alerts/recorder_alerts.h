@@ -307,6 +307,17 @@ typedef bool incident_reporter(void *context, const char *kind,
 void incidents_tick(struct alert_store *store, incident_reporter *report,
                     void *context);
 
+/* Whether it is an incident whose device is still silent. */
+bool incident_is_offline(const struct alert *alert);
+/* Its events are redundant, because another alert covers it. */
+bool incident_is_withheld(const struct alert *alert);
+/* These two invalidate `alert`. */
+void incident_set_withheld(struct alert_store *store, const struct alert *alert,
+                           bool is_withheld);
+/* Reports a withheld incident after all, unless its device has recovered. */
+void incident_escalate(struct alert_store *store, const struct alert *alert,
+                       incident_reporter *report, void *context);
+
 /* Moves the first entry of a list to `entry`. False if there is none. */
 bool incident_next_entry(const char **list, struct qres_cell *entry);
 /* The {KEY} at the end of a label. A column such as "t {C}" has none. */

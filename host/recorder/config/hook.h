@@ -81,9 +81,13 @@ struct hook {
     struct alert_store alerts;
     struct behaviour_set *behaviours; /* or NULL */
     struct rule_set *rules;           /* NULL without rules */
-    /* Whether a rule has reported the same; set with `rules`. */
-    bool (*is_redundant)(struct rule_set *rules, const struct alert *incident,
-                         bool is_resolved);
+    struct hook_quota cover_reviews;  /* of withheld incidents */
+    struct mqtt_link *broker;         /* or NULL */
+    /* Whether `broker-lost` explains a lack of data; set with `broker`. */
+    bool (*is_cut_off)(const struct mqtt_link *broker, struct alert_key key);
+    /* Whether a rule reports the same outage; set with `rules`. */
+    bool (*is_redundant)(const struct rule_set *rules,
+                         const struct alert *incident);
     /* The present state of a rule's alert, unless false; set with `rules`. */
     bool (*report_rule)(struct rule_set *rules, const struct alert_key *key,
                         struct rule_report *report);
@@ -116,6 +120,15 @@ void hook_tell(struct hook *hook, const char *kind, const char *stream,
 void hook_pass(struct hook *hook, const char *kind, const char *stream,
                const char *text);
 void hook_pass_event(struct hook *hook, struct hook_event event);
+
+static inline bool hook_is_cut_off(const struct hook *hook,
+                                   struct alert_key key) {
+    return hook->broker != NULL && hook->is_cut_off(hook->broker, key);
+}
+
+static inline enum event_reach hook_reach_of(const struct alert *alert) {
+    return incident_is_withheld(alert) ? EVENT_REDUNDANT : EVENT_FOR_ALL;
+}
 
 bool hook_is_silenced(const struct hook *hook, struct alert_key key);
 /* For hook_tell(): NULL while the events of the key are silenced. */

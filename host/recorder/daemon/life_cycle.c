@@ -234,7 +234,8 @@ static void on_unsilenced(void *context, struct alert *alert) {
             key->series, key->series[0] != '\0' ? ": " : "", alert->text);
         hook_send(&recorder->hook,
                   &(struct hook_event){alert_kind_name(key->kind), text, *key,
-                                       alert, .is_repeat = true});
+                                       alert, .is_repeat = true,
+                                       .reach = hook_reach_of(alert)});
     }
 }
 

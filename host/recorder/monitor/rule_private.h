@@ -140,9 +140,8 @@ int64_t rule_readings_hold_s(const struct rule_set *set,
                              const struct rule_series *series);
 void rule_readings_check(struct rule_set *set, int64_t now_s);
 /* For hook->is_redundant. */
-bool rule_readings_cover_incident(struct rule_set *set,
-                                  const struct alert *incident,
-                                  bool is_resolved);
+bool rule_readings_cover_incident(const struct rule_set *set,
+                                  const struct alert *incident);
 struct alert_key rule_readings_key(const struct rule_set *set,
                                    const struct rule_series *series);
 void rule_readings_list(struct rule_set *set, const struct rule_series *series);

@@ -12,8 +12,11 @@
 
 #define UNKNOWN_MAX_S 900 /* outlasts a failed reading or a hub's restart */
 #define HOLD_MIN_S    300
-#define MISSED_MAX    4 /* samples in a row */
-#define IN_OUTAGE_MAX 3 /* reports of devices that stopped together */
+#define MISSED_MAX    4  /* samples in a row */
+#define IN_OUTAGE_MAX 3  /* reports of devices that stopped together */
+#define TOGETHER_S    60 /* between the last rows of series that stop together */
+#define GOVERNING_MAX_S                                                        \
+    86400 /* a longer `no data` rule is only a last resort */
 
 #define DEVICE_NAME_SIZE ((size_t)2 * ALERT_TEXT_SIZE)
 
@@ -260,6 +263,39 @@ static bool reports_no_data(const struct rule_series *series) {
            series->is_reported && !series->is_placeholder;
 }
 
+/* Whether its `no data` rule will report an outage that began at `start_s`. */
+static bool governs_outage(const struct rule_series *series, int64_t start_s) {
+    return series->rule != NULL && series->rule->setting->is_no_data &&
+           series->rule->setting->duration_ms / 1000 <= GOVERNING_MAX_S &&
+           !series->is_placeholder && !series->is_backlog &&
+           rule_readings_since_s(series) <= start_s + TOGETHER_S;
+}
+
+/* By a rule on the same series, on its device or on its stream. */
+static bool is_governed(struct rule_set *set,
+                        const struct rule_series *series) {
+    const struct rule_subject own = rule_state_subject(&set->state, series);
+    const char *labels[] = {own.series, incident_find_device(own.series), ""};
+
+    for (size_t i = 0; i < set->rules.count; i++) {
+        const struct rule_setting *setting = set->rules.items[i].setting;
+
+        for (size_t k = 0;
+             setting->is_no_data && k < sizeof labels / sizeof *labels; k++) {
+            const struct rule_subject subject = {
+                setting->fingerprint, setting->name, own.stream, labels[k]};
+            const struct rule_series *other =
+                rule_state_find(&set->state, &subject);
+
+            if (other != NULL &&
+                governs_outage(other, rule_readings_since_s(series))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* NULL without memory. */
 static struct device_loss *claim_device(struct loss_survey *survey,
                                         const char *stream,
@@ -277,9 +313,8 @@ static struct device_loss *claim_device(struct loss_survey *survey,
     return number != NAME_NONE ? &survey->devices.items[number] : NULL;
 }
 
-/* A firing `no data` rule reports the series that stopped with its own. */
-static void survey_series(struct loss_survey *survey,
-                          const struct rule_set *set,
+/* A `no data` rule reports the series that stopped with its own. */
+static void survey_series(struct loss_survey *survey, struct rule_set *set,
                           const struct rule_series *series) {
     bool is_silent = reports_no_data(series);
     struct rule_subject subject;
@@ -294,7 +329,9 @@ static void survey_series(struct loss_survey *survey,
     subject = rule_state_subject(&set->state, series);
     device = claim_device(survey, subject.stream, subject.series);
     if (device != NULL) {
-        int64_t reported_s = is_silent ? series->seen_s + HOLD_MIN_S
+        bool has_rule = is_silent || (series->loss == LOSS_UNREPORTED &&
+                                      is_governed(set, series));
+        int64_t reported_s = has_rule ? series->seen_s + HOLD_MIN_S
                              : series->loss == LOSS_REPORTED ? series->lost_s
                                                              : 0;
 
@@ -332,7 +369,8 @@ static void report_loss(struct loss_survey *survey, struct rule_set *set,
     int64_t outage_count = rule_max(count_shared_reports(survey, set, series),
                                     set->losses_since_row);
 
-    if (device == NULL) {
+    if (device == NULL ||
+        hook_is_cut_off(set->hook, rule_readings_key(set, series))) {
         return;
     }
     if (series->seen_s <= device->reported_s || outage_count >= IN_OUTAGE_MAX) {
@@ -415,17 +453,17 @@ static bool is_same_device(const struct rule_set *set,
     return strcmp(names[0], names[1]) == 0;
 }
 
-static bool has_reported_outage(const struct rule_set *set,
-                                const struct alert *incident) {
+bool rule_readings_cover_incident(const struct rule_set *set,
+                                  const struct alert *incident) {
     /* Any other text names further devices or columns. */
-    if (incident->incident.kinds != 1u << ALERT_SILENT ||
-        strstr(incident->text, SILENCE_TEXT) == NULL) {
+    if (strstr(incident->text, SILENCE_TEXT) == NULL) {
         return false;
     }
     for (size_t i = 0; i < set->state.series.count; i++) {
         const struct rule_series *series = &set->state.series.items[i];
 
-        if ((series->loss == LOSS_REPORTED || reports_no_data(series)) &&
+        if ((series->loss == LOSS_REPORTED || reports_no_data(series) ||
+             governs_outage(series, incident->start_s)) &&
             llabs(series->last_ms / 1000 - incident->start_s) <=
                 rule_max(rule_readings_behaviour(set, series).gap_s,
                          UNKNOWN_MAX_S) &&
@@ -435,20 +473,4 @@ static bool has_reported_outage(const struct rule_set *set,
         }
     }
     return false;
-}
-
-bool rule_readings_cover_incident(struct rule_set *set,
-                                  const struct alert *incident,
-                                  bool is_resolved) {
-    struct u64_array *covered = &set->covered_incidents;
-    uint64_t id = alert_id(incident);
-
-    for (size_t i = 0; i < covered->count; i++) {
-        if (covered->items[i] == id) {
-            ARRAY_REMOVE(covered, i, 1);
-            return is_resolved;
-        }
-    }
-    return !is_resolved && has_reported_outage(set, incident) &&
-           ARRAY_PUSH(covered, id) == QRES_OK;
 }

@@ -387,7 +387,6 @@ void rule_set_close(struct rule_set *set) {
     ARRAY_FREE(&set->binding_ends);
     ARRAY_FREE(&set->bindings);
     ARRAY_FREE(&set->rules);
-    ARRAY_FREE(&set->covered_incidents);
     qres_buffer_free(&set->unquoted);
     qres_buffer_free(&set->unquoted_name);
 }

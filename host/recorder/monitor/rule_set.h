@@ -193,8 +193,7 @@ struct rule_set {
     bool has_input_ended;
     unsigned losses_since_row; /* that were reported */
     struct hook_quota loss_quota;
-    struct u64_array covered_incidents; /* alert_id() of the unresolved ones */
-    struct hook_quota log_quota;        /* of changes that send no event */
+    struct hook_quota log_quota; /* of changes that send no event */
     unsigned ticks;
 };
 

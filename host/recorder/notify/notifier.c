@@ -304,18 +304,6 @@ static void adopt_alert(void *context, struct alert *alert) {
     }
 }
 
-/* If a rule stood in for an incident's start, it also does for its end. */
-static void restore_cover(void *context, struct alert *alert) {
-    struct notifier *notifier = context;
-    const struct hook *hook = notifier->hook;
-
-    if (hook->rules != NULL && alert->key.kind == ALERT_INCIDENT &&
-        alert->incident.state == INCIDENT_REPORTED &&
-        !notifier_has_reported(notifier, alert)) {
-        (void)hook->is_redundant(hook->rules, alert, false);
-    }
-}
-
 /* ---- the timer ---------------------------------------------------------- */
 
 static void on_notifier_timer(uv_timer_t *timer);
@@ -464,8 +452,6 @@ void notifier_start(struct notifier *notifier) {
         /* Input that waited for this start may end the restored alerts. */
         notifier->review_ms = notifier->now_ms + REVIEW_INTERVAL_MS;
         alert_list_visit_active(&notifier->hook->alerts.list, adopt_alert,
-                                notifier);
-        alert_list_visit_active(&notifier->hook->alerts.list, restore_cover,
                                 notifier);
         notifier_wake(notifier);
     }

@@ -5,10 +5,44 @@
  */
 #include "recorder_source_private.h"
 
+#include <stdlib.h>
+
 #include "wall_clock.h"
 
 #define OUTAGE_MIN_MS 60000 /* longer than a restart of the broker */
 #define STABLE_MS     5000  /* a shorter connection does not end an outage */
+#define REJOIN_S      300   /* for devices to connect again */
+#define RULE_LEAD_S   180   /* so that lost readings can cover the incident */
+#define GRACE_MAX_S   21600 /* or a nightly outage would excuse a slow device */
+
+bool broker_watch_excuses(const struct broker_watch *watch,
+                          const struct stream *stream, struct alert_key key) {
+    const char *device = incident_find_device(key.series);
+    const struct device_silence *silence = &stream->monitor.silence;
+    uint32_t number = name_table_find(&silence->labels, qres_cell_of(device));
+    const struct cadence *cadence = &stream->cadence;
+    int64_t gap_s = silence->whole.outlook.gap_s;
+    int64_t waited_s = llabs(wall_clock_s() - watch->lost_s) - REJOIN_S;
+
+    if (key.kind == ALERT_INCIDENT) {
+        waited_s -= RULE_LEAD_S;
+    }
+    if (number != NAME_NONE) {
+        cadence = &silence->entries.items[number].cadence;
+        gap_s = silence->entries.items[number].watch.outlook.gap_s;
+    }
+    return watch->is_down ||
+           (waited_s < GRACE_MAX_S &&
+            (waited_s < gap_s || waited_s < cadence_grace_s(cadence)));
+}
+
+static void restore_broker_loss(void *context, struct alert *alert) {
+    struct broker_watch *watch = context;
+
+    if (alert->key.kind == ALERT_BROKER_LOST) {
+        watch->lost_s = alert->end_s;
+    }
+}
 
 void broker_watch_tick(struct broker_watch *watch, struct hook *hook,
                        const char *url, const struct mqtt_client_stats *stats) {
@@ -19,7 +53,13 @@ void broker_watch_tick(struct broker_watch *watch, struct hook *hook,
 
     if (watch->stable_ms == 0) {
         watch->stable_ms = now_ms;
+        alert_list_visit_past(&hook->alerts.list, restore_broker_loss, watch);
     }
+    if (is_active) {
+        watch->lost_s = wall_clock_s();
+    }
+    watch->is_down =
+        is_active || (stats->protocol == NULL && stats->problem[0] != '\0');
     if (stats->protocol == NULL || stats->connections != watch->connections) {
         watch->connections = stats->connections;
         watch->unstable_ms = now_ms;

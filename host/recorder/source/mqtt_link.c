@@ -236,6 +236,26 @@ static bool open_client(struct mqtt_link *link) {
     return true;
 }
 
+static bool is_cut_off(const struct mqtt_link *link, struct alert_key key) {
+    const struct source *source = source_set_find(link->set, key.stream);
+
+    return source != NULL &&
+           (source->type == &topic_source ||
+            source->last_input == topic_source.key) &&
+           broker_watch_excuses(&link->watch, &source->stream, key);
+}
+
+/* With `notify = rules`, a program would not learn of the broker either. */
+static void offer_cover(struct mqtt_link *link) {
+    struct hook *hook = link->set->config.hook;
+
+    if (link->set->settings->exec == NULL ||
+        (hook->omitted_classes >> NOTIFY_FAILURE & 1) == 0) {
+        hook->broker = link;
+        hook->is_cut_off = is_cut_off;
+    }
+}
+
 bool mqtt_link_open(struct mqtt_link **link, struct source_set *set) {
     *link = NULL;
     if (set->settings->mqtt.url == NULL) {
@@ -249,6 +269,7 @@ bool mqtt_link_open(struct mqtt_link **link, struct source_set *set) {
         news("out of memory");
         return false;
     }
+    offer_cover(*link);
     return open_session(*link) && open_client(*link);
 }
 

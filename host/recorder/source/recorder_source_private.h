@@ -593,8 +593,13 @@ struct broker_watch {
     uint64_t stable_ms;   /* the last tick with a lasting connection */
     uint64_t unstable_ms; /* the last one without any, or with a new one */
     uint64_t connections;
+    int64_t lost_s; /* when `broker-lost` was last active; or 0 */
+    bool is_down;   /* it is active, or about to be */
 };
 
+/* Whether the broker is lost, or the device has had no time to report since. */
+bool broker_watch_excuses(const struct broker_watch *watch,
+                          const struct stream *stream, struct alert_key key);
 void broker_watch_tick(struct broker_watch *watch, struct hook *hook,
                        const char *url, const struct mqtt_client_stats *stats);
 
