@@ -162,7 +162,7 @@ static bool is_metric(const struct gauge *gauge,
            behaviour->reporting != REPORTING_ON_CHANGE && !gauge->is_load;
 }
 
-/* Whether the peak or change of a metric counts although it has bursts or rests. */
+/* Whether a finding of a metric counts despite its bursts or rests. */
 static bool is_telling(const struct row_check *check, const struct gauge *gauge,
                        double peaks) {
     unsigned changes = gauge->anomaly->history.changes;
