@@ -74,6 +74,12 @@ def a_door_of_home_assistant_is_open_or_closed(node):
     expect(hook.wait(3)["title"], "Guests is 1")
 
 
+def a_message_has_no_start_in_the_future(node):
+    hook = Webhook()
+    post(start(node, "--webhook", hook.url, *RULE), reading(-6, NOON + 7200))
+    assert "\nAt " in hook.wait(1)["message"], hook.posts
+
+
 def a_mistyped_rule_gets_a_correction(node):
     hints = {
         "z:t{room=a,device=Freezer} > 1": 'did you mean "freezer"?',
@@ -140,6 +146,7 @@ CASES = [
     rules_see_rows_that_a_failing_disk_refuses,
     a_new_target_receives_the_firing_rules_once,
     a_door_of_home_assistant_is_open_or_closed,
+    a_message_has_no_start_in_the_future,
     a_mistyped_rule_gets_a_correction,
     a_lost_broker_covers_its_devices_until_they_can_report,
 ]

@@ -132,6 +132,32 @@ def wrong_clocks_neither_cause_nor_prevent_an_alert(site):
     site.expect(13.4, "door{d=e} is open")
 
 
+def an_unset_clock_counts_as_the_time_of_arrival(site):
+    epoch = -NOON / 60
+    site.begin(FREEZER, "leak: h:wet = true", "gone: h no data for 1h")
+    site.send(1, "k,d=reset temp=-19", ("k,d=new temp=-6", epoch + 1))
+    site.send(2, ("h wet=true", epoch))
+    site.expect(2.1, "leak is firing")
+    site.send(5, ("k,d=reset temp=-6", epoch + 1))
+    site.expect(10.9)
+    site.expect(11.1, "{d=new}")
+    site.expect(14.9)
+    site.expect(15.1, "{d=reset}")
+    assert not any("since 1970" in line and "not sent" not in line
+                   for line in site.log.splitlines()), site.log
+    site.send(16, "k,d=new temp=-19", ("k,d=reset temp=-19", epoch + 12))
+    site.expect(16.1, "recovered", "recovered")
+
+
+def an_import_from_1970_neither_starts_nor_ends_an_alert(site):
+    site.begin("f: k:temp > -15")
+    site.send(1, "k,d=cold temp=-19", "k,d=warm temp=-6")
+    site.expect(2, "{d=warm}")
+    site.send(2, *((f"k,d={row}", minute - NOON / 60) for minute in range(3)
+                   for row in ("new temp=-6", "cold temp=-6", "warm temp=-19")))
+    site.expect(30)
+
+
 def outages_of_a_fast_sender_are_not_its_usual_delay(site):
     site.begin(DOOR)
     for minute in (1, 61, 121):
@@ -400,6 +426,8 @@ CASES = (
     one_backlog_is_reported_and_postpones_nothing,
     downtime_is_not_learned_as_the_delay_of_a_sender,
     wrong_clocks_neither_cause_nor_prevent_an_alert,
+    an_unset_clock_counts_as_the_time_of_arrival,
+    an_import_from_1970_neither_starts_nor_ends_an_alert,
     outages_of_a_fast_sender_are_not_its_usual_delay,
     a_repeated_reading_postpones_nothing,
     a_recorder_clock_that_is_set_back_postpones_nothing,

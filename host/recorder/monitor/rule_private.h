@@ -76,6 +76,9 @@ void rule_scan_stop(struct rule_set *set);
 
 void rule_series_put(struct rule_set *set, struct rule_series *series,
                      const struct rule_sample *sample);
+/* The same, but it trusts any timestamp. */
+void rule_series_put_dated(struct rule_set *set, struct rule_series *series,
+                           const struct rule_sample *sample);
 /* The newest stored sample. If it meets the limit, all since `since_ms` do. */
 void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
                             const struct rule_sample *sample, int64_t since_ms);
@@ -92,6 +95,15 @@ int64_t rule_series_awaited_s(const struct rule_set *set,
 /* False while more rows of a burst, or those queued at the start, may come. */
 bool rule_series_is_settled(const struct rule_set *set,
                             const struct rule_series *series, int64_t now_s);
+
+/* ==== Unset clocks (rule_unset_clock.c) =================================== */
+
+/* Returns false if the sample is to be applied with its own timestamp. */
+bool rule_unset_clock_put(struct rule_set *set, struct rule_series *series,
+                          const struct rule_sample *sample);
+/* Applies a sample that has waited. Requires `series->unset_clock`. */
+void rule_unset_clock_tick(struct rule_set *set, struct rule_series *series,
+                           int64_t now_s);
 
 /* ==== Alerts and events (rule_alerts.c) =================================== */
 

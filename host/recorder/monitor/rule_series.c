@@ -340,14 +340,23 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
     }
 }
 
-void rule_series_put(struct rule_set *set, struct rule_series *series,
-                     const struct rule_sample *sample) {
+void rule_series_put_dated(struct rule_set *set, struct rule_series *series,
+                           const struct rule_sample *sample) {
     if (sample->is_unknown) {
         put_unknown(set, series, sample->row);
     } else if (sample->row->is_retained) {
         put_retained(set, series, sample);
     } else {
         put_reading(set, series, sample);
+    }
+}
+
+void rule_series_put(struct rule_set *set, struct rule_series *series,
+                     const struct rule_sample *sample) {
+    if ((series->unset_clock == 0 &&
+         !rule_time_is_unset(sample->row->time_ms)) ||
+        !rule_unset_clock_put(set, series, sample)) {
+        rule_series_put_dated(set, series, sample);
     }
 }
 
@@ -389,6 +398,9 @@ static bool awaits_first_row(const struct rule_set *set,
 
 void rule_series_tick(struct rule_set *set, struct rule_series *series,
                       int64_t now_s) {
+    if (series->rule != NULL && series->unset_clock != 0) {
+        rule_unset_clock_tick(set, series, now_s);
+    }
     if (series->rule == NULL ||
         (series->phase == RULE_OK && !series->is_reported &&
          !series->rule->setting->is_no_data)) {

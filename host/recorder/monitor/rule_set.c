@@ -386,6 +386,7 @@ void rule_set_close(struct rule_set *set) {
     name_table_free(&set->streams);
     ARRAY_FREE(&set->binding_ends);
     ARRAY_FREE(&set->bindings);
+    ARRAY_FREE(&set->unset_clocks);
     ARRAY_FREE(&set->rules);
     qres_buffer_free(&set->unquoted);
     qres_buffer_free(&set->unquoted_name);

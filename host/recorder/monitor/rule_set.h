@@ -17,6 +17,7 @@
 struct child;
 struct rule_sample;
 struct rule_setting;
+struct unset_clock;
 
 /* ==== Rule state (rule_state.c) =========================================== */
 
@@ -79,6 +80,7 @@ struct rule_series {
     uint8_t absent_rows;    /* since then */
     uint8_t dropouts;       /* losses during which its device kept reporting */
     uint32_t retained_hash; /* of the last retained value; or 0 */
+    uint32_t unset_clock;   /* its number in the set + 1; or 0 */
     uint32_t burst_s;       /* the length of the last burst so far */
     uint32_t pause_s;       /* before the last burst of rows */
     uint32_t
@@ -179,6 +181,7 @@ struct rule_set {
     struct child *scan; /* or NULL */
     ARRAY(struct rule) rules;
     struct rule_state state;
+    ARRAY(struct unset_clock) unset_clocks;
     uint64_t owner; /* of its series */
     int lock;
 
@@ -206,6 +209,16 @@ struct rule_row {
     bool is_history;
     bool is_retained; /* by a broker, so its time is unknown */
 };
+
+/* Without a clock, a device counts from 1970 or 2000, in any time zone. */
+static inline bool rule_time_is_unset(int64_t time_ms) {
+    const int64_t day_ms = 86400000;
+    const int64_t year_2000_ms = 10957 * day_ms;
+
+    return time_ms < year_2000_ms + 365 * day_ms &&
+           (time_ms >= year_2000_ms - day_ms ||
+            (time_ms >= -day_ms && time_ms < 365 * day_ms));
+}
 
 enum rule_input {
     RULE_INPUT_CURRENT,

@@ -21,6 +21,8 @@
 #define REPLACEMENT_CHARACTER "\xef\xbf\xbd"
 #define TITLE_SHOWN_SIZE      200 /* some receivers accept only 250 bytes */
 #define PIECE_SIZE            64
+#define UNSET_CLOCK_END_S     978307200 /* 2001 */
+#define AHEAD_MAX_S           60
 
 /* A string that is truncated between characters. */
 struct prose {
@@ -169,6 +171,17 @@ static void put_time_line(struct prose *out, const char *label,
     put_words(out, format_local_time(time_s, time));
 }
 
+/* A start that only a wrong clock can explain is left out. */
+static void put_start_line(struct message_draft *draft, int64_t start_s) {
+    int64_t now_s = draft->event->time_ms / 1000;
+
+    if (start_s >= UNSET_CLOCK_END_S && start_s <= now_s + AHEAD_MAX_S) {
+        put_time_line(&draft->body, "Since ", start_s);
+    } else if (!draft->event->is_end) {
+        put_time_line(&draft->body, "At ", now_s);
+    }
+}
+
 /* ---- names and units ---------------------------------------------------- */
 
 /* Replaces the first mention of the event's series with its display name. */
@@ -284,7 +297,7 @@ static void word_rule(struct message_draft *draft,
     }
     put_words(body, report->remark);
     if (rule_report_is_start(report)) {
-        put_time_line(body, "Since ", report->since_s);
+        put_start_line(draft, report->since_s);
     } else {
         put_time_line(body, "At ", draft->event->time_ms / 1000);
     }
@@ -332,7 +345,7 @@ static void word_incident(struct message_draft *draft,
     put_words(&draft->body, subject.name);
     put_words(&draft->body, event->is_end ? " had this problem: " : ": ");
     put_with_unit(&draft->body, report.reason, unit);
-    put_time_line(&draft->body, "Since ", alert->start_s);
+    put_start_line(draft, alert->start_s);
     if (event->is_end) {
         put_time_line(&draft->body, "Resolved ", event->time_ms / 1000);
     }

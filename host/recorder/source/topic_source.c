@@ -122,11 +122,13 @@ static int read_topic(struct delivery *delivery, const struct mqtt_match *match,
 /* A retained value that is undated or repeated is still the newest. */
 static void check_retained(const struct stream_config *config,
                            const struct series_row *row) {
-    const struct rule_row origin = {.stream = config->name,
-                                    .time_ms = row->time_ns / 1000000,
-                                    .now_s = wall_clock_s(),
-                                    .has_own_time = row->has_own_time,
-                                    .is_retained = !row->has_own_time};
+    const struct rule_row origin = {
+        .stream = config->name,
+        .time_ms = row->time_ns / 1000000,
+        .now_s = wall_clock_s(),
+        .has_own_time = row->has_own_time,
+        .is_retained =
+            !row->has_own_time || rule_time_is_unset(row->time_ns / 1000000)};
 
     if (config->hook->rules != NULL) {
         rule_set_put_series(config->hook->rules, &origin, row);
