@@ -74,6 +74,20 @@ def a_door_of_home_assistant_is_open_or_closed(node):
     expect(hook.wait(3)["title"], "Guests is 1")
 
 
+def only_a_contact_of_zigbee2mqtt_is_open_or_closed(node):
+    hook = Webhook()
+    with Broker(node.folder) as broker:
+        server = start(node, "--webhook", hook.url, "--rule=d: *:contact = false",
+                       "--mqtt", broker.url, "--topic=z=zigbee2mqtt/+device")
+        server.process.wait_for_log("subscribed")
+        broker.publish([("zigbee2mqtt/Door", '{"contact":false}')])
+        expect(hook.wait(1)["title"], "Door contact is open")
+        broker.publish([("zigbee2mqtt/Door", '{"contact":true}')])
+        expect(hook.wait(2)["title"], "Recovered: Door contact is closed")
+        post(server, b"relay contact=false")
+        expect(hook.wait(3)["title"], "relay contact is false")
+
+
 def a_message_has_no_start_in_the_future(node):
     hook = Webhook()
     post(start(node, "--webhook", hook.url, *RULE), reading(-6, NOON + 7200))
@@ -146,6 +160,7 @@ CASES = [
     rules_see_rows_that_a_failing_disk_refuses,
     a_new_target_receives_the_firing_rules_once,
     a_door_of_home_assistant_is_open_or_closed,
+    only_a_contact_of_zigbee2mqtt_is_open_or_closed,
     a_message_has_no_start_in_the_future,
     a_mistyped_rule_gets_a_correction,
     a_lost_broker_covers_its_devices_until_they_can_report,

@@ -11,6 +11,7 @@
 #include "series_settings.h"
 #include "state_paths.h"
 #include "utf8.h"
+#include "settings.h"
 
 #define ADD_WORDS(array, text) add_words(array, sizeof(array), text)
 
@@ -249,6 +250,20 @@ static void apply_name_settings(const struct naming *naming,
     replace_words(has_field ? out->field : out->device, DISPLAY_TEXT_SIZE,
                   options.name);
     replace_words(out->unit, sizeof out->unit, options.unit);
+}
+
+bool display_names_is_zigbee2mqtt(const struct display_names *names,
+                                  const char *stream) {
+    for (size_t i = 0; names->settings != NULL && i < names->settings->count;
+         i++) {
+        const struct stream_setting *each = &names->settings->streams[i];
+
+        if (strcmp(each->name, stream) == 0) {
+            return each->place != NULL &&
+                   strstr(each->place, "zigbee2mqtt") != NULL;
+        }
+    }
+    return false;
 }
 
 void display_name_find(const struct display_names *names, const char *stream,

@@ -124,5 +124,8 @@ struct display_name {
  */
 void display_name_find(const struct display_names *names, const char *stream,
                        const char *series, struct display_name *out);
+/* Whether the topics of the stream show that. */
+bool display_names_is_zigbee2mqtt(const struct display_names *names,
+                                  const char *stream);
 
 #endif

@@ -253,6 +253,18 @@ static const char *word_binary_state(const struct display_name *subject,
     return is_on ? " is on" : " is off";
 }
 
+/* Zigbee2MQTT sends true for a closed door, but others may not. Or NULL. */
+static const char *word_contact(const struct message_draft *draft,
+                                const struct rule_report *report) {
+    if (strcmp(draft->subject.field, "contact") != 0 ||
+        !display_names_is_zigbee2mqtt(draft->names, draft->event->stream)) {
+        return NULL;
+    }
+    return strcmp(report->state, "true") == 0    ? " is closed"
+           : strcmp(report->state, "false") == 0 ? " is open"
+                                                 : NULL;
+}
+
 static void word_rule_title(struct message_draft *draft,
                             const struct rule_report *report,
                             const char *statement) {
@@ -278,7 +290,9 @@ static void word_rule_title(struct message_draft *draft,
 static void word_rule(struct message_draft *draft,
                       const struct rule_report *report) {
     const char *name = report->series[0] != '\0' ? draft->subject.name : "";
-    const char *state = word_binary_state(&draft->subject, report);
+    const char *contact = word_contact(draft, report);
+    const char *state =
+        contact != NULL ? contact : word_binary_state(&draft->subject, report);
     const char *statement = state != NULL ? state : report->statement;
     struct prose *body = &draft->body;
     char sentence[ALERT_RECORD_SIZE];
