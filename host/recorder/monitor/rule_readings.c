@@ -12,9 +12,9 @@
 
 #define UNKNOWN_MAX_S   900 /* outlasts a failed reading or a hub's restart */
 #define HOLD_MIN_S      300
-#define MISSED_MAX      4 /* samples in a row */
-#define IN_OUTAGE_MAX   3 /* reports of devices that stopped together */
-#define TOGETHER_S      60 /* between the last rows of series that stop together */
+#define MISSED_MAX      4     /* samples in a row */
+#define IN_OUTAGE_MAX   3     /* reports of devices that stopped together */
+#define TOGETHER_S      60    /* between series that stop together */
 #define GOVERNING_MAX_S 86400 /* a longer `no data` rule is a last resort */
 
 #define DEVICE_NAME_SIZE ((size_t)2 * ALERT_TEXT_SIZE)
