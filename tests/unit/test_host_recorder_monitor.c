@@ -126,8 +126,9 @@ static void pass(int64_t seconds) {
 
         if (entry->watch.is_due && !entry->is_silent) {
             device_silence_raise(
-                silence, i, cadence_seen_s(&entry->cadence),
-                (struct silence_report){SILENCE_ADVICE, own.now_s, false});
+                silence, i, &entry->cadence,
+                (struct silence_report){.advice = SILENCE_ADVICE,
+                                        .now_s = own.now_s});
         }
     }
     own.now_s += seconds;
