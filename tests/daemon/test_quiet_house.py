@@ -171,6 +171,15 @@ def a_lasting_shift_counts_but_sunshine_does_not(node):
     assert check(node, len(rows)) == {("suspect", "grad{d=flur}")}, node.printed
 
 
+def a_sensor_that_sticks_again_is_not_idle(node):
+    rows = list(live())
+    for row, values in enumerate(rows):
+        if row // DAY in (12, 15, 19, 20):
+            values["flur", "grad"] = 19.5
+    record(node, rows)
+    assert ("frozen", "grad{d=flur}") in check(node, len(rows)), node.printed
+
+
 def exempt_series_keep_only_their_rules(node):
     rows = add_faults()
     options = ("--series", "haus:grad alerts=off", "--series", "*{d=strom} alerts=off")
@@ -217,6 +226,7 @@ CASES = (
     machines_are_not_taken_for_household_use,
     each_thawing_freezer_is_an_incident,
     a_lasting_shift_counts_but_sunshine_does_not,
+    a_sensor_that_sticks_again_is_not_idle,
     exempt_series_keep_only_their_rules,
     a_reload_ends_exempt_alerts,
     a_stuck_value_spans_restarts,

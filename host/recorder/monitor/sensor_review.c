@@ -96,6 +96,17 @@ static struct behaviour find_behaviour(struct sensor_review *review,
     return found;
 }
 
+/* A sensor that sticks again and again has taught the model that it rests. */
+static bool is_left_behind(const struct finding *finding,
+                           const struct behaviour *behaviour,
+                           int64_t length_s) {
+    return behaviour->kind == VALUE_MEASUREMENT &&
+           behaviour->reporting != REPORTING_ON_CHANGE &&
+           finding->changing_count >= 2 && length_s >= QUERY_DAY_S &&
+           (finding->value < 0 || (finding->value > 0 && finding->value < 99) ||
+            finding->value > 100);
+}
+
 /* Depends on the time, so it also applies to saved findings. */
 static bool is_ordinary(struct sensor_review *review,
                         const struct finding *finding) {
@@ -108,7 +119,8 @@ static bool is_ordinary(struct sensor_review *review,
     if (sensor->role == ROLE_IGNORED) {
         return true;
     }
-    if (finding->kind == WATCH_STILL && !finding->is_explained) {
+    if (finding->kind == WATCH_STILL && !finding->is_explained &&
+        !is_left_behind(finding, &behaviour, length_s)) {
         return (sensor->role == ROLE_IDLE && !behaviour.is_constant) ||
                series_may_rest(&behaviour, finding->value, length_s);
     }
