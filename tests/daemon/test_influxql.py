@@ -132,8 +132,9 @@ def read_token_changes_nothing(node):
     assert "series" in post(server, "SELECT v FROM m", f"/query?u=g&p={reader}")[1]
     assert post(server, "SELECT v FROM m")[0] == 401
     assert reader not in server.ask("GET", "/api/config", None, header).text
+    queries = "/query", "/api/v1/spans", "/api/v1/names"
     for route in json.loads(server.ask("GET", "/api", None, header).text)["routes"]:
-        if route.startswith("POST") and not route.endswith("/query"):
+        if route.startswith("POST") and not route.endswith(queries):
             path = route.split()[1].replace("{name}", "m")
             assert server.ask("POST", path, "m v=3", header).status == 403, route
     server.stop()

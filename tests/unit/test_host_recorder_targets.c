@@ -92,7 +92,7 @@ static void settings_select_the_server(void **state) {
 
 #define START_S 1782945000 /* 2026-07-01 22:30 UTC */
 #define LOCAL   "Thu 02 Jul 00:30 CEST"
-#define NOW     "Thu 01 Jan 01:00 CET"
+#define NOW     "Thu 02 Jul 01:30 CEST"
 
 #define RULE(...)                                                              \
     {                                                                          \
@@ -161,6 +161,7 @@ static void events_are_worded_for_people(void **state) {
     const struct wording_case *row = *state;
     struct notification event = {.class = NOTIFY_FINDING,
                                  .is_end = row->is_end,
+                                 .time_ms = (START_S + 3600) * INT64_C(1000),
                                  .kind = "",
                                  .stream = "hut",
                                  .series = row->series,
