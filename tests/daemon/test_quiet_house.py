@@ -189,6 +189,22 @@ def exempt_series_keep_only_their_rules(node):
     assert check(node, len(rows), *options) == {("suspect", "stand{d=wasser}")}
 
 
+def a_setting_keeps_the_weak_anomalies_of_a_fleet(node):
+    def find_anomalies(pump_count, *options):
+        node.state = node.folder / f"{pump_count}-{len(options)}"
+        some = [dict(list(values.items())[:pump_count]) for values in rows]
+        return {event for event in record(node, some, *options)
+                if event.startswith("anomaly") and "d=pump0" in event}
+
+    draw = random.Random(3)
+    rows = [{(f"pump{i}", "flow"): draw.gauss(50, 1) for i in range(9)}
+            for _ in range(FAULT + 8)]
+    rows[FAULT]["pump0", "flow"] = 58
+    alone = find_anomalies(1)
+    assert find_anomalies(9) < alone, alone
+    assert find_anomalies(9, "--series", "haus alerts=all") == alone
+
+
 def a_reload_ends_exempt_alerts(node):
     def list_active():
         found = server.ask("GET", "/api/v1/alerts").json()
@@ -228,6 +244,7 @@ CASES = (
     a_lasting_shift_counts_but_sunshine_does_not,
     a_sensor_that_sticks_again_is_not_idle,
     exempt_series_keep_only_their_rules,
+    a_setting_keeps_the_weak_anomalies_of_a_fleet,
     a_reload_ends_exempt_alerts,
     a_stuck_value_spans_restarts,
 )

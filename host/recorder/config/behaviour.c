@@ -443,6 +443,7 @@ struct behaviour habits_judge(const struct series_habits *habits,
         .is_constant = (habits->traits & TRAIT_CHANGED) == 0,
         .has_set_hold = overrides.has_hold,
         .is_exempt = overrides.is_exempt,
+        .is_unfiltered = overrides.is_unfiltered,
         .interval_s = habits->interval_s,
         .gap_s =
             longer_of(recurrence_usual_s(&habits->gaps), habits->interval_s),

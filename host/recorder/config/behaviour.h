@@ -30,6 +30,7 @@ struct behaviour {
     bool has_heartbeat; /* it repeats an unchanged value at intervals */
     bool has_set_hold;  /* `hold_s` comes from a setting */
     bool is_exempt;     /* alerts=off */
+    bool is_unfiltered; /* alerts=all */
     int64_t interval_s; /* the usual step between readings; 0: unknown */
     int64_t gap_s;      /* the longest recurring step */
     int64_t hold_s;     /* a longer step is an outage; 0: none is */

@@ -70,17 +70,18 @@ static const char *set_hold(struct series_overrides *to, const char *value) {
         return "expected hold=forever or a duration from 1s to 28d, such as "
                "hold=90m";
     }
-    to->hold_s = hold_ms / 1000 & 0x1ffffff;
+    to->hold_s = hold_ms / 1000 & 0xffffff;
     to->has_hold = true;
     return NULL;
 }
 
 static const char *set_alerts(struct series_overrides *to, const char *value) {
     to->is_exempt = strcmp(value, "off") == 0 || strcmp(value, "no") == 0;
-    return to->is_exempt || strcmp(value, "on") == 0 ||
+    to->is_unfiltered = strcmp(value, "all") == 0;
+    return to->is_exempt || to->is_unfiltered || strcmp(value, "on") == 0 ||
                    strcmp(value, "yes") == 0
                ? NULL
-               : "expected alerts=on or alerts=off";
+               : "expected alerts=all, alerts=on or alerts=off";
 }
 
 static const char *set_property(struct series_options *options,

@@ -18,12 +18,13 @@ enum value_kind { VALUE_MEASUREMENT, VALUE_COUNTER, VALUE_STATE };
 
 /* Small, because each series has a copy. Zeroed overrides nothing. */
 struct series_overrides {
-    unsigned hold_s : 25; /* 0: forever */
+    unsigned hold_s : 24; /* 0: forever */
     unsigned reporting : 2;
     unsigned kind : 2;
     bool has_hold : 1;
     bool has_kind : 1;
     bool is_exempt : 1;
+    bool is_unfiltered : 1;
 };
 
 /* The strings belong to the settings, and are NULL if not set. */

@@ -194,6 +194,9 @@ gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
                    check->monitor->sensitivity / QRES_ANOMALY_ONE;
     bool has_bursts = is_bursty(gauge);
 
+    if (behaviour.is_unfiltered && event->kind != ANOMALY_FROZEN) {
+        return TRIAGE_FAULT;
+    }
     if (role == ROLE_IGNORED) {
         return TRIAGE_ORDINARY;
     }
@@ -285,7 +288,7 @@ double gauge_caution(const struct row_check *check, const struct gauge *gauge) {
     double youth =
         habits != NULL ? fmax(2 - habits->span_s / (double)WEEK_S, 1) : 1;
 
-    if (gauge->is_server ||
+    if (gauge->is_server || gauge_behaviour(check, gauge).is_unfiltered ||
         (is_established(check, gauge) && has_collapsed(gauge))) {
         return 1;
     }
@@ -324,7 +327,7 @@ bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
 
     gauge->has_run_away = runs_away || is_reported;
     /* Each freezer that thaws has contents of its own. */
-    if (!runs_away ||
+    if (!runs_away || gauge_behaviour(check, gauge).is_unfiltered ||
         (own > 0 && measure_mean(gauge->anomaly) < COLD_STORE_MAX)) {
         return false;
     }
@@ -343,7 +346,8 @@ bool gauge_may_swing(const struct row_check *check, struct gauge *gauge) {
     const struct behaviour behaviour = gauge_behaviour(check, gauge);
     enum series_role role = find_role(check, gauge, &behaviour);
 
-    if (gauge->has_learner) { /* the user has chosen this series */
+    /* The user has chosen this series. */
+    if (gauge->has_learner || behaviour.is_unfiltered) {
         return behaviour.is_exempt;
     }
     /* Among several devices, sunshine or a shower causes one every day. */

@@ -201,6 +201,10 @@ static bool add_to_event(const struct row_check *check,
     struct detector_saver *site = check->monitor->store.saver;
     struct anomaly_grouper *grouper = &check->group->grouper;
 
+    if (gauge_behaviour(check, found->gauge).is_unfiltered) {
+        return anomaly_grouper_add(grouper, &found->evidence,
+                                   check->group->count) != ANOMALY_WEAK;
+    }
     grouper->finding_ms = site->finding_ms;
     grouper->has_finding = site->finding_ms != 0;
     site->finding_ms = found->evidence.time_ms;
@@ -237,8 +241,15 @@ group_anomalies(const struct row_check *check) {
 }
 
 /* Otherwise a restart would count as a long time without findings. */
-static void resume_findings(struct detector_saver *site,
+static void resume_findings(const struct row_check *check,
                             const struct stored_detector *detector) {
+    struct detector_saver *site = check->monitor->store.saver;
+    struct anomaly_grouper *grouper = &check->group->grouper;
+
+    if (detector != NULL && detector->finding_ms > grouper->finding_ms) {
+        grouper->finding_ms = detector->finding_ms;
+        grouper->has_finding = true;
+    }
     if (detector != NULL && detector->finding_ms > site->finding_ms) {
         site->finding_ms = detector->finding_ms;
     }
@@ -258,7 +269,7 @@ static void check_anomaly(const struct row_check *check, struct gauge *gauge,
         gauge->anomaly = detector_store_claim(
             &monitor->store, name_exactly(check, field, text),
             row != NULL ? CLAIM_SERIES : CLAIM_COLUMN);
-        resume_findings(monitor->store.saver, gauge->anomaly);
+        resume_findings(check, gauge->anomaly);
     }
     if (gauge->anomaly != NULL &&
         (row == NULL ||
