@@ -543,7 +543,7 @@ static void labels_are_printable_and_short(void **state) {
 }
 
 /* Ten batches, of which the first starts `delay_s` in the past. */
-static const struct delivery {
+static const struct notify_delivery {
     const char *name;
     int64_t delay_s;
     int64_t pause_s; /* between batches */
@@ -561,7 +561,7 @@ static const struct delivery {
                   {"backlog", 6000, 1, 60, 10, 41}};
 
 static void late_rows_are_counted(void **state) {
-    const struct delivery *row = *state;
+    const struct notify_delivery *row = *state;
     struct arrival_pace pace = {0};
     unsigned count = 0;
 

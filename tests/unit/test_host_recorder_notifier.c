@@ -41,7 +41,7 @@ static struct fixture {
     char repeat[4];
 } own;
 
-static void receive(void *context, struct delivery *delivery) {
+static void receive(void *context, struct notify_delivery *delivery) {
     struct receiver *receiver = context;
     const char *text = delivery->notification->text;
 

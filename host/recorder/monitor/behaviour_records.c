@@ -23,10 +23,12 @@
         offsetof(struct series_habits, member),                                \
             sizeof((struct series_habits *)NULL)->member                       \
     }
+/* NOLINTBEGIN(bugprone-macro-parentheses): a member name cannot have them */
 #define RECURRENCE(member)                                                     \
     HABIT(member.end_s), HABIT(member.current_s[0]),                           \
         HABIT(member.current_s[1]), HABIT(member.previous_s[0]),               \
         HABIT(member.previous_s[1])
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* Their order is part of the format. */
 static const struct habit_member {

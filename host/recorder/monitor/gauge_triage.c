@@ -77,11 +77,11 @@ static void read_name(const struct row_check *check, struct gauge *gauge) {
         names_server(series) && !gauge->is_temperature && !gauge->is_load;
 }
 
-static enum series_role find_role(const struct row_check *check,
-                                  struct gauge *gauge,
-                                  const struct behaviour *behaviour) {
+static enum alerting_role find_role(const struct row_check *check,
+                                    struct gauge *gauge,
+                                    const struct behaviour *behaviour) {
     const struct series_habits *habits = gauge_habits(check, gauge);
-    enum series_role role;
+    enum alerting_role role;
 
     if (!gauge->is_named) {
         read_name(check, gauge);
@@ -188,7 +188,7 @@ enum anomaly_triage
 gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
                      const struct qres_anomaly_event *event) {
     const struct behaviour behaviour = gauge_behaviour(check, gauge);
-    enum series_role role = find_role(check, gauge, &behaviour);
+    enum alerting_role role = find_role(check, gauge, &behaviour);
     const struct stored_detector *detector = gauge->anomaly;
     double peaks = compare_with_peak(detector, event) *
                    check->monitor->sensitivity / QRES_ANOMALY_ONE;
@@ -344,7 +344,7 @@ bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
 
 bool gauge_may_swing(const struct row_check *check, struct gauge *gauge) {
     const struct behaviour behaviour = gauge_behaviour(check, gauge);
-    enum series_role role = find_role(check, gauge, &behaviour);
+    enum alerting_role role = find_role(check, gauge, &behaviour);
 
     /* The user has chosen this series. */
     if (gauge->has_learner || behaviour.is_unfiltered) {
@@ -366,7 +366,7 @@ bool gauge_may_swing(const struct row_check *check, struct gauge *gauge) {
 bool gauge_may_rest(const struct row_check *check, struct gauge *gauge) {
     const struct series_habits *habits = gauge_habits(check, gauge);
     const struct behaviour behaviour = gauge_behaviour(check, gauge);
-    enum series_role role = find_role(check, gauge, &behaviour);
+    enum alerting_role role = find_role(check, gauge, &behaviour);
 
     if (role == ROLE_IGNORED) {
         return true;

@@ -455,7 +455,7 @@ struct reviewed_sensor {
     unsigned pass;
     bool is_current; /* its saved findings still hold */
     bool is_held;    /* it reports only changes */
-    uint8_t role;    /* enum series_role */
+    uint8_t role;    /* enum alerting_role */
 };
 
 /* A sensor that is checked. */

@@ -101,8 +101,8 @@ const char *rule_explain(const struct rule *rule, char out[HOOK_TEXT_SIZE]) {
         "its stream has had no rows yet; if this lasts, check the stream name",
         "no row of its stream has had these tags; check the tags",
         "no selected row has had this field; check the field name",
-        "the field has had no value of this type; check the sensor and the "
-        "rule's value"};
+        ("the field has had no value of this type; check the sensor and the "
+         "rule's value")};
 
     if (rule->is_overfull) {
         return "some series are not checked, because all rules together cover "

@@ -76,8 +76,8 @@ static bool rests_in_gaps(const struct behaviour *behaviour) {
            behaviour->rest_s <= behaviour->gap_s * 5 / 4;
 }
 
-enum series_role series_role_of(const struct behaviour *behaviour,
-                                bool is_radio) {
+enum alerting_role series_role_of(const struct behaviour *behaviour,
+                                  bool is_radio) {
     if (behaviour->is_exempt || is_radio) {
         return ROLE_IGNORED;
     }

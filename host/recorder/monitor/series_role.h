@@ -13,7 +13,7 @@
 
 struct alert_store;
 
-enum series_role {
+enum alerting_role {
     ROLE_LEVEL,   /* such as a temperature; every detector applies */
     ROLE_IDLE,    /* a switch, setpoint or lamp, which people change at will */
     ROLE_COUNTER, /* a meter */
@@ -27,8 +27,8 @@ enum series_role {
 bool series_is_named(const char *stream, const char *label,
                      const char *const *terms);
 bool series_is_radio(const char *stream, const char *label);
-enum series_role series_role_of(const struct behaviour *behaviour,
-                                bool is_radio);
+enum alerting_role series_role_of(const struct behaviour *behaviour,
+                                  bool is_radio);
 /* Whether a series that is expected to move may repeat a value for so long. */
 bool series_may_rest(const struct behaviour *behaviour, double value,
                      int64_t length_s);

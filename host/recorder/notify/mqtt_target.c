@@ -41,14 +41,14 @@ static void write_payload(const struct mqtt_target *target,
 }
 
 static void on_receipt(void *context, const char *problem) {
-    struct delivery *delivery = context;
+    struct notify_delivery *delivery = context;
 
     delivery->on_done(
         delivery, problem == NULL ? DELIVERY_DONE : DELIVERY_FAILED, problem);
 }
 
 /* The client keeps a publication across connections until it is confirmed. */
-static void send_to_broker(void *context, struct delivery *delivery) {
+static void send_to_broker(void *context, struct notify_delivery *delivery) {
     const struct mqtt_target *target = context;
     char *payload = NULL;
     size_t size = 0;

@@ -38,12 +38,12 @@ enum delivery_outcome {
 };
 
 /* One attempt to send one notification to one target. */
-struct delivery {
+struct notify_delivery {
     const struct notification *notification; /* valid only during send() */
     unsigned attempt;                        /* from 1 */
     /* `reason` explains a failure in the log and the API, so has no secret. */
-    void (*on_done)(struct delivery *delivery, enum delivery_outcome outcome,
-                    const char *reason);
+    void (*on_done)(struct notify_delivery *delivery,
+                    enum delivery_outcome outcome, const char *reason);
     void *context; /* of on_done() */
     /*
      * send() may store a process that can outlive the recorder. If a stop
@@ -60,14 +60,14 @@ struct target_type {
     unsigned running_max; /* deliveries at once */
     unsigned attempt_max; /* for one notification; 0: unlimited */
     /* Leads to one call of on_done(), at once or within a time limit. */
-    void (*send)(void *context, struct delivery *delivery);
+    void (*send)(void *context, struct notify_delivery *delivery);
     /*
      * Abandons the running deliveries, whose on_done() may be called only until
      * it returns, and releases `context` and its handles.
      */
     void (*close)(void *context);
     /* Optional, in place of a time limit: makes a running delivery fail. */
-    void (*cancel)(void *context, struct delivery *delivery);
+    void (*cancel)(void *context, struct notify_delivery *delivery);
     /* Optional: why the running deliveries cannot finish now, or NULL. */
     const char *(*find_obstacle)(const void *context);
     bool keeps_order; /* running deliveries cannot overtake each other */

@@ -23,7 +23,7 @@
 #define LOG_INTERVAL_S   600
 
 struct notify_attempt {
-    struct delivery delivery;
+    struct notify_delivery delivery;
     struct notifier_target *target;
     struct notify_entry *entry;
     uint64_t start_ms; /* monotonic */
@@ -294,7 +294,7 @@ void notifier_target_settle(struct notifier_target *target) {
 /* ---- attempts ----------------------------------------------------------- */
 
 /* It only takes a note, because a back end may call it from send(). */
-static void on_attempt_done(struct delivery *delivery,
+static void on_attempt_done(struct notify_delivery *delivery,
                             enum delivery_outcome outcome, const char *reason) {
     struct notify_attempt *attempt = delivery->context;
 

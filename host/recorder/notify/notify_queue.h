@@ -26,7 +26,7 @@ struct notify_progress {
     uint64_t due_ms;
     unsigned attempts;
     unsigned strikes; /* failures that count towards giving up */
-    int process;      /* as in struct delivery */
+    int process;      /* as in struct notify_delivery */
     bool is_extra;    /* an attempt outside the schedule is due or running */
 };
 

@@ -131,6 +131,17 @@ static uint64_t sum_digests(const struct notify_queue *queue) {
     return sum;
 }
 
+static int print_attempts(const struct notify_entry *entry, size_t lane_count,
+                          struct qres_buffer *out) {
+    for (size_t i = 0; i < lane_count; i++) {
+        if (entry->progress[i].attempts != 0 ||
+            entry->progress[i].strikes != 0) {
+            RETURN_IF_ERROR(notify_print_attempt(entry, i, out));
+        }
+    }
+    return QRES_OK;
+}
+
 int notify_print_queue(const struct notify_queue *queue, uint64_t owner,
                        struct qres_buffer *out) {
     const struct queue_record record = {OWNER,
@@ -143,12 +154,7 @@ int notify_print_queue(const struct notify_queue *queue, uint64_t owner,
     for (const struct notify_entry *entry = queue->first; entry != NULL;
          entry = entry->next) {
         RETURN_IF_ERROR(notify_print_entry(entry, out));
-        for (size_t i = 0; i < queue->lane_count; i++) {
-            if (entry->progress[i].attempts != 0 ||
-                entry->progress[i].strikes != 0) {
-                RETURN_IF_ERROR(notify_print_attempt(entry, i, out));
-            }
-        }
+        RETURN_IF_ERROR(print_attempts(entry, queue->lane_count, out));
     }
     return QRES_OK;
 }

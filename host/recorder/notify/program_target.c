@@ -25,7 +25,7 @@
 struct program_run {
     struct program_target *program;
     struct child *child;
-    struct delivery *delivery;
+    struct notify_delivery *delivery;
     struct program_run *next;
 };
 
@@ -91,7 +91,7 @@ static void on_program_end(void *context, const struct child_result *result) {
  * old instance must not deliver its notification after later ones. Only the
  * environment proves that the number has not passed to another process.
  */
-static void end_leftover(const struct delivery *delivery) {
+static void end_leftover(const struct notify_delivery *delivery) {
     FILE *file = fopen(STATE_PATH("/proc/%d/environ", delivery->process), "re");
     char expected[64];
     char *variable = NULL;
@@ -112,7 +112,7 @@ static void end_leftover(const struct delivery *delivery) {
 }
 
 /* Each variable ends with a NUL byte. */
-static int print_variables(const struct delivery *delivery,
+static int print_variables(const struct notify_delivery *delivery,
                            struct qres_buffer *out) {
     const struct notification *own = delivery->notification;
     char alert[17] = "";
@@ -165,7 +165,7 @@ static int start_run(struct program_run *run) {
     return error;
 }
 
-static void send_to_program(void *context, struct delivery *delivery) {
+static void send_to_program(void *context, struct notify_delivery *delivery) {
     struct program_target *program = context;
     struct program_run *run = malloc(sizeof *run);
     int error = UV_ENOMEM;
@@ -189,7 +189,7 @@ static void send_to_program(void *context, struct delivery *delivery) {
     delivery->on_done(delivery, DELIVERY_FAILED, reason);
 }
 
-static void cancel_program(void *context, struct delivery *delivery) {
+static void cancel_program(void *context, struct notify_delivery *delivery) {
     const struct program_target *program = context;
 
     for (struct program_run *run = program->runs; run != NULL;

@@ -27,7 +27,7 @@ struct remote_target {
 struct remote_run {
     struct remote_run *next;
     struct remote_target *target; /* NULL: the result is no longer wanted */
-    struct delivery *delivery;
+    struct notify_delivery *delivery;
     struct child *child;
 };
 
@@ -100,7 +100,7 @@ static bool pass_request(int socket, const struct remote_request *request,
     return is_passed;
 }
 
-static void send_remote(void *context, struct delivery *delivery) {
+static void send_remote(void *context, struct notify_delivery *delivery) {
     struct remote_target *target = context;
     const char *credentials = target->setting->options[REMOTE_CREDENTIALS_FILE];
     const char *ca = target->setting->options[REMOTE_CA_FILE];

@@ -44,7 +44,7 @@ void remote_payload_write(const struct remote_request *request,
 
 struct remote_reply {
     enum delivery_outcome outcome;
-    unsigned pause_s; /* as in struct delivery */
+    unsigned pause_s; /* as in struct notify_delivery */
     char reason[400];
 };
 

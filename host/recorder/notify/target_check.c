@@ -18,7 +18,7 @@
 #define CHECK_TIMEOUT_MS 29000
 #define CHECK_POLL_MS    50
 
-static void on_test_done(struct delivery *delivery,
+static void on_test_done(struct notify_delivery *delivery,
                          enum delivery_outcome outcome, const char *reason) {
     struct target_result *result = delivery->context;
 
@@ -102,10 +102,10 @@ void target_check_start(struct target_check *check, struct notifier *notifier,
 
         if (!result->is_pending && is_reachable(check, target, result)) {
             result->is_pending = true;
-            result->delivery = (struct delivery){.notification = &test,
-                                                 .attempt = 1,
-                                                 .on_done = on_test_done,
-                                                 .context = result};
+            result->delivery = (struct notify_delivery){.notification = &test,
+                                                        .attempt = 1,
+                                                        .on_done = on_test_done,
+                                                        .context = result};
             target->type->send(target->context, &result->delivery);
             result->delivery.notification = NULL;
         }

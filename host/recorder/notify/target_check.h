@@ -9,7 +9,7 @@
 #include "notifier.h"
 
 struct target_result {
-    struct delivery delivery;
+    struct notify_delivery delivery;
     bool is_pending; /* the back end holds the delivery, even after a timeout */
     char error[400]; /* empty: delivered */
 };
