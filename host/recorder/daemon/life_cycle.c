@@ -274,6 +274,9 @@ static enum rule_input judge_input(const struct recorder *recorder,
     if (is_done && !recorder->is_ending) {
         return RULE_INPUT_ENDED;
     }
+    if (recorder->status.set == NULL) { /* the start failed, or is a test */
+        return RULE_INPUT_BEHIND;
+    }
     return is_behind || (recorder->mqtt != NULL &&
                          mqtt_link_stats(recorder->mqtt)->protocol == NULL)
                ? RULE_INPUT_BEHIND
