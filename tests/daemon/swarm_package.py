@@ -30,6 +30,7 @@ def install(directory: Path, addition: str = "") -> None:
     package = directory / "qres"
     shutil.copytree(ROOT / "bindings" / "python" / "qres", package)
     (package / "__init__.py").write_text(
+        "from .block_sums import ClassSums, class_sums\n"
         "from .errors import *\n"
         "from .flower_training import train_flower\n"
         "from .weights import load_weights, save_weights\n"

@@ -11,6 +11,7 @@ from ._native import ffi as _ffi
 from ._native import lib as _lib
 from .anomaly_detection import Anomalies, Anomaly, AnomalyEvent, anomalies
 from .arrays import compress, decompress
+from .block_sums import ClassSums, class_sums
 from .converting import Converted, convert
 from .dask_frames import read_dask
 from .dask_writing import to_qres
@@ -47,12 +48,13 @@ compress_adaptive = compress
 decompress_adaptive = decompress
 
 __all__ = [
-    "Anomalies", "Anomaly", "AnomalyEvent", "ColumnError", "Converted", "DataError",
-    "Event", "Field", "FileError", "FileTakenError", "FlowerResult", "FlowerStep",
-    "Merged", "MissingFileError", "Notice", "QresError", "Rows", "SpaceError", "Swarm",
-    "SwarmAccessError", "SwarmConnectionError", "SwarmHistoryEntry", "SwarmModel",
-    "SwarmPolicy", "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies",
-    "append", "compress", "compress_adaptive", "connect_duckdb", "convert",
-    "decompress", "decompress_adaptive", "duckdb_extension", "load_weights", "merge",
-    "open", "read_dask", "save_weights", "scan_polars", "sink_polars", "to_qres",
+    "Anomalies", "Anomaly", "AnomalyEvent", "ClassSums", "ColumnError", "Converted",
+    "DataError", "Event", "Field", "FileError", "FileTakenError", "FlowerResult",
+    "FlowerStep", "Merged", "MissingFileError", "Notice", "QresError", "Rows",
+    "SpaceError", "Swarm", "SwarmAccessError", "SwarmConnectionError",
+    "SwarmHistoryEntry", "SwarmModel", "SwarmPolicy", "SwarmTimeoutError", "Table",
+    "UsageError", "Watched", "anomalies", "append", "class_sums", "compress",
+    "compress_adaptive", "connect_duckdb", "convert", "decompress",
+    "decompress_adaptive", "duckdb_extension", "load_weights", "merge", "open",
+    "read_dask", "save_weights", "scan_polars", "sink_polars", "to_qres",
     "train_flower", "watch", "write"]
