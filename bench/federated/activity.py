@@ -10,6 +10,7 @@ test set. By default a member holds only three random activities.
 import functools
 import os
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 
 import numpy as np
@@ -48,22 +49,27 @@ def find_data(directory: Path | None = None) -> Path:
     return directory
 
 
-@functools.cache
-def read_windows(directory: Path) -> tuple[Floats, Labels, Labels]:
-    """Windows that overlap by half, with the activity and person of each."""
+def read_runs(directory: Path) -> Iterator[tuple[int, Floats, Labels]]:
+    """Per run: the person, the samples, and rows of activity, start and end."""
     raw = directory / "RawData"
     spans = np.loadtxt(raw / "labels.txt", dtype=np.int64, ndmin=2)
-    windows, labels, people = [], [], []
+    spans = spans[spans[:, 2] <= CLASSES]  # without transitions between postures
     for run, person in np.unique(spans[:, :2], axis=0):
         samples = np.hstack([
             np.loadtxt(raw / f"{sensor}_exp{run:02}_user{person:02}.txt", np.float32)
             for sensor in ("acc", "gyro")])
-        for label, first, last in spans[spans[:, 0] == run, 2:]:
-            if label > CLASSES:  # a transition between postures
-                continue
-            for start in range(first - 1, last - WINDOW + 1, WINDOW // 2):
+        yield person, samples, spans[spans[:, 0] == run, 2:] - (1, 1, 0)
+
+
+@functools.cache
+def read_windows(directory: Path) -> tuple[Floats, Labels, Labels]:
+    """Windows that overlap by half, with the activity and person of each."""
+    windows, labels, people = [], [], []
+    for person, samples, spans in read_runs(directory):
+        for label, first, end in spans:
+            for start in range(first, end - WINDOW + 1, WINDOW // 2):
                 windows.append(samples[start:start + WINDOW])
-                labels.append(label - 1)
+                labels.append(label)
                 people.append(person)
     return np.array(windows), np.array(labels), np.array(people)
 
