@@ -60,6 +60,9 @@
 /* The value of a sensor that returned no reading. */
 #define QRES_MISSING (-2147483647 - 1)
 
+/* The bound of a column that never causes a packet, such as a clock. */
+#define QRES_UNBOUNDED 0xffffffffu
+
 /*
  * A sender. Its only pointer is the schema, so it may be kept in memory that
  * survives deep sleep. The members are private.
@@ -127,6 +130,22 @@ static inline uint16_t qres_uplink_poll(qres_uplink *up, uint8_t *packet,
 
 /* Makes the next polls send all buffered rows without waiting for more. */
 static inline void qres_uplink_hurry(qres_uplink *up);
+
+/*
+ * Hurries if a value of the newest row differs from the last one sent by more
+ * than its bound, goes missing or returns, and for the first four packets.
+ * Other rows wait as usual. A lost packet or a dropped row suspends the bounds
+ * until the next packet.
+ *
+ *   bounds  in  [columns]  in the units of the row, or QRES_UNBOUNDED
+ *
+ * Every packet changes the last row sent, so call this before every poll. It
+ * returns `up` for that purpose:
+ *
+ *     qres_uplink_poll(qres_uplink_hurry_beyond(&up, bounds), packet, room)
+ */
+static inline qres_uplink *qres_uplink_hurry_beyond(qres_uplink *up,
+                                                    const uint32_t *bounds);
 
 /* Returns the number of rows that were dropped since boot, up to 65535. */
 static inline uint16_t qres_uplink_dropped(const qres_uplink *up);
@@ -812,6 +831,29 @@ static inline uint16_t qres_uplink_poll(qres_uplink *up, uint8_t *packet,
 
 static inline void qres_uplink_hurry(qres_uplink *up) {
     up->is_hurried = 1;
+}
+
+static inline qres_uplink *qres_uplink_hurry_beyond(qres_uplink *up,
+                                                    const uint32_t *bounds) {
+    for (unsigned i = 0; i < up->columns; i++) {
+        /* Offset binary keeps the order, and makes a missing value 0. */
+        uint32_t low = up->before_ring[i] ^ 0x80000000u;
+        uint32_t high = up->newest[i] ^ 0x80000000u;
+
+        if (low > high) {
+            uint32_t larger = low;
+
+            low = high;
+            high = larger;
+        }
+        if (low == 0 && high != 0) {
+            high = QRES_UNBOUNDED;
+        }
+        if (high - low > bounds[i] || up->mark_cycle < 4) {
+            up->is_hurried = 1;
+        }
+    }
+    return up;
 }
 
 static inline uint16_t qres_uplink_dropped(const qres_uplink *up) {

@@ -364,6 +364,11 @@ static const struct cli_option option_table[] = {
      "sampling periods that a row may wait for its frame to fill (default and "
      "maximum: 255)",
      FIELD(uplink.wait), KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
+    {"bound", "E,...", NULL,
+     "send at once when a value moves by more than E, and all other rows "
+     "later; one E for all columns or one per column, in its units. 2r is two "
+     "steps, and inf exempts a column (default: no bounds)",
+     FIELD(bound), KNOWN_BY(UPLINK), 0, OPTION_TEXT},
     {"ring", "BYTES", "30000",
      "the firmware's QRES_UPLINK_RING (default: as large as the data requires)",
      FIELD(uplink.ring), KNOWN_BY(UPLINK), 0, OPTION_COUNT},

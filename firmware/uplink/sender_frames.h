@@ -319,6 +319,29 @@ static inline void qres_uplink_hurry(qres_uplink *up) {
     up->is_hurried = 1;
 }
 
+static inline qres_uplink *qres_uplink_hurry_beyond(qres_uplink *up,
+                                                    const uint32_t *bounds) {
+    for (unsigned i = 0; i < up->columns; i++) {
+        /* Offset binary keeps the order, and makes a missing value 0. */
+        uint32_t low = up->before_ring[i] ^ 0x80000000u;
+        uint32_t high = up->newest[i] ^ 0x80000000u;
+
+        if (low > high) {
+            uint32_t larger = low;
+
+            low = high;
+            high = larger;
+        }
+        if (low == 0 && high != 0) {
+            high = QRES_UNBOUNDED;
+        }
+        if (high - low > bounds[i] || up->mark_cycle < 4) {
+            up->is_hurried = 1;
+        }
+    }
+    return up;
+}
+
 static inline uint16_t qres_uplink_dropped(const qres_uplink *up) {
     return up->dropped;
 }

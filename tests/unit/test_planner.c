@@ -136,8 +136,8 @@ static void test_link_statistics(void **state) {
 /* Constant rows fill the default ring long before they fill a frame. */
 static void test_ring_is_that_of_the_firmware(void **state) {
     static qres_uplink up;
-    const struct planner_firmware firmware = {QRES_UPLINK_ROOM, 255,
-                                              QRES_UPLINK_RING};
+    const struct planner_firmware firmware = {
+        .payload = QRES_UPLINK_ROOM, .wait = 255, .ring = QRES_UPLINK_RING};
     struct uplink_schema schema;
     struct fault fault = {0};
     struct planner_sender *sender;

@@ -35,6 +35,7 @@ static enum exit_code read_request(const struct options *options,
 
     *request = (struct planner_request){
         .steps = uplink->step,
+        .bounds = options->bound,
         .period_ns =
             options->period != NULL ? planner_period_parse(options->period) : 0,
         .fit_rows = options->learn,

@@ -123,6 +123,22 @@ static const char *format_duration(double seconds, char out[DURATION_SIZE]) {
     return "0";
 }
 
+static void print_bounds_usage(const struct planner_plan *plan) {
+    (void)printf("  const uint32_t bounds[] = {");
+    for (size_t i = 0; i < plan->schema.column_count; i++) {
+        const char *comma = i != 0 ? ", " : "";
+
+        if (plan->firmware.bounds[i] == PLANNER_UNBOUNDED) {
+            (void)printf("%sQRES_UNBOUNDED", comma);
+        } else {
+            (void)printf("%s%u", comma, (unsigned)plan->firmware.bounds[i]);
+        }
+    }
+    (void)printf("};\n\nAfter each row, until the size is 0:\n"
+                 "  size = qres_uplink_poll(qres_uplink_hurry_beyond(&up, "
+                 "bounds), packet, room);\n");
+}
+
 static void print_usage(const struct plan_report *report) {
     const char *text = report->plan->schema.text;
     struct sender_limits limits = find_limits(report);
@@ -137,12 +153,16 @@ static void print_usage(const struct plan_report *report) {
     if (limits.room != PLANNER_DEFAULT_ROOM) {
         (void)printf("  #define QRES_UPLINK_ROOM %u\n", limits.room);
     }
+    (void)printf("  #include <qres_uplink.h>\n"
+                 "  qres_uplink up = QRES_UPLINK(\"%s\", %u);\n",
+                 text, report->request->firmware.wait);
+    if (report->plan->firmware.has_bounds) {
+        print_bounds_usage(report->plan);
+    }
     (void)printf(
-        "  #include <qres_uplink.h>\n"
-        "  qres_uplink up = QRES_UPLINK(\"%s\", %u);\n\n"
-        "Options of qresd, after a source such as --udp sensors=5150:\n"
+        "\nOptions of qresd, after a source such as --udp sensors=5150:\n"
         "  --uplinks sensors --schema '%s'\n\n",
-        text, report->request->firmware.wait, text);
+        text);
 }
 
 static void print_column(const struct uplink_column *column,
@@ -227,6 +247,26 @@ static void print_table(const struct plan_report *report) {
     (void)printf("\n");
 }
 
+static void print_silence(const struct plan_report *report) {
+    const struct planner_outcome *outcome = planner_plan_outcome(report->plan);
+    char duration[DURATION_SIZE];
+
+    print_paragraph(
+        "With these bounds, the sensor sends %.1f frames per 100 rows, and its "
+        "longest silence was %s. "
+        "The delays apply to the history: a value that leaves its bound is "
+        "sent at once.",
+        100 * outcome->cost.frames,
+        format_duration((double)outcome->longest_silence * period_s(report),
+                        duration));
+    print_paragraph("The duty cycle in the busiest hour was %.2f %%.%s",
+                    100 * outcome->peak_duty_cycle,
+                    outcome->peak_duty_cycle > PLANNER_DUTY_CYCLE
+                        ? " A limit of 1 %, as in EU868, would delay frames; "
+                          "use a larger --bound or a lower --sf."
+                        : "");
+}
+
 static void print_advice(const struct plan_report *report) {
     const struct planner_outcome *outcome = planner_plan_outcome(report->plan);
     const struct planner_request *request = report->request;
@@ -240,8 +280,9 @@ static void print_advice(const struct plan_report *report) {
     } else {
         print_paragraph("This schema needs %.1f times The Things Network's %d "
                         "s of airtime per day; "
-                        "use a lower --sf, a larger --step or a longer period.",
-                        ceil(10 * share) / 10, PLANNER_FAIR_USE_S);
+                        "use a lower --sf, a larger --%s or a longer period.",
+                        ceil(10 * share) / 10, PLANNER_FAIR_USE_S,
+                        request->bounds != NULL ? "bound" : "step");
     }
     print_paragraph(
         "The longest delay was %s, including repairs; see --wait and --parity.",
@@ -316,6 +357,9 @@ void plan_report_text(const struct plan_report *report) {
     print_usage(report);
     print_columns(report);
     print_table(report);
+    if (report->plan->firmware.has_bounds) {
+        print_silence(report);
+    }
     print_advice(report);
     print_basis(report);
 }
@@ -331,6 +375,9 @@ static void write_columns(struct json *json, const struct plan_report *report) {
         json_text(json, "name", plan->schema.columns[i].name);
         json_text(json, "title", report->table->columns[i].title);
         json_exact(json, "step", step_of(&plan->schema.columns[i]));
+        if (plan->firmware.has_bounds) {
+            json_count(json, "bound_steps", plan->firmware.bounds[i]);
+        }
         json_count(json, "missing", plan->roundings[i].missing_count);
         json_count(json, "too_large", plan->roundings[i].excess_count);
         json_count(json, "rounded", plan->roundings[i].rounded_count);
@@ -360,6 +407,7 @@ static void write_outcome(struct json *json, const struct plan_report *report,
     }
     json_open(json, formats[format].key, '{');
     json_approximate(json, "bytes_per_row", outcome->cost.bytes);
+    json_approximate(json, "frames_per_row", outcome->cost.frames);
     json_approximate(json, "airtime_ms_per_row", outcome->cost.airtime_ms);
     json_approximate(json, "airtime_s_per_day",
                      daily_airtime_s(report, outcome));
@@ -367,6 +415,9 @@ static void write_outcome(struct json *json, const struct plan_report *report,
                    period_s(report));
     write_delivery(json, "bursts", &outcome->bursts, period_s(report));
     if (format <= PLANNER_UPLINK) {
+        json_approximate(json, "longest_silence_s",
+                         (double)outcome->longest_silence * period_s(report));
+        json_approximate(json, "peak_duty_cycle", outcome->peak_duty_cycle);
         json_approximate(json, "dropped", outcome->dropped_share);
         json_count(json, "simulated_rows", outcome->simulated_rows);
         json_count(json, "wrong_rows", outcome->wrong_rows);

@@ -176,6 +176,7 @@ enum exit_code run_uplink_send(const struct options *options) {
         .now_ns = wall_clock_ns() / SERIES_SECOND_NS * SERIES_SECOND_NS,
         .deliver = deliver_frame,
         .context = &output};
+    struct fault fault = {0};
     double loss = 0;
     enum exit_code code = uplink_argument_schema(options, &schema);
 
@@ -185,6 +186,11 @@ enum exit_code run_uplink_send(const struct options *options) {
     if (code == EXIT_CODE_DONE) {
         code = uplink_argument_firmware(options, schema.column_count,
                                         &sensor.firmware);
+    }
+    if (code == EXIT_CODE_DONE &&
+        planner_bounds_parse(options->bound, &schema, &sensor.firmware,
+                             &fault) != QRES_OK) {
+        code = say_usage("uplink", "%s", fault.reason);
     }
     if (code == EXIT_CODE_DONE) {
         code = uplink_argument_table(options, &schema, &table);

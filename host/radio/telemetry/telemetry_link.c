@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "base_collections.h"
+#include "bound_list.h"
 #include "describe.h"
 #include "digits.h"
 #include "native_only.h"
@@ -99,38 +100,19 @@ static double bound_units(const struct packet_link *link,
 static int read_bounds(struct telemetry_link *own, const struct sample_set *set,
                        const char *text, struct fault *fault) {
     uint32_t count = own->packets.schema.column_count;
-    const char *at;
-    double bound = 0;
-    bool is_relative = false;
+    struct listed_bound bounds[QRES_STREAM_COLUMNS_MAX];
 
-    text = text != NULL ? text : "0";
-    at = text;
+    QRES_ASSERT(count <= QRES_STREAM_COLUMNS_MAX);
+    RETURN_IF_ERROR(
+        bound_list_parse(text != NULL ? text : "0", bounds, count, fault));
     for (uint32_t i = 0; i < count; i++) {
         double unit = telemetry_unit(&own->packets.columns[i]);
-        double units;
-        char *end;
+        double units =
+            unit <= 0 ? 0
+            : bounds[i].is_relative
+                ? floor(bounds[i].value)
+                : bound_units(&own->packets, set, i, bounds[i].value);
 
-        if (i == 0 || *at != '\0') {
-            bound = strtod(at, &end);
-            is_relative = end != at && *end == 'r';
-            end += is_relative;
-            if (end == at || (*end != ',' && *end != '\0') || !(bound >= 0) ||
-                (*end == ',' && i + 1 == count)) {
-                return fault_set(fault, QRES_E_ARG,
-                                 "invalid --bound value '%.60s': expected one "
-                                 "non-negative number, or one per column (%u)",
-                                 text, (unsigned)count);
-            }
-            at = *end == ',' ? end + 1 : end;
-        } else if (i > 1 && strchr(text, ',') != NULL) {
-            return fault_set(fault, QRES_E_ARG,
-                             "invalid --bound value '%.60s': too few numbers; "
-                             "expected one, or one per column (%u)",
-                             text, (unsigned)count);
-        }
-        units = unit <= 0     ? 0
-                : is_relative ? floor(bound)
-                              : bound_units(&own->packets, set, i, bound);
         own->bounds[i] = units < (double)QRES_STREAM_BOUND_MAX
                              ? (uint64_t)units
                              : QRES_STREAM_BOUND_MAX;

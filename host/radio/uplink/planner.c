@@ -15,6 +15,7 @@
 
 struct evaluation {
     const struct planner_request *request;
+    const struct planner_firmware *firmware;
     struct planner_rows rows;
     struct fault *fault;
 };
@@ -76,7 +77,7 @@ static int evaluate(const struct evaluation *evaluation,
     struct planner_replay replay;
     double dropped_share = 0;
     int result = planner_replay_record(&replay, schema, &evaluation->rows,
-                                       &request->firmware);
+                                       evaluation->firmware);
     bool is_usable = result == QRES_OK && replay.frame_count != 0;
 
     memset(outcome, 0, sizeof *outcome);
@@ -96,7 +97,10 @@ static int evaluate(const struct evaluation *evaluation,
             .dropped_share = dropped_share,
             .simulated_rows = independent.rows,
             .wrong_rows = independent.wrong_rows + bursts.wrong_rows,
-            .ring_needed = replay.ring_needed};
+            .ring_needed = replay.ring_needed,
+            .longest_silence = replay.longest_silence,
+            .peak_duty_cycle =
+                planner_replay_peak_duty(&replay, request->spreading_factor)};
     }
     planner_replay_free(&replay);
     return result;
@@ -234,17 +238,23 @@ int planner_plan_make(struct planner_plan *plan,
         result = propose_columns(&plan->schema, table, request, fault);
     }
     if (result == QRES_OK) {
+        plan->firmware = request->firmware;
+        result = planner_bounds_parse(request->bounds, &plan->schema,
+                                      &plan->firmware, fault);
+    }
+    if (result == QRES_OK) {
         result = planner_rows_make(table, &plan->schema, &rows, plan->roundings,
                                    fault);
     }
     if (result == QRES_OK && plan->fitted_rows != 0) {
         rows.count = plan->fitted_rows;
         result =
-            planner_prior_fit(&plan->schema, &rows, &request->firmware, fault);
+            planner_prior_fit(&plan->schema, &rows, &plan->firmware, fault);
     }
     if (result == QRES_OK) {
         const struct evaluation evaluation = {
             .request = request,
+            .firmware = &plan->firmware,
             .rows = {rows.values + plan->first_measured_row * rows.width,
                      plan->measured_rows, rows.width},
             .fault = fault};

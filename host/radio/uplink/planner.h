@@ -32,7 +32,19 @@ struct planner_firmware {
     unsigned payload; /* the room of each poll, in bytes */
     unsigned wait;    /* periods */
     unsigned ring;    /* QRES_UPLINK_RING; 0: PLANNER_RING_MAX */
+    bool has_bounds;
+    uint32_t bounds[UPLINK_COLUMN_COUNT_MAX]; /* in steps */
 };
+
+#define PLANNER_UNBOUNDED UINT32_MAX
+
+/*
+ * Sets the bounds from a list in the units of the schema's columns, without its
+ * clock; NULL: no bounds. Returns 0 or QRES_E_ARG.
+ */
+int planner_bounds_parse(const char *text, const struct uplink_schema *schema,
+                         struct planner_firmware *firmware,
+                         struct fault *fault);
 
 /* Gilbert's model: a good state, and a bad one that loses every frame. */
 struct planner_link {
@@ -113,11 +125,13 @@ struct planner_rounding {
 #define PLANNER_SPREADING_MIN 7
 #define PLANNER_SPREADING_MAX 12
 #define PLANNER_FAIR_USE_S    30 /* of airtime per day on The Things Network */
+#define PLANNER_DUTY_CYCLE    0.01 /* the usual limit in EU868, per hour */
 
 /* Per row that is sent. */
 struct planner_cost {
     double bytes; /* with the overhead; 0: no row fits in the payload */
     double airtime_ms;
+    double frames;
 };
 
 /* Of the rows that were sampled. */
@@ -143,8 +157,9 @@ unsigned planner_spreading_factor(unsigned payload_size);
 
 struct planner_request {
     const struct uplink_schema *schema; /* to evaluate; NULL: propose one */
-    const char *steps; /* see planner_steps_parse(); NULL: lossless */
-    int64_t period_ns; /* of a proposed schema */
+    const char *steps;  /* see planner_steps_parse(); NULL: lossless */
+    const char *bounds; /* see planner_bounds_parse() */
+    int64_t period_ns;  /* of a proposed schema */
     size_t fit_rows; /* that are not measured; 0: half, or none with `schema` */
     uint32_t group; /* or PLANNER_ANY_GROUP: the schema's, or as `loss` needs */
     struct planner_firmware firmware;
@@ -174,10 +189,13 @@ struct planner_outcome {
     uint64_t simulated_rows; /* for each kind of loss */
     uint64_t wrong_rows;
     unsigned ring_needed;
+    size_t longest_silence; /* between frames, in periods */
+    double peak_duty_cycle; /* the share of airtime in the busiest hour */
 };
 
 struct planner_plan {
     struct uplink_schema schema;
+    struct planner_firmware firmware; /* of the request, with its bounds */
     struct planner_rounding roundings[UPLINK_COLUMN_COUNT_MAX];
     size_t fitted_rows; /* from the start of the table; 0 with a given schema */
     size_t first_measured_row;

@@ -93,6 +93,7 @@ void planner_fixed_rows(size_t row_size,
     *cost = (struct planner_cost){0};
     if (size <= firmware->payload) {
         cost->bytes = (double)(size + PLANNER_OVERHEAD_SIZE) / (double)count;
+        cost->frames = 1 / (double)count;
         cost->airtime_ms =
             planner_airtime_ms(size, spreading_factor) / (double)count;
     }
@@ -190,6 +191,10 @@ static int record_row(struct recording *recording, size_t row) {
             recording->end_row = row + 1 - recording->decoded.age;
             recording->sent_count += recording->decoded.count;
         }
+        if (replay->frame_count == 0 &&
+            row - recording->last_row > replay->longest_silence) {
+            replay->longest_silence = row - recording->last_row;
+        }
         recording->last_row = row;
         count_frame(recording,
                     is_parity || (is_data && replay->schema->group == 0));
@@ -244,7 +249,8 @@ struct planner_cost planner_replay_cost(const struct planner_replay *replay,
     size_t count;
     const struct recorded_frame *frames = frames_of(replay, &count);
     double sent_count = (double)replay->sent_count;
-    struct planner_cost cost = {0};
+    struct planner_cost cost = {.frames =
+                                    (double)replay->frame_count / sent_count};
 
     for (size_t i = 0; i < replay->frame_count; i++) {
         cost.bytes +=
@@ -253,6 +259,26 @@ struct planner_cost planner_replay_cost(const struct planner_replay *replay,
             planner_airtime_ms(frames[i].size, spreading_factor) / sent_count;
     }
     return cost;
+}
+
+double planner_replay_peak_duty(const struct planner_replay *replay,
+                                unsigned spreading_factor) {
+    const struct recorded_frame *frames = replay->frames.items;
+    const struct recorded_frame *oldest = frames;
+    double period_ms = (double)replay->schema->period_ns / 1e6;
+    double window_ms = fmin(3600e3, (double)replay->row_count * period_ms);
+    double sum_ms = 0;
+    double peak_ms = 0;
+
+    for (size_t i = 0; i < replay->frame_count; i++) {
+        sum_ms += planner_airtime_ms(frames[i].size, spreading_factor);
+        for (; (double)(frames[i].row - oldest->row) * period_ms >= window_ms;
+             oldest++) {
+            sum_ms -= planner_airtime_ms(oldest->size, spreading_factor);
+        }
+        peak_ms = fmax(peak_ms, sum_ms);
+    }
+    return peak_ms / window_ms;
 }
 
 /* ---- the receiver ------------------------------------------------------- */

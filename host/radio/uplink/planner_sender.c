@@ -12,12 +12,14 @@
 #define QRES_UPLINK_COLUMNS 32
 #define QRES_UPLINK_RING    30000
 #define QRES_UPLINK_ROOM    255
+#include "bound_list.h"
 #include "planner.h"
 #include "qres_uplink.h"
 
 _Static_assert(QRES_UPLINK_COLUMNS == UPLINK_COLUMN_COUNT_MAX &&
                    QRES_UPLINK_RING == PLANNER_RING_MAX &&
-                   QRES_UPLINK_ROOM == UPLINK_FRAME_MAX,
+                   QRES_UPLINK_ROOM == UPLINK_FRAME_MAX &&
+                   QRES_UNBOUNDED == PLANNER_UNBOUNDED,
                "the sender must accept whatever the planner does");
 
 #define VARINT_MAX 5 /* bytes of a value in the ring */
@@ -29,6 +31,37 @@ struct planner_sender {
     uint64_t dropped;
     qres_uplink up;
 };
+
+static uint32_t bound_in_steps(struct listed_bound bound,
+                               const struct uplink_column *column) {
+    double steps = bound.is_relative
+                       ? bound.value
+                       : bound.value * column->divisor / column->multiplier;
+
+    /* In binary, 2.3 * 100 is just below 230. */
+    return (uint32_t)fmin(steps * (1 + 1e-12), PLANNER_UNBOUNDED);
+}
+
+int planner_bounds_parse(const char *text, const struct uplink_schema *schema,
+                         struct planner_firmware *firmware,
+                         struct fault *fault) {
+    struct listed_bound bounds[UPLINK_COLUMN_COUNT_MAX];
+    const struct listed_bound *next = bounds;
+
+    firmware->has_bounds = text != NULL;
+    if (text == NULL) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(bound_list_parse(
+        text, bounds, schema->column_count - schema->has_clock, fault));
+    for (size_t i = 0; i < schema->column_count; i++) {
+        firmware->bounds[i] =
+            uplink_is_clock(schema, i)
+                ? PLANNER_UNBOUNDED
+                : bound_in_steps(*next++, &schema->columns[i]);
+    }
+    return QRES_OK;
+}
 
 struct planner_sender *
 planner_sender_create(const struct uplink_schema *schema,
@@ -72,6 +105,9 @@ size_t planner_sender_poll(struct planner_sender *sender,
     sender->up.wait = (uint16_t)(is_full ? 0 : firmware->wait);
     if (needed > sender->ring_needed) {
         sender->ring_needed = needed;
+    }
+    if (firmware->has_bounds) {
+        qres_uplink_hurry_beyond(&sender->up, firmware->bounds);
     }
     size = qres_uplink_poll(&sender->up, frame, (uint16_t)firmware->payload);
     sender->dropped += qres_uplink_dropped(&sender->up);

@@ -705,6 +705,7 @@ struct planner_replay {
     size_t row_count;   /* that are counted */
     size_t sent_count;  /* of these; the sender dropped the others */
     unsigned ring_needed;
+    size_t longest_silence; /* between counted frames, in periods */
 };
 
 /*
@@ -719,6 +720,9 @@ void planner_replay_free(struct planner_replay *replay);
 
 struct planner_cost planner_replay_cost(const struct planner_replay *replay,
                                         unsigned spreading_factor);
+/* The share of the busiest hour for which the sender is on the air. */
+double planner_replay_peak_duty(const struct planner_replay *replay,
+                                unsigned spreading_factor);
 
 /* Totals over any number of trials; zeroed at first. */
 struct planner_tally {
