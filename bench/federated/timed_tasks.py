@@ -18,7 +18,7 @@ Matrix = NDArray[np.float64]
 
 
 class Windows(NamedTuple):
-    """One row per window. Times are in milliseconds, and `end` is exclusive."""
+    """One row per window. Its first and last reading have times in milliseconds."""
 
     features: Matrix
     labels: Labels
@@ -31,7 +31,7 @@ class Windows(NamedTuple):
 
 @dataclass(frozen=True, eq=False)
 class TimedTask:
-    """No source of windows is in more than one of the three sets."""
+    """No person is in more than one of the three sets."""
 
     classes: int
     members: list[Windows]
@@ -44,12 +44,31 @@ class TimedTask:
         return [each.select(np.isin(each.labels, rng.permutation(self.classes)[:held]))
                 for each in self.members]
 
+    def whiten(self, power: float = 0.5) -> "TimedTask":
+        """Decorrelates with public statistics, adds a constant and scales to 1."""
+        public = join(self.public).features
+        variances, axes = np.linalg.eigh(np.corrcoef(public.T))
+        axes *= np.sign(axes[0])  # the same with every LAPACK
+        matrix = axes / (variances + 0.05)**power / public.std(axis=0)[:, None]
+
+        def convert(windows: Windows) -> Windows:
+            rows = unit((windows.features - public.mean(axis=0)) @ matrix)
+            return windows._replace(features=unit(np.c_[rows, np.full(len(rows), 0.3)]))
+
+        return TimedTask(self.classes, list(map(convert, self.members)),
+                         list(map(convert, self.public)), convert(self.test))
+
+
+def unit(rows: Matrix) -> Matrix:
+    return np.asarray(rows / np.linalg.norm(rows, axis=-1, keepdims=True))
+
 
 def join(parts: Iterable[Windows]) -> Windows:
     return Windows(*map(np.concatenate, zip(*parts)))
 
 
-def cut(samples: NDArray[Any], first: int, end: int, size: int) -> tuple[Matrix, Labels]:
+def cut(samples: NDArray[Any], first: int, end: int,
+        size: int) -> tuple[Matrix, Labels]:
     """Windows that start at multiples of half their size, and their starts."""
     stride = size // 2
     starts = np.arange(first + -first % stride, end - size + 1, stride)
@@ -68,7 +87,7 @@ def read_activity(directory: Path) -> TimedTask:
             start = run * run_ms + starts * sample_ms
             parts.setdefault(person, []).append(Windows(
                 features, np.full(len(start), label), start,
-                start + activity.WINDOW * sample_ms))
+                start + (activity.WINDOW - 1) * sample_ms))
     people = [join(parts[person]) for person in sorted(parts)]
     first_test = activity.LAST_VALIDATION_PERSON
     return TimedTask(activity.CLASSES, people[:MEMBERS], people[MEMBERS:first_test],
@@ -85,7 +104,7 @@ def read_gesturer(directory: Path) -> Windows:
         start = index * file_ms + starts * sample_ms
         parts.append(Windows(np.log(windows.std(axis=1) + 0.01),
                              np.full(len(start), int(path.stem.split("_")[1]) % 7),
-                             start, start + size * sample_ms))
+                             start, start + (size - 1) * sample_ms))
     return join(parts)
 
 
