@@ -4,13 +4,16 @@
  * Benchmark: bench/run_private_training.py. Spec: spec/privacy.md 8.
  *
  * usage: private_steps NODES GROUP K EPSILON STEPS BOUND MOMENTUM ATTACKERS
- *                      SEED
+ *                      SEED [BLOCKS]
  *
  * For each step, it reads K int32 changes per node and writes the K
  * coefficients. It clips, adds noise, quantises and aggregates with the
  * recorder's functions. Masks cancel and proofs change no value, so it omits
  * both. With GROUP 0, each node adds the full noise. BOUND 0 is the default.
  * The first ATTACKERS nodes add no noise and fill the whole proved bound.
+ *
+ * With BLOCKS, EPSILON is per block, and the run repeats from a zero model until
+ * the input ends. NODES may then be 1, which yields what that node publishes.
  */
 #include <math.h>
 #include <stdio.h>
@@ -128,13 +131,16 @@ static uint32_t read_count(const char *text, uint32_t least, uint32_t most) {
 }
 
 static void configure(struct run *run, char **argv) {
-    uint32_t nodes = read_count(argv[1], 10, NODES_MAX);
+    uint32_t blocks =
+        argv[10] != NULL ? read_count(argv[10], 1, PRIVACY_BLOCKS_MAX) : 0;
+    uint32_t nodes = read_count(argv[1], blocks != 0 ? 1 : 10, NODES_MAX);
     uint32_t group = read_count(argv[2], 0, PRIVACY_GROUP_MAX);
     const struct privacy_terms *terms = &run->fleet.terms;
 
     run->fleet = (struct privacy_fleet){
         .terms = {.dimension = read_count(argv[3], 1, CHANGE_LANES_MAX),
                   .epsilon = strtod(argv[4], NULL),
+                  .blocks = blocks,
                   .releases = read_count(argv[5], 1, NOISE_RELEASES_MAX),
                   .bound = strtod(argv[6], NULL)},
         .nodes = nodes,
@@ -145,10 +151,10 @@ static void configure(struct run *run, char **argv) {
         .norm = 1000 << FRACTION_BITS,
         .coefficients = (uint16_t)terms->dimension,
         .fraction_bits = FRACTION_BITS,
-        .change_bits = group != 0 ? 8 : 4,
+        .change_bits = group != 0 || blocks != 0 ? 8 : 4,
         .momentum = (uint8_t)lround(256 * strtod(argv[7], NULL)),
         .rule = QRES_RULE_CLIPPED,
-        .faults = 3,
+        .faults = (uint8_t)(nodes >= 10 ? 3 : (nodes - 1) / 3),
         .is_masked = group != 0};
     run->attackers = read_count(argv[8], 0, nodes);
     run->seed = read_count(argv[9], 0, UINT32_MAX);
@@ -165,11 +171,15 @@ static void configure(struct run *run, char **argv) {
 int main(int argc, char **argv) {
     static struct run run;
 
-    require(argc == 10, "expected NODES GROUP K EPSILON STEPS BOUND MOMENTUM "
-                        "ATTACKERS SEED");
+    require(argc == 10 || argc == 11,
+            "expected NODES GROUP K EPSILON STEPS BOUND MOMENTUM "
+            "ATTACKERS SEED [BLOCKS]");
     configure(&run, argv);
-    for (uint32_t step = 0; step < run.fleet.terms.releases; step++) {
-        run_step(&run, step == 0);
-    }
+    do {
+        memset(run.coefficients, 0, sizeof run.coefficients);
+        for (uint32_t step = 0; step < run.fleet.terms.releases; step++) {
+            run_step(&run, step == 0);
+        }
+    } while (run.fleet.terms.blocks != 0 && ungetc(getchar(), stdin) != EOF);
     return 0;
 }

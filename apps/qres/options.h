@@ -91,6 +91,7 @@ struct options {
     bool has_level;         /* it was given */
     const char *epsilon;
     const char *delta;
+    uint32_t privacy_blocks;
     const char *days; /* between two sums with shared noise */
     uint32_t group;
     uint32_t skip;       /* lines */

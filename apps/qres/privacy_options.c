@@ -62,6 +62,16 @@ enum exit_code privacy_options_read(const struct options *options,
                          "invalid --releases value '%u': expected 1 to %d",
                          options->releases, NOISE_RELEASES_MAX);
     }
+    if (options->privacy_blocks != 0 && options->epsilon == NULL) {
+        return say_usage(
+            command,
+            "--privacy-blocks requires --epsilon E, the budget per block");
+    }
+    if (options->privacy_blocks != 0 && options->bound != NULL) {
+        return say_usage(command, "--privacy-blocks is the norm to which sums "
+                                  "are clipped; omit --bound");
+    }
+    terms->blocks = options->privacy_blocks;
     terms->releases = options->releases;
     terms->standing_s = (uint64_t)ceil(days * 86400);
     return EXIT_CODE_DONE;

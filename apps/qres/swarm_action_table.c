@@ -313,9 +313,14 @@ static const struct cli_option action_options[] = {
      ACTION(RUN) | ACTION(AVERAGE) | ACTION(MODEL), 0, OPTION_FLAG},
     {"epsilon", "E|off", NULL,
      "make each group share the noise for this privacy budget, at most 20. "
-     "Later rosters keep it, and the next five options, until you change them "
+     "Later rosters keep it, and the next six options, until you change them "
      "(default: off)",
      FIELD(epsilon), ACTION(INIT) | ACTION(ROSTER), 0, OPTION_TEXT},
+    {"privacy-blocks", "N", "1000",
+     "make --epsilon a budget per block of time, for one release of "
+     "qres.class_sums, and clip each sum to the norm of N blocks (default: per "
+     "member)",
+     FIELD(privacy_blocks), ACTION(INIT) | ACTION(ROSTER), 0, OPTION_COUNT},
     {"delta", "D", NULL,
      "probability of exceeding the budget, from 1e-9 to 0.5 (default: 1e-6)",
      FIELD(delta), ACTION(INIT) | ACTION(ROSTER), 0, OPTION_TEXT},

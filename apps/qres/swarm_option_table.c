@@ -38,6 +38,11 @@ static const struct cli_option swarm_option_table[] = {
     {"epsilon", "E", NULL,
      "privacy budget for all updates of a node, at most 1000 (default: 8)",
      FIELD(epsilon), KNOWN_BY(PRIVACY), 0, OPTION_TEXT},
+    {"privacy-blocks", "N", "1000",
+     "make --epsilon a budget per block of time, for one release of "
+     "qres.class_sums, and clip each sum to the norm of N blocks; requires "
+     "--coefficients (default: per member)",
+     FIELD(privacy_blocks), KNOWN_BY(PRIVACY), 0, OPTION_COUNT},
     {"delta", "D", NULL,
      "probability of exceeding the budget, at most 0.5 (default: 1e-6)",
      FIELD(delta), KNOWN_BY(PRIVACY), 0, OPTION_TEXT},

@@ -136,8 +136,8 @@ static const struct cli_section help_sections[] = {
      "join listen contacts speaks first-estimate record-events events-size "
      "model-history model-history-size submission-expiry"},
     {"Privacy of model updates",
-     "privacy privacy-delta privacy-releases privacy-bound privacy-days masked "
-     "proofs-always"},
+     "privacy privacy-delta privacy-releases privacy-bound privacy-days "
+     "privacy-blocks masked proofs-always"},
     {"Other", NULL},
 };
 

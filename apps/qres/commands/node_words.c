@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base_json.h"
+#include "swarm_privacy.h"
 
 /* ---- streams ------------------------------------------------------------- */
 
@@ -284,8 +285,8 @@ static void print_noise(const char *privacy) {
                          json_number(shared, "honest_min"),
                          json_number(shared, "colluders_max"));
         } else {
-            (void)puts("  shared noise: not taking part; the roster's budget "
-                       "exceeds this node's `privacy`");
+            (void)puts("  shared noise: not taking part; the recorder's log "
+                       "gives the reason");
         }
     }
     if (warning != NULL && !json_is(warning, "null")) {
@@ -295,6 +296,12 @@ static void print_noise(const char *privacy) {
     }
 }
 
+static void print_spent(const char *budget, const char *unit) {
+    (void)printf("%.2f of %g%s",
+                 strtod(json_member(budget, "spent_epsilon"), NULL),
+                 strtod(json_member(budget, "epsilon"), NULL), unit);
+}
+
 /* What is left of its privacy budget. */
 static void print_privacy(const char *node) {
     const char *privacy = json_member(node, "privacy");
@@ -302,15 +309,22 @@ static void print_privacy(const char *node) {
     if (privacy != NULL && !json_is(privacy, "null")) {
         bool speaks = json_is(json_member(privacy, "speaks"), "true");
         long long left = json_number(privacy, "releases_left");
+        const char *block = json_member(privacy, "block");
+        bool has_blocks = block != NULL && !json_is(block, "null");
 
-        (void)printf("  privacy budget: epsilon %.2f of %g spent, %lld noised "
-                     "update%s left%s\n",
-                     strtod(json_member(privacy, "spent_epsilon"), NULL),
-                     strtod(json_member(privacy, "epsilon"), NULL), left,
+        (void)fputs("  privacy budget: epsilon ", stdout);
+        if (has_blocks) {
+            print_spent(block, " per block and ");
+        }
+        print_spent(privacy, has_blocks ? " per member" : "");
+        (void)printf(" spent, %lld noised update%s left%s\n", left,
                      left == 1 ? "" : "s",
                      speaks      ? ""
                      : left == 0 ? "; no longer publishing"
                                  : "; not publishing yet");
+        if (has_blocks) {
+            (void)puts("  " PRIVACY_BLOCK_CAVEAT);
+        }
         print_noise(privacy);
     }
 }

@@ -33,6 +33,30 @@ static bool suggest(const struct privacy_fleet *fleet,
     return true;
 }
 
+/* The terms of a fleet with another epsilon. */
+static struct privacy_terms with_epsilon(const struct privacy_fleet *fleet,
+                                         double epsilon) {
+    struct privacy_terms terms = fleet->terms;
+
+    terms.epsilon = epsilon;
+    return terms;
+}
+
+static double per_member(const struct privacy_fleet *fleet, double epsilon) {
+    const struct privacy_terms terms = with_epsilon(fleet, epsilon);
+
+    return epsilon > 0
+               ? privacy_member_budget(&terms, privacy_fleet_honest(fleet))
+               : 0;
+}
+
+static struct privacy_phrase describe_epsilon(const struct privacy_fleet *fleet,
+                                              double epsilon) {
+    const struct privacy_terms terms = with_epsilon(fleet, epsilon);
+
+    return privacy_describe(&terms, privacy_fleet_honest(fleet));
+}
+
 static void write_json(const struct privacy_fleet *fleet,
                        const struct privacy_plan *plan) {
     struct json json = {0};
@@ -41,7 +65,7 @@ static void write_json(const struct privacy_fleet *fleet,
     json_open(&json, NULL, '{');
     json_count(&json, "nodes", fleet->nodes);
     json_count(&json, "releases", fleet->terms.releases);
-    json_real(&json, "epsilon", fleet->terms.epsilon, 6);
+    json_real(&json, "epsilon", per_member(fleet, fleet->terms.epsilon), 6);
     json_real(&json, "delta", fleet->terms.delta, 15);
     json_real(&json, "bound", fleet->terms.bound, 6);
     json_count(&json, "group", fleet->group);
@@ -59,13 +83,22 @@ static void write_json(const struct privacy_fleet *fleet,
     if (!fleet->is_training) {
         json_count(&json, "releases_most", plan->releases_most);
     }
-    json_real(&json, "epsilon_least", plan->epsilon_least, 6);
+    json_real(&json, "epsilon_least", per_member(fleet, plan->epsilon_least),
+              6);
     json_count(&json, "nodes_least", plan->nodes_least);
     json_count(&json, "groups", plan->groups);
     json_count(&json, "honest_min", plan->honest);
     json_real(&json, "noise_share", plan->share, 6);
     json_text(&json, "suggestion",
               suggest(fleet, plan, command) ? command : NULL);
+    if (fleet->terms.blocks != 0) {
+        json_open(&json, "block", '{');
+        json_count(&json, "blocks", fleet->terms.blocks);
+        json_real(&json, "epsilon", fleet->terms.epsilon, 6);
+        json_real(&json, "epsilon_replaced", plan->epsilon_replaced, 6);
+        json_real(&json, "epsilon_least", plan->epsilon_least, 6);
+        json_close(&json, '}');
+    }
     json_close(&json, '}');
 }
 
@@ -135,7 +168,18 @@ static void say_groups(const struct privacy_fleet *fleet,
     (void)printf("  requires `masked = yes` and `%s`\n", command);
 }
 
-static void say_training(const struct privacy_plan *plan) {
+static void say_blocks(const struct privacy_fleet *fleet,
+                       const struct privacy_plan *plan) {
+    (void)printf(
+        "  " PRIVACY_BLOCK_CAVEAT "\n"
+        "  epsilon per block if its contents are replaced, not removed: %.3g\n"
+        "  the estimate assumes that each node lacks some classes, and has a "
+        "sum of norm %u: about %u blocks\n",
+        plan->epsilon_replaced, fleet->terms.blocks, 2 * fleet->terms.blocks);
+}
+
+static void say_training(const struct privacy_fleet *fleet,
+                         const struct privacy_plan *plan) {
     static const char *const texts[] = {
         "useful: expect a better model than one node trains alone",
         "weak: only a small model with a tuned --bound is likely to beat one "
@@ -150,13 +194,19 @@ static void say_training(const struct privacy_plan *plan) {
                  "%s\nthe model %s useful with, changing one setting at a "
                  "time:\n",
                  plan->ratio, PRIVACY_RATIO_MAX / 2, PRIVACY_RATIO_MAX,
-                 plan->epsilon_between, texts[verdict],
+                 plan->epsilon_between,
+                 fleet->terms.blocks != 0 && verdict == PRIVACY_WEAK
+                     ? "weak: expect little gain over one node alone"
+                     : texts[verdict],
                  verdict == PRIVACY_USEFUL ? "stays" : "would be");
     if (plan->epsilon_least > 0 && plan->epsilon_least <= NOISE_EPSILON_MAX) {
-        (void)printf("  epsilon %.3g or more\n",
-                     round_up_for_print(plan->epsilon_least));
+        (void)printf(
+            "  %s or more\n",
+            describe_epsilon(fleet, round_up_for_print(plan->epsilon_least))
+                .text);
     } else {
-        (void)printf("  (no epsilon up to %d is enough)\n", NOISE_EPSILON_MAX);
+        (void)printf("  (no epsilon up to %d%s is enough)\n", NOISE_EPSILON_MAX,
+                     fleet->terms.blocks != 0 ? " per block" : "");
     }
     if (plan->nodes_least != 0) {
         (void)printf("  %u nodes or more\n", plan->nodes_least);
@@ -175,10 +225,13 @@ static void say_plan(const struct privacy_fleet *fleet,
     enum privacy_verdict verdict = privacy_verdict(plan);
     char command[PRIVACY_TEXT_SIZE];
 
-    (void)printf(
-        "%u node%s, %u noised update%s each, total epsilon %g, delta %g\n",
-        fleet->nodes, fleet->nodes == 1 ? "" : "s", terms->releases,
-        terms->releases == 1 ? "" : "s", terms->epsilon, terms->delta);
+    (void)printf("%u node%s, %u noised update%s each, total %s, delta %g\n",
+                 fleet->nodes, fleet->nodes == 1 ? "" : "s", terms->releases,
+                 terms->releases == 1 ? "" : "s",
+                 describe_epsilon(fleet, terms->epsilon).text, terms->delta);
+    if (terms->blocks != 0) {
+        say_blocks(fleet, plan);
+    }
     if (plan->groups != 0) {
         say_groups(fleet, plan);
     }
@@ -187,7 +240,7 @@ static void say_plan(const struct privacy_fleet *fleet,
                  plan->share, terms->bound);
     (void)printf("  noise per weight in the aggregate: +/-%.3g\n", plan->noise);
     if (fleet->is_training) {
-        say_training(plan);
+        say_training(fleet, plan);
         return;
     }
     (void)printf("  noise and clipping add %.3g %% to the squared error\n",
@@ -272,6 +325,11 @@ static enum exit_code read_terms(const struct options *options,
     }
     if (options->coefficients != 0) {
         return read_training_terms(options, fleet);
+    }
+    if (fleet->terms.blocks != 0) {
+        return say_usage("privacy",
+                         "--privacy-blocks requires --coefficients K, the "
+                         "number of classes times the number of features");
     }
     if (fleet->group != 0) {
         noise_terms_complete(&fleet->terms);

@@ -50,8 +50,9 @@ static void print_noise(const struct roster_summary *summary, bool is_quiet) {
     char warning[PRIVACY_TEXT_SIZE];
 
     if (summary->fleet.is_training && !is_quiet) {
-        printf("  each change is clipped to norm %.3g; set it with --bound\n",
-               terms->bound);
+        printf("  each change is clipped to norm %.4g; set it with %s\n",
+               terms->bound,
+               terms->blocks != 0 ? "--privacy-blocks" : "--bound");
     }
     if (!(terms->epsilon > 0)) {
         if (!is_quiet) {
@@ -61,13 +62,17 @@ static void print_noise(const struct roster_summary *summary, bool is_quiet) {
         return;
     }
     if (!is_quiet) {
-        printf("  shared noise: epsilon %g and delta %g cover %u sum%s, one ",
-               terms->epsilon, terms->delta, terms->releases,
-               terms->releases == 1 ? "" : "s");
+        printf(
+            "  shared noise: %s and delta %g cover %u sum%s, one ",
+            privacy_describe(terms, privacy_fleet_honest(&summary->fleet)).text,
+            terms->delta, terms->releases, terms->releases == 1 ? "" : "s");
         if (summary->fleet.is_training) {
             puts("per step; training then ends");
         } else {
             printf("every %g days\n", (double)terms->standing_s / 86400);
+        }
+        if (terms->blocks != 0) {
+            puts("  " PRIVACY_BLOCK_CAVEAT);
         }
         privacy_print_honest(summary->least);
         if (summary->members % summary->groups != 0) {

@@ -15,6 +15,7 @@ enum terms_key {
     TERMS_DELTA,   /* privacy-delta, and so on */
     TERMS_RELEASES,
     TERMS_BOUND,
+    TERMS_BLOCKS,
     TERMS_DAYS
 };
 

@@ -39,6 +39,18 @@ static bool check_members(const struct settings *settings,
         return refuse(reason, "proofs-always applies only to secure "
                               "aggregation; set masked = yes or remove it");
     }
+    /* The epsilon of a preset is meant per member. */
+    if (settings->privacy.blocks != 0 &&
+        (!(settings->privacy.epsilon > 0) ||
+         settings_origin(settings, "privacy")->preset != NULL)) {
+        return refuse(
+            reason,
+            "privacy-blocks requires --privacy EPSILON, the budget per block");
+    }
+    if (settings->privacy.blocks != 0 && settings->privacy.bound > 0) {
+        return refuse(reason, "privacy-blocks is the norm to which sums are "
+                              "clipped; remove privacy-bound");
+    }
     if (are_idle) {
         return refuse(reason, "privacy-releases, privacy-delta, privacy-bound "
                               "and privacy-days require --privacy EPSILON");

@@ -98,6 +98,9 @@ static const char *format_term(const struct settings *settings,
     if (!(settings->privacy.epsilon > 0)) {
         return term == TERMS_EPSILON ? "off" : NULL;
     }
+    if (term == (settings->privacy.blocks != 0 ? TERMS_BOUND : TERMS_BLOCKS)) {
+        return NULL;
+    }
     (void)snprintf(text, NUMBER_SIZE, "%.15g",
                    terms_get(settings->privacy, term));
     return text;

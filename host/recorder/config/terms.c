@@ -16,10 +16,12 @@ static const double most[] = {[TERMS_EPSILON] = 1000,
                               [TERMS_DELTA] = 0.5,
                               [TERMS_RELEASES] = 1000000,
                               [TERMS_BOUND] = 16,
+                              [TERMS_BLOCKS] = PRIVACY_BLOCKS_MAX,
                               [TERMS_DAYS] = 100000};
 
 bool terms_put(struct privacy_terms *terms, enum terms_key key,
                const char *name, const char *value, char reason[REASON_SIZE]) {
+    bool is_count = key == TERMS_RELEASES || key == TERMS_BLOCKS;
     char *end;
     double number = strtod(value, &end);
 
@@ -28,12 +30,11 @@ bool terms_put(struct privacy_terms *terms, enum terms_key key,
         return true;
     }
     if (end == value || *end != '\0' || !(number > 0 && number <= most[key]) ||
-        (key == TERMS_RELEASES && number != (uint32_t)number)) {
+        (is_count && number != (uint32_t)number)) {
         (void)snprintf(reason, REASON_SIZE,
                        "invalid %s value \"%.80s\": expected %s above 0 and at "
                        "most %.7g%s",
-                       name, value,
-                       key == TERMS_RELEASES ? "an integer" : "a number",
+                       name, value, is_count ? "an integer" : "a number",
                        most[key], key == TERMS_EPSILON ? ", or off" : "");
         return false;
     }
@@ -50,6 +51,9 @@ bool terms_put(struct privacy_terms *terms, enum terms_key key,
     case TERMS_BOUND:
         terms->bound = number;
         break;
+    case TERMS_BLOCKS:
+        terms->blocks = (uint32_t)number;
+        break;
     case TERMS_DAYS:
         terms->standing_s = (uint64_t)(number * DAY_S) + (number * DAY_S < 1);
         break;
@@ -63,6 +67,7 @@ double terms_get(struct privacy_terms terms, enum terms_key key) {
            : key == TERMS_DELTA    ? terms.delta
            : key == TERMS_RELEASES ? terms.releases
            : key == TERMS_BOUND    ? terms.bound
+           : key == TERMS_BLOCKS   ? terms.blocks
                                    : (double)terms.standing_s / DAY_S;
 }
 

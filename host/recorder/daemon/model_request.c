@@ -178,6 +178,25 @@ static int read_digest(const char *key, struct json_token token,
                      key, excerpt_size(token.span), text, key);
 }
 
+static int read_privacy_unit(struct model_request *request,
+                             struct json_token token, struct fault *fault) {
+    request->is_block_sum = qres_cell_is(token.span, "\"block\"");
+    if (request->is_block_sum) {
+        return QRES_OK;
+    }
+    return fault_set(fault, QRES_E_DATA,
+                     "privacy_unit is %.*s: expected \"block\", or omit it",
+                     excerpt_size(token.span), (const char *)token.span.text);
+}
+
+static int refuse_key(struct qres_cell key, struct fault *fault) {
+    return fault_set(fault, QRES_E_DATA,
+                     "unknown or repeated key %.*s: expected \"weights\" or "
+                     "\"change\", and optionally \"loss\", \"examples\", "
+                     "\"error\", \"initial\", \"parent\" and \"privacy_unit\"",
+                     excerpt_size(key), (const char *)key.text);
+}
+
 int model_request_parse(struct model_request *request, const void *body,
                         size_t size, struct fault *fault) {
     struct json_scanner scanner = {
@@ -226,14 +245,11 @@ int model_request_parse(struct model_request *request, const void *body,
             request->has_parent = true;
             result =
                 read_digest("parent", member.value, request->parent, fault);
+        } else if (!request->is_block_sum &&
+                   qres_cell_is(member.key, "\"privacy_unit\"")) {
+            result = read_privacy_unit(request, member.value, fault);
         } else {
-            result = fault_set(fault, QRES_E_DATA,
-                               "unknown or repeated key %.*s: expected "
-                               "\"weights\" or \"change\", and optionally "
-                               "\"loss\", \"examples\", "
-                               "\"error\", \"initial\" and \"parent\"",
-                               excerpt_size(member.key),
-                               (const char *)member.key.text);
+            result = refuse_key(member.key, fault);
         }
         if (result != QRES_OK) {
             return result;

@@ -68,8 +68,9 @@ struct model_request {
     uint8_t parent[32];  /* digest of the model from which training started */
     bool has_initial;
     bool has_parent;
-    bool is_change; /* `weights` holds a change */
-    bool is_packed; /* it came from "packed_change" */
+    bool is_change;    /* `weights` holds a change */
+    bool is_packed;    /* it came from "packed_change" */
+    bool is_block_sum; /* "privacy_unit" is "block" */
 };
 
 /*

@@ -103,7 +103,8 @@ static const struct swarm_metric {
      "Nonzero weights of the last submission that became 0 in Q16.16.",
      .offset = SWARM_VALUE(vanished)},
     {"qres_privacy_epsilon", "gauge",
-     "Differential privacy budget (epsilon) spent so far.",
+     "Differential privacy budget spent so far, as epsilon per member, even "
+     "with privacy-blocks.",
      .offset = SWARM_VALUE(epsilon)},
     {"qres_privacy_releases_left", "gauge",
      "Noised updates that the remaining privacy budget allows.",

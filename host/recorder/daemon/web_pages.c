@@ -300,8 +300,15 @@ static void write_keys(const void *target, bool is_stream, struct json *json) {
     }
 }
 
-static void write_privacy(const struct settings *settings, struct json *json) {
-    struct privacy_terms terms = settings->privacy;
+static void write_privacy(const struct web *web, struct json *json) {
+    struct privacy_terms terms = web->config.settings->privacy;
+    struct swarm_info info;
+    bool is_masked =
+        terms.blocks != 0 &&
+        membership_describe(web->config.status->membership, &info) &&
+        info.training != NULL && info.training->is_masked;
+    /* The settings allow any roster, so assume the largest group. */
+    uint32_t honest = is_masked ? noise_honest(PRIVACY_GROUP_MAX) : 1;
 
     privacy_terms_complete(&terms);
     if (!(terms.epsilon > 0)) {
@@ -309,11 +316,17 @@ static void write_privacy(const struct settings *settings, struct json *json) {
         return;
     }
     json_open(json, "privacy", '{');
-    json_approximate(json, "epsilon", terms.epsilon);
+    json_approximate(json, "epsilon", privacy_member_budget(&terms, honest));
     json_approximate(json, "delta", terms.delta);
     json_count(json, "releases", terms.releases);
     json_approximate(json, "bound", terms.bound);
     json_approximate(json, "days", (double)terms.standing_s / 86400);
+    if (terms.blocks != 0) {
+        json_open(json, "block", '{');
+        json_count(json, "blocks", terms.blocks);
+        json_approximate(json, "epsilon", terms.epsilon);
+        json_close(json, '}');
+    }
     json_close(json, '}');
 }
 
@@ -344,7 +357,7 @@ void web_write_settings(const struct web_call *call, struct json *json) {
     json_open(json, "settings", '{');
     json_text(json, "state", call->web->config.status->state);
     write_keys(settings, false, json);
-    write_privacy(settings, json);
+    write_privacy(call->web, json);
     write_remotes(settings, REMOTE_NTFY, json);
     write_remotes(settings, REMOTE_WEBHOOK, json);
     write_remotes(settings, REMOTE_SMTP, json);

@@ -56,7 +56,8 @@ struct web_submission {
     bool is_open;   /* its result has not been delivered */
     bool is_change; /* `weights` holds a change */
     bool is_packed; /* so is its result */
-    char *result;   /* the first model that included it, as JSON; or NULL */
+    bool is_block_sum;
+    char *result; /* the first model that included it, as JSON; or NULL */
     size_t result_size;
     const char *failure_code; /* instead of a result; or NULL */
     const char *failure;
@@ -331,6 +332,12 @@ static bool check_model(const struct model_request *body,
                     "send \"weights\" to this swarm");
         return false;
     }
+    if (body->is_block_sum && !body->is_change) {
+        http_refuse(
+            exchange, 400, "body",
+            "\"privacy_unit\" requires \"change\" instead of \"weights\"");
+        return false;
+    }
     if (!web_has_projection(info)) {
         return true;
     }
@@ -363,6 +370,7 @@ static bool pass_to_node(struct web *web, const struct model_request *body,
         .count = body->count,
         .error = body->error,
         .is_change = body->is_change,
+        .is_block_sum = body->is_block_sum,
         .parent = body->has_parent ? body->parent : NULL,
         .loss = isnan(body->loss) ? body->error : body->loss,
         .examples = body->examples};
@@ -433,10 +441,13 @@ static bool submit(struct web *web, const struct http_request *request,
     if (!check_model(&body, info, exchange)) {
         return false;
     }
+    /* Comparing two sums would reveal whether a block was added between them. */
     if (body.count == length && submission->is_open &&
         body.is_change == submission->is_change &&
-        memcmp((const void *)body.weights,
-               (const void *)submission->weights.items, size) == 0) {
+        body.is_block_sum == submission->is_block_sum &&
+        (body.is_block_sum ||
+         memcmp((const void *)body.weights,
+                (const void *)submission->weights.items, size) == 0)) {
         return true;
     }
     if (body.count == length && submission->waiters != NULL) {
@@ -452,6 +463,7 @@ static bool submit(struct web *web, const struct http_request *request,
     memcpy(submission->weights.items, body.weights, size);
     submission->is_change = body.is_change;
     submission->is_packed = body.is_packed;
+    submission->is_block_sum = body.is_block_sum;
     set_notice(submission, find_ignored_field(&body, info), info->name);
     submission->is_open = true;
     return true;

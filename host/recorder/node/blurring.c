@@ -83,36 +83,48 @@ static enum blurring_mode choose_mode(const struct blurring *blurring) {
     const struct blurring_group *group = &blurring->group;
     struct privacy_terms terms;
     struct privacy_price own;
+    uint32_t honest = noise_honest(group->members);
 
     if (!noise_is_shared(&group->noise)) {
         if (blurring->training != NULL && blurring->is_masked &&
             blurring->own.epsilon > 0) {
             news("warning: `privacy` is set, but the roster adds no noise, so "
                  "the node submits no model updates; create a roster with "
-                 "`qres swarm roster DIR --epsilon %g`",
-                 fmin(blurring->own.epsilon, NOISE_EPSILON_MAX));
+                 "`qres swarm roster DIR --epsilon %g`%s",
+                 fmin(blurring->own.epsilon, NOISE_EPSILON_MAX),
+                 blurring->own.blocks != 0 ? " and this node's --privacy-blocks"
+                                           : "");
             return BLURRING_SUSPENDED;
         }
         return BLURRING_ALONE;
     }
     terms = noise_rules_terms(&group->noise, QRES_LAG_COUNT);
+    if (blurring->own.epsilon > 0 && blurring->own.blocks != terms.blocks) {
+        news("warning: the roster has %s and privacy-blocks %u, but this node "
+             "has privacy-blocks %u, where 0 means a budget per member; the "
+             "node submits no model updates until they match",
+             privacy_describe(&terms, honest).text, terms.blocks,
+             blurring->own.blocks);
+        return BLURRING_SUSPENDED;
+    }
     if (blurring->own.epsilon > 0 &&
         (privacy_price(&own, &blurring->own) != QRES_OK ||
          own.allowed < find_shared_price(blurring).allowed)) {
-        news("warning: the roster's privacy budget (epsilon %g, delta %g) "
-             "exceeds this node's (epsilon %g, delta %g), so the node submits "
+        news("warning: the roster's privacy budget (%s, delta %g) "
+             "exceeds this node's (%s, delta %g), so the node submits "
              "no model updates; relax `privacy` and `privacy-delta`, or create "
              "a stricter roster with `qres swarm roster --epsilon`",
-             terms.epsilon, terms.delta, blurring->own.epsilon,
+             privacy_describe(&terms, honest).text, terms.delta,
+             privacy_describe(&blurring->own, honest).text,
              blurring->own.delta);
         return BLURRING_SUSPENDED;
     }
-    news("the roster shares the noise: epsilon %g and delta %g cover %" PRIu32
+    news("the roster shares the noise: %s and delta %g cover %" PRIu32
          " sum%s, provided that every sum contains %" PRIu32 " honest nodes, "
          "which holds if at most %" PRIu32 " of the group's %" PRIu32
          " collude",
-         terms.epsilon, terms.delta, terms.releases,
-         terms.releases == 1 ? "" : "s", noise_honest(group->members),
+         privacy_describe(&terms, honest).text, terms.delta, terms.releases,
+         terms.releases == 1 ? "" : "s", honest,
          noise_colluders(group->members), group->members);
     return BLURRING_SHARED;
 }
@@ -120,6 +132,9 @@ static enum blurring_mode choose_mode(const struct blurring *blurring) {
 static bool read_budget(struct blurring *blurring) {
     const struct noise_rules *noise = &blurring->group.noise;
     struct privacy_budget budget = {.path = blurring->path};
+    uint32_t honest = blurring->mode == BLURRING_SHARED
+                          ? noise_honest(blurring->group.members)
+                          : 1;
     struct fault fault = {0};
     int result;
 
@@ -150,10 +165,18 @@ static bool read_budget(struct blurring *blurring) {
              "action is needed",
              blurring->path, budget.missing);
     }
+    if (blurring->budget.spent != 0 &&
+        blurring->budget.terms.blocks != budget.terms.blocks) {
+        news("privacy-blocks cannot change after a release; restore the "
+             "roster's previous value");
+        return false;
+    }
     if (budget.spent < blurring->budget.spent) { /* the file was removed */
         budget.spent = blurring->budget.spent;
         budget.made = blurring->budget.made;
+        budget.honest = blurring->budget.honest;
     }
+    budget.honest = budget.honest > honest ? budget.honest : honest;
     blurring->budget = budget;
     /* The previous process may have failed to sync the file. */
     blurring->is_durable = blurring->mode == BLURRING_ALONE &&
@@ -198,6 +221,23 @@ static bool check_length(const struct blurring *blurring) {
     return true;
 }
 
+static bool check_unit(const struct blurring *blurring) {
+    uint32_t blocks = blurring->mode == BLURRING_SHARED
+                          ? blurring->group.noise.blocks
+                          : blurring->own.blocks;
+    struct fault fault = {0};
+
+    if (privacy_blocks_check(blocks, blurring->training, &fault) != QRES_OK) {
+        news("%s", fault.reason);
+        return false;
+    }
+    return true;
+}
+
+static bool counts_blocks(const struct blurring *blurring) {
+    return blurring->is_on && blurring->budget.terms.blocks != 0;
+}
+
 static bool is_same(const struct blurring_group *left,
                     const struct blurring_group *right) {
     return noise_rules_equal(&left->noise, &right->noise) &&
@@ -227,10 +267,16 @@ bool blurring_apply(struct blurring *blurring,
         }
         return true;
     }
-    if (!check_length(blurring) || !read_budget(blurring)) {
+    if (!check_unit(blurring) || !check_length(blurring) ||
+        !read_budget(blurring)) {
         blurring->mode = BLURRING_SUSPENDED;
         blurring->is_on = blurring->own.epsilon > 0;
         return false;
+    }
+    if (counts_blocks(blurring) && blurring->mode != BLURRING_SUSPENDED) {
+        news("the privacy budget is %s; " PRIVACY_BLOCK_CAVEAT,
+             privacy_describe(&blurring->budget.terms, blurring->budget.honest)
+                 .text);
     }
     warn_if_useless(blurring);
     return true;
@@ -239,7 +285,11 @@ bool blurring_apply(struct blurring *blurring,
 bool blurring_suspend(struct blurring *blurring) {
     blurring->mode = BLURRING_SUSPENDED;
     blurring->is_on = blurring->own.epsilon > 0;
-    return !blurring->is_on || read_budget(blurring);
+    if (blurring->is_on && !read_budget(blurring)) {
+        return false;
+    }
+    blurring->budget.price.allowed = 0; /* the price of a sum is unknown */
+    return true;
 }
 
 /* ---- updates with the full noise ----------------------------------------- */
@@ -344,11 +394,20 @@ const int32_t *blurring_release(const struct blurring *blurring,
 
 /* ---- changes of a user's model ------------------------------------------- */
 
-const char *blurring_refusal(struct blurring *blurring) {
+const char *blurring_refusal(struct blurring *blurring, bool is_block_sum) {
     if (blurring->mode == BLURRING_SUSPENDED) {
         return "the node submits no updates, because the roster does not "
                "satisfy its `privacy` setting or its privacy state is "
                "unreadable; see the recorder's log";
+    }
+    if (is_block_sum != counts_blocks(blurring)) {
+        return is_block_sum
+                   ? "the submission requires a privacy budget per block, but "
+                     "this node has none; set `privacy` and `privacy-blocks`, "
+                     "and give any roster the same values"
+                   : "this node's privacy budget is per block, which does not "
+                     "protect ordinary training; submit the result of "
+                     "qres.class_sums, or remove `privacy-blocks`";
     }
     if (blurring->is_on && !blurring_can_spend(blurring)) {
         return blurring->mode == BLURRING_SHARED
@@ -402,11 +461,19 @@ void blurring_free(struct blurring *blurring) {
     free(blurring->path);
 }
 
+/* In the unit of the budget. */
+static double find_spent_epsilon(const struct privacy_budget *budget) {
+    return (double)qres_loss_epsilon(budget->spent, budget->price.odds) /
+           (double)QRES_LOSS_ONE;
+}
+
 double blurring_epsilon(const struct blurring *blurring) {
     const struct privacy_budget *budget = &blurring->budget;
 
-    return (double)qres_loss_epsilon(budget->spent, budget->price.odds) /
-           (double)QRES_LOSS_ONE;
+    return counts_blocks(blurring)
+               ? privacy_member_epsilon(budget->spent, budget->price.odds,
+                                        budget->terms.blocks, budget->honest)
+               : find_spent_epsilon(budget);
 }
 
 static bool is_publishing(const struct blurring *blurring) {
@@ -433,6 +500,19 @@ static void write_shared(const struct blurring *blurring, struct json *json) {
     json_close(json, '}');
 }
 
+static void write_block_budget(const struct privacy_budget *budget,
+                               struct json *json) {
+    if (budget->terms.blocks == 0) {
+        json_null(json, "block");
+        return;
+    }
+    json_open(json, "block", '{');
+    json_count(json, "blocks", budget->terms.blocks);
+    json_approximate(json, "epsilon", budget->terms.epsilon);
+    json_real(json, "spent_epsilon", find_spent_epsilon(budget), 6);
+    json_close(json, '}');
+}
+
 void blurring_write(const struct blurring *blurring, struct json *json,
                     const char *key) {
     const struct privacy_budget *budget = &blurring->budget;
@@ -442,7 +522,8 @@ void blurring_write(const struct blurring *blurring, struct json *json,
         return;
     }
     json_open(json, key, '{');
-    json_approximate(json, "epsilon", budget->terms.epsilon);
+    json_approximate(json, "epsilon",
+                     privacy_member_budget(&budget->terms, budget->honest));
     json_approximate(json, "delta", budget->terms.delta);
     json_real(json, "spent_epsilon", blurring_epsilon(blurring), 6);
     json_count(json, "releases", budget->made);
@@ -451,6 +532,7 @@ void blurring_write(const struct blurring *blurring, struct json *json,
     json_text(json, "warning",
               blurring->warning[0] != '\0' ? blurring->warning : NULL);
     write_shared(blurring, json);
+    write_block_budget(budget, json);
     json_close(json, '}');
 }
 

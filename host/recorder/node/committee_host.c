@@ -139,7 +139,8 @@ static void stop_sending(struct committee_host *committee) {
 }
 
 /* Returns why the node cannot protect a submission now, or NULL. */
-static const char *find_refusal(struct committee_host *committee) {
+static const char *find_refusal(struct committee_host *committee,
+                                bool is_block_sum) {
     struct node_host *host = committee->node;
 
     if (host->file.training.is_masked && !host->masked.is_on) {
@@ -149,7 +150,7 @@ static const char *find_refusal(struct committee_host *committee) {
         return "this node is expired or revoked, and keeps its privacy budget; "
                "`qres node status` shows the remedy";
     }
-    return blurring_refusal(&host->blurring);
+    return blurring_refusal(&host->blurring, is_block_sum);
 }
 
 /* Every submission takes exactly one of these three paths. */
@@ -176,7 +177,7 @@ static void route_change(struct committee_host *committee) {
 
 /* Weights refer to the newest model, and a retry may be included in it. */
 static void route_if_ready(struct committee_host *committee) {
-    const char *refusal = find_refusal(committee);
+    const char *refusal = find_refusal(committee, committee->is_block_sum);
     struct qres_committee_status status;
 
     qres_committee_get_status(core_of(committee), &status);
@@ -254,8 +255,11 @@ static void hash_request(const struct committee_host *committee,
     struct qres_blake3 hash;
 
     qres_blake3_init(&hash);
-    qres_blake3_push(&hash, submission->values,
-                     submission->count * sizeof *submission->values);
+    /* Whether two sums are equal depends on single blocks. */
+    if (!submission->is_block_sum) {
+        qres_blake3_push(&hash, submission->values,
+                         submission->count * sizeof *submission->values);
+    }
     qres_blake3_push(&hash, &is_change, 1);
     if (submission->parent != NULL &&
         !committee->node->file.training.is_masked) {
@@ -313,6 +317,7 @@ static void hold_submission(struct committee_host *committee,
     memcpy(committee->values, submission->values,
            submission->count * sizeof *submission->values);
     committee->is_change = submission->is_change;
+    committee->is_block_sum = submission->is_block_sum;
     committee->has_parent = submission->parent != NULL;
     if (committee->has_parent) {
         memcpy(committee->parent, submission->parent, sizeof committee->parent);
@@ -328,7 +333,7 @@ int committee_host_submit(struct committee_host *committee,
                           const struct model_submission *submission,
                           struct fault *fault) {
     const struct submission_record *record = &committee->store.record;
-    const char *refusal = find_refusal(committee);
+    const char *refusal = find_refusal(committee, submission->is_block_sum);
     uint8_t fingerprint[QRES_BLAKE3_SIZE];
     bool is_retry;
 

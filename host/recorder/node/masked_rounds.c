@@ -460,6 +460,14 @@ static bool make_places(struct masked_rounds *masked, uint16_t groups) {
     return true;
 }
 
+/* With a smaller clipping norm, one block would exceed the sensitivity. */
+static bool fits_blocks(const struct qres_training *training,
+                        const struct mask_rules *rules) {
+    uint64_t blocks = rules->noise.blocks;
+
+    return blocks == 0 || rules->clip == blocks << training->fraction_bits;
+}
+
 static bool fits_swarm(const struct masked_rounds *masked,
                        const struct mask_rules *rules) {
     if ((rules->proof_size == 0 && rules->share == 0) ||
@@ -468,7 +476,9 @@ static bool fits_swarm(const struct masked_rounds *masked,
     }
     return masked_has_committee(masked)
                ? rules->period_us == masked->policy->period_us &&
-                     rules->dimension == masked->training.policy->coefficients
+                     rules->dimension ==
+                         masked->training.policy->coefficients &&
+                     fits_blocks(masked->training.policy, rules)
                : rules->period_us != 0 && rules->dimension == QRES_LAG_COUNT;
 }
 
@@ -647,6 +657,18 @@ static void take_terms(struct masked_rounds *masked,
     }
 }
 
+/* The node records, and reports its budget under the roster's terms. */
+static bool open_suspended(struct masked_rounds *masked) {
+    struct fault fault = {0};
+
+    memset(&masked->memory, 0, sizeof masked->memory);
+    if (read_roster(masked, &fault) && masked_apply_roster(masked)) {
+        masked->blurring->mode = BLURRING_SUSPENDED;
+        return true;
+    }
+    return blurring_suspend(masked->blurring);
+}
+
 bool masked_open(struct masked_rounds *masked,
                  const struct masked_terms *terms) {
     struct fault fault = {0};
@@ -671,8 +693,7 @@ bool masked_open(struct masked_rounds *masked,
         QRES_OK) {
         news("%s: %s; the node publishes no model updates", masked->memory_path,
              fault.reason);
-        /* It records, but neither publishes nor spends its budget. */
-        return blurring_suspend(masked->blurring);
+        return open_suspended(masked);
     }
     if (!read_roster(masked, &fault)) {
         news("masked: %s: %s; run `qres swarm roster` to list the "

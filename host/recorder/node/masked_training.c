@@ -45,16 +45,20 @@ void masked_submit(struct masked_rounds *masked, const int32_t *change,
                    const double *submitted, bool expects_noise) {
     struct masked_training *training = &masked->training;
     size_t size = training->policy->coefficients * sizeof *change;
+    bool is_block_sum = training->committee->is_block_sum;
     uint8_t hash[MASK_HASH_SIZE];
 
     QRES_ASSERT(size <= sizeof training->change);
     memcpy(training->parent, training->committee->parent, MASK_HASH_SIZE);
-    hash_submission(submitted, training->policy->coefficients, hash);
+    /* Whether two sums are equal depends on single blocks. */
+    hash_submission(submitted,
+                    is_block_sum ? 0 : training->policy->coefficients, hash);
     if (!training->has_change ||
         memcmp(training->hash, hash, sizeof hash) != 0) {
         memcpy(training->change, change, size);
         memcpy(training->hash, hash, sizeof hash);
         training->expects_noise = expects_noise;
+        training->is_block_sum = is_block_sum;
         training->has_change = true;
         training->is_in_round = false;
         masked_wake(masked);
@@ -81,7 +85,8 @@ static void fail_change(struct masked_training *training, const char *code,
 /* Notifies the client if no further round can use its change. */
 static void discard_if_unusable(struct masked_rounds *masked) {
     struct masked_training *training = &masked->training;
-    const char *refusal = blurring_refusal(masked->blurring);
+    const char *refusal =
+        blurring_refusal(masked->blurring, training->is_block_sum);
     bool has_noise = masked_shares_noise(masked);
 
     if (refusal != NULL) {

@@ -116,7 +116,7 @@ void blurring_tend(struct blurring *blurring, uint64_t now_us);
 const int32_t *blurring_release(const struct blurring *blurring,
                                 uint64_t now_us);
 /* Explains why the node accepts no change from its client, or returns NULL. */
-const char *blurring_refusal(struct blurring *blurring);
+const char *blurring_refusal(struct blurring *blurring, bool is_block_sum);
 /*
  * Clips a change of K values, adds the full noise and charges the budget. Calls
  * on_change() once the charge is durable. A failure is logged, and nothing is
@@ -127,7 +127,7 @@ bool blurring_submit(struct blurring *blurring, const int32_t *change);
 void blurring_end(struct blurring *blurring);
 void blurring_free(struct blurring *blurring);
 
-/* The epsilon of all that was said. */
+/* The epsilon per member of all releases so far. */
 double blurring_epsilon(const struct blurring *blurring);
 /* A JSON object, or null. */
 void blurring_write(const struct blurring *blurring, struct json *json,
@@ -227,6 +227,7 @@ struct committee_host {
     bool is_supervised; /* see TRAINER_SUPERVISED */
     bool is_retry;      /* after a restart or a withdrawal */
     bool has_parent;    /* the client named it */
+    bool is_block_sum;  /* as the client declared */
     bool expects_noise; /* the roster had noise when it was accepted */
     bool is_change;     /* false: `values` are weights */
     bool has_joined;
@@ -406,6 +407,7 @@ struct masked_training {
     bool has_change;
     bool is_in_round;   /* the current round's update was drawn from `change` */
     bool has_joined;    /* the current round has an update */
+    bool is_block_sum;  /* as the client declared of `change` */
     bool expects_noise; /* `change` must not enter a sum without noise */
     unsigned charges;   /* to the budget since an update last entered a sum */
     uint8_t hash[MASK_HASH_SIZE]; /* of the values that the client submitted */

@@ -243,6 +243,7 @@ inherit_noise(const struct roster_census *census,
         const struct privacy_terms old = noise_rules_terms(before, 0);
 
         terms.epsilon = terms.epsilon > 0 ? terms.epsilon : old.epsilon;
+        terms.blocks = terms.blocks != 0 ? terms.blocks : old.blocks;
         terms.delta = terms.delta > 0 ? terms.delta : old.delta;
         terms.bound = terms.bound > 0 ? terms.bound : old.bound;
         terms.releases = terms.releases != 0 ? terms.releases : old.releases;
@@ -255,7 +256,7 @@ inherit_noise(const struct roster_census *census,
         terms.standing_s = census->policy.period_us / 1000000;
         terms.bound = founding->noise.bound;
         /* A bound that suits exact sums does not suit noised ones. */
-        if (!(terms.bound > 0) &&
+        if (!(terms.bound > 0) && terms.blocks == 0 &&
             noise_is_shared(before) == (terms.epsilon > 0)) {
             terms.bound = ldexp(census->before.roster.rules.clip,
                                 -census->training.fraction_bits);
@@ -309,6 +310,31 @@ static int add_noise(const struct roster_census *census,
     }
     rules->bound = norm * norm;
     return QRES_OK;
+}
+
+/* An epsilon never changes its unit by inheritance. */
+static int check_blocks(const struct roster_census *census,
+                        const struct roster_founding *founding, uint32_t blocks,
+                        struct fault *fault) {
+    const struct privacy_terms *given = &founding->noise;
+
+    if (blocks == 0) {
+        return QRES_OK;
+    }
+    if (given->blocks == 0 && given->epsilon > 0) {
+        return fault_set(fault, QRES_E_RANGE,
+                         "this swarm's epsilon is per block; give "
+                         "--privacy-blocks %u with --epsilon",
+                         blocks);
+    }
+    if (given->bound > 0) {
+        return fault_set(
+            fault, QRES_E_RANGE,
+            "this swarm clips sums to its --privacy-blocks, %u; omit --bound",
+            blocks);
+    }
+    return privacy_blocks_check(
+        blocks, census->training.is_masked ? &census->training : NULL, fault);
 }
 
 static int check_training(const struct roster_census *census,
@@ -380,10 +406,12 @@ static int add_lanes(const struct roster_census *census,
     rules->bound = CHANGE_LANES_NORM * CHANGE_LANES_NORM;
     if (terms->epsilon > 0 &&
         change_lanes_rules(&rules->noise, terms, summary->least) != QRES_OK) {
-        return fault_set(fault, QRES_E_RANGE,
-                         "the noise for epsilon %g and %u sums is out of "
-                         "range; raise --epsilon or lower --releases",
-                         terms->epsilon, terms->releases);
+        return fault_set(
+            fault, QRES_E_RANGE,
+            "the noise for %s and %u sums is out of "
+            "range; raise --epsilon or lower --releases",
+            privacy_describe(terms, privacy_fleet_honest(&summary->fleet)).text,
+            terms->releases);
     }
     return QRES_OK;
 }
@@ -414,6 +442,7 @@ static int make(struct roster_census *census,
                          "file for each node, and revoked nodes do not count",
                          census->count);
     }
+    RETURN_IF_ERROR(check_blocks(census, founding, terms.blocks, fault));
     summary->binds_parent = (policy->reserved & QRES_POLICY_TRANSITIONS) != 0;
     summary->members = census->count;
     summary->groups = (uint16_t)((census->count + rules.most - 1) / rules.most);

@@ -31,7 +31,8 @@ static bool is_noise_valid(const struct mask_rules *rules) {
     return !noise_is_shared(&rules->noise) ||
            (noise_rules_are_valid(&rules->noise) && rules->period_us != 0 &&
             (mask_sums_changes(rules) ||
-             rules->dimension <= NOISE_DIMENSION_MAX));
+             (rules->dimension <= NOISE_DIMENSION_MAX &&
+              rules->noise.blocks == 0)));
 }
 
 /* Whether all messages fit, including a proof on demand. */
@@ -67,12 +68,13 @@ static size_t tail_size(unsigned version) {
     return (version >= 2 ? (size_t)MASK_ROSTER_TIME : 0) +
            (version >= 3 ? (size_t)MASK_ROSTER_SHARE : 0) +
            (version >= 4 ? (size_t)NOISE_RULES_SIZE : 0) +
-           (version >= 5 ? (size_t)MASK_ROSTER_CHANGE : 0);
+           (version >= 5 ? (size_t)MASK_ROSTER_CHANGE : 0) +
+           (version >= 6 ? (size_t)MASK_ROSTER_BLOCKS : 0);
 }
 
 static unsigned find_version(const struct mask_rules *rules) {
     if (mask_sums_changes(rules)) {
-        return 5;
+        return rules->noise.blocks != 0 ? 6 : 5;
     }
     if (noise_is_shared(&rules->noise)) {
         return 4;
@@ -150,6 +152,9 @@ int mask_roster_write(const struct mask_draft *draft, const uint8_t random[32],
         qres_store16(tail + tail_size(4), draft->rules.dimension);
         qres_store32(tail + tail_size(4) + 2, draft->rules.clip);
     }
+    if (version >= 6) {
+        qres_store32(tail + tail_size(5), draft->rules.noise.blocks);
+    }
     name_roster(out, size, signed_bytes);
     authority->sign(authority->context, signed_bytes, sizeof signed_bytes,
                     out + size - QRES_SIGNATURE_SIZE);
@@ -205,6 +210,13 @@ static void read_tail(struct mask_rules *rules, unsigned version,
         rules->dimension = qres_load16(tail + tail_size(4));
         rules->clip = qres_load32(tail + tail_size(4) + 2);
     }
+    if (version >= 6) {
+        rules->noise.blocks = qres_load32(tail + tail_size(5));
+    }
+    if (rules->noise.blocks != 0) {
+        rules->noise.sensitivity = change_lanes_sensitivity(
+            rules->noise.bound, rules->dimension, rules->noise.blocks);
+    }
 }
 
 int mask_roster_read(struct mask_roster *roster,
@@ -220,7 +232,7 @@ int mask_roster_read(struct mask_roster *roster,
         return QRES_E_DATA;
     }
     version = qres_load16(bytes + 4);
-    if (version < 1 || version > 5) {
+    if (version < 1 || version > 6) {
         return QRES_E_VERSION;
     }
     own.binds_parent = (policy->reserved & QRES_POLICY_TRANSITIONS) != 0;

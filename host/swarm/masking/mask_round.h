@@ -68,9 +68,10 @@ void mask_hash(const char *purpose, const struct qres_part *parts, size_t count,
 #define MASK_ROSTER_TIME   8 /* more bytes where it says when rounds are, */
 #define MASK_ROSTER_SHARE  2 /* and how many updates are proved on demand */
 #define MASK_ROSTER_CHANGE 6 /* version 5: d and the clipping norm */
+#define MASK_ROSTER_BLOCKS 4 /* version 6: N */
 #define MASK_ROSTER_TAIL_MAX                                                   \
     (MASK_ROSTER_TIME + MASK_ROSTER_SHARE + NOISE_RULES_SIZE +                 \
-     MASK_ROSTER_CHANGE)
+     MASK_ROSTER_CHANGE + MASK_ROSTER_BLOCKS)
 #define MASK_ROSTER_SIZE(members)                                              \
     (MASK_ROSTER_HEAD + MASK_ROSTER_ENTRY * (size_t)(members) +                \
      QRES_SIGNATURE_SIZE)

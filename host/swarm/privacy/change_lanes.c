@@ -5,9 +5,20 @@
  */
 #include "swarm_privacy_private.h"
 
+#include <math.h>
+
 enum { TAIL_EXPONENT = 72 }; /* the noise exceeds its room once in e^72 */
 
 /* ---- parameters ---------------------------------------------------------- */
+
+/* 1/512 covers the rounding before the lanes, and the root that of the lanes. */
+uint32_t change_lanes_sensitivity(uint32_t bound, uint32_t count,
+                                  uint32_t blocks) {
+    uint64_t divisor = UINT64_C(512) * blocks;
+
+    return (uint32_t)((UINT64_C(513) * bound + divisor - 1) / divisor) +
+           qres_square_root64(count) + 1;
+}
 
 struct change_lanes change_lanes_of(const struct noise_rules *rules,
                                     uint32_t clip, uint32_t count,
@@ -20,6 +31,7 @@ struct change_lanes change_lanes_of(const struct noise_rules *rules,
     if (noise_is_shared(rules)) {
         lanes.variance = noise_share_variance(rules, noise_honest(group_size));
         lanes.bound = rules->bound;
+        lanes.has_blocks = rules->blocks != 0;
     }
     return lanes;
 }
@@ -30,6 +42,7 @@ struct change_lanes change_lanes_alone(const struct privacy_price *price,
                                  .clip = clip,
                                  .bound = price->release.bound,
                                  .norm = UINT32_MAX,
+                                 .has_blocks = price->has_blocks,
                                  .count = count};
 }
 
@@ -37,15 +50,28 @@ struct change_lanes change_lanes_alone(const struct privacy_price *price,
  * The squared norm of K subgaussian values exceeds u (K + 2 sqrt(K t) + 2 t)
  * with a probability of at most e^-t.
  */
+static uint64_t find_tail(uint64_t count) {
+    uint64_t root = qres_square_root64(count * TAIL_EXPONENT) + UINT64_C(1);
+
+    return count + 2 * root + 2 * TAIL_EXPONENT;
+}
+
 bool change_lanes_fit(const struct change_lanes *lanes) {
     uint64_t count = lanes->count;
-    uint64_t root = qres_square_root64(count * TAIL_EXPONENT) + UINT64_C(1);
     uint64_t room = lanes->norm - lanes->bound;
 
     return count != 0 && count <= CHANGE_LANES_MAX && lanes->clip != 0 &&
            lanes->bound != 0 && lanes->bound <= lanes->norm &&
-           lanes->variance <=
-               room * room / (count + 2 * root + 2 * TAIL_EXPONENT);
+           lanes->variance <= room * room / find_tail(count);
+}
+
+/* Solves C + room S = B for the lanes per block, C / N. */
+double change_lanes_overhead(const struct privacy_terms *terms, double share) {
+    double room = share * sqrt((double)find_tail(terms->dimension));
+    double rounding = qres_square_root64(terms->dimension) + 1;
+    double spare = fmax(1, CHANGE_LANES_NORM - room * rounding);
+
+    return 1 + rounding * (terms->blocks + room) / spare;
 }
 
 int change_lanes_rules(struct noise_rules *rules,
@@ -118,18 +144,48 @@ static uint64_t find_divisor(const struct change_lanes *lanes,
     return below + 1;
 }
 
+static void scale_change(const struct change_lanes *lanes,
+                         const int32_t *change, int32_t *update) {
+    uint64_t divisor = find_divisor(lanes, change);
+
+    for (uint32_t i = 0; i < lanes->count; i++) {
+        update[i] = scale_value(change[i], lanes->bound, divisor);
+    }
+}
+
+/*
+ * find_divisor() depends on the rounding, so it can move two close changes
+ * apart. The projection onto a fixed ball cannot. The radius leaves room for
+ * rounding, so the result is within C and is not clipped again.
+ */
+static void project_change(const struct change_lanes *lanes,
+                           const int32_t *change, int32_t *update) {
+    double radius = fmax(0, lanes->bound - (sqrt(lanes->count) + 1) / 2);
+    double squares = 0;
+    double factor;
+
+    for (uint32_t i = 0; i < lanes->count; i++) {
+        squares += (double)change[i] * change[i];
+    }
+    factor = fmin((double)lanes->bound / lanes->clip,
+                  radius / fmax(1, sqrt(squares)));
+    for (uint32_t i = 0; i < lanes->count; i++) {
+        update[i] = (int32_t)lround(change[i] * factor);
+    }
+}
+
 int change_lanes_draw(const struct change_lanes *lanes, const int32_t *change,
                       int32_t *update, const struct qres_random *random) {
     static const int32_t origin[CHANGE_LANES_MAX] = {0};
     const struct qres_release release = {.variance = lanes->variance,
                                          .bound = lanes->bound};
-    uint64_t divisor;
     int result = QRES_OK;
 
     QRES_ASSERT(lanes->count <= CHANGE_LANES_MAX && lanes->clip != 0);
-    divisor = find_divisor(lanes, change);
-    for (uint32_t i = 0; i < lanes->count; i++) {
-        update[i] = scale_value(change[i], lanes->bound, divisor);
+    if (lanes->has_blocks) {
+        project_change(lanes, change, update);
+    } else {
+        scale_change(lanes, change, update);
     }
     if (lanes->variance != 0) {
         result =

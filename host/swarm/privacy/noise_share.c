@@ -23,12 +23,17 @@ static uint64_t find_allowed(const struct noise_rules *rules) {
                              rules->odds + UINT64_C(1));
 }
 
+static uint32_t find_sensitivity(const struct noise_rules *rules) {
+    return rules->blocks != 0 ? rules->sensitivity : rules->bound;
+}
+
 static bool is_within_limits(const struct noise_rules *rules) {
     return rules->epsilon != 0 &&
            rules->epsilon <= NOISE_EPSILON_MAX * NOISE_EPSILON_ONE &&
            rules->odds >= 2 && rules->odds <= NOISE_ODDS_MAX &&
            rules->releases != 0 && rules->releases <= NOISE_RELEASES_MAX &&
-           rules->bound != 0 && rules->lifetime_s != 0;
+           rules->bound != 0 && rules->lifetime_s != 0 &&
+           rules->blocks <= PRIVACY_BLOCKS_MAX;
 }
 
 bool noise_rules_are_valid(const struct noise_rules *rules) {
@@ -55,12 +60,18 @@ int noise_rules_make(struct noise_rules *rules,
         .epsilon = narrow(terms->epsilon * NOISE_EPSILON_ONE + 1e-6),
         .odds = narrow(ceil(1 / terms->delta - 1e-6)),
         .releases = terms->releases,
+        .blocks = terms->blocks,
         .bound = narrow(terms->bound * QRES_Q16_ONE),
         .lifetime_s = narrow((double)terms->standing_s)};
     uint64_t loss =
         is_within_limits(&made) ? find_allowed(&made) / made.releases : 0;
 
-    made.variance = loss == 0 ? 0 : qres_loss_variance(made.bound, loss);
+    if (made.blocks != 0) {
+        made.sensitivity =
+            change_lanes_sensitivity(made.bound, terms->dimension, made.blocks);
+    }
+    made.variance =
+        loss == 0 ? 0 : qres_loss_variance(find_sensitivity(&made), loss);
     if (!noise_rules_are_valid(&made)) {
         return QRES_E_RANGE;
     }
@@ -93,26 +104,32 @@ bool noise_rules_equal(const struct noise_rules *left,
 
     noise_rules_store(left, bytes[0]);
     noise_rules_store(right, bytes[1]);
-    return memcmp(bytes[0], bytes[1], NOISE_RULES_SIZE) == 0;
+    return memcmp(bytes[0], bytes[1], NOISE_RULES_SIZE) == 0 &&
+           left->blocks == right->blocks;
 }
 
 struct privacy_terms noise_rules_terms(const struct noise_rules *rules,
                                        uint32_t dimension) {
-    return (struct privacy_terms){.epsilon = (double)rules->epsilon /
-                                             NOISE_EPSILON_ONE,
-                                  .delta = 1.0 / rules->odds,
-                                  .bound = (double)rules->bound / QRES_Q16_ONE,
-                                  .releases = rules->releases,
-                                  .dimension = dimension,
-                                  .standing_s = rules->lifetime_s};
+    return (struct privacy_terms){
+        .epsilon = (double)rules->epsilon / NOISE_EPSILON_ONE,
+        .delta = 1.0 / rules->odds,
+        .bound = rules->blocks != 0 ? rules->blocks
+                                    : (double)rules->bound / QRES_Q16_ONE,
+        .blocks = rules->blocks,
+        .releases = rules->releases,
+        .dimension = dimension,
+        .standing_s = rules->lifetime_s};
 }
 
 struct privacy_price noise_rules_price(const struct noise_rules *rules) {
     struct privacy_price price = {
         .odds = rules->odds + UINT64_C(1),
+        .has_blocks = rules->blocks != 0,
         .release = {.variance = rules->variance, .bound = rules->bound}};
+    const struct qres_release charged = {.variance = rules->variance,
+                                         .bound = find_sensitivity(rules)};
 
-    price.loss = qres_loss_release(&price.release);
+    price.loss = qres_loss_release(&charged);
     price.allowed = price.loss * rules->releases;
     return price;
 }

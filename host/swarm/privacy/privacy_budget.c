@@ -18,13 +18,18 @@
 
 enum {
     HEAD = 56,
-    FILE_MAX = HEAD + 4 * QRES_DIMENSION_MAX + 4,
+    BLOCKS_SIZE = 8, /* N and h, in version 2 */
+    FILE_MAX = HEAD + 4 * QRES_DIMENSION_MAX + BLOCKS_SIZE + 4,
     SLACK_S = 120 /* between the time in a file and when it got its name */
 };
 
 /* ---- terms -------------------------------------------------------------- */
 
 void privacy_terms_complete(struct privacy_terms *terms) {
+    if (terms->blocks != 0) {
+        terms->bound = terms->blocks;
+        terms->releases = terms->releases != 0 ? terms->releases : 1;
+    }
     terms->delta = terms->delta > 0 ? terms->delta : 1e-6;
     terms->bound = terms->bound > 0 ? terms->bound : 0.25;
     terms->releases = terms->releases != 0 ? terms->releases : 4;
@@ -36,6 +41,7 @@ int privacy_price(struct privacy_price *price,
                   const struct privacy_terms *terms) {
     double bound = floor(terms->bound * QRES_Q16_ONE);
     double odds = ceil(1 / terms->delta);
+    struct qres_release charged = {0};
 
     if (!(terms->epsilon > 0 && terms->epsilon <= 1000) ||
         !(odds >= 2 && odds < 9e18) || !(bound >= 1 && bound <= UINT32_MAX) ||
@@ -44,29 +50,37 @@ int privacy_price(struct privacy_price *price,
         return QRES_E_RANGE;
     }
     *price = (struct privacy_price){.odds = (uint64_t)odds,
+                                    .has_blocks = terms->blocks != 0,
                                     .release.bound = (uint32_t)bound};
     price->allowed = qres_loss_allowed(
         (uint64_t)(terms->epsilon * (double)QRES_LOSS_ONE), price->odds);
+    charged.bound =
+        price->has_blocks
+            ? change_lanes_sensitivity(price->release.bound, CHANGE_LANES_MAX,
+                                       terms->blocks)
+            : price->release.bound;
     if (price->allowed / terms->releases != 0) {
-        price->release.variance = qres_loss_variance(
-            price->release.bound, price->allowed / terms->releases);
+        charged.variance =
+            qres_loss_variance(charged.bound, price->allowed / terms->releases);
     }
-    if (price->release.variance == 0) {
+    if (charged.variance == 0) {
         return QRES_E_RANGE;
     }
-    price->loss = qres_loss_release(&price->release);
+    price->release.variance = charged.variance;
+    price->loss = qres_loss_release(&charged);
     return QRES_OK;
 }
 
 /* ---- the file ----------------------------------------------------------- */
 
-static const uint8_t magic[4] = {'Q', 'R', 'B', '1'};
+static const uint8_t magic[3] = {'Q', 'R', 'B'};
 
 static uint32_t pack(const struct privacy_budget *budget,
                      uint8_t out[FILE_MAX]) {
     uint32_t size = HEAD + 4 * budget->terms.dimension;
 
     memcpy(out, magic, sizeof magic);
+    out[3] = budget->terms.blocks != 0 ? '2' : '1';
     qres_store32(out + 4, budget->terms.dimension);
     memcpy(out + 8, budget->member, 16);
     qres_store64(out + 24, budget->spent);
@@ -76,20 +90,30 @@ static uint32_t pack(const struct privacy_budget *budget,
     for (uint32_t i = 0; i < budget->terms.dimension; i++) {
         qres_store32(out + HEAD + 4 * i, (uint32_t)budget->said[i]);
     }
+    if (budget->terms.blocks != 0) {
+        qres_store32(out + size, budget->terms.blocks);
+        qres_store32(out + size + 4, budget->honest);
+        size += BLOCKS_SIZE;
+    }
     qres_store32(out + size, qres_crc32c(0, out, size));
     return size + 4;
 }
 
-static int unpack(struct privacy_budget *budget, const uint8_t *in,
-                  size_t size) {
-    uint32_t body = HEAD + 4 * budget->terms.dimension;
+static int unpack(struct privacy_budget *budget, const uint8_t *in, size_t size,
+                  uint32_t *blocks) {
+    bool has_blocks = size > HEAD && in[3] == '2';
+    uint32_t tail = HEAD + 4 * budget->terms.dimension;
+    uint32_t body = has_blocks ? tail + BLOCKS_SIZE : tail;
 
     if (size != body + 4 || memcmp(in, magic, sizeof magic) != 0 ||
+        (!has_blocks && in[3] != '1') ||
         qres_load32(in + body) != qres_crc32c(0, in, body) ||
         qres_load32(in + 4) != budget->terms.dimension ||
         memcmp(in + 8, budget->member, 16) != 0) {
         return QRES_E_DATA;
     }
+    *blocks = has_blocks ? qres_load32(in + tail) : 0;
+    budget->honest = has_blocks ? qres_load32(in + tail + 4) : 0;
     budget->spent = qres_load64(in + 24);
     budget->made = qres_load64(in + 32);
     budget->made_us = qres_load64(in + 40);
@@ -143,12 +167,28 @@ int privacy_budget_open(struct privacy_budget *budget, const char *path,
     return privacy_budget_read(budget, speed, fault);
 }
 
+/* Losses in different units cannot be added. */
+static int refuse_unit(uint32_t blocks, struct fault *fault) {
+    if (blocks == 0) {
+        return fault_set(fault, QRES_E_STATE,
+                         "this node has spent its privacy budget per member, "
+                         "and cannot continue per block; remove privacy-blocks "
+                         "from its settings and any roster");
+    }
+    return fault_set(
+        fault, QRES_E_STATE,
+        "this node has spent its privacy budget with privacy-blocks %u, which "
+        "cannot change; restore that value in its settings and any roster",
+        blocks);
+}
+
 int privacy_budget_read(struct privacy_budget *budget, uint32_t speed,
                         struct fault *fault) {
     uint8_t bytes[FILE_MAX + 1];
     struct input input;
     struct stat status;
     size_t size = 0;
+    uint32_t blocks;
     int result;
 
     if (stat(budget->path, &status) != 0 && errno == ENOENT) {
@@ -163,13 +203,16 @@ int privacy_budget_read(struct privacy_budget *budget, uint32_t speed,
     if (result != QRES_OK) {
         return result;
     }
-    result = unpack(budget, bytes, size);
+    result = unpack(budget, bytes, size, &blocks);
     if (result != QRES_OK) {
         return fault_set(
             fault, result,
             "the privacy budget file is corrupt or belongs to another node, so "
             "the spent budget is unknown; restore this node's file from a "
             "backup (deleting it lets the node exceed its budget)");
+    }
+    if (blocks != budget->terms.blocks) {
+        return refuse_unit(blocks, fault);
     }
     charge_missing(budget, (int64_t)qres_load64(bytes + 48),
                    (int64_t)status.st_ctime, speed);

@@ -3,7 +3,7 @@
  *
  * Module: swarm/privacy. Spec: spec/privacy.md 6.
  */
-#include "swarm_privacy.h"
+#include "swarm_privacy_private.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -80,6 +80,16 @@ static void find_groups(const struct privacy_fleet *fleet,
     plan->honest = is_shared(fleet) ? noise_honest(plan->members) : 1;
 }
 
+uint32_t privacy_fleet_honest(const struct privacy_fleet *fleet) {
+    struct privacy_plan plan;
+
+    find_groups(fleet, &plan);
+    return is_shared(fleet)
+               ? noise_honest(plan.members +
+                              (plan.members * plan.groups < fleet->nodes))
+               : 1;
+}
+
 /* The committee weights each group by its size, so it averages all updates. */
 static void find_training_noise(const struct privacy_fleet *fleet,
                                 struct privacy_plan *plan) {
@@ -108,6 +118,10 @@ static int find_noise(const struct privacy_fleet *fleet,
     }
     find_groups(fleet, plan);
     plan->deviation = sqrt((double)price.release.variance) / QRES_Q16_ONE;
+    if (fleet->terms.blocks != 0 && is_shared(fleet)) {
+        plan->deviation *= change_lanes_overhead(
+            &fleet->terms, plan->deviation / sqrt(plan->honest));
+    }
     plan->share = plan->deviation / sqrt(plan->honest);
     /* A share is not clipped, but the mean of its group is. */
     plan->length = plan->share * sqrt((double)fleet->terms.dimension /
@@ -145,6 +159,10 @@ void privacy_complete_training(struct privacy_fleet *fleet) {
     bool chooses_bound = is_shared(fleet) && !(terms->bound > 0);
     struct privacy_plan plan;
 
+    if (terms->blocks != 0) {
+        privacy_terms_complete(terms);
+        return;
+    }
     if (is_shared(fleet) && terms->releases == 0) {
         terms->releases = TRAINING_STEPS;
     }
@@ -234,8 +252,13 @@ int privacy_plan(struct privacy_plan *plan, const struct privacy_fleet *fleet) {
         return QRES_E_RANGE;
     }
     loss = price.loss * fleet->terms.releases; /* at most what is allowed */
+    plan->epsilon_replaced = privacy_member_epsilon(4 * loss, price.odds, 1, 1);
     plan->epsilon_between =
-        (double)qres_loss_epsilon(4 * loss, price.odds) / (double)QRES_LOSS_ONE;
+        price.has_blocks
+            ? privacy_member_epsilon(4 * loss, price.odds, fleet->terms.blocks,
+                                     privacy_fleet_honest(fleet))
+            : (double)qres_loss_epsilon(4 * loss, price.odds) /
+                  (double)QRES_LOSS_ONE;
     plan->releases_most = fleet->is_training ? 0 : find_releases(*fleet);
     plan->nodes_least =
         fleet->is_training ? find_training_nodes(*fleet) : find_nodes(*fleet);
@@ -327,6 +350,21 @@ static void format_training_warning(const struct privacy_fleet *fleet,
         fleet->nodes, fleet->terms.dimension, fleet->terms.epsilon);
 }
 
+static void format_block_warning(const struct privacy_fleet *fleet,
+                                 char text[PRIVACY_TEXT_SIZE]) {
+    const struct privacy_terms *terms = &fleet->terms;
+
+    (void)snprintf(
+        text, PRIVACY_TEXT_SIZE,
+        "with %u nodes and %s, the noise outweighs sums of %u blocks; collect "
+        "more blocks and raise privacy-blocks, or see `qres privacy plan "
+        "--nodes %u --coefficients %u --epsilon %g --privacy-blocks %u "
+        "--rounds %u%s`",
+        fleet->nodes, privacy_describe(terms, privacy_fleet_honest(fleet)).text,
+        terms->blocks, fleet->nodes, terms->dimension, terms->epsilon,
+        terms->blocks, terms->releases, is_shared(fleet) ? " --masked" : "");
+}
+
 void privacy_format_warning(const struct privacy_fleet *fleet,
                             char text[PRIVACY_TEXT_SIZE]) {
     double harm = find_harm(fleet);
@@ -338,6 +376,10 @@ void privacy_format_warning(const struct privacy_fleet *fleet,
 
     text[0] = '\0';
     if (harm <= PRIVACY_GAIN) {
+        return;
+    }
+    if (fleet->terms.blocks != 0) {
+        format_block_warning(fleet, text);
         return;
     }
     if (fleet->is_training) {

@@ -12,6 +12,7 @@
 #include "qres/privacy.h"
 
 struct fault;
+struct qres_training;
 
 /* ==== Privacy budget (privacy_budget.c) =================================== */
 
@@ -32,6 +33,8 @@ struct privacy_terms {
     uint32_t releases;   /* that share the loss evenly, 1 or more */
     uint32_t dimension;  /* d */
     uint64_t standing_s; /* for how long a release is said, 1 or more */
+    /* N: if not 0, epsilon and all losses are per block, and `bound` is N. */
+    uint32_t blocks;
 };
 
 /* Fills in the defaults, except for epsilon and the dimension. */
@@ -43,6 +46,7 @@ struct privacy_price {
     uint64_t loss;    /* of one */
     uint64_t odds;    /* delta is 1 in these */
     struct qres_release release;
+    bool has_blocks; /* the losses are per block */
 };
 
 /* QRES_E_RANGE: so much noise, or so little, is none that can be made. */
@@ -58,6 +62,7 @@ struct privacy_budget {
     uint64_t made;    /* releases */
     uint64_t made_us; /* the last one, by the node's clock; 0: it was a share */
     uint64_t missing; /* releases that a file from a backup had forgotten */
+    uint32_t honest;  /* with blocks: the greatest h of its releases, or 0 */
     int32_t said[QRES_DIMENSION_MAX]; /* the last one */
 };
 
@@ -68,7 +73,7 @@ struct privacy_budget {
  *   speed  in  of the node's clock, mostly 1
  *
  * Returns 0, or QRES_E_RANGE (the terms), QRES_E_DATA (damaged, or of another
- * member), QRES_E_IO. After an error the member may only listen.
+ * member), QRES_E_STATE (spent with other terms->blocks), QRES_E_IO. After an error the member may only listen.
  */
 QRES_MUST_CHECK int privacy_budget_open(struct privacy_budget *budget,
                                         const char *path,
@@ -113,6 +118,39 @@ QRES_MUST_CHECK int privacy_budget_charge(struct privacy_budget *budget,
 /* The system's source: fails rather than waits or repeats. */
 int privacy_random(void *context, uint8_t *out, size_t size);
 
+/* ==== Block privacy (privacy_blocks.c) ==================================== */
+
+/*
+ * A budget that protects one block of time instead of a member. The client
+ * declares that a block moves its submission by a norm of at most 1. Spec:
+ * spec/privacy.md 9.
+ */
+
+#define PRIVACY_BLOCKS_MAX 1000
+#define PRIVACY_BLOCK_CAVEAT                                                   \
+    "the epsilon per block hides a moment, not a person, and depends on "      \
+    "qres.class_sums: the recorder cannot check what one block contributes"
+
+/* Returns 0, or QRES_E_RANGE if the proof does not cover such a swarm. `training` is NULL outside a committee swarm. */
+QRES_MUST_CHECK int privacy_blocks_check(uint32_t blocks,
+                                         const struct qres_training *training,
+                                         struct fault *fault);
+
+/* The epsilon per member for a loss per block. `honest` is h, or 1 without masks. */
+double privacy_member_epsilon(uint64_t loss, uint64_t odds, uint32_t blocks,
+                              uint32_t honest);
+/* The epsilon per member of a whole budget, with or without blocks. */
+double privacy_member_budget(const struct privacy_terms *terms,
+                             uint32_t honest);
+
+struct privacy_phrase {
+    char text[64];
+};
+
+/* "epsilon 8", or "epsilon 1 per block (121 per member)". */
+struct privacy_phrase privacy_describe(const struct privacy_terms *terms,
+                                       uint32_t honest);
+
 /* ==== Noise share (noise_share.c) ========================================= */
 
 /*
@@ -141,6 +179,9 @@ struct noise_rules {
     uint32_t releases;   /* number of sums per member */
     uint32_t bound;      /* C, Q16.16 */
     uint32_t lifetime_s; /* a member enters one sum per period of this length */
+    /* Only in a roster of version 6, and not part of NOISE_RULES_SIZE. */
+    uint32_t blocks;      /* N */
+    uint32_t sensitivity; /* S: change_lanes_sensitivity(), which is derived */
 };
 
 /* The circumstances of a member's update. */
@@ -227,7 +268,12 @@ struct change_lanes {
     uint32_t bound;    /* C: the same in lanes, which is the sensitivity */
     uint32_t norm;     /* B: the limit on an update with its noise */
     uint32_t count;    /* K, 1 to CHANGE_LANES_MAX */
+    bool has_blocks;   /* clipping must not move two changes further apart */
 };
+
+/* S: how far one of N blocks can move K lanes that are clipped to C. */
+uint32_t change_lanes_sensitivity(uint32_t bound, uint32_t count,
+                                  uint32_t blocks);
 
 /* The lanes of a member of a group. `rules` is valid, or all zero. */
 struct change_lanes change_lanes_of(const struct noise_rules *rules,
@@ -328,12 +374,16 @@ struct privacy_plan {
     uint32_t groups;  /* 0 without secure aggregation */
     uint32_t members; /* of the smallest group */
     uint32_t honest;  /* whose noise a guarantee relies on; 1 if unshared */
-    double epsilon_between; /* for two devices with different samples */
-    double epsilon_least;   /* that does no more than PRIVACY_HARM_MOST; 0:
+    double epsilon_between;  /* for two devices with different samples */
+    double epsilon_replaced; /* with blocks: for two versions of one block */
+    double epsilon_least;    /* that does no more than PRIVACY_HARM_MOST; 0:
                                there is none */
-    uint32_t releases_most; /* the same; 0: no number of them */
-    uint32_t nodes_least;   /* the same */
+    uint32_t releases_most;  /* the same; 0: no number of them */
+    uint32_t nodes_least;    /* the same */
 };
+
+/* h of the largest group, which determines the epsilon per member. */
+uint32_t privacy_fleet_honest(const struct privacy_fleet *fleet);
 
 enum privacy_verdict privacy_verdict(const struct privacy_plan *plan);
 
