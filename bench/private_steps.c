@@ -1,7 +1,8 @@
 /*
  * private_steps.c: the arithmetic of private training steps, as a filter.
  *
- * Benchmark: bench/run_private_training.py. Spec: spec/privacy.md 8.
+ * Benchmarks: bench/run_private_training.py and run_class_sums.py.
+ * Spec: spec/privacy.md 8.
  *
  * usage: private_steps NODES GROUP K EPSILON STEPS BOUND MOMENTUM ATTACKERS
  *                      SEED [BLOCKS]
@@ -10,7 +11,8 @@
  * coefficients. It clips, adds noise, quantises and aggregates with the
  * recorder's functions. Masks cancel and proofs change no value, so it omits
  * both. With GROUP 0, each node adds the full noise. BOUND 0 is the default.
- * The first ATTACKERS nodes add no noise and fill the whole proved bound.
+ * The first ATTACKERS nodes add no noise. With masks they fill the whole proved
+ * bound, and without masks they publish their input.
  *
  * With BLOCKS, EPSILON is per block, and the run repeats from a zero model until
  * the input ends. NODES may then be 1, which yields what that node publishes.
@@ -76,6 +78,7 @@ static void sum_group(struct run *run, uint32_t first, uint32_t size) {
         run->training.is_masked
             ? change_lanes_of(&run->rules, clip, count, size)
             : change_lanes_alone(&run->price, clip, count);
+    bool is_verbatim = !run->training.is_masked && first < run->attackers;
     int32_t sum[CHANGE_LANES_MAX] = {0};
 
     for (uint32_t node = first; node < first + size; node++) {
@@ -83,14 +86,17 @@ static void sum_group(struct run *run, uint32_t first, uint32_t size) {
 
         require(fread(values, sizeof *values, count, stdin) == count,
                 "truncated input");
-        require(change_lanes_draw(node < run->attackers ? &malicious : &lanes,
-                                  values, values, &random) == QRES_OK,
+        require(is_verbatim || change_lanes_draw(
+                                   node < run->attackers ? &malicious : &lanes,
+                                   values, values, &random) == QRES_OK,
                 "cannot draw the noise");
         for (uint32_t i = 0; i < count; i++) {
             sum[i] += values[i];
         }
     }
-    change_lanes_mean(&lanes, sum, size, run->training.norm, sum);
+    if (!is_verbatim) {
+        change_lanes_mean(&lanes, sum, size, run->training.norm, sum);
+    }
     for (uint32_t node = first; node < first + size; node++) {
         require(qres_change_encode(&run->training, sum, run->seed,
                                    run->encoded[node]) == QRES_OK &&
