@@ -341,6 +341,11 @@ foreach(mode alone shared shared-halved)
 endforeach()
 qres_test(long.privacy_audit LABELS long:privacy_audit TIMEOUT 3600
   COMMAND privacy_audit 100000)
+set(block_audit ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/block_audit.py
+  $<TARGET_FILE:privacy_audit>)
+qres_test(property.block_audit GROUP extended COMMAND ${block_audit} 4000)
+qres_test(long.block_audit LABELS long:privacy_audit TIMEOUT 3600
+  COMMAND ${block_audit} 40000)
 
 add_executable(zone_offsets zone_offsets.c)
 target_link_libraries(zone_offsets PRIVATE qres_host_ingest qres_flags)

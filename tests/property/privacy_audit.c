@@ -19,6 +19,10 @@
  *
  * With COEFFICIENTS, the device submits a change of a user's model, which is
  * converted to lanes and back (spec/privacy.md 8).
+ *
+ * block_audit.py adds a fourth argument, the number of blocks, and sends two
+ * int32 sums, without and with one block. It receives each claim with its lower
+ * bound, and may also choose "alone-halved".
  */
 #include <inttypes.h>
 #include <math.h>
@@ -29,7 +33,7 @@
 #include "rows.h"
 #include "swarm_privacy.h"
 
-enum { COORDINATES = 8, CUTS = 40 };
+enum { COORDINATES = 8, CUTS = 40, BLOCK_NORM = 1 << 20 };
 
 #define BOUND  13107                /* 0.2 */
 #define CLIP   (16 * BOUND)         /* the same in training units */
@@ -37,6 +41,8 @@ enum { COORDINATES = 8, CUTS = 40 };
 #define HALVED 4                    /* as a variance */
 
 static uint32_t coefficients; /* 0: the built-in model */
+static uint32_t blocks;       /* 0: the claims are per member */
+static int32_t neighbours[2][CHANGE_LANES_MAX];
 
 struct claim {
     const char *name;
@@ -69,11 +75,13 @@ static struct mechanism make_mechanism(const struct claim *claim,
     const struct privacy_terms terms = {
         .epsilon = claim->epsilon,
         .delta = 1.0 / (double)claim->odds,
-        .bound = (double)BOUND / QRES_Q16_ONE,
+        .bound = blocks != 0 ? blocks : (double)BOUND / QRES_Q16_ONE,
+        .blocks = blocks,
         .releases = 1,
         .dimension = coefficients != 0 ? coefficients : COORDINATES,
         .standing_s = 1};
     struct mechanism mechanism = {.group = is_shared ? claim->group : 0};
+    uint32_t clip = blocks != 0 ? blocks * BLOCK_NORM : CLIP;
     struct privacy_price price;
 
     if (privacy_price(&price, &terms) != QRES_OK ||
@@ -86,9 +94,9 @@ static struct mechanism make_mechanism(const struct claim *claim,
     mechanism.alone = price.release;
     mechanism.shared.variance /= thinner;
     mechanism.lanes = is_shared
-                          ? change_lanes_of(&mechanism.shared, CLIP,
+                          ? change_lanes_of(&mechanism.shared, clip,
                                             coefficients, claim->group)
-                          : change_lanes_alone(&price, CLIP, coefficients);
+                          : change_lanes_alone(&price, clip, coefficients);
     return mechanism;
 }
 
@@ -158,6 +166,28 @@ static void release(const struct mechanism *mechanism, int has_samples,
     }
 }
 
+/* The same along the line between the two sums, in units of one block. */
+static void release_sum(const struct mechanism *mechanism, int has_block,
+                        uint64_t *seed, double *out, unsigned count) {
+    const struct qres_random random = {pour, seed};
+
+    for (unsigned i = 0; i < count; i++) {
+        int32_t seen[CHANGE_LANES_MAX];
+        double product = 0;
+        double squares = 0;
+
+        memcpy(seen, neighbours[has_block], sizeof seen);
+        observe(mechanism, seen, &random);
+        for (unsigned k = 0; k < coefficients; k++) {
+            double step = (double)neighbours[1][k] - neighbours[0][k];
+
+            product += step * ((double)seen[k] - neighbours[0][k]);
+            squares += step * step;
+        }
+        out[i] = product / sqrt(squares) / BLOCK_NORM;
+    }
+}
+
 /* P[at most `hits` of `count`] if each comes with probability p. */
 static double at_most(unsigned hits, unsigned count, double p) {
     double sum = 0;
@@ -203,15 +233,16 @@ static double audit(const struct claim *claim, bool is_shared, unsigned thinner,
     double *without = calloc(count, sizeof *without);
     const struct mechanism mechanism =
         make_mechanism(claim, is_shared, thinner);
-    double deviation = sqrt((double)mechanism.alone.variance) / BOUND;
+    double deviation = sqrt((double)mechanism.alone.variance) /
+                       (blocks != 0 ? QRES_Q16_ONE : BOUND);
     uint64_t seed = 19;
     double best = 0;
 
     if (with == NULL || without == NULL) {
         abort();
     }
-    release(&mechanism, 1, &seed, with, count);
-    release(&mechanism, 0, &seed, without, count);
+    (blocks != 0 ? release_sum : release)(&mechanism, 1, &seed, with, count);
+    (blocks != 0 ? release_sum : release)(&mechanism, 0, &seed, without, count);
     for (unsigned i = 0; i < CUTS; i++) {
         double cut = deviation * (i / 10.0 - 0.5);
         double seldom = 1 - upper(count - count_above(with, count, cut), count);
@@ -250,6 +281,23 @@ static bool check_shared(size_t number, unsigned count, bool is_halved) {
     return passes != is_halved;
 }
 
+static int measure_blocks(const char *mode, unsigned count) {
+    bool is_shared = strstr(mode, "shared") != NULL;
+    unsigned thinner = strstr(mode, "halved") != NULL ? HALVED : 1;
+
+    for (unsigned i = 0; i < 2; i++) {
+        if (fread(neighbours[i], sizeof(int32_t), coefficients, stdin) !=
+            coefficients) {
+            return 2;
+        }
+    }
+    for (size_t i = 0; i < sizeof claims / sizeof claims[0]; i++) {
+        printf("%g %.3f\n", claims[i].epsilon,
+               audit(&claims[i], is_shared, thinner, count));
+    }
+    return 0;
+}
+
 int main(int argc, char **argv) {
     unsigned count = argc >= 2 ? (unsigned)strtoul(argv[1], NULL, 10) : 0;
     size_t claim_count = sizeof claims / sizeof claims[0];
@@ -258,7 +306,11 @@ int main(int argc, char **argv) {
     bool is_shared = is_halved || strcmp(mode, "shared") == 0;
     int failed = 0;
 
-    coefficients = argc == 4 ? (uint32_t)strtoul(argv[3], NULL, 10) : 0;
+    coefficients = argc >= 4 ? (uint32_t)strtoul(argv[3], NULL, 10) : 0;
+    blocks = argc == 5 ? (uint32_t)strtoul(argv[4], NULL, 10) : 0;
+    if (blocks != 0 && count != 0 && coefficients <= CHANGE_LANES_MAX) {
+        return measure_blocks(mode, count);
+    }
     if (count == 0 || argc > 4 || coefficients > CHANGE_LANES_MAX ||
         (!is_shared && strcmp(mode, "alone") != 0)) {
         (void)fputs("usage: privacy_audit COUNT [alone|shared|shared-halved "
