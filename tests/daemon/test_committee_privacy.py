@@ -9,6 +9,7 @@ submit zeros without noise, so the plain mean shows exactly what the third sent.
 
 from __future__ import annotations
 
+import json
 import math
 import statistics
 import sys
@@ -27,11 +28,13 @@ from harness import (
     wait_until,
 )
 from store import crc32c
+from vector_swarm import MODEL
 
 COUNT = 512
 OPTIONS = "--vector", str(COUNT), "--faults", "1", "--aggregation", "mean"
 ZEROS = [0.0] * COUNT
 HUGE = [1e30] * COUNT  # far above the swarm's norm limit
+BLOCKS = "--privacy", "1", "--privacy-blocks", "50"
 
 
 def publish(swarm, change):
@@ -134,9 +137,111 @@ def refuses_too_many_coefficients(directory):
         assert done.returncode != 0 and "at most 512 coefficients" in done.stderr, done
 
 
+def submit_sum(swarm, number, values, key="change", unit="block"):
+    return swarm.request(number, f"{MODEL}?timeout=0",
+                         json.dumps({key: values, "privacy_unit": unit}))
+
+
+def expect_no_start(swarm, text, *options):
+    done = swarm.run("qresd", *swarm.arguments(1), *options)
+    assert done.returncode != 0 and text in done.stderr, done
+
+
+def releases_one_sum_with_the_noise_of_a_block(directory):
+    with CommitteeSwarm(BUILD, directory, 4, *OPTIONS) as swarm:
+        swarm.start(1, *BLOCKS)
+        swarm.start_all(numbers=(2, 3))
+        expect_refusal(swarm, "does not protect ordinary training")
+        assert submit_sum(swarm, 2, ZEROS)[0] == 409  # it would add no noise
+        assert submit_sum(swarm, 1, ZEROS, key="weights")[0] == 400
+        assert submit_sum(swarm, 1, ZEROS, unit="day")[0] == 400
+        assert submit_sum(swarm, 1, HUGE)[0] == 504
+        model = swarm.step({2: ZEROS, 3: ZEROS})
+        sent = [3 * weight for weight in model["weights"]]
+        # Limits are 6 standard errors.
+        assert abs(statistics.stdev(sent) / 4.53 - 1) < 0.19
+        assert abs(sum(sent) / math.sqrt(COUNT) - 50) < 28
+        privacy = swarm.node(1)["privacy"]
+        assert privacy["releases_left"] == 0, privacy
+        for key in "epsilon", "spent_epsilon":
+            assert 116 < privacy[key] < 118, privacy
+            assert 0.999 < privacy["block"][key] <= 1, privacy
+        assert "epsilon 1 per block (117 per member)" in swarm.log(1), swarm.log(1)
+        status = str(swarm.qres("node", "status", "--state", "state1"))
+        assert "1.00 of 1 per block and 116." in status, status
+        settings = swarm.request(1, "/api/config")[1]["settings"]["privacy"]
+        assert settings["epsilon"] == privacy["epsilon"], settings
+        swarm.kill(1)
+        for other in BLOCKS[:2], (*BLOCKS[:3], "51"):
+            expect_no_start(swarm, "privacy-blocks 50, which cannot change", *other)
+        swarm.start(1, *BLOCKS)
+        assert swarm.node(1)["privacy"] == privacy
+
+
+def a_retry_does_not_depend_on_the_sum(directory):
+    with CommitteeSwarm(BUILD, directory, 4, *OPTIONS) as swarm:
+        swarm.start(1, *BLOCKS, "--privacy-releases", "2")
+        swarm.start_all(numbers=(2, 3))
+        assert submit_sum(swarm, 1, ZEROS)[0] == 504
+        wait_until(lambda: swarm.node(1)["privacy"]["releases"] == 1, "the charge")
+        assert submit_sum(swarm, 1, HUGE)[0] == 504
+        swarm.step({2: ZEROS, 3: ZEROS})
+        assert swarm.node(1)["privacy"]["releases"] == 1
+
+
+def refuses_blocks_outside_the_proof(directory):
+    with CommitteeSwarm(BUILD, directory, 4, *OPTIONS, "--norm", "50") as swarm:
+        expect_no_start(swarm, "norm limit of 50", *BLOCKS[:3], "51")
+        expect_no_start(swarm, "expected an integer", *BLOCKS[:3], "1.5")
+        expect_no_start(swarm, "remove privacy-bound", *BLOCKS, "--privacy-b", "1")
+        for preset in (), ("--preset", "production"):
+            expect_no_start(swarm, "requires --privacy", *BLOCKS[2:], *preset)
+        swarm.qres("swarm", "init", "builtin", "--nodes", "5",
+                   "--contacts", "127.0.0.1:7300")
+        done = swarm.run("qres", "swarm", "roster", "builtin", "--epsilon", *BLOCKS[1:])
+        assert done.returncode != 0 and "swarm for class sums" in done.stderr, done
+        swarm.start(1, *BLOCKS[:2])
+        assert submit_sum(swarm, 1, ZEROS)[0] == 409
+        assert swarm.submit(1, HUGE, timeout=0)[0] == 504
+        wait_until(lambda: swarm.node(1)["privacy"]["releases"] == 1, "the charge")
+        swarm.stop(1)
+        expect_no_start(swarm, "cannot continue per block", *BLOCKS)
+
+
+def a_roster_cannot_change_the_unit(directory):
+    with CommitteeSwarm(BUILD, directory, 5, "--vector", "3", "--round", "60",
+                        "--epsilon", *BLOCKS[1:]) as swarm:
+        assert "epsilon 1 per block" in str(swarm.qres("swarm", "roster", "fleet"))
+        for option in "--epsilon", "--bound":
+            done = swarm.run("qres", "swarm", "roster", "fleet", option, "2")
+            assert done.returncode != 0 and "--privacy-blocks" in done.stderr, done
+        for terms, status in (BLOCKS[:2], 409), ((*BLOCKS[:3], "9"), 409), (BLOCKS, 504):
+            swarm.start(1, *terms)
+            assert submit_sum(swarm, 1, [1, 2, 3])[0] == status, terms
+            swarm.stop(1)
+
+
+def corrupt_masking_state_adds_no_releases(directory):
+    with CommitteeSwarm(BUILD, directory, 5, "--vector", "3", "--round", "60",
+                        "--epsilon", "8", "--releases", "2") as swarm:
+        swarm.start(1, "--privacy", "8")
+        swarm.stop(1)
+        (next(directory.glob("state1/swarm/*/")) / "masked").write_text("corrupt")
+        for left in 2, 0:
+            swarm.start(1, "--privacy", "8")
+            privacy = swarm.node(1)["privacy"]
+            assert (privacy["releases_left"], privacy["speaks"]) == (left, False)
+            expect_refusal(swarm, "not running")
+            swarm.stop(1)
+            (directory / "fleet/masked.roster").unlink(missing_ok=True)
+
+
 CASES = [peers_receive_the_full_noise, clips_and_stops_when_the_budget_is_spent,
          sends_nothing_before_the_charge_is_durable, restored_budget_counts_as_spent,
-         refuses_a_roster_with_too_little_noise, refuses_too_many_coefficients]
+         refuses_a_roster_with_too_little_noise, refuses_too_many_coefficients,
+         releases_one_sum_with_the_noise_of_a_block, a_retry_does_not_depend_on_the_sum,
+         refuses_blocks_outside_the_proof, a_roster_cannot_change_the_unit,
+         corrupt_masking_state_adds_no_releases]
 
 if __name__ == "__main__":
     sys.exit(tap.run(CASES, NAMES, fixture=swarm_directory, parallel=6))

@@ -229,7 +229,9 @@ def help_has_the_defaults_and_the_released_order(work: Path) -> None:
         default = row["initial"] or row["unset"]
         text = f"{row['help']} (default: {default})" if default else row["help"]
         assert text and text in " ".join(usage.split()), row
-        if row["name"].startswith("privacy-"):  # privacy_budget.c has the defaults
+        if row["name"] == "privacy-blocks":
+            assert row["alias"] not in shown, shown
+        elif row["name"].startswith("privacy-"):  # privacy_budget.c has the defaults
             assert float(shown[row["alias"]]) == float(default), row
 
 

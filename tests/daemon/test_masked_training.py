@@ -262,6 +262,25 @@ def the_end_of_the_budget_ends_the_wait(swarm: MaskedSwarm) -> None:
     expect_refusal(abort_after_upload(swarm)[0], "privacy")
 
 
+def a_new_unit_discards_pending_changes(swarm: MaskedSwarm) -> None:
+    requests = post(swarm, make_changes(swarm, swarm.numbers))
+    swarm.settle(swarm.numbers)
+    swarm.qres("swarm", "roster", "fleet", "--epsilon", "20", "--privacy-blocks", "50")
+    swarm.finish_step()
+    expect_refusal(requests, "privacy")
+
+
+def sums_blocks_with_shared_noise(swarm: MaskedSwarm) -> None:
+    body = json.dumps({"change": [60, -80], "privacy_unit": "block"})
+    requests = [swarm.send(n, MODEL, body) for n in swarm.numbers]
+    swarm.finish_step()
+    assert math.dist(expect_model(requests)["weights"], [30, -40]) < 1.5
+    privacy = swarm.node(1)["privacy"]
+    assert 19.99 < privacy["block"]["spent_epsilon"] <= 20, privacy
+    # The loss per block is 4.8, and h is 2.
+    assert privacy["spent_epsilon"] > 4.7 * 2 * 50**2, privacy
+
+
 def audited_members_supply_their_proofs(swarm: MaskedSwarm) -> None:
     for _ in range(2):
         train(swarm)
@@ -303,6 +322,8 @@ CASES: list[tap.Case | tap.Chain] = [
     tap.Chain(partial(running_swarm, "--epsilon", "8"), [
         three_charged_aborts_end_the_wait, a_late_upload_is_not_charged,
         removing_the_noise_discards_pending_changes]),
+    tap.Chain(partial(running_swarm, "--epsilon", "8"),
+              [a_new_unit_discards_pending_changes, sums_blocks_with_shared_noise]),
     tap.Chain(partial(running_swarm, "--audit", "100"),
               [audited_members_supply_their_proofs]),
     sums_at_30_percent_loss,

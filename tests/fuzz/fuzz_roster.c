@@ -51,6 +51,20 @@ static void check_update(const struct mask_roster *roster, uint32_t norm) {
     FUZZ_REQUIRE(square <= rules->bound);
 }
 
+static void check_lanes(const struct mask_roster *roster) {
+    const struct mask_rules *rules = &roster->rules;
+    const struct change_lanes lanes = change_lanes_of(
+        &rules->noise, rules->clip, rules->dimension,
+        mask_roster_group_size(roster, qres_load64(roster->entries)));
+    int32_t update[MASK_DIMENSION_MAX] = {INT32_MIN, INT32_MAX};
+    struct qres_rng rng;
+    const struct qres_random random = {pour, &rng};
+
+    qres_rng_init(&rng, rules->number, 1);
+    FUZZ_REQUIRE(change_lanes_fit(&lanes));
+    FUZZ_REQUIRE(change_lanes_draw(&lanes, update, update, &random) == QRES_OK);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     const struct qres_signer signer = {.verify = verify};
     struct qres_swarm_policy policy;
@@ -62,7 +76,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     }
     if (mask_roster_read(&roster, &policy, &signer, data, size) == QRES_OK &&
         noise_is_shared(&roster.rules.noise)) {
-        check_update(&roster, policy.norm);
+        if (mask_sums_changes(&roster.rules)) {
+            check_lanes(&roster);
+        } else {
+            check_update(&roster, policy.norm);
+        }
     }
     return 0;
 }

@@ -157,7 +157,7 @@ static void any_mean_is_within_the_norm_limit(void **state) {
 }
 
 static void failed_randomness_releases_nothing(void **state) {
-    const struct change_lanes lanes = {4096, CLIP, 160, 8191, COUNT};
+    const struct change_lanes lanes = {4096, CLIP, 160, 8191, COUNT, false};
     uint64_t source[2] = {3, 500};
     const struct qres_random random = {run_dry, source};
     int32_t values[COUNT];

@@ -491,15 +491,6 @@ const struct setting_key setting_keys[] = {
      .help = "days for which a noised update is republished before the next "
              "one",
      .details = "Above 0 and at most 100000."},
-    {"privacy-blocks", "N", TOPIC_PRIVACY, TERM("integer", TERMS_BLOCKS),
-     .alias = "blocks", .unset = "the budget is per member",
-     .help = "make `privacy` a budget per block of time, accept only sums from "
-             "qres.class_sums, and clip them to the norm of N blocks",
-     .details =
-         "From 1 to 1000, and fixed after the first release. It replaces "
-         "`privacy-bound`, and `privacy-releases` defaults to 1. The epsilon "
-         "per member is far larger and grows with N; `qres privacy plan` "
-         "prints both. The recorder cannot check what one block contributes."},
     {"masked", "yes|no", TOPIC_PRIVACY, BOOLEAN, OF(masked),
      .help = "share the model only through secure aggregation",
      .details = "Requires `join`, and `masked.roster` next to the join file."},
@@ -861,6 +852,15 @@ const struct setting_key setting_keys[] = {
      .can_repeat = true,
      .help = "trust the PEM certificates in FILE for the preceding smtp URL",
      .unset = "those of the system"},
+    {"privacy-blocks", "N", TOPIC_PRIVACY, TERM("integer", TERMS_BLOCKS),
+     .alias = "blocks", .unset = "the budget is per member",
+     .help = "make `privacy` a budget per block of time, accept only sums from "
+             "qres.class_sums, and clip them to the norm of N blocks",
+     .details =
+         "From 1 to 1000, and fixed after the first release. It replaces "
+         "`privacy-bound`, and `privacy-releases` defaults to 1. The epsilon "
+         "per member is far larger and grows with N; `qres privacy plan` "
+         "prints both. The recorder cannot check what one block contributes."},
     {.name = NULL},
 };
 

@@ -246,7 +246,9 @@ inherit_noise(const struct roster_census *census,
         terms.blocks = terms.blocks != 0 ? terms.blocks : old.blocks;
         terms.delta = terms.delta > 0 ? terms.delta : old.delta;
         terms.bound = terms.bound > 0 ? terms.bound : old.bound;
-        terms.releases = terms.releases != 0 ? terms.releases : old.releases;
+        if (terms.releases == 0 && (terms.blocks != 0) == (old.blocks != 0)) {
+            terms.releases = old.releases;
+        }
         terms.standing_s =
             terms.standing_s != 0 ? terms.standing_s : old.standing_s;
     }
