@@ -64,6 +64,7 @@ struct options {
     const char *applied_steps;
     const char *digest;
     const char *range;
+    const char *block_epsilon;
     const char *period;
     const char *udp;
     const char *link;

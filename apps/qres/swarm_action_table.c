@@ -107,9 +107,16 @@ static const struct cli_option action_options[] = {
      "withstand 1, 2 or 3 malicious members, which requires 4, 7 or 10 "
      "always-on members and more traffic. All members then count equally",
      FIELD(untrusted), ACTION(CREATE), 0, OPTION_FLAG},
+    {"block-epsilon", "E", NULL,
+     "train a private classifier in one step, from qres.class_sums() in "
+     "Python. E, from 0.1 to 20, protects a block of time, not a member. "
+     "Implies --untrusted",
+     FIELD(block_epsilon), ACTION(CREATE), 0, OPTION_TEXT},
     {"range", "X", NULL,
      "how far training can move a weight, from 1 to 8000000. Weights have a "
-     "resolution of about a billionth of X (default: 1000)",
+     "resolution of about a billionth of X (default: 1000). With "
+     "--block-epsilon: the norm to which a member's sums are clipped, up to "
+     "1000 blocks (default: 50)",
      FIELD(range), ACTION(CREATE), 0, OPTION_TEXT},
     {"microcontrollers", NULL, NULL,
      "fit members with 64 KB of RAM, by using at most 512 coefficients and "

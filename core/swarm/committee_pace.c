@@ -92,6 +92,10 @@ find_activity(const struct qres_committee *member) {
         return trainer->expected_us > member->now_us ? ACTIVITY_TRAINING
                                                      : ACTIVITY_IDLE;
     }
+    if (deadline_us <
+        trainer->submitted_us + trainer->patience_s * PACE_SECOND_US) {
+        return ACTIVITY_READY;
+    }
     if (!committee_is_trusting(member) &&
         deadline_us > trainer->submitted_us + patience_us) {
         return ACTIVITY_IMPATIENT;

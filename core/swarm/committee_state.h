@@ -232,6 +232,7 @@ struct committee_trainer {
     uint64_t submitted_us; /* 0 until the first event after a submission */
     uint64_t expected_us;  /* the swarm is asked to wait until this time */
     uint64_t progress_us;  /* last sign of a new result or an awaited trainer */
+    uint32_t patience_s;   /* of the submission */
     uint8_t is_requested;  /* expected_us is from the host, not an estimate */
 };
 

@@ -36,6 +36,7 @@ int qres_committee_offer(struct qres_committee *member,
     member->age = 0;
     member->drop_events = QRES_COMMITTEE_DROPPED;
     member->trainer.submitted_us = 0;
+    member->trainer.patience_s = submission->patience_s;
     member->due_us = 0;
     return QRES_OK;
 }

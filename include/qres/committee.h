@@ -177,6 +177,8 @@ struct qres_committee_submission {
  */
     uint32_t sent_height;
     uint16_t error; /* Q0.16; UINT16_MAX if unknown */
+    /* For this long, a chained step also waits for absent and slow members. */
+    uint32_t patience_s;
 };
 
 /*

@@ -180,6 +180,9 @@ if(sodium AND http_server)
       COMMAND ${Python3_EXECUTABLE}
       ${CMAKE_CURRENT_SOURCE_DIR}/test_transition_proofs.py ${PROJECT_BINARY_DIR} loss)
   endif()
+  recorder_test(private_sums GROUP extended)
+  long_recorder_test(private_sums traffic test_private_sums.py
+    month lossy_month slow_month)
   long_recorder_test(private_training.512 training test_private_training.py
     weather 512 2)
   # Skipped without the dataset in $QRES_HAPT.

@@ -33,10 +33,15 @@ static void check_certificates(const uint8_t *data, size_t size) {
 static void check_ledger(const uint8_t *data, size_t size) {
     uint8_t *bytes = malloc(size + 4);
     struct ledger ledger = {0};
+    struct qres_swarm_policy policy;
+    struct join_file join;
 
     FUZZ_REQUIRE(bytes != NULL);
     memcpy(bytes, data, size);
     qres_store32(bytes + size, qres_crc32c(0, bytes, size));
+    if (join_file_parse_public(&join, &policy, bytes, size + 4) == QRES_OK) {
+        FUZZ_REQUIRE((join.privacy.blocks != 0) == (join.privacy.epsilon != 0));
+    }
     if (ledger_parse(&ledger, bytes, size + 4) == QRES_OK) {
         FUZZ_REQUIRE(ledger.entries.count != 0 && ledger.validity_s != 0);
         for (size_t i = 0; i < ledger.entries.count; i++) {

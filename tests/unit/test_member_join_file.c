@@ -80,7 +80,7 @@ static void signed_parts_cannot_be_changed_or_removed(void **state) {
 static void later_versions_are_named(void **state) {
     (void)state;
     read_golden();
-    assert_int_equal(parse_changed(4, 4, SIZE), QRES_E_VERSION);
+    assert_int_equal(parse_changed(4, 5, SIZE), QRES_E_VERSION);
     assert_int_equal(parse_changed(AT_POLICY + 4, 3, SIZE), QRES_E_VERSION);
     assert_int_equal(parse_changed(AT_TRAINING + 4, 2, SIZE), QRES_E_VERSION);
     assert_non_null(strstr(join_file_problem(QRES_E_VERSION), "upgrade QRES"));

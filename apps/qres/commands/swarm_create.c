@@ -22,9 +22,13 @@
 #include "swarm_training.h"
 #include "wall_clock.h"
 
-#define CREATE_STEP_MIN_S 0.1
-#define CREATE_RANGE      1000
-#define CREATE_RANGE_MAX  8e6 /* leaves 8 fraction bits */
+#define CREATE_STEP_MIN_S  0.1
+#define CREATE_RANGE       1000
+#define CREATE_RANGE_MAX   8e6 /* leaves 8 fraction bits */
+#define CREATE_BLOCKS      50  /* bench/results/class_sums.md */
+#define CREATE_EPSILON_MIN 0.1
+/* Exceeds any clipped sum with its noise, at that epsilon and above. */
+#define CREATE_PRIVATE_RANGE 4000
 
 /* ---- options ------------------------------------------------------------ */
 
@@ -95,13 +99,55 @@ static enum exit_code read_facts(struct swarm_facts *facts,
     return check_member_counts(facts);
 }
 
+/* Only a swarm that withstands malicious members has a robust mean. */
+static enum exit_code read_block_privacy(struct join_privacy *privacy,
+                                         struct swarm_facts *facts,
+                                         const struct options *options) {
+    int64_t blocks = CREATE_BLOCKS;
+    double epsilon;
+
+    if (options->block_epsilon == NULL) {
+        return EXIT_CODE_DONE;
+    }
+    if (!scalar_parse_real(options->block_epsilon, CREATE_EPSILON_MIN,
+                           NOISE_EPSILON_MAX, &epsilon)) {
+        return say_usage(
+            "swarm", "invalid --block-epsilon value '%s': expected %g to %d",
+            options->block_epsilon, CREATE_EPSILON_MIN, NOISE_EPSILON_MAX);
+    }
+    if (options->range != NULL &&
+        !scalar_parse_integer(options->range, 1, PRIVACY_BLOCKS_MAX, &blocks)) {
+        return say_usage("swarm",
+                         "invalid --range value '%s': with --block-epsilon, "
+                         "expected 1 to %d blocks",
+                         options->range, PRIVACY_BLOCKS_MAX);
+    }
+    if (facts->has_microcontrollers) {
+        return say_usage("swarm", "--block-epsilon requires qresd on every "
+                                  "member; omit --microcontrollers");
+    }
+    if (facts->always_on < QRES_TRAINING_SEATS_MIN) {
+        return say_usage(
+            "swarm",
+            "--block-epsilon requires at least %d always-on members, not %u",
+            QRES_TRAINING_SEATS_MIN, (unsigned)facts->always_on);
+    }
+    facts->is_untrusted = true;
+    privacy->epsilon = (uint32_t)lround(epsilon * NOISE_EPSILON_ONE);
+    privacy->blocks = (uint16_t)blocks;
+    return EXIT_CODE_DONE;
+}
+
 /* The range also limits the norm of a change. */
 static enum exit_code read_range(struct qres_training *training,
                                  const struct options *options) {
     double range = CREATE_RANGE;
 
-    if (options->range != NULL &&
-        !scalar_parse_real(options->range, 1, CREATE_RANGE_MAX, &range)) {
+    if (options->block_epsilon != NULL) {
+        range = CREATE_PRIVATE_RANGE;
+    } else if (options->range != NULL &&
+               !scalar_parse_real(options->range, 1, CREATE_RANGE_MAX,
+                                  &range)) {
         return say_usage("swarm",
                          "invalid --range value '%s': expected 1 to %.0f",
                          options->range, CREATE_RANGE_MAX);
@@ -170,6 +216,14 @@ static void print_trust(const struct swarm_founding *founding) {
                "model, but not control it\n",
                faults, faults == 1 ? "" : "s");
     }
+    if (founding->privacy.blocks != 0) {
+        struct privacy_terms terms = join_privacy_terms(&founding->privacy);
+
+        printf("privacy:  %s, delta %g, for one release of qres.class_sums()\n"
+               "          " PRIVACY_BLOCK_CAVEAT "\n",
+               privacy_describe(&terms, 1).text, terms.delta);
+        return;
+    }
     printf("privacy:  data stays local, but %s can see the others' changes\n",
            founding->seats < founding->nodes ? "an always-on member"
                                              : "every member");
@@ -228,7 +282,10 @@ static void print_next_steps(const struct swarm_founding *founding,
                ? "only always-on members need an open UDP port"
                : "every member needs an open UDP port; with --always-on N, "
                  "only N do");
-    if (founding->seats > 2) {
+    if (founding->privacy.blocks != 0) {
+        puts("start:    the only step waits 3 days (at least 3 steps) for a "
+             "member that has not submitted");
+    } else if (founding->seats > 2) {
         puts("start:    the first model can wait 10 minutes (at least 16 "
              "steps) for an absent always-on member");
     }
@@ -290,6 +347,14 @@ static enum exit_code plan_and_write(struct swarm_founding *founding,
     enum exit_code code;
     uint64_t needed_us;
 
+    if (founding->privacy.blocks != 0 &&
+        (model->weights > CHANGE_LANES_MAX || !model_file_is_blank(model))) {
+        return say_usage(
+            "swarm",
+            "%s: --block-epsilon trains only class sums; expected one array of "
+            "at most %d zeros, with a row per class and a column per feature",
+            options->model, CHANGE_LANES_MAX);
+    }
     if (plan_for_model(founding, facts, model) != QRES_OK) {
         return say_usage("swarm",
                          "invalid --daily-bytes value '%s': too small for this "
@@ -344,6 +409,8 @@ enum exit_code run_swarm_create(const struct options *options) {
     memcpy(directory, path, length);
     directory[length] = '\0';
     if (read_facts(&facts, options) != EXIT_CODE_DONE ||
+        read_block_privacy(&founding.privacy, &facts, options) !=
+            EXIT_CODE_DONE ||
         read_range(&founding.training, options) != EXIT_CODE_DONE ||
         read_first_contacts(&founding.contacts, options) != EXIT_CODE_DONE) {
         return EXIT_CODE_USAGE;

@@ -58,6 +58,7 @@ static enum exit_code read_trial_swarm(struct trial *trial,
                          "without --contacts",
                          trial->directory);
     }
+    trial->privacy = join_privacy_terms(&issuer->join.privacy);
     trial->step_s = (double)issuer->policy.period_us / 1e6 / wall_clock_speed();
     memcpy(&trial->port_seed, issuer->policy.swarm, sizeof trial->port_seed);
     for (size_t i = 0;
@@ -256,6 +257,10 @@ static enum exit_code end_training(struct trial *trial) {
     return set_trainer_states(trial, "/api/v1/model/trainer?state=ended");
 }
 
+static bool is_model_final(const struct trial *trial) {
+    return trial->privacy.blocks != 0 && trial->start_steps != 0;
+}
+
 static enum exit_code run_scripts(struct trial *trial) {
     enum exit_code code = trial_start_scripts(trial);
     unsigned first = 0;
@@ -276,6 +281,9 @@ static enum exit_code run_scripts(struct trial *trial) {
     if (code == EXIT_CODE_DONE &&
         trial_compare_models(trial).steps == trial->start_steps) {
         trial_relay_output(trial, 0);
+        if (is_model_final(trial)) {
+            return EXIT_CODE_DONE;
+        }
         if (trial->start_steps != 0) {
             say("nothing was trained: the model already has %lld steps; ask "
                 "for more in the script, or delete %s to start afresh",
@@ -311,7 +319,7 @@ static enum exit_code train_and_save(struct trial *trial) {
     if (models.newest != NULL) {
         trial_show_steps(trial, models.newest);
     }
-    if (models.steps > trial->start_steps ||
+    if (is_model_final(trial) || models.steps > trial->start_steps ||
         trial->shown_steps > trial->start_steps) {
         saved = trial_save_model(trial, &models);
     }

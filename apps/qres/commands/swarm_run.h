@@ -12,6 +12,7 @@
 #include "process_tree.h"
 #include "protocol_http.h"
 #include "qres/training.h"
+#include "swarm_privacy.h"
 
 #define TRIAL_MEMBERS_MAX QRES_TRAINING_MEMBERS_MAX
 #define TRIAL_PATH_SIZE   1024 /* issuer_open() limits the directory to less */
@@ -44,6 +45,7 @@ struct trial {
     char work[TRIAL_PATH_SIZE / 4 * 3]; /* for states and logs */
     char *initial;                      /* an absolute path */
     double step_s;
+    struct privacy_terms privacy; /* with blocks, the swarm has one step */
     uint32_t port_seed;
     struct trial_member *members;
     unsigned member_count;

@@ -34,7 +34,12 @@ void trial_show_start(struct trial *trial) {
     }
     say("running %u members with steps of %g s; dashboard: %s",
         trial->member_count, trial->step_s, trial->members[0].url);
-    if (trial->start_steps != 0) {
+    if (trial->privacy.blocks != 0) {
+        say("%s %s; " PRIVACY_BLOCK_CAVEAT,
+            trial->start_steps != 0 ? "the model is final, and has cost"
+                                    : "the only step costs",
+            privacy_describe(&trial->privacy, 1).text);
+    } else if (trial->start_steps != 0) {
         say("continuing the model after step %lld; to start afresh, delete %s",
             trial->start_steps, trial->work);
     }

@@ -30,7 +30,7 @@ class ClassSums:
     """A classifier from `class_sums`, or from `Swarm.average` of such classifiers.
 
     Attributes:
-        matrix: A read-only array with a row per class and a column per feature.
+        matrix: An array with a row per class and a column per feature.
         classes: The label of each row.
         blocks: The number of blocks in the sum, which stays on this machine. None for
             a global model.

@@ -136,6 +136,18 @@ class ProjectedModel:
         return {"change": (change * 2.0**-self.policy.fraction_bits).tolist(),
                 "initial": self.digest}
 
+    def make_sums_submission(self, sums: Array) -> dict[str, Any]:
+        """Only permutes the sums and changes signs, which preserves their bound."""
+        if ([array.shape for array in self.initial] != [sums.shape]
+                or self.initial[0].any() or self.policy.coefficients != sums.size):
+            raise UsageError(f"class sums of shape {sums.shape} require initial weights "
+                             "that are zeros of that shape, with one coefficient each; "
+                             f"swarm {self.policy.swarm} has the shape "
+                             f"{self.initial[0].shape}")
+        change = np.zeros(sums.size)
+        change[self.projection.buckets] = sums.ravel() * self.projection.signs
+        return {"change": change.tolist(), "initial": self.digest}
+
     def _indices(self, *roles: Role) -> list[int]:
         return [i for i, role in enumerate(self.roles) if role in roles]
 

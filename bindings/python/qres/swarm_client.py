@@ -22,6 +22,7 @@ from urllib.parse import quote
 
 import numpy as np
 
+from .block_sums import ClassSums
 from .errors import (
     SwarmAccessError,
     SwarmConnectionError,
@@ -411,6 +412,11 @@ class Swarm:
         model. So it does with secure aggregation if the round fails, or the global
         model has advanced during training.
 
+        With block privacy, pass the result of `class_sums`, and get the global
+        `ClassSums`. This calls `join` if necessary, and sends no `error`, `loss` or
+        `examples`. Only a member's first sums count: a later call returns the same
+        model, and spends no privacy budget.
+
         Under `qres swarm run`, training ends when the first script exits. Later calls
         return the final model at once, and after 20 s they raise `SystemExit(0)`.
 
@@ -450,6 +456,9 @@ class Swarm:
                 read-only.
             SwarmConnectionError: The recorder cannot be reached.
         """
+        timeout = self.timeout if timeout is None else check_timeout(timeout)
+        if isinstance(weights, ClassSums):
+            return cast(Weights, self._average_sums(weights, timeout))
         body = (make_vector_submission(weights) if self._projected is None
                 else self._projected.make_submission(weights))
         if self._policy is not None and (self._policy.transition_proofs
@@ -461,7 +470,6 @@ class Swarm:
             if not 0 <= body["error"] < math.inf:
                 raise UsageError(f"invalid error {body['error']}: expected a finite "
                                  "number, 0 or more, or None")
-        timeout = self.timeout if timeout is None else check_timeout(timeout)
         training_s = time.monotonic() - self._training_since
         self._submissions += 1
         try:
@@ -535,6 +543,36 @@ class Swarm:
     def policy(self) -> SwarmPolicy | None:
         """Returns the swarm's parameters, or None if the recorder runs QRES 0.4."""
         return self._request_policy(self.timeout)
+
+    def _average_sums(self, sums: ClassSums, timeout: float | None) -> ClassSums:
+        if sums.blocks is None:
+            raise UsageError("expected the unchanged result of qres.class_sums(), "
+                             "because privacy depends on its bound")
+        zeros = np.zeros(sums.matrix.shape)
+        if self._policy is None:
+            self._http.allow_startup(CATCH_UP_S)
+            policy = self.policy()
+            has_file = policy is not None and policy.projection != "none"
+            self.start(load_weights(initial_path()) if has_file else zeros)
+        body = ({"change": sums.matrix.ravel().tolist()} if self._projected is None
+                else self._projected.make_sums_submission(sums.matrix))
+        model = self.model()
+        self._submissions += 1
+        if model is None:
+            try:
+                model = self._submit(
+                    {**body, "parent": "0" * 64, "privacy_unit": "block"}, timeout)
+            except UsageError as refusal:  # the step may have ended without this member
+                if (model := self.model()) is None:
+                    raise
+                notify(str(refusal))
+        else:
+            notify(f"nothing was submitted: the model is final, with the sums of "
+                   f"{model.members} members")
+        if model is None:
+            raise self._unexpected(200)
+        self._continue_from(model)
+        return ClassSums(model.weights.reshape(zeros.shape).copy(), sums.classes)
 
     def _applied_steps(self) -> int:
         return (self.last.applied_steps or 0) if self.last else 0

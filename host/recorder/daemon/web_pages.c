@@ -301,12 +301,14 @@ static void write_keys(const void *target, bool is_stream, struct json *json) {
 }
 
 static void write_privacy(const struct web *web, struct json *json) {
-    struct privacy_terms terms = web->config.settings->privacy;
     struct swarm_info info;
-    bool is_masked =
-        terms.blocks != 0 &&
+    bool is_training =
         membership_describe(web->config.status->membership, &info) &&
-        info.training != NULL && info.training->is_masked;
+        info.training != NULL;
+    bool is_masked = is_training && info.training->is_masked;
+    struct privacy_terms terms = is_training && info.privacy != NULL
+                                     ? *info.privacy
+                                     : web->config.settings->privacy;
     /* The settings allow any roster, so assume the largest group. */
     uint32_t honest = is_masked ? noise_honest(PRIVACY_GROUP_MAX) : 1;
 

@@ -33,6 +33,15 @@ static void take_settings(struct blurring *blurring,
     qres_store64(blurring->name + 8, file->certificate.serial);
     blurring->own = settings->privacy;
     privacy_terms_complete(&blurring->own);
+    if (file->privacy.blocks != 0) { /* settings can only tighten these terms */
+        struct privacy_terms terms = join_privacy_terms(&file->privacy);
+
+        if (blurring->own.epsilon > 0) {
+            terms.epsilon = fmin(terms.epsilon, blurring->own.epsilon);
+            terms.delta = fmin(terms.delta, blurring->own.delta);
+        }
+        blurring->own = terms;
+    }
     blurring->own.dimension = QRES_LAG_COUNT;
     blurring->loop = loop;
     blurring->work.data = blurring;
@@ -403,11 +412,12 @@ const char *blurring_refusal(struct blurring *blurring, bool is_block_sum) {
     if (is_block_sum != counts_blocks(blurring)) {
         return is_block_sum
                    ? "the submission requires a privacy budget per block, but "
-                     "this node has none; set `privacy` and `privacy-blocks`, "
-                     "and give any roster the same values"
+                     "this node has none; use `qres swarm create "
+                     "--block-epsilon`, or set `privacy` and `privacy-blocks` "
+                     "as in any roster"
                    : "this node's privacy budget is per block, which does not "
                      "protect ordinary training; submit the result of "
-                     "qres.class_sums, or remove `privacy-blocks`";
+                     "qres.class_sums, or use a swarm without block privacy";
     }
     if (blurring->is_on && !blurring_can_spend(blurring)) {
         return blurring->mode == BLURRING_SHARED

@@ -33,6 +33,23 @@ static bool is_protected(const struct committee_host *committee) {
            committee->node->blurring.is_on;
 }
 
+/* If so, a change cannot be made again, so it is never withdrawn. */
+static bool has_single_step(const struct committee_host *committee) {
+    return committee->node->file.privacy.blocks != 0;
+}
+
+static bool awaits_single_step(const struct committee_host *committee) {
+    struct qres_committee_model model;
+
+    return has_single_step(committee) &&
+           !qres_committee_get_model(core_of(committee), &model);
+}
+
+static bool is_pending(const struct committee_host *committee) {
+    return committee->stage != SUBMISSION_NONE &&
+           committee->stage != SUBMISSION_INCLUDED;
+}
+
 /* ---- fixed point -------------------------------------------------------- */
 
 /* Returns the coefficients to subtract from a submission, or NULL. */
@@ -126,6 +143,9 @@ static int offer_change(struct committee_host *committee,
         submission.examples = committee->examples;
         submission.error = committee->error;
     }
+    if (has_single_step(committee)) {
+        submission.patience_s = single_release_patience_s(committee->node);
+    }
     return qres_committee_offer(core_of(committee), &submission);
 }
 
@@ -149,6 +169,9 @@ static const char *find_refusal(struct committee_host *committee,
     if (is_protected(committee) && !node_validity_can_publish(host)) {
         return "this node is expired or revoked, and keeps its privacy budget; "
                "`qres node status` shows the remedy";
+    }
+    if (has_single_step(committee) && !awaits_single_step(committee)) {
+        return "the swarm has made its only step; use its model";
     }
     return blurring_refusal(&host->blurring, is_block_sum);
 }
@@ -338,6 +361,10 @@ int committee_host_submit(struct committee_host *committee,
     bool is_retry;
 
     RETURN_IF_ERROR(check_submission(committee, submission, fault));
+    if (has_single_step(committee) && is_pending(committee) &&
+        submission->is_block_sum) {
+        return QRES_OK; /* the client waits for the first sums */
+    }
     hash_request(committee, submission, fingerprint);
     is_retry =
         record->outcome != OUTCOME_NONE &&
@@ -386,6 +413,9 @@ static void on_noised(void *context, const int32_t *change) {
     struct committee_host *committee = context;
 
     if (committee->stage == SUBMISSION_PROTECTING) {
+        if (has_single_step(committee)) {
+            single_release_save(committee->node, change);
+        }
         committee->stage = SUBMISSION_RELEASED;
         release_change(committee, change);
     }
@@ -489,9 +519,8 @@ static void advance_retry(struct committee_host *committee) {
     }
 }
 
-static bool is_pending(const struct committee_host *committee) {
-    return committee->stage != SUBMISSION_NONE &&
-           committee->stage != SUBMISSION_INCLUDED;
+static bool can_withdraw(const struct committee_host *committee) {
+    return is_pending(committee) && !has_single_step(committee);
 }
 
 /* The record stays open, because an update may be on its way. */
@@ -513,7 +542,7 @@ void committee_host_expire(struct committee_host *committee) {
     if (committee->abandoned_us > now_us) { /* the clock was set back */
         committee->abandoned_us = now_us;
     }
-    if (is_pending(committee) && committee->abandoned_us != 0 &&
+    if (can_withdraw(committee) && committee->abandoned_us != 0 &&
         now_us - committee->abandoned_us >= committee->grace_us &&
         (now_us - committee->abandoned_us - committee->grace_us) /
                 host->policy.period_us >=
@@ -527,8 +556,10 @@ void committee_host_expire(struct committee_host *committee) {
 
 static void expect_trainer(struct committee_host *committee,
                            uint64_t duration_us) {
+    bool is_awaited = committee->is_supervised || awaits_single_step(committee);
+
     qres_committee_expect(core_of(committee), link_udp_now(),
-                          committee->is_supervised ? UINT64_MAX : duration_us);
+                          is_awaited ? UINT64_MAX : duration_us);
     node_host_schedule(committee->node);
 }
 
@@ -554,7 +585,7 @@ void committee_host_note_trainer(struct committee_host *committee,
         }
         break;
     case TRAINER_STARTS:
-        if (is_pending(committee)) {
+        if (can_withdraw(committee)) {
             news("swarm %s: withdrew the pending change, because the trainer "
                  "has started again",
                  committee->node->file.name);
@@ -573,7 +604,7 @@ void committee_host_note_trainer(struct committee_host *committee,
         expect_trainer(committee, 0);
         break;
     case TRAINER_ENDS:
-        if (is_pending(committee)) {
+        if (can_withdraw(committee)) {
             withdraw_submission(committee);
         }
         expect_trainer(committee, 0);
@@ -676,6 +707,11 @@ static void take_model(struct committee_host *committee,
         committee->stage = SUBMISSION_INCLUDED;
         committee->included = model->step + 1;
         events |= QRES_AVERAGER_INCLUDED;
+    } else if (has_single_step(committee) && is_pending(committee)) {
+        stop_sending(committee);
+        fail_submission(
+            committee, "ended",
+            "the swarm has made its only step without this member's sums");
     } else if (outcome != OUTCOME_OPEN) {
         fail_dropped(committee);
     } else if (committee->stage == SUBMISSION_RELEASED &&
@@ -686,6 +722,9 @@ static void take_model(struct committee_host *committee,
             committee->sent_height = committee->store.record.first_step + 1;
         }
         route_change(committee); /* the same weights are now another change */
+    }
+    if (has_single_step(committee)) {
+        expect_trainer(committee, 0);
     }
     model_host_notify(committee->node, events);
     masked_wake(&committee->node->masked); /* the parent has changed */
@@ -743,6 +782,13 @@ static bool check_settings(const struct node_host *host,
              "it with `qres swarm init --masked`, or set `masked = no`, which "
              "also overrides a preset",
              name);
+    } else if (host->file.privacy.blocks != 0 &&
+               settings->privacy.epsilon > 0 &&
+               settings->privacy.blocks != host->file.privacy.blocks) {
+        news("privacy: the join file of swarm %s sets a budget per block, "
+             "which may exceed this one; remove `privacy`, or set "
+             "`privacy-blocks` to %u to make it a limit per block",
+             name, (unsigned)host->file.privacy.blocks);
     } else if (settings->first_estimate != NULL) {
         news("first-estimate: swarm %s is a committee swarm, whose members "
              "fetch the certified model when they join; remove the setting",
@@ -780,6 +826,15 @@ bool committee_host_open(struct node_host *host,
     return check_settings(host, settings);
 }
 
+static void resume_single_step(struct committee_host *committee) {
+    expect_trainer(committee, UINT64_MAX);
+    if (single_release_load(committee->node, committee->change)) {
+        committee->sent_height = 1; /* it may have been sent in any step */
+        committee->stage = SUBMISSION_RELEASED;
+        release_change(committee, committee->change);
+    }
+}
+
 void committee_host_start(struct committee_host *committee) {
     struct swarm_model model;
 
@@ -793,6 +848,9 @@ void committee_host_start(struct committee_host *committee) {
          committee->store.is_doubtful) &&
         !committee->node->file.training.is_masked) {
         qres_committee_resume(core_of(committee), link_udp_now());
+    }
+    if (committee->node != NULL && awaits_single_step(committee)) {
+        resume_single_step(committee);
     }
 }
 

@@ -37,6 +37,7 @@ void committee_host_describe(const struct committee_host *committee,
     const struct qres_committee_status status = read_status(host);
 
     info->training = &host->file.training;
+    info->privacy = host->file.privacy.blocks != 0 ? &host->blurring.own : NULL;
     info->length = qres_training_coefficients(info->training);
     info->step_us = host->policy.period_us;
     info->valid_steps = 1;

@@ -153,6 +153,7 @@ void membership_free(struct membership *membership);
 struct swarm_info {
     const char *name;
     const struct qres_training *training; /* NULL: a gossip swarm */
+    const struct privacy_terms *privacy;  /* if the join file sets them */
     double norm;          /* of a gossip swarm: the limit for weights */
     uint64_t sent_bytes;  /* with IP, UDP and link headers */
     bool is_current;      /* it has peers, and knows of no newer model */

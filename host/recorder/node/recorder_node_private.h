@@ -156,6 +156,16 @@ void history_host_finish(struct history_host *history);
 /* Saves the remaining models. The worker must be idle. */
 void history_host_close(struct history_host *history);
 
+/* ==== Single release (single_release.c) =================================== */
+
+struct node_host;
+
+/* How long the only step of a swarm waits for the other members. */
+uint32_t single_release_patience_s(const struct node_host *host);
+/* These two log their errors. `change` has K noised values. */
+void single_release_save(const struct node_host *host, const int32_t *change);
+bool single_release_load(const struct node_host *host, int32_t *change);
+
 /* ==== Submission store (submission_store.c) =============================== */
 
 /* Failures are logged, and do not stop training. */

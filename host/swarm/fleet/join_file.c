@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "directories.h"
+#include "fault.h"
 #include "join_file.h"
 #include "link_udp.h"
 #include "swarm_crypto.h"
@@ -18,7 +19,11 @@
 /* Files of later versions may be larger, and must be recognised as such. */
 enum { READ_SIZE_MAX = 8192 };
 
-_Static_assert(QRES_TRAINING_SIZE <= JOIN_COLUMN_SIZE * JOIN_COLUMNS,
+#define ENVELOPE_MAGIC "QRJ1\4" /* with its terminator */
+enum { ENVELOPE_HEAD_SIZE = 12, ENVELOPE_SIZE = ENVELOPE_HEAD_SIZE + 4 };
+
+_Static_assert(QRES_TRAINING_SIZE + ENVELOPE_SIZE <=
+                   JOIN_COLUMN_SIZE * JOIN_COLUMNS,
                "a training policy takes the place of the columns");
 _Static_assert((int)CONTACTS_MAX == JOIN_CONTACTS, "every list fits");
 
@@ -84,8 +89,7 @@ static int unpack_names(struct join_file *join, const uint8_t *in,
                : QRES_E_DATA;
 }
 
-size_t join_file_pack(const struct join_file *join,
-                      uint8_t bytes[JOIN_FILE_SIZE_MAX]) {
+static size_t pack_credentials(const struct join_file *join, uint8_t *bytes) {
     static const uint8_t magic[] = {'Q', 'R', 'J', '1'};
     size_t size = size_of(join->contact_count, join->column_count);
     uint8_t *columns = bytes + size_of(join->contact_count, 0) - 4;
@@ -120,6 +124,21 @@ size_t join_file_pack(const struct join_file *join,
     return size;
 }
 
+size_t join_file_pack(const struct join_file *join,
+                      uint8_t bytes[JOIN_FILE_SIZE_MAX]) {
+    size_t size;
+
+    if (join->privacy.blocks == 0) {
+        return pack_credentials(join, bytes);
+    }
+    memcpy(bytes, ENVELOPE_MAGIC, sizeof ENVELOPE_MAGIC);
+    qres_store16(bytes + 6, join->privacy.blocks);
+    qres_store32(bytes + 8, join->privacy.epsilon);
+    size = ENVELOPE_SIZE + pack_credentials(join, bytes + ENVELOPE_HEAD_SIZE);
+    qres_store32(bytes + size - 4, qres_crc32c(0, bytes, size - 4));
+    return size;
+}
+
 int join_file_write(const struct join_file *join, const char *path) {
     uint8_t bytes[JOIN_FILE_SIZE_MAX];
     int result = secret_file_write(path, bytes, join_file_pack(join, bytes));
@@ -141,9 +160,9 @@ static bool has_own_secret(const struct join_file *join) {
     return is_own;
 }
 
-int join_file_parse_public(struct join_file *join,
-                           struct qres_swarm_policy *policy,
-                           const uint8_t *bytes, size_t size) {
+static int parse_credentials(struct join_file *join,
+                             struct qres_swarm_policy *policy,
+                             const uint8_t *bytes, size_t size) {
     struct qres_signer verifier = node_keys_signer(NULL);
     struct qres_join_file parsed;
     const uint8_t *columns;
@@ -176,6 +195,41 @@ int join_file_parse_public(struct join_file *join,
         fixed += QRES_TRAINING_SIZE;
     }
     return unpack_names(join, bytes + fixed - 4, size - fixed);
+}
+
+int join_file_parse_public(struct join_file *join,
+                           struct qres_swarm_policy *policy,
+                           const uint8_t *bytes, size_t size) {
+    struct join_privacy *privacy = &join->privacy;
+
+    if (size < ENVELOPE_SIZE ||
+        memcmp(bytes, ENVELOPE_MAGIC, sizeof ENVELOPE_MAGIC) != 0) {
+        return parse_credentials(join, policy, bytes, size);
+    }
+    if (qres_load32(bytes + size - 4) != qres_crc32c(0, bytes, size - 4)) {
+        return QRES_E_CHECKSUM;
+    }
+    RETURN_IF_ERROR(parse_credentials(join, policy, bytes + ENVELOPE_HEAD_SIZE,
+                                      size - ENVELOPE_SIZE));
+    privacy->blocks = qres_load16(bytes + 6);
+    privacy->epsilon = qres_load32(bytes + 8);
+    return qres_policy_is_chained(policy) && privacy->blocks != 0 &&
+                   privacy->blocks <= PRIVACY_BLOCKS_MAX &&
+                   privacy->epsilon != 0 &&
+                   privacy->epsilon <= NOISE_EPSILON_MAX * NOISE_EPSILON_ONE
+               ? QRES_OK
+               : QRES_E_DATA;
+}
+
+struct privacy_terms join_privacy_terms(const struct join_privacy *privacy) {
+    struct privacy_terms terms = {.epsilon = (double)privacy->epsilon /
+                                             NOISE_EPSILON_ONE,
+                                  .blocks = privacy->blocks,
+                                  .releases = 1,
+                                  .dimension = 1 /* the price ignores it */};
+
+    privacy_terms_complete(&terms);
+    return terms;
 }
 
 int join_file_read(struct join_file *join, struct qres_swarm_policy *policy,

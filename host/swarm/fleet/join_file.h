@@ -11,6 +11,7 @@
 
 #include "contact_list.h"
 #include "qres/credentials.h"
+#include "swarm_privacy.h"
 
 enum {
     JOIN_NAME_SIZE = QRES_JOIN_NAME_SIZE,
@@ -28,6 +29,12 @@ struct join_column {
     int64_t middle;                /* that is told as 0, in millionths */
 };
 
+/* The terms of a swarm that releases class sums once. Zero in other swarms. */
+struct join_privacy {
+    uint32_t epsilon; /* per block, in millionths */
+    uint16_t blocks;
+};
+
 struct join_file {
     uint8_t secret[QRES_KEY_SIZE]; /* node_keys_derive() makes keys of it */
     uint8_t policy[QRES_POLICY_SIZE];
@@ -40,7 +47,10 @@ struct join_file {
     struct join_column columns[JOIN_COLUMNS];
     struct qres_training training; /* zeroed unless it is a committee swarm */
     uint8_t training_bytes[QRES_TRAINING_SIZE];
+    struct join_privacy privacy;
 };
+
+struct privacy_terms join_privacy_terms(const struct join_privacy *privacy);
 
 /*
  * Reads and checks one: policy and certificate are signed by one authority and

@@ -57,6 +57,7 @@ static int found_policy(const struct swarm_founding *founding,
     if (result != QRES_OK || !qres_policy_is_committee(policy)) {
         return result;
     }
+    nursery->join.privacy = founding->privacy;
     nursery->join.training = founding->training;
     return qres_training_sign(&founding->training, policy, &signer,
                               nursery->join.training_bytes);

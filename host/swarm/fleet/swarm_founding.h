@@ -117,6 +117,7 @@ struct swarm_founding {
      * fields from `length` to `publishers`, except `is_masked`, do not apply.
      */
     struct qres_training training;
+    struct join_privacy privacy;
     struct traffic_masks masks; /* of its roster, if it is masked */
     /*
      * With seats, the policy is chained, only that many of the nodes aggregate,

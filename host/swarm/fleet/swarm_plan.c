@@ -119,6 +119,9 @@ int swarm_plan(struct swarm_founding *founding,
     while (limit >= PLAN_COEFFICIENTS_MIN) {
         plan_learning(&founding->training, limit,
                       facts->has_microcontrollers || facts->daily_bytes != 0);
+        if (founding->privacy.blocks != 0) { /* far finer than the noise */
+            founding->training.change_bits = 8;
+        }
         if (facts->step_us == 0) {
             plan_step(founding, facts,
                       limit == PLAN_COEFFICIENTS_MIN ? SWARM_STEP_MAX_S

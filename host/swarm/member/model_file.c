@@ -194,6 +194,16 @@ int model_file_read(struct model_file *model, const char *path,
     return result;
 }
 
+bool model_file_is_blank(const struct model_file *model) {
+    const struct model_array *array = model->arrays.items;
+    bool is_blank = model->arrays.count == 1 && array->role == ARRAY_TRAINED;
+
+    for (uint32_t i = 0; is_blank && i < model->weights; i++) {
+        is_blank = model_array_get(array, i) == 0;
+    }
+    return is_blank;
+}
+
 void model_file_free(struct model_file *model) {
     for (size_t i = 0; i < model->arrays.count; i++) {
         free(model->arrays.items[i].name);

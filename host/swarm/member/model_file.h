@@ -87,6 +87,8 @@ void model_file_digest(const struct model_file *model,
 void model_file_assign_roles(struct model_file *model,
                              enum model_statistics statistics);
 struct model_summary model_file_summarise(const struct model_file *model);
+/* Whether the model is a single trained array of zeros. */
+bool model_file_is_blank(const struct model_file *model);
 
 /*
  * Assigns the roles with which the model has the digest and the number of

@@ -1,0 +1,93 @@
+"""test_block_sums.py: the bound, the times and the errors of qres.class_sums."""
+
+import datetime
+import sys
+from unittest import TestCase
+
+import numpy as np
+import pandas as pd
+import qres
+from frame_checks import run_module
+
+HOURS = np.array([0, 5, 23, 24, 50])  # the third window crosses midnight
+LABELS = [0, 1, 1, 0, 0]
+FEATURES = np.array([[3.0, 0], [0, 4], [9, 9], [0, 2], [-7, 0]])
+EXPECTED = [[-0.4, 1], [0, 0.8], [0, 0]]
+STAMPS = np.datetime64("1969-12-31T00") + HOURS
+INDEX = pd.DatetimeIndex(STAMPS.astype("M8[ns]"))
+HOUR, DAY = np.timedelta64(1, "h"), np.timedelta64(1, "D")
+
+
+def call(**changes):
+    return qres.class_sums(**{"features": FEATURES, "labels": LABELS, "start": HOURS,
+                              "end": HOURS + 1, "block": 24, "classes": 3, **changes})
+
+
+def test_all_forms_of_time_share_one_grid():
+    cases = [
+        (HOURS - 48, 1, 24), (HOURS / 240 + 0.2, 1 / 240, 0.1), (STAMPS, HOUR, DAY),
+        (HOURS * HOUR, HOUR, DAY), (INDEX, HOUR, datetime.timedelta(days=1)),
+        (pd.Series(INDEX.tz_localize("UTC").tz_convert("+09:00")), HOUR,
+         pd.Timedelta(days=1)),
+        (INDEX.to_pydatetime(), datetime.timedelta(hours=1), DAY)]
+    for start, length, block in cases:
+        sums = call(start=start, end=start + length, block=block)
+        assert np.allclose(sums.matrix, EXPECTED) and sums.blocks == 3
+
+
+def test_one_block_moves_the_sums_by_at_most_one():
+    cases = [1e-300, 1e-160, 1, 1e99, 1e307, np.inf, np.nan]
+    for scale in cases:
+        random = np.random.RandomState(1)
+        start, labels = np.arange(200), random.randint(3, size=200)
+        features = random.normal(size=(200, 4))
+        touches = (start + 5 >= 48) & (start < 72)
+        features[touches] *= scale
+        full, without = (call(features=features[rows], labels=labels[rows],
+                              start=start[rows], end=start[rows] + 5).matrix
+                         for rows in (slice(None), ~touches))
+        assert np.linalg.norm(full - without) <= 1 + 1e-12
+
+
+def test_incomplete_windows_are_dropped():
+    cases = [
+        {"labels": [0, 1, 1, 0, None]}, {"labels": pd.array([0, 1, 1, 0, None])},
+        {"start": [0, 5, 23, 24, np.nan]}, {"start": np.ma.masked_equal(HOURS, 50)},
+        {"start": pd.Series([0, 5, 23, 24, None], dtype="Int64")},
+        {"start": INDEX.where(HOURS < 50), "end": INDEX + HOUR, "block": DAY},
+        {"features": np.ma.masked_less(FEATURES, 0)},
+        {"features": pd.DataFrame(FEATURES, dtype="Float64").mask(FEATURES < 0)}]
+    for changes in cases:
+        assert np.allclose(call(**changes).matrix, [[0.6, 1], [0, 0.8], [0, 0]])
+
+
+def test_shape_does_not_depend_on_the_data():
+    empty = call(features=FEATURES[:0], labels=[], start=[], end=[])
+    with TestCase().assertWarnsRegex(qres.Notice, "kept only 0 of 5"):
+        crossing = call(end=HOURS + 24)
+    assert empty.matrix.tolist() == crossing.matrix.tolist() == [[0, 0]] * 3
+
+
+def test_prediction_uses_angles_and_only_known_classes():
+    sums = call(labels=list("baabb"), classes=["b", "a", "c"])
+    assert sums.predict([[0, 1], [-1, 0], [0, -1]]).tolist() == ["a", "b", "b"]
+
+
+def test_ambiguous_input_is_refused():
+    cases = [
+        ({"block": DAY}, "the times are numbers"), ({"block": 0}, "positive"),
+        ({"start": STAMPS, "end": STAMPS}, "fixed duration"),
+        ({"start": STAMPS, "end": STAMPS, "block": np.timedelta64(1, "M")}, "fixed"),
+        ({"start": INDEX, "end": INDEX.tz_localize("UTC"), "block": DAY}, "one form"),
+        ({"start": STAMPS.astype(str)}, "parse text"),
+        ({"end": HOURS - 1}, "ends before"),
+        ({"labels": [0, 1, 2, 3, 0]}, "invalid label 3"),
+        ({"labels": [0]}, "5 windows"),
+        ({"classes": {0, 1}}, "invalid classes"), ({"features": HOURS}, "shape")]
+    for changes, message in cases:
+        with TestCase().assertRaisesRegex(qres.UsageError, message):
+            call(**changes)
+
+
+if __name__ == "__main__":
+    sys.exit(run_module(globals()))

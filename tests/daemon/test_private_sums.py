@@ -1,0 +1,260 @@
+#!/usr/bin/env python3
+"""test_private_sums.py: class sums in a swarm from `swarm create --block-epsilon`.
+
+usage: test_private_sums.py BUILD [CASE...]. Prints TAP.
+
+The cases in MONTHS run only if named. They use the activity data in
+$QRES_HAPT, or seeded data without it.
+"""
+# ruff: noqa: E402
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+import warnings
+from pathlib import Path
+
+import swarm_package
+from harness import BUILD, NAMES, tap
+from masked_swarm import MaskedSwarm
+from stepped_swarm import DAY_S, SteppedSwarm
+from swarm_package import raises
+from trial_runs import temporary_trial
+
+sys.path.append(str(swarm_package.ROOT / "bench"))
+
+import numpy as np
+import qres
+from federated import timed_tasks
+
+CLASSES, FEATURES = 6, 10
+DAILY_BYTES = 8000
+DEVIATION = 4.53  # of the noise at epsilon 1
+
+
+def draw_windows(seed, classes=range(CLASSES), count=150):
+    random = np.random.RandomState(seed)
+    labels = random.choice(classes, count)
+    return np.eye(FEATURES)[labels] + random.normal(0, 0.2, (count, FEATURES)), labels
+
+
+def seeded_sums(number, count=150):
+    windows = draw_windows(number, (number + np.arange(3)) % CLASSES, count)
+    return qres.class_sums(*windows, range(count), range(count), 1, classes=CLASSES)
+
+
+class SumsSwarm(SteppedSwarm):
+    creation = "create", "fleet", "--model", "../zeros.npz", "--members"
+
+    def __init__(self, trial, members, *options):
+        os.environ["QRES_INITIAL"] = str(trial.directory / "zeros.npz")
+        qres.save_weights(os.environ["QRES_INITIAL"], np.zeros((CLASSES, FEATURES)))
+        super().__init__(BUILD, trial.directory / "swarm", members, *options)
+
+    def wait(self, seconds):
+        self.settle(self.controls)  # requests may have set timers
+        self.advance(self.now_s + seconds)
+
+    def connect(self):
+        for number in self.numbers:
+            self.start(number)
+        self.wait(self.round_s)
+
+    def has_model(self):
+        return all(self.get(n, "/api/v1/model/history")["models"]
+                   for n in self.controls)
+
+
+def client_of(swarm, number):
+    return qres.Swarm(f"http://127.0.0.1:{swarm.http[number]}", timeout=0)
+
+
+def submit(swarm, number, sums):
+    """As a program that is interrupted while it waits."""
+    raises(qres.SwarmTimeoutError, "", client_of(swarm, number).average, sums)
+    swarm.settle([number])
+
+
+def collect(swarm, numbers):
+    """Runs the program again on these members, which must all get one model."""
+    clients = [client_of(swarm, number) for number in numbers]
+    results = [client.average(seeded_sums(0)) for client in clients]
+    assert len({client.last.digest for client in clients}) == 1
+    assert len({result.matrix.tobytes() for result in results}) == 1
+    assert clients[0].last.applied_steps == 1
+    return results[0], clients[0].last.contributors
+
+
+def releases(swarm):
+    return [swarm.node(number)["privacy"]["releases"] for number in swarm.numbers]
+
+
+def step_waits_for_everyone_across_restarts(trial):
+    with SumsSwarm(trial, 5, "--block-epsilon", "20", "--round", "7200") as swarm:
+        swarm.connect()
+        sums = seeded_sums(1, 60)
+        for number in 1, 2, 3, 4:
+            submit(swarm, number, sums)
+        swarm.wait(10 * swarm.round_s)  # an ordinary change would have expired
+        for number in 1, 2, 5:
+            swarm.kill(number)
+        swarm.wait(swarm.round_s)
+        for number in 1, 2:
+            swarm.start(number)
+        swarm.wait(2 * swarm.round_s)
+        for number in 2, 3, 4:
+            submit(swarm, number, seeded_sums(4))  # must not replace the first
+        swarm.start(5)
+        swarm.wait(2 * swarm.round_s)
+        submit(swarm, 5, sums)
+        swarm.advance_until(swarm.has_model, "a model", 4)
+        model, contributors = collect(swarm, swarm.numbers)
+        assert contributors == (1, 2, 3, 4, 5) and releases(swarm) == [1] * 5
+        assert np.abs(model.matrix - sums.matrix).max() < 1.5  # the noise is 0.15
+
+
+def late_member_gets_the_model_for_free(trial):
+    with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "43200") as swarm:
+        swarm.connect()
+        for number in 1, 2, 3:
+            submit(swarm, number, seeded_sums(number, 0))
+        swarm.wait(2.4 * DAY_S)
+        assert not swarm.has_model()
+        swarm.advance_until(swarm.has_model, "a model", 4)
+        model, contributors = collect(swarm, swarm.numbers)
+        assert contributors == (1, 2, 3) and releases(swarm) == [1, 1, 1, 0]
+        assert 0.5 < model.matrix.std() * 3**0.5 / DEVIATION < 1.7
+
+
+def only_class_sums_are_accepted(trial):
+    with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
+        swarm.connect()
+        client, sums = client_of(swarm, 1), seeded_sums(1)
+        client.join()
+        raises(qres.UsageError, "class_sums", client.average, sums.matrix)
+        raises(qres.UsageError, "unchanged result", client.average,
+               qres.ClassSums(2 * sums.matrix, sums.classes))
+        raises(qres.UsageError, "has the shape (6, 10)", client.average,
+               qres.class_sums(np.ones((1, 6)), [0], [0], [0], 1, classes=10))
+        assert releases(swarm) == [0] * 4
+
+
+def settings_can_only_tighten_the_join_file(trial):
+    with SumsSwarm(trial, 4, "--block-epsilon", "2", "--range", "80",
+                   "--round", "60") as swarm:
+        for path in swarm.directory.glob("fleet/*.join"):
+            path.unlink()
+        swarm.run("qres", "swarm", "add", "fleet", "--nodes", "3", check=True)
+        swarm.reserve_ports(3)
+        for number, own, epsilon in (5, "0.5", 0.5), (6, "8", 2):
+            swarm.start(number, "--privacy", own, "--privacy-blocks", "80")
+            block = swarm.node(number)["privacy"]["block"]
+            assert (block["epsilon"], block["blocks"]) == (epsilon, 80), block
+            shown = swarm.get(number, "/api/config")["settings"]["privacy"]
+            assert shown["block"]["epsilon"] == epsilon, shown
+        done = trial.call("qresd", "--state", "refused", "--listen", "127.0.0.1:0",
+                          "--join", "swarm/fleet/node-07.join", "--privacy", "8")
+        assert done.returncode != 0 and "`privacy-blocks` to 80" in done.stderr, done
+
+
+def create_refuses_unsuitable_facts(trial):
+    for weights, options, message in (
+            (np.ones((2, 2)), "1", "512 zeros"), (np.zeros((2, 257)), "1", "512 zeros"),
+            (np.zeros((2, 2)), "0", "expected 0.1 to 20"),
+            (np.zeros((2, 2)), "1 --range 1001", "1 to 1000 blocks"),
+            (np.zeros((2, 2)), "1 --always-on 3", "at least 4 always-on"),
+            (np.zeros((2, 2)), "1 --microcontrollers", "requires qresd")):
+        qres.save_weights(trial.directory / "w.npz", weights, replace=True)
+        done = trial.call(*"qres swarm create s --members 4 --model w.npz "
+                          f"--block-epsilon {options}".split())
+        assert done.returncode == 2 and message in done.stderr, done
+
+
+def masked_swarm_averages_class_sums(trial):
+    with MaskedSwarm(BUILD, trial.directory / "swarm", 5, "--vector", "4", "--epsilon",
+                     "20", "--privacy-blocks", "50", "--round", "60") as swarm:
+        swarm.connect()
+        sums = qres.class_sums([[3, 4]] * 30, [1] * 30, range(30), range(30), 1,
+                               classes=2)
+        for number in swarm.numbers:
+            submit(swarm, number, sums)
+        swarm.finish_step()
+        model = client_of(swarm, 1).average(sums)
+        assert np.abs(model.matrix - [[0, 0], [18, 24]]).max() < 1, model
+
+
+def example_runs_once_and_keeps_its_model(trial):
+    example = [sys.executable, "-B",
+               str(swarm_package.ROOT / "examples/python/train_privately.py")]
+    assert trial.call(*example, "initial.npz").returncode == 0
+    trial.create(6, "--block-epsilon", "8")  # the noise is not seeded
+    trial.run(example)
+    first = trial.lines
+    assert re.search(r"epsilon 8 per block \(\d+ per member\)", trial.errors)
+    assert "6 of 6 members" in trial.errors
+    alone, together = np.array([re.findall(r"([\d.]+)%", line) for line in first],
+                               dtype=float).T
+    assert len(set(together)) == 1 and together[0] > alone.max() + 5, first
+    (trial.directory / "trial/model.npz").unlink()
+    trial.run(example)
+    assert trial.lines == first and "the model is final" in trial.errors
+    assert (trial.directory / "trial/model.npz").exists()
+
+
+def load_members():
+    """Returns the sums of 16 members, and test features with their labels."""
+    if "QRES_HAPT" not in os.environ:
+        return [seeded_sums(number) for number in range(16)], *draw_windows(99)
+    task = timed_tasks.read_activity(Path(os.environ["QRES_HAPT"])).whiten()
+    return ([qres.class_sums(*each, 2560, classes=CLASSES) for each in task.deal(0)],
+            task.test.features, task.test.labels)
+
+
+def month(trial, loss=0, idle_days=0, absent=0):
+    """Members submit an hour apart. Bytes include joining, and IPv4 and UDP headers."""
+    members, features, labels = load_members()
+    with SumsSwarm(trial, len(members), "--block-epsilon", "1",
+                   "--daily-bytes", str(DAILY_BYTES)) as swarm:
+        for number in swarm.numbers:
+            swarm.environment["STEPPED_LOSS"] = f"{loss},{number}"
+            swarm.start(number)
+        swarm.wait(idle_days * DAY_S)
+        for number, sums in zip(swarm.numbers, members[absent:]):
+            swarm.wait(3600)
+            submit(swarm, number, sums)
+        swarm.advance_until(swarm.has_model, "a model", 20)
+        days = swarm.now_s / DAY_S
+        swarm.wait(30 * DAY_S - swarm.now_s)
+        model, contributors = collect(swarm, swarm.numbers)
+        daily = [size / 30 for size in swarm.bytes_sent(0, 30 * DAY_S).values()]
+        together, *alone = (np.mean(each.predict(features) == labels)
+                            for each in (model, *members))
+        print(f"# {loss} % loss: steps of {swarm.round_s / 3600:.1f} h; "
+              f"{len(contributors)} members in the model after {days:.1f} days; bytes "
+              f"per day: mean {np.mean(daily):.0f}, busiest {max(daily):.0f}; "
+              f"accuracy {together:.1%}, best member alone {max(alone):.1%}")
+        assert max(daily) < DAILY_BYTES and sum(releases(swarm)) == len(contributors)
+        assert len(contributors) == len(members) - absent and together > max(alone)
+
+
+def lossy_month(trial):
+    month(trial, 30)
+
+
+def slow_month(trial):
+    month(trial, 30, idle_days=20, absent=1)
+
+
+CASES = [step_waits_for_everyone_across_restarts, late_member_gets_the_model_for_free,
+         only_class_sums_are_accepted, settings_can_only_tighten_the_join_file,
+         create_refuses_unsuitable_facts, masked_swarm_averages_class_sums,
+         example_runs_once_and_keeps_its_model]
+MONTHS = [month, lossy_month, slow_month]
+
+if __name__ == "__main__":
+    warnings.simplefilter("ignore", qres.Notice)
+    qres.swarm_client.CATCH_UP_S = 0  # the clock stands still while a client waits
+    sys.exit(tap.run(CASES + MONTHS if NAMES else CASES, NAMES,
+                     fixture=temporary_trial))
