@@ -14,6 +14,8 @@ from . import activity
 from .activity import MEMBERS
 from .network import Labels
 
+GESTURES = 7
+
 Matrix = NDArray[np.float64]
 
 
@@ -75,6 +77,12 @@ def cut(samples: NDArray[Any], first: int, end: int,
     return samples[starts[:, None] + np.arange(size)].astype(np.float64), starts
 
 
+def split_activity(people: list[Windows]) -> TimedTask:
+    first_test = activity.LAST_VALIDATION_PERSON
+    return TimedTask(activity.CLASSES, people[:MEMBERS], people[MEMBERS:first_test],
+                     join(people[first_test:]))
+
+
 def read_activity(directory: Path) -> TimedTask:
     """Windows of 2.56 s: three mean accelerations and six log deviations."""
     sample_ms, run_ms = 20, 6_144_000  # every run starts on a block boundary
@@ -88,10 +96,15 @@ def read_activity(directory: Path) -> TimedTask:
             parts.setdefault(person, []).append(Windows(
                 features, np.full(len(start), label), start,
                 start + (activity.WINDOW - 1) * sample_ms))
-    people = [join(parts[person]) for person in sorted(parts)]
-    first_test = activity.LAST_VALIDATION_PERSON
-    return TimedTask(activity.CLASSES, people[:MEMBERS], people[MEMBERS:first_test],
-                     join(people[first_test:]))
+    return split_activity([join(parts[person]) for person in sorted(parts)])
+
+
+def read_spectra(directory: Path) -> TimedTask:
+    """The 204 features of activity.py, for baselines. All times are 0."""
+    _, labels, people = activity.read_windows(directory)
+    features = np.c_[activity.read_inputs(directory, False), np.ones(len(labels))]
+    windows = Windows(features, labels, 0 * labels, 0 * labels)
+    return split_activity([windows.select(people == i) for i in np.unique(people)])
 
 
 def read_gesturer(directory: Path) -> Windows:
@@ -102,8 +115,11 @@ def read_gesturer(directory: Path) -> Windows:
         samples = np.fromfile(path, "<i2").reshape(-1, 8)[:file_ms // sample_ms] / 128
         windows, starts = cut(samples, 0, len(samples), size)
         start = index * file_ms + starts * sample_ms
-        parts.append(Windows(np.log(windows.std(axis=1) + 0.01),
-                             np.full(len(start), int(path.stem.split("_")[1]) % 7),
+        levels = np.log(windows.std(axis=1) + 0.01)
+        # The electrodes form a ring, whose angle differs between people.
+        levels += (np.roll(levels, 1, axis=1) + np.roll(levels, -1, axis=1)) / 4
+        label = int(path.stem.removeprefix("classe_")) % GESTURES
+        parts.append(Windows(levels, np.full(len(start), label),
                              start, start + (size - 1) * sample_ms))
     return join(parts)
 
@@ -112,4 +128,4 @@ def read_gestures(directory: Path) -> TimedTask:
     members, others = (
         [read_gesturer(path) for path in sorted((directory / name).glob("*ale*"))]
         for name in ("EvaluationDataset", "PreTrainingDataset"))
-    return TimedTask(7, members[:MEMBERS], others[::2], join(others[1::2]))
+    return TimedTask(GESTURES, members[:MEMBERS], others[::2], join(others[1::2]))
