@@ -14,8 +14,8 @@
  * The first ATTACKERS nodes add no noise. With masks they fill the whole proved
  * bound, and without masks they publish their input.
  *
- * With BLOCKS, EPSILON is per block, and the run repeats from a zero model until
- * the input ends. NODES may then be 1, which yields what that node publishes.
+ * With BLOCKS, EPSILON is per block, and the run repeats from a zero model
+ * until the input ends.
  */
 #include <math.h>
 #include <stdio.h>

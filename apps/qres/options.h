@@ -55,7 +55,6 @@ struct options {
     const char *store; /* NULL: the default folder */
     const char *column;
     const char *sensitivity;
-    bool no_shape;
     const char *gene;
     const char *prior;
     const char *bound;
@@ -152,6 +151,7 @@ struct options {
     bool no_install;
     bool cold;
     bool no_cross;
+    bool no_shape;
     bool join;
     bool add_columns;
     bool sort;

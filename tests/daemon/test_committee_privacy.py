@@ -215,7 +215,8 @@ def a_roster_cannot_change_the_unit(directory):
         for option in "--epsilon", "--bound":
             done = swarm.run("qres", "swarm", "roster", "fleet", option, "2")
             assert done.returncode != 0 and "--privacy-blocks" in done.stderr, done
-        for terms, status in (BLOCKS[:2], 409), ((*BLOCKS[:3], "9"), 409), (BLOCKS, 504):
+        fewer = *BLOCKS[:3], "9"
+        for terms, status in (BLOCKS[:2], 409), (fewer, 409), (BLOCKS, 504):
             swarm.start(1, *terms)
             assert submit_sum(swarm, 1, [1, 2, 3])[0] == status, terms
             swarm.stop(1)

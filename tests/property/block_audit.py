@@ -13,16 +13,16 @@ import subprocess
 import sys
 from pathlib import Path
 
-TESTS = Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "daemon"), str(TESTS / "support")]
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "daemon"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
 import tap
 from swarm_package import prepare_import
 
 prepare_import()
 
-import numpy as np
-import qres
+import numpy as np  # noqa: E402
+import qres  # noqa: E402
 
 BLOCK, BLOCKS, WINDOW, TARGET = 16, 12, 4, 5
 

@@ -31,7 +31,7 @@ static double distance(const int32_t *left, const int32_t *right,
 /*
  * Makes two sums at distance 1, rounded to float32 and then to units. The first
  * has about `length` times the clipping norm, and every lane just below a tie.
- * The block raises all lanes, or only the first, which the clipping then spreads.
+ * The block raises all lanes, or only the first, which clipping then spreads.
  */
 static void make_neighbours(const struct change_lanes *lanes, double length,
                             uint64_t *seed, int32_t sums[2][CHANGE_LANES_MAX]) {
@@ -47,6 +47,17 @@ static void make_neighbours(const struct change_lanes *lanes, double length,
         sums[1][i] = (int32_t)ceilf(
             (float)(value + (i < moved ? UNIT / sqrt(moved) : 0)));
     }
+}
+
+static void matches_the_example_of_the_spec(void **state) {
+    const struct change_lanes lanes = {
+        .clip = 100, .bound = 10, .norm = 10, .count = 3, .has_blocks = true};
+    int32_t values[] = {300, -400, 50};
+    const int32_t update[] = {5, -7, 1};
+
+    (void)state;
+    assert_int_equal(change_lanes_draw(&lanes, values, values, NULL), QRES_OK);
+    assert_memory_equal(values, update, sizeof values);
 }
 
 static void no_block_exceeds_the_sensitivity(void **state) {
@@ -86,7 +97,7 @@ static void no_block_exceeds_the_sensitivity(void **state) {
     assert_true(worst > 0.9); /* otherwise the inputs miss the worst case */
 }
 
-/* Epsilon 1 at delta 1e-6 requires a deviation of 4.53 times the sensitivity. */
+/* Epsilon 1 at delta 1e-6 requires noise of 4.53 times the sensitivity. */
 static void
 the_noise_covers_the_sensitivity_and_matches_the_plan(void **state) {
     (void)state;
@@ -146,6 +157,7 @@ static void refuses_swarms_outside_the_proof(void **state) {
 int main(void) {
     static struct rows rows;
 
+    ROWS_TEST(&rows, matches_the_example_of_the_spec);
     ROWS_TEST(&rows, no_block_exceeds_the_sensitivity);
     ROWS_TEST(&rows, the_noise_covers_the_sensitivity_and_matches_the_plan);
     ROWS_TEST(&rows, refuses_swarms_outside_the_proof);

@@ -441,7 +441,7 @@ static bool submit(struct web *web, const struct http_request *request,
     if (!check_model(&body, info, exchange)) {
         return false;
     }
-    /* Comparing two sums would reveal whether a block was added between them. */
+    /* Comparing two sums would reveal whether a block was added. */
     if (body.count == length && submission->is_open &&
         body.is_change == submission->is_change &&
         body.is_block_sum == submission->is_block_sum &&

@@ -11,7 +11,7 @@ enum { TAIL_EXPONENT = 72 }; /* the noise exceeds its room once in e^72 */
 
 /* ---- parameters ---------------------------------------------------------- */
 
-/* 1/512 covers the rounding before the lanes, and the root that of the lanes. */
+/* 1/512 covers earlier rounding, and the root that of the lanes. */
 uint32_t change_lanes_sensitivity(uint32_t bound, uint32_t count,
                                   uint32_t blocks) {
     uint64_t divisor = UINT64_C(512) * blocks;
@@ -154,9 +154,9 @@ static void scale_change(const struct change_lanes *lanes,
 }
 
 /*
- * find_divisor() depends on the rounding, so it can move two close changes
- * apart. The projection onto a fixed ball cannot. The radius leaves room for
- * rounding, so the result is within C and is not clipped again.
+ * A projection onto a fixed ball cannot move two changes apart. find_divisor()
+ * has no such proof, because it depends on the rounding. The radius leaves room
+ * for rounding, so the result is within C and is not clipped again.
  */
 static void project_change(const struct change_lanes *lanes,
                            const int32_t *change, int32_t *update) {

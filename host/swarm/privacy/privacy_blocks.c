@@ -61,16 +61,18 @@ double privacy_member_epsilon(uint64_t loss, uint64_t odds, uint32_t blocks,
 
 double privacy_member_budget(const struct privacy_terms *terms,
                              uint32_t honest) {
-    struct privacy_price price;
+    double odds = ceil(1 / terms->delta);
+    uint64_t loss;
 
     if (terms->blocks == 0) {
         return terms->epsilon;
     }
-    if (privacy_price(&price, terms) != QRES_OK) {
+    if (!(odds >= 2 && odds < 9e18)) {
         return HUGE_VAL;
     }
-    return privacy_member_epsilon(price.allowed, price.odds, terms->blocks,
-                                  honest);
+    loss = qres_loss_allowed((uint64_t)(terms->epsilon * (double)QRES_LOSS_ONE),
+                             (uint64_t)odds);
+    return privacy_member_epsilon(loss, (uint64_t)odds, terms->blocks, honest);
 }
 
 struct privacy_phrase privacy_describe(const struct privacy_terms *terms,

@@ -73,7 +73,8 @@ struct privacy_budget {
  *   speed  in  of the node's clock, mostly 1
  *
  * Returns 0, or QRES_E_RANGE (the terms), QRES_E_DATA (damaged, or of another
- * member), QRES_E_STATE (spent with other terms->blocks), QRES_E_IO. After an error the member may only listen.
+ * member), QRES_E_STATE (spent with other terms->blocks), QRES_E_IO. After an
+ * error the member may only listen.
  */
 QRES_MUST_CHECK int privacy_budget_open(struct privacy_budget *budget,
                                         const char *path,
@@ -131,12 +132,15 @@ int privacy_random(void *context, uint8_t *out, size_t size);
     "the epsilon per block hides a moment, not a person, and depends on "      \
     "qres.class_sums: the recorder cannot check what one block contributes"
 
-/* Returns 0, or QRES_E_RANGE if the proof does not cover such a swarm. `training` is NULL outside a committee swarm. */
+/*
+ * Returns 0, or QRES_E_RANGE if the proof does not cover such a swarm.
+ * `training` is NULL outside a committee swarm.
+ */
 QRES_MUST_CHECK int privacy_blocks_check(uint32_t blocks,
                                          const struct qres_training *training,
                                          struct fault *fault);
 
-/* The epsilon per member for a loss per block. `honest` is h, or 1 without masks. */
+/* Converts a loss per block. `honest` is h, or 1 without masks. */
 double privacy_member_epsilon(uint64_t loss, uint64_t odds, uint32_t blocks,
                               uint32_t honest);
 /* The epsilon per member of a whole budget, with or without blocks. */
@@ -147,7 +151,7 @@ struct privacy_phrase {
     char text[64];
 };
 
-/* "epsilon 8", or "epsilon 1 per block (121 per member)". */
+/* "epsilon 8", or "epsilon 1 per block (117 per member)". */
 struct privacy_phrase privacy_describe(const struct privacy_terms *terms,
                                        uint32_t honest);
 
