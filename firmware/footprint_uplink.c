@@ -2,7 +2,7 @@
  * footprint_uplink.c: the smallest complete application of qres_uplink.h.
  *
  * Firmware. Not to be run. SENDER is 0 for an empty program, 1 for the macro
- * QRES_UPLINK and 2 for qres_uplink_init().
+ * QRES_UPLINK, 2 for qres_uplink_init() and 3 for that with bounds.
  */
 #include "qres_uplink.h"
 
@@ -13,12 +13,19 @@ volatile int32_t peripheral;
 
 #if SENDER == 1
 qres_uplink sender = QRES_UPLINK(SCHEMA, 15);
-#elif SENDER == 2
+#elif SENDER >= 2
 qres_uplink sender;
 #endif
 
+#if SENDER == 3
+static const uint32_t bounds[] = {50, 300, 20, 10};
+#define POLLED qres_uplink_hurry_beyond(&sender, bounds)
+#else
+#define POLLED (&sender)
+#endif
+
 int main(void) {
-#if SENDER == 2
+#if SENDER >= 2
     qres_uplink_init(&sender, SCHEMA, 15);
 #endif
     while (peripheral != 0) {
@@ -34,7 +41,7 @@ int main(void) {
         if (peripheral < 0) {
             qres_uplink_hurry(&sender);
         }
-        while ((size = qres_uplink_poll(&sender, packet,
+        while ((size = qres_uplink_poll(POLLED, packet,
                                         (uint16_t)peripheral)) != 0) {
             for (unsigned i = 0; i < size; i++) {
                 peripheral = packet[i];

@@ -835,21 +835,18 @@ static inline void qres_uplink_hurry(qres_uplink *up) {
 
 static inline qres_uplink *qres_uplink_hurry_beyond(qres_uplink *up,
                                                     const uint32_t *bounds) {
-    for (unsigned i = 0; i < up->columns; i++) {
-        /* Offset binary keeps the order, and makes a missing value 0. */
-        uint32_t low = up->before_ring[i] ^ 0x80000000u;
-        uint32_t high = up->newest[i] ^ 0x80000000u;
+    for (unsigned i = up->columns; i-- != 0;) {
+        uint32_t low = up->before_ring[i];
+        uint32_t distance = up->newest[i] - low;
 
-        if (low > high) {
-            uint32_t larger = low;
-
-            low = high;
-            high = larger;
+        if ((int32_t)up->newest[i] < (int32_t)low) {
+            low = up->newest[i];
+            distance = 0 - distance;
         }
-        if (low == 0 && high != 0) {
-            high = QRES_UNBOUNDED;
+        if (low == (uint32_t)QRES_MISSING && distance != 0) {
+            distance = QRES_UNBOUNDED;
         }
-        if (high - low > bounds[i] || up->mark_cycle < 4) {
+        if (distance > bounds[i] || up->mark_cycle < 4) {
             up->is_hurried = 1;
         }
     }

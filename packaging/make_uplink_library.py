@@ -83,7 +83,7 @@ def arduino_keywords(header: str) -> str:
     public = header.split("/* ---- implementation")[0]
     kinds = {
         "KEYWORD1": r"^\} (qres_\w+);",
-        "KEYWORD2": r"^static inline \w+ (qres_\w+)\(",
+        "KEYWORD2": r"^static inline \w+ \*?(qres_\w+)\(",
         "LITERAL1": r"^#define (QRES_\w+)[ (]",
     }
     return "".join(

@@ -29,8 +29,8 @@ from uplink_targets import (
 
 PAGE = TOP / "bench/results/firmware-footprint.md"
 HEADER = (
-    "| Uplink CPU | Flash: `QRES_UPLINK` / `qres_uplink_init` | RAM | Stack "
-    "| Instructions per value |\n|---|---|---|---|---|\n"
+    "| Uplink CPU | Flash: `QRES_UPLINK` / `qres_uplink_init` | Bounds | RAM "
+    "| Stack | Instructions per value |\n|---|---|---|---|---|---|\n"
 )
 SCHEMA = "10m+3 temp/100 hum/100 pressure/100 wind/100"
 ROW_COUNT = 500
@@ -50,6 +50,7 @@ LIMITS = {
 class Footprint:
     flash: int
     flash_with_init: int
+    bounds: int  # additional flash
     ram: int
     stack: int
     instructions: int  # 0: not counted
@@ -65,7 +66,7 @@ def sizes(target: Target, sender: int, directory: Path) -> tuple[int, int]:
 
 
 def measure(target: Target, directory: Path) -> Footprint:
-    empty, macro, init = (sizes(target, sender, directory) for sender in range(3))
+    empty, macro, init, bounded = (sizes(target, i, directory) for i in range(4))
     values = [value for row in weather_rows()[:ROW_COUNT] for value in row]
     source = FIRMWARE / "measure_uplink.c"
     program = target.build(source, directory / "measure", f'SCHEMA="{SCHEMA}"')
@@ -74,6 +75,7 @@ def measure(target: Target, directory: Path) -> Footprint:
     return Footprint(
         flash=macro[0] - empty[0],
         flash_with_init=init[0] - empty[0],
+        bounds=bounded[0] - init[0],
         ram=macro[1] - empty[1],
         stack=stack,
         instructions=-(-instructions // len(values)),
@@ -82,7 +84,7 @@ def measure(target: Target, directory: Path) -> Footprint:
 
 def table(footprints: dict[str, Footprint]) -> str:
     return HEADER + "".join(
-        f"| {cpu} | {f.flash} / {f.flash_with_init} | {f.ram} | {f.stack} "
+        f"| {cpu} | {f.flash} / {f.flash_with_init} | {f.bounds} | {f.ram} | {f.stack} "
         f"| {f.instructions or 'not counted'} |\n"
         for cpu, f in footprints.items()
     )

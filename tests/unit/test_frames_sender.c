@@ -349,6 +349,73 @@ static void a_copy_continues_as_after_deep_sleep(void **state) {
     expect_same_frames(&other, true);
 }
 
+/* ---- bounds ------------------------------------------------------------- */
+
+static const struct bound_case {
+    const char *name;
+    int32_t sent;
+    int32_t next;
+    uint32_t bound;
+    bool is_beyond;
+} BOUND_CASES[] = {
+    {"up to the bound", -2, 3, 5, false},
+    {"above the bound", -2, 4, 5, true},
+    {"down to the bound", 2, -3, 5, false},
+    {"below the bound", 2, -4, 5, true},
+    {"no change with a bound of 0", 0, 0, 0, false},
+    {"a distance does not wrap", INT32_MAX, -INT32_MAX, UINT32_MAX - 2, true},
+    {"the largest distance", -INT32_MAX, INT32_MAX, UINT32_MAX - 1, false},
+    {"a value goes missing", -INT32_MAX, QRES_MISSING, 5, true},
+    {"a value returns", QRES_MISSING, 0, UINT32_MAX - 1, true},
+    {"a value stays missing", QRES_MISSING, QRES_MISSING, 0, false},
+    {"an exempt column", 7, QRES_MISSING, QRES_UNBOUNDED, false}};
+
+static size_t poll_beyond(uint32_t bound, uint16_t room) {
+    const uint32_t bounds[QRES_UPLINK_COLUMNS] = {QRES_UNBOUNDED, bound};
+
+    assert_ptr_equal(qres_uplink_hurry_beyond(&sender, bounds), &sender);
+    return poll_with(room);
+}
+
+/* The first four rows of a boot do not wait. */
+static void start_with_bounds(int32_t value) {
+    start(PLAIN, LONG_WAIT);
+    assert_int_equal(poll_beyond(0, ROOM), 0);
+    for (int32_t i = 0; i < 4; i++) {
+        add(i, value);
+        assert_int_not_equal(poll_beyond(QRES_UNBOUNDED, ROOM), 0);
+        assert_int_equal(poll_beyond(QRES_UNBOUNDED, ROOM), 0);
+    }
+}
+
+static void sends_beyond_the_bound(void **state) {
+    const struct bound_case *test = *state;
+
+    start_with_bounds(test->sent);
+    add(1000, test->next);
+    assert_int_equal(poll_beyond(test->bound, ROOM) != 0, test->is_beyond);
+}
+
+static void a_spike_is_sent_once_the_radio_is_free(void **state) {
+    (void)state;
+    start_with_bounds(0);
+    add(0, 6);
+    assert_int_equal(poll_beyond(5, 0), 0);
+    add(0, 0);
+    assert_int_not_equal(poll_beyond(5, ROOM), 0);
+}
+
+static void a_row_left_over_is_compared_with_the_full_packet(void **state) {
+    int32_t value = 5;
+
+    (void)state;
+    start_with_bounds(0);
+    do {
+        add(0, value = -value);
+    } while (poll_beyond(5, ROOM) == 0);
+    assert_int_not_equal(poll_beyond(5, ROOM), 0);
+}
+
 int main(void) {
     static struct rows cases;
 
@@ -371,5 +438,8 @@ int main(void) {
     ROWS_TEST(&cases, the_row_number_wraps);
     ROWS_TEST(&cases, the_macro_equals_the_function);
     ROWS_TEST(&cases, a_copy_continues_as_after_deep_sleep);
+    ROWS_TABLE(&cases, sends_beyond_the_bound, BOUND_CASES);
+    ROWS_TEST(&cases, a_spike_is_sent_once_the_radio_is_free);
+    ROWS_TEST(&cases, a_row_left_over_is_compared_with_the_full_packet);
     return rows_run("frames_sender", &cases);
 }

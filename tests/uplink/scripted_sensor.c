@@ -3,7 +3,7 @@
  *
  * The commands and results are those of tests/golden/1.2/uplink.txt, except
  * that each frame is printed as `frame HEX ROWS`, with the number of rows since
- * boot. This is C99 and C++, for a host, Cortex-M and AVR.
+ * boot, and `bounds N...` sets bounds. This is C99 and C++, for a host, Cortex-M and AVR.
  */
 #include "qres_uplink.h"
 
@@ -41,6 +41,8 @@ static qres_uplink sender;
 static char schema[200];
 static char device[DEVICE_SIZE];
 static int32_t row[QRES_UPLINK_COLUMNS];
+static uint32_t bounds[QRES_UPLINK_COLUMNS];
+static int has_bounds;
 static uint32_t row_count;
 static uint16_t room;
 static int last_character;
@@ -124,11 +126,15 @@ __attribute__((noinline)) static void print_envelopes(const uint8_t *packet,
     }
 }
 
+static qres_uplink *apply_bounds(void) {
+    return has_bounds ? qres_uplink_hurry_beyond(&sender, bounds) : &sender;
+}
+
 static void send_due_frames(void) {
     uint8_t packet[QRES_UPLINK_ROOM];
     uint16_t size;
 
-    while ((size = qres_uplink_poll(&sender, packet, room)) != 0) {
+    while ((size = qres_uplink_poll(apply_bounds(), packet, room)) != 0) {
         print_text("frame ");
         print_hex(packet, size);
         print_count(row_count);
@@ -150,6 +156,7 @@ static void boot(uint16_t wait) {
     read_text(schema, sizeof schema, '\n');
     qres_uplink_init(&sender, schema, wait);
     device[0] = '\0';
+    has_bounds = 0;
     row_count = 0;
     room = 255;
 }
@@ -161,6 +168,11 @@ static int run(const char *command) {
             row[i] = (int32_t)read_number();
         }
         add_rows(1);
+    } else if (is_word(command, "bounds")) {
+        for (int i = 0; i < QRES_UPLINK_COLUMNS && last_character == ' '; i++) {
+            bounds[i] = read_number();
+        }
+        has_bounds = 1;
     } else if (is_word(command, "repeat")) {
         add_rows(read_number());
     } else if (is_word(command, "room")) {

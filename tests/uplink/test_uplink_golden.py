@@ -74,6 +74,17 @@ def sends_schema_frames(target):
     assert [line.split()[1] for line in lines] == [frame.hex() for frame in frames]
 
 
+def keeps_bounds(target):
+    """The distances exceed 16 and 31 bits. The last three values are missing."""
+    top = 2**31 - 1
+    values = [0] * 5 + [70000, -70000, -70001, top, -top, 1 - top] + [-top - 1] * 3
+    script = "boot 99 60s a\nbounds 70000\n" + "".join(f"row {v}\n" for v in values)
+    with tempfile.TemporaryDirectory() as directory:
+        program = target.build(DEVICE, Path(directory, "device"))
+        lines = target.run(program, script.encode()).splitlines()
+    assert [int(line.split()[2]) for line in lines] == [1, 2, 3, 4, 8, 9, 10, 12], lines
+
+
 def host_decodes_golden_frames():
     commands, expected = [], []
     for line in LINES:
@@ -108,4 +119,5 @@ if __name__ == "__main__":
     }
     for name, target in TARGETS.items():
         cases[f"{name}, schema frames"] = partial(sends_schema_frames, target)
+        cases[f"{name}, bounds"] = partial(keeps_bounds, target)
     sys.exit(run_cases({**cases, "host decoder": host_decodes_golden_frames}))

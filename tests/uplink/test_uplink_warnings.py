@@ -32,11 +32,13 @@ CALLS = {
         qres_uplink up = QRES_UPLINK("60s+3 x", 15);
         int32_t row[QRES_UPLINK_COLUMNS] = {QRES_MISSING};
         uint8_t packet[QRES_UPLINK_ROOM], datagram[300];
+        uint32_t bounds[QRES_UPLINK_COLUMNS] = {QRES_UNBOUNDED};
         char line[600];
         long run(uint16_t room) {
             uint16_t size;
             qres_uplink_add(&up, row);
             qres_uplink_hurry(&up);
+            qres_uplink_hurry_beyond(&up, bounds);
             size = qres_uplink_poll(&up, packet, room);
             qres_uplink_wrap(datagram, "node", packet, size);
             qres_uplink_wrap_line(line, "node", packet, size);

@@ -265,6 +265,11 @@ static void print_silence(const struct plan_report *report) {
                         ? " A limit of 1 %, as in EU868, would delay frames; "
                           "use a larger --bound or a lower --sf."
                         : "");
+    print_paragraph(
+        "qresd reports such a sensor as offline after more than %s. For an "
+        "earlier alert, lower --wait and give qresd --series 'sensors:* "
+        "hold=DURATION' with a few waits.",
+        format_duration(UPLINK_ROW_COUNT_MAX * period_s(report), duration));
 }
 
 static void print_advice(const struct plan_report *report) {

@@ -10,8 +10,10 @@ const IPAddress RECORDER(192, 0, 2, 1);    // replace with the address of qresd
 const uint16_t PORT = 5150;
 EthernetUDP udp;
 
-// A row every 10 s, parity after 3 packets; a row waits at most 6 periods.
-qres_uplink up = QRES_UPLINK("10s+3 a0 a1", 6);
+// A row every 10 s, parity after 3 packets; a row waits at most 60 periods,
+// unless a pin has moved by more than 8.
+qres_uplink up = QRES_UPLINK("10s+3 a0 a1", 60);
+const uint32_t BOUNDS[] = {8, 8};
 uint32_t sampled_ms;
 
 void setup() {
@@ -29,7 +31,8 @@ void loop() {
   uint8_t datagram[sizeof "sensor-1" + sizeof packet + 2];
 
   qres_uplink_add(&up, row);
-  while (uint16_t size = qres_uplink_poll(&up, packet, sizeof packet)) {
+  while (uint16_t size = qres_uplink_poll(qres_uplink_hurry_beyond(&up, BOUNDS),
+                                          packet, sizeof packet)) {
     udp.beginPacket(RECORDER, PORT);
     udp.write(datagram, qres_uplink_wrap(datagram, "sensor-1", packet, size));
     udp.endPacket();
