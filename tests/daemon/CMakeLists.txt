@@ -158,7 +158,7 @@ endif()
 
 if(sodium AND http_server)
   recorder_tests(main anomalies incidents training)
-  recorder_tests(extended behaviour quiet_house rule_timing)
+  recorder_tests(extended behaviour quiet_house rule_timing uplink_bounds)
   recorder_tests(extended alerts display_names first_estimate forecast model_api monitor silence
     array_roles operations python_models swarm_clients traffic)
   recorder_tests(extended model_history model_submissions)

@@ -86,20 +86,22 @@ class SteppedRecorder(Recorder):
         self.clock_us[0] = min(self.timer_us, self.clock_us[0] + 10**6)
         return self.settle()
 
-    def write(self, lines: str) -> None:
+    def write(self, lines: str, path: str = "/write") -> None:
         """Returns once the lines, with timestamps in nanoseconds, are acknowledged."""
         # http.client would cost more than the recorder, which closes idle connections.
         if self.writer is None or select.select([self.writer], [], [], 0)[0]:
             self.writer = socket.create_connection(("127.0.0.1", self.port))
         body = lines.encode()
-        self.writer.sendall(b"POST /write HTTP/1.1\r\nHost: 127.0.0.1\r\n"
-                            b"Content-Length: %d\r\n\r\n%b" % (len(body), body))
+        self.writer.sendall(b"POST %b HTTP/1.1\r\nHost: 127.0.0.1\r\n"
+                            b"Content-Type: text/plain\r\n"
+                            b"Content-Length: %d\r\n\r\n%b"
+                            % (path.encode(), len(body), body))
         assert self.settle(), self.log
         # Under load, the kernel may deliver either message after the recorder's report.
         while not select.select([self.writer], [], [], 0.2)[0]:
             assert self.run_next_timer(), self.log
         response = self.writer.recv(65536)
-        assert response.startswith(b"HTTP/1.1 204"), response
+        assert response.startswith((b"HTTP/1.1 200", b"HTTP/1.1 204")), response
 
     def stop(self) -> None:
         self.process.terminate()

@@ -36,7 +36,9 @@ struct link_case {
     unsigned batch;    /* frames per flush; 0: 1 */
     bool has_no_times; /* all frames arrive at once */
     double clock;      /* error of the device's clock */
+    uint32_t bound;    /* of a value that is busy and calm in turn; 0: none */
 
+    double held_max; /* with a bound: percent of frames not stored on arrival */
     double unused_max; /* percent of the delivered rows that are not stored */
     double lost_max;   /* percent of all rows; 0: not checked */
     double error_max;  /* of timestamps, in periods; 0: not checked */
@@ -80,6 +82,16 @@ static const struct link_case cases[] = {
      .unused_max = 3, .error_max = 0.1},
     {"batches", .group = 3, .room = 51, .loss = 10, .reboot = 500, .batch = 100,
      .unused_max = 1, .error_max = 0.1},
+    {"bounds", .room = 222, .bound = 5, .error_max = 0.05},
+    {"bounds, changing payload", .bound = 5, .error_max = 0.1},
+    {"bounds, loss", .room = 51, .bound = 5, .loss = 30, .held_max = 0.3,
+     .error_max = 0.1},
+    {"bounds, bursts", .group = 2, .room = 51, .bound = 5, .loss = 30,
+     .burst = 4, .repeats = 30, .held_max = 0.6, .error_max = 0.5},
+    {"bounds, slow clock", .room = 222, .bound = 5, .loss = 10, .held_max = 0.2,
+     .clock = 0.03, .error_max = 1},
+    {"bounds, reboots", .group = 3, .room = 51, .bound = 5, .loss = 10,
+     .reboot = 1000, .held_max = 3, .error_max = 0.5},
     {"file without times", .group = 3, .room = 51, .loss = 10, .repeats = 10,
      .reorder = 10, .batch = 4096, .has_no_times = true, .unused_max = 1},
     {"slow file with reboots", .group = 3, .room = 51, .loss = 10,
@@ -106,6 +118,9 @@ static struct {
     int64_t true_ns[ROW_COUNT];
     int64_t stored_ns[ROW_COUNT]; /* 0: not stored */
     unsigned wrong;
+    bool is_busy;
+    int32_t last_sent; /* value */
+    unsigned held;     /* data frames that were not stored on arrival */
 } run;
 
 static bool chance(double percent) {
@@ -151,13 +166,27 @@ static void send_foreign(struct sent_frame frame) {
     deliver(frame, 0);
 }
 
-static void send_frames(qres_uplink *up, int64_t now_ns) {
+static uint8_t poll_sender(qres_uplink *up, uint8_t *bytes, uint16_t room) {
+    const uint32_t bounds[QRES_UPLINK_COLUMNS] = {QRES_UNBOUNDED,
+                                                  run.link->bound};
+
+    if (run.link->bound != 0) {
+        qres_uplink_hurry_beyond(up, bounds);
+        /* A poll encodes all buffered rows, so most idle ones are skipped. */
+        if (!up->is_hurried && up->row_count < 224 && up->row_count % 32 != 0) {
+            return 0;
+        }
+    }
+    return (uint8_t)qres_uplink_poll(up, bytes, room);
+}
+
+static void send_frames(qres_uplink *up, int32_t value, int64_t now_ns) {
     static const uint16_t rooms[] = {0, 11, 51, 51, 51, 51, 51, 115, 115, 222};
     static struct uplink_rows rows;
     uint16_t room = run.link->room != 0 ? run.link->room : rooms[below(10)];
     struct sent_frame frame = {now_ns, now_ns, -1, 0, 0, {0}};
 
-    while ((frame.size = (uint8_t)qres_uplink_poll(up, frame.bytes, room))) {
+    while ((frame.size = poll_sender(up, frame.bytes, room))) {
         struct qres_cell bytes = {frame.bytes, frame.size};
         bool is_data = uplink_decode(&run.parsed, bytes, &rows) == QRES_OK;
         int64_t span_ns = PERIOD_NS * (int64_t)rows.count;
@@ -165,6 +194,9 @@ static void send_frames(qres_uplink *up, int64_t now_ns) {
         frame.first = is_data ? rows.values[0] : -1;
         frame.count = (int32_t)rows.count;
         frame.arrival_ns = frame.delivery_ns += SERIES_SECOND_NS / 2;
+        if (is_data) {
+            run.last_sent = rows.values[2 * rows.count - 1];
+        }
         if (!is_lost()) {
             deliver(frame, span_ns);
             if (chance(run.link->repeats)) {
@@ -175,6 +207,20 @@ static void send_frames(qres_uplink *up, int64_t now_ns) {
             send_foreign(frame);
         }
     }
+    if (run.link->bound != 0 && room != 0) {
+        assert_in_range(abs(value - run.last_sent), 0, run.link->bound);
+    }
+}
+
+static int32_t draw_change(void) {
+    if (run.link->bound == 0) {
+        return (int32_t)below(60001) - 30000;
+    }
+    run.is_busy ^= chance(run.is_busy ? 5 : 0.3);
+    if (run.is_busy) {
+        return (int32_t)below(41) - 20;
+    }
+    return chance(20) ? (int32_t)below(3) - 1 : 0;
 }
 
 static void sample_rows(void) {
@@ -189,14 +235,14 @@ static void sample_rows(void) {
             now_ns += chance(70) ? 0 : PERIOD_NS * below(300);
         }
         now_ns += (int64_t)((double)PERIOD_NS * (1 + link->clock));
-        value += (int32_t)below(60001) - 30000;
+        value += draw_change();
         run.values[i] = value;
         run.true_ns[i] = now_ns;
         qres_uplink_add(&up, (int32_t[]){i, value});
         if (i == ROW_COUNT - 1) {
             qres_uplink_hurry(&up);
         }
-        send_frames(&up, now_ns);
+        send_frames(&up, value, now_ns);
     }
 }
 
@@ -278,6 +324,9 @@ static struct uplink_device_stats receive(bool restarts) {
             i + 1 == run.frame_count) {
             assert_int_equal(uplink_receiver_flush(receiver, &fault), QRES_OK);
         }
+        /* The first frame waits for the second. */
+        run.held += !restarts && i != 0 && sent->first >= 0 &&
+                    run.stored_ns[sent->first] == 0;
         receiver = restarts && i % 37 == 0 ? restart(receiver) : receiver;
         stats = uplink_receiver_stats(receiver, 0);
     }
@@ -293,6 +342,9 @@ struct outcome {
     double unused;
     double disordered;
     double error;
+    double frames;
+    double held;
+    double doubtful;
 };
 
 static void compare(struct outcome *outcome,
@@ -322,6 +374,9 @@ static void compare(struct outcome *outcome,
             end = i + 1;
         }
     }
+    outcome->frames += (double)run.frame_count;
+    outcome->held += run.held;
+    outcome->doubtful += (double)stats->doubtful_rows;
     outcome->stored += (double)count;
     assert_int_equal(stats->received_rows + stats->repaired_rows, count);
     if (run.link->reboot == 0 && run.link->burst < 100 && stats->boots == 1) {
@@ -347,8 +402,8 @@ static void test_link(void **state) {
         struct uplink_device_stats stats;
 
         run.random = seed * UINT64_C(0x9e3779b97f4a7c15);
-        run.frame_count = run.wrong = 0;
-        run.is_down = false;
+        run.frame_count = run.wrong = run.held = 0;
+        run.is_down = run.is_busy = false;
         sample_rows();
         qsort(run.frames, run.frame_count, sizeof *run.frames,
               compare_delivery);
@@ -366,10 +421,13 @@ static void test_link(void **state) {
         assert_memory_equal(first_ns, run.stored_ns, sizeof first_ns);
     }
     printf("# %s: lost %.3f %%, unused %.3f %%, error %.2f periods, "
-           "%.0f out of order\n",
+           "%.0f out of order, held %.2f %%, doubtful %.2f %%\n",
            link->name, 100 - 100 * outcome.stored / (double)(count * ROW_COUNT),
            100 * outcome.unused / outcome.delivered, outcome.error,
-           outcome.disordered);
+           outcome.disordered, 100 * outcome.held / outcome.frames,
+           100 * outcome.doubtful / outcome.stored);
+    assert_true(link->bound == 0 ||
+                100 * outcome.held <= link->held_max * outcome.frames);
     assert_true(100 * outcome.unused <= link->unused_max * outcome.delivered);
     assert_true(link->lost_max == 0 ||
                 100 * outcome.stored >=

@@ -69,6 +69,7 @@ enum uplink_flag {
     UPLINK_STORED = 64,      /* its rows were passed on */
     UPLINK_TRIMMED = 128,    /* earlier frames of its boot were forgotten */
     UPLINK_SPENT = 256,      /* parity that covers no missing frame */
+    UPLINK_BOUNDED = 256,    /* data of a boot that sends when values change */
     UPLINK_VERIFIED = 512,   /* its boot has shown the hash of its schema */
     UPLINK_UNSTAMPED = 1024, /* its arrival is the time at which it was read */
     UPLINK_MISDATED = 2048,  /* its arrival replaces an impossible date */
@@ -327,6 +328,14 @@ int uplink_boot_open(struct uplink_device *device,
                      const struct uplink_schema *schema, size_t index,
                      struct uplink_entry *entry);
 
+/* ==== Uplink silence (uplink_silence.c) =================================== */
+
+/* Recognises a sender with bounds. Spec: spec/uplink.md 7.8. */
+
+/* Whether `entry`, which is about to join the boot, is UPLINK_BOUNDED. */
+bool uplink_shows_bounds(const struct uplink_boot *boot,
+                         const struct uplink_entry *entry);
+
 /* ==== Uplink arrival (uplink_arrival.c) =================================== */
 
 /*
@@ -352,6 +361,13 @@ static inline bool uplink_is_confirmed(const struct uplink_entry *entry) {
              (uplink_has(entry, UPLINK_VERIFIED) &&
               uplink_is_first_frame(entry))) &&
             !uplink_has(entry, UPLINK_ECHO));
+}
+
+/* Whether a sender with bounds can have left the gap in a few frames. */
+static inline bool uplink_is_bounded_gap(const struct uplink_fit *fit) {
+    return uplink_has(fit->reference, UPLINK_BOUNDED) &&
+           fit->distance <=
+               (int64_t)UPLINK_GAP_FRAMES_MAX * UPLINK_ROW_COUNT_MAX;
 }
 
 /* Finds the position that agrees with its arrival time, if that is evidence. */

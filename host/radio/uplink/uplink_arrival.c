@@ -52,6 +52,13 @@ static double tolerance_rows(const struct uplink_boot *boot,
            boot->period_ns;
 }
 
+/* With bounds, one lost frame is a long gap, so the actual error counts. */
+static double uncertain_rows(const struct uplink_boot *boot,
+                             const struct uplink_fit *fit, double timely) {
+    return uplink_is_bounded_gap(fit) ? 2 * fabs(timely - (double)fit->row)
+                                      : tolerance_rows(boot, fit);
+}
+
 /* After a long outage, many row numbers are on time; that confirms nothing. */
 bool uplink_fit_on_time(const struct uplink_boot *boot,
                         const struct uplink_entry *entry,
@@ -67,7 +74,7 @@ bool uplink_fit_on_time(const struct uplink_boot *boot,
             uplink_boot_fit(boot, entry, references[i], llround(row), fit) &&
             fabs(row - (double)fit->row) <= tolerance_rows(boot, fit) &&
             (uplink_is_confirmed(entry) ||
-             16 * tolerance_rows(boot, fit) <=
+             16 * uncertain_rows(boot, fit, row) <=
                  (double)uplink_row_modulus(entry, references[i]))) {
             return true;
         }

@@ -303,6 +303,7 @@ int uplink_boot_insert(struct uplink_device *device,
                        struct uplink_entry *entry) {
     const struct uplink_entry *reference = fit->reference;
 
+    entry->flags |= uplink_shows_bounds(boot, entry) ? UPLINK_BOUNDED : 0;
     entry->boot = reference->boot;
     entry->row = fit->row;
     entry->slot = fit->slot;

@@ -445,16 +445,26 @@ static enum verdict judge_delayed(struct candidate *candidate) {
                                                                    : HOLD;
 }
 
+/* From the reference of the selected position to the sender's newest row. */
+static double elapsed_rows(const struct candidate *candidate) {
+    const struct uplink_entry *entry = candidate->entry;
+
+    return (double)(candidate->fit.row + entry->count - 1 + entry->age -
+                    uplink_sent_row(candidate->fit.reference));
+}
+
+/* The distance of its arrival from the predicted one, in periods. */
+static double arrival_error(const struct candidate *candidate) {
+    return fabs((double)(candidate->entry->arrival_ns -
+                         candidate->fit.reference->arrival_ns) /
+                    candidate->boot.period_ns -
+                elapsed_rows(candidate));
+}
+
 /* Whether a wrong time of arrival explains it better than a long gap does. */
 static bool could_be_misdated(const struct candidate *candidate) {
-    const struct uplink_entry *entry = candidate->entry;
-    const struct uplink_fit *fit = &candidate->fit;
-    double rows = (double)(fit->row + entry->count - 1 + entry->age -
-                           uplink_sent_row(fit->reference));
-    double error =
-        fabs((double)(entry->arrival_ns - fit->reference->arrival_ns) /
-                 candidate->boot.period_ns -
-             rows);
+    double rows = elapsed_rows(candidate);
+    double error = arrival_error(candidate);
 
     return error > 1 && candidate->current.count != 0 &&
            could_continue(candidate, error <= 1 + rows / 100);
@@ -464,6 +474,8 @@ static bool could_be_misdated(const struct candidate *candidate) {
 static bool could_hide_reboot(const struct candidate *candidate) {
     return candidate->could_be_reboot && is_tail(candidate) &&
            !is_near(candidate) &&
+           !(uplink_is_bounded_gap(&candidate->fit) &&
+             arrival_error(candidate) <= 1) &&
            (candidate->fit.row == candidate->entry->number ||
             could_be_misdated(candidate));
 }

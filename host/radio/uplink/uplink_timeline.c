@@ -481,6 +481,27 @@ static bool keep_in_period(const struct evidence *evidence,
     return false;
 }
 
+/*
+ * A clock drifts unseen during a silence. The frame that ends it may be an
+ * alarm, and the next one may be as far away, so it must not wait.
+ */
+static bool follow_silence(const struct evidence *evidence,
+                           struct uplink_decision *decision) {
+    const struct uplink_pending *pending = evidence->pending;
+    const struct uplink_entry *frame = uplink_boot_tail(pending->boot);
+    double error_ns = fabs(lateness(evidence->line, frame));
+
+    if (!uplink_has(frame, UPLINK_BOUNDED) || evidence->count == 0 ||
+        latest(evidence) != frame ||
+        error_ns > UPLINK_PERIOD_CHANGE * (frame->count + (double)frame->gap) *
+                       evidence->line.period_ns) {
+        return false;
+    }
+    *decision = follow(evidence, pending->boot->count - 1);
+    decision->uncertainty_ns = error_ns;
+    return true;
+}
+
 /* ---- the first timeline of a boot --------------------------------------- */
 
 /* Frames that agree with the least delayed one about a known period. */
@@ -676,6 +697,7 @@ bool uplink_timeline_decide(const struct uplink_pending *pending,
            follow_change(&evidence, decision) ||
            follow_early(&evidence, decision) ||
            keep_in_period(&evidence, decision) ||
+           follow_silence(&evidence, decision) ||
            follow_envelope(&evidence, decision);
 }
 

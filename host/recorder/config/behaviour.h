@@ -34,6 +34,7 @@ struct behaviour {
     int64_t interval_s; /* the usual step between readings; 0: unknown */
     int64_t gap_s;      /* the longest recurring step */
     int64_t hold_s;     /* a longer step is an outage; 0: none is */
+    int64_t quiet_s;    /* its device may withhold calm rows so long; or 0 */
     int64_t rest_s;     /* the longest recurring time without a change */
     int64_t seen_s;     /* timestamp of the newest known value */
 };
@@ -41,7 +42,8 @@ struct behaviour {
 static inline bool behaviour_is_overdue(const struct behaviour *behaviour,
                                         int64_t now_s) {
     return behaviour->hold_s != 0 &&
-           now_s > behaviour->seen_s + behaviour->hold_s;
+           now_s > behaviour->seen_s + behaviour->hold_s +
+                       (behaviour->has_set_hold ? 0 : behaviour->quiet_s);
 }
 
 enum {

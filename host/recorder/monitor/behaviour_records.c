@@ -15,6 +15,7 @@
 #include "wall_clock.h"
 
 #define DEVICE_PREFIX  "device\t"
+#define QUIET_PREFIX   "quiet\t"
 #define SERIES_PREFIX  "series\t"
 #define LOAD_ROW_COUNT 200000
 
@@ -106,6 +107,10 @@ int behaviour_table_format(const struct behaviour_table *table,
             RETURN_IF_ERROR(state_file_print(text, DEVICE_PREFIX));
             RETURN_IF_ERROR(
                 put_escaped(text, name_table_at(&table->keys, device)));
+            if (entry->quiet_s != 0) {
+                RETURN_IF_ERROR(state_file_print(text, QUIET_PREFIX "%u\n",
+                                                 (unsigned)entry->quiet_s));
+            }
         }
         RETURN_IF_ERROR(put_habits(text, &entry->habits));
         RETURN_IF_ERROR(
@@ -154,11 +159,14 @@ static const char *parse_habits(const char *line,
 
 static void merge_habits(struct behaviour_table *table, struct qres_cell field,
                          struct qres_cell key,
-                         const struct series_habits *habits) {
+                         const struct series_habits *habits, uint32_t quiet_s) {
     uint32_t number = behaviour_table_add(table, field, key);
 
     if (number != NAME_NONE) {
-        habits_merge(&table->entries.items[number].habits, habits);
+        struct behaviour_entry *entry = &table->entries.items[number];
+
+        habits_merge(&entry->habits, habits);
+        entry->quiet_s = quiet_s != 0 ? quiet_s : entry->quiet_s;
         table->has_merged = true;
     }
 }
@@ -172,6 +180,12 @@ bool behaviour_reader_put(struct behaviour_reader *reader, const char *line) {
         reader->has_key =
             parse_escaped(line + strlen(DEVICE_PREFIX), reader->key,
                           sizeof reader->key, &reader->key_size);
+        reader->quiet_s = 0;
+        return true;
+    }
+    if (strncmp(line, QUIET_PREFIX, strlen(QUIET_PREFIX)) == 0) {
+        reader->quiet_s =
+            (uint32_t)strtoul(line + strlen(QUIET_PREFIX), NULL, 10);
         return true;
     }
     if (strncmp(line, SERIES_PREFIX, strlen(SERIES_PREFIX)) != 0) {
@@ -181,8 +195,8 @@ bool behaviour_reader_put(struct behaviour_reader *reader, const char *line) {
     if (line != NULL && reader->has_key && reader->table != NULL &&
         parse_escaped(line, field, sizeof field, &size)) {
         merge_habits(reader->table, (struct qres_cell){field, size},
-                     (struct qres_cell){reader->key, reader->key_size},
-                     &habits);
+                     (struct qres_cell){reader->key, reader->key_size}, &habits,
+                     reader->quiet_s);
     }
     return true;
 }
@@ -242,7 +256,8 @@ void behaviour_table_learn(struct behaviour_table *table, int64_t end_s,
         const struct behaviour_entry *entry = &fresh.entries.items[i];
 
         merge_habits(table, name_table_at(&fresh.fields, entry->field),
-                     name_table_at(&fresh.keys, entry->device), &entry->habits);
+                     name_table_at(&fresh.keys, entry->device), &entry->habits,
+                     0);
     }
     behaviour_table_free(&fresh);
 }

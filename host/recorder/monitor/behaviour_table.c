@@ -143,14 +143,17 @@ struct series_value behaviour_value_of_cell(struct qres_cell cell) {
 struct behaviour behaviour_table_at(const struct behaviour_table *table,
                                     uint32_t number) {
     const struct behaviour_entry *entry;
+    struct behaviour found;
 
     if (table == NULL || number >= table->entries.count) {
         return (struct behaviour){0};
     }
     entry = &table->entries.items[number];
-    return entry->habits.seen_s != 0
-               ? habits_judge(&entry->habits, entry->overrides)
-               : (struct behaviour){.is_exempt = entry->overrides.is_exempt};
+    found = entry->habits.seen_s != 0
+                ? habits_judge(&entry->habits, entry->overrides)
+                : (struct behaviour){.is_exempt = entry->overrides.is_exempt};
+    found.quiet_s = entry->quiet_s;
+    return found;
 }
 
 struct behaviour behaviour_table_find(const struct behaviour_table *table,
@@ -186,6 +189,15 @@ void behaviour_table_interrupt(struct behaviour_table *table,
          table != NULL && i < table->entries.count;
          i = is_all ? i + 1 : table->entries.items[i].next) {
         table->entries.items[i].habits.traits |= TRAIT_INTERRUPTED;
+    }
+}
+
+void behaviour_table_set_quiet(struct behaviour_table *table, const char *label,
+                               uint32_t quiet_s) {
+    for (uint32_t i = behaviour_table_first(table, label); i != NAME_NONE;
+         i = table->entries.items[i].next) {
+        table->has_merged |= table->entries.items[i].quiet_s != quiet_s;
+        table->entries.items[i].quiet_s = quiet_s;
     }
 }
 
@@ -245,6 +257,7 @@ void behaviour_table_sweep(struct behaviour_table *table) {
 
         if (number < table->entries.count) {
             table->entries.items[number].habits = entry->habits;
+            table->entries.items[number].quiet_s = entry->quiet_s;
         }
     }
     behaviour_table_free(&old);

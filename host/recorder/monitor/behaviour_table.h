@@ -21,6 +21,7 @@ struct behaviour_entry {
     uint32_t field;
     uint32_t device;
     uint32_t next; /* entry of the same device, or NAME_NONE */
+    uint32_t quiet_s;
 };
 
 /* Zeroed, with the first four filled in, is a start. Columns have no key. */
@@ -64,6 +65,9 @@ struct qres_cell behaviour_table_key(const struct behaviour_table *table,
 /* The current silence of a device, or of all for "", is not to be learned. */
 void behaviour_table_interrupt(struct behaviour_table *table,
                                const char *label);
+/* Sets `quiet_s` for the series that a device has. */
+void behaviour_table_set_quiet(struct behaviour_table *table, const char *label,
+                               uint32_t quiet_s);
 /* Resets the series of a device, so that the next sweep removes them. */
 void behaviour_table_forget(struct behaviour_table *table, const char *label);
 /* Removes series that have long been gone, and renumbers the others. */
@@ -133,6 +137,7 @@ struct qres_cell name_find_word(struct qres_cell name, const char *list);
 struct behaviour_reader {
     struct behaviour_table *table; /* NULL: records are skipped */
     bool has_key;
+    uint32_t quiet_s;
     size_t key_size;
     uint8_t key[SERIES_KEY_MAX];
 };

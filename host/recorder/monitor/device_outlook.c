@@ -109,6 +109,12 @@ static void consider_field(struct device_outlook *outlook,
 
     if (field.has_set_hold) {
         consider_hold(outlook, &field);
+    } else if (field.quiet_s != 0) {
+        /* Its rows are sampled, but arrive on change or with a heartbeat. */
+        consider_hold(outlook,
+                      &(struct behaviour){.has_heartbeat = true,
+                                          .hold_s = field.quiet_s,
+                                          .gap_s = field.quiet_s * 2 / 3});
     } else if (is_attribute) {
         if (field.has_heartbeat && !field.is_paced && !outlook->is_entity) {
             consider_hold(outlook, &field);

@@ -46,6 +46,11 @@ static bool note_burst(const struct rule_set *set, struct rule_series *series,
         delay_s = rule_max(
             delay_s, rule_min(before_s, row->now_s - series->last_ms / 1000));
     }
+    /* A sender with bounds delays only the rows that change little. */
+    if (delay_s >= BURST_PAUSE_S &&
+        rule_readings_behaviour(set, series).quiet_s != 0) {
+        delay_s = 0;
+    }
     series->pause_s = to_duration(row->now_s - series->seen_s);
     delays_s[1] = delays_s[0];
     delays_s[0] = to_duration(delay_s);

@@ -127,6 +127,10 @@ static bool is_ordinary(struct sensor_review *review,
     if (finding->kind != WATCH_MISSING) {
         return false;
     }
+    if (length_s < behaviour.quiet_s && !behaviour.has_set_hold &&
+        device->missing_count == device->checked_count) {
+        return true;
+    }
     if (!sensor->is_held && !behaviour.has_set_hold) {
         return length_s < behaviour.gap_s * 3 / 2;
     }

@@ -42,6 +42,10 @@ struct uplink_input {
     struct output_mark durable;
     struct output_mark noted; /* in the journal */
 
+    /* When the behaviours were last updated. */
+    uint64_t quiet_record_count;
+    size_t quiet_series_count;
+
     uv_timer_t timer;
     uint64_t burst_start_ms;
     size_t unflushed_count; /* frames */
@@ -417,7 +421,33 @@ static void time_out_devices(struct uplink_input *input) {
     }
 }
 
+/* Rows do not show that their sender has bounds, but its frames do. */
+static void update_behaviours(struct uplink_input *input) {
+    const struct uplink_receiver *receiver = input->executor.receiver;
+    struct behaviour_table *table = input->stream->monitor.silence.behaviours;
+
+    if (table == NULL ||
+        (input->quiet_record_count == input->executor.record_count &&
+         input->quiet_series_count == table->entries.count)) {
+        return;
+    }
+    input->quiet_record_count = input->executor.record_count;
+    input->quiet_series_count = table->entries.count;
+    for (size_t i = 0; i < uplink_receiver_device_count(receiver); i++) {
+        const struct series_tag tag = {
+            qres_cell_of("device"), uplink_receiver_stats(receiver, i).device};
+        uint8_t key[SERIES_KEY_MAX];
+        char label[SERIES_LABEL_SIZE];
+
+        device_silence_name(
+            (struct qres_cell){key, series_tag_print(&tag, key) - 1}, label);
+        behaviour_table_set_quiet(table, label,
+                                  uplink_receiver_quiet_s(receiver, i));
+    }
+}
+
 void uplink_input_tick(struct uplink_input *input) {
+    update_behaviours(input);
     /* The evidence may be among input that is still to be read. */
     if (!input->is_closed && !input->stream->is_failing &&
         !input->stream->has_backlog) {
