@@ -154,7 +154,7 @@ def settings_can_only_tighten_the_join_file(trial):
             assert (block["epsilon"], block["blocks"]) == (epsilon, 80), block
             shown = swarm.get(number, "/api/config")["settings"]["privacy"]
             assert shown["block"]["epsilon"] == epsilon, shown
-        done = trial.call("qresd", "--state", "refused", "--listen", "127.0.0.1:0",
+        done = trial.call("qresd", "--state", "refused", *swarm.arguments(7)[-2:],
                           "--join", "swarm/fleet/node-07.join", "--privacy", "8")
         assert done.returncode != 0 and "`privacy-blocks` to 80" in done.stderr, done
 

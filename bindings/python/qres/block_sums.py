@@ -107,17 +107,21 @@ def class_sums(features: Any, labels: Any, start: Any, end: Any, block: Any, *,
     return ClassSums(matrix, names, len(used))
 
 
+def mask_of(values: Any) -> Any:
+    return values.mask if isinstance(values, np.ma.MaskedArray) else np.False_
+
+
 def read_features(features: Any) -> Floats:
     try:
         if hasattr(features, "isna"):  # NumPy cannot convert pandas.NA
             features = features.astype(float)
-        rows: Floats = np.ma.filled(np.ma.asarray(features, dtype=float), np.nan)
+        rows = np.where(mask_of(features), np.nan, np.asarray(features, dtype=float))
     except (TypeError, ValueError) as error:
         raise UsageError(f"invalid features: expected numbers ({error})") from None
     if rows.ndim != 2 or rows.shape[1] == 0:
         raise UsageError(f"invalid features of shape {rows.shape}: expected (windows, "
                          "features), even without any windows")
-    return np.asarray(rows)
+    return rows
 
 
 def read_classes(classes: Any) -> tuple[Any, ...]:
@@ -179,7 +183,7 @@ def find_blocks(times: NDArray[Any], form: str, block: Any) -> NDArray[Any]:
     if isinstance(length, np.timedelta64):
         has_unit = np.datetime_data(length.dtype)[0] not in ("generic", "Y", "M")
         if form != "numbers" and has_unit and length > np.timedelta64(0, "s"):
-            return times // length
+            return np.asarray(times // length)
     elif form == "numbers" and isinstance(length, Real) and 0 < float(length) < np.inf:
         quotient = times.astype(float) / float(length)
         return np.asarray(np.floor(quotient + np.abs(quotient) * ROUNDING))
@@ -192,7 +196,7 @@ def find_blocks(times: NDArray[Any], form: str, block: Any) -> NDArray[Any]:
 def has_time(times: Any) -> NDArray[np.bool_]:
     values = np.asarray(times)
     if values.dtype.kind in "iufmM":
-        return np.asarray(np.isfinite(values) & ~np.ma.getmask(times))
+        return np.asarray(np.isfinite(values) & ~mask_of(times))
     return np.array([not is_missing(time) for time in times], dtype=bool)
 
 

@@ -140,10 +140,10 @@ class ProjectedModel:
         """Only permutes the sums and changes signs, which preserves their bound."""
         if ([array.shape for array in self.initial] != [sums.shape]
                 or self.initial[0].any() or self.policy.coefficients != sums.size):
-            raise UsageError(f"class sums of shape {sums.shape} require initial weights "
-                             "that are zeros of that shape, with one coefficient each; "
-                             f"swarm {self.policy.swarm} has the shape "
-                             f"{self.initial[0].shape}")
+            raise UsageError(
+                f"class sums of shape {sums.shape} require a swarm that was created "
+                "with --block-epsilon from zeros of that shape; swarm "
+                f"{self.policy.swarm} has the shape {self.initial[0].shape}")
         change = np.zeros(sums.size)
         change[self.projection.buckets] = sums.ravel() * self.projection.signs
         return {"change": change.tolist(), "initial": self.digest}

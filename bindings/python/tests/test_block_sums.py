@@ -23,7 +23,7 @@ def call(**changes):
                               "end": HOURS + 1, "block": 24, "classes": 3, **changes})
 
 
-def test_all_forms_of_time_share_one_grid():
+def test_all_forms_of_time_share_one_grid(_):
     cases = [
         (HOURS - 48, 1, 24), (HOURS / 240 + 0.2, 1 / 240, 0.1), (STAMPS, HOUR, DAY),
         (HOURS * HOUR, HOUR, DAY), (INDEX, HOUR, datetime.timedelta(days=1)),
@@ -35,7 +35,7 @@ def test_all_forms_of_time_share_one_grid():
         assert np.allclose(sums.matrix, EXPECTED) and sums.blocks == 3
 
 
-def test_one_block_moves_the_sums_by_at_most_one():
+def test_one_block_moves_the_sums_by_at_most_one(_):
     cases = [1e-300, 1e-160, 1, 1e99, 1e307, np.inf, np.nan]
     for scale in cases:
         random = np.random.RandomState(1)
@@ -49,7 +49,7 @@ def test_one_block_moves_the_sums_by_at_most_one():
         assert np.linalg.norm(full - without) <= 1 + 1e-12
 
 
-def test_incomplete_windows_are_dropped():
+def test_incomplete_windows_are_dropped(_):
     cases = [
         {"labels": [0, 1, 1, 0, None]}, {"labels": pd.array([0, 1, 1, 0, None])},
         {"start": [0, 5, 23, 24, np.nan]}, {"start": np.ma.masked_equal(HOURS, 50)},
@@ -61,19 +61,19 @@ def test_incomplete_windows_are_dropped():
         assert np.allclose(call(**changes).matrix, [[0.6, 1], [0, 0.8], [0, 0]])
 
 
-def test_shape_does_not_depend_on_the_data():
+def test_shape_does_not_depend_on_the_data(_):
     empty = call(features=FEATURES[:0], labels=[], start=[], end=[])
     with TestCase().assertWarnsRegex(qres.Notice, "kept only 0 of 5"):
         crossing = call(end=HOURS + 24)
     assert empty.matrix.tolist() == crossing.matrix.tolist() == [[0, 0]] * 3
 
 
-def test_prediction_uses_angles_and_only_known_classes():
+def test_prediction_uses_angles_and_only_known_classes(_):
     sums = call(labels=list("baabb"), classes=["b", "a", "c"])
     assert sums.predict([[0, 1], [-1, 0], [0, -1]]).tolist() == ["a", "b", "b"]
 
 
-def test_ambiguous_input_is_refused():
+def test_ambiguous_input_is_refused(_):
     cases = [
         ({"block": DAY}, "the times are numbers"), ({"block": 0}, "positive"),
         ({"start": STAMPS, "end": STAMPS}, "fixed duration"),
