@@ -105,4 +105,7 @@ void qres_end_put(struct qres_stream_marks *marks,
 int qres_more_get(struct qres_stream_marks *marks,
                   struct qres_range_decoder *in);
 
+/* Whether the link has the note QRES_STREAM_STEADY. */
+int qres_stream_is_steady(const struct qres_stream_link *stream);
+
 #endif

@@ -5,6 +5,8 @@
  */
 #include "shared_model.h"
 
+#include <string.h>
+
 #include "qres/hash.h"
 
 #define ROWS_MAX  ((uint32_t)1 << 20)
@@ -74,6 +76,15 @@ int qres_stream_link_pack(struct qres_stream_link *stream, uint8_t *payload,
     return QRES_OK;
 }
 
+int qres_stream_is_steady(const struct qres_stream_link *stream) {
+    const struct qres_schema *schema =
+        stream->link != NULL ? stream->link->schema : NULL;
+
+    return schema != NULL &&
+           schema->note_size == sizeof QRES_STREAM_STEADY - 1 &&
+           memcmp(schema->note, QRES_STREAM_STEADY, schema->note_size) == 0;
+}
+
 uint32_t qres_stream_pace(const struct qres_stream_link *stream,
                           enum qres_regime regime) {
     uint32_t calm_s = qres_regime_policy(QRES_REGIME_CALM)->heartbeat_s;
@@ -81,6 +92,9 @@ uint32_t qres_stream_pace(const struct qres_stream_link *stream,
         (uint64_t)stream->heartbeat * qres_regime_policy(regime)->heartbeat_s;
 
     QRES_ASSERT(regime < QRES_REGIME_COUNT && stream->heartbeat != 0);
+    if (regime == QRES_REGIME_CALM || qres_stream_is_steady(stream)) {
+        return stream->heartbeat;
+    }
     /* At most 2^20 * 3600. */
     return rows < calm_s ? 1 : (uint32_t)rows / calm_s;
 }

@@ -238,6 +238,13 @@ static int is_overdue(const struct qres_stream_sender *sender) {
     return sender->quiet >= (now < told ? now : told);
 }
 
+/* Without a frame of its own, a storm could pass between two heartbeats. */
+static int has_unreported_storm(const struct qres_stream_sender *sender) {
+    return sender->regime == QRES_REGIME_STORM &&
+           sender->twin.marks.regime != QRES_REGIME_STORM &&
+           qres_stream_is_steady(sender->twin.stream);
+}
+
 /* Whether the frame in work may wait for one more row. */
 static int may_wait(struct qres_stream_sender *sender) {
     return sender->kind != QRES_FRAME_COLD &&
@@ -263,7 +270,7 @@ static void end_row(struct qres_stream_sender *sender) {
     }
     if (sender->since >= sender->twin.stream->heartbeat) {
         beat(sender);
-    } else if (is_overdue(sender)) {
+    } else if (is_overdue(sender) || has_unreported_storm(sender)) {
         tell(sender);
     }
 }

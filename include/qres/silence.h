@@ -45,8 +45,16 @@ struct qres_stream_link {
 };
 
 /*
- * Returns the heartbeat interval of a regime in rows, at least 1:
- * stream->heartbeat, shortened in the ratio given by qres_regime_policy.
+ * A link is steady if the note of its schema is this text, without the NUL. It
+ * then has one heartbeat interval for all regimes, and reports the start of a
+ * storm at once. `qres stream` creates steady links.
+ */
+#define QRES_STREAM_STEADY "steady"
+
+/*
+ * Returns the heartbeat interval of a regime in rows, at least 1. This is
+ * stream->heartbeat on a steady link. Other links shorten it in the ratio given
+ * by qres_regime_policy.
  */
 QRES_API uint32_t qres_stream_pace(const struct qres_stream_link *stream,
                                    enum qres_regime regime);

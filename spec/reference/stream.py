@@ -49,6 +49,8 @@ class StreamLink:
 
     def pace(self, regime):
         """6: rows of the longest silence."""
+        if self.link.schema.note == b"steady":
+            return self.heartbeat
         return max(1, self.heartbeat * (3600, 600, 60, 600)[regime] // 3600)
 
 

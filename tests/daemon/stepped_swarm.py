@@ -63,7 +63,7 @@ class SteppedSwarm(Swarm):
         return report, Policy(*struct.unpack_from("<QI4H", policy, 76))
 
     def __init__(self, build: Path, directory: Path, nodes: int, *options: str,
-                 contacts: int = 1) -> None:
+                 contacts: int = 1, speed: int = 0) -> None:
         directory.mkdir()
         RecorderGroup.__init__(self, build, directory)
         self.numbers = range(1, nodes + 1)
@@ -74,7 +74,7 @@ class SteppedSwarm(Swarm):
                                                addresses, *options)
         self.round_s = self.policy.round_us / 1e6
         # Timers have a resolution of `speed` ms, and a lower speed costs more steps.
-        self.speed = speed = min(int(2 * self.round_s), 10**6)
+        self.speed = speed = speed or min(int(2 * self.round_s), 10**6)
         self.by_port = dict(zip(self.udp, self.numbers))
         self.sent: list[tuple[float, int, int, int]] = []  # time, node, bytes, kind
         self.controls: dict[int, socket.socket] = {}

@@ -176,6 +176,8 @@ static void make_link(struct world *world) {
     link.heartbeat = 5 + below(world, 40);
     link.wait = below(world, 3) * below(world, 4);
     link.genes = below(world, 1u << schema.column_count);
+    schema.note = (const uint8_t *)QRES_STREAM_STEADY;
+    schema.note_size = link.heartbeat % 2 ? sizeof QRES_STREAM_STEADY - 1 : 0;
     if (qres_stream_link_pack(&link, packed, sizeof packed, &size) != QRES_OK) {
         abort();
     }
