@@ -248,6 +248,7 @@ SWEEP = [
     (8, "--round 14400", 12), (8, "--vector 52", 1), (5, "--vector 1000", 1),
     (8, "--vector 240 --daily-bytes 20000", 12), (8, "--neighbours value", 4),
     (3, "--neighbours value", 4), (8, "--neighbours value --daily-bytes 8000", 14),
+    (8, "--round 300", 3),
 ]
 
 

@@ -349,6 +349,7 @@ static void report(const struct swarm_founding *founding,
         report_gossip(founding, policy);
     }
     report_traffic(founding, policy);
+    advise_longer_rounds(founding, options);
     report_named_contacts(&founding->contacts, policy);
     if (founding->is_masked && !qres_policy_is_committee(policy)) {
         printf("warning: these figures exclude secure aggregation, which adds "

@@ -17,7 +17,7 @@
 #include "base_collections.h"
 #include "mask_storage.h"
 
-enum { REPORTED_STEPS = 30 };
+enum { REPORTED_STEPS = 30, ADVISED_ROUND_S = 300 };
 
 static enum exit_code read_publishers(struct swarm_founding *founding,
                                       const char *text) {
@@ -231,6 +231,28 @@ void report_traffic(const struct swarm_founding *founding,
     } else {
         report_gossip_traffic(founding, policy);
     }
+}
+
+void advise_longer_rounds(const struct swarm_founding *founding,
+                          const struct options *options) {
+    struct swarm_founding advised = *founding;
+    struct qres_swarm_policy policy;
+    char mean[QUANTITY_SIZE];
+
+    advised.period_s = ADVISED_ROUND_S;
+    if (options->round != 0 || options->daily_bytes != NULL ||
+        founding->length != 0 || founding->column_count != 0 ||
+        founding->is_masked ||
+        swarm_founding_policy(&advised, &policy) != QRES_OK ||
+        qres_policy_is_committee(&policy)) {
+        return;
+    }
+    printf("for lasting use, create the swarm with --round %d: about %s per "
+           "node and day, but models take %u times as long, and an offline "
+           "node is reported after 5 min\n",
+           ADVISED_ROUND_S,
+           format_traffic(traffic_per_day(&policy, advised.nodes).mean, mean),
+           ADVISED_ROUND_S / (unsigned)founding->period_s);
 }
 
 /* Without a readable roster, the next one will have the defaults. */

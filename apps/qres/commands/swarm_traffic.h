@@ -32,6 +32,10 @@ enum exit_code read_traffic_options(struct swarm_founding *founding,
 void report_traffic(const struct swarm_founding *founding,
                     const struct qres_swarm_policy *policy);
 
+/* Prints nothing unless the built-in model has the default rounds. */
+void advise_longer_rounds(const struct swarm_founding *founding,
+                          const struct options *options);
+
 /* Warns that added members raise the traffic of a committee's seat holders. */
 void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members,
                           uint32_t added);
