@@ -308,9 +308,8 @@ static const struct cli_option option_table[] = {
      "counts units of a column's last digit (default: 0, lossless)",
      FIELD(bound), KNOWN_BY(STREAM), 0, OPTION_TEXT},
     {"heartbeat", "ROWS", STREAM_ROWS_MAX,
-     "send a frame at least every ROWS rows (default: 64), and 60 times as "
-     "often in a storm (a sustained anomaly)",
-     FIELD(heartbeat), KNOWN_BY(STREAM), 0, OPTION_COUNT},
+     "send a frame at least every ROWS rows (default: 64)", FIELD(heartbeat),
+     KNOWN_BY(STREAM), 0, OPTION_COUNT},
     {"period", "SECONDS", NULL,
      "interval between rows; sets the heartbeat to one hour and overrides "
      "--heartbeat",

@@ -103,10 +103,15 @@ static void put_row(struct qres_stream_sender *sender) {
 
 /*
  * A frame that goes anyway takes the digest along, if three quarters of a
- * heartbeat are over and the shared model is where the frame ends.
+ * heartbeat are over and the shared model is where the frame ends. On a steady
+ * link, one quarter suffices after a suppressed row: that often saves a frame.
  */
 static void add_digest(struct qres_stream_sender *sender, size_t *size) {
     uint32_t heartbeat = sender->twin.stream->heartbeat;
+    uint32_t earliest = sender->twin.marks.was_silent &&
+                                qres_stream_is_steady(sender->twin.stream)
+                            ? heartbeat / 4
+                            : heartbeat - heartbeat / 4;
     struct qres_frame frame = {.kind = sender->kind,
                                .sequence = sender->next,
                                .payload = sender->frame + sender->payload,
@@ -115,7 +120,7 @@ static void add_digest(struct qres_stream_sender *sender, size_t *size) {
     int error;
 
     if (sender->kind != QRES_FRAME_WARM || sender->run != 0 ||
-        sender->config.one_way || sender->since < heartbeat - heartbeat / 4) {
+        sender->config.one_way || sender->since < earliest) {
         return;
     }
     frame.rows = (uint32_t)qres_stream_digest(&sender->twin, sender->row) + 1;

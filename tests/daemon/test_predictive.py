@@ -427,6 +427,20 @@ def storm_of_the_sender_is_reported(node):
                                          "no longer reports"], node.said
 
 
+def storm_within_the_bounds_is_reported_without_chatter(node):
+    draws = random.Random(2)
+    source = write_table(node, "a.csv", [
+        {"v": draws.randrange(9000 if 1220 < n < 1250 else 9)} for n in range(1500)])
+    frames = one_way(node, "--view", "f64", "--bound", "20000")[1]
+    assert len(frames) <= 2 * 24 + 3, len(frames)  # two for each heartbeat
+    recorder = Receiver(node, "a.qst")
+    with udp_socket() as sender:
+        recorder.feed(sender, frames)
+    recorder.stop()
+    check_rows(recorder.rows(), source, {"v": 20000})
+    assert "anomaly detected by device" in node.said, node.said
+
+
 def digest_is_requested_only_without_a_backlog(node):
     draws = random.Random(2)
     write_table(node, "a.csv", [{"v": draws.randrange(9000 if 1200 < n < 1230 else 9)}
@@ -561,6 +575,7 @@ CASES = (
     invalid_times_leave_nothing_in_the_state,
     predicted_values_are_not_stuck,
     storm_of_the_sender_is_reported,
+    storm_within_the_bounds_is_reported_without_chatter,
     digest_is_requested_only_without_a_backlog,
     predicted_hours_are_not_frozen,
     foreign_datagrams_are_counted,

@@ -258,6 +258,40 @@ static void a_storm_allows_less_silence(void **state) {
     }
 }
 
+static void a_steady_link_reports_a_storm_once(void **state) {
+    uint64_t random = 5;
+    uint8_t request[QRES_STREAM_FRAME_MAX];
+    unsigned storm_rows = 0;
+    unsigned storm_frames = 0;
+
+    (void)state;
+    make_link(1000);
+    link.heartbeat = 64;
+    schema.note = (const uint8_t *)QRES_STREAM_STEADY;
+    schema.note_size = sizeof QRES_STREAM_STEADY - 1;
+    start(0);
+    for (unsigned i = 0; i < 2450; i++) {
+        push(100 + (int32_t)(random_u64(&random) % 13 * (i < 2400 ? 1 : 60)),
+             7);
+        pull_frames();
+        for (unsigned f = 0; f < frames.count; f++) {
+            assert_int_equal(give(f), QRES_OK);
+            drain();
+        }
+        qres_stream_receiver_tick(&receiver, i + 1);
+        drain();
+        assert_int_equal(qres_stream_receiver_ask(&receiver, request), 0);
+        if (sender.regime == QRES_REGIME_STORM) {
+            assert_int_equal(receiver.twin.marks.regime, QRES_REGIME_STORM);
+            storm_rows++;
+            storm_frames += frames.count;
+        }
+    }
+    schema.note_size = 0;
+    assert_in_range(storm_rows, 20, 50);
+    assert_int_equal(storm_frames, 1);
+}
+
 /* The sender knows; the air does not, as silence is as long as in any calm. */
 static void a_sensor_that_stands_still_is_told(void **state) {
     uint64_t random = 5;
@@ -518,6 +552,7 @@ int main(void) {
     ROWS_TEST(&rows, digests_ride_on_rows);
     ROWS_TEST(&rows, a_digest_that_rides_is_looked_at);
     ROWS_TEST(&rows, a_storm_allows_less_silence);
+    ROWS_TEST(&rows, a_steady_link_reports_a_storm_once);
     ROWS_TEST(&rows, a_sensor_that_stands_still_is_told);
     ROWS_TEST(&rows, a_loss_is_asked_for_and_filled);
     ROWS_TEST(&rows, a_key_sent_again_ends_no_loss);
