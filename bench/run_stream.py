@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """run_stream.py: measures predictive suppression on the public datasets.
 
-Usage: run_stream.py QRES [DATA] [--check]
+Usage: run_stream.py QRES [DATA [CORPUS]] [--check]
 
 Simulates both ends of a stream with error bounds of 0, 1, 2 and 10 units of each
 column's last digit. At 2 units, it also loses 30% and 90% of the frames and
@@ -15,12 +15,15 @@ Writes bench/results/silence.md. --check fails if a target is missed.
 
 DATA is the directory of public datasets (default: ../shared/data, relative to the
 source tree). If it is missing, nothing is measured and the exit code is 77.
+CORPUS holds the other tables of silence_bounds.py (default: corpus, beside DATA).
 """
 import json
 import pathlib
 import subprocess
 import sys
 import tempfile
+
+import silence_bounds
 
 BOUNDS = ("0", "1r", "2r", "10r")
 LOSSES = ("0.3", "0.9")
@@ -166,6 +169,10 @@ HEAD = """# Predictive suppression on the public datasets
 
 Written by `bench/run_stream.py build/release/qres`.
 
+"""
+TIGHT_HEAD = """
+## Tight bounds
+
 With predictive suppression, `qres stream` omits a row when the receiver can predict
 all its values within the error bound. Traffic is in bytes per day, or bytes per row
 (`/row`) if the dataset has no known sampling period. It includes 4 bytes of overhead
@@ -181,8 +188,7 @@ per frame, but no network headers.
   predicts within the bound. Only whole rows are suppressed.
 
 The sender transmits a heartbeat after one hour of suppressed rows, limited to
-between 24 and 1,024 rows, or after 512 rows if the period is unknown. During a
-*storm* (a detected anomaly), heartbeats are 60 times as frequent.
+between 24 and 1,024 rows, or after 512 rows if the period is unknown.
 
 """
 LOSSES_HEAD = """
@@ -202,12 +208,15 @@ unconfirmed prediction) or *unknown* (affected by a loss).
 """
 
 
-def write(path, sets):
+def write(path, sets, practical):
     head = ["dataset", "columns", "rows", "raw", "one-row packets"]
     for bound in BOUNDS:
         head += [f"{bound}: send-on-delta / QRES", "predicted: samples / rows"]
     with open(path, "w", encoding="utf-8") as out:
-        out.write(HEAD)
+        out.write(HEAD + silence_bounds.METHOD)
+        titles, *rows = silence_bounds.report(practical)
+        out.writelines(table(titles, rows))
+        out.write(TIGHT_HEAD)
         out.writelines(table(head, [one.line() for one in sets]))
         out.write(LOSSES_HEAD)
         out.writelines(table(["dataset", "loss", "exact", "confirmed",
@@ -227,8 +236,14 @@ def main():
     tree = pathlib.Path(__file__).resolve().parent.parent
     data = pathlib.Path(words[1] if len(words) > 1
                         else tree.parent / "shared/data")
+    corpus = pathlib.Path(words[2]) if len(words) > 2 else data.parent / "corpus"
+    if not data.is_dir() or not corpus.is_dir():
+        print(f"SKIPPED: requires the datasets in {data} and {corpus}")
+        return 77
     sets = []
     with tempfile.TemporaryDirectory() as folder:
+        practical = [silence_bounds.measure(qres, one, pathlib.Path(folder))
+                     for one in silence_bounds.load(data, corpus)]
         for name in SETS:
             if not (data / f"{name}.csv").is_file():
                 continue
@@ -238,11 +253,9 @@ def main():
                 continue
             sets.append(one)
             print(" | ".join(one.line()), flush=True)
-    if not sets:
-        print(f"SKIPPED: no datasets found in {data}")
-        return 77
-    write(tree / "bench/results/silence.md", sets)
+    write(tree / "bench/results/silence.md", sets, practical)
     missed = [text for text, met, _ in targets(sets) if not met]
+    missed += silence_bounds.regressions(practical)
     for text in missed:
         print(f"# missed target: {text}")
     return 1 if missed and "--check" in sys.argv else 0

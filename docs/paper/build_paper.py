@@ -33,8 +33,9 @@ ANNEX: tuple[tuple[str, str, str, tuple[int, ...]], ...] = (
     ("bound.md", "", ("Compression ratios with an error bound, given as a fraction of "
      "the value range: three levels, and published figures for other codecs."),
      (0, 1, 3, 4, 5, 8, 9, 10)),
-    ("silence.md", "", ("Bytes per day or per row for send-on-delta and predictive "
-     "suppression, with error bounds of 0 and 2 units."), (0, 1, 2, 4, 5, 6, 9, 10)),
+    ("silence.md", "Tight bounds", ("Bytes per day or per row for send-on-delta and "
+     "predictive suppression, with error bounds of 0 and 2 units."),
+     (0, 1, 2, 4, 5, 6, 9, 10)),
     ("regimes.md", "Ramps", ("Median warning time on synthetic ramps, in samples, by "
      "noise level and slope."), ()),
     ("watch.md", "temperature", ("Percentage of injected temperature faults detected "
