@@ -68,7 +68,8 @@ static const struct cli_command action_table[ACTION_COUNT] = {
          "create a new swarm instead.",
          1, 1,
          "# A swarm for the recorders' built-in model\n"
-         "qres swarm init greenhouse --nodes 8 --contacts 192.0.2.7:7300\n"
+         "qres swarm init greenhouse --nodes 8 --round 300 --contacts "
+         "192.0.2.7:7300\n"
          "# A neighbourhood, whose nodes check each other's column temp\n"
          "qres swarm init hill --nodes 5 --neighbours temp\n"
          "# A vector swarm\n"
