@@ -755,6 +755,7 @@ static void test_faults_that_hide_each_other(void **state) {
         162127, /* misdated frames are on time for an earlier boot */
         212787, /* a boot begins in 1980, then its period gets shorter */
         248636, /* repaired frames precede an early change of period */
+        407091, /* the same, and the first timeline is not doubtful */
     };
 
     (void)state;

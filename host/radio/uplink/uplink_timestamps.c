@@ -287,9 +287,11 @@ static struct uplink_timeline fill_gap(struct storing *storing,
         error_ns =
             fmax(error_ns, (double)boot->entries[index - 1]->uncertainty_ns);
     }
-    /* Before a doubtful start, the period may have been the schema's. */
+    /* Before a doubtful or changed start, the period may have been the schema's. */
     if (index == 0 &&
-        error_ns > uplink_usual_error_ns((double)timeline.period_ns)) {
+        (error_ns > uplink_usual_error_ns((double)timeline.period_ns) ||
+         fabs((double)timeline.period_ns / (double)boot->schema->period_ns -
+              1) > UPLINK_CLOCK_ERROR)) {
         error_ns +=
             (double)(next->row - entry->row) *
             fabs((double)(timeline.period_ns - boot->schema->period_ns));
