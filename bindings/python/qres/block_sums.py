@@ -69,7 +69,8 @@ def class_sums(features: Any, labels: Any, start: Any, end: Any, block: Any, *,
         features: An array or frame with a row per window. A row may depend only on
             its window's readings and on public data, so do not standardise it with
             this member's statistics.
-        labels: The class of each window.
+        labels: The class of each window. Windows of other classes than `classes` are
+            dropped with a `Notice`.
         start: The time of each window's first reading: numbers, or timestamps or
             durations of NumPy, pandas or `datetime`.
         end: The time of each window's last reading, in the same form.
@@ -83,8 +84,8 @@ def class_sums(features: Any, labels: Any, start: Any, end: Any, block: Any, *,
         any windows, its matrix is zero.
 
     Raises:
-        UsageError: The lengths or units of the arguments differ, a window ends before
-            it starts, or a label is not in `classes`.
+        UsageError: The lengths or units of the arguments differ, or a window ends
+            before it starts.
     """
     rows, names = read_features(features), read_classes(classes)
     for name, values in ("labels", labels), ("start", start), ("end", end):
@@ -141,15 +142,14 @@ def is_missing(value: Any) -> bool:
 
 
 def index_labels(labels: Any, names: tuple[Any, ...]) -> NDArray[np.int64]:
-    """The row of each label, or -1 for a missing one."""
+    """The row of each label, or -1 for a missing or unknown one."""
     rows = {name: row for row, name in enumerate(names)}
     values = labels.tolist() if hasattr(labels, "tolist") else labels
-    try:
-        return np.array([-1 if is_missing(value) else rows[value] for value in values],
-                        dtype=np.int64)
-    except KeyError as label:
-        raise UsageError(f"invalid label {label}: expected one of the classes "
-                         f"{list(names)}, or None") from None
+    unknown = [value for value in values if value not in rows and not is_missing(value)]
+    if unknown:  # with an error, one block would decide whether the member submits
+        notify(f"class_sums dropped {len(unknown)} windows with labels such as "
+               f"{unknown[0]!r}: expected one of the classes {list(names)}")
+    return np.array([rows.get(value, -1) for value in values], dtype=np.int64)
 
 
 def to_numpy_time(value: Any) -> Any:

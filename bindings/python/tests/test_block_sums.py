@@ -65,6 +65,8 @@ def test_shape_does_not_depend_on_the_data(_):
     empty = call(features=FEATURES[:0], labels=[], start=[], end=[])
     with TestCase().assertWarnsRegex(qres.Notice, "kept only 0 of 5"):
         crossing = call(end=HOURS + 24)
+    with TestCase().assertWarnsRegex(qres.Notice, "labels such as 3"):
+        assert np.allclose(call(labels=[0, 1, 1, 0, 3]).matrix[::2], [[0.6, 1], [0, 0]])
     assert empty.matrix.tolist() == crossing.matrix.tolist() == [[0, 0]] * 3
 
 
@@ -81,7 +83,6 @@ def test_ambiguous_input_is_refused(_):
         ({"start": INDEX, "end": INDEX.tz_localize("UTC"), "block": DAY}, "one form"),
         ({"start": STAMPS.astype(str)}, "parse text"),
         ({"end": HOURS - 1}, "ends before"),
-        ({"labels": [0, 1, 2, 3, 0]}, "invalid label 3"),
         ({"labels": [0]}, "5 windows"),
         ({"classes": {0, 1}}, "invalid classes"), ({"features": HOURS}, "shape")]
     for changes, message in cases:

@@ -225,8 +225,7 @@ struct privacy_terms join_privacy_terms(const struct join_privacy *privacy) {
     struct privacy_terms terms = {.epsilon = (double)privacy->epsilon /
                                              NOISE_EPSILON_ONE,
                                   .blocks = privacy->blocks,
-                                  .releases = 1,
-                                  .dimension = 1 /* the price ignores it */};
+                                  .releases = 1};
 
     privacy_terms_complete(&terms);
     return terms;
