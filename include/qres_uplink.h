@@ -61,7 +61,7 @@
 #define QRES_MISSING (-2147483647 - 1)
 
 /* The bound of a column that never causes a packet, such as a clock. */
-#define QRES_UNBOUNDED 0xffffffffu
+#define QRES_UNBOUNDED (0xffffffffu)
 
 /*
  * A sender. Its only pointer is the schema, so it may be kept in memory that

@@ -3,7 +3,8 @@
  *
  * The commands and results are those of tests/golden/1.2/uplink.txt, except
  * that each frame is printed as `frame HEX ROWS`, with the number of rows since
- * boot, and `bounds N...` sets bounds. This is C99 and C++, for a host, Cortex-M and AVR.
+ * boot, and `bounds N...` sets bounds. This is C99 and C++, for a host,
+ * Cortex-M and AVR.
  */
 #include "qres_uplink.h"
 

@@ -287,7 +287,7 @@ static struct uplink_timeline fill_gap(struct storing *storing,
         error_ns =
             fmax(error_ns, (double)boot->entries[index - 1]->uncertainty_ns);
     }
-    /* Before a doubtful or changed start, the period may have been the schema's. */
+    /* Before a doubtful or changed start, the schema's period may have held. */
     if (index == 0 &&
         (error_ns > uplink_usual_error_ns((double)timeline.period_ns) ||
          fabs((double)timeline.period_ns / (double)boot->schema->period_ns -
