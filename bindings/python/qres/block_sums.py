@@ -2,13 +2,15 @@
 
 Block privacy rests on that bound, which the recorder cannot check. Nothing here may
 therefore let one block affect the contribution of another, or the shape of the result.
+Peers see whether a member submits, so only types and shapes cause errors, not values.
 """
 
 from __future__ import annotations
 
 import datetime
+import math
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from numbers import Integral, Real
 from typing import Any
 
@@ -31,14 +33,18 @@ class ClassSums:
 
     Attributes:
         matrix: An array with a row per class and a column per feature.
-        classes: The label of each row.
+        classes: The labels. The rows follow their sorted order, whichever is given.
         blocks: The number of blocks in the sum, which stays on this machine. None for
             a global model.
     """
 
     matrix: Floats
     classes: tuple[Any, ...]
-    blocks: int | None = None
+    # Only class_sums sets it, so that Swarm.average refuses any other matrix.
+    blocks: int | None = field(default=None, init=False)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "classes", read_classes(self.classes))
 
     def predict(self, features: Any) -> NDArray[Any]:
         """Returns the label whose sum has the smallest angle to each row of features.
@@ -63,29 +69,28 @@ def class_sums(features: Any, labels: Any, start: Any, end: Any, block: Any, *,
     Time is divided into blocks, counted from 0 or from 1970-01-01. Times with a zone
     are converted to UTC. The sums of each block are scaled to norm 1, and then added.
     A window is dropped if it crosses a boundary, or lacks a feature, label or time.
+    So is one with an unknown label or a negative length, which causes a `Notice`.
     See [Train privately](../guides/swarm-privacy.md).
 
     Args:
         features: An array or frame with a row per window. A row may depend only on
             its window's readings and on public data, so do not standardise it with
             this member's statistics.
-        labels: The class of each window. Windows of other classes than `classes` are
-            dropped with a `Notice`.
+        labels: The class of each window.
         start: The time of each window's first reading: numbers, or timestamps or
             durations of NumPy, pandas or `datetime`.
         end: The time of each window's last reading, in the same form.
         block: The length of a block. A number in the unit of `start` if that contains
             numbers, and otherwise a duration such as `np.timedelta64(1, "D")`.
-        classes: All labels of the task, in the same order on every member. A number N
-            stands for 0 to N - 1. Do not derive them from this member's labels.
+        classes: All labels of the task, in any order. A number N stands for 0 to
+            N - 1. Do not derive them from this member's labels.
 
     Returns:
         This member's classifier without noise, to pass to `Swarm.average`. Without
         any windows, its matrix is zero.
 
     Raises:
-        UsageError: The lengths or units of the arguments differ, or a window ends
-            before it starts.
+        UsageError: The lengths, types or units of the arguments do not match.
     """
     rows, names = read_features(features), read_classes(classes)
     for name, values in ("labels", labels), ("start", start), ("end", end):
@@ -97,15 +102,17 @@ def class_sums(features: Any, labels: Any, start: Any, end: Any, block: Any, *,
     kept = is_inside & (indices >= 0) & (np.abs(rows) < FEATURE_MAX).all(axis=1)
     if 4 * kept.sum() < len(rows):
         notify(f"class_sums kept only {kept.sum()} of {len(rows)} windows; the others "
-               "have missing values or cross the boundary of a block. Check that `end` "
+               "have invalid values or cross the boundary of a block. Check that `end` "
                "is the time of a window's last reading, or use longer blocks")
     used, places = np.unique(blocks[kept], return_inverse=True)
     sums = np.zeros((len(used), len(names), rows.shape[1]))
     np.add.at(sums, (places, indices[kept]), rows[kept])
     sums /= np.maximum(np.linalg.norm(sums, axis=(1, 2), keepdims=True), NORM_MIN)
-    matrix = sums.sum(axis=0)
+    matrix = np.apply_along_axis(math.fsum, 0, sums)  # rounds only once
     matrix.flags.writeable = False
-    return ClassSums(matrix, names, len(used))
+    result = ClassSums(matrix, names)
+    object.__setattr__(result, "blocks", len(used))
+    return result
 
 
 def mask_of(values: Any) -> Any:
@@ -126,12 +133,16 @@ def read_features(features: Any) -> Floats:
 
 
 def read_classes(classes: Any) -> tuple[Any, ...]:
+    """Sorts the labels, so that all members use the same row for each."""
     ordered = range(int(classes)) if isinstance(classes, Integral) else classes
     names = tuple(ordered) if np.ndim(ordered) == 1 else ()
     if len(set(names)) < max(len(names), 2):
         raise UsageError(f"invalid classes {classes!r}: expected their number or a "
                          "list of distinct labels, at least 2")
-    return names
+    try:
+        return tuple(sorted(names))
+    except TypeError:  # such as the members of an Enum
+        return tuple(sorted(names, key=str))
 
 
 def is_missing(value: Any) -> bool:
@@ -145,11 +156,12 @@ def index_labels(labels: Any, names: tuple[Any, ...]) -> NDArray[np.int64]:
     """The row of each label, or -1 for a missing or unknown one."""
     rows = {name: row for row, name in enumerate(names)}
     values = labels.tolist() if hasattr(labels, "tolist") else labels
-    unknown = [value for value in values if value not in rows and not is_missing(value)]
-    if unknown:  # with an error, one block would decide whether the member submits
-        notify(f"class_sums dropped {len(unknown)} windows with labels such as "
-               f"{unknown[0]!r}: expected one of the classes {list(names)}")
-    return np.array([rows.get(value, -1) for value in values], dtype=np.int64)
+    unknown = [each for each in values if not is_missing(each) and each not in rows]
+    if unknown:
+        notify(f"class_sums dropped {len(unknown)} of {len(values)} windows, because "
+               f"labels such as {unknown[0]!r} are not in the classes {list(names)}")
+    return np.array([-1 if is_missing(each) else rows.get(each, -1) for each in values],
+                    dtype=np.int64)
 
 
 def to_numpy_time(value: Any) -> Any:
@@ -171,6 +183,9 @@ def read_times(times: NDArray[Any]) -> tuple[NDArray[Any], str]:
     if times.dtype.kind not in "iufmM" or len(zoned) > 1:
         raise UsageError("invalid start or end: expected numbers, durations or "
                          "timestamps, all in one form; parse text first")
+    if times.dtype.kind == "f" and times.dtype.itemsize < 8:
+        raise UsageError(f"invalid start or end: {times.dtype} can round a time into "
+                         "another block; read the times as float64 or integers")
     if times.dtype.kind == "M":
         return (times - np.datetime64(0, "D"),
                 "timestamps with a zone" if True in zoned else "timestamps")
@@ -211,10 +226,12 @@ def locate_windows(start: Any, end: Any,
     if form != end_form:
         raise UsageError(f"start contains {form}, but end contains {end_form}; use one "
                          "form for both")
-    if (last < first).any():
-        raise UsageError(f"window {np.flatnonzero(known)[last < first][0]} ends before "
-                         "it starts; pass the time of its last reading as end")
+    is_reversed = last < first
+    if is_reversed.any():
+        notify(f"class_sums dropped {is_reversed.sum()} of {len(known)} windows, "
+               "because they end before they start")
     found = find_blocks(first, form, block)
     blocks, is_inside = np.zeros(len(known), found.dtype), known.copy()
-    blocks[known], is_inside[known] = found, found == find_blocks(last, form, block)
+    blocks[known] = found
+    is_inside[known] = (found == find_blocks(last, form, block)) & ~is_reversed
     return blocks, is_inside

@@ -61,12 +61,24 @@ def test_incomplete_windows_are_dropped(_):
         assert np.allclose(call(**changes).matrix, [[0.6, 1], [0, 0.8], [0, 0]])
 
 
+def test_one_bad_window_cannot_stop_a_member(_):
+    cases = [({"labels": [0, 1, 1, 0, 3]}, "such as 3"),
+             ({"end": [1, 6, 24, 25, 49]}, "end before they start")]
+    for changes, message in cases:
+        with TestCase().assertWarnsRegex(qres.Notice, f"1 of 5 .*{message}"):
+            assert np.allclose(call(**changes).matrix, [[0.6, 1], [0, 0.8], [0, 0]])
+
+
+def test_members_may_list_the_classes_in_any_order(_):
+    sums = call(labels=list("abbaa"), classes=list("cab"))
+    assert np.allclose(sums.matrix, EXPECTED)
+    assert qres.ClassSums(sums.matrix, list("bca")).predict([[0, 1]]) == ["b"]
+
+
 def test_shape_does_not_depend_on_the_data(_):
     empty = call(features=FEATURES[:0], labels=[], start=[], end=[])
     with TestCase().assertWarnsRegex(qres.Notice, "kept only 0 of 5"):
         crossing = call(end=HOURS + 24)
-    with TestCase().assertWarnsRegex(qres.Notice, "labels such as 3"):
-        assert np.allclose(call(labels=[0, 1, 1, 0, 3]).matrix[::2], [[0.6, 1], [0, 0]])
     assert empty.matrix.tolist() == crossing.matrix.tolist() == [[0, 0]] * 3
 
 
@@ -82,7 +94,7 @@ def test_ambiguous_input_is_refused(_):
         ({"start": STAMPS, "end": STAMPS, "block": np.timedelta64(1, "M")}, "fixed"),
         ({"start": INDEX, "end": INDEX.tz_localize("UTC"), "block": DAY}, "one form"),
         ({"start": STAMPS.astype(str)}, "parse text"),
-        ({"end": HOURS - 1}, "ends before"),
+        ({"start": HOURS.astype(np.float32)}, "another block"),
         ({"labels": [0]}, "5 windows"),
         ({"classes": {0, 1}}, "invalid classes"), ({"features": HOURS}, "shape")]
     for changes, message in cases:
