@@ -113,11 +113,13 @@ static const struct cli_option action_options[] = {
      "Python. E, from 0.1 to 20, protects a block of time, not a member. "
      "Implies --untrusted",
      FIELD(block_epsilon), ACTION(CREATE), 0, OPTION_TEXT},
+    {"privacy-blocks", "N", "1000",
+     "with --block-epsilon: clip a member's sums to the norm of N blocks "
+     "(default: 50)",
+     FIELD(privacy_blocks), ACTION(CREATE), 0, OPTION_COUNT},
     {"range", "X", NULL,
      "how far training can move a weight, from 1 to 8000000. Weights have a "
-     "resolution of about a billionth of X (default: 1000). With "
-     "--block-epsilon: the norm to which a member's sums are clipped, up to "
-     "1000 blocks (default: 50)",
+     "resolution of about a billionth of X (default: 1000)",
      FIELD(range), ACTION(CREATE), 0, OPTION_TEXT},
     {"microcontrollers", NULL, NULL,
      "fit members with 64 KB of RAM, by using at most 512 coefficients and "

@@ -219,6 +219,8 @@ def a_roster_cannot_change_the_unit(directory):
         for terms, status in (BLOCKS[:2], 409), (fewer, 409), (BLOCKS, 504):
             swarm.start(1, *terms)
             assert submit_sum(swarm, 1, [1, 2, 3])[0] == status, terms
+            settings = swarm.request(1, "/api/config")[1]["settings"]["privacy"]
+            assert settings["epsilon"] == swarm.node(1)["privacy"]["epsilon"], terms
             swarm.stop(1)
 
 

@@ -10,14 +10,17 @@ $QRES_HAPT, or seeded data without it.
 
 from __future__ import annotations
 
+import dataclasses
 import os
 import re
 import sys
 import warnings
 from pathlib import Path
+from unittest import TestCase
 
 import swarm_package
 from harness import BUILD, NAMES, tap
+from http_api import check_answer
 from masked_swarm import MaskedSwarm
 from stepped_swarm import DAY_S, SteppedSwarm
 from swarm_package import raises
@@ -105,7 +108,8 @@ def step_waits_for_everyone_across_restarts(trial):
             swarm.start(number)
         swarm.wait(2 * swarm.round_s)
         for number in 2, 3, 4:
-            submit(swarm, number, seeded_sums(4))  # must not replace the first
+            with TestCase().assertWarnsRegex(qres.Notice, "earlier sums"):
+                submit(swarm, number, seeded_sums(4))  # must not replace the first
         swarm.start(5)
         swarm.wait(2 * swarm.round_s)
         submit(swarm, 5, sums)
@@ -128,6 +132,27 @@ def late_member_gets_the_model_for_free(trial):
         assert 0.5 < model.matrix.std() * 3**0.5 / DEVIATION < 1.7
 
 
+def failed_writes_cost_no_release(trial):
+    with SumsSwarm(trial, 4, "--block-epsilon", "20", "--round", "60") as swarm:
+        swarm.connect()
+        state, sums = next(swarm.directory.glob("state1/swarm/*/")), seeded_sums(1, 60)
+        (state / "release").mkdir()
+        raises(qres.UsageError, "spent no budget", client_of(swarm, 1).average, sums)
+        (state / "release").rename(state / "budget")
+        submit(swarm, 1, seeded_sums(4))  # saved, but neither charged nor sent
+        swarm.kill(1)
+        assert (state / "release").is_file()
+        (state / "budget").rmdir()
+        swarm.start(1)
+        swarm.wait(2 * swarm.round_s)
+        for number in swarm.numbers:
+            submit(swarm, number, sums)
+        swarm.advance_until(swarm.has_model, "a model", 4)
+        model, contributors = collect(swarm, swarm.numbers)
+        assert contributors == (1, 2, 3, 4) and releases(swarm) == [1] * 4
+        assert np.abs(model.matrix - sums.matrix).max() < 1.5
+
+
 def only_class_sums_are_accepted(trial):
     with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
         swarm.connect()
@@ -135,14 +160,14 @@ def only_class_sums_are_accepted(trial):
         client.join()
         raises(qres.UsageError, "class_sums", client.average, sums.matrix)
         raises(qres.UsageError, "unchanged result", client.average,
-               qres.ClassSums(2 * sums.matrix, sums.classes))
+               dataclasses.replace(sums, matrix=2 * sums.matrix))
         raises(qres.UsageError, "has the shape (6, 10)", client.average,
                qres.class_sums(np.ones((1, 6)), [0], [0], [0], 1, classes=10))
         assert releases(swarm) == [0] * 4
 
 
 def settings_can_only_tighten_the_join_file(trial):
-    with SumsSwarm(trial, 4, "--block-epsilon", "2", "--range", "80",
+    with SumsSwarm(trial, 4, "--block-epsilon", "2", "--privacy-blocks", "80",
                    "--round", "60") as swarm:
         for path in swarm.directory.glob("fleet/*.join"):
             path.unlink()
@@ -154,6 +179,8 @@ def settings_can_only_tighten_the_join_file(trial):
             assert (block["epsilon"], block["blocks"]) == (epsilon, 80), block
             shown = swarm.get(number, "/api/config")["settings"]["privacy"]
             assert shown["block"]["epsilon"] == epsilon, shown
+        for path in "/api/config", "/api/status", "/api/v1/model/policy":
+            check_answer("GET", path, swarm.recorders[5].request("GET", path))
         done = trial.call("qresd", "--state", "refused", *swarm.arguments(7)[-2:],
                           "--join", "swarm/fleet/node-07.join", "--privacy", "8")
         assert done.returncode != 0 and "`privacy-blocks` to 80" in done.stderr, done
@@ -163,13 +190,19 @@ def create_refuses_unsuitable_facts(trial):
     for weights, options, message in (
             (np.ones((2, 2)), "1", "512 zeros"), (np.zeros((2, 257)), "1", "512 zeros"),
             (np.zeros((2, 2)), "0", "expected 0.1 to 20"),
-            (np.zeros((2, 2)), "1 --range 1001", "1 to 1000 blocks"),
+            (np.zeros((2, 2)), "1 --privacy-blocks 1001", "1 to 1000"),
+            (np.zeros((2, 2)), "1 --range 80", "with --privacy-blocks"),
             (np.zeros((2, 2)), "1 --always-on 3", "at least 4 always-on"),
             (np.zeros((2, 2)), "1 --microcontrollers", "requires qresd")):
         qres.save_weights(trial.directory / "w.npz", weights, replace=True)
         done = trial.call(*"qres swarm create s --members 4 --model w.npz "
                           f"--block-epsilon {options}".split())
         assert done.returncode == 2 and message in done.stderr, done
+    create = ["qres", "swarm", "create", "s", "--members", "4", "--model", "w.npz"]
+    for option in "--epsilon", "--privacy-blocks":
+        done = trial.call(*create, option, "1")
+        assert done.returncode == 2 and "--block-epsilon" in done.stderr, done
+    assert "noise outweighs" in trial.call(*create, "--block-epsilon", "0.1").stderr
 
 
 def masked_swarm_averages_class_sums(trial):
@@ -250,7 +283,7 @@ def slow_month(trial):
 CASES = [step_waits_for_everyone_across_restarts, late_member_gets_the_model_for_free,
          only_class_sums_are_accepted, settings_can_only_tighten_the_join_file,
          create_refuses_unsuitable_facts, masked_swarm_averages_class_sums,
-         example_runs_once_and_keeps_its_model]
+         example_runs_once_and_keeps_its_model, failed_writes_cost_no_release]
 MONTHS = [month, lossy_month, slow_month]
 
 if __name__ == "__main__":

@@ -383,7 +383,7 @@ def lists_all_settings() -> None:
         "link", "arrival-time",  # of streams
         "forward-interval", "forward-credentials-file", "forward-ca-file",  # nested
         "forward-cert-file", "forward-key-file", "forward-secret-file",  # nested
-        "forward-kind",  # nested
+        "forward-kind", "privacy-blocks",  # nested
         "ntfy-credentials-file", "ntfy-ca-file", "webhook-credentials-file",  # nested
         "webhook-ca-file", "smtp-credentials-file", "smtp-ca-file",  # nested
         "check-notifications",

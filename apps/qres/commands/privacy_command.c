@@ -172,10 +172,12 @@ static void say_blocks(const struct privacy_fleet *fleet,
                        const struct privacy_plan *plan) {
     (void)printf(
         "  " PRIVACY_BLOCK_CAVEAT "\n"
-        "  epsilon per block if its contents are replaced, not removed: %.3g\n"
+        "  if data is replaced, not removed: epsilon %.3g per block (%.0f per "
+        "member)\n"
         "  the estimate assumes that each node lacks some classes, and has a "
         "sum of norm %u: about %u blocks\n",
-        plan->epsilon_replaced, fleet->terms.blocks, 2 * fleet->terms.blocks);
+        round_up_for_print(plan->epsilon_replaced), ceil(plan->epsilon_between),
+        fleet->terms.blocks, 2 * fleet->terms.blocks);
 }
 
 static void say_training(const struct privacy_fleet *fleet,
@@ -189,16 +191,19 @@ static void say_training(const struct privacy_fleet *fleet,
     enum privacy_verdict verdict = privacy_verdict(plan);
 
     (void)printf("  noise ratio: %.3g (useful up to %g, useless above %g, on a "
-                 "reference task)\n"
-                 "  epsilon between two devices with different samples: %.3g\n"
-                 "%s\nthe model %s useful with, changing one setting at a "
-                 "time:\n",
-                 plan->ratio, PRIVACY_RATIO_MAX / 2, PRIVACY_RATIO_MAX,
-                 plan->epsilon_between,
-                 fleet->terms.blocks != 0 && verdict == PRIVACY_WEAK
-                     ? "weak: expect little gain over one node alone"
-                     : texts[verdict],
-                 verdict == PRIVACY_USEFUL ? "stays" : "would be");
+                 "reference task)\n",
+                 plan->ratio, PRIVACY_RATIO_MAX / 2, PRIVACY_RATIO_MAX);
+    if (fleet->terms.blocks == 0) {
+        (void)printf(
+            "  epsilon between two devices with different samples: %.3g\n",
+            plan->epsilon_between);
+    }
+    (void)printf(
+        "%s\nthe model %s useful with, changing one setting at a time:\n",
+        fleet->terms.blocks != 0 && verdict == PRIVACY_WEAK
+            ? "weak: expect little gain over one node alone"
+            : texts[verdict],
+        verdict == PRIVACY_USEFUL ? "stays" : "would be");
     if (plan->epsilon_least > 0 && plan->epsilon_least <= NOISE_EPSILON_MAX) {
         (void)printf(
             "  %s or more\n",

@@ -73,6 +73,8 @@ static void print_noise(const struct roster_summary *summary, bool is_quiet) {
         }
         if (terms->blocks != 0) {
             puts("  " PRIVACY_BLOCK_CAVEAT);
+            puts("  a round that is aborted after the uploads also costs a "
+                 "sum; --releases allows for more attempts, with more noise");
         }
         privacy_print_honest(summary->least);
         if (summary->members % summary->groups != 0) {
@@ -195,6 +197,19 @@ static enum exit_code check_options(const struct options *options,
                                     enum swarm_action action) {
     const char *name = swarm_program.commands[action].name;
 
+    if (action == ACTION_CREATE &&
+        (options->epsilon != NULL ||
+         (options->privacy_blocks != 0 && options->block_epsilon == NULL))) {
+        return say_usage(
+            "swarm",
+            "for differential privacy, use --block-epsilon E (per block of "
+            "time) or `qres swarm init --epsilon E` (per member)");
+    }
+    if (action == ACTION_INIT && options->privacy_blocks != 0 &&
+        !is_masked_init(options)) {
+        return say_usage(
+            "swarm", "--privacy-blocks requires --vector K and --epsilon E");
+    }
     for (size_t i = 0; i < swarm_program.option_count; i++) {
         const struct cli_option *option = &swarm_program.options[i];
         unsigned actions = cli_commands_with(&swarm_program, i);

@@ -103,7 +103,6 @@ static enum exit_code read_facts(struct swarm_facts *facts,
 static enum exit_code read_block_privacy(struct join_privacy *privacy,
                                          struct swarm_facts *facts,
                                          const struct options *options) {
-    int64_t blocks = CREATE_BLOCKS;
     double epsilon;
 
     if (options->block_epsilon == NULL) {
@@ -115,12 +114,9 @@ static enum exit_code read_block_privacy(struct join_privacy *privacy,
             "swarm", "invalid --block-epsilon value '%s': expected %g to %d",
             options->block_epsilon, CREATE_EPSILON_MIN, NOISE_EPSILON_MAX);
     }
-    if (options->range != NULL &&
-        !scalar_parse_integer(options->range, 1, PRIVACY_BLOCKS_MAX, &blocks)) {
-        return say_usage("swarm",
-                         "invalid --range value '%s': with --block-epsilon, "
-                         "expected 1 to %d blocks",
-                         options->range, PRIVACY_BLOCKS_MAX);
+    if (options->range != NULL) {
+        return say_usage("swarm", "--range does not apply to class sums; set "
+                                  "their clipping norm with --privacy-blocks");
     }
     if (facts->has_microcontrollers) {
         return say_usage("swarm", "--block-epsilon requires qresd on every "
@@ -134,7 +130,9 @@ static enum exit_code read_block_privacy(struct join_privacy *privacy,
     }
     facts->is_untrusted = true;
     privacy->epsilon = (uint32_t)lround(epsilon * NOISE_EPSILON_ONE);
-    privacy->blocks = (uint16_t)blocks;
+    privacy->blocks =
+        (uint16_t)(options->privacy_blocks != 0 ? options->privacy_blocks
+                                                : CREATE_BLOCKS);
     return EXIT_CODE_DONE;
 }
 
@@ -220,7 +218,9 @@ static void print_trust(const struct swarm_founding *founding) {
         struct privacy_terms terms = join_privacy_terms(&founding->privacy);
 
         printf("privacy:  %s, delta %g, for one release of qres.class_sums()\n"
-               "          " PRIVACY_BLOCK_CAVEAT "\n",
+               "          " PRIVACY_BLOCK_CAVEAT "\n"
+               "          the cost adds to that of other swarms with the same "
+               "data\n",
                privacy_describe(&terms, 1).text, terms.delta);
         return;
     }
@@ -254,6 +254,20 @@ static void print_costs(const struct swarm_founding *founding) {
                format_traffic(traffic.unseated, text[0]));
     }
     putchar('\n');
+}
+
+static void warn_of_noise(const struct swarm_founding *founding) {
+    struct privacy_fleet fleet = {.terms =
+                                      join_privacy_terms(&founding->privacy),
+                                  .nodes = founding->nodes,
+                                  .is_training = true};
+    char warning[PRIVACY_TEXT_SIZE];
+
+    fleet.terms.dimension = founding->training.weights;
+    privacy_format_warning(&fleet, warning);
+    if (warning[0] != '\0') {
+        say("warning: %s", warning);
+    }
 }
 
 static void print_next_steps(const struct swarm_founding *founding,
@@ -371,6 +385,9 @@ static enum exit_code plan_and_write(struct swarm_founding *founding,
         return code;
     }
     warn_of_untrained_export(model);
+    if (founding->privacy.blocks != 0) {
+        warn_of_noise(founding);
+    }
     needed_us = swarm_plan_step_us(founding, facts);
     if (founding->step_us < needed_us) {
         say("warning: steps shorter than %g s may not complete in this swarm; "

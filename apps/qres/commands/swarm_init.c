@@ -348,7 +348,7 @@ static void report(const struct swarm_founding *founding,
     } else {
         report_gossip(founding, policy);
     }
-    report_traffic(founding, policy);
+    report_traffic(founding, policy, options);
     advise_longer_rounds(founding, options);
     report_named_contacts(&founding->contacts, policy);
     if (founding->is_masked && !qres_policy_is_committee(policy)) {

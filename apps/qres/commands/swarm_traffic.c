@@ -205,7 +205,8 @@ static double steps_per_day(const struct qres_swarm_policy *policy) {
 }
 
 static void report_committee_traffic(const struct swarm_founding *founding,
-                                     const struct qres_swarm_policy *policy) {
+                                     const struct qres_swarm_policy *policy,
+                                     const struct options *options) {
     struct step_traffic traffic = traffic_per_step(
         policy, &founding->training, &founding->masks, founding->nodes);
     char mean[QUANTITY_SIZE];
@@ -220,14 +221,18 @@ static void report_committee_traffic(const struct swarm_founding *founding,
            format_traffic(traffic.mean * steps_per_day(policy), mean),
            format_traffic(traffic.rotation * steps_per_day(policy), most),
            (unsigned)founding->nodes);
-    printf("%d training steps take %s\n", REPORTED_STEPS,
-           format_duration((double)REPORTED_STEPS * founding->period_s, span));
+    if (options->privacy_blocks == 0) { /* class sums take one step */
+        printf(
+            "%d training steps take %s\n", REPORTED_STEPS,
+            format_duration((double)REPORTED_STEPS * founding->period_s, span));
+    }
 }
 
 void report_traffic(const struct swarm_founding *founding,
-                    const struct qres_swarm_policy *policy) {
+                    const struct qres_swarm_policy *policy,
+                    const struct options *options) {
     if (qres_policy_is_committee(policy)) {
-        report_committee_traffic(founding, policy);
+        report_committee_traffic(founding, policy, options);
     } else {
         report_gossip_traffic(founding, policy);
     }

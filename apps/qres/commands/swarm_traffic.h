@@ -30,7 +30,8 @@ enum exit_code read_traffic_options(struct swarm_founding *founding,
 
 /* Prints the daily traffic per node and the time to the first model. */
 void report_traffic(const struct swarm_founding *founding,
-                    const struct qres_swarm_policy *policy);
+                    const struct qres_swarm_policy *policy,
+                    const struct options *options);
 
 /* Prints nothing unless the built-in model has the default rounds. */
 void advise_longer_rounds(const struct swarm_founding *founding,

@@ -89,6 +89,7 @@ class SwarmPolicy:
         paced: Whether steps wait for members that are training.
         waiting: Whether they do so now, or `qres swarm run` supervises this member.
         bits: The number of bits per coefficient of a change.
+        has_sums: Whether this member's class sums are waiting for the only step.
     """
 
     swarm: str
@@ -110,6 +111,7 @@ class SwarmPolicy:
     paced: bool = field(default=False, compare=False)
     waiting: bool = field(default=False, compare=False)
     bits: int = field(default=0, compare=False)
+    has_sums: bool = field(default=False, compare=False)
 
 
 @dataclass(frozen=True, eq=False)
@@ -559,11 +561,20 @@ class Swarm:
         model = self.model()
         self._submissions += 1
         if model is None:
+            if (policy := self.policy()) is not None and policy.has_sums:
+                notify("nothing was submitted: waiting for the model with this "
+                       "member's earlier sums. If you have changed the features or "
+                       "classes since, create a new swarm")
             try:
                 model = self._submit(
                     {**body, "parent": "0" * 64, "privacy_unit": "block"}, timeout)
             except UsageError as refusal:  # the step may have ended without this member
-                if (model := self.model()) is None:
+                model = self.model()
+                if model is None and isinstance(refusal, TrainingEnded):
+                    raise UsageError("another member's script exited before the step; "
+                                     "call average() on every member, even without "
+                                     "data, and run the swarm again") from None
+                if model is None:
                     raise
                 notify(str(refusal))
         else:
@@ -672,7 +683,7 @@ class Swarm:
         if status == 404:
             return None
         fields = {"transition_proofs": False, "carries_loss": None, "weighted": False,
-                  "paced": False, "waiting": False, "bits": 0,
+                  "paced": False, "waiting": False, "bits": 0, "has_sums": False,
                   **self._read_fields(status, content)}
         try:
             return SwarmPolicy(**{name: fields[name]

@@ -305,12 +305,10 @@ static void write_privacy(const struct web *web, struct json *json) {
     bool is_training =
         membership_describe(web->config.status->membership, &info) &&
         info.training != NULL;
-    bool is_masked = is_training && info.training->is_masked;
     struct privacy_terms terms = is_training && info.privacy != NULL
                                      ? *info.privacy
                                      : web->config.settings->privacy;
-    /* The settings allow any roster, so assume the largest group. */
-    uint32_t honest = is_masked ? noise_honest(PRIVACY_GROUP_MAX) : 1;
+    uint32_t honest = is_training && info.honest != 0 ? info.honest : 1;
 
     privacy_terms_complete(&terms);
     if (!(terms.epsilon > 0)) {

@@ -436,7 +436,7 @@ static void charge(uv_work_t *work) {
     blurring->result = privacy_budget_charge(&blurring->next, &fault);
 }
 
-bool blurring_submit(struct blurring *blurring, const int32_t *change) {
+bool blurring_draw(struct blurring *blurring, const int32_t *change) {
     const struct qres_random random = {privacy_random, NULL};
     const struct qres_training *training = blurring->training;
     double clip = ldexp(blurring->own.bound, training->fraction_bits);
@@ -451,13 +451,16 @@ bool blurring_submit(struct blurring *blurring, const int32_t *change) {
         return false;
     }
     change_lanes_mean(&lanes, update, 1, training->norm, blurring->noised);
+    return true;
+}
+
+void blurring_charge(struct blurring *blurring) {
     /* A change that is replaced here has not left, so one charge suffices. */
     if (!blurring->is_busy) {
         blurring->next = blurring->budget;
         blurring->is_busy = uv_queue_work(blurring->loop, &blurring->work,
                                           charge, is_kept) == 0;
     }
-    return true;
 }
 
 /* ---- shutdown and status ------------------------------------------------- */

@@ -110,6 +110,7 @@ static void convert_submission(struct committee_host *committee) {
 static void fail_submission(struct committee_host *committee, const char *code,
                             const char *message) {
     committee->stage = SUBMISSION_NONE;
+    committee->failure = message;
     for (struct model_watcher *watcher = committee->node->model.watchers;
          watcher != NULL; watcher = watcher->next) {
         if (watcher->on_failure != NULL) {
@@ -173,7 +174,27 @@ static const char *find_refusal(struct committee_host *committee,
     if (has_single_step(committee) && !awaits_single_step(committee)) {
         return "the swarm has made its only step; use its model";
     }
+    if (has_single_step(committee) && is_block_sum &&
+        host->blurring.budget.made != 0) {
+        return "this member has spent its only release; wait for the model";
+    }
     return blurring_refusal(&host->blurring, is_block_sum);
+}
+
+static void add_noise(struct committee_host *committee) {
+    struct blurring *blurring = &committee->node->blurring;
+
+    if (!blurring_draw(blurring, committee->change)) {
+        fail_submission(committee, "privacy", BLURRING_NO_RANDOMNESS);
+    } else if (has_single_step(committee) &&
+               !single_release_save(committee->node, blurring->noised)) {
+        fail_submission(
+            committee, "privacy",
+            "the recorder cannot store the noised sums, and has spent no "
+            "budget; check its free space and permissions, and submit again");
+    } else {
+        blurring_charge(blurring);
+    }
 }
 
 /* Every submission takes exactly one of these three paths. */
@@ -189,9 +210,7 @@ static void route_change(struct committee_host *committee) {
         masked_submit(&host->masked, committee->change, committee->values,
                       committee->expects_noise);
     } else if (host->blurring.is_on) {
-        if (!blurring_submit(&host->blurring, committee->change)) {
-            fail_submission(committee, "privacy", BLURRING_NO_RANDOMNESS);
-        }
+        add_noise(committee);
     } else if (offer_change(committee, committee->change) == QRES_OK) {
         committee->stage = SUBMISSION_RELEASED;
     }
@@ -390,7 +409,7 @@ int committee_host_submit(struct committee_host *committee,
     begin_record(committee, fingerprint);
     route_if_ready(committee);
     return committee->stage == SUBMISSION_NONE
-               ? fault_set(fault, QRES_E_STATE, BLURRING_NO_RANDOMNESS)
+               ? fault_set(fault, QRES_E_STATE, "%s", committee->failure)
                : QRES_OK;
 }
 
@@ -413,9 +432,6 @@ static void on_noised(void *context, const int32_t *change) {
     struct committee_host *committee = context;
 
     if (committee->stage == SUBMISSION_PROTECTING) {
-        if (has_single_step(committee)) {
-            single_release_save(committee->node, change);
-        }
         committee->stage = SUBMISSION_RELEASED;
         release_change(committee, change);
     }
@@ -828,7 +844,8 @@ bool committee_host_open(struct node_host *host,
 
 static void resume_single_step(struct committee_host *committee) {
     expect_trainer(committee, UINT64_MAX);
-    if (single_release_load(committee->node, committee->change)) {
+    if (committee->node->blurring.budget.made != 0 &&
+        single_release_load(committee->node, committee->change)) {
         committee->sent_height = 1; /* it may have been sent in any step */
         committee->stage = SUBMISSION_RELEASED;
         release_change(committee, committee->change);

@@ -83,7 +83,7 @@ struct blurring {
     /* In a committee swarm; otherwise `training` is NULL. */
     const struct qres_training *training;
     int32_t noised[CHANGE_LANES_MAX]; /* waits for its charge to be durable */
-    /* Set by the owner: receives the result of blurring_submit(). */
+    /* Set by the owner: receives the result of blurring_charge(). */
     void (*on_change)(void *context, const int32_t *noised);
     void *context;
 };
@@ -118,12 +118,15 @@ const int32_t *blurring_release(const struct blurring *blurring,
 /* Explains why the node accepts no change from its client, or returns NULL. */
 const char *blurring_refusal(struct blurring *blurring, bool is_block_sum);
 /*
- * Clips a change of K values, adds the full noise and charges the budget. Calls
- * on_change() once the charge is durable. A failure is logged, and nothing is
- * published. Requires `is_on`, no masks and no refusal. Returns false, without
- * a charge, if the random number generator fails.
+ * Clips a change of K values and adds the full noise, into `noised`. Requires
+ * `is_on`, no masks and no refusal. Fails if the random number generator does.
  */
-bool blurring_submit(struct blurring *blurring, const int32_t *change);
+bool blurring_draw(struct blurring *blurring, const int32_t *change);
+/*
+ * Charges the budget for `noised`, and calls on_change() once that is durable.
+ * A failure is logged, and nothing is published.
+ */
+void blurring_charge(struct blurring *blurring);
 void blurring_end(struct blurring *blurring);
 void blurring_free(struct blurring *blurring);
 
@@ -163,7 +166,7 @@ struct node_host;
 /* How long the only step of a swarm waits for the other members. */
 uint32_t single_release_patience_s(const struct node_host *host);
 /* These two log their errors. `change` has K noised values. */
-void single_release_save(const struct node_host *host, const int32_t *change);
+bool single_release_save(const struct node_host *host, const int32_t *change);
 bool single_release_load(const struct node_host *host, int32_t *change);
 
 /* ==== Submission store (submission_store.c) =============================== */
@@ -216,6 +219,7 @@ enum submission_stage {
 };
 
 struct committee_host {
+    const char *failure;    /* why the last submission failed */
     struct node_host *node; /* NULL: this is not a committee swarm */
     double *values;         /* [K] the submission, as the client sent it */
     int32_t *change;        /* [K] the same as a change, in units */

@@ -4,7 +4,8 @@
  * Module: recorder/node. Spec: spec/join_file.md, "Block privacy".
  *
  * The change costs the whole budget, and may wait for days. Sending the same
- * noised values again after a restart costs nothing.
+ * noised values again after a restart costs nothing. They are saved before the
+ * charge and sent only after it, so no crash can spend the budget without them.
  */
 #include "hook.h"
 
@@ -25,7 +26,7 @@ uint32_t single_release_patience_s(const struct node_host *host) {
     return steps_s > RELEASE_PATIENCE_S ? steps_s : RELEASE_PATIENCE_S;
 }
 
-void single_release_save(const struct node_host *host, const int32_t *change) {
+bool single_release_save(const struct node_host *host, const int32_t *change) {
     size_t count = qres_training_coefficients(&host->file.training);
     uint8_t bytes[4 * CHANGE_LANES_MAX];
     struct fault fault = {0};
@@ -37,10 +38,10 @@ void single_release_save(const struct node_host *host, const int32_t *change) {
                            RELEASE_MAGIC,
                            (struct qres_cell){.text = bytes, .size = 4 * count},
                            &fault) != QRES_OK) {
-        news("warning: %s; a restart before the swarm's step would lose this "
-             "member's sums",
-             fault.reason);
+        news("%s/release: %s", host->folder, fault.reason);
+        return false;
     }
+    return true;
 }
 
 bool single_release_load(const struct node_host *host, int32_t *change) {
@@ -55,7 +56,7 @@ bool single_release_load(const struct node_host *host, int32_t *change) {
     for (size_t i = 0; is_intact && i < count; i++) {
         change[i] = (int32_t)qres_load32(bytes.data + 4 * i);
     }
-    if (!is_intact && host->blurring.budget.made != 0) {
+    if (!is_intact) {
         news("%s/release is missing or damaged, and the privacy budget is "
              "spent; the model will lack this member's sums",
              host->folder);
