@@ -205,6 +205,14 @@ def create_refuses_unsuitable_facts(trial):
     assert "noise outweighs" in trial.call(*create, "--block-epsilon", "0.1").stderr
 
 
+def run_does_not_wait_for_a_revoked_member(trial):
+    qres.save_weights(trial.directory / "initial.npz", np.zeros((2, 2)), replace=True)
+    trial.create(5, "--block-epsilon", "8")
+    trial.call("qres", "cert", "revoke", "trial", "5")
+    done = trial.call("qres", "swarm", "run", "trial", "--", "true")
+    assert done.returncode == 1 and "would wait 3 days" in done.stderr, done
+
+
 def masked_swarm_averages_class_sums(trial):
     with MaskedSwarm(BUILD, trial.directory / "swarm", 5, "--vector", "4", "--epsilon",
                      "20", "--privacy-blocks", "50", "--round", "60") as swarm:
@@ -283,7 +291,8 @@ def slow_month(trial):
 CASES = [step_waits_for_everyone_across_restarts, late_member_gets_the_model_for_free,
          only_class_sums_are_accepted, settings_can_only_tighten_the_join_file,
          create_refuses_unsuitable_facts, masked_swarm_averages_class_sums,
-         example_runs_once_and_keeps_its_model, failed_writes_cost_no_release]
+         example_runs_once_and_keeps_its_model, failed_writes_cost_no_release,
+         run_does_not_wait_for_a_revoked_member]
 MONTHS = [month, lossy_month, slow_month]
 
 if __name__ == "__main__":

@@ -85,6 +85,13 @@ static enum exit_code read_trial_swarm(struct trial *trial,
             trial->directory);
         return EXIT_CODE_NO;
     }
+    if (trial->privacy.blocks != 0 &&
+        trial->member_count < issuer->policy.fleet) {
+        say("%s: the only step would wait 3 days for a revoked member; use "
+            "`qres swarm replace`, or create a new swarm",
+            trial->directory);
+        return EXIT_CODE_NO;
+    }
     return EXIT_CODE_DONE;
 }
 
