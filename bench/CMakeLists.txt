@@ -81,13 +81,14 @@ if(TARGET qres_host_training AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # A prior that a swarm trained, on nodes that it never heard.
-if(TARGET qres_host_training AND TARGET qres_host_crypto
+if(Python3_FOUND AND TARGET qres_host_training AND TARGET qres_host_crypto
    AND NOT CMAKE_CROSSCOMPILING)
   add_executable(swarm_prior swarm_prior.c share.c)
   target_link_libraries(swarm_prior PRIVATE qres_host_training qres_host_crypto
     libqres qres_flags m)
   qres_test(bench.swarm_prior LABELS bench:sets TIMEOUT 600
-    COMMAND swarm_prior ../shared/data/jena_2016h1.csv)
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/public_data.py
+            $<TARGET_FILE:swarm_prior> data/jena_2016h1.csv)
 endif()
 
 # Minds on the columns of files; takes any CSV.
@@ -199,7 +200,6 @@ if(Python3_FOUND AND TARGET qresd AND TARGET libqres_shared
   qres_test(bench.federated LABELS bench:federated TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_federated.py
             ${PROJECT_BINARY_DIR} --check)
-  # Also skipped without the dataset in $QRES_HAPT.
   qres_test(bench.large_models LABELS bench:federated TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_federated.py
             ${PROJECT_BINARY_DIR} --large --check)

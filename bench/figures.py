@@ -6,25 +6,23 @@ import re
 import subprocess
 import sys
 
+import public_data
+
 HERE = pathlib.Path(__file__).resolve().parent
-DATA = HERE.parent.parent / "shared" / "data"
 SETS = ("smoothsine_proxy", "published_proxies", "jena_2016h1", "italypower",
         "wafer", "ecg5000", "motestrain", "etth1", "nab_known", "nab_aws",
         "household", "beijing_pm25", "beijing_nan", "airquality_uci",
         "wsn_tmote", "daphnet_acc", "mitbih_100", "alp_samples")
 
 
-def arguments(usage):
+def arguments(usage, needed="data"):
     """The command and the folder of the public sets; exits without them."""
     words = [a for a in sys.argv[1:] if not a.startswith("--")]
-    if not words:
+    if len(words) != 1:
         print(usage, file=sys.stderr)
         sys.exit(2)
-    data = pathlib.Path(words[1]) if len(words) > 1 else DATA
-    if not data.is_dir():
-        print(f"SKIPPED: dataset directory {data} not found", file=sys.stderr)
-        sys.exit(77)
-    return words[0], data
+    public_data.require(needed)
+    return words[0], public_data.ROOT / "data"
 
 
 def processor() -> str:

@@ -23,6 +23,8 @@ from operator import itemgetter
 from pathlib import Path
 from zoneinfo import ZoneInfo
 
+import public_data
+
 HOUR = 3600
 DAY = 24 * HOUR
 WEEK = 7 * DAY
@@ -213,10 +215,11 @@ class Recording:
         start_s = parse_time(self.first_day)
         return range(start_s, start_s + self.days * DAY)
 
-    def load(self, data: Path) -> Home:
+    def load(self) -> Home:
+        root = public_data.require(f"corpus/homes/{self.repository}")
         span = self.span
         found: Home = defaultdict(list)
-        for entity, time_s, value in self.read(data / self.repository, span):
+        for entity, time_s, value in self.read(root, span):
             if time_s in span:
                 found[entity].append((time_s, value))
         return {entity: sorted(found[entity], key=itemgetter(0))
@@ -247,7 +250,6 @@ def format_lines(home: Home, shift_s: int = 0,
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("data", type=Path, help="directory of the cloned sources")
     parser.add_argument("recording", choices=RECORDINGS)
     parser.add_argument("--days", type=float, help="convert only the first days")
     parser.add_argument("--now", action="store_true", help="shift the rows to end now")
@@ -256,7 +258,7 @@ def main() -> None:
     recording = RECORDINGS[args.recording]
     end_s = recording.span.start + int((args.days or recording.days) * DAY)
     shift_s = int(time.time()) - end_s if args.now else 0
-    lines = [line for at, line in format_lines(recording.load(args.data), shift_s)
+    lines = [line for at, line in format_lines(recording.load(), shift_s)
              if at < end_s + shift_s]
     for start in range(0, len(lines), 5000):
         body = "".join(lines[start : start + 5000]).encode()

@@ -12,6 +12,8 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import NamedTuple
 
+import public_data
+
 DAYS = 30
 SPAN_S = DAYS * 86400
 BATCH_LINES = 5000  # the batch size that InfluxDB recommends
@@ -80,7 +82,8 @@ def stations(data: Path) -> Iterator[Point]:
         yield from windows(rows, "air", f"station={station}", 3600)
 
 
-def real_points(data: Path, corpus: Path) -> Iterator[Point]:
+def real_points() -> Iterator[Point]:
+    data, corpus = public_data.ROOT / "data", public_data.ROOT / "corpus"
     yield from windows(read(data / "jena_2016h1.csv"), "weather", "site=jena", 600)
     yield from windows(read(data / "household.csv"), "power", "house=sceaux", 60)
     yield from stations(data)
@@ -170,7 +173,7 @@ def tsbs(rows: int, end_s: int) -> Workload:
     return stored._replace(recent=tuple(make_workload(hosts, span_s, end_s).batches))
 
 
-def generate(name: str, data: Path, scale: float, now_s: int) -> Workload:
+def generate(name: str, scale: float, now_s: int) -> Workload:
     """Every workload ends at noon yesterday (UTC), whatever the time of the run."""
     end_s = now_s // 86400 * 86400 - 43200
     if name == "tsbs":
@@ -179,7 +182,7 @@ def generate(name: str, data: Path, scale: float, now_s: int) -> Workload:
         days = 5 * 365
         return make_workload(item_points(round(500 * scale), days), 86400 * days, end_s)
     if name == "real":
-        points = sorted(real_points(data, data.parent / "corpus"), key=lambda x: x[0])
+        points = sorted(real_points(), key=lambda x: x[0])
         return make_workload(points[: round(len(points) * scale)], SPAN_S, end_s)
     hosts = int(name.removeprefix("hosts-"))
     rows = max(1, round(300_000 * scale / hosts))

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """run_anomalies.py: scores `qres anomalies` on labelled data.
 
-Writes bench/results/anomalies.md. Exits with 77 if NAB or the public datasets are
-missing. Without SKAB, UCR or MSL, the report is only printed.
+Writes bench/results/anomalies.md. Exits with 77 if NAB, SKAB or the Beijing stations
+are missing. Without UCR or MSL, the report is only printed.
 """
 
 import argparse
@@ -18,9 +18,9 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import nab_score
+import public_data
 
 HERE = Path(__file__).resolve().parent
-SHARED = HERE.parent.parent / "shared"
 PUBLISHED = {
     "ARTime": (74.854, 65.154, 80.36),
     "Numenta HTM": (70.10, 63.12, 74.32),
@@ -270,43 +270,26 @@ def measure_skab(qres: str, root: Path, lines: list[str]) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("qres")
-    parser.add_argument("data", nargs="?", type=Path, default=SHARED / "data")
-    parser.add_argument("--nab", type=Path, default=SHARED / "corpus/nab")
-    parser.add_argument("--skab", type=Path, default=SHARED / "corpus/skab")
-    parser.add_argument("--ucr", type=Path, default=SHARED / "corpus/ucr")
-    parser.add_argument(
-        "--design",
-        type=Path,
-        default=SHARED / "corpus/anomalies",
-        help=f"the series ucr_* and msl_*; {load_design.__doc__}",
-    )
     parser.add_argument("--check", action="store_true", help="fail on a missed target")
     args = parser.parse_args()
-    for directory in (args.data, args.nab):
-        if not directory.is_dir():
-            print(f"SKIPPED: dataset directory {directory} not found", file=sys.stderr)
-            return 77
+    nab = public_data.require("corpus/nab", "corpus/skab", "data/fleet")
+    root = public_data.ROOT
     lines: list[str] = []
-    is_met = measure_nab(args.qres, args.nab, lines)
+    is_met = measure_nab(args.qres, nab, lines)
     lines.append(SHAPE_TEXT)
-    if args.design.is_dir():
-        measure_shape(args.qres, "MSL", load_design(args.design, "msl"), lines)
-        design = load_design(args.design, "ucr")
-        is_met &= measure_shape(args.qres, "UCR, design", design, lines)
-    else:
-        print("SKIPPED: MSL and the design series; see --help", file=sys.stderr)
-    for name, is_tuning in (("UCR, tuning", True), ("**UCR, held out**", False)):
-        if corpus := load_ucr(args.ucr, is_tuning):
+    if has_design := public_data.is_present("corpus/anomalies"):
+        design = root / "corpus/anomalies"
+        measure_shape(args.qres, "MSL", load_design(design, "msl"), lines)
+        corpus = load_design(design, "ucr")
+        is_met &= measure_shape(args.qres, "UCR, design", corpus, lines)
+    if has_archive := public_data.is_present("corpus/ucr"):
+        for name, is_tuning in (("UCR, tuning", True), ("**UCR, held out**", False)):
+            corpus = load_ucr(root / "corpus/ucr", is_tuning)
             measure_shape(args.qres, name, corpus, lines)
-        else:
-            print("SKIPPED: UCR; pass UCR_Anomaly_FullData as --ucr", file=sys.stderr)
-    is_met &= measure_rates(args.qres, args.data, lines)
-    if args.skab.is_dir():
-        measure_skab(args.qres, args.skab, lines)
-        if corpus and args.design.is_dir():
-            (HERE / "results/anomalies.md").write_text("\n".join(lines) + "\n")
-    else:
-        print("SKIPPED: SKAB; pass a copy of waico/SKAB as --skab", file=sys.stderr)
+    is_met &= measure_rates(args.qres, root / "data", lines)
+    measure_skab(args.qres, root / "corpus/skab", lines)
+    if has_design and has_archive:
+        (HERE / "results/anomalies.md").write_text("\n".join(lines) + "\n")
     print("\n".join(lines))
     return int(args.check and not is_met)
 

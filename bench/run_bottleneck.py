@@ -23,18 +23,19 @@ exceed 22 bytes per vector.
 import csv
 import json
 import math
-import os
 import struct
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
+import public_data
+
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT / "spec/reference"))
 from model import Model, scale_of  # noqa: E402
 
-DATA = Path(os.environ.get("QRES_DATA", ROOT / "../shared/data"))
+DATA = public_data.ROOT / "data"
 SETS = ("jena_2016h1", "etth1", "daphnet_acc")
 ROUND, ROWS_MAX = 64, 26000
 ONE = 65536
@@ -135,9 +136,7 @@ one-row packets | one file | gene |"""
 
 
 def main():
-    if not (DATA / f"{SETS[0]}.csv").exists():
-        print(f"1..0 # SKIP public datasets not found in {DATA}")
-        return 77
+    public_data.require(*(f"data/{name}.csv" for name in SETS))
     lines = [INTRODUCTION, "|---|---|---|---|---|---|---|---|---|"]
     worst = 0
     for name in SETS:

@@ -1,14 +1,13 @@
 #!/usr/bin/env python3
 """run_bound.py: compares lossy compression with SZ3 and zfp.
 
-Usage: run_bound.py QRES [DATA] [--check]
+Usage: run_bound.py QRES [--check]
 
 Compresses nine public datasets as float32 with --max-error-rel 1e-2, 1e-3 and 1e-4 at
 every level, checks the decompressed values in float64, and writes
 bench/results/bound.md. Results for other codecs come from bench/peers.csv.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 
 --check fails if a value exceeds its bound, or if level 2 has a lower ratio
 than SZ3 on a real (not synthetic) dataset.

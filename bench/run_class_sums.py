@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """run_class_sums.py: the accuracy of private class sums at epsilon 1 per block.
 
-Prints the tables of bench/results/class_sums.md for the datasets that are given,
-and exits with code 1 if a mean is below its floor. Requires NumPy, and the targets
+Prints the tables of bench/results/class_sums.md, and exits with code 1 if a mean is
+below its floor. Requires NumPy, the datasets of fetch_data.py, and the targets
 qres and private_steps in BUILD.
 """
 import argparse
@@ -14,6 +14,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
+import public_data
 from federated import sum_trials as trials
 from federated.activity import MEMBERS
 from federated.private import print_header, print_row, summarise
@@ -115,30 +116,26 @@ def run_travel(build: Path, directory: Path) -> Floors:
     yield from ()
 
 
-# Each dataset's benchmark, and a file that identifies its directory.
-DATASETS = {"activity": (run_activity, "RawData/labels.txt"),
-            "gestures": (run_gestures, "PreTrainingDataset/Male0"),
-            "travel": (run_travel, "Data/010/labels.txt")}
+DATASETS = {"activity": (run_activity, "corpus/hapt"),
+            "gestures": (run_gestures, "corpus/myo"),
+            "travel": (run_travel, "corpus/geolife")}
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, metavar="BUILD")
-    for name, (_, marker) in DATASETS.items():
-        parser.add_argument(f"--{name}", type=Path, metavar="DIR",
-                            help=f"the directory that contains {marker}")
-    options = vars(parser.parse_args())
-    build = options["build"].resolve()
-    given = [(options[name], *DATASETS[name]) for name in DATASETS if options[name]]
-    if not given:
-        parser.error("no dataset given; bench/results/class_sums.md has the sources")
-    for path in (build / "qres", build / "bench" / "private_steps",
-                 *(directory / marker for directory, _, marker in given)):
+    parser.add_argument("--tasks", nargs="+", choices=DATASETS, default=DATASETS)
+    options = parser.parse_args()
+    build = options.build.resolve()
+    tasks = dict(DATASETS[name] for name in options.tasks)
+    public_data.require(*tasks.values())
+    for path in (build / "qres", build / "bench" / "private_steps"):
         if not path.exists():
             parser.error(f"{path} not found; see --help")
     misses = [f"{name}: {scores.mean():.1f} % is below the floor of {floor} %"
-              for directory, run, _ in given
-              for name, scores, floor in run(build, directory) if scores.mean() < floor]
+              for run, dataset in tasks.items()
+              for name, scores, floor in run(build, public_data.ROOT / dataset)
+              if scores.mean() < floor]
     for miss in misses:
         print(miss, file=sys.stderr)
     return 1 if misses else 0

@@ -1,10 +1,9 @@
 #!/usr/bin/python3
 """run_evolution.py: replays real series through recorders that evolve their own genes.
 
-Usage: run_evolution.py BUILD [SHARED] [--check]
+Usage: run_evolution.py BUILD [--check]
 
-SHARED contains the public datasets in data/ and corpus/ (default: ../shared, relative
-to the source tree). Without them or without NumPy, the exit code is 77.
+Requires NumPy and the datasets of fetch_data.py, and exits with code 77 without them.
 
 Writes bench/results/evolution.md, which describes the protocol.
 
@@ -21,6 +20,8 @@ from functools import partial
 from itertools import product
 from pathlib import Path
 from statistics import mean, median
+
+import public_data
 
 try:
     import numpy as np
@@ -169,16 +170,13 @@ def format_spread(values: tuple[float, ...]) -> str:
 
 def main() -> int:
     arguments = [each for each in sys.argv[1:] if each != "--check"]
-    if len(arguments) not in (1, 2):
+    if len(arguments) != 1:
         print(__doc__, file=sys.stderr)
         return 2
-    shared = Path(arguments[1]) if arguments[1:] else ROOT.parent / "shared"
+    public_data.require("data", "corpus/stations")
     data = {}
     for name, (pattern, decimals) in DATASETS.items():
-        if not (paths := sorted(shared.glob(pattern))):
-            print(f"SKIPPED: {shared / pattern} is missing", file=sys.stderr)
-            return 77
-        data[name] = read_series(paths, decimals)
+        data[name] = read_series(sorted(public_data.ROOT.glob(pattern)), decimals)
     seeds = range(1, 2 if "--check" in sys.argv else SEEDS + 1)
     runs = list(product(data, MODES, seeds))
     with ThreadPoolExecutor(3) as pool:

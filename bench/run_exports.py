@@ -3,10 +3,10 @@
 
 Usage: run_exports.py QRES [DIRECTORY]
 
-Compresses every file in DIRECTORY (default: ../shared/corpus/exports, relative to the
-source tree), checks that it is restored byte for byte, and prints the sizes and the
+Compresses every file in DIRECTORY (default: corpus/exports in the datasets of
+fetch_data.py), checks that it is restored byte for byte, and prints the sizes and the
 detected layout. Fails if a file of more than 5 KB is larger than with xz. If the
-directory is missing, nothing is measured and the exit code is 77.
+dataset is missing, nothing is measured and the exit code is 77.
 """
 
 import json
@@ -16,8 +16,9 @@ import sys
 import tempfile
 from pathlib import Path
 
+import public_data
+
 SIZE_MIN = 5000
-DEFAULT = Path(__file__).resolve().parents[2] / "shared/corpus/exports"
 
 
 def run(*words: str | Path) -> bytes:
@@ -41,10 +42,10 @@ def measure(qres: str, path: Path, stored: Path) -> bool:
 def main() -> int:
     if len(sys.argv) not in (2, 3):
         raise SystemExit(__doc__)
-    directory = Path(sys.argv[2]) if len(sys.argv) == 3 else DEFAULT
+    directory = (Path(sys.argv[2]) if sys.argv[2:]
+                 else public_data.require("corpus/exports"))
     if not directory.is_dir():
-        print(f"skipped: {directory} is missing")
-        return 77
+        raise SystemExit(f"{directory}: not a directory")
     print("| File | Bytes | Rows | Header line | QRES | xz -9e |")
     print("|---|---:|---:|---:|---:|---:|")
     with tempfile.TemporaryDirectory() as scratch:

@@ -13,7 +13,7 @@ report judges the targets on more seeds.
 
 --large trains a convolutional network through a projection instead, for about
 30 minutes, and writes large_models.md and large_models.svg. It requires flwr,
-matplotlib and the dataset of federated/activity.py in $QRES_HAPT. Its page
+matplotlib and the dataset of federated/activity.py. Its page
 marks missed targets. With --check it starts no recorders, and fails only on the
 regression limits of federated/large_report.py.
 
@@ -41,7 +41,7 @@ RESULTS = Path(__file__).parent / "results"
 def run_large(build: Path, options: argparse.Namespace) -> int:
     from federated import activity, large_report, large_runs
 
-    data = activity.find_data(options.hapt)
+    data = activity.find_data()
     with tempfile.TemporaryDirectory() as scratch:
         runner = large_runs.Runner(build, data, options.cache or Path(scratch))
         if options.check:
@@ -64,7 +64,7 @@ def run_defaults(build: Path, options: argparse.Namespace) -> int:
     if unknown := set(names) - set(WORKLOADS):
         sys.exit(f"unknown task {min(unknown)}: expected one of "
                  f"{', '.join(WORKLOADS)}")
-    sources = Sources(options.fashion_mnist, options.hapt, options.fortunes)
+    sources = Sources(options.fashion_mnist, options.fortunes)
     for name in names:  # missing data must not end a run halfway
         WORKLOADS[name].load(sources, 0)
     with tempfile.TemporaryDirectory() as scratch:
@@ -89,8 +89,6 @@ def parse_options() -> argparse.Namespace:
                       help="train a convolutional network on sensor data")
     mode.add_argument("--defaults", nargs="*", metavar="TASK",
                       help="measure the defaults of `qres swarm create`")
-    parser.add_argument("--hapt", type=Path, metavar="DIR",
-                        help="the sensor data (default: $QRES_HAPT)")
     parser.add_argument("--fashion-mnist", type=Path, metavar="DIR",
                         default="/usr/share/datasets/fashion-mnist",
                         help="the files of Debian's dataset-fashion-mnist")

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """run_forecast.py: forecast errors and interval coverage on real sensor fleets.
 
-Usage: run_forecast.py FORECAST_FLEET [DATA] [--check]. FORECAST_FLEET is the program
-built from forecast_fleet.c. DATA contains fleet/, and ../corpus/stations is beside
-it. Writes results/forecast.md; --check also fails if a target is missed.
+Usage: run_forecast.py FORECAST_FLEET [--check]. FORECAST_FLEET is the program
+built from forecast_fleet.c. Requires the datasets of fetch_data.py.
+Writes results/forecast.md; --check also fails if a target is missed.
 """
 
 from __future__ import annotations
@@ -14,6 +14,8 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
+
+import public_data
 
 HERE = Path(__file__).resolve().parent
 TRIALS = 48
@@ -151,14 +153,10 @@ with a forecast every six hours.
 
 def main() -> int:
     words = [word for word in sys.argv[1:] if not word.startswith("--")]
-    if not words:
+    if len(words) != 1:
         print(__doc__, file=sys.stderr)
         return 2
-    data = Path(words[1]) if len(words) > 1 else HERE.parents[1] / "shared" / "data"
-    for directory in (data / "fleet", data.parent / "corpus" / "stations"):
-        if not directory.is_dir():
-            print(f"SKIPPED: dataset directory {directory} not found", file=sys.stderr)
-            return 77
+    data = public_data.require("data/fleet", "corpus/stations").parent
     weather: dict[str, Scores] = {}
     others: dict[str, Scores] = {}
     for name, is_weather, values in fleets(data):

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """run_forecast_rules.py: `qres forecast` beside simple rules on real series.
 
-Usage: run_forecast_rules.py QRES [DIRECTORY...] [--before QRES] [--half NAME]. The
-directories, or those in $QRES_FORECAST_DATA, are searched for the files of
+Usage: run_forecast_rules.py QRES [--before QRES] [--half NAME]. The
+datasets of fetch_data.py are searched for the files of
 forecast_series.csv. results/forecast_rules.md lists their sources. Prints its tables.
 """
 
@@ -11,7 +11,6 @@ from __future__ import annotations
 import argparse
 import csv
 import json
-import os
 import subprocess
 import sys
 import warnings
@@ -20,6 +19,7 @@ from pathlib import Path
 from statistics import geometric_mean, mean
 from typing import Any, NamedTuple
 
+import public_data
 from run_forecast import hourly
 
 # isort: split
@@ -128,24 +128,19 @@ def report(programs: list[str], series: dict[str, Any], days: int) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("qres")
-    parser.add_argument("directories", nargs="*",
-                        default=os.environ.get("QRES_FORECAST_DATA", "").split(":"))
     parser.add_argument("--before", help="another qres program to compare with")
     parser.add_argument("--half", choices=("tuning", "held-out"))
     parser.add_argument("--days", type=int, default=90, help="longest history, from 2")
     options = parser.parse_args()
     warnings.simplefilter("ignore", RuntimeWarning)  # hours without values
+    public_data.require("corpus/forecast", "corpus/nab", "corpus/stations",
+                        "data/tables", "data/fleet")
     halves: dict[str, dict[str, Any]] = {}
     for entry in csv.DictReader((HERE / "forecast_series.csv").read_text().split("\n")):
         if options.half not in (None, entry["half"]):
             continue
-        paths = [path for directory in options.directories if directory
-                 for path in Path(directory).rglob(entry["file"])]
-        if not paths:
-            print(f"SKIPPED: {entry['file']} not found; bench/results/"
-                  "forecast_rules.md lists the sources", file=sys.stderr)
-            return 77
-        halves.setdefault(entry["half"], {})[entry["name"]] = load(entry, paths[0])
+        path = min(public_data.ROOT.rglob(entry["file"]))
+        halves.setdefault(entry["half"], {})[entry["name"]] = load(entry, path)
     for half, series in halves.items():
         print(f"\n## The {half} half\n")
         report([*filter(None, (options.qres, options.before))], series, options.days)

@@ -23,6 +23,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import ingest_data
+import public_data
 from ingest_data import Point
 from ingest_servers import Qres, Usage, free_port, measured, wait_for
 from run_ingest import describe_processor, table
@@ -273,21 +274,15 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="directory with qresd")
     parser.add_argument(
-        "data",
-        type=Path,
-        nargs="?",
-        default=HERE.parents[1] / "shared/data",
-        help="the public datasets",
-    )
-    parser.add_argument(
         "--only-sizes", action="store_true", help="print the sizes, and write no page"
     )
     options = parser.parse_args()
-    if not MOSQUITTO or not options.data.is_dir():
-        print(f"SKIPPED: requires mosquitto and {options.data}", file=sys.stderr)
+    if not MOSQUITTO:
+        print("SKIPPED: requires mosquitto", file=sys.stderr)
         return 77
+    data = public_data.require("data")
     with start_broker(options.build.resolve()) as bench:
-        text, is_met = size_table(bench, options.data)
+        text, is_met = size_table(bench, data)
         if not options.only_sizes:
             text = PAGE.format(
                 processor=describe_processor(),
@@ -295,7 +290,7 @@ def main() -> int:
                 devices=DEVICES,
                 sizes=text,
                 verdict="met" if is_met else "missed",
-                capacity=capacity_table(bench, options.data),
+                capacity=capacity_table(bench, data),
             )
             (HERE / "results/forward.md").write_text(text)
     print(text)

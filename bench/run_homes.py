@@ -16,6 +16,7 @@ from functools import cached_property
 from pathlib import Path
 from statistics import median
 
+import public_data
 from home_data import DAY, HOUR, RECORDINGS, WEEK, Home, format_lines
 from home_faults import FAULTS, LENGTH_S, Fault, add_faults, place_faults
 from home_replay import Event, Replay
@@ -48,7 +49,7 @@ class Trial:
     @cached_property
     def home(self) -> Home:
         return {entity: readings
-                for entity, readings in self.recording.load(self.args.data).items()
+                for entity, readings in self.recording.load().items()
                 if re.search(self.args.entities, entity.id)}
 
     def note(self, time_s: int, text: str) -> None:
@@ -145,7 +146,6 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     add = parser.add_argument
     add("build", type=lambda text: Path(text).resolve())
-    add("--data", type=Path, required=True, help="directory of the cloned sources")
     add("--homes", nargs="+", choices=RECORDINGS, default=["february"])
     add("--parts", nargs="+", choices=COLUMNS, default=list(COLUMNS))
     add("--seeds", nargs="+", type=int, default=[1], help="one run with faults each")
@@ -166,10 +166,7 @@ def parse_arguments() -> argparse.Namespace:
 
 def main() -> int:
     args = parse_arguments()
-    for name in args.homes:
-        if not (directory := args.data / RECORDINGS[name].repository).is_dir():
-            print(f"SKIPPED: dataset directory {directory} not found", file=sys.stderr)
-            return 77
+    public_data.require("corpus/homes")
     trials = [Trial(args, name) for name in args.homes]
     with ProcessPoolExecutor(args.jobs) as pool:
         results = list(pool.map(Trial.measure, trials))

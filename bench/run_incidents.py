@@ -17,8 +17,9 @@ from math import isnan
 from pathlib import Path
 from typing import Any
 
+import public_data
 from home_replay import Replay
-from run_anomalies import HERE, SHARED, table_row
+from run_anomalies import HERE, table_row
 from run_anomaly_events import DAY, EPOCH, WEEK, Station, list_starts, load_stations
 
 sys.path.insert(0, str(HERE.parent / "tests/support"))
@@ -84,7 +85,7 @@ def record_import(build: Path, lines: Lines) -> tuple[Any, Any]:
 def choose_runs(args: argparse.Namespace) -> dict[str, list[Station]]:
     """Evenly spaced runs of each source, moved to the same first day."""
     runs = defaultdict(list)
-    for station in load_stations(args, args.half):
+    for station in load_stations(args.half):
         for run in list_starts(station):
             times = run.times - run.times[0] // DAY * DAY + EPOCH
             runs[run.source].append(replace(run, times=times))
@@ -158,7 +159,7 @@ def measure_source(args: argparse.Namespace, runs: list[Station]) -> tuple[str, 
 
 def measure_import(args: argparse.Namespace) -> None:
     """40 days of 20 stations, with a row every 4 minutes up to the present."""
-    arrays = np.load(args.corpus / "stations/st_bernard.npz")
+    arrays = np.load(public_data.require("corpus/stations/st_bernard.npz"))
     values = np.stack([arrays[name] for name in ("ta", "rh", "ws")], 2)[:28800:2]
     times = EPOCH + 240 * np.arange(len(values))
     lines: Lines = []
@@ -176,17 +177,9 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=lambda text: Path(text).resolve())
     parser.add_argument("part", choices=("tuning", "held-out", "import"))
-    parser.add_argument("--data", type=Path, default=SHARED / "data")
-    parser.add_argument("--corpus", type=Path, default=SHARED / "corpus")
-    parser.add_argument("--weather", type=Path, default=SHARED / "corpus/weather")
     parser.add_argument("--verbose", action="store_true", help="print each incident")
     args = parser.parse_args()
     args.half = int(args.part == "held-out")
-    needed = [args.corpus] + [args.data, args.weather] * (args.part != "import")
-    for directory in needed:
-        if not directory.is_dir():
-            print(f"SKIPPED: dataset directory {directory} not found", file=sys.stderr)
-            return 77
     if args.part == "import":
         measure_import(args)
         return 0

@@ -22,6 +22,7 @@ from typing import NamedTuple
 import figures
 import ingest_data
 import ingest_history
+import public_data
 from ingest_data import Workload
 from ingest_queries import QUERIES, describe, sorted_values, time_ms
 from ingest_servers import InfluxDB, Qres, Server, Usage, VictoriaMetrics, tree_pss
@@ -248,13 +249,6 @@ def report_history(options: argparse.Namespace) -> int:
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="directory with qres and qresd")
-    parser.add_argument(
-        "data",
-        type=Path,
-        nargs="?",
-        default=HERE.parents[1] / "shared/data",
-        help="the public datasets, with ../corpus beside them",
-    )
     parser.add_argument("--workloads", nargs="+", choices=WORKLOADS, default=WORKLOADS)
     parser.add_argument("--servers", nargs="+", choices=SERVERS, default=SERVERS)
     parser.add_argument("--scale", type=float, default=1, help="share of the rows")
@@ -283,8 +277,7 @@ def main() -> int:
     needed = [programs[title] for title in options.servers if title in programs]
     missing = [name for name in needed if not shutil.which(name)]
     if "real" in options.workloads and not options.history:
-        paths = options.data, options.data.parent / "corpus"
-        missing += [str(path) for path in paths if not path.is_dir()]
+        public_data.require("data", "corpus/tables")
     if missing:
         print(f"SKIPPED: {', '.join(missing)} not found", file=sys.stderr)
         return 77
@@ -292,7 +285,7 @@ def main() -> int:
         return report_history(options)
     results, sections, now_s = {}, [], int(time.time())
     for name in options.workloads:
-        workload = ingest_data.generate(name, options.data, options.scale, now_s)
+        workload = ingest_data.generate(name, options.scale, now_s)
         results[name] = measure(name, workload, options)
         sections.append(section(name, workload, results[name]))
         print(sections[-1], end="\n\n", flush=True)

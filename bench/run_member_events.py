@@ -1,14 +1,13 @@
 #!/usr/bin/env python3
 """run_member_events.py: compares a recorder's anomaly events with and without a swarm.
 
-Usage: run_member_events.py BUILD [DATA]
+Usage: run_member_events.py BUILD
 
 Posts each series to a standalone recorder and to a swarm node without peers, and
 prints a table. Storm lengths have a resolution of 128 rows. The node's figures vary
 slightly, because its learner has a random seed.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 """
 
 from __future__ import annotations
@@ -21,6 +20,8 @@ import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
+
+import public_data
 
 ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT / "tests" / "daemon"))
@@ -93,10 +94,7 @@ def measure(swarm: Recorders, number: int, table: Table, totals: Totals) -> None
 
 
 def main() -> int:
-    data = Path(sys.argv[2]) if sys.argv[2:] else ROOT / "../shared/data"
-    if not data.is_dir():
-        print(f"skipped: {data} is missing")
-        return 77
+    data = public_data.require("data")
     jena = data / "tables" / "jena_2016h1.csv"
     sets = {
         "NAB": list(read_nab(data / "tables" / "nab")),

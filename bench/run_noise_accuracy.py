@@ -4,7 +4,7 @@
 Usage: run_noise_accuracy.py NOISE_ACCURACY [RELEASES BOUND GROUP]
 
 NOISE_ACCURACY is the program built from bench/noise_accuracy.c. Prints the table of
-results/swarm_recorders.md. Datasets in ../shared/data (or $QRES_DATA) are skipped
+results/swarm_recorders.md. The datasets of fetch_data.py are skipped
 if they are missing. With the default parameters, it fails unless shared noise keeps
 at least half of the gain on the weather sample in the median run.
 """
@@ -12,15 +12,16 @@ at least half of the gain on the weather sample in the median run.
 from __future__ import annotations
 
 import csv
-import os
 import statistics
 import subprocess
 import sys
 from array import array
 from pathlib import Path
 
+import public_data
+
 ROOT = Path(__file__).resolve().parents[1]
-DATA = Path(os.environ.get("QRES_DATA", ROOT / "../shared/data"))
+DATA = public_data.ROOT / "data"
 WEATHER = ROOT / "samples/jena.csv"
 DATASETS = {
     "Weather": WEATHER,
@@ -79,8 +80,8 @@ def main() -> int:
     print("| Data | No noise | Shared noise | Planned | Unshared noise | Planned |")
     print("|---|---:|---:|---:|---:|---:|")
     for name, path in DATASETS.items():
-        if not path.exists():
-            print(f"skipped: {path} is missing", file=sys.stderr)
+        if path != WEATHER and not public_data.is_present(
+                path.relative_to(public_data.ROOT).as_posix()):
             continue
         errors = measure(sys.argv[1], path, terms)
         exact = errors["exact"][1]

@@ -1,14 +1,13 @@
 #!/usr/bin/env python3
 """run_packets.py: measures the compression ratio of 256-row packets.
 
-Usage: run_packets.py QRES [DATA] [--check]
+Usage: run_packets.py QRES [--check]
 
 Converts each file to interleaved float32 (empty and NA cells become NaN), encodes it
 as cold and warm packets at levels 0 and 1, and verifies the round trip. Writes
 bench/results/packets.md. --check fails if a target is missed.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 """
 
 import array

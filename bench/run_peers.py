@@ -22,6 +22,7 @@ from statistics import geometric_mean
 from typing import NamedTuple
 
 import figures
+import public_data
 
 try:
     from peers import timed_codecs, workloads
@@ -68,27 +69,17 @@ def parse_arguments() -> argparse.Namespace:
     )
     add = parser.add_argument
     add("qres", help="the qres command")
-    add(
-        "data",
-        nargs="?",
-        type=Path,
-        default=HERE.parents[1] / "shared/data",
-        help="directory of the public datasets",
-    )
-    add("--corpus", type=Path, help="contains arrays/ and tables/ (DATA/../corpus)")
-    add(
-        "--tables", type=Path, help="directory of .csv or .csv.xz files (CORPUS/tables)"
-    )
+    add("--tables", type=Path, help="directory of your own .csv or .csv.xz files")
     add("--only", nargs="+", choices=WORKLOADS, help="workloads to measure")
     add("--codecs", default="", metavar="REGEX", help="codecs to measure")
     add("--sets", default="", metavar="REGEX", help="datasets to measure")
     add("--verbose", action="store_true", help="print the results of each dataset")
     options = parser.parse_args()
-    options.corpus = options.corpus or options.data.parent / "corpus"
     options.is_complete = not (
         options.only or options.codecs or options.sets or options.tables
     )
-    options.tables = options.tables or options.corpus / "tables"
+    if options.tables and not options.tables.is_dir():
+        parser.error(f"{options.tables}: not a directory")
     return options
 
 
@@ -125,7 +116,7 @@ def measure(
         for dataset, text in (
             workloads.real_csv(options.tables)
             if workload == "csv"
-            else workloads.large_csv(options.data)
+            else workloads.large_csv()
         ):
             path.write_bytes(text)
             for name in chosen(dataset, commands):
@@ -137,9 +128,9 @@ def measure(
         return
     codecs = timed_codecs.array_codecs(scratch)
     for dataset, arrays in (
-        workloads.short_columns(options.data, options.corpus)
+        workloads.short_columns()
         if workload == "short"
-        else workloads.whole_arrays(options.data, options.corpus, int(workload[-2:]))
+        else workloads.whole_arrays(int(workload[-2:]))
     ):
         for name in chosen(dataset, codecs):
             yield name, dataset, timed_codecs.measure_arrays(name, codecs[name], arrays)
@@ -266,12 +257,9 @@ def write_headline(measured: dict[str, Results]) -> None:
 
 def main() -> int:
     options = parse_arguments()
-    absent = [
-        str(path)
-        for path in (options.data, options.corpus / "arrays", options.tables)
-        if not path.is_dir()
-    ]
-    absent += [f"the {one} command" for one in ("zstd", "xz") if not shutil.which(one)]
+    if not options.only:
+        public_data.require(*workloads.ARRAY_DATA, "corpus/tables")
+    absent = [f"the {one} command" for one in ("zstd", "xz") if not shutil.which(one)]
     if absent:
         print(f"SKIPPED: cannot find {', '.join(absent)}", file=sys.stderr)
         return 77

@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
 """run_predictors.py: compares the NLMS predictor with simpler predictors.
 
-Usage: run_predictors.py QRES [DATA] [--check]
+Usage: run_predictors.py QRES [--check]
 
 Converts each file to interleaved float32 and measures the encoded size of each
 predictor's residuals with `qres neuron`. Writes bench/results/predictors.md. --check
 fails if, on any dataset, the model needs over 3% more bits than the better of the
 last-value and second-difference predictors.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 """
 
 import json

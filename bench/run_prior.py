@@ -1,21 +1,22 @@
 #!/usr/bin/env python3
 """run_prior.py: measures how much priors help on datasets they were not trained on.
 
-Usage: run_prior.py QRES TRAIN_PRIOR [DATA]
+Usage: run_prior.py QRES TRAIN_PRIOR
 
 QRES is the qres executable, and TRAIN_PRIOR is the program built from train_prior.c.
 Each dataset is compressed as float32 at level 1 with no prior, a prior trained on the
 other datasets, and the built-in prior. Its second half is also compressed with a
 prior trained on its first half. Writes bench/results/prior.md.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 """
 import math
 import pathlib
 import subprocess
 import sys
 import tempfile
+
+import public_data
 
 sys.dont_write_bytecode = True
 from run_sets import SETS, files_of  # noqa: E402
@@ -135,14 +136,10 @@ def write(results, out):
 
 
 def main():
-    if len(sys.argv) < 3:
+    if len(sys.argv) != 3:
         print(__doc__, file=sys.stderr)
         return 2
-    data = pathlib.Path(sys.argv[3] if len(sys.argv) > 3
-                        else HERE.parent.parent / "shared/data")
-    if not data.is_dir():
-        print(f"SKIPPED: dataset directory {data} not found", file=sys.stderr)
-        return 77
+    data = public_data.require("data")
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run([sys.argv[2], folder, "--leave-out",
                         *compress(sys.argv[1], data, folder)], check=True)

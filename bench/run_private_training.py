@@ -5,7 +5,7 @@ Usage: run_private_training.py PRIVATE_STEPS [--check | TABLE...]
 
 PRIVATE_STEPS is the program built from bench/private_steps.c. Prints the tables
 of bench/results/private_training.md. Requires NumPy and the dataset of
-federated/activity.py in $QRES_HAPT, and exits with code 77 without them.
+federated/activity.py, and exits with code 77 without them.
 
 --check fails if the verdicts of `qres privacy plan` no longer describe the task.
 """

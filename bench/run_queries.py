@@ -14,7 +14,6 @@ import math
 import os
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterable, Iterator
@@ -25,6 +24,7 @@ from typing import Any, NamedTuple
 
 import figures
 import numpy as np
+import public_data
 import qres
 
 os.environ["POLARS_MAX_THREADS"] = "1"
@@ -357,8 +357,6 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("qres", help="the qres command")
-    parser.add_argument("data", nargs="?", type=Path, default=figures.DATA,
-                        help="the directory of public datasets")
     for name, choices in (("parts", list(PARTS)), ("tables", list(TABLES)),
                           ("engines", list(ENGINES))):
         parser.add_argument("--" + name, nargs="+", choices=choices, default=choices)
@@ -373,9 +371,7 @@ def parse_options() -> argparse.Namespace:
 
 def main() -> None:
     options = parse_options()
-    if not options.data.is_dir():
-        print(f"SKIPPED: dataset directory {options.data} not found", file=sys.stderr)
-        sys.exit(77)
+    options.data = public_data.require("data")
     lines = []
     for line in report(options):
         print(line, flush=True)

@@ -2,8 +2,8 @@
 """run_real_tables.py: compares QRES with OpenZL, pco, Vortex, Parquet, xz and SZ3.
 
 Measures whole tables, arrays and error bounds, verifies all decoded data and prints a
-Markdown report. real_tables/manifest.csv lists the sources of the tables. Missing data
-is reported as SKIPPED. The exit code is 77 if data or a Python package is missing.
+Markdown report. real_tables/manifest.csv lists the sources of the tables.
+The exit code is 77 if data or a Python package is missing.
 """
 
 import argparse
@@ -14,6 +14,7 @@ from importlib import metadata
 from pathlib import Path
 
 import figures
+import public_data
 
 HERE = Path(__file__).resolve().parent
 SECTIONS = ("held-out", "tuning", "arrays", "bounds")
@@ -65,19 +66,6 @@ def parse_options() -> argparse.Namespace:
     add = parser.add_argument
     add("qres", metavar="QRES", help="the qres command")
     add("--before", metavar="OLD_QRES", help="add the default level of another build")
-    add(
-        "--corpus",
-        type=Path,
-        metavar="DIR",
-        default=HERE.parents[1] / "shared/corpus",
-        help="contains tables/ and arrays/ (default: ../shared/corpus)",
-    )
-    add(
-        "--more-tables",
-        type=Path,
-        metavar="DIR",
-        help="contains tuning/ and held-out/ (default: more-tables in the corpus)",
-    )
     add("--cache", type=Path, metavar="DIR", help="reuse the competitors' sizes")
     add("--show-held-out", action="store_true", help="list each held-out table")
     add = parser.add_mutually_exclusive_group().add_argument
@@ -100,34 +88,23 @@ def report(options: argparse.Namespace, versions: str) -> Iterator[str]:
     commands |= {f"level {one}": [options.qres, "--level", one] for one in "12"}
     commands = {name: [*words, "--threads", "1"] for name, words in commands.items()}
     benchmark = Benchmark(commands, options.cache, versions)
-    more = options.more_tables or options.corpus / "more-tables"
     if not options.only:
         yield METHOD.format(processor=figures.processor(), versions=versions)
     for section in [options.only] if options.only else SECTIONS:
         if section == "arrays":
-            directory = options.corpus / "arrays"
-            if directory.is_dir():
-                yield from benchmark.arrays(directory, 32)
-            else:
-                yield f"SKIPPED: {directory} not found; see --corpus"
+            yield from benchmark.arrays(public_data.ROOT / "corpus/arrays", 32)
             continue
         wanted = [
             one
-            for one in list_tables(options.corpus, more)
+            for one in list_tables()
             if one.split == section
             or (section == "bounds" and one.name in BOUNDED_TABLES)
         ]
-        found = [one for one in wanted if one.path.exists()]
-        if found != wanted:
-            yield (
-                f"SKIPPED: {section}: {len(wanted) - len(found)} of {len(wanted)} "
-                "tables not found; see --corpus and --more-tables"
-            )
-        if found and section == "bounds":
-            yield from benchmark.bounds(found)
-        elif found:
+        if section == "bounds":
+            yield from benchmark.bounds(wanted)
+        else:
             show_sizes = section == "tuning" or options.show_held_out
-            yield from benchmark.tables(found, show_sizes)
+            yield from benchmark.tables(wanted, show_sizes)
 
 
 def main() -> int:
@@ -137,13 +114,11 @@ def main() -> int:
     except metadata.PackageNotFoundError as error:
         print(f"SKIPPED: {error.name} not found; run pip install {' '.join(PACKAGES)}")
         return SKIPPED
+    public_data.require("corpus/tables", "corpus/more-tables", "corpus/arrays")
     paragraphs = []
     for paragraph in report(options, versions):
         print(paragraph, end="\n\n", flush=True)
         paragraphs.append(paragraph)
-    if any(paragraph.startswith("SKIPPED") for paragraph in paragraphs):
-        print("SKIPPED: the report is incomplete, so no file was written")
-        return SKIPPED
     if options.write:
         (HERE / "results/real_tables.md").write_text("\n\n".join(paragraphs) + "\n")
     return 0

@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
 """run_regimes.py: measures the warning time and false alarms of anomaly detection.
 
-Usage: run_regimes.py QRES [DATA] [--check]
+Usage: run_regimes.py QRES [--check]
 
 Writes regimes.md, regimes.csv (all curves) and regimes.svg in bench/results. --check
 fails if a target is missed. Synthetic streams use fixed seeds.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 
 The baselines are a z-score and Page's CUSUM on the raw samples. Both use the mean and
 standard deviation of the previous 1,000 samples or, on synthetic streams, of the

@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
 """run_sets.py: measures compression ratio and speed on the 18 public datasets.
 
-Usage: run_sets.py QRES [DATA] [--check]
+Usage: run_sets.py QRES [--check]
 
 Runs `qres bench`, which verifies every round trip, on each dataset as float32 at
 levels 0 and 1 with row groups of 256, 4,096, 16,384 and 65,536 rows. Compares the
 ratios with zstd -19 on the raw bytes of each column and with the pco-12 results in
 bench/peers.csv. Writes bench/results/sets.md. --check fails if a target is missed.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 """
 
 import csv
@@ -19,7 +18,7 @@ import pathlib
 import subprocess
 import sys
 
-from figures import processor
+from figures import arguments, files_of, processor
 
 HERE = pathlib.Path(__file__).resolve().parent
 GROUPS = (256, 4096, 16384, 65536)
@@ -29,13 +28,6 @@ SETS = ("smoothsine_proxy", "published_proxies", "jena_2016h1", "italypower",
         "household", "beijing_pm25", "beijing_nan", "airquality_uci",
         "wsn_tmote", "daphnet_acc", "mitbih_100", "alp_samples")
 ZSTD_WINS, PCO_WINS = 17, 9
-
-
-def files_of(data, name):
-    folder = data / name
-    if folder.is_dir():
-        return sorted(folder.glob("*.csv"))
-    return [data / f"{name}.csv"]
 
 
 def bench(qres, files, level, group, peers=""):
@@ -142,16 +134,8 @@ def write_tables(results, pco, out):
 
 
 def main():
-    words = [a for a in sys.argv[1:] if not a.startswith("--")]
-    if not words:
-        print(__doc__, file=sys.stderr)
-        return 2
-    data = pathlib.Path(words[1]) if len(words) > 1 \
-        else HERE.parent.parent / "shared" / "data"
-    if not data.is_dir():
-        print(f"SKIPPED: dataset directory {data} not found", file=sys.stderr)
-        return 77
-    results, pco = measure(words[0], data), published()
+    qres, data = arguments(__doc__)
+    results, pco = measure(qres, data), published()
     (HERE / "results").mkdir(exist_ok=True)
     with open(HERE / "results" / "sets.md", "w") as out:
         write_tables(results, pco, out)

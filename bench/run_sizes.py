@@ -1,21 +1,21 @@
 #!/usr/bin/env python3
 """run_sizes.py: checks compressed sizes at every level against bench/sizes.csv.
 
-Usage: run_sizes.py QRES [DATA] [--write]
+Usage: run_sizes.py QRES [--datasets] [--write]
 
-Compresses the CSV files in samples/. If DATA, the directory of public datasets, is
-given, it also compresses each dataset as float32 and sums the sizes of its files. Any
+Compresses the CSV files in samples/. With --datasets, it also compresses each of
+the 18 public datasets as float32 and sums the sizes of its files. Any
 difference is reported and gives exit code 1. --write records the new sizes and keeps
 the rows that were not measured.
 """
 
 import csv
 import json
-import pathlib
 import subprocess
 import sys
 
 import figures
+import public_data
 
 FILE = figures.HERE / "sizes.csv"
 SAMPLES = figures.HERE.parent / "samples"
@@ -59,12 +59,12 @@ def write(sizes):
 
 def main():
     words = [a for a in sys.argv[1:] if not a.startswith("--")]
-    if not words:
+    if len(words) != 1:
         print(__doc__, file=sys.stderr)
         return 2
     found = dict(sample_sizes(words[0]))
-    if len(words) > 1:
-        found.update(set_sizes(words[0], pathlib.Path(words[1])))
+    if "--datasets" in sys.argv:
+        found.update(set_sizes(words[0], public_data.require("data")))
     known = read()
     wrong = 0
     for number, (key, sizes) in enumerate(sorted(found.items()), 1):

@@ -1,14 +1,13 @@
 #!/usr/bin/env python3
 """run_still.py: measures the detection of stuck sensors.
 
-Usage: run_still.py QRES [DATA] [--check]
+Usage: run_still.py QRES [--check]
 
 Counts false alarms in the second half of each column, then injects faults there that
 hold the value constant for 1, 3 and 7 days. The detector's constants were chosen on
 the first half. Writes bench/results/still.md. --check fails if a target is missed.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 """
 
 import array

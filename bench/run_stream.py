@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """run_stream.py: measures predictive suppression on the public datasets.
 
-Usage: run_stream.py QRES [DATA [CORPUS]] [--check]
+Usage: run_stream.py QRES [--check]
 
 Simulates both ends of a stream with error bounds of 0, 1, 2 and 10 units of each
 column's last digit. At 2 units, it also loses 30% and 90% of the frames and
@@ -13,9 +13,7 @@ bytes of overhead, the number of rows skipped, a column mask and the changed val
 
 Writes bench/results/silence.md. --check fails if a target is missed.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
-CORPUS holds the other tables of silence_bounds.py (default: corpus, beside DATA).
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 """
 import json
 import pathlib
@@ -23,6 +21,7 @@ import subprocess
 import sys
 import tempfile
 
+import public_data
 import silence_bounds
 
 BOUNDS = ("0", "1r", "2r", "10r")
@@ -234,12 +233,8 @@ def main():
     words = [word for word in sys.argv[1:] if word != "--check"]
     qres = str(pathlib.Path(words[0]).resolve())
     tree = pathlib.Path(__file__).resolve().parent.parent
-    data = pathlib.Path(words[1] if len(words) > 1
-                        else tree.parent / "shared/data")
-    corpus = pathlib.Path(words[2]) if len(words) > 2 else data.parent / "corpus"
-    if not data.is_dir() or not corpus.is_dir():
-        print(f"SKIPPED: requires the datasets in {data} and {corpus}")
-        return 77
+    data = public_data.require("data", "corpus/stations", "corpus/tables")
+    corpus = public_data.ROOT / "corpus"
     sets = []
     with tempfile.TemporaryDirectory() as folder:
         practical = [silence_bounds.measure(qres, one, pathlib.Path(folder))

@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
 """run_summary.py: compares QRES with the best other codec on each public dataset.
 
-Usage: run_summary.py QRES [DATA] [--check]
+Usage: run_summary.py QRES [--check]
 
 Writes the output of `qres bench --summary DATA` (as float32 and float64) and of
 `qres bench --published DATA` to bench/results/summary.md.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 
 --check fails if a synthetic series misses its published ratio, or if the geometric
 mean of the QRES ratio divided by the best other ratio is below a target:

@@ -1,14 +1,13 @@
 #!/usr/bin/env python3
 """run_tables.py: compares QRES with xz -9e on complete CSV files.
 
-Usage: run_tables.py QRES [DATA] [--check]
+Usage: run_tables.py QRES [--check]
 
-Compresses every CSV file under DATA/tables at every level, verifies that it is
+Compresses every CSV file under data/tables at every level, verifies that it is
 restored byte for byte, and writes bench/results/tables.md. --check fails if, at any
 level above 0, the geometric mean size exceeds 0.7 times that of `xz -9e`.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 """
 
 import lzma
@@ -78,7 +77,7 @@ def write(rows, levels, means, out):
 
 
 def main():
-    qres, data = figures.arguments(__doc__)
+    qres, data = figures.arguments(__doc__, "data/tables")
     levels = figures.levels(qres)
     rows = measure(qres, data, levels)
     means = {level: figures.mean([row[3][level] / row[2] for row in rows])

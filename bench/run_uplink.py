@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
 """run_uplink.py: measures the uplink's bytes per row and lost rows.
 
-Usage: run_uplink.py BUILD [DATA] [--check]
+Usage: run_uplink.py BUILD [--check]
 
 Runs `qres uplink plan` on the datasets of uplink_data.py and uplink_unseen.py,
 compares it with the formats of uplink_rivals.py, and writes
 bench/results/uplink.md. Priors are fitted to training rows only. A wrong row is
 always an error; --check also fails if a target is missed.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 """
 
 import json
@@ -24,6 +23,7 @@ from pathlib import Path
 from statistics import fmean, geometric_mean
 from typing import Any
 
+import public_data
 import uplink_data
 import uplink_rivals as rivals
 import uplink_unseen
@@ -271,10 +271,8 @@ def main() -> int:
         print(__doc__, file=sys.stderr)
         return 2
     qres = Path(words[0]).resolve() / "qres"
-    data = Path(words[1]).resolve() if words[1:] else HERE.parents[1] / "shared/data"
-    if not data.is_dir():
-        print(f"SKIPPED: dataset directory {data} not found", file=sys.stderr)
-        return 77
+    data = public_data.require("data", "corpus/nab", "corpus/tables", "corpus/arrays",
+                               "corpus/exports", "corpus/stations")
     datasets = uplink_data.load(data)
     unseen = defaultdict(list)
     with tempfile.TemporaryDirectory() as directory:

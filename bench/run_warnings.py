@@ -14,8 +14,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import numpy as np
+import public_data
 from numpy.typing import NDArray
-from run_anomalies import HERE, SHARED, table_row
+from run_anomalies import HERE, table_row
 
 Reals = NDArray[np.float64]
 Flags = NDArray[np.bool_]
@@ -135,18 +136,11 @@ def report_false(trial: Trial) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("qres")
-    parser.add_argument("data", nargs="?", type=Path, default=SHARED / "data")
-    parser.add_argument(
-        "--purpleair", type=Path, default=SHARED / "corpus/stations/purpleair.npz"
-    )
     args = parser.parse_args()
-    for path in (args.data, args.purpleair):
-        if not path.exists():
-            print(f"SKIPPED: {path} not found", file=sys.stderr)
-            return 77
+    stations = public_data.require("corpus/stations", "data/jena_2016h1.csv")
     quarters = {"Jena Q1": slice(LEARNING, 91 * DAY), "Jena Q2": slice(91 * DAY, None)}
-    trials = run_trials(args.qres, load_jena(args.data), quarters)
-    troy = load_troy(args.purpleair)
+    trials = run_trials(args.qres, load_jena(public_data.ROOT / "data"), quarters)
+    troy = load_troy(stations / "purpleair.npz")
     trials += run_trials(args.qres, troy, {"Troy": slice(LEARNING, None)})
     lines = [
         LEAD_TEXT,

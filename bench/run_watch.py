@@ -1,14 +1,13 @@
 #!/usr/bin/env python3
 """run_watch.py: measures which injected sensor faults `qres watch` detects.
 
-Usage: run_watch.py QRES [DATA] [--all | --between]
+Usage: run_watch.py QRES [--all | --between]
 
 Injects faults, one at a time, into hourly readings of real stations after 90 days of
 history. A fault is detected if `watch` reports the station within 7 days. Writes
 bench/results/watch.md.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 
 The evaluation starts in March 2015. The detector's constants were chosen on earlier
 months and on synthetic stations, with three exceptions that were tuned on the
@@ -353,7 +352,7 @@ baselines, because a user could not choose those settings in advance.
 
 
 def main() -> int:
-    qres, data = figures.arguments(__doc__ or "")
+    qres, data = figures.arguments(__doc__ or "", "data/fleet")
     first = 0 if "--all" in sys.argv else SECOND_HALF
     if "--between" in sys.argv:
         first += STEP // 2

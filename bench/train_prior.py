@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
 """train_prior.py: trains the built-in prior on the 18 public datasets.
 
-Usage: train_prior.py QRES TRAIN_PRIOR [DATA] [--write]
+Usage: train_prior.py QRES TRAIN_PRIOR [--write]
 
 QRES is the qres executable, and TRAIN_PRIOR is the program built from train_prior.c.
 Reports whether the result matches spec/prior.txt. --write replaces that file; to
 build the new prior in, run tools/make_prior.py and rebuild. run_prior.py measures the
 benefit of a prior.
 
-DATA is the directory of public datasets (default: ../shared/data, relative to the
-source tree). If it is missing, nothing is measured and the exit code is 77.
+Requires the datasets of fetch_data.py, and exits with code 77 without them.
 """
 import array
 import csv
@@ -17,6 +16,8 @@ import pathlib
 import subprocess
 import sys
 import tempfile
+
+import public_data
 
 sys.dont_write_bytecode = True
 from run_sets import SETS, files_of  # noqa: E402
@@ -75,14 +76,10 @@ def compress(qres, data, folder):
 
 def main():
     words = [a for a in sys.argv[1:] if a != "--write"]
-    if len(words) < 2:
+    if len(words) != 2:
         print(__doc__, file=sys.stderr)
         return 2
-    data = pathlib.Path(words[2] if len(words) > 2
-                        else TREE.parent / "shared/data")
-    if not data.is_dir():
-        print(f"SKIPPED: dataset directory {data} not found", file=sys.stderr)
-        return 77
+    data = public_data.require("data")
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run([words[1], folder, *compress(words[0], data, folder)],
                        check=True)

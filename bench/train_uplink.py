@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """train_uplink.py: prints the probability table of spec/uplink.md 3.2.
 
-Usage: train_uplink.py DATA, the directory of the public datasets. The table is
+Usage: train_uplink.py. Requires the datasets of fetch_data.py. The table is
 part of the format; this script documents its origin.
 """
 
@@ -9,6 +9,7 @@ import sys
 from collections import Counter
 from pathlib import Path
 
+import public_data
 import uplink_data
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "spec/reference"))
@@ -72,7 +73,7 @@ def count(
 
 
 def main() -> None:
-    datasets = uplink_data.load(Path(sys.argv[1]))
+    datasets = uplink_data.load(public_data.require("data"))
     counts: Counter[tuple[int, int, bool]] = Counter()
     for _ in range(2):
         uplink.TABLE[:] = estimate(counts)

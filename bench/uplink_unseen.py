@@ -90,8 +90,7 @@ def read_files(data: Path) -> Iterator[tuple[str, bytes]]:
 def load(qres: Path, data: Path) -> Iterator[tuple[str, list[Column]]]:
     """Yields the name of the dataset and the signals of each of its files."""
     tables = [(name, read_table(qres, content)) for name, content in read_files(data)]
-    if (data.parent / "corpus/arrays").is_dir():
-        tables += read_arrays(data.parent / "corpus/arrays")
+    tables += read_arrays(data.parent / "corpus/arrays")
     for name, columns in tables:
         signals = [column for column in columns if is_signal(column)][:COLUMNS_MAX]
         if signals and len(signals[0]) >= ROWS_MIN:

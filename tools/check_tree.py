@@ -17,7 +17,7 @@ REPEATED = {"CMakeLists.txt", "README.md", ".gitignore", "__init__.py",
 DATA = ("tests/golden/", "tests/compat/released/", "tests/fuzz/corpus/",
         "samples/", "bench/results/", "web/dist/")
 WORDS = re.compile(r"\b(TO" r"DO|FIX" r"ME|XX" r"X)\b")
-PATHS = re.compile(r"(?<![\w.])/(home|root|work|Users)/\w")
+PATHS = re.compile(r"(?<![\w.])/(home|root|work|Users)/\w|\.\./shared\b")
 
 
 def first_lines(path, name):

@@ -8,12 +8,11 @@ People 1 to 16 are the members, 17 to 21 the validation set, and 22 to 30 the
 test set. By default a member holds only three random activities.
 """
 import functools
-import os
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 
 import numpy as np
+import public_data
 
 from .network import Floats, Labels, Layer, Network
 
@@ -38,15 +37,8 @@ NETWORKS = {
 }
 
 
-def find_data(directory: Path | None = None) -> Path:
-    """Returns the directory, or $QRES_HAPT. Exits with code 77 without data."""
-    directory = directory or Path(os.environ.get("QRES_HAPT", "hapt"))
-    if not (directory / "RawData" / "labels.txt").is_file():
-        print(f"SKIPPED: {directory}/RawData/labels.txt not found; unpack the "
-              f"dataset from {SOURCE} and set QRES_HAPT to its directory",
-              file=sys.stderr)
-        sys.exit(77)
-    return directory
+def find_data() -> Path:
+    return public_data.require("corpus/hapt")
 
 
 def read_runs(directory: Path) -> Iterator[tuple[int, Floats, Labels]]:

@@ -20,7 +20,7 @@ The same clients train under Flower's FedAvg and in swarms with the defaults of
 
 To write this page, install `flwr`, `torch` and Debian's `dataset-fashion-mnist` and
 `fortunes`, unpack the [sensor data](large_models.md#data-and-licence) into DIR, and run
-`bench/run_federated.py BUILD --defaults --hapt DIR --seeds {seeds}`.
+`bench/run_federated.py BUILD --defaults --seeds {seeds}`.
 """
 
 

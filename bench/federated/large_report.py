@@ -32,9 +32,9 @@ sends all weights.
 
 ![Test accuracy against the bytes that one member has sent](large_models.svg)
 
-To write this page, unpack the [dataset]({SOURCE}) into DIR, install
+To write this page, fetch the [dataset]({SOURCE}), install
 `flwr` and `matplotlib` with pip, and run
-`QRES_HAPT=DIR bench/run_federated.py BUILD --large`.
+`bench/run_federated.py BUILD --large`.
 """
 
 CREDIT = """

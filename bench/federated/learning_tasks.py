@@ -25,7 +25,6 @@ PEOPLE = 30
 
 class Sources(NamedTuple):
     fashion_mnist: Path
-    hapt: Path | None
     fortunes: Path
 
 
@@ -62,7 +61,7 @@ def load_images(sources: Sources, seed: int) -> Data:
 
 
 def load_activities(sources: Sources, seed: int) -> Data:
-    task = activity.Task(activity.find_data(sources.hapt), "pooled", seed)
+    task = activity.Task(activity.find_data(), "pooled", seed)
     return Data(task.members, task.validation, task.test)
 
 
@@ -80,7 +79,7 @@ def hold_out(examples: Examples, groups: Labels, owners: Labels) -> Data:
 
 
 def load_people(sources: Sources, seed: int) -> Data:
-    directory = activity.find_data(sources.hapt)
+    directory = activity.find_data()
     _, activities, people = activity.read_windows(directory)
     labels = (people - 1) * activity.CLASSES + activities
     return hold_out((activity.read_inputs(directory, False), labels), labels,

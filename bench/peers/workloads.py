@@ -10,6 +10,7 @@ from typing import Any
 
 import numpy as np
 import pandas
+import public_data
 from pyarrow import csv
 from real_tables.corpus_files import Array, list_tables, read_arrays
 
@@ -24,28 +25,29 @@ PUBLIC_SETS = (
     "motestrain",
     "ecg5000",
 )
+ARRAY_DATA = ("corpus/arrays", *(f"data/{name}.csv" for name in PUBLIC_SETS))
 SHORT_COUNT = 1000
 REPETITIONS = 20
 
 
-def whole_arrays(
-    data: Path, corpus: Path, bits: int
-) -> Iterator[tuple[str, list[Array]]]:
+def whole_arrays(bits: int) -> Iterator[tuple[str, list[Array]]]:
+    directory = public_data.require(*ARRAY_DATA)
     for name in PUBLIC_SETS:
-        columns = csv.read_csv(data / f"{name}.csv").columns
+        columns = csv.read_csv(public_data.ROOT / f"data/{name}.csv").columns
         yield (
             name,
             [np.stack([one.to_numpy().astype(f"float{bits}") for one in columns], 1)],
         )
-    yield from read_arrays(corpus / "arrays", bits)
+    yield from read_arrays(directory, bits)
 
 
-def short_columns(data: Path, corpus: Path) -> Iterator[tuple[str, list[Array]]]:
-    for name, arrays in whole_arrays(data, corpus, 32):
+def short_columns() -> Iterator[tuple[str, list[Array]]]:
+    for name, arrays in whole_arrays(32):
         yield name, [arrays[0][:SHORT_COUNT, 0].copy()]
 
 
-def real_csv(directory: Path) -> Iterator[tuple[str, bytes]]:
+def real_csv(directory: Path | None) -> Iterator[tuple[str, bytes]]:
+    directory = directory or public_data.require("corpus/tables")
     for path in sorted([*directory.glob("*.csv"), *directory.glob("*.csv.xz")]):
         text = path.read_bytes()
         yield (
@@ -58,7 +60,7 @@ def make_frame(name: str, text: bytes) -> Any:
     """The table as pandas reads it, with ISO 8601 timestamps converted."""
     layouts = {
         one.name: (one.delimiter, one.header_lines)
-        for one in list_tables(Path(), Path())
+        for one in list_tables()
     }
     delimiter, header_lines = layouts.get(name, (",", 1))
     with warnings.catch_warnings():
@@ -79,9 +81,10 @@ def make_frame(name: str, text: bytes) -> Any:
     return frame
 
 
-def large_csv(data: Path) -> Iterator[tuple[str, bytes]]:
+def large_csv() -> Iterator[tuple[str, bytes]]:
     """Repeats the weather rows, with continuing times and noise in the last digit."""
-    header, body = (data / "jena_2016h1.csv").read_bytes().split(b"\n", 1)
+    path = public_data.require("data/jena_2016h1.csv")
+    header, body = path.read_bytes().split(b"\n", 1)
     cents = np.rint(100 * np.loadtxt(body.decode().split(), delimiter=",")).astype(int)
     cents = np.tile(cents, (REPETITIONS, 1))
     cents += np.random.default_rng(1).integers(-1, 2, cents.shape)

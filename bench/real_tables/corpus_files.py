@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
+import public_data
 from numpy.typing import NDArray
 
 Array = NDArray[Any]
@@ -40,10 +41,11 @@ class Source:
         return content
 
 
-def list_tables(corpus: Path, more: Path) -> Iterator[Source]:
+def list_tables() -> Iterator[Source]:
+    corpus = public_data.ROOT / "corpus"
     with Path(__file__).with_name("manifest.csv").open(newline="") as file:
         for row in csv.DictReader(file):
-            directory = more / row["split"] if row["path"] else corpus / "tables"
+            directory = corpus / ("more-tables" if row["path"] else "tables")
             yield Source(
                 row["name"],
                 row["split"],

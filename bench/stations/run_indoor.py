@@ -1,10 +1,9 @@
 #!/usr/bin/python3
 """run_indoor.py: measures `qres watch` on sensors inside buildings.
 
-Usage: run_indoor.py QRES [DATA] [--tuning]
+Usage: run_indoor.py QRES [--tuning]
 
-DATA is the directory with the files that bench/results/watch_indoor.md lists
-(default: ../shared/corpus/indoor, relative to the source tree). Without it or
+Requires the files that bench/results/watch_indoor.md lists. Without them or
 without NumPy, the exit code is 77. Prints the table rows of that page.
 
   --tuning  leave out the held-out networks
@@ -23,8 +22,9 @@ from datetime import datetime
 from pathlib import Path
 from typing import NamedTuple
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+import public_data
 from run_low_cost import (
-    BENCH,
     DAY,
     EPOCH,
     HOUR,
@@ -192,13 +192,10 @@ def print_row(name: str, out: Outcomes) -> None:
 
 def main() -> int:
     words = [word for word in sys.argv[1:] if word != "--tuning"]
-    if not 1 <= len(words) <= 2 or any(w.startswith("-") for w in words):
+    if len(words) != 1 or any(w.startswith("-") for w in words):
         print(__doc__, file=sys.stderr)
         return 2
-    data = Path(words[1]) if words[1:] else BENCH.parent.parent / "shared/corpus/indoor"
-    if not data.is_dir():
-        print(f"SKIPPED: directory {data} not found", file=sys.stderr)
-        return 77
+    data = public_data.require("corpus/indoor")
     halves = ["Tuning"] if "--tuning" in sys.argv else ["Tuning", "Held out"]
     for first, half in enumerate(halves):
         totals: dict[str, Outcomes] = defaultdict(lambda: defaultdict(list))

@@ -1,10 +1,9 @@
 #!/usr/bin/python3
 """run_low_cost.py: measures `qres watch` on networks of low-cost sensors.
 
-Usage: run_low_cost.py QRES [STATIONS] [--check]
+Usage: run_low_cost.py QRES [--check]
 
-STATIONS is the directory with purpleair.npz and st_bernard.npz (default:
-../shared/corpus/stations, relative to the source tree). Without it or without
+Requires the datasets of fetch_data.py. Without them or without
 NumPy, the exit code is 77. The exit code is 1 if a PurpleAir target is missed.
 
 Writes bench/results/watch_low_cost.md, which describes the protocol.
@@ -26,6 +25,9 @@ from functools import lru_cache
 from itertools import groupby
 from pathlib import Path
 from typing import Any, NamedTuple
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+import public_data
 
 try:
     import numpy as np
@@ -264,15 +266,11 @@ These events are reported for all 712 days of unmodified PurpleAir pressure.
 
 def main() -> int:
     words = [word for word in sys.argv[1:] if word != "--check"]
-    if not 1 <= len(words) <= 2 or any(w.startswith("-") for w in words):
+    if len(words) != 1 or any(w.startswith("-") for w in words):
         print(__doc__, file=sys.stderr)
         return 2
     qres = words[0]
-    stations = (Path(words[1]) if words[1:]
-                else BENCH.parent.parent / "shared/corpus/stations")
-    if not stations.is_dir():
-        print(f"SKIPPED: directory {stations} not found", file=sys.stderr)
-        return 77
+    stations = public_data.require("corpus/stations")
     drifts, blames, status = "", "", 0
     for case in load_cases(stations):
         out = Outcomes()
