@@ -3,8 +3,8 @@
 
 usage: test_private_sums.py BUILD [CASE...]. Prints TAP.
 
-The cases in MONTHS run only if named. They use the activity data in
-$QRES_HAPT, or seeded data without it.
+The cases in MONTHS run only if named. They use the activity data of
+bench/fetch_data.py, or seeded data without it.
 """
 # ruff: noqa: E402
 
@@ -15,7 +15,6 @@ import os
 import re
 import sys
 import warnings
-from pathlib import Path
 from unittest import TestCase
 
 import swarm_package
@@ -29,6 +28,7 @@ from trial_runs import temporary_trial
 sys.path.append(str(swarm_package.ROOT / "bench"))
 
 import numpy as np
+import public_data
 import qres
 from federated import timed_tasks
 
@@ -246,9 +246,10 @@ def example_runs_once_and_keeps_its_model(trial):
 
 def load_members():
     """Returns the sums of 16 members, and test features with their labels."""
-    if "QRES_HAPT" not in os.environ:
+    if not (directory := public_data.ROOT / "corpus/hapt").is_dir():
+        print(f"# using seeded data: {directory} not found")
         return [seeded_sums(number) for number in range(16)], *draw_windows(99)
-    task = timed_tasks.read_activity(Path(os.environ["QRES_HAPT"])).whiten()
+    task = timed_tasks.read_activity(directory).whiten()
     return ([qres.class_sums(*each, 2560, classes=CLASSES) for each in task.deal(0)],
             task.test.features, task.test.labels)
 
