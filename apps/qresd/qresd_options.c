@@ -116,7 +116,7 @@ static const struct cli_section help_sections[] = {
      "max-series separate-databases tend trust-clock"},
     {"Detection and alerts",
      "rule series exec notify notify-repeat late-after anomaly-sensitivity "
-     "anomaly-shape predictor watch-days"},
+     "anomaly-shape anomaly-peers predictor watch-days"},
     {"Notifications",
      "ntfy ntfy-credentials-file ntfy-ca-file webhook webhook-credentials-file "
      "webhook-ca-file email email-from smtp smtp-credentials-file smtp-ca-file "

@@ -157,7 +157,7 @@ if(http_server)
 endif()
 
 if(sodium AND http_server)
-  recorder_tests(main anomalies incidents training)
+  recorder_tests(main anomalies anomaly_peers incidents training)
   recorder_tests(extended behaviour quiet_house rule_timing uplink_bounds)
   recorder_tests(extended alerts display_names first_estimate forecast model_api monitor silence
     array_roles operations python_models swarm_clients traffic)

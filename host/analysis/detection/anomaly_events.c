@@ -233,6 +233,17 @@ bool anomaly_escalate(const struct anomaly_history *history,
     return true;
 }
 
+void anomaly_set_limits(struct anomaly_history *history,
+                        const struct qres_anomaly *detector, double margin) {
+    const struct qres_anomaly_baseline *baseline = &detector->baseline;
+    double low = (double)baseline->known[0].low - margin;
+    double high =
+        (double)baseline->known[baseline->known_count - 1].high + margin;
+
+    history->low = fmax(ldexp(low, detector->exponent), -DBL_MAX);
+    history->high = fmin(ldexp(high, detector->exponent), DBL_MAX);
+}
+
 /* Fixes limits now, because the detector goes on to learn a slow fault. */
 static void start_probation(struct anomaly_history *history,
                             const struct qres_anomaly *detector,
@@ -240,16 +251,12 @@ static void start_probation(struct anomaly_history *history,
     const struct qres_anomaly_baseline *baseline = &detector->baseline;
     double margin = (double)baseline->scale *
                     fmax(0.5, 10 / evidence->age_days) / evidence->sensitivity;
-    double low, high;
 
     if (history->probation != 0 || baseline->scale == 0 ||
         evidence->age_days < 1 || rests_at_zero(history)) {
         return;
     }
-    low = (double)baseline->known[0].low - margin;
-    high = (double)baseline->known[baseline->known_count - 1].high + margin;
-    history->low = fmax(ldexp(low, detector->exponent), -DBL_MAX);
-    history->high = fmin(ldexp(high, detector->exponent), DBL_MAX);
+    anomaly_set_limits(history, detector, margin);
     history->weak_ms = evidence->time_ms;
     history->probation =
         (uint16_t)lround(7 * evidence->day_ms / evidence->interval_ms);

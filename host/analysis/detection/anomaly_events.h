@@ -102,6 +102,10 @@ void anomaly_history_add(struct anomaly_history *history, double value,
 bool anomaly_escalate(const struct anomaly_history *history,
                       struct qres_anomaly_event *finding);
 
+/* Sets that range to the known values and a margin in their unit. */
+void anomaly_set_limits(struct anomaly_history *history,
+                        const struct qres_anomaly *detector, double margin);
+
 /*
  * Weighs a finding of any detector at the latest sample of the series `name`.
  * `detector` has processed that sample, and supplies its time and the age of

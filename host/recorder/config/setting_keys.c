@@ -209,6 +209,19 @@ uint32_t settings_anomaly_sensitivity(const struct settings *settings) {
     return anomaly_sensitivity_parse(settings->anomaly_sensitivity);
 }
 
+static bool check_anomaly_peers(const char *value, char reason[REASON_SIZE]) {
+    const char *at = value;
+
+    do {
+        if (strspn(at, " \t") == strcspn(at, ",")) {
+            return refuse_value(reason, "anomaly-peers", value,
+                                "expected field names, such as temp,hum");
+        }
+        at += strcspn(at, ",");
+    } while (*at++ != '\0');
+    return true;
+}
+
 static bool check_late_after(const char *value, char reason[REASON_SIZE]) {
     return strcmp(value, "off") == 0 || setting_duration_ms(value) >= 1000 ||
            refuse_value(
@@ -743,6 +756,12 @@ const struct setting_key setting_keys[] = {
              "malformed cycle within the usual range",
      .details = "See [Changes of shape]"
                 "(../guides/find-anomalies.md)."},
+    {"anomaly-peers", "FIELDS", TOPIC_GENERAL, TEXT("names"), OF(anomaly_peers),
+     .check = check_anomaly_peers, .is_quiet = true,
+     .help = "let a new series of these comma-separated fields inherit the "
+             "anomaly detector of an established one",
+     .details = "See [Check a new sensor]"
+                "(../guides/find-anomalies.md#check-a-new-sensor)."},
     {"rule", "RULE", TOPIC_GENERAL, .type = "text", .put = rule_settings_put,
      .get = rule_settings_get, .can_repeat = true,
      .help = "raise an alert while a condition holds, as in 'freezer: "

@@ -179,6 +179,7 @@ struct settings {
     unsigned watch_days; /* 0: columns are not compared */
     unsigned max_streams;
     char *anomaly_sensitivity;
+    char *anomaly_peers;
     char *notify;
     char *notify_repeat;
     char *late_after;

@@ -103,6 +103,11 @@ void settings_warn(const struct settings *settings, const char *state) {
         news("%s", settings->warnings[i]);
     }
     warn_of_secrets(settings);
+    if (settings->anomaly_peers != NULL &&
+        settings_anomaly_sensitivity(settings) == 0) {
+        news("warning: anomaly-peers has no effect while anomaly-sensitivity "
+             "is off; remove one of the two settings");
+    }
     for (size_t i = 0; i < settings->count; i++) {
         const struct uplink_settings *uplinks = &settings->streams[i].uplinks;
 

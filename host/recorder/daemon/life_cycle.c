@@ -305,6 +305,7 @@ static void is_second(uv_timer_t *timer) {
     mqtt_link_tick(recorder->mqtt);
     cadence_store_tick(&recorder->cadences);
     display_names_tick(&recorder->hook.names, &recorder->loop);
+    anomaly_peers_tick(&recorder->anomaly_peers);
     learner_set_tick(&recorder->learners, &recorder->loop);
     event_limit_report_incidents(&recorder->hook, false);
     recorder_end_restored_failures(recorder);
@@ -361,6 +362,12 @@ int recorder_start_timer(struct recorder *recorder) {
     return bad != 0 ? bad : uv_timer_start(&recorder->timer, is_second, 100, 0);
 }
 
+static struct stream_monitor *monitor_of_source(void *context, size_t index) {
+    struct source_set *set = context;
+
+    return index < set->count ? &set->sources[index].stream.monitor : NULL;
+}
+
 static bool init_sources(struct recorder *recorder) {
     uint64_t series_max =
         2 * (uint64_t)recorder->settings.max_series + BEHAVIOUR_COLUMN_MAX;
@@ -385,7 +392,12 @@ static bool init_sources(struct recorder *recorder) {
         !source_set_reserve(&recorder->settings, recorder->state)) {
         return false;
     }
-    if (source_set_init(&recorder->set) != QRES_OK) {
+    recorder->anomaly_peers = (struct anomaly_peers){
+        .monitor_at = monitor_of_source, .context = &recorder->set};
+    recorder->detectors.peers = &recorder->anomaly_peers;
+    if (source_set_init(&recorder->set) != QRES_OK ||
+        anomaly_peers_open(&recorder->anomaly_peers,
+                           recorder->settings.anomaly_peers) != QRES_OK) {
         news("out of memory");
         return false;
     }
@@ -528,6 +540,7 @@ void recorder_close(struct recorder *recorder) {
     forward_receiver_free(&recorder->receiver);
     forwarders_close(&recorder->forwarders);
     group_commit_close(&recorder->group);
+    anomaly_peers_close(&recorder->anomaly_peers);
     learner_set_close(&recorder->learners);
     membership_free(recorder->membership);
     web_free(recorder->web);

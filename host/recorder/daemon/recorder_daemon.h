@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <uv.h>
 
+#include "anomaly_peers.h"
 #include "base_collections.h"
 #include "base_os.h"
 #include "mqtt_target.h"
@@ -247,6 +248,7 @@ struct recorder {
     struct membership *joined; /* NULL while it is in no swarm */
     struct learner_set learners;
     struct detector_saver detectors;
+    struct anomaly_peers anomaly_peers;
     struct cadence_store cadences;
     struct behaviour_set behaviours;
     struct tending tending;

@@ -221,6 +221,19 @@ static void write_models(struct web *web, gauge_writer *write,
     json_count(json, "omitted_series", listing.omitted);
 }
 
+static void write_inheritance(const struct inheritance *copy,
+                              struct json *json) {
+    json_open(json, "inherited", '{');
+    json_text(json, "from", copy->donor);
+    json_integer(json, "since", copy->start_s);
+    if (copy->mismatch != MISMATCH_NONE) {
+        json_integer(json, "dropped", copy->drop_s);
+        json_text(json, "reason",
+                  peer_mismatch_text((enum peer_mismatch)copy->mismatch));
+    }
+    json_close(json, '}');
+}
+
 static void write_regime(const struct gauge *gauge, struct json *json) {
     const struct gauge_view view = gauge_view(gauge);
     double unit = pow(10, gauge->decimals);
@@ -231,6 +244,9 @@ static void write_regime(const struct gauge *gauge, struct json *json) {
     json_real(json, "value", (double)view.last / unit, (int)gauge->decimals);
     json_real(json, "expected", (double)view.expected / unit,
               (int)gauge->decimals);
+    if (gauge->anomaly != NULL && gauge->anomaly->inherited != NULL) {
+        write_inheritance(gauge->anomaly->inherited, json);
+    }
 }
 
 void web_write_analytics(const struct web_call *call, struct json *json) {

@@ -27,7 +27,13 @@ enum {
 };
 
 /* The files of a stream, in the order of loading and saving. */
-enum detector_file { FILE_STATE, FILE_HISTORY, FILE_SHAPE };
+enum detector_file {
+    FILE_STATE,
+    FILE_HISTORY,
+    FILE_SHAPE,
+    FILE_PEERS,
+    FILE_END
+};
 
 /* The later files have records of an identifier, a state and a checksum. */
 #define EXTRA_SIZE(state_size) (DETECTOR_ID_SIZE + (state_size) + 4)
@@ -37,7 +43,8 @@ static const struct {
     size_t record_size;
 } detector_files[] = {{"bin", RECORD_SIZE},
                       {"history", EXTRA_SIZE(ANOMALY_HISTORY_PACKED_SIZE + 8)},
-                      {"shape", EXTRA_SIZE(QRES_WAVEFORM_PACKED_SIZE)}};
+                      {"shape", EXTRA_SIZE(QRES_WAVEFORM_PACKED_SIZE)},
+                      {"peers", EXTRA_SIZE(INHERITANCE_PACKED_SIZE)}};
 
 #define CHUNK_SIZE   65536 /* copied for the worker at a time */
 #define SAVE_MIN_S   2
@@ -52,7 +59,8 @@ struct detector_save {
     enum detector_file part;
     int error; /* errno */
     bool is_last;
-    size_t next; /* detector */
+    bool has_peers; /* some detector had an inheritance at the start */
+    size_t next;    /* detector */
     size_t size;
     uint8_t records[CHUNK_SIZE];
 };
@@ -105,8 +113,40 @@ static struct stored_detector *find_or_add(struct detector_store *store,
     STATE_PATH("%s/detectors/%s.%s", (store)->saver->state, (store)->stream,   \
                extension)
 
-static enum detector_file last_file(const struct detector_store *store) {
-    return store->saver->has_shape ? FILE_SHAPE : FILE_HISTORY;
+static enum detector_file next_detector_file(const struct detector_store *store,
+                                             enum detector_file part) {
+    return part == FILE_HISTORY && !store->saver->has_shape
+               ? FILE_PEERS
+               : (enum detector_file)(part + 1);
+}
+
+bool detector_store_inherit(struct detector_store *store,
+                            struct stored_detector *detector) {
+    detector_store_disinherit(store, detector);
+    detector->inherited = calloc(1, sizeof *detector->inherited);
+    if (detector->inherited == NULL) {
+        return false;
+    }
+    store->inheritance_count++;
+    store->saver->inheritance_count++;
+    return true;
+}
+
+void detector_store_disinherit(struct detector_store *store,
+                               struct stored_detector *detector) {
+    if (detector->inherited != NULL) {
+        store->inheritance_count--;
+        store->saver->inheritance_count--;
+        free(detector->inherited);
+        detector->inherited = NULL;
+    }
+}
+
+static void free_detector(struct detector_store *store,
+                          struct stored_detector *detector) {
+    detector_store_disinherit(store, detector);
+    store->saver->detector_count--;
+    free(detector);
 }
 
 /* ---- loading ------------------------------------------------------------ */
@@ -141,6 +181,13 @@ static bool load_record(struct detector_store *store, enum detector_file part,
         return false;
     }
     found = find_detector(store, record);
+    if (found != NULL && part == FILE_PEERS) {
+        if (detector_store_inherit(store, found) &&
+            !inheritance_unpack(found->inherited, record + DETECTOR_ID_SIZE)) {
+            detector_store_disinherit(store, found);
+        }
+        return found->inherited != NULL;
+    }
     if (found != NULL && part == FILE_SHAPE) {
         return qres_waveform_unpack(found->waveform,
                                     record + DETECTOR_ID_SIZE) == QRES_OK;
@@ -154,7 +201,8 @@ static bool load_record(struct detector_store *store, enum detector_file part,
 
 static void load_detectors(struct detector_store *store,
                            enum detector_file part) {
-    uint8_t record[RECORD_SIZE + QRES_WAVEFORM_PACKED_SIZE]; /* fits any */
+    uint8_t record[INHERITANCE_PACKED_SIZE +
+                   QRES_WAVEFORM_PACKED_SIZE]; /* fits any */
     size_t record_size = detector_files[part].record_size;
     size_t count = 0;
     const char *path = DETECTOR_PATH(store, detector_files[part].extension);
@@ -191,8 +239,7 @@ static void sweep_detectors(struct detector_store *store, uint32_t elapsed_s) {
         all[i]->idle_s = all[i]->claims != 0 ? 0 : all[i]->idle_s + elapsed_s;
         if (all[i]->idle_s > IDLE_MAX_S ||
             (is_released && ++released > RELEASED_MAX)) {
-            store->saver->detector_count--;
-            free(all[i]);
+            free_detector(store, all[i]);
         } else {
             all[kept++] = all[i];
         }
@@ -205,20 +252,26 @@ static void sweep_detectors(struct detector_store *store, uint32_t elapsed_s) {
 
 static void load_detectors_once(struct detector_store *store) {
     if (!store->is_loaded && store->saver->state != NULL) {
-        for (unsigned i = 0; i <= last_file(store); i++) {
-            load_detectors(store, (enum detector_file)i);
+        for (enum detector_file part = FILE_STATE; part != FILE_END;
+             part = next_detector_file(store, part)) {
+            load_detectors(store, part);
         }
     }
     store->is_loaded = true;
 }
 
-static void identify_detector(struct qres_cell name,
-                              uint8_t id[DETECTOR_ID_SIZE]) {
+void detector_identify(struct qres_cell name, uint8_t id[DETECTOR_ID_SIZE]) {
     struct qres_blake3 hash;
 
     qres_blake3_init(&hash);
     qres_blake3_push(&hash, name.text, name.size);
     qres_blake3_pull(&hash, 0, id, DETECTOR_ID_SIZE);
+}
+
+struct stored_detector *detector_store_find(struct detector_store *store,
+                                            const uint8_t *id) {
+    load_detectors_once(store);
+    return find_detector(store, id);
 }
 
 struct stored_detector *detector_store_claim(struct detector_store *store,
@@ -234,7 +287,7 @@ struct stored_detector *detector_store_claim(struct detector_store *store,
         store->claim_count = 0;
         sweep_detectors(store, 0);
     }
-    identify_detector(name, fresh.id);
+    detector_identify(name, fresh.id);
     /* Columns of the same name get consecutive identifiers. */
     while ((found = find_or_add(store, &fresh)) != NULL &&
            (found->claims & claim) != 0) {
@@ -254,6 +307,7 @@ static void reset_detector(struct detector_store *store,
     if (detector->waveform != NULL) {
         memset(detector->waveform, 0, sizeof *detector->waveform);
     }
+    detector_store_disinherit(store, detector);
     detector->last_ns = INT64_MIN;
     detector->finding_ms = 0;
     detector->event_count = 0;
@@ -266,9 +320,8 @@ void detector_store_forget(struct detector_store *store,
     struct stored_detector *found;
     uint8_t id[DETECTOR_ID_SIZE];
 
-    load_detectors_once(store);
-    identify_detector(name, id);
-    found = find_detector(store, id);
+    detector_identify(name, id);
+    found = detector_store_find(store, id);
     if (found != NULL) {
         reset_detector(store, found);
     }
@@ -295,6 +348,7 @@ static bool begin_save(struct detector_store *store) {
     }
     sweep_detectors(store, 0);
     save->work.data = store;
+    save->has_peers = store->inheritance_count != 0;
     store->save = save;
     store->saver->is_busy = true;
     store->saved_s = store->age_s;
@@ -315,6 +369,8 @@ static void pack_record(const struct stored_detector *detector,
     } else if (part == FILE_HISTORY) {
         qres_store64(record + checksum_at - 8, (uint64_t)detector->finding_ms);
         anomaly_history_pack(&detector->history, record + DETECTOR_ID_SIZE);
+    } else if (part == FILE_PEERS) {
+        inheritance_pack(detector->inherited, record + DETECTOR_ID_SIZE);
     } else {
         qres_waveform_pack(detector->waveform, record + DETECTOR_ID_SIZE);
     }
@@ -327,9 +383,14 @@ static void fill_chunk(const struct detector_store *store) {
 
     for (save->size = 0; save->size + record_size <= CHUNK_SIZE &&
                          save->next < store->detectors.count;
-         save->size += record_size) {
-        pack_record(store->detectors.items[save->next++], save->part,
-                    save->records + save->size);
+         save->next++) {
+        const struct stored_detector *detector =
+            store->detectors.items[save->next];
+
+        if (save->part != FILE_PEERS || detector->inherited != NULL) {
+            pack_record(detector, save->part, save->records + save->size);
+            save->size += record_size;
+        }
     }
     save->is_last = save->next == store->detectors.count;
 }
@@ -364,16 +425,19 @@ static void write_chunk(const struct detector_store *store) {
         (void)remove(temporary);
     } else if (save->part == FILE_STATE && !store->saver->has_shape) {
         (void)remove(DETECTOR_PATH(store, "shape")); /* it is outdated now */
+    } else if (save->part == FILE_HISTORY && !save->has_peers) {
+        (void)remove(DETECTOR_PATH(store, "peers"));
     }
 }
 
 /* After a chunk: whether another follows, in this file or the next. */
 static bool advance_save(const struct detector_store *store) {
     struct detector_save *save = store->save;
+    enum detector_file next = next_detector_file(store, save->part);
 
     if (save->file == NULL && save->error == 0 &&
-        save->part != last_file(store)) {
-        save->part = (enum detector_file)(save->part + 1);
+        next != (save->has_peers ? FILE_END : FILE_PEERS)) {
+        save->part = next;
         save->next = 0;
         return true;
     }
@@ -443,8 +507,7 @@ void detector_store_close(struct detector_store *store) {
         end_save(store);
     }
     for (size_t i = 0; i < store->detectors.count; i++) {
-        store->saver->detector_count--;
-        free(store->detectors.items[i]);
+        free_detector(store, store->detectors.items[i]);
     }
     ARRAY_FREE(&store->detectors);
     name_table_free(&store->ids);

@@ -93,6 +93,12 @@ static enum alerting_role find_role(const struct row_check *check,
                : role;
 }
 
+bool gauge_is_ignored(const struct row_check *check, struct gauge *gauge) {
+    const struct behaviour behaviour = gauge_behaviour(check, gauge);
+
+    return find_role(check, gauge, &behaviour) == ROLE_IGNORED;
+}
+
 /* In the detector's unit. The first hour has only a moving average. */
 static double find_daily_mean(const struct qres_anomaly_baseline *baseline) {
     double sum = 0;
@@ -106,14 +112,15 @@ static double find_daily_mean(const struct qres_anomaly_baseline *baseline) {
 }
 
 /* Like power or light, it is never negative, and mostly far below its peaks. */
-static bool is_bursty(const struct gauge *gauge) {
+bool gauge_has_bursts(const struct gauge *gauge,
+                      const struct stored_detector *detector) {
     const struct qres_anomaly_baseline *baseline;
     double mean;
 
-    if (gauge->anomaly == NULL || gauge->is_temperature) {
+    if (detector == NULL || gauge->is_temperature) {
         return false;
     }
-    baseline = &gauge->anomaly->state.baseline;
+    baseline = &detector->state.baseline;
     mean = find_daily_mean(baseline);
     if (gauge->is_load) { /* unless it is steady, like that of a pump */
         return 2 * (double)baseline->scale > fabs(mean);
@@ -121,6 +128,10 @@ static bool is_bursty(const struct gauge *gauge) {
     return baseline->known[0].low >= 0 &&
            (double)baseline->known[0].low <= 0.75 * mean &&
            (double)baseline->scale > 3 * mean;
+}
+
+static bool is_bursty(const struct gauge *gauge) {
+    return gauge_has_bursts(gauge, gauge->anomaly);
 }
 
 /* ---- anomalies ---------------------------------------------------------- */

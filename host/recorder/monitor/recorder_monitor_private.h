@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_RECORDER_MONITOR_PRIVATE_H
 #define QRES_HOST_RECORDER_MONITOR_PRIVATE_H
 
+#include "anomaly_peers.h"
 #include "series_role.h"
 #include "state_file.h"
 #include "stream_monitor.h"
@@ -124,10 +125,66 @@ enum detector_claim { CLAIM_COLUMN = 1, CLAIM_SERIES = 2 };
 struct stored_detector *detector_store_claim(struct detector_store *store,
                                              struct qres_cell name,
                                              enum detector_claim claim);
+void detector_identify(struct qres_cell name, uint8_t id[DETECTOR_ID_SIZE]);
+/* NULL if there is none. The next claim or tick can free it. */
+struct stored_detector *detector_store_find(struct detector_store *store,
+                                            const uint8_t *id);
+/* Gives the detector a zeroed inheritance. False without memory. */
+bool detector_store_inherit(struct detector_store *store,
+                            struct stored_detector *detector);
+/* Frees its inheritance, if it has one. */
+void detector_store_disinherit(struct detector_store *store,
+                               struct stored_detector *detector);
 /* Once a second: saves the detectors on a worker thread when that is due. */
 void detector_store_tick(struct detector_store *store, uv_loop_t *loop);
 /* Saves and frees all. Call it after the loop has ended. */
 void detector_store_close(struct detector_store *store);
+
+/* ==== Anomaly peers (anomaly_peers.c) ===================================== */
+
+struct donor {
+    const struct stored_detector *detector;
+    const char *stream;
+    const char *label;
+    double offset; /* as in an inheritance */
+};
+
+/* Applies the setting to the result of detector_store_claim(). */
+void anomaly_peers_enrol(struct detector_store *store,
+                         struct stored_detector *detector,
+                         struct qres_cell field);
+/* Writes the best donor for a gauge of the field `name`, if one suits it. */
+enum peer_mismatch anomaly_peers_choose(const struct row_check *check,
+                                        struct gauge *gauge,
+                                        struct qres_cell name,
+                                        struct donor *donor);
+
+/* ==== Inheritance (inheritance.c) ========================================= */
+
+#define INHERITANCE_WORD_COUNT 7
+#define INHERITANCE_PACKED_SIZE                                                \
+    (8 * INHERITANCE_WORD_COUNT + 3 + DONOR_NAME_SIZE +                        \
+     ANOMALY_HISTORY_PACKED_SIZE + QRES_ANOMALY_PACKED_SIZE)
+
+/* Compares the first rows of a series with a donor, and sets its offset. */
+enum peer_mismatch inheritance_fit(const struct stored_detector *own,
+                                   struct donor *donor);
+/* Precedes a step of the own detector. A swapped sensor inherits from that. */
+void inheritance_check_swap(const struct row_check *check, struct gauge *gauge,
+                            double value, int64_t time_ms);
+/* Follows a step of the own detector. True if it has reported the reading. */
+bool inheritance_step(const struct row_check *check, struct gauge *gauge,
+                      struct qres_cell field);
+void inheritance_pack(const struct inheritance *copy, uint8_t *bytes);
+/* `copy` starts zeroed. False if the bytes are invalid. */
+bool inheritance_unpack(struct inheritance *copy, const uint8_t *bytes);
+
+/* ==== Stream monitor (stream_monitor.c) =================================== */
+
+/* Lists, counts and sends a finding. Requires `check->hook`. */
+void monitor_report_anomaly(const struct row_check *check,
+                            const struct gauge *gauge, double value,
+                            const struct qres_anomaly_event *event);
 
 /* ==== Event limit (event_limit.c) ========================================= */
 
@@ -179,6 +236,11 @@ enum anomaly_triage {
 enum anomaly_triage
 gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
                      const struct qres_anomaly_event *event);
+/* Whether it is exempt from automatic alerts. */
+bool gauge_is_ignored(const struct row_check *check, struct gauge *gauge);
+/* After that call: whether its quantity has bursts in this detector. */
+bool gauge_has_bursts(const struct gauge *gauge,
+                      const struct stored_detector *detector);
 /* How many times stronger than that of a lone device an anomaly must be. */
 double gauge_caution(const struct row_check *check, const struct gauge *gauge);
 /* Whether it runs away with other devices, of which one has reported that. */

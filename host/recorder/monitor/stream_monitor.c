@@ -120,9 +120,9 @@ bool series_is_next(int64_t *last_ns, const struct series_row *row,
     return true;
 }
 
-static void report_anomaly(const struct row_check *check,
-                           const struct gauge *gauge, double value,
-                           const struct qres_anomaly_event *event) {
+void monitor_report_anomaly(const struct row_check *check,
+                            const struct gauge *gauge, double value,
+                            const struct qres_anomaly_event *event) {
     struct stream_monitor *monitor = check->monitor;
     char label[SERIES_LABEL_SIZE];
     struct qres_cell name = name_gauge(check, gauge, label);
@@ -172,7 +172,7 @@ weigh_anomaly(const struct row_check *check, struct gauge *gauge, double value,
     found.is_minor |=
         !found.is_stuck && gauge_follows_peers(check, gauge, &found.evidence);
     if (check->hook != NULL && anomaly_is_listed(&found, event, caution)) {
-        report_anomaly(check, gauge, value, event);
+        monitor_report_anomaly(check, gauge, value, event);
     }
     found.is_minor |= caution > 1 && found.evidence.strength < 1;
     if (found.evidence.strength > 0) {
@@ -270,6 +270,7 @@ static void check_anomaly(const struct row_check *check, struct gauge *gauge,
             &monitor->store, name_exactly(check, field, text),
             row != NULL ? CLAIM_SERIES : CLAIM_COLUMN);
         resume_findings(check, gauge->anomaly);
+        anomaly_peers_enrol(&monitor->store, gauge->anomaly, field);
     }
     if (gauge->anomaly != NULL &&
         (row == NULL ||
@@ -278,17 +279,26 @@ static void check_anomaly(const struct row_check *check, struct gauge *gauge,
             value, row != NULL ? row->time_ns / 1000000 : check->time_s * 1000);
         struct stored_detector *own = gauge->anomaly;
         struct qres_anomaly_event event;
+        bool is_found;
 
         monitor->store.has_changed = true;
+        if (own->has_peers) {
+            inheritance_check_swap(check, gauge, value, sample.time_ms);
+        }
         anomaly_history_add(&own->history, value, sample.time_ms);
         /* The direct call saves 1 % of all instructions. */
-        if ((own->waveform == NULL
+        is_found =
+            (own->waveform == NULL
                  ? qres_anomaly_step(&own->state, &sample, monitor->sensitivity,
                                      &event)
                  : qres_waveform_step(own->waveform, &own->state, &sample,
                                       monitor->sensitivity, &event)) ||
             (own->history.probation != 0 &&
-             anomaly_escalate(&own->history, &event))) {
+             anomaly_escalate(&own->history, &event));
+        if (own->has_peers && inheritance_step(check, gauge, field)) {
+            return;
+        }
+        if (is_found) {
             weigh_anomaly(check, gauge, value, &event);
         }
     }

@@ -48,11 +48,13 @@ struct stored_detector {
     struct qres_anomaly state;
     struct anomaly_history history;
     struct qres_waveform *waveform; /* follows the struct; or NULL */
+    struct inheritance *inherited;  /* or NULL */
     int64_t finding_ms;             /* timestamp of its last anomaly; 0: none */
     uint32_t event_count;           /* in this run */
     uint32_t idle_s; /* running time for which nobody has claimed it */
     uint8_t claims; /* a claimant clears its bit when it forgets the detector */
     bool is_restored; /* and not claimed since */
+    bool has_peers;   /* anomaly-peers lists its field */
 };
 
 /* What the stores of a recorder share. */
@@ -62,7 +64,9 @@ struct detector_saver {
     bool is_hourly;    /* also in the first hour, to spare the flash */
     bool is_busy;      /* one save at a time leaves threads for the rows */
     bool has_failed;   /* and logged that */
+    struct anomaly_peers *peers; /* or NULL */
     size_t detector_count;
+    size_t inheritance_count;
     int64_t finding_ms; /* the last anomaly of any of them; 0: none */
 };
 
@@ -72,6 +76,7 @@ struct detector_store {
     const char *stream;
     bool has_changed; /* set by the caller */
     bool is_loaded;
+    size_t inheritance_count;
     ARRAY(struct stored_detector *) detectors;
     struct name_table ids; /* numbered like the detectors */
     size_t claim_count;    /* since they last caused a sweep */

@@ -1,0 +1,450 @@
+/*
+ * inheritance.c: checks a new series with a copy of a donor's detector.
+ *
+ * Module: recorder/monitor. Spec: spec/anomaly-events.md 6.
+ *
+ * The series' own detector learns and reports as usual. An unsuitable donor
+ * therefore hides no fault, and dropping the copy starts no new warm-up.
+ */
+#include "recorder_monitor_private.h"
+
+#include <math.h>
+#include <stdio.h>
+
+#include "anomaly_peers.h"
+#include "utf8.h"
+#include "wall_clock.h"
+
+#define INHERITANCE_S    (14 * 86400)
+#define INHERITANCES_MAX 4096 /* in a recorder: 5 MB */
+#define SEARCH_FIRST_ROW 4    /* by which the interval and the steps show */
+#define SEARCH_STRIDE    16   /* it tries this many rows, then one in as many */
+#define TRIAL_ROWS       QRES_ANOMALY_WARM_UP
+#define TRIAL_QUIET_ROWS 64 /* the window of the donor's mean steps */
+#define INTERVAL_FACTOR  3
+#define NOISE_FACTOR     2
+#define QUIET_FACTOR     8
+#define DRIFT_MARGIN     0.0625 /* of the scale, beyond the known values */
+#define SWAP_INTERVALS   2
+#define SWAP_GAP_MIN_MS  10000
+#define HEIR_HOLD_ROWS   8 /* so that the end of a spike is not another one */
+#define HEIR_ALERTS_MAX  4
+#define HEIR_LOG_LINES   100 /* per minute */
+
+const char *peer_mismatch_text(enum peer_mismatch mismatch) {
+    static const char *const texts[MISMATCH_COUNT] = {
+        [MISMATCH_NONE] = "",
+        [MISMATCH_NOISIER] = "its readings are much noisier",
+        [MISMATCH_QUIETER] = "its readings are much quieter",
+        [MISMATCH_COARSER] = "its readings have a coarser resolution",
+        [MISMATCH_LEVEL] = "its readings have another level or unit",
+        [MISMATCH_INTERVAL] = "it reports at another interval",
+        [MISMATCH_ALERTS] = "it has raised too many alerts",
+        [MISMATCH_NO_DONOR] =
+            "none is an established, healthy measurement with recent rows",
+        [MISMATCH_LIMIT] = "too many series have inherited one already"};
+
+    return texts[mismatch];
+}
+
+static void log_inheritance(const struct row_check *check,
+                            const struct gauge *gauge, const char *action,
+                            const char *donor, enum peer_mismatch mismatch) {
+    struct hook_quota *quota = &check->monitor->store.saver->peers->log_lines;
+    char label[SERIES_LABEL_SIZE];
+    struct qres_cell name;
+
+    if (!event_limit_take(quota, HEIR_LOG_LINES, check->now_s)) {
+        return;
+    }
+    name = name_gauge(check, gauge, label);
+    news("%s: %s %.*s %s the detector of %s at %s%s%s%s",
+         check->monitor->store.stream, name_kind(check), (int)name.size,
+         (const char *)name.text, action, donor,
+         UTC_TEXT(check->time_s, SECOND), mismatch != MISMATCH_NONE ? ": " : "",
+         peer_mismatch_text(mismatch),
+         quota->count == HEIR_LOG_LINES
+             ? " (further such lines are omitted for a minute)"
+             : "");
+}
+
+/* ---- the start ---------------------------------------------------------- */
+
+static double to_reading(const struct qres_anomaly *state, int64_t value) {
+    return ldexp((double)value, state->exponent);
+}
+
+static struct qres_anomaly_range noise_range(const struct qres_anomaly *state) {
+    return state->baseline.envelopes[QRES_ANOMALY_NOISE].known;
+}
+
+/* A donor without a current reading supplies its usual one at that hour. */
+static double expect_reading(const struct stored_detector *donor,
+                             int64_t time_ms) {
+    const struct qres_anomaly *state = &donor->state;
+    size_t hour = (size_t)((uint64_t)time_ms / 3600000 % 24);
+    double age_ms = fabs((double)time_ms - (double)state->time_ms);
+
+    return age_ms > 2 * 36e5 && state->baseline.days[hour] != 0
+               ? to_reading(state, state->baseline.profile[hour])
+               : donor->history.last;
+}
+
+static bool is_other_interval(int64_t a, int64_t b, int factor) {
+    return a / factor > b || b / factor > a;
+}
+
+enum peer_mismatch inheritance_fit(const struct stored_detector *own,
+                                   struct donor *donor) {
+    const struct qres_anomaly *state = &donor->detector->state;
+    double expected = expect_reading(donor->detector, own->history.time_ms);
+
+    donor->offset = own->history.last - expected;
+    if (is_other_interval(own->state.interval, state->interval,
+                          INTERVAL_FACTOR)) {
+        return MISMATCH_INTERVAL;
+    }
+    if (!(fabs(donor->offset) <
+          fmax(to_reading(state, state->baseline.scale), fabs(expected) / 2))) {
+        return MISMATCH_LEVEL;
+    }
+    return fmax(own->history.step, own->history.recent) >
+                   1.5 * donor->detector->history.largest
+               ? MISMATCH_NOISIER
+               : MISMATCH_NONE;
+}
+
+/* Continues from the series' latest reading, without the donor's anomalies. */
+static void copy_donor(struct inheritance *copy, const struct donor *donor,
+                       double value, int64_t time_ms) {
+    struct qres_anomaly *state = &copy->state;
+    const struct qres_anomaly_sample sample =
+        anomaly_sample(value - donor->offset, time_ms);
+    struct qres_anomaly_event ignored;
+    char name[STREAM_NAME_SIZE + ALERT_TEXT_SIZE];
+
+    *state = donor->detector->state;
+    copy->offset = donor->offset;
+    copy->interval = state->interval;
+    copy->quietest = to_reading(state, noise_range(state).low);
+    copy->noisiest = to_reading(state, noise_range(state).high);
+    (void)qres_anomaly_step(state, &sample, 0, &ignored);
+    state->peak = state->backoff = state->hold = 0;
+    copy->history = donor->detector->history;
+    copy->history.last = value - donor->offset;
+    copy->history.time_ms = time_ms;
+    copy->history.probation = copy->history.run = 0;
+    (void)snprintf(name, sizeof name, "%s:%s", donor->stream, donor->label);
+    memcpy(copy->donor, name,
+           utf8_prefix_size((const uint8_t *)name, strlen(name),
+                            DONOR_NAME_SIZE - 1));
+}
+
+static void start_inheritance(const struct row_check *check,
+                              struct gauge *gauge, const struct donor *donor,
+                              double value, int64_t time_ms) {
+    struct stored_detector *own = gauge->anomaly;
+
+    if (isfinite(value - donor->offset) &&
+        detector_store_inherit(&check->monitor->store, own)) {
+        copy_donor(own->inherited, donor, value, time_ms);
+        own->inherited->start_s = check->time_s;
+        log_inheritance(check, gauge, "inherits", own->inherited->donor,
+                        MISMATCH_NONE);
+    }
+}
+
+static void seek_donor(const struct row_check *check, struct gauge *gauge,
+                       struct qres_cell field) {
+    struct detector_store *store = &check->monitor->store;
+    struct stored_detector *own = gauge->anomaly;
+    uint32_t rows = own->history.samples;
+    enum peer_mismatch mismatch = MISMATCH_LIMIT;
+    struct donor donor = {0};
+
+    if (rows >= QRES_ANOMALY_WARM_UP ||
+        own->state.baseline.samples >= QRES_ANOMALY_WARM_UP ||
+        rows < SEARCH_FIRST_ROW ||
+        (rows > SEARCH_STRIDE && rows % SEARCH_STRIDE != 0) ||
+        gauge_is_ignored(check, gauge)) {
+        return;
+    }
+    if (store->saver->inheritance_count < INHERITANCES_MAX) {
+        mismatch = anomaly_peers_choose(check, gauge, field, &donor);
+    }
+    if (donor.detector != NULL) {
+        start_inheritance(check, gauge, &donor, own->history.last,
+                          own->history.time_ms);
+    } else if (rows == SEARCH_STRIDE) {
+        log_inheritance(check, gauge, "cannot inherit", "a peer", mismatch);
+    }
+}
+
+/* A sensor that returns from a gap outside its range may be another one. */
+static bool seems_swapped(const struct row_check *check, struct gauge *gauge,
+                          double value, int64_t time_ms) {
+    const struct qres_anomaly_sample sample = anomaly_sample(value, time_ms);
+    const struct behaviour behaviour = gauge_behaviour(check, gauge);
+    struct qres_anomaly state = gauge->anomaly->state;
+    struct qres_anomaly_event event;
+
+    return qres_anomaly_step(&state, &sample, 0, &event) &&
+           event.kind == QRES_ANOMALY_RANGE &&
+           series_role_of(&behaviour, false) == ROLE_LEVEL &&
+           !gauge_is_ignored(check, gauge) &&
+           !gauge_has_bursts(gauge, gauge->anomaly);
+}
+
+void inheritance_check_swap(const struct row_check *check, struct gauge *gauge,
+                            double value, int64_t time_ms) {
+    const struct detector_store *store = &check->monitor->store;
+    const struct stored_detector *own = gauge->anomaly;
+
+    if (qres_sub64_sat(time_ms, own->state.time_ms) >
+            SWAP_GAP_MIN_MS + SWAP_INTERVALS * (own->state.interval / 16) &&
+        store->saver->inheritance_count < INHERITANCES_MAX &&
+        seems_swapped(check, gauge, value, time_ms)) {
+        char label[SERIES_LABEL_SIZE];
+        char series[ALERT_TEXT_SIZE];
+        const struct donor former = {own, store->stream, series,
+                                     value - expect_reading(own, time_ms)};
+
+        unquote_alert_name(name_gauge(check, gauge, label), series);
+        start_inheritance(check, gauge, &former, value, time_ms);
+    }
+}
+
+/* ---- contradictions ----------------------------------------------------- */
+
+/* Steps are clipped, so that the two of a spike cannot fail the trial. */
+static enum peer_mismatch continue_trial(struct inheritance *copy,
+                                         double step) {
+    double limit = NOISE_FACTOR * copy->noisiest;
+
+    if (copy->rows >= TRIAL_ROWS) {
+        return MISMATCH_NONE;
+    }
+    copy->rows++;
+    copy->step_sum += fmin(step, 4 * limit);
+    if (copy->step_sum > limit * (copy->rows + 12)) {
+        return MISMATCH_NOISIER;
+    }
+    return copy->rows >= TRIAL_QUIET_ROWS &&
+                   QUIET_FACTOR * copy->step_sum < copy->quietest * copy->rows
+               ? MISMATCH_QUIETER
+               : MISMATCH_NONE;
+}
+
+/* Whether the latest step is the smallest that the sensor seems to make. */
+static bool is_rounding_step(const struct row_check *check,
+                             const struct gauge *gauge) {
+    const struct series_habits *habits = gauge_habits(check, gauge);
+    double step = gauge->anomaly->history.step;
+
+    return habits != NULL &&
+           step > gauge->anomaly->inherited->history.largest &&
+           step <= 1.01 * fmin((double)habits->quantum, 1);
+}
+
+static enum peer_mismatch find_mismatch(const struct row_check *check,
+                                        const struct gauge *gauge) {
+    const struct stored_detector *own = gauge->anomaly;
+    struct inheritance *copy = own->inherited;
+
+    if (!isfinite(own->history.last - copy->offset)) {
+        return MISMATCH_LEVEL;
+    }
+    if (copy->alerts >= HEIR_ALERTS_MAX) {
+        return MISMATCH_ALERTS;
+    }
+    if (copy->rows < TRIAL_ROWS &&
+        is_other_interval(own->state.interval, copy->interval,
+                          2 * INTERVAL_FACTOR)) {
+        return MISMATCH_INTERVAL;
+    }
+    return is_rounding_step(check, gauge)
+               ? MISMATCH_COARSER
+               : continue_trial(copy, own->history.step);
+}
+
+/* ---- findings ----------------------------------------------------------- */
+
+/* Moves the levels of a finding from the donor's to those of the series. */
+static void shift_finding(struct qres_anomaly_event *event, double offset) {
+    double observed = ldexp((double)event->observed, event->exponent) + offset;
+    double nearest = ldexp((double)event->nearest, event->exponent) + offset;
+    double size = fabs(observed) + fabs(nearest);
+    int exponent;
+
+    if (event->kind == QRES_ANOMALY_STEP || event->kind == QRES_ANOMALY_NOISE ||
+        event->kind == QRES_ANOMALY_DAILY || !isfinite(size)) {
+        return;
+    }
+    (void)frexp(size, &exponent);
+    event->exponent = exponent - 32;
+    event->observed = llround(ldexp(observed, -event->exponent));
+    event->nearest = llround(ldexp(nearest, -event->exponent));
+}
+
+/*
+ * A weak finding must not hide a spike that follows it. The hourly check cannot
+ * find a drift yet, so the limits are close if the donor has shown its range.
+ */
+static void watch_weak_finding(struct inheritance *copy,
+                               const struct anomaly_evidence *evidence) {
+    struct qres_anomaly *state = &copy->state;
+
+    state->peak = state->backoff = state->hold = 0;
+    if (copy->history.weak_ms == evidence->time_ms && evidence->age_days >= 7) {
+        anomaly_set_limits(&copy->history, state,
+                           (double)state->baseline.scale * DRIFT_MARGIN /
+                               evidence->sensitivity);
+    }
+}
+
+/* The owner has declared the devices alike, so their number adds no caution. */
+static bool report_if_strong(const struct row_check *check, struct gauge *gauge,
+                             struct qres_anomaly_event *event) {
+    struct inheritance *copy = gauge->anomaly->inherited;
+    double value = gauge->anomaly->history.last;
+    /* The averages of two places differ, so a score alone is no evidence. */
+    const struct qres_anomaly_event unscored = {.kind = event->kind};
+    struct row_anomaly found = {.gauge = gauge};
+    char label[SERIES_LABEL_SIZE];
+
+    unquote_alert_name(name_gauge(check, gauge, label), found.series);
+    found.evidence = anomaly_weigh(&copy->history, &copy->state, found.series,
+                                   &unscored, check->monitor->sensitivity, 1);
+    if (found.evidence.strength < 1 || gauge_is_ignored(check, gauge)) {
+        watch_weak_finding(copy, &found.evidence);
+        return false;
+    }
+    if (found.evidence.time_ms >
+        anomaly_grouper_end_ms(&check->group->grouper)) {
+        copy->alerts++;
+    }
+    copy->state.hold = HEIR_HOLD_ROWS;
+    shift_finding(event, copy->offset);
+    anomaly_reason(event, value, found.reason);
+    if (check->hook != NULL) {
+        monitor_report_anomaly(check, gauge, value, event);
+    }
+    gauge->anomaly->finding_ms = found.evidence.time_ms;
+    (void)ARRAY_PUSH(&check->monitor->row_anomalies, found);
+    return true;
+}
+
+/* The detector tolerates twice the largest step, which hides many spikes. */
+static bool find_record_step(const struct inheritance *copy,
+                             struct qres_anomaly_event *event) {
+    const struct anomaly_history *history = &copy->history;
+    int exponent;
+
+    if (copy->state.hold != 0 || history->step <= history->largest) {
+        return false;
+    }
+    (void)frexp(history->step, &exponent);
+    exponent -= 12;
+    *event = (struct qres_anomaly_event){
+        .observed = llround(ldexp(history->step, -exponent)),
+        .nearest = llround(ldexp(history->largest, -exponent)),
+        .exponent = exponent,
+        .score = QRES_ANOMALY_ONE,
+        .kind = QRES_ANOMALY_STEP};
+    return true;
+}
+
+/* Stuck values and counters are left to the series' own detectors. */
+static bool check_with_copy(const struct row_check *check,
+                            struct gauge *gauge) {
+    const struct anomaly_history *own = &gauge->anomaly->history;
+    struct inheritance *copy = gauge->anomaly->inherited;
+    double value = own->last - copy->offset;
+    const struct qres_anomaly_sample sample =
+        anomaly_sample(value, own->time_ms);
+    struct qres_anomaly_event event;
+
+    anomaly_history_add(&copy->history, value, own->time_ms);
+    copy->history.run = 0;
+    return (qres_anomaly_step(&copy->state, &sample,
+                              check->monitor->sensitivity, &event) ||
+            anomaly_escalate(&copy->history, &event) ||
+            find_record_step(copy, &event)) &&
+           !event.is_counter && report_if_strong(check, gauge, &event);
+}
+
+bool inheritance_step(const struct row_check *check, struct gauge *gauge,
+                      struct qres_cell field) {
+    struct stored_detector *own = gauge->anomaly;
+    struct inheritance *copy = own->inherited;
+
+    if (copy == NULL) {
+        seek_donor(check, gauge, field);
+        return false;
+    }
+    if (fabs((double)check->time_s - (double)copy->start_s) > INHERITANCE_S &&
+        own->history.samples >= QRES_ANOMALY_WARM_UP) {
+        if (copy->mismatch == MISMATCH_NONE) {
+            log_inheritance(check, gauge, "no longer needs", copy->donor,
+                            MISMATCH_NONE);
+        }
+        detector_store_disinherit(&check->monitor->store, own);
+        return false;
+    }
+    if (copy->mismatch != MISMATCH_NONE) {
+        return false;
+    }
+    copy->mismatch = (uint8_t)find_mismatch(check, gauge);
+    if (copy->mismatch != MISMATCH_NONE) {
+        copy->drop_s = check->time_s;
+        log_inheritance(check, gauge, "drops", copy->donor,
+                        (enum peer_mismatch)copy->mismatch);
+        return false;
+    }
+    return check_with_copy(check, gauge);
+}
+
+/* ---- saved state -------------------------------------------------------- */
+
+/* The members that are 8 bytes long, in their saved order. */
+static const size_t inheritance_words[INHERITANCE_WORD_COUNT] = {
+    offsetof(struct inheritance, offset),
+    offsetof(struct inheritance, quietest),
+    offsetof(struct inheritance, noisiest),
+    offsetof(struct inheritance, step_sum),
+    offsetof(struct inheritance, interval),
+    offsetof(struct inheritance, start_s),
+    offsetof(struct inheritance, drop_s)};
+
+void inheritance_pack(const struct inheritance *copy, uint8_t *bytes) {
+    for (size_t i = 0; i < INHERITANCE_WORD_COUNT; i++, bytes += 8) {
+        uint64_t word;
+
+        memcpy(&word, (const uint8_t *)copy + inheritance_words[i], 8);
+        qres_store64(bytes, word);
+    }
+    *bytes++ = copy->rows;
+    *bytes++ = copy->alerts;
+    *bytes++ = copy->mismatch;
+    memcpy(bytes, copy->donor, DONOR_NAME_SIZE);
+    bytes += DONOR_NAME_SIZE;
+    anomaly_history_pack(&copy->history, bytes);
+    qres_anomaly_pack(&copy->state, bytes + ANOMALY_HISTORY_PACKED_SIZE);
+}
+
+bool inheritance_unpack(struct inheritance *copy, const uint8_t *bytes) {
+    for (size_t i = 0; i < INHERITANCE_WORD_COUNT; i++, bytes += 8) {
+        uint64_t word = qres_load64(bytes);
+
+        memcpy((uint8_t *)copy + inheritance_words[i], &word, 8);
+    }
+    copy->rows = *bytes++;
+    copy->alerts = *bytes++;
+    copy->mismatch = *bytes++;
+    memcpy(copy->donor, bytes, DONOR_NAME_SIZE - 1);
+    bytes += DONOR_NAME_SIZE;
+    anomaly_history_unpack(&copy->history, bytes);
+    return copy->mismatch < MISMATCH_COUNT &&
+           qres_anomaly_unpack(&copy->state,
+                               bytes + ANOMALY_HISTORY_PACKED_SIZE) == QRES_OK;
+}
