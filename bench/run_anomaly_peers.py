@@ -210,7 +210,7 @@ def main() -> None:
         parser.add_argument(name, type=Path, required=True)
     parser.add_argument("--skab", type=Path)
     parser.add_argument("--tuning", action="store_true", help="use the tuning sensors")
-    parser.add_argument("--trials", type=int, default=90, help="per network")
+    parser.add_argument("--trials", type=int, default=60, help="per network")
     parser.add_argument("--modes", nargs="+", choices=MODES, default=MODES)
     args = parser.parse_args()
     for name, network in load_networks(args):
