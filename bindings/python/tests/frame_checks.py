@@ -77,7 +77,7 @@ def has_mode(path, mode):
 def run(cases):
     """Calls each function in a new directory. An unexpected Notice is a failure."""
     warnings.simplefilter("error", qres.Notice)
-    failed = 0
+    failed, start = 0, Path.cwd()
     for number, (name, case) in enumerate(cases, 1):
         if isinstance(case, str):
             print(f"ok {number} - {name} # SKIP not applicable: requires {case}")
@@ -90,6 +90,7 @@ def run(cases):
                 failed += 1
                 print("# " + traceback.format_exc()[-3000:].replace("\n", "\n# "))
                 print(f"not ok {number} - {name}", flush=True)
+            os.chdir(start)  # Windows cannot delete the current directory
     return failed != 0
 
 
