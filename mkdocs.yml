@@ -93,6 +93,7 @@ nav:
       - reference/specifications.md
       - CHANGELOG.md
   - Contributing:
+      - CONTRIBUTING.md
       - contributing/build-and-test.md
       - contributing/source-layout.md
       - DESIGN.md

@@ -19,8 +19,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 import c_headers
 
 ROOT = Path(__file__).resolve().parent.parent.parent
-OUTSIDE = ("CHANGELOG.md", "SECURITY.md", "spec/*.md", "bench/results/*",
-           "samples/README.md", "web/README.md")
+OUTSIDE = ("CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "spec/*.md",
+           "bench/results/*", "samples/README.md", "web/README.md")
 C_INDEX = "reference/c-api.md"
 # Navigation entries that become sections: their title, and the added pages in them.
 SECTIONS = {C_INDEX: ("C API", "reference/c/"),
