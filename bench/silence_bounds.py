@@ -199,7 +199,7 @@ def mean_ratios(results: list[Result], sender: str) -> Values:
 
 def regressions(results: list[Result]) -> Iterator[str]:
     for sender, limits in RATIOS_MAX.items():
-        if (mean_ratios(results, sender).round(2) > limits).any():
+        if (mean_ratios(results, sender) > limits).any():
             yield f"{sender}: at most {limits} times the deadband's frames and bytes"
 
 

@@ -9,9 +9,21 @@
 #include <string.h>
 
 /* Rows of a window that a better model must save for an INSTALL to pay. */
-#define SAVING_MIN 8
+#define SAVING_MIN      8
+#define LONG_WINDOW     UINT8_MAX
+#define LONG_SAVING_MIN 6
 
 enum { MISSES_SHARED, MISSES_LOCAL, MISSES_STILL, MISSES_COUNT };
+
+/*
+ * Where many rows are suppressed, only a long window shows a saving. Elsewhere
+ * new weights save no frame, or last only until the next key frame.
+ */
+static int has_long_window(const struct qres_stream_sender *sender) {
+    return sender->silent > (sender->row - sender->config.row) / 4 &&
+           !sender->config.one_way &&
+           qres_stream_is_steady(sender->twin.stream);
+}
 
 /* What the shared model would expect with other weights. */
 static int64_t expect_with(const struct qres_stream_channel *channel,
@@ -30,7 +42,7 @@ static void count_misses(struct qres_stream_sender *sender, uint32_t index,
     struct qres_stream_shadow *local = &sender->shadows[index];
     int64_t expected[MISSES_COUNT];
 
-    QRES_ASSERT(sender->window <= QRES_STREAM_WINDOW);
+    QRES_ASSERT(sender->window <= LONG_WINDOW);
     expected[MISSES_SHARED] =
         qres_shared_forecast(&sender->twin, index).expected;
     expected[MISSES_LOCAL] = expect_with(channel, local->model.neuron.weights);
@@ -66,7 +78,9 @@ void qres_local_compare(struct qres_stream_sender *sender, uint32_t index,
     struct qres_stream_shadow *local = &sender->shadows[index];
     const struct qres_start *start = &sender->twin.stream->link->starts[index];
 
-    if (index == 0 && ++sender->window > QRES_STREAM_WINDOW) {
+    if (index == 0 &&
+        ++sender->window >
+            (has_long_window(sender) ? LONG_WINDOW : QRES_STREAM_WINDOW)) {
         sender->window = 1;
         for (uint32_t i = 0; i < qres_shared_count(&sender->twin); i++) {
             memset(sender->shadows[i].misses, 0,
@@ -110,12 +124,13 @@ void qres_local_regime(struct qres_stream_sender *sender) {
 }
 
 /* The weights that are to be installed; 0 if the shared model's do. */
-static int choose(const struct qres_stream_shadow *local, int32_t *weights) {
+static int choose(const struct qres_stream_shadow *local, unsigned saving,
+                  int32_t *weights) {
     unsigned best = local->misses[MISSES_LOCAL] < local->misses[MISSES_STILL]
                         ? MISSES_LOCAL
                         : MISSES_STILL;
 
-    if (local->misses[best] + SAVING_MIN > local->misses[MISSES_SHARED]) {
+    if (local->misses[best] + saving > local->misses[MISSES_SHARED]) {
         return 0;
     }
     memset(weights, 0, QRES_LAG_COUNT * sizeof *weights);
@@ -146,6 +161,7 @@ void qres_local_install(struct qres_stream_sender *sender) {
     struct qres_install entry = {.content = content, .size = sizeof content};
     int32_t weights[QRES_LAG_COUNT];
     struct qres_writer out;
+    unsigned saving = has_long_window(sender) ? LONG_SAVING_MIN : SAVING_MIN;
     size_t empty;
 
     QRES_ASSERT(sender->run == 0 && sender->payload == 0);
@@ -154,7 +170,7 @@ void qres_local_install(struct qres_stream_sender *sender) {
     for (uint32_t i = 0; i < qres_shared_count(&sender->twin); i++) {
         if (out.size - out.position < QRES_INSTALL_SIZE(sizeof content) + 2 ||
             !sender->twin.channels[i].begun ||
-            !choose(&sender->shadows[i], weights)) {
+            !choose(&sender->shadows[i], saving, weights)) {
             continue;
         }
         entry.column = i;
