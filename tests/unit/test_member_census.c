@@ -353,6 +353,19 @@ static void watching_finds_details_and_a_dead_node(void **state) {
     end(world);
 }
 
+static void long_rounds_do_not_hide_a_dead_node(void **state) {
+    struct world *world = make(8, 2, 19);
+
+    (void)state;
+    world->policy.period_us = 300 * SECOND;
+    world->loss = 15; /* the most that gets no copies */
+    assert_int_equal(watch(world, 600), 0);
+    world->people[4].kind = RELEASED;
+    assert_int_equal(watch(world, 60), 1);
+    assert_true(fleet_view_find(&world->people[ASKER].view, 5)->is_overdue);
+    end(world);
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -365,6 +378,7 @@ int main(void) {
     ROWS_TEST(&rows, questions_have_a_budget);
     ROWS_TEST(&rows, ways_last_two_minutes);
     ROWS_TEST(&rows, watching_finds_details_and_a_dead_node);
+    ROWS_TEST(&rows, long_rounds_do_not_hide_a_dead_node);
     ROWS_TEST(&rows, garbage_is_dropped);
     return rows_run("census", &rows);
 }

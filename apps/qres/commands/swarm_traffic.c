@@ -253,8 +253,7 @@ void advise_longer_rounds(const struct swarm_founding *founding,
         return;
     }
     printf("for lasting use, create the swarm with --round %d: about %s per "
-           "node and day, but models take %u times as long, and an offline "
-           "node is reported after 5 min\n",
+           "node and day, but models take %u times as long\n",
            ADVISED_ROUND_S,
            format_traffic(traffic_per_day(&policy, advised.nodes).mean, mean),
            ADVISED_ROUND_S / (unsigned)founding->period_s);

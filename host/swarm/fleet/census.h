@@ -28,7 +28,7 @@ enum { CENSUS_WAYS = 32, CENSUS_NAMES = 256, CENSUS_COPIES = 16 };
 enum {
     CENSUS_BUDGET = 32768, /* bytes per minute: spec 4 */
     CENSUS_BUDGET_EACH = 512,
-    CENSUS_MISSES_MAX = 5
+    CENSUS_MISSES_MAX = 8
 };
 
 /* What a host does for its census. */

@@ -21,6 +21,7 @@ enum {
     SMALL_SWARM = 32,
     LATE_ROUNDS = 2,
     OVERDUE_ROUNDS = 3,
+    LOSSY_MISSES = 5,
     PAUSE_FACTOR = 4
 };
 
@@ -47,6 +48,14 @@ static int is_quiet(const struct census *census,
                      now_us > due_us + PAUSE_FACTOR * member->pause_us;
 }
 
+/* Unlike is_quiet(), this does not wait for rounds, which may be long. */
+static int has_stopped_responding(const struct census *census,
+                                  const struct fleet_member *member,
+                                  unsigned queries) {
+    return member->has_answered &&
+           member->heard_us < census->watch.tried_us[queries - 1];
+}
+
 int census_watch_needs_details(const struct census *census, uint64_t now_us) {
     return now_us - census->watch.detailed_us >=
                DETAIL_SPACINGS * spacing_us(census) ||
@@ -65,7 +74,8 @@ int census_watch_is_due(const struct census *census, uint64_t now_us) {
         const struct fleet_member *member = &view->members.items[i];
 
         if (member->serial != own && !member->is_overdue &&
-            is_quiet(census, member, now_us, LATE_ROUNDS)) {
+            (is_quiet(census, member, now_us, LATE_ROUNDS) ||
+             has_stopped_responding(census, member, 1))) {
             return 1;
         }
     }
@@ -96,12 +106,14 @@ int census_is_missed(const struct census *census,
     /* Responses get lost more often on long or lossy paths. */
     unsigned misses =
         watch->copies > 1 || census->config->view->members.count > SMALL_SWARM
-            ? CENSUS_MISSES_MAX
+            ? LOSSY_MISSES
             : 2;
     unsigned pending =
         now_us - watch->tried_us[0] < census_span(census, RESPONSE_US);
 
     return now_us >= watch->tried_us[0] &&
            member->heard_us < watch->tried_us[misses - 1 + pending] &&
-           is_quiet(census, member, now_us, OVERDUE_ROUNDS);
+           (is_quiet(census, member, now_us, OVERDUE_ROUNDS) ||
+            has_stopped_responding(census, member,
+                                   CENSUS_MISSES_MAX + pending));
 }
