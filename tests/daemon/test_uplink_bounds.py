@@ -4,6 +4,8 @@
 Usage: test_uplink_bounds.py BUILD [CASE...]. Prints TAP.
 """
 
+import random
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -36,17 +38,18 @@ class Field(Site):
         self.start(*HOOK, "--post", "x", "--uplinks", "x",
                    "--schema", f"{self.period}m temp/10", *options)
 
-    def table(self, values):
+    def table(self, values, first=0):
         times = (datetime.fromtimestamp(NOON + 60 * self.period * (i + 1), UTC)
-                 for i in range(len(values)))
+                 for i in range(first, first + len(values)))
         return [f"{time:%FT%TZ},{value:g}"
                 for time, value in zip(times, values, strict=True)]
 
-    def add(self, device, values, *options):
+    def add(self, device, values, *options, first=0):
         lines = subprocess.check_output(
             [BUILD / "qres", "uplink", "send", "-", "-q", "--payload", "222",
              "--schema", f"{self.period}m temp/10", "--device", device, *options],
-            input="\n".join(["time,temp", *self.table(values), ""]), text=True)
+            input="\n".join(["time,temp", *self.table(values, first), ""]),
+            text=True)
         self.frames = sorted([*self.frames, *lines.splitlines()])
 
     def until(self, minute):
@@ -94,11 +97,40 @@ def a_neighbour_without_bounds_is_reported_as_soon_as_ever(field):
     field.expect(400)
 
 
-def a_set_hold_shortens_the_wait(field):
+def the_planned_hold_shortens_the_wait(field):
     field.add("a", calm(100), *BOUND, "--wait", "9")
-    field.listen("--series", "x:* hold=35m")
-    field.expect(134)
-    field.expect(150, "device=a")
+    plan = subprocess.check_output(
+        [BUILD / "qres", "uplink", "plan", "-", *BOUND, "--wait=9", "--trials=1"],
+        input="\n".join(["time,temp", *field.table(calm(100)), ""]), text=True)
+    option = next(line for line in plan.splitlines() if "hold=" in line)
+    field.listen(*shlex.split(option.replace("sensors", "x")))
+    field.expect(144)
+    field.expect(160, "device=a")
+
+
+def a_reboot_in_a_silence_raises_no_alert(field):
+    field.period, field.dilation = 10, 6
+    field.add("a", calm(30) + calm(20, 6), *BOUND)
+    field.frames.pop()  # the rows that were buffered
+    field.add("a", calm(20, 6), *BOUND, first=50)
+    field.listen("--notify", "rules", "--rule", "warm: x:temp > 8")
+    field.expect(600)
+
+
+def a_calm_sensor_whose_boot_was_missed_raises_no_alert(field):
+    field.period, field.dilation = 10, 6
+    values = random.Random(1).choices(calm(5), k=250)
+    field.add("a", values, *BOUND, "--payload", "24")
+    del field.frames[:4]
+    field.listen("--notify", "incidents", "--rule", "warm: x:temp > 8")
+    field.expect(2400)
+
+
+def a_sensor_that_sends_every_row_is_missed_soon(field):
+    field.add("a", calm(33), "--wait", "0")
+    field.listen()
+    field.expect(40)
+    field.expect(50, "no data")
 
 
 def a_duration_counts_during_the_silence(field):
@@ -121,7 +153,10 @@ def the_hourly_check_waits_for_withheld_rows(field):
 CASES = (
     silence_after_a_busy_time_is_no_outage_but_death_is,
     a_neighbour_without_bounds_is_reported_as_soon_as_ever,
-    a_set_hold_shortens_the_wait,
+    the_planned_hold_shortens_the_wait,
+    a_reboot_in_a_silence_raises_no_alert,
+    a_calm_sensor_whose_boot_was_missed_raises_no_alert,
+    a_sensor_that_sends_every_row_is_missed_soon,
     a_duration_counts_during_the_silence,
     the_hourly_check_waits_for_withheld_rows,
 )

@@ -19,6 +19,10 @@
 #define RING_UNIT     64 /* bytes, to which a proposed ring is rounded up */
 #define ROOM_MIN      8  /* of QRES_UPLINK_ROOM */
 
+#define BUSY_FRAMES     0.9 /* per row */
+#define HOLD_HEARTBEATS 4.5 /* three may be lost, and the clock slow */
+#define SHORT_WAIT      64  /* from here on, a hold gains little */
+
 static const struct {
     const char *key;
     const char *title;
@@ -63,6 +67,20 @@ static struct sender_limits find_limits(const struct plan_report *report) {
 
 static double period_s(const struct plan_report *report) {
     return (double)report->plan->schema.period_ns / 1e9;
+}
+
+static double heartbeat_s(const struct plan_report *report) {
+    return (report->request->firmware.wait + 1) * period_s(report);
+}
+
+static double hold_minutes(const struct plan_report *report) {
+    return ceil(HOLD_HEARTBEATS * heartbeat_s(report) / 60);
+}
+
+/* Frames do not reveal the wait, so qresd needs a setting to benefit. */
+static bool has_short_heartbeat(const struct plan_report *report) {
+    return report->plan->firmware.has_bounds &&
+           report->request->firmware.wait < SHORT_WAIT;
 }
 
 static double daily_airtime_s(const struct plan_report *report,
@@ -161,8 +179,13 @@ static void print_usage(const struct plan_report *report) {
     }
     (void)printf(
         "\nOptions of qresd, after a source such as --udp sensors=5150:\n"
-        "  --uplinks sensors --schema '%s'\n\n",
+        "  --uplinks sensors --schema '%s'",
         text);
+    if (has_short_heartbeat(report)) {
+        (void)printf(" \\\n  --series 'sensors:* hold=%.0fm'",
+                     hold_minutes(report));
+    }
+    (void)printf("\n\n");
 }
 
 static void print_column(const struct uplink_column *column,
@@ -265,11 +288,28 @@ static void print_silence(const struct plan_report *report) {
                         ? " A limit of 1 %, as in EU868, would delay frames; "
                           "use a larger --bound or a lower --sf."
                         : "");
-    print_paragraph(
-        "qresd reports such a sensor as offline after more than %s. For an "
-        "earlier alert, lower --wait and give qresd --series 'sensors:* "
-        "hold=DURATION' with a few waits.",
-        format_duration(UPLINK_ROW_COUNT_MAX * period_s(report), duration));
+    if (report->plan->outcomes[PLANNER_UPLINK].cost.frames > BUSY_FRAMES) {
+        print_paragraph("Nearly every row is sent at once; use a larger "
+                        "--bound, or inf for a counter.");
+    }
+    print_paragraph("If the frame with a change is lost, the next one can take "
+                    "%s. For an alarm, also call qres_uplink_hurry() while the "
+                    "value is beyond its limit.",
+                    format_duration(heartbeat_s(report), duration));
+    if (has_short_heartbeat(report)) {
+        print_paragraph("With the --series option above, qresd reports a dead "
+                        "sensor after %s.",
+                        format_duration(60 * hold_minutes(report), duration));
+    } else {
+        /* The quiet time of spec/uplink.md 7.8. */
+        print_paragraph(
+            "Warning: qresd reports a dead sensor only after about %s. For an "
+            "earlier alert, plan with a --wait below %d.",
+            format_duration((287 + 3 * (double)outcome->longest_silence) *
+                                period_s(report),
+                            duration),
+            SHORT_WAIT);
+    }
 }
 
 static void print_advice(const struct plan_report *report) {

@@ -162,9 +162,9 @@ bool uplink_receiver_is_overdue(struct uplink_receiver *receiver, size_t index,
 size_t uplink_receiver_device_count(const struct uplink_receiver *receiver);
 struct uplink_device_stats
 uplink_receiver_stats(const struct uplink_receiver *receiver, size_t index);
-/* How long a working device with bounds may be silent; 0 for other devices. */
+/* How long a working device may be silent; 0 if only its cadence tells. */
 uint32_t uplink_receiver_quiet_s(const struct uplink_receiver *receiver,
-                                 size_t index);
+                                 size_t index, bool *has_bounds);
 
 /*
  * Appends the whole state, with the configuration. Call it after a flush.

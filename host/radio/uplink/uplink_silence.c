@@ -9,7 +9,9 @@
 #include <math.h>
 
 #define SILENT_ROWS_MAX (UPLINK_ROW_COUNT_MAX + 1) /* overfill any frame */
-#define LOST_FRAMES_MAX 3 /* in succession, that are not an outage */
+#define LOST_FRAMES_MAX 3   /* in succession, that are not an outage */
+#define FULL_FRAMES_MAX 2.5 /* they vary in length, and one may be lost */
+#define SETTLING_ROWS   32  /* more single rows suggest a wait of 0 */
 
 /* With bounds, a boot begins with single rows, until its values are calm. */
 static bool is_starting(const struct uplink_entry *entry) {
@@ -53,21 +55,42 @@ bool uplink_shows_bounds(const struct uplink_boot *boot,
     return batches >= 2 && hurried >= 3 && 3 * hurried > boot->count;
 }
 
+/* While its values are calm, a sender with bounds shows nothing else. */
+static bool has_full_frame(const struct uplink_boot *boot) {
+    for (size_t i = 0; i < boot->count; i++) {
+        if (boot->entries[i]->age != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool may_fall_silent(const struct uplink_entry *entry) {
+    return uplink_has(entry, UPLINK_BOUNDED) ||
+           (is_starting(entry) && entry->number < SETTLING_ROWS);
+}
+
 uint32_t uplink_receiver_quiet_s(const struct uplink_receiver *receiver,
-                                 size_t index) {
+                                 size_t index, bool *has_bounds) {
     const struct uplink_list *placed =
         &receiver->devices.items[index]->lists[UPLINK_PLACED];
-    const struct uplink_entry *tail =
-        placed->count != 0 ? placed->items[placed->count - 1] : NULL;
     struct uplink_boot boot;
-    double rows;
+    double rows = 0;
 
-    if (tail == NULL ||
-        !(uplink_has(tail, UPLINK_BOUNDED) || is_starting(tail))) {
+    *has_bounds = false;
+    if (placed->count == 0) {
         return 0;
     }
     boot = uplink_boot_at(receiver, placed, placed->count - 1);
-    rows = SILENT_ROWS_MAX * (1 + UPLINK_CLOCK_ERROR) +
-           LOST_FRAMES_MAX * find_longest_frame(&boot);
+    /* The first frame of a boot is no evidence, so the last boot counts. */
+    *has_bounds = may_fall_silent(uplink_boot_tail(&boot)) ||
+                  (boot.count == 1 && placed->count > 1 &&
+                   may_fall_silent(placed->items[placed->count - 2]));
+    if (*has_bounds) {
+        rows = SILENT_ROWS_MAX * (1 + UPLINK_CLOCK_ERROR) +
+               LOST_FRAMES_MAX * find_longest_frame(&boot);
+    } else if (has_full_frame(&boot)) {
+        rows = FULL_FRAMES_MAX * find_longest_frame(&boot);
+    }
     return (uint32_t)fmin(ceil(rows * boot.period_ns / 1e9), INT32_MAX);
 }

@@ -31,10 +31,11 @@ struct behaviour {
     bool has_set_hold;  /* `hold_s` comes from a setting */
     bool is_exempt;     /* alerts=off */
     bool is_unfiltered; /* alerts=all */
+    bool has_bounds;    /* its device sends changes at once */
     int64_t interval_s; /* the usual step between readings; 0: unknown */
     int64_t gap_s;      /* the longest recurring step */
     int64_t hold_s;     /* a longer step is an outage; 0: none is */
-    int64_t quiet_s;    /* its device may withhold calm rows so long; or 0 */
+    int64_t quiet_s;    /* its device may withhold rows so long; or 0 */
     int64_t rest_s;     /* the longest recurring time without a change */
     int64_t seen_s;     /* timestamp of the newest known value */
 };

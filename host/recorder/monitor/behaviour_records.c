@@ -108,8 +108,9 @@ int behaviour_table_format(const struct behaviour_table *table,
             RETURN_IF_ERROR(
                 put_escaped(text, name_table_at(&table->keys, device)));
             if (entry->quiet_s != 0) {
-                RETURN_IF_ERROR(state_file_print(text, QUIET_PREFIX "%u\n",
-                                                 (unsigned)entry->quiet_s));
+                RETURN_IF_ERROR(state_file_print(text, QUIET_PREFIX "%u\t%d\n",
+                                                 (unsigned)entry->quiet_s,
+                                                 entry->has_bounds));
             }
         }
         RETURN_IF_ERROR(put_habits(text, &entry->habits));
@@ -159,14 +160,18 @@ static const char *parse_habits(const char *line,
 
 static void merge_habits(struct behaviour_table *table, struct qres_cell field,
                          struct qres_cell key,
-                         const struct series_habits *habits, uint32_t quiet_s) {
+                         const struct series_habits *habits,
+                         const struct behaviour_reader *reader) {
     uint32_t number = behaviour_table_add(table, field, key);
 
     if (number != NAME_NONE) {
         struct behaviour_entry *entry = &table->entries.items[number];
 
         habits_merge(&entry->habits, habits);
-        entry->quiet_s = quiet_s != 0 ? quiet_s : entry->quiet_s;
+        if (reader != NULL && reader->quiet_s != 0) {
+            entry->quiet_s = reader->quiet_s & INT32_MAX;
+            entry->has_bounds = reader->has_bounds;
+        }
         table->has_merged = true;
     }
 }
@@ -184,8 +189,11 @@ bool behaviour_reader_put(struct behaviour_reader *reader, const char *line) {
         return true;
     }
     if (strncmp(line, QUIET_PREFIX, strlen(QUIET_PREFIX)) == 0) {
+        char *end;
+
         reader->quiet_s =
-            (uint32_t)strtoul(line + strlen(QUIET_PREFIX), NULL, 10);
+            (uint32_t)strtoul(line + strlen(QUIET_PREFIX), &end, 10);
+        reader->has_bounds = strtoul(end, NULL, 10) != 0;
         return true;
     }
     if (strncmp(line, SERIES_PREFIX, strlen(SERIES_PREFIX)) != 0) {
@@ -196,7 +204,7 @@ bool behaviour_reader_put(struct behaviour_reader *reader, const char *line) {
         parse_escaped(line, field, sizeof field, &size)) {
         merge_habits(reader->table, (struct qres_cell){field, size},
                      (struct qres_cell){reader->key, reader->key_size}, &habits,
-                     reader->quiet_s);
+                     reader);
     }
     return true;
 }
@@ -257,7 +265,7 @@ void behaviour_table_learn(struct behaviour_table *table, int64_t end_s,
 
         merge_habits(table, name_table_at(&fresh.fields, entry->field),
                      name_table_at(&fresh.keys, entry->device), &entry->habits,
-                     0);
+                     NULL);
     }
     behaviour_table_free(&fresh);
 }

@@ -153,6 +153,7 @@ struct behaviour behaviour_table_at(const struct behaviour_table *table,
                 ? habits_judge(&entry->habits, entry->overrides)
                 : (struct behaviour){.is_exempt = entry->overrides.is_exempt};
     found.quiet_s = entry->quiet_s;
+    found.has_bounds = entry->has_bounds;
     return found;
 }
 
@@ -193,11 +194,12 @@ void behaviour_table_interrupt(struct behaviour_table *table,
 }
 
 void behaviour_table_set_quiet(struct behaviour_table *table, const char *label,
-                               uint32_t quiet_s) {
+                               uint32_t quiet_s, bool has_bounds) {
     for (uint32_t i = behaviour_table_first(table, label); i != NAME_NONE;
          i = table->entries.items[i].next) {
         table->has_merged |= table->entries.items[i].quiet_s != quiet_s;
-        table->entries.items[i].quiet_s = quiet_s;
+        table->entries.items[i].quiet_s = quiet_s & INT32_MAX;
+        table->entries.items[i].has_bounds = has_bounds;
     }
 }
 
@@ -258,6 +260,7 @@ void behaviour_table_sweep(struct behaviour_table *table) {
         if (number < table->entries.count) {
             table->entries.items[number].habits = entry->habits;
             table->entries.items[number].quiet_s = entry->quiet_s;
+            table->entries.items[number].has_bounds = entry->has_bounds;
         }
     }
     behaviour_table_free(&old);

@@ -21,7 +21,8 @@ struct behaviour_entry {
     uint32_t field;
     uint32_t device;
     uint32_t next; /* entry of the same device, or NAME_NONE */
-    uint32_t quiet_s;
+    unsigned quiet_s : 31;
+    bool has_bounds : 1;
 };
 
 /* Zeroed, with the first four filled in, is a start. Columns have no key. */
@@ -65,9 +66,9 @@ struct qres_cell behaviour_table_key(const struct behaviour_table *table,
 /* The current silence of a device, or of all for "", is not to be learned. */
 void behaviour_table_interrupt(struct behaviour_table *table,
                                const char *label);
-/* Sets `quiet_s` for the series that a device has. */
+/* Sets `quiet_s` and `has_bounds` for the series that a device has. */
 void behaviour_table_set_quiet(struct behaviour_table *table, const char *label,
-                               uint32_t quiet_s);
+                               uint32_t quiet_s, bool has_bounds);
 /* Resets the series of a device, so that the next sweep removes them. */
 void behaviour_table_forget(struct behaviour_table *table, const char *label);
 /* Removes series that have long been gone, and renumbers the others. */
@@ -100,6 +101,7 @@ void behaviour_set_free(struct behaviour_set *set);
 struct device_outlook {
     uint32_t hold_s;   /* it is due after this time; 0: no such limit */
     uint32_t gap_s;    /* the longest recurring one */
+    uint32_t quiet_s;  /* its cadence does not make it due sooner */
     bool is_irregular; /* its cadence does not apply */
     bool is_certain;   /* the hold comes from a heartbeat or a setting */
     bool is_counter;
@@ -137,6 +139,7 @@ struct qres_cell name_find_word(struct qres_cell name, const char *list);
 struct behaviour_reader {
     struct behaviour_table *table; /* NULL: records are skipped */
     bool has_key;
+    bool has_bounds;
     uint32_t quiet_s;
     size_t key_size;
     uint8_t key[SERIES_KEY_MAX];

@@ -107,9 +107,10 @@ static void consider_field(struct device_outlook *outlook,
     bool is_companion = field.seen_s == survey->trigger.seen_s &&
                         field.interval_s == survey->trigger.interval_s;
 
+    outlook->quiet_s = (uint32_t)field.quiet_s;
     if (field.has_set_hold) {
         consider_hold(outlook, &field);
-    } else if (field.quiet_s != 0) {
+    } else if (field.has_bounds) {
         /* Its rows are sampled, but arrive on change or with a heartbeat. */
         consider_hold(outlook,
                       &(struct behaviour){.has_heartbeat = true,

@@ -152,6 +152,11 @@ static bool has_exceeded_hold(const struct device_outlook *outlook,
            now_s > cadence_seen_s(cadence) + outlook->hold_s + batch_s;
 }
 
+static bool is_cadence_binding(const struct device_outlook *outlook,
+                               const struct cadence *cadence, int64_t now_s) {
+    return !outlook->is_irregular && now_s - cadence->last_s > outlook->quiet_s;
+}
+
 /* Nothing is due before this, so fast senders are never judged. */
 static bool is_pausing(const struct device_silence *silence,
                        const struct cadence *cadence, int64_t now_s) {
@@ -211,15 +216,27 @@ void device_silence_check(struct device_silence *silence, int64_t now_s) {
         set_due(silence, watch,
                 is_pausing(silence, cadence, now_s) &&
                     (has_exceeded_hold(&watch->outlook, cadence, now_s) ||
-                     (!watch->outlook.is_irregular &&
+                     (is_cadence_binding(&watch->outlook, cadence, now_s) &&
                       has_missed_samples(silence, cadence, now_s))));
     }
+}
+
+static uint32_t find_shortest_quiet_s(const struct device_silence *silence) {
+    uint32_t least_s = UINT32_MAX;
+
+    for (size_t i = 0; least_s != 0 && i < silence->entries.count; i++) {
+        uint32_t quiet_s = silence->entries.items[i].watch.outlook.quiet_s;
+
+        least_s = quiet_s < least_s ? quiet_s : least_s;
+    }
+    return least_s;
 }
 
 /* No single door is ever due, so only their stream can reveal a dead hub. */
 static struct device_outlook
 combine_outlooks(const struct device_silence *silence) {
-    struct device_outlook all = {.is_irregular = silence->is_mixed};
+    struct device_outlook all = {.quiet_s = find_shortest_quiet_s(silence),
+                                 .is_irregular = silence->is_mixed};
     uint32_t gap_s = DAILY_GAP_S;
     size_t daily_count = 0;
 
@@ -273,7 +290,7 @@ void device_silence_check_stream(struct device_silence *silence,
     }
     set_due(silence, whole,
             has_exceeded_hold(&whole->outlook, cadence, now_s) ||
-                (!whole->outlook.is_irregular &&
+                (is_cadence_binding(&whole->outlook, cadence, now_s) &&
                  cadence_is_overdue(cadence, now_s) &&
                  !device_silence_is_total(silence) &&
                  !awaits_round(silence, now_s)));

@@ -159,12 +159,13 @@ static int64_t shorten_hold_s(struct behaviour known,
     if (known.has_set_hold) {
         return known.hold_s;
     }
-    if (known.quiet_s != 0) {
+    if (known.has_bounds) {
         return known.quiet_s * 15 / 16;
     }
     if (known.is_paced) {
-        return rule_min(known.hold_s,
-                        MISSED_MAX * choose_step_s(known, series));
+        return rule_max(
+            known.quiet_s,
+            rule_min(known.hold_s, MISSED_MAX * choose_step_s(known, series)));
     }
     if (is_omitted(series)) {
         return UNKNOWN_MAX_S;

@@ -48,7 +48,7 @@ static bool note_burst(const struct rule_set *set, struct rule_series *series,
     }
     /* A sender with bounds delays only the rows that change little. */
     if (delay_s >= BURST_PAUSE_S &&
-        rule_readings_behaviour(set, series).quiet_s != 0) {
+        rule_readings_behaviour(set, series).has_bounds) {
         delay_s = 0;
     }
     series->pause_s = to_duration(row->now_s - series->seen_s);
