@@ -11,16 +11,14 @@ find_program(WASM_LLVM_LINK llvm-link-14)
 find_program(WASM_LLVM_OPT opt-14)
 find_program(WASM_LLC llc-14)
 find_program(WASM_OPT wasm-opt)
-find_program(WASM_NODE node)
 find_path(WASM_LIBC_HEADERS wasm32-wasi/stdio.h PATHS /usr/include)
 find_file(WASM_LIBC libc.a PATHS /usr/lib/wasm32-wasi NO_DEFAULT_PATH)
 find_file(WASM_BUILTINS libclang_rt.builtins-wasm32.a NO_DEFAULT_PATH
           PATHS /usr/lib/llvm-14/lib/clang/14.0.6/lib/wasi)
-foreach(tool CLANG LINKER LLVM_LINK LLVM_OPT LLC OPT NODE LIBC_HEADERS LIBC
-        BUILTINS)
+foreach(tool CLANG LINKER LLVM_LINK LLVM_OPT LLC OPT LIBC_HEADERS LIBC BUILTINS)
   mark_as_advanced(WASM_${tool})
   if(NOT WASM_${tool})
-    message(STATUS "clang-14, lld-14, llvm-14, binaryen, nodejs, wasi-libc or "
+    message(STATUS "clang-14, lld-14, llvm-14, binaryen, wasi-libc or "
                    "libclang-rt-14-dev-wasm32 not found: no wasm module")
     return()
   endif()
@@ -63,8 +61,6 @@ function(add_wasm_objects out folder)
   set(${out} ${objects} PARENT_SCOPE)
 endfunction()
 
-file(GLOB arrange_scripts CONFIGURE_DEPENDS arrange/*.mjs)
-
 # What no function calls is left out, so all of core may be given. Loop strength
 # reduction and inlining functions with one caller add 2 % each to the gzipped
 # size and gain no speed. The linker leaves the first 1,024 bytes unused.
@@ -77,10 +73,8 @@ function(add_wasm_module name)
             -o ${module}.linked ${ARGN} ${WASM_LIBC} ${WASM_BUILTINS}
     COMMAND ${WASM_OPT} --enable-bulk-memory --enable-sign-ext --enable-simd
             --enable-nontrapping-float-to-int -Oz ${smaller}
-            -o ${module}.optimised ${module}.linked
-    COMMAND ${WASM_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/arrange/arrange.mjs
-            ${module}.optimised ${module}
-    DEPENDS ${ARGN} ${arrange_scripts} VERBATIM COMMENT "Linking ${name}.wasm")
+            -o ${module} ${module}.linked
+    DEPENDS ${ARGN} VERBATIM COMMENT "Linking ${name}.wasm")
   set_property(GLOBAL APPEND PROPERTY wasm_modules ${module})
 endfunction()
 

@@ -3,8 +3,6 @@ find_program(NODE node)
 if(TARGET wasm AND NODE)
   qres_test(wasm.module GROUP web NEEDS wasm wasm_digest
     COMMAND ${NODE} tests/wasm/test_module.mjs ${PROJECT_BINARY_DIR}/bindings/wasm)
-  qres_test(wasm.arrange GROUP web NEEDS wasm
-    COMMAND ${NODE} tests/wasm/test_arrange.mjs ${PROJECT_BINARY_DIR}/bindings/wasm)
   add_executable(write_typed_tables write_typed_tables.c)
   target_link_libraries(write_typed_tables PRIVATE ${host_libraries} libqres)
   qres_test(wasm.typed GROUP web NEEDS wasm write_typed_tables
