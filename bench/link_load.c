@@ -74,8 +74,9 @@ static void report(const char *what, unsigned count, clock_t since) {
 /* ---- slots -------------------------------------------------------------- */
 
 /* What members say in turn, round by round. */
-static int check_slots(const char *what, const struct qres_signer *verifier) {
+static int check_slots(void) {
     static uint8_t bytes[MEMBERS * ROUNDS][QRES_SLOT_SIZE_MAX(QRES_LAG_COUNT)];
+    const struct qres_signer verifier = node_keys_signer(NULL);
     size_t size = 0;
     int faults = 0;
     clock_t since;
@@ -97,9 +98,9 @@ static int check_slots(const char *what, const struct qres_signer *verifier) {
             qres_slot_read(&slot, &policy, i / MEMBERS, bytes[i], size) !=
                 QRES_OK ||
             qres_slot_check(&slot, &policy, &members[i % MEMBERS].certificate,
-                            verifier) != QRES_OK;
+                            &verifier) != QRES_OK;
     }
-    report(what, MEMBERS * ROUNDS, since);
+    report("updates verified", MEMBERS * ROUNDS, since);
     return faults;
 }
 
@@ -147,16 +148,11 @@ static int drop_garbage(void) {
 }
 
 int main(void) {
-    struct known_keys *known = known_keys_open(&members[0].keys);
-    struct qres_signer verifiers[] = {node_keys_signer(&members[0].keys),
-                                      known_keys_signer(known)};
     int faults;
 
     found();
-    faults = check_slots("updates verified with cached keys", &verifiers[1]);
-    faults += check_slots("updates verified by libsodium alone", &verifiers[0]);
+    faults = check_slots();
     faults += drop_garbage();
-    known_keys_close(known);
     (void)printf("%d failures\n", faults);
     return faults != 0;
 }

@@ -102,7 +102,7 @@ set(recorder_libraries)
 set(omitted "^$")
 if(NOT sodium)
   string(APPEND omitted "|^(node_keys|ristretto|public_sum|blurring|fleet_host"
-                        "|known_keys|sodium_crypto|masked_[a-z]+|link_config)$")
+                        "|sodium_crypto|masked_[a-z]+|link_config)$")
 endif()
 if(NOT mosquitto)
   string(APPEND omitted "|^mqtt_(library|dial|outbox|packets)$"

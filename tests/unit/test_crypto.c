@@ -39,22 +39,13 @@ static size_t read_hex(const char *text, uint8_t *out) {
     return size;
 }
 
-/* Also where the key has signed before. */
 static void vector_gets_its_verdict(void **state) {
     const struct vector *own = *state;
-    struct node_keys keys;
-    struct known_keys *known = known_keys_open(&keys);
-    struct qres_signer ports[] = {node_keys_signer(&keys),
-                                  known_keys_signer(known)};
+    const struct qres_signer port = node_keys_signer(NULL);
 
-    for (unsigned i = 0; i < 4; i++) {
-        const struct qres_signer *port = &ports[i != 0];
-
-        assert_int_equal(port->verify(port->context, own->key, own->message,
-                                      own->size, own->signature),
-                         own->verdict == 'V');
-    }
-    known_keys_close(known);
+    assert_int_equal(port.verify(port.context, own->key, own->message,
+                                 own->size, own->signature),
+                     own->verdict == 'V');
 }
 
 static void add_vectors(struct rows *rows) {

@@ -654,14 +654,12 @@ static int make_room(struct member *member) {
 
     member->roster.entries = entries; /* to be given back */
     member->parts.window = calloc(1, qres_window_size(policy));
-    member->known = known_keys_open(&member->keys);
     if (qres_policy_room(policy) + QRES_PIECE_HEAD > policy->datagram) {
         member->parts.assemblies =
             calloc(PIECES, sizeof *member->parts.assemblies);
         member->parts.assembly_count = PIECES;
     }
     if (entries == NULL || member->parts.window == NULL ||
-        member->known == NULL ||
         (member->parts.assembly_count != 0 &&
          member->parts.assemblies == NULL)) {
         return 0;
@@ -700,7 +698,7 @@ struct member *member_open(const struct join_file *file,
     node_keys_random(&config.seed, sizeof config.seed);
     qres_mind_init(&member->mind, &config);
     member->parts.config = &member->config;
-    member->parts.signer = known_keys_signer(member->known);
+    member->parts.signer = node_keys_signer(&member->keys);
     member->parts.directory = qres_roster_directory(&member->roster);
     member->parts.mind = &member->mind;
     member->parts.desk = &member->desk;
@@ -775,7 +773,6 @@ void member_close(struct member *member) {
     if (member != NULL) {
         free(member->roster.entries);
         free(member->parts.window);
-        known_keys_close(member->known);
         free(member->parts.assemblies);
         free(member->committee);
         member_vector_close(&member->vector);

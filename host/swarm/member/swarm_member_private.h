@@ -309,7 +309,6 @@ enum {
 struct member {
     struct member_port port;
     struct node_keys keys;
-    struct known_keys *known;
     struct qres_node node;
     struct qres_node_config config;
     struct qres_node_parts parts;
