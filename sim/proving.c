@@ -212,7 +212,6 @@ static void count_verdicts(const struct proving *world) {
             result->lies[sent->lie]++;
             result->named[sent->lie] +=
                 sent->verdict == proving_lie_verdict(sent->lie);
-            result->believed += sent->verdict == TRANSITION_HOLDS;
         }
     }
 }

@@ -43,7 +43,6 @@ struct proving_result {
     uint32_t accepted;                 /* of those */
     uint32_t lies[PROVING_LIE_COUNT];  /* told */
     uint32_t named[PROVING_LIE_COUNT]; /* refused for the right reason */
-    uint32_t believed;                 /* lies that were accepted */
     uint32_t wrong_sums;               /* rounds; 0 */
     int32_t model[2];                  /* Q16.16, as all have it */
     int32_t gullible[2];               /* if every step were believed */

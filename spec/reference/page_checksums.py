@@ -42,11 +42,3 @@ def directory_chunk(content: bytes) -> bytes:
     payload = b"pages\n" + varint(count) + entries
     chunk = b"\x81" + varint(len(payload)) + payload
     return chunk + checksum(chunk)
-
-
-def with_directory(content: bytes) -> bytes:
-    """Inserts a directory after the last INDEX of a file that has none."""
-    data = Bytes(content)
-    data.take(int.from_bytes(content[-14:-6], "little"))
-    reference.read_chunk(data)
-    return content[:data.at] + directory_chunk(content) + content[data.at:]

@@ -146,7 +146,6 @@ class Proxy:
         self.server = socket.create_server(("127.0.0.1", 0))
         self.url = f"mqtt://127.0.0.1:{self.server.getsockname()[1]}"
         self.acknowledged = 0
-        self.connections = 0
         threading.Thread(target=self.accept, daemon=True).start()
 
     def accept(self) -> None:
@@ -157,7 +156,6 @@ class Proxy:
     def serve(self, client: socket.socket) -> None:
         with client, client.makefile("rb") as file, contextlib.suppress(OSError):
             first, body = read_packet(file)
-            self.connections += 1
             if self.old and body[6] == 5:
                 client.sendall(pack(32, b"\0\1") if self.old == "refuse" else b"")
                 return

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 #include "../conformance/member_net.h"
+#include "base_os.h"
 #include "link_udp.h"
 #include "swarm_crypto.h"
 #include "swarm_fleet_private.h"
@@ -102,8 +103,8 @@ int main(int argc, char **argv) {
                                         .journal = device_format(&flash[0]),
                                         .checkpoints =
                                             device_format(&flash[1])};
-    struct sockaddr_storage local;
-    struct qres_address address;
+    struct net_address address;
+    struct net_endpoint local;
     struct qres_member *member;
     size_t size = sizeof memory;
 
@@ -121,9 +122,9 @@ int main(int argc, char **argv) {
     }
     require(qres_member_renew(member, files[1],
                               read_file(argv[2], files[1], sizeof *files)));
-    require(link_address_read(&address, argv[3]));
-    require(link_address_give(&address, 1, &local));
-    if (bind(udp, (struct sockaddr *)&local, sizeof(struct sockaddr_in)) != 0) {
+    if (!net_address_parse(&address, argv[3], 0) ||
+        net_address_resolve_one(&address, &local) != NULL ||
+        bind(udp, &local.any, sizeof local.v4) != 0) {
         return 2;
     }
     for (;;) {

@@ -64,7 +64,7 @@ static size_t mask_complaint_write(uint8_t *out,
     memcpy(out + MASK_BODY, excerpt, size - MASK_BODY);
     memcpy(seal.bytes, excerpt + MASK_KEYS_SEAL, POINT_SIZE);
     (void)point_multiply(&common, accuser->sealing, &seal);
-    mask_hash(MASK_HASH_NONCE, parts, 2, wide, sizeof wide);
+    mask_hash("qres/1/masking/nonce", parts, 2, wide, sizeof wide);
     nonce = scalar_wide(wide);
     memcpy(out + size, common.bytes, POINT_SIZE);
     mask_equality_prove(out + size + POINT_SIZE, &deal, &seal, &common,

@@ -7,6 +7,8 @@
 
 #ifdef QRES_HAVE_UV
 
+#include "base_os.h"
+#include "contact_list.h"
 #include "link_udp.h"
 #include "made_links.h"
 #include "swarm_fleet_private.h"
@@ -50,19 +52,28 @@ static void open_late(uv_timer_t *timer) {
         0);
 }
 
+static struct qres_address parse_address(const char *text) {
+    struct net_address parsed;
+    struct net_endpoint endpoint;
+    struct qres_address address;
+
+    assert_true(net_address_parse(&parsed, text, 0));
+    assert_null(net_address_resolve_one(&parsed, &endpoint));
+    link_address_take(&address, &endpoint.any);
+    return address;
+}
+
 static struct qres_address address_of(struct link_udp *udp, const char *host) {
     struct sockaddr_storage name;
     int size = sizeof name;
     char text[LINK_ADDRESS_TEXT];
-    struct qres_address address;
 
     assert_int_equal(
         uv_udp_getsockname(&udp->socket, (struct sockaddr *)&name, &size), 0);
     (void)snprintf(
         text, sizeof text, "%s:%u", host,
         (unsigned)ntohs(((struct sockaddr_in *)(void *)&name)->sin_port));
-    assert_int_equal(link_address_read(&address, text), 0);
-    return address;
+    return parse_address(text);
 }
 
 struct place {
@@ -180,8 +191,6 @@ static const struct text texts[] = {
     {"[]:7300", NULL},
     {"[:7300", NULL},
     {"[fe80::1]:7300", NULL}, /* on which network? */
-    {"host.example:7300", NULL},
-    {"", NULL},
 };
 
 static void addresses_are_read(void **state) {
@@ -193,10 +202,12 @@ static void addresses_are_read(void **state) {
     char text[LINK_ADDRESS_TEXT];
 
     if (row->back == NULL) {
-        assert_int_equal(link_address_read(&address, row->name), QRES_E_DATA);
+        struct contact_list contacts;
+
+        assert_non_null(contact_list_parse(&contacts, row->name));
         return;
     }
-    assert_int_equal(link_address_read(&address, row->name), 0);
+    address = parse_address(row->name);
     link_address_write(&address, text);
     assert_string_equal(text, row->back);
     assert_int_equal(link_address_give(&address, 0, &system), 0);

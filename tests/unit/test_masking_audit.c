@@ -9,7 +9,7 @@
 #include "mask_audit.h"
 #include "swarm_masking_private.h"
 
-enum { BOUND = 1024 };
+enum { BOUND = 1024, A_FOURTH = 64 /* of 256 updates */ };
 
 static struct made_masks masks;
 
@@ -137,7 +137,7 @@ static void draw_depends_on_the_sum(void **state) {
     for (uint8_t i = 0; i < 250; i++) {
         result->bytes[MASK_RESULT_REASON + 1] = i;
         made_sign(&masks, result->bytes, result->size);
-        assert_int_equal(draw(&audit, MASK_AUDIT_USUAL), QRES_OK);
+        assert_int_equal(draw(&audit, A_FOURTH), QRES_OK);
         assert_int_equal(audit.listed, MADE_ALL);
         for (unsigned j = 0; j < MADE_COUNT; j++) {
             drawn += audit.drawn >> j & 1u;

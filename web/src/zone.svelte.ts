@@ -44,9 +44,6 @@ export const timestamp = (ms: number): string => timeLabel(Math.floor(ms / 1000)
 /** "12:00 UTC+01:00", for recent events. */
 export const wallClock = (ms: number): string => timeLabel(ms - (ms % 60000)).replace(/^\S+ /, "");
 
-/** Parses what the user typed. Times in URLs and responses are in UTC: use parseIn for them. */
-export const parseTime = (text: string): number => parseIn(text, zone.name);
-
 /** Rewrites the UTC times in a text of the recorder. */
 export function withZone(text: string): string {
   return text.replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::[\d.]+)?(?:Z| UTC)(?![-−+\w])/g, (time) => timeLabel(parseIn(time, "UTC")));

@@ -13,10 +13,9 @@
 #include "base_json.h"
 #include "bench.h"
 
-#define BOUND  0.005
-#define SCALE  100.0 /* 1 / (2 * BOUND) */
-#define PEERS  2
-#define COLUMN 64 /* bytes of a series' name */
+#define BOUND 0.005
+#define SCALE 100.0 /* 1 / (2 * BOUND) */
+#define PEERS 2
 
 static const char *const peer_names[PEERS] = {"zstd", "xz"};
 

@@ -10,12 +10,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base_os.h"
 #include "link_udp.h"
 
 static const uint8_t mapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
-int link_address_is_local(const struct qres_address *address) {
+/* 1 if it means something on one network link of this machine only. */
+static int link_address_is_local(const struct qres_address *address) {
     return address->bytes[0] == 0xfe && (address->bytes[1] & 0xc0) == 0x80;
 }
 
@@ -78,27 +78,6 @@ int link_address_give(const struct qres_address *address, int is_ipv4,
 }
 
 /* ---- text --------------------------------------------------------------- */
-
-/* A link-local address needs a zone, and no other address may have one. */
-int link_address_read(struct qres_address *address, const char *text) {
-    struct net_address parsed;
-    struct net_endpoint endpoint;
-    struct qres_address found;
-    uint32_t scope;
-
-    if (!net_address_parse(&parsed, text, 0) || parsed.port == 0 ||
-        (parsed.kind != NET_HOST_IPV4 && parsed.kind != NET_HOST_IPV6) ||
-        net_address_resolve_one(&parsed, &endpoint) != NULL) {
-        return QRES_E_DATA;
-    }
-    scope = endpoint.any.sa_family == AF_INET6 ? endpoint.v6.sin6_scope_id : 0;
-    link_address_take(&found, &endpoint.any);
-    if (link_address_is_local(&found) != (scope != 0) || scope > UINT16_MAX) {
-        return QRES_E_DATA;
-    }
-    *address = found;
-    return QRES_OK;
-}
 
 void link_address_write(const struct qres_address *address,
                         char text[LINK_ADDRESS_TEXT]) {

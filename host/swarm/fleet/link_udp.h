@@ -23,12 +23,6 @@
 void link_address_take(struct qres_address *address,
                        const struct sockaddr *from);
 
-/* "192.0.2.7:7300", "[fe80::1%eth0]:7300". Returns 0, or QRES_E_DATA. */
-QRES_MUST_CHECK int link_address_read(struct qres_address *address,
-                                      const char *text);
-
-/* 1 if it means something on one network link of this machine only. */
-int link_address_is_local(const struct qres_address *address);
 int link_address_is_ipv4(const struct qres_address *address);
 int link_address_is_loopback(const struct qres_address *address);
 

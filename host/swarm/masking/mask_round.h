@@ -31,7 +31,6 @@
 #define MASK_HASH_PAIR     "qres/1/masking/pair"
 #define MASK_HASH_SEAL     "qres/1/masking/seal"
 #define MASK_HASH_EQUALITY "qres/1/masking/equality"
-#define MASK_HASH_NONCE    "qres/1/masking/nonce"
 #define MASK_HASH_PROOF    "qres/1/masking/proof"
 #define MASK_HASH_SEALING  "qres/1/masking/sealing"
 #define MASK_HASH_UPDATE   "qres/1/masking/update"

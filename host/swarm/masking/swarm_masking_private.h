@@ -203,10 +203,6 @@ enum mask_collecting {
 /* How many it could still hear in this phase. */
 unsigned mask_aggregator_missing(const struct mask_aggregator *aggregator);
 
-/* ==== Mask audit (mask_audit.c) =========================================== */
-
-#define MASK_AUDIT_USUAL 64 /* of 256 updates are drawn: a fourth */
-
 /* ==== Mask complaint (mask_complaint.c) =================================== */
 
 /*
