@@ -179,6 +179,47 @@ def respects_exemptions_and_reports_mistakes(node):
     assert "expected field names" in node.said
 
 
+def prefers_the_donor_with_the_largest_steps(node):
+    def bathroom(row):
+        return reading(row) + 2 * (row % DAY == 40)
+
+    text = lines("bed", PAST) + lines("bath", PAST, lambda row: bathroom(row) + 1)
+    run(node, text, *PEERS)
+    assert not run(node, lines("new", range(DAY), bathroom), *PEERS), node.said
+    assert "inherits the detector of air:t{id=bath}" in node.said
+
+
+def a_usual_pause_is_not_a_swap(node):
+    rows = [row for row in PAST if row % 24 > 5]
+    run(node, lines("a", [*rows, 6], lambda row: reading(row) + 5 * (row > 0)), *PEERS)
+    assert "inherits" not in node.said, node.said
+
+
+def a_field_named_value_inherits_only_within_its_unit(node):
+    def cold(row):
+        return 4 * (reading(row) - 22)
+
+    text = lines("old", PAST, cold) + lines("new", range(20), cold)
+    text += lines("volts", range(20), cold, stream="V")
+    text += lines("switch", range(20), lambda row: row % 2)
+    run(node, text.replace(" t=", " value="), "--anomaly-peers", "value")
+    assert re.findall(r"(\w+)} inherits", node.said) == ["new"], node.said
+    assert "switch" not in node.said
+
+
+def warns_once_at_the_limit(node):
+    rows = lines("new", range(4))
+    text = "".join(rows.replace("new", str(device)) for device in range(4100))
+    run(node, lines("old", PAST) + text, *PEERS)
+    assert node.said.count("limit of 4096 inherited detectors") == 1, node.said
+
+
+def a_field_that_is_quiet_after_a_restart_is_not_a_typo(node):
+    run(node, lines("old", range(9)), *PEERS)
+    run(node, f"plug watts=5 {time_of(9)}\n", *PEERS)
+    assert "anomaly-peers lists" not in node.said, node.said
+
+
 if __name__ == "__main__":
     sys.exit(
         main(
@@ -191,6 +232,11 @@ if __name__ == "__main__":
                 passes_over_faulty_stale_and_young_donors,
                 a_reload_enables_it_for_tables,
                 respects_exemptions_and_reports_mistakes,
+                prefers_the_donor_with_the_largest_steps,
+                a_usual_pause_is_not_a_swap,
+                a_field_named_value_inherits_only_within_its_unit,
+                warns_once_at_the_limit,
+                a_field_that_is_quiet_after_a_restart_is_not_a_typo,
             )
         )
     )

@@ -65,6 +65,22 @@ int anomaly_peers_open(struct anomaly_peers *peers, const char *list) {
     return peers->fields != NULL ? QRES_OK : QRES_E_MEMORY;
 }
 
+/* After a restart, a sensor that reports changes can be quiet for hours. */
+static void recall_peer_fields(struct anomaly_peers *peers) {
+    const struct stream_monitor *monitor;
+
+    for (size_t i = 0; (monitor = peers->monitor_at(peers->context, i)) != NULL;
+         i++) {
+        const struct behaviour_table *table = monitor->silence.behaviours;
+
+        for (uint32_t k = 0; table != NULL && k < peers->names.count; k++) {
+            peers->fields[k].is_seen |=
+                name_table_find(&table->fields,
+                                name_table_at(&peers->names, k)) != NAME_NONE;
+        }
+    }
+}
+
 void anomaly_peers_enrol(struct detector_store *store,
                          struct stored_detector *detector,
                          struct qres_cell field) {
@@ -75,6 +91,9 @@ void anomaly_peers_enrol(struct detector_store *store,
         return;
     }
     if (peers != NULL && peers->fields != NULL) {
+        if (!peers->has_input) {
+            recall_peer_fields(peers);
+        }
         peers->has_input = true;
         number = find_peer_field(peers, field);
     }
@@ -242,13 +261,24 @@ static const struct peer_field *update_candidates(const struct row_check *check,
 
 /* ---- the choice --------------------------------------------------------- */
 
-/* Lower is better: the same stream, a full week, and then a similar level. */
+/* Home Assistant calls every field `value`, and has a stream per unit. */
+static bool is_same_quantity(const struct row_check *check,
+                             const struct donor_candidate *candidate) {
+    return candidate->monitor == check->monitor ||
+           strncmp(candidate->label, "value{", strlen("value{")) != 0;
+}
+
+/*
+ * Lower is better: the same stream, a full week, and then the largest steps. A
+ * few rows cannot tell a bathroom from a bedroom, whose detector would report
+ * every shower.
+ */
 static double rank_candidate(const struct row_check *check,
                              const struct donor_candidate *candidate,
-                             double offset) {
+                             const struct stored_detector *detector) {
     return 2 * (candidate->monitor != check->monitor) +
            (candidate->span_s < DONOR_WEEK_S) +
-           fabs(offset) / (1 + fabs(offset));
+           1 / (1 + detector->history.largest);
 }
 
 enum peer_mismatch anomaly_peers_choose(const struct row_check *check,
@@ -271,13 +301,16 @@ enum peer_mismatch anomaly_peers_choose(const struct row_check *check,
                              candidate->monitor->store.stream, candidate->label,
                              0};
         enum peer_mismatch mismatch =
-            next.detector != NULL && !gauge_has_bursts(gauge, next.detector)
+            next.detector != NULL && is_same_quantity(check, candidate) &&
+                    !gauge_has_bursts(gauge, next.detector)
                 ? inheritance_fit(gauge->anomaly, &next)
                 : MISMATCH_NO_DONOR;
-        double rank = rank_candidate(check, candidate, next.offset);
+        double rank = mismatch == MISMATCH_NONE
+                          ? rank_candidate(check, candidate, next.detector)
+                          : HUGE_VAL;
 
         result = mismatch < result ? mismatch : result;
-        if (mismatch == MISMATCH_NONE && rank < best) {
+        if (rank < best) {
             best = rank;
             *donor = next;
         }

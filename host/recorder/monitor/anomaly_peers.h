@@ -20,7 +20,6 @@ enum peer_mismatch {
     MISMATCH_INTERVAL,
     MISMATCH_ALERTS,
     MISMATCH_NO_DONOR,
-    MISMATCH_LIMIT,
     MISMATCH_COUNT
 };
 
@@ -54,6 +53,7 @@ struct anomaly_peers {
     struct hook_quota log_lines;
     bool has_input;
     bool has_warned;
+    bool has_reported_limit;
     unsigned input_s; /* since the first number */
 };
 

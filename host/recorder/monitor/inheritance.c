@@ -41,8 +41,7 @@ const char *peer_mismatch_text(enum peer_mismatch mismatch) {
         [MISMATCH_INTERVAL] = "it reports at another interval",
         [MISMATCH_ALERTS] = "it has raised too many alerts",
         [MISMATCH_NO_DONOR] =
-            "none is an established, healthy measurement with recent rows",
-        [MISMATCH_LIMIT] = "too many series have inherited one already"};
+            "none is an established, healthy measurement with recent rows"};
 
     return texts[mismatch];
 }
@@ -154,24 +153,47 @@ static void start_inheritance(const struct row_check *check,
     }
 }
 
+/* The warning has no quota, which the series before this one have used up. */
+static bool has_room_to_inherit(const struct detector_store *store) {
+    struct anomaly_peers *peers = store->saver->peers;
+
+    if (store->saver->inheritance_count < INHERITANCES_MAX) {
+        return true;
+    }
+    if (!peers->has_reported_limit) {
+        news("warning: anomaly-peers has reached its limit of %d inherited "
+             "detectors; further new series are not checked during their "
+             "first %d readings; list fewer fields",
+             INHERITANCES_MAX, (int)QRES_ANOMALY_WARM_UP);
+    }
+    peers->has_reported_limit = true;
+    return false;
+}
+
+static bool is_switch(const struct row_check *check,
+                      const struct gauge *gauge) {
+    const struct series_habits *habits = gauge_habits(check, gauge);
+
+    return habits != NULL && (habits->traits & TRAIT_NUMERIC) == 0;
+}
+
 static void seek_donor(const struct row_check *check, struct gauge *gauge,
                        struct qres_cell field) {
     struct detector_store *store = &check->monitor->store;
     struct stored_detector *own = gauge->anomaly;
     uint32_t rows = own->history.samples;
-    enum peer_mismatch mismatch = MISMATCH_LIMIT;
+    enum peer_mismatch mismatch;
     struct donor donor = {0};
 
     if (rows >= QRES_ANOMALY_WARM_UP ||
         own->state.baseline.samples >= QRES_ANOMALY_WARM_UP ||
         rows < SEARCH_FIRST_ROW ||
         (rows > SEARCH_STRIDE && rows % SEARCH_STRIDE != 0) ||
-        gauge_is_ignored(check, gauge)) {
+        is_switch(check, gauge) || gauge_is_ignored(check, gauge) ||
+        !has_room_to_inherit(store)) {
         return;
     }
-    if (store->saver->inheritance_count < INHERITANCES_MAX) {
-        mismatch = anomaly_peers_choose(check, gauge, field, &donor);
-    }
+    mismatch = anomaly_peers_choose(check, gauge, field, &donor);
     if (donor.detector != NULL) {
         start_inheritance(check, gauge, &donor, own->history.last,
                           own->history.time_ms);
@@ -180,7 +202,7 @@ static void seek_donor(const struct row_check *check, struct gauge *gauge,
     }
 }
 
-/* A sensor that returns from a gap outside its range may be another one. */
+/* A sensor that returns from an outage outside its range may be another one. */
 static bool seems_swapped(const struct row_check *check, struct gauge *gauge,
                           double value, int64_t time_ms) {
     const struct qres_anomaly_sample sample = anomaly_sample(value, time_ms);
@@ -188,7 +210,9 @@ static bool seems_swapped(const struct row_check *check, struct gauge *gauge,
     struct qres_anomaly state = gauge->anomaly->state;
     struct qres_anomaly_event event;
 
-    return qres_anomaly_step(&state, &sample, 0, &event) &&
+    return qres_sub64_sat(time_ms, state.time_ms) / 1000 >
+               SWAP_INTERVALS * behaviour.gap_s &&
+           qres_anomaly_step(&state, &sample, 0, &event) &&
            event.kind == QRES_ANOMALY_RANGE &&
            series_role_of(&behaviour, false) == ROLE_LEVEL &&
            !gauge_is_ignored(check, gauge) &&
@@ -202,8 +226,8 @@ void inheritance_check_swap(const struct row_check *check, struct gauge *gauge,
 
     if (qres_sub64_sat(time_ms, own->state.time_ms) >
             SWAP_GAP_MIN_MS + SWAP_INTERVALS * (own->state.interval / 16) &&
-        store->saver->inheritance_count < INHERITANCES_MAX &&
-        seems_swapped(check, gauge, value, time_ms)) {
+        seems_swapped(check, gauge, value, time_ms) &&
+        has_room_to_inherit(store)) {
         char label[SERIES_LABEL_SIZE];
         char series[ALERT_TEXT_SIZE];
         const struct donor former = {own, store->stream, series,
