@@ -13,6 +13,7 @@ from __future__ import annotations
 import dataclasses
 import os
 import re
+import shutil
 import sys
 import warnings
 from unittest import TestCase
@@ -26,11 +27,13 @@ from swarm_package import raises
 from trial_runs import temporary_trial
 
 sys.path.append(str(swarm_package.ROOT / "bench"))
+sys.path.append(str(swarm_package.ROOT / "spec/reference"))
 
 import numpy as np
 import public_data
 import qres
 from federated import timed_tasks
+from store import crc32c
 
 CLASSES, FEATURES = 6, 10
 DAILY_BYTES = 8000
@@ -126,6 +129,9 @@ def late_member_gets_the_model_for_free(trial):
             submit(swarm, number, seeded_sums(number, 0))
         swarm.wait(2.4 * DAY_S)
         assert not swarm.has_model()
+        for number in 1, 2, 3:  # the wait does not begin again
+            swarm.kill(number)
+            swarm.start(number)
         swarm.advance_until(swarm.has_model, "a model", 4)
         model, contributors = collect(swarm, swarm.numbers)
         assert contributors == (1, 2, 3) and releases(swarm) == [1, 1, 1, 0]
@@ -138,6 +144,7 @@ def failed_writes_cost_no_release(trial):
         state, sums = next(swarm.directory.glob("state1/swarm/*/")), seeded_sums(1, 60)
         (state / "release").mkdir()
         raises(qres.UsageError, "spent no budget", client_of(swarm, 1).average, sums)
+        (state / "budget").unlink()
         (state / "release").rename(state / "budget")
         submit(swarm, 1, seeded_sums(4))  # saved, but neither charged nor sent
         swarm.kill(1)
@@ -151,6 +158,67 @@ def failed_writes_cost_no_release(trial):
         model, contributors = collect(swarm, swarm.numbers)
         assert contributors == (1, 2, 3, 4) and releases(swarm) == [1] * 4
         assert np.abs(model.matrix - sums.matrix).max() < 1.5
+
+
+def lost_state_repeats_the_release(trial):
+    with SumsSwarm(trial, 4, "--block-epsilon", "20", "--round", "60") as swarm:
+        swarm.connect()
+        sums = seeded_sums(1, 60)
+        submit(swarm, 2, sums)
+        release = next(swarm.directory.glob("state2/swarm/*/release"))
+        first, privacy = release.read_bytes(), swarm.node(2)["privacy"]
+        swarm.kill(2)
+        shutil.rmtree(swarm.directory / "state2")
+        swarm.start(2)
+        assert swarm.node(2)["privacy"] == privacy
+        with TestCase().assertWarnsRegex(qres.Notice, "earlier sums"):
+            submit(swarm, 2, seeded_sums(4))
+        for number in 1, 3, 4:
+            submit(swarm, number, sums)
+        swarm.advance_until(swarm.has_model, "a model", 6)
+        model, contributors = collect(swarm, swarm.numbers)
+        assert contributors == (1, 2, 3, 4) and release.read_bytes() == first
+        assert np.abs(model.matrix - sums.matrix).max() < 1.5
+
+
+def restored_state_releases_nothing_new(trial):
+    with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
+        swarm.connect()
+        (swarm.directory / "fleet/node-03.join.release").mkdir()  # not writable
+        for number in 2, 3:
+            budget = next(swarm.directory.glob(f"state{number}/swarm/*/budget"))
+            backup = bytearray(budget.read_bytes()[:-4])
+            backup[48:56] = (int(budget.stat().st_ctime) - 600).to_bytes(8, "little")
+            submit(swarm, number, seeded_sums(1))
+            privacy = swarm.node(number)["privacy"]
+            swarm.kill(number)
+            for name in "release", "submission":
+                budget.with_name(name).unlink()
+            budget.write_bytes(backup + crc32c(backup).to_bytes(4, "little"))
+            swarm.start(number)
+            assert swarm.node(number)["privacy"] == privacy
+        assert client_of(swarm, 2).policy().has_sums
+        raises(qres.UsageError, "names and restart it", client_of(swarm, 3).average,
+               seeded_sums(1))
+        swarm.kill(3)
+        budget.unlink()
+        swarm.start(3)
+        submit(swarm, 3, seeded_sums(1))
+        assert "do not submit them again" in swarm.log(3), swarm.log(3)
+
+
+def replacement_is_warned_of_an_earlier_release(trial):
+    with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
+        swarm.connect()
+        submit(swarm, 2, seeded_sums(1))
+        swarm.kill(2)
+        assert "add up" not in swarm.log(2), swarm.log(2)
+        done = trial.call("qres", "swarm", "replace", "-q", "swarm/fleet/node-02.join")
+        assert "if node 2 has spent any" in done.stderr, done
+        swarm.reserve_ports(2)
+        (swarm.directory / "state2").rename(swarm.directory / "state6")
+        swarm.start(6)
+        assert "released class sums before" in swarm.log(6), swarm.log(6)
 
 
 def only_class_sums_are_accepted(trial):
@@ -242,6 +310,11 @@ def example_runs_once_and_keeps_its_model(trial):
     trial.run(example)
     assert trial.lines == first and "the model is final" in trial.errors
     assert (trial.directory / "trial/model.npz").exists()
+    copies = {path: path.read_bytes() for path in trial.directory.glob("*/*.release")}
+    shutil.rmtree(trial.directory / "trial/run")
+    trial.run(example)
+    assert "keep their first sums" in trial.errors and len(copies) == 6
+    assert all(path.read_bytes() == copy for path, copy in copies.items())
 
 
 def load_members():
@@ -293,6 +366,8 @@ CASES = [step_waits_for_everyone_across_restarts, late_member_gets_the_model_for
          only_class_sums_are_accepted, settings_can_only_tighten_the_join_file,
          create_refuses_unsuitable_facts, masked_swarm_averages_class_sums,
          example_runs_once_and_keeps_its_model, failed_writes_cost_no_release,
+         lost_state_repeats_the_release, restored_state_releases_nothing_new,
+         replacement_is_warned_of_an_earlier_release,
          run_does_not_wait_for_a_revoked_member]
 MONTHS = [month, lossy_month, slow_month]
 

@@ -240,6 +240,20 @@ static void warn_of_last_founder(const struct issuer *issuer) {
         "initial model of a new swarm");
 }
 
+/* A roster can add noise to a masked swarm at any time. */
+static void warn_of_new_budget(const struct issuer *issuer, uint64_t replaced) {
+    if (issuer->join.privacy.blocks != 0 || issuer->join.training.is_masked) {
+        (void)fflush(stdout);
+        say("warning: the replacement has its own privacy budget; if node "
+            "%" PRIu64 " has spent any, submitting the same data again adds to "
+                       "that epsilon%s",
+            replaced,
+            issuer->join.privacy.blocks != 0
+                ? ". In that case, submit the class sums of no windows"
+                : "");
+    }
+}
+
 enum exit_code run_swarm_replace(const struct options *options) {
     const char *file = options->operands[1];
     const char *slash = strrchr(file, '/');
@@ -279,6 +293,7 @@ enum exit_code run_swarm_replace(const struct options *options) {
     }
     if (code == EXIT_CODE_DONE) {
         warn_of_last_founder(&issuer);
+        warn_of_new_budget(&issuer, replaced);
     }
     issuer_close(&issuer);
     return code;

@@ -73,6 +73,9 @@ static void print_noise(const struct roster_summary *summary, bool is_quiet) {
         }
         if (terms->blocks != 0) {
             puts("  " PRIVACY_BLOCK_CAVEAT);
+            puts("  the first sum makes the model final and does not wait for "
+                 "late nodes; start all scripts together, and keep them "
+                 "running");
             puts("  a round that is aborted after the uploads also costs a "
                  "sum; --releases allows for more attempts, with more noise");
         }

@@ -42,6 +42,20 @@ static bool has_remote_contact(const struct join_file *join) {
     return is_remote;
 }
 
+static bool has_released_sums(const struct issuer *issuer) {
+    char join[ISSUER_PATH_SIZE];
+    char path[ISSUER_PATH_SIZE + sizeof ".release"];
+
+    for (size_t i = 0; i < issuer->issued.count; i++) {
+        issuer_path(issuer, (uint32_t)issuer->issued.items[i], join);
+        (void)snprintf(path, sizeof path, "%s.release", join);
+        if (platform_exists(path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum exit_code read_trial_swarm(struct trial *trial,
                                        const struct issuer *issuer) {
     if (issuer->join.training.projection == QRES_PROJECTION_NONE) {
@@ -91,6 +105,12 @@ static enum exit_code read_trial_swarm(struct trial *trial,
             "`qres swarm replace`, or create a new swarm",
             trial->directory);
         return EXIT_CODE_NO;
+    }
+    if (has_released_sums(issuer)) {
+        say("warning: members that have submitted keep their first sums, even "
+            "if you delete %s/run; training again requires a new swarm, whose "
+            "epsilon adds to this one's",
+            trial->directory);
     }
     return EXIT_CODE_DONE;
 }

@@ -174,6 +174,13 @@ static const char *find_refusal(struct committee_host *committee,
     if (has_single_step(committee) && !awaits_single_step(committee)) {
         return "the swarm has made its only step; use its model";
     }
+    if (host->release.is_doubtful) {
+        return "this member's state is an old copy, so it may have released "
+               "its "
+               "sums already; wait for the model, or, if it has never "
+               "submitted, delete the file `budget` that its log names and "
+               "restart it";
+    }
     if (has_single_step(committee) && is_block_sum &&
         host->blurring.budget.made != 0) {
         return "this member has spent its only release; wait for the model";
@@ -187,7 +194,7 @@ static void add_noise(struct committee_host *committee) {
     if (!blurring_draw(blurring, committee->change)) {
         fail_submission(committee, "privacy", BLURRING_NO_RANDOMNESS);
     } else if (has_single_step(committee) &&
-               !single_release_save(committee->node, blurring->noised)) {
+               !single_release_save(committee->node)) {
         fail_submission(
             committee, "privacy",
             "the recorder cannot store the noised sums, and has spent no "
@@ -423,6 +430,9 @@ void committee_host_fail(struct committee_host *committee, const char *code,
 
 static void release_change(struct committee_host *committee,
                            const int32_t *change) {
+    if (has_single_step(committee)) {
+        single_release_copy(committee->node);
+    }
     /* A protected change is within the policy's norm, so this cannot fail. */
     (void)!offer_change(committee, change);
     node_host_schedule(committee->node);
@@ -843,12 +853,16 @@ bool committee_host_open(struct node_host *host,
 }
 
 static void resume_single_step(struct committee_host *committee) {
+    bool has_release = single_release_recover(committee->node);
+
+    if (!awaits_single_step(committee)) {
+        return;
+    }
     expect_trainer(committee, UINT64_MAX);
-    if (committee->node->blurring.budget.made != 0 &&
-        single_release_load(committee->node, committee->change)) {
+    if (has_release) {
         committee->sent_height = 1; /* it may have been sent in any step */
         committee->stage = SUBMISSION_RELEASED;
-        release_change(committee, committee->change);
+        release_change(committee, committee->node->blurring.noised);
     }
 }
 
@@ -866,7 +880,7 @@ void committee_host_start(struct committee_host *committee) {
         !committee->node->file.training.is_masked) {
         qres_committee_resume(core_of(committee), link_udp_now());
     }
-    if (committee->node != NULL && awaits_single_step(committee)) {
+    if (committee->node != NULL && has_single_step(committee)) {
         resume_single_step(committee);
     }
 }

@@ -594,6 +594,11 @@ bool node_host_open(struct node_host *host, const char *file,
     host->work.data = host;
     host->state = state;
     host->hook = hook;
+    host->join_path = strdup(file);
+    if (host->join_path == NULL) {
+        news("out of memory");
+        return false;
+    }
     if (!read_file(host, file, settings) || !open_disk(host, state) ||
         !open_member(host, settings, state, hook) ||
         !open_masks(host, settings, file) || !open_log(host, settings) ||
@@ -662,6 +667,7 @@ void node_host_free(struct node_host *host) {
     model_host_free(host);
     committee_host_free(&host->committee);
     free(host->folder);
+    free(host->join_path);
     free(host->reputation);
 }
 

@@ -163,11 +163,20 @@ void history_host_close(struct history_host *history);
 
 struct node_host;
 
-/* How long the only step of a swarm waits for the other members. */
+/* The values are in blurring.noised. These functions log their errors. */
+struct single_release {
+    int64_t made_s;
+    uint64_t loss;
+    bool is_doubtful; /* the state was restored, and may lack a release */
+};
+
+/* How much longer the only step of a swarm waits for the other members. */
 uint32_t single_release_patience_s(const struct node_host *host);
-/* These two log their errors. `change` has K noised values. */
-bool single_release_save(const struct node_host *host, const int32_t *change);
-bool single_release_load(const struct node_host *host, int32_t *change);
+/* Call the first before the charge, and the second before sending. */
+bool single_release_save(struct node_host *host);
+void single_release_copy(const struct node_host *host);
+/* Corrects the budget at startup. Returns true if it has loaded a release. */
+bool single_release_recover(struct node_host *host);
 
 /* ==== Submission store (submission_store.c) =============================== */
 
@@ -768,6 +777,7 @@ struct node_host {
     struct member_disk disk;
     struct blurring blurring; /* what it says, where its samples are private */
     struct masked_rounds masked; /* or in which sums it says that */
+    char *join_path;
     struct join_file file;
     struct qres_swarm_policy policy;
     uint64_t number; /* of this node, whichever certificate it uses */
@@ -781,6 +791,7 @@ struct node_host {
     struct fleet_host fleet;       /* of a swarm that shares models */
     struct model_host model;
     struct committee_host committee;
+    struct single_release release;
     struct stall_report stall;
     struct history_host history;
     struct estimate_host estimate;

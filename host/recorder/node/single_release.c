@@ -6,63 +6,173 @@
  * The change costs the whole budget, and may wait for days. Sending the same
  * noised values again after a restart costs nothing. They are saved before the
  * charge and sent only after it, so no crash can spend the budget without them.
+ * A copy beside the join file outlasts a lost or restored state directory.
  */
 #include "hook.h"
 
 #ifdef QRES_HAVE_SODIUM
 
+#include <string.h>
+
+#include "base_platform.h"
+#include "directories.h"
 #include "fault.h"
 #include "recorder_node_private.h"
 #include "state_file.h"
+#include "wall_clock.h"
 
 #define RELEASE_MAGIC "QRSR"
 
-enum { RELEASE_PATIENCE_S = 3 * 86400, RELEASE_PATIENCE_STEPS = 3 };
+enum {
+    RELEASE_PATIENCE_S = 3 * 86400,
+    RELEASE_PATIENCE_STEPS = 3,
+    RELEASE_RESTART_S = 3600, /* for members that restart together */
+    RELEASE_TIME_AT = 16,
+    RELEASE_LOSS_AT = 24,
+    RELEASE_VALUES_AT = 32
+};
 
 uint32_t single_release_patience_s(const struct node_host *host) {
-    uint32_t steps_s =
-        (uint32_t)(RELEASE_PATIENCE_STEPS * host->policy.period_us / 1000000);
+    int64_t steps_s =
+        (int64_t)(RELEASE_PATIENCE_STEPS * host->policy.period_us / 1000000);
+    int64_t left_s =
+        steps_s > RELEASE_PATIENCE_S ? steps_s : RELEASE_PATIENCE_S;
+    int64_t waited_s = wall_clock_s() - host->release.made_s;
 
-    return steps_s > RELEASE_PATIENCE_S ? steps_s : RELEASE_PATIENCE_S;
+    left_s -= waited_s > 0 ? waited_s : 0;
+    return left_s > RELEASE_RESTART_S ? (uint32_t)left_s : RELEASE_RESTART_S;
 }
 
-bool single_release_save(const struct node_host *host, const int32_t *change) {
+/* ---- the file ----------------------------------------------------------- */
+
+static bool write_release(const struct node_host *host, const char *path) {
     size_t count = qres_training_coefficients(&host->file.training);
-    uint8_t bytes[4 * CHANGE_LANES_MAX];
+    uint8_t bytes[RELEASE_VALUES_AT + 4 * CHANGE_LANES_MAX];
+    const struct qres_cell payload = {.text = bytes,
+                                      .size = RELEASE_VALUES_AT + 4 * count};
     struct fault fault = {0};
 
+    memcpy(bytes, host->blurring.name, sizeof host->blurring.name);
+    qres_store64(bytes + RELEASE_TIME_AT, (uint64_t)host->release.made_s);
+    qres_store64(bytes + RELEASE_LOSS_AT, host->release.loss);
     for (size_t i = 0; i < count; i++) {
-        qres_store32(bytes + 4 * i, (uint32_t)change[i]);
+        qres_store32(bytes + RELEASE_VALUES_AT + 4 * i,
+                     (uint32_t)host->blurring.noised[i]);
     }
-    if (checked_file_write(STATE_PATH("%s/release", host->folder),
-                           RELEASE_MAGIC,
-                           (struct qres_cell){.text = bytes, .size = 4 * count},
-                           &fault) != QRES_OK) {
-        news("%s/release: %s", host->folder, fault.reason);
+    if (checked_file_write(path, RELEASE_MAGIC, payload, &fault) != QRES_OK) {
+        news("%s", fault.reason);
         return false;
     }
     return true;
 }
 
-bool single_release_load(const struct node_host *host, int32_t *change) {
+static bool read_release(struct node_host *host, const char *path) {
     size_t count = qres_training_coefficients(&host->file.training);
+    struct blurring *blurring = &host->blurring;
     struct qres_buffer bytes = {0};
     struct fault fault = {0};
-    bool is_intact =
-        checked_file_read(STATE_PATH("%s/release", host->folder), RELEASE_MAGIC,
-                          &bytes, &fault) == QRES_OK &&
-        bytes.size == 4 * count;
+    bool is_own =
+        checked_file_read(path, RELEASE_MAGIC, &bytes, &fault) == QRES_OK &&
+        bytes.size == RELEASE_VALUES_AT + 4 * count &&
+        memcmp(bytes.data, blurring->name, sizeof blurring->name) == 0;
 
-    for (size_t i = 0; is_intact && i < count; i++) {
-        change[i] = (int32_t)qres_load32(bytes.data + 4 * i);
-    }
-    if (!is_intact) {
-        news("%s/release is missing or damaged, and the privacy budget is "
-             "spent; the model will lack this member's sums",
-             host->folder);
+    if (is_own) {
+        host->release.made_s =
+            (int64_t)(qres_load64(bytes.data + RELEASE_TIME_AT) & INT64_MAX);
+        host->release.loss = qres_load64(bytes.data + RELEASE_LOSS_AT);
+        for (size_t i = 0; i < count; i++) {
+            blurring->noised[i] =
+                qres_int32(qres_load32(bytes.data + RELEASE_VALUES_AT + 4 * i));
+        }
     }
     qres_buffer_free(&bytes);
-    return is_intact;
+    return is_own;
+}
+
+bool single_release_save(struct node_host *host) {
+    host->release.made_s = wall_clock_s();
+    host->release.loss = host->blurring.budget.price.loss;
+    return write_release(host, STATE_PATH("%s/release", host->folder));
+}
+
+void single_release_copy(const struct node_host *host) {
+    if (!write_release(host, STATE_PATH("%s.release", host->join_path))) {
+        news("warning: only %s records that this member has released its "
+             "sums; if you lose that directory, do not submit them again, "
+             "because the epsilons would add up",
+             host->folder);
+    }
+}
+
+/* ---- startup ------------------------------------------------------------ */
+
+static bool warn_of_release(const char *path) {
+    if (!platform_exists(path)) {
+        return false;
+    }
+    news("warning: %s shows that this machine has released class sums before; "
+         "if you submit the same blocks again, the epsilons add up",
+         path);
+    return true;
+}
+
+/* Those of another swarm, or of a member that this one replaces. */
+static void warn_of_other_releases(const struct node_host *host) {
+    bool is_found = warn_of_release(STATE_PATH("%s.release", host->join_path));
+    struct dir_list nodes;
+    const char *name;
+
+    if (!dir_list_open(&nodes, STATE_PATH("%s/swarm", host->state))) {
+        return;
+    }
+    while (!is_found && (name = dir_list_next(&nodes)) != NULL) {
+        const char *node = STATE_PATH("%s/swarm/%s", host->state, name);
+
+        is_found = strcmp(name, strrchr(host->folder, '/') + 1) != 0 &&
+                   warn_of_release(STATE_PATH("%s/release", node));
+    }
+    dir_list_close(&nodes);
+}
+
+static void store_release_budget(const struct privacy_budget *budget) {
+    struct fault fault = {0};
+
+    if (privacy_budget_keep(budget, &fault) != QRES_OK) {
+        news("%s: %s", budget->path, fault.reason);
+    }
+}
+
+bool single_release_recover(struct node_host *host) {
+    struct privacy_budget *budget = &host->blurring.budget;
+    const char *path = STATE_PATH("%s/release", host->folder);
+    bool is_charged = budget->made > budget->missing;
+    bool is_stored = is_charged && read_release(host, path);
+    bool is_copied =
+        !is_stored &&
+        read_release(host, STATE_PATH("%s.release", host->join_path));
+    bool is_found = is_stored || is_copied;
+
+    if (!is_found && budget->made == 0) {
+        /* Without this file, a restored backup would look like a new member. */
+        store_release_budget(budget);
+        warn_of_other_releases(host);
+        return false;
+    }
+    /* However old a restored budget is, it lacks at most one release. */
+    budget->made = 1;
+    budget->spent = is_found ? host->release.loss : budget->price.loss;
+    host->release.is_doubtful = !is_found && !is_charged;
+    if (is_copied) {
+        news("%s.release: recovered the sums that this member has released",
+             host->join_path);
+        (void)write_release(host, path);
+        store_release_budget(budget);
+    } else if (is_charged && !is_stored) {
+        news("%s is missing or damaged, and the privacy budget is spent; the "
+             "model may lack this member's sums",
+             path);
+    }
+    return is_found;
 }
 
 #endif
