@@ -281,6 +281,15 @@ def run_does_not_wait_for_a_revoked_member(trial):
     assert done.returncode == 1 and "would wait 3 days" in done.stderr, done
 
 
+def replacement_keeps_the_data_of_the_others(trial):
+    qres.save_weights(trial.directory / "initial.npz", np.zeros((2, 2)), replace=True)
+    trial.create(4, "--block-epsilon", "8")
+    trial.call("qres", "swarm", "replace", "trial/node-02.join")
+    trial.run(["sh", "-c", 'grep -l "$QRES_SWARM_URL$" trial/run/*.log'], status=1)
+    assert trial.lines == [f"[{member}] trial/run/node-0{node}.log"
+                           for member, node in enumerate((1, 6, 3, 4))], trial.lines
+
+
 def masked_swarm_averages_class_sums(trial):
     with MaskedSwarm(BUILD, trial.directory / "swarm", 5, "--vector", "4", "--epsilon",
                      "20", "--privacy-blocks", "50", "--round", "60") as swarm:
@@ -368,6 +377,7 @@ CASES = [step_waits_for_everyone_across_restarts, late_member_gets_the_model_for
          example_runs_once_and_keeps_its_model, failed_writes_cost_no_release,
          lost_state_repeats_the_release, restored_state_releases_nothing_new,
          replacement_is_warned_of_an_earlier_release,
+         replacement_keeps_the_data_of_the_others,
          run_does_not_wait_for_a_revoked_member]
 MONTHS = [month, lossy_month, slow_month]
 

@@ -42,6 +42,24 @@ static bool has_remote_contact(const struct join_file *join) {
     return is_remote;
 }
 
+/* A replacement keeps its predecessor's $QRES_MEMBER, and so its data. */
+static uint32_t follow_replacements(const struct issuer *issuer,
+                                    uint64_t node) {
+    while (issuer_successor(issuer, node) > node) {
+        node = issuer_successor(issuer, node);
+    }
+    return (uint32_t)node;
+}
+
+static bool is_trial_member(const struct trial *trial, uint32_t node) {
+    for (unsigned i = 0; i < trial->member_count; i++) {
+        if (trial->members[i].node == node) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool has_released_sums(const struct issuer *issuer) {
     char join[ISSUER_PATH_SIZE];
     char path[ISSUER_PATH_SIZE + sizeof ".release"];
@@ -79,12 +97,14 @@ static enum exit_code read_trial_swarm(struct trial *trial,
          i < issuer->issued.count && trial->member_count < TRIAL_MEMBERS_MAX;
          i++) {
         struct trial_member *member = &trial->members[trial->member_count];
+        uint32_t node = follow_replacements(issuer, issuer->issued.items[i]);
 
-        if (!swarm_node_is_active(issuer, issuer->issued.items[i])) {
+        if (!swarm_node_is_active(issuer, node) ||
+            is_trial_member(trial, node)) {
             continue;
         }
         member->index = trial->member_count++;
-        member->node = (uint32_t)issuer->issued.items[i];
+        member->node = node;
         issuer_path(issuer, member->node, member->join);
         if (access(member->join, R_OK) != 0) {
             say("%s: cannot read: %s; run requires the join files of all "
