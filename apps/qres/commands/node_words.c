@@ -540,6 +540,9 @@ static void print_node(const char *node) {
     if (alive != 0) { /* routers forget who was spoken with */
         (void)printf("  NAT keep-alive traffic: %lld of %lld bytes sent\n",
                      alive, json_number(node, "sent_bytes"));
+    } else if (stall != NULL) { /* only a committee swarm has this key */
+        (void)printf("  traffic: %lld bytes sent since the recorder started\n",
+                     json_number(node, "sent_bytes"));
     }
 }
 

@@ -327,6 +327,10 @@ static void print_new_swarm(const struct swarm_founding *founding,
     print_availability(founding, policy);
     print_trust(founding);
     print_costs(founding);
+    if (facts->daily_bytes != 0) {
+        puts("          packet loss and restarts cost more, and nothing stops "
+             "a member at the limit; `qres node status` shows the bytes sent");
+    }
 }
 
 /* ---- the command -------------------------------------------------------- */

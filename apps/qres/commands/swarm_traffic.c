@@ -16,6 +16,7 @@
 #include "base_cli.h"
 #include "base_collections.h"
 #include "mask_storage.h"
+#include "swarm_plan.h"
 
 enum { REPORTED_STEPS = 30, ADVISED_ROUND_S = 300 };
 
@@ -290,6 +291,7 @@ void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members,
                          is_relative ? members - added : policy->fleet)
             .rotation;
     double grown = traffic_per_step(policy, training, &masks, members).rotation;
+    double reserve = qres_policy_is_chained(policy) ? PLAN_TRAFFIC_RESERVE : 1;
     char daily[QUANTITY_SIZE];
 
     if (grown > planned) {
@@ -297,7 +299,7 @@ void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members,
             " nodes, so each sends up to %s per day, %.0f %% more than "
             "%s. Only a new swarm can have more seats or longer steps",
             policy->fleet, members,
-            format_traffic(grown * steps_per_day(policy), daily),
+            format_traffic(reserve * grown * steps_per_day(policy), daily),
             ceil(100 * (grown / planned - 1)),
             is_relative ? "before" : "planned");
     }

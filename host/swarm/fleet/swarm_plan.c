@@ -16,8 +16,7 @@ enum {
     PLAN_DEVICE_STEP_S = 30      /* bench/results/firmware-footprint.md */
 };
 
-#define PLAN_SECOND_US       UINT64_C(1000000)
-#define PLAN_TRAFFIC_RESERVE 1.2
+#define PLAN_SECOND_US UINT64_C(1000000)
 
 /* Uses at most `limit` coefficients, which may be QRES_COEFFICIENTS_ALL. */
 static void plan_learning(struct qres_training *training, uint32_t limit,

@@ -37,6 +37,8 @@ uint64_t swarm_plan_step_us(const struct swarm_founding *founding,
 
 struct step_traffic swarm_plan_traffic(const struct swarm_founding *founding);
 
+#define PLAN_TRAFFIC_RESERVE 1.2
+
 /*
  * The most that a member sends per day, with a reserve for retransmissions. If
  * a rotation of the seats lasts longer than a day, this is its daily mean.
