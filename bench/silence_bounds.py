@@ -45,10 +45,23 @@ is lost.
 
 The figures cover the second half of up to 16,000 complete rows. The uplink's prior is
 fitted to the first half, and the stream's to its first 256 rows. The stream's digest
-interval was chosen on these tables. Values are rounded to at most two decimals and
-sent as integers, as by firmware. With floats, a stream narrows each bound by one step
-to allow for rounding, and sends more. Further decimals cost the uplink more, because it
-delivers them all, in payloads of up to 51 bytes.
+interval and its rule for new weights were chosen on these tables; on their first
+halves, its ratios are 1.14 / 0.95. Values are rounded to at most two decimals and sent
+as integers, as by firmware. With floats, a stream narrows each bound by one step to
+allow for rounding, and sends more.
+
+**Neither format sends fewer frames than a deadband, and the ratios depend on the
+setup.** The uplink delivers every digit of every row, in payloads of up to 51 bytes, so
+finer values and wider bounds count against it. A smaller deadband message raises all
+byte ratios: divide them by that of the bare deadband. Separate runs gave these means:
+
+| change | uplink | stream |
+|---|---|---|
+| Up to three decimals | 1.09 / 1.38 | 1.10 / 0.82 |
+| Half the bounds, rounded down | 1.01 / 1.09 | 1.09 / 0.86 |
+| Twice the bounds | 1.19 / 1.85 | 1.12 / 0.91 |
+
+The setup above gives:
 
 """
 
