@@ -16,6 +16,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+import home_data
 from run_anomalies import table_row
 from run_anomaly_events import (
     DAY,
@@ -203,6 +204,19 @@ def measure_pumps(args: argparse.Namespace, mode: str) -> list[int]:
     return [int(total) for total in totals]
 
 
+def measure_home(qresd: Path, recording: home_data.Recording) -> list[int]:
+    """Every entity gets a new name after two weeks."""
+    start_s = recording.span.start + 2 * WEEK
+    lines = [
+        (at, line.replace("entity_id=", "entity_id=new_") if at >= start_s else line)
+        for at, line in home_data.format_lines(recording.load())
+    ]
+    logs = [record(qresd, lines, fields) for fields in ([], ["value"])]
+    heirs = set(re.findall(r"=new_(\w+)} inherits", logs[1]))
+    alerts = (re.findall(r"incident on .*=new_\w+} since", log) for log in logs)
+    return [len(heirs), *map(len, alerts)]
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("qresd", type=Path)
@@ -217,6 +231,8 @@ def main() -> None:
         print(table_row(name, *measure_network(args, network)), flush=True)
     for mode in MODES[:2] if args.skab else ():
         print(table_row(mode, *measure_pumps(args, mode)))
+    for name, recording in home_data.RECORDINGS.items():
+        print(table_row(name, *measure_home(args.qresd, recording)))
 
 
 if __name__ == "__main__":
