@@ -98,6 +98,15 @@ def batches_get_their_usual_delay(site):
     site.expect(266, "rule f is firing")
 
 
+def no_data_awaits_the_second_batch(site):
+    site.begin("gone: k:temp no data for 20m")
+    site.send(1, *((f"k,d={device} temp=-19", minute)
+                   for device in ("well", "dead") for minute in range(-58, 2)))
+    site.send(61, *(("k,d=well temp=-19", minute) for minute in range(2, 62)))
+    site.expect(62)
+    site.expect(96, "d=dead")
+
+
 def one_backlog_is_reported_and_postpones_nothing(site):
     site.begin(FREEZER)
     site.send(1, "k temp=-19")
@@ -423,6 +432,7 @@ def no_data_continues_after_a_restart_and_excuses_downtime(site):
 CASES = (
     a_threshold_fires_without_another_reading,
     batches_get_their_usual_delay,
+    no_data_awaits_the_second_batch,
     one_backlog_is_reported_and_postpones_nothing,
     downtime_is_not_learned_as_the_delay_of_a_sender,
     wrong_clocks_neither_cause_nor_prevent_an_alert,

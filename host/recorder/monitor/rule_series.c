@@ -12,6 +12,7 @@
 #define SAVE_INTERVAL_S 3600 /* of a series that does not change */
 #define START_GRACE_S   10   /* a queued message may end a restored state */
 #define RECONNECT_S     300  /* for rows that a downtime held up */
+#define RESUBSCRIBE_S   60   /* for the retained messages after a start */
 #define BURST_PAUSE_S   10   /* rows that arrive closer together are a burst */
 #define BURST_MAX_S     300  /* or only outages would start a fast sender's */
 #define AWAIT_MIN_S     3600 /* for a row that a short downtime has cost */
@@ -52,6 +53,11 @@ static bool note_burst(const struct rule_set *set, struct rule_series *series,
         delay_s = 0;
     }
     series->pause_s = to_duration(row->now_s - series->seen_s);
+    /* Missing data can wait for a second batch; a warm freezer cannot. */
+    if (series->seen_s == 0 && series->rule->setting->is_no_data &&
+        !row->is_history && delay_s <= RULE_FIRST_BATCH_MAX_S) {
+        delays_s[0] = to_duration(delay_s);
+    }
     delays_s[1] = delays_s[0];
     delays_s[0] = to_duration(delay_s);
     return llabs(delays_s[0] - before_s) > BURST_PAUSE_S + before_s / 8;
@@ -270,10 +276,7 @@ static bool confirms_phase(const struct rule_series *series,
            is_met(series, sample) == (series->phase != RULE_OK);
 }
 
-/*
- * Returns whether the broker had the same measurement last time, in which case
- * the device has probably stopped retaining. States repeat too often to tell.
- */
+/* Returns whether the broker had the same value last time. */
 static bool note_retained(struct rule_set *set, struct rule_series *series,
                           const struct rule_sample *sample) {
     struct rule_value value;
@@ -283,21 +286,50 @@ static bool note_retained(struct rule_set *set, struct rule_series *series,
     rule_value_keep(&value, sample->value);
     hash = (uint32_t)alert_hash(0, rule_value_text(&value, text));
     if (hash == series->retained_hash) {
-        const struct behaviour known = rule_readings_behaviour(set, series);
-
-        return !series->rule->setting->comparison->is_for_states &&
-               known.kind != VALUE_STATE &&
-               (known.is_constant || !known.can_idle);
+        return true;
     }
     series->retained_hash = hash;
     rule_state_touch(&set->state, series);
     return false;
 }
 
+/*
+ * A repeated measurement shows that the device has stopped retaining. A state
+ * can have returned to its value, but hardly during a reload or quick restart.
+ */
+static bool is_repeat_outdated(struct rule_set *set, struct rule_series *series,
+                               int64_t now_s) {
+    const struct behaviour known = rule_readings_behaviour(set, series);
+
+    return (set->state.listening_s != set->start_s &&
+            now_s - set->start_s < RESUBSCRIBE_S) ||
+           (!series->rule->setting->comparison->is_for_states &&
+            known.kind != VALUE_STATE &&
+            (known.is_constant || !known.can_idle));
+}
+
+/* For a repeated retained value that would end a condition. */
+static bool accept_repeat(struct rule_set *set, struct rule_series *series,
+                          int64_t now_s) {
+    const struct rule_subject subject = rule_state_subject(&set->state, series);
+    bool is_outdated = is_repeat_outdated(set, series, now_s);
+
+    if (series->phase == RULE_FIRING &&
+        event_limit_take(&set->log_quota, RECORDER_EVENTS_MAX, now_s)) {
+        news("%s: warning: rule %s %s a retained value of %s that may be "
+             "outdated; if the device no longer retains its messages, clear "
+             "that one in the broker",
+             subject.stream, subject.rule, is_outdated ? "ignores" : "accepts",
+             subject.series);
+    }
+    return !is_outdated;
+}
+
 /* Its age is unknown: it completes no duration, and is no sign of life. */
 static void put_retained(struct rule_set *set, struct rule_series *series,
                          const struct rule_sample *sample) {
-    if (note_retained(set, series, sample) && !is_met(series, sample)) {
+    if (note_retained(set, series, sample) && !is_met(series, sample) &&
+        !accept_repeat(set, series, sample->row->now_s)) {
         return;
     }
     if (confirms_phase(series, sample)) {
