@@ -14,7 +14,7 @@ import subprocess
 import sys
 import time
 
-from harness import BUILD, main, run_program
+from harness import BUILD, DAY_S, main, run_at, run_program
 
 START = 1740700800  # 2025-02-28, so that two days cross a month
 
@@ -390,6 +390,40 @@ def plain_rows_continue_as_sparse_series(node):
     assert node.query("m", "--where", "f7=7", "--columns", "f8") == ["f8", "8"]
 
 
+def compaction_keeps_the_order_of_fields_and_rows(node):
+    """The devices report in another order on the second day."""
+    first = START - 9 * DAY_S
+    for at, names in ((first, "cab"), (first + DAY_S, "bac")):
+        run_at(node, at, "".join(f"m,d={name} {name}=1 {at}\n" for name in names))
+    rows = [f"{iso(at)},{cells}" for cells in ("b,,,1", "a,,1,", "c,1,,")]
+    for segments in (2, 1):
+        assert len(list(node.state.glob("archive/m/series/*.qres"))) == segments
+        assert node.query("m", "--from", iso(at)) == ["time,d,c,a,b", *rows]
+        run_at(node, START, "", "--tend")
+
+
+def row_groups_do_not_affect_the_order_of_rows(node):
+    """Rows without a time begin a group after a late row, and one is malformed."""
+    times = [START + 10 * i for i in range(400)]
+    times[199] = times[200] = START + 1000
+    times[120] = START + 15
+    lines = [f"{iso(at)},{i}" for i, at in enumerate(times)]
+    lines[200] = "soon,200"
+    for name, extra in (("x", ""), ("y", ",surplus")):
+        lines[120] += extra
+        for group in ("50", "400"):
+            stream = name + group
+            put_day(node, "2025-02-28", ["time,n", *lines], "--group", group,
+                    stream=stream)
+            for end in (START + 1010, START + DAY_S):
+                order = sorted(range(400), key=times.__getitem__)
+                expected = [str(i) for i in order if times[i] < end]
+                select = f"SELECT n FROM {stream} WHERE time < {end}s"
+                for words in ((stream, "--to", iso(end)), ("--influxql", select)):
+                    found = [row.split(",")[1] for row in node.query(*words)[1:]]
+                    assert found == expected, (words, found)
+
+
 if __name__ == "__main__":
     sys.exit(
         main(
@@ -402,6 +436,8 @@ if __name__ == "__main__":
                 cells_become_json_values,
                 stored_numbers_equal_their_text,
                 series_have_typed_values,
+                compaction_keeps_the_order_of_fields_and_rows,
+                row_groups_do_not_affect_the_order_of_rows,
                 names_are_unique_and_valid,
                 table_rows_and_measurements_merge,
                 plain_rows_continue_as_sparse_series,

@@ -15,7 +15,8 @@
 #include "watcher.h"
 
 struct json;
-struct series_filter;
+struct segment_summary;
+struct series_scan;
 
 /* ==== Hour summary (hour_summary.c) ======================================= */
 
@@ -107,15 +108,16 @@ int hour_track_unpack(const struct hour_track *track,
 
 /*
  * Passes `put` an untagged row for each series and hour that has a number, in
- * time order, for the hours that start in the time range of `filter`. Its
+ * time order, for the hours that start in the time range of a new scan. Its
  * fields are HOURS_FIELDS: a string and then integers.
  *
  * Returns 0, an error of "Series scan" in series_scan.h, or the result of
  * `put`.
  */
-int series_hours_read(const char *state, const char *stream,
-                      const struct series_filter *filter, series_row_put *put,
+int series_hours_read(struct series_scan *scan, series_row_put *put,
                       void *context, struct fault *fault);
+/* Fills an empty schema with those fields. Returns 0 or QRES_E_MEMORY. */
+int series_hours_schema(struct segment_summary *schema);
 
 /* ==== Series name (series_name.c) ========================================= */
 

@@ -102,19 +102,28 @@ static int64_t round_up_to_hour(int64_t time_ns) {
     return hour > INT64_MAX / HOUR_NS ? INT64_MAX : hour * HOUR_NS;
 }
 
-int series_hours_read(const char *state, const char *stream,
-                      const struct series_filter *filter, series_row_put *put,
+int series_hours_schema(struct segment_summary *schema) {
+    struct qres_cell names = qres_cell_of(HOURS_FIELDS);
+    struct qres_cell name;
+
+    for (uint32_t i = 0; qres_row_next_cell(&names, ',', &name); i++) {
+        if (summary_add_field(schema, name) == NAME_NONE) {
+            return QRES_E_MEMORY;
+        }
+        summary_field(schema, i)
+            ->counts[i == 0 ? SERIES_STRING : SERIES_INTEGER] = 1;
+    }
+    return QRES_OK;
+}
+
+int series_hours_read(struct series_scan *scan, series_row_put *put,
                       void *context, struct fault *fault) {
-    struct series_filter whole_hours = *filter;
     struct summariser own = {.put = put, .context = context};
     const struct series_row *row;
-    struct series_scan *scan;
     int result;
 
-    whole_hours.from_ns = round_up_to_hour(filter->from_ns);
-    whole_hours.to_ns = round_up_to_hour(filter->to_ns);
-    RETURN_IF_ERROR(
-        series_scan_open(&scan, state, stream, &whole_hours, fault));
+    scan->filter.from_ns = round_up_to_hour(scan->filter.from_ns);
+    scan->filter.to_ns = round_up_to_hour(scan->filter.to_ns);
     do {
         result = series_scan_next(scan, &row, fault);
         if (result == QRES_OK) {
@@ -122,7 +131,6 @@ int series_hours_read(const char *state, const char *stream,
                 row == NULL ? end_hour(&own, fault) : add_row(&own, row, fault);
         }
     } while (result == QRES_OK && row != NULL);
-    series_scan_close(scan);
     series_index_free(&own.index);
     ARRAY_FREE(&own.summaries);
     ARRAY_FREE(&own.active);

@@ -1,262 +1,212 @@
 /*
- * archive_query.c: merges the rows of a query in time order.
+ * archive_query.c: turns the request for an export into a read of snapshots.
  *
- * Module: query/engine. The series of the last part drive the merge, because
- * they come in time order. All other rows pass through a priority queue: series
- * rows at once, and table rows when the merge reaches their row group.
+ * Module: query/engine.
  */
 #include "query_engine_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "row_delivery.h"
-
 #include "archive_query.h"
-#include "open_file.h"
+#include "databases.h"
+#include "row_delivery.h"
 #include "row_time.h"
 #include "series_scan.h"
-#include "store_row.h"
-#include "text_csv.h"
+#include "series_store.h"
+#include "state_file.h"
+#include "stream_snapshot.h"
 
-/* In the origin of a table row: its time is that of the row before it. */
-#define DAY_ROW_TIMELESS (UINT32_C(1) << 31)
+/* ---- parts -------------------------------------------------------------- */
 
-bool query_report_damage(struct archive_query *query,
-                         const struct qres_error *error) {
-    if (query->damage_result == QRES_OK) {
-        query->damage_result = error->code;
-    }
-    /* The caller may react differently once it has received rows. */
-    return query_writer_flush(&query->writer) == QRES_OK &&
-           query->request.on_damage(query->request.context, error);
-}
-
-/* ---- one row ------------------------------------------------------------ */
-
-static int begin_cells(struct archive_query *query,
-                       const struct query_part *part) {
-    const struct query_cell cell = {
-        .column = query->measurement_column,
-        .value = value_of_text(qres_cell_of(part->measurement))};
-
-    query->cells.count = 0;
-    return part->measurement[0] != '\0' ? ARRAY_PUSH(&query->cells, cell)
-                                        : QRES_OK;
-}
-
-static int write_cells(struct archive_query *query, int64_t time_ns) {
-    const struct query_cell *cells = query->cells.items;
-    size_t count = query->cells.count;
-    bool is_wanted = !query_columns_need_value(&query->columns);
-    int result = QRES_OK;
-
-    for (size_t i = 0; i < count && !is_wanted; i++) {
-        is_wanted = query_columns_is_value(&query->columns, cells[i].column);
-    }
-    if (is_wanted) {
-        result = query_conditions_match(query, &is_wanted);
-    }
-    return result == QRES_OK && is_wanted
-               ? query_writer_row(&query->writer, time_ns, cells, count)
-               : result;
-}
-
-/* The surplus cells of a malformed row are dropped. */
-static int write_table_row(struct archive_query *query,
-                           const struct queued_row *row,
-                           struct qres_cell line) {
-    const struct query_day *day =
-        &query->days.items[row->origin & ~DAY_ROW_TIMELESS];
-    const struct u32_array *selected = &day->selection.columns;
-    struct query_cell cell = {.value.type = SERIES_STRING};
-
-    if (day->is_prefix && query->request.form == QRES_CSV &&
-        !query->request.escapes_formulas && query->request.where_count == 0 &&
-        day->part == 0) {
-        return query_writer_line(&query->writer, line,
-                                 (uint32_t)selected->count);
-    }
-    RETURN_IF_ERROR(begin_cells(query, &query->parts.items[day->part]));
-    for (size_t i = 0; i < selected->count &&
-                       qres_row_next_cell(&line, ',', &cell.value.text);
-         i++) {
-        cell.column = day->file.columns.items[selected->items[i]].column;
-        cell.format = &day->file.columns.items[selected->items[i]].format;
-        RETURN_IF_ERROR(ARRAY_PUSH(&query->cells, cell));
-    }
-    return write_cells(query, (row->origin & DAY_ROW_TIMELESS) != 0
-                                  ? INT64_MIN
-                                  : row->time_ns);
-}
-
-static int write_series_row(struct archive_query *query, int64_t time_ns,
-                            struct qres_cell rest) {
-    query->cells.count = 0;
-    while (rest.size != 0) {
-        struct packed_value head;
-        struct query_cell cell = {0};
-
-        memcpy(&head, rest.text, sizeof head);
-        rest = qres_cell_after(rest, sizeof head);
-        cell.column = head.field;
-        cell.value = value_unpack(&head, rest.text);
-        if (head.type == SERIES_STRING) {
-            rest = qres_cell_after(rest, cell.value.text.size);
+static bool has_part(const struct archive_query *query, const char *stream) {
+    for (size_t i = 0; i < query->parts.count; i++) {
+        if (strcmp(query->parts.items[i].stream, stream) == 0) {
+            return true;
         }
-        RETURN_IF_ERROR(ARRAY_PUSH(&query->cells, cell));
     }
-    return write_cells(query, time_ns);
+    return false;
 }
 
-/* ---- the merge ---------------------------------------------------------- */
+static int add_part(struct archive_query *query, const char *stream) {
+    struct query_part *part;
 
-static int queue_table_rows(struct archive_query *query, uint32_t day) {
-    struct day_reader *reader = &query->reader;
-    const struct query_instant *time = &reader->clock.previous;
-
-    while (day_reader_row(reader)) {
-        const struct queued_row row = {
-            .time_ns = time->utc_ns,
-            .origin = day | (reader->has_time ? 0 : DAY_ROW_TIMELESS),
-            .size = (uint32_t)reader->line.size};
-
-        if (query_range_overlaps(&query->range, *time, *time)) {
-            RETURN_IF_ERROR(row_queue_add(&query->queue, row, reader->line.text,
-                                          query->fault));
-        } else {
-            query->timeless_rows += !reader->has_time;
-        }
+    RETURN_IF_ERROR(ARRAY_PUSH(&query->parts, (struct query_part){0}));
+    part = &query->parts.items[query->parts.count - 1];
+    memcpy(part->stream, stream, strlen(stream) + 1);
+    if (query->parts.count > 1) {
+        (void)stream_name_measurement(stream, part->measurement);
     }
     return QRES_OK;
 }
 
-/* Compaction may have changed the row groups since the steps were planned. */
-static int load_table_rows(struct archive_query *query) {
-    const struct query_step *step = &query->steps.items[query->next_step];
-    struct query_day *day = &query->days.items[step->day];
-    struct day_reader *reader = &query->reader;
-    struct qres_error error = {0};
+static int add_measurements(struct archive_query *query, const char *stream) {
+    struct qres_buffer text = {0};
+    int result = state_file_read(
+        STATE_PATH("%s/archive/%s/measurements", query->request.state, stream),
+        &text, &query->control.fault);
+    const char *name;
+    size_t at = 0;
+
+    while (result == QRES_OK && (name = state_file_line(&text, &at)) != NULL) {
+        if (stream_name_is_stored(name) && !has_part(query, name)) {
+            result = add_part(query, name);
+        }
+    }
+    qres_buffer_free(&text);
+    return result;
+}
+
+static int find_parts(struct archive_query *query) {
+    char stream[STREAM_NAME_SIZE];
+    const char *suffix;
     int result;
 
-    if (step->end_row <= day->selection.end_row) {
-        if (reader->file == NULL) {
-            (void)day_reader_open(reader, &day->file, day->selection);
-            reader->clock.previous = day->before;
-        }
-        while (reader->printer.group_row < step->end_row &&
-               day_reader_group(reader)) {
-            RETURN_IF_ERROR(queue_table_rows(query, step->day));
-        }
-        if (reader->fault.result == QRES_OK) {
-            query->next_step++;
-            return QRES_OK;
+    if (!database_resolve_stream(query->request.state, query->request.stream,
+                                 stream)) {
+        return fault_set(&query->control.fault, QRES_E_FOUND, "no such stream");
+    }
+    suffix = strrchr(stream, '.');
+    if (suffix != NULL && strcmp(suffix, ".hours") == 0) {
+        memcpy(query->summarised, stream, (size_t)(suffix - stream));
+        if (!series_store_exists(query->request.state, query->summarised)) {
+            query->summarised[0] = '\0';
         }
     }
-    while (query->steps.items[query->next_step++].end_row != UINT64_MAX) {
+    result = add_part(query, stream);
+    return result == QRES_OK ? add_measurements(query, stream) : result;
+}
+
+/* ---- the range ---------------------------------------------------------- */
+
+static int read_bound(struct archive_query *query, const char *name,
+                      const char *text, struct query_bound *bound) {
+    const struct query_request *request = &query->request;
+
+    return text == NULL || query_time_bound(bound, text, request->state,
+                                            query->parts.items[0].stream)
+               ? QRES_OK
+               : fault_set(&query->control.fault, QRES_E_ARG,
+                           "invalid %s%s value '%.60s': expected a time such "
+                           "as 2025-06-01T12:00:00Z, or seconds or "
+                           "milliseconds since 1970",
+                           request->prefix, name, text);
+}
+
+static int find_range(struct archive_query *query, const char **parameter) {
+    const struct query_request *request = &query->request;
+    const struct query_part *own = &query->parts.items[0];
+    int result;
+
+    query->range = (struct query_range){{INT64_MIN, true}, {INT64_MAX, true}};
+    if (request->last_s != 0) {
+        struct time_zone *zone;
+        bool knows_zone;
+
+        RETURN_IF_ERROR(query_time_zone(&zone, request->state, own->stream,
+                                        &query->control.fault));
+        knows_zone = zone != NULL || query->parts.count > 1 ||
+                     query->summarised[0] != '\0' ||
+                     series_store_exists(request->state, own->stream);
+        time_zone_close(zone);
+        query->range.from = query_time_since(
+            request->state, knows_zone ? NULL : own->stream, request->last_s);
     }
-    day_reader_close(reader);
-    day_file_close(&day->file);
-    result = files_fail(day->file.path, &day->file.damage, &error);
-    return result == QRES_OK || query_report_damage(query, &error) ? QRES_OK
-                                                                   : result;
-}
-
-static int write_queued(struct archive_query *query,
-                        const struct queued_row *row, const uint8_t *bytes) {
-    const struct qres_cell text = {bytes, row->size};
-    int result = row->rank == 0 ? write_table_row(query, row, text)
-                                : write_series_row(query, row->time_ns, text);
-
-    return result == QRES_OK ? row_queue_pop(&query->queue, query->fault)
-                             : fault_code(query->fault, result);
-}
-
-/* Writes all table rows and queued rows up to and including a time. */
-static int write_until(struct archive_query *query, int64_t time_ns) {
-    int result = QRES_OK;
-
-    while (result == QRES_OK) {
-        const uint8_t *bytes = NULL;
-        const struct queued_row *row = row_queue_peek(&query->queue, &bytes);
-        bool is_due = row != NULL && row->time_ns <= time_ns;
-        const struct query_step *step =
-            query->next_step < query->steps.count
-                ? &query->steps.items[query->next_step]
-                : NULL;
-
-        if (step != NULL && step->floor_ns <= time_ns &&
-            (!is_due || step->floor_ns < row->time_ns ||
-             (step->floor_ns == row->time_ns && row->rank != 0))) {
-            result = load_table_rows(query);
-        } else if (is_due) {
-            result = write_queued(query, row, bytes);
-        } else {
-            break;
-        }
+    *parameter = "from";
+    result = read_bound(query, *parameter, request->from, &query->range.from);
+    if (result == QRES_OK) {
+        *parameter = "to";
+        result = read_bound(query, *parameter, request->to, &query->range.to);
     }
     return result;
 }
 
-/* The bytes of a string follow its packed value. */
-static int queue_cells(struct archive_query *query, int64_t time_ns) {
-    struct queued_row row = {.time_ns = time_ns, .rank = 1};
-
-    query->room.size = 0;
-    for (size_t i = 0; i < query->cells.count; i++) {
-        const struct series_value *value = &query->cells.items[i].value;
-        const struct packed_value head =
-            value_pack(query->cells.items[i].column, value, 0);
-
-        RETURN_IF_ERROR(qres_buffer_put(&query->room, &head, sizeof head));
-        if (value->type == SERIES_STRING) {
-            RETURN_IF_ERROR(qres_buffer_put(&query->room, value->text.text,
-                                            value->text.size));
-        }
-    }
-    row.size = (uint32_t)query->room.size;
-    return row_queue_add(&query->queue, row, query->room.data, query->fault);
-}
-
-/* The context for the series rows of one part. */
-struct part_rows {
-    struct archive_query *query;
-    struct query_part *part;
-    bool is_last;
-};
-
-static int merge_series_row(void *context, const struct series_row *row,
-                            struct fault *fault) {
-    const struct part_rows *rows = context;
-    struct archive_query *query = rows->query;
-
-    RETURN_IF_ERROR(rows->is_last ? write_until(query, row->time_ns) : QRES_OK);
-    if (begin_cells(query, rows->part) != QRES_OK ||
-        query_series_cells(query, rows->part, row) != QRES_OK) {
-        return fault_memory(fault);
-    }
-    return fault_code(fault, rows->is_last ? write_cells(query, row->time_ns)
-                                           : queue_cells(query, row->time_ns));
-}
-
-static int merge(struct archive_query *query) {
-    size_t end = query->parts.count;
-
-    while (end != 0 && !query->parts.items[end - 1].is_in_range) {
-        end--;
-    }
-    for (size_t i = 0; i < end; i++) {
-        struct part_rows rows = {query, &query->parts.items[i], i + 1 == end};
-
-        if (rows.part->is_in_range) {
-            RETURN_IF_ERROR(
-                query_series_read(query, rows.part, merge_series_row, &rows));
-        }
-    }
-    return write_until(query, INT64_MAX);
-}
-
 /* ---- the query ---------------------------------------------------------- */
+
+static void on_export_damage(void *context, const struct fault *damage,
+                             const struct damage_report *loss) {
+    struct archive_query *query = context;
+    const struct query_request *request = &query->request;
+    struct qres_error error = {0};
+
+    if (loss != NULL) {
+        if (request->losses != NULL) {
+            (void)fault_code(&query->control.fault,
+                             ARRAY_PUSH(request->losses, *loss));
+        }
+        return;
+    }
+    error.code = damage->result;
+    (void)snprintf(error.text, sizeof error.text, "%s%s", damage->reason,
+                   damage->has_offset ? fault_remedy(damage, FAULT_SEE_MANUAL,
+                                                     FAULT_SEE_MANUAL)
+                                      : "");
+    if (query->damage_result == QRES_OK) {
+        query->damage_result = error.code;
+    }
+    /* The caller may react differently once it has received rows. */
+    if (query_writer_flush(&query->writer) == QRES_OK &&
+        !request->on_damage(request->context, &error)) {
+        query->control.fault = *damage;
+    }
+}
+
+static int open_part(struct archive_query *query, size_t index) {
+    const struct snapshot_request request = {
+        .state = query->request.state,
+        .stream = query->parts.items[index].stream,
+        .log = query->parts.count > 1 ? &query->log : NULL};
+    const struct original_request originals = {
+        .range = &query->range,
+        .infers_types = query->request.form != QRES_CSV,
+        .summarised = query->summarised[0] != '\0' ? query->summarised : NULL};
+    struct stream_snapshot *snapshot = &query->snapshots[index];
+
+    RETURN_IF_ERROR(stream_snapshot_open_originals(
+        snapshot, request, &originals, &query->control));
+    if (index == 0 && snapshot->is_missing) {
+        return fault_set(&query->control.fault, QRES_E_FOUND, "no such stream");
+    }
+    if (snapshot->scan != NULL && snapshot->scan->schema.row_count != 0 &&
+        snapshot->scan->schema.last_ns > query->last_series_ns) {
+        query->last_series_ns = snapshot->scan->schema.last_ns;
+    }
+    if (snapshot->has_series_in_range &&
+        snapshot->schema.time_digits > query->writer.time_digits) {
+        query->writer.time_digits = (snapshot->schema.time_digits + 2) / 3 * 3;
+    }
+    return query->control.fault.result;
+}
+
+static int open_export(struct archive_query *query, const char **parameter) {
+    *parameter = "where";
+    RETURN_IF_ERROR(query_conditions_parse(query));
+    RETURN_IF_ERROR(find_parts(query));
+    RETURN_IF_ERROR(find_range(query, parameter));
+    query->snapshots = calloc(query->parts.count + 1, sizeof *query->snapshots);
+    if (query->snapshots == NULL) {
+        return QRES_E_MEMORY;
+    }
+    if (query->parts.count > 1) {
+        RETURN_IF_ERROR(series_log_read(&query->log, query->request.state, NULL,
+                                        &query->control.fault));
+    }
+    for (size_t i = 0; i < query->parts.count; i++) {
+        if (i == 0 ||
+            query_conditions_allow(query, query->parts.items[i].measurement)) {
+            RETURN_IF_ERROR(open_part(query, i));
+        }
+    }
+    return export_sink_open(query, parameter);
+}
+
+static int return_fault(const struct archive_query *query, int result,
+                        struct fault *fault) {
+    if (fault->result == QRES_OK) {
+        *fault = query->control.fault;
+    }
+    return fault_code(fault, result);
+}
 
 int archive_query_open(struct archive_query **query,
                        const struct query_request *request,
@@ -268,37 +218,42 @@ int archive_query_open(struct archive_query **query,
     if (*query == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
-    **query = (struct archive_query){.request = *request,
-                                     .measurement_column = QUERY_NO_COLUMN,
-                                     .last_series_ns = INT64_MIN,
-                                     .fault = fault};
-    return fault_code(fault, query_plan(*query, parameter));
+    **query = (struct archive_query){
+        .request = *request,
+        .measurement_column = QUERY_NO_COLUMN,
+        .last_series_ns = INT64_MIN,
+        .control = {.on_damage = on_export_damage, .context = *query},
+        .writer = {.columns = &(*query)->columns,
+                   .form = request->form,
+                   .escapes_formulas = request->escapes_formulas,
+                   .write = request->write,
+                   .context = request->context,
+                   .fault = &(*query)->control.fault}};
+    return return_fault(*query, open_export(*query, parameter), fault);
 }
 
 int archive_query_run(struct archive_query *query, struct query_counts *counts,
                       struct fault *fault) {
     struct query_writer *writer = &query->writer;
-    int result;
+    const struct row_request rows = {&query->sink, .control = &query->control};
+    int result = query_writer_open(writer);
 
-    query->fault = fault;
-    *writer = (struct query_writer){.columns = &query->columns,
-                                    .form = query->request.form,
-                                    .escapes_formulas =
-                                        query->request.escapes_formulas,
-                                    .time_digits = query->time_digits,
-                                    .write = query->request.write,
-                                    .context = query->request.context,
-                                    .fault = fault};
-    result = query_writer_open(writer);
     if (result == QRES_OK) {
-        result = merge(query);
+        result = stream_snapshot_read_originals(query->snapshots,
+                                                query->parts.count, &rows);
     }
     if (result == QRES_OK && query->has_columns &&
         (query->damage_result == QRES_OK || writer->row_count != 0)) {
         result = query_writer_finish(writer);
     }
-    *counts = (struct query_counts){writer->row_count, query->timeless_rows};
-    return result != QRES_OK ? result : query->damage_result;
+    *counts = (struct query_counts){writer->row_count, 0};
+    for (size_t i = 0; i < query->parts.count; i++) {
+        for (size_t k = 0; k < query->snapshots[i].paths.count; k++) {
+            counts->timeless_rows += query->snapshots[i].plans[k].timeless_rows;
+        }
+    }
+    return result != QRES_OK ? return_fault(query, result, fault)
+                             : query->damage_result;
 }
 
 bool archive_query_latest(const struct archive_query *query, char *out,
@@ -325,32 +280,20 @@ bool archive_query_latest(const struct archive_query *query, char *out,
     return text.size != 0;
 }
 
-static void free_part(struct query_part *part) {
-    time_zone_close(part->zone);
-    archive_list_free(&part->files);
-    series_scan_close(part->scan);
-    ARRAY_FREE(&part->columns);
-}
-
 void archive_query_close(struct archive_query *query) {
     if (query == NULL) {
         return;
     }
-    series_log_free(&query->log);
-    summary_free(&query->hours_schema);
     query_writer_close(&query->writer);
-    row_queue_free(&query->queue);
-    day_reader_close(&query->reader);
-    for (size_t i = 0; i < query->days.count; i++) {
-        day_file_free(&query->days.items[i].file);
-        ARRAY_FREE(&query->days.items[i].selection.columns);
-    }
-    ARRAY_FREE(&query->days);
-    ARRAY_FREE(&query->steps);
     query_columns_free(&query->columns);
-    for (size_t i = 0; i < query->parts.count; i++) {
-        free_part(&query->parts.items[i]);
+    for (size_t i = 0; query->snapshots != NULL && i < query->parts.count;
+         i++) {
+        stream_snapshot_close(&query->snapshots[i]);
+        ARRAY_FREE(&query->parts.items[i].columns);
+        name_table_free(&query->parts.items[i].fields);
     }
+    free(query->snapshots);
+    series_log_free(&query->log);
     ARRAY_FREE(&query->cells);
     ARRAY_FREE(&query->texts);
     qres_buffer_free(&query->room);

@@ -397,6 +397,17 @@ static void widen(int64_t *low, int64_t *high, int64_t value) {
     *high = value > *high ? value : *high;
 }
 
+void day_bounds_join(struct day_bounds *bounds, const struct day_bounds *next) {
+    for (unsigned i = 0; i < 2; i++) {
+        const struct query_instant *time = i == 0 ? &next->first : &next->last;
+
+        widen(&bounds->first.utc_ns, &bounds->last.utc_ns, time->utc_ns);
+        widen(&bounds->first.clock_ns, &bounds->last.clock_ns, time->clock_ns);
+    }
+    bounds->timeless_rows += next->timeless_rows;
+    bounds->end_row = next->end_row;
+}
+
 bool day_reader_bounds(struct day_reader *reader, struct day_bounds *bounds) {
     const struct query_instant *time = &reader->clock.previous;
     uint64_t malformed = reader->counts.odd_rows;
@@ -418,10 +429,12 @@ bool day_reader_bounds(struct day_reader *reader, struct day_bounds *bounds) {
     }
     /* A malformed row has no cells here, so it may be at any time. */
     if (reader->counts.odd_rows != malformed) {
+        bounds->needs_previous = true;
         bounds->first = (struct query_instant){INT64_MIN, INT64_MIN};
         bounds->last = (struct query_instant){INT64_MAX - 1, INT64_MAX - 1};
     }
     while (day_reader_row(reader)) {
+        bounds->needs_previous |= !reader->has_time && reader->next == 1;
         bounds->timeless_rows += !reader->has_time;
         widen(&bounds->first.utc_ns, &bounds->last.utc_ns, time->utc_ns);
         widen(&bounds->first.clock_ns, &bounds->last.clock_ns, time->clock_ns);

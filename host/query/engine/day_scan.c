@@ -12,7 +12,7 @@
 #include "series_run.h"
 
 struct scanned_day {
-    struct day_file file;
+    struct day_file *file;
     struct query_columns columns; /* for their titles */
     struct day_reader reader;
     struct u32_array selected; /* columns of the file */
@@ -36,21 +36,25 @@ static int report_day_damage(const struct day_file *file, struct fault *fault) {
 }
 
 /* An empty tail without a file has neither columns nor rows. */
-static int open_day(struct scanned_day *day, struct fault *fault) {
-    const char *path = day->file.path;
+static int report_unopened_day(const struct day_file *file,
+                               struct fault *fault) {
     bool has_tail;
 
-    if (!day_file_describe(&day->file, true)) {
-        (void)rollup_of_day(path, &has_tail);
-        return !has_tail && access(path, F_OK) != 0
-                   ? fault_set(fault, QRES_E_FOUND, "%s: no such file", path)
-                   : report_day_damage(&day->file, fault);
+    (void)rollup_of_day(file->path, &has_tail);
+    return !has_tail && access(file->path, F_OK) != 0
+               ? fault_set(fault, QRES_E_FOUND, "%s: no such file", file->path)
+               : report_day_damage(file, fault);
+}
+
+static int open_day(struct scanned_day *day, struct fault *fault) {
+    if (!day_file_describe(day->file, true)) {
+        return report_unopened_day(day->file, fault);
     }
     RETURN_IF_ERROR(query_columns_open(&day->columns));
     query_columns_next_source(&day->columns);
     query_columns_name_time(&day->columns, qres_cell_of("time"),
                             qres_cell_of(""));
-    query_columns_add_day(&day->columns, &day->file);
+    query_columns_add_day(&day->columns, day->file);
     return query_columns_finish(&day->columns, NULL, "", fault);
 }
 
@@ -62,22 +66,21 @@ static void close_day(struct scanned_day *day) {
     ARRAY_FREE(&day->run_columns);
     row_queue_free(&day->queue);
     query_columns_free(&day->columns);
-    day_file_free(&day->file);
 }
 
 int day_scan_fields(const char *path, struct segment_summary *schema,
                     struct fault *fault) {
-    struct scanned_day day = {.file.path = path};
+    struct day_file file = {.path = path};
+    struct scanned_day day = {.file = &file};
     int result = open_day(&day, fault);
 
     /* Without fields no scan follows that would report damage. */
     if (result == QRES_OK && day.columns.count == 1) {
-        (void)day_reader_open(&day.reader, &day.file,
-                              (struct day_selection){0});
+        (void)day_reader_open(&day.reader, &file, (struct day_selection){0});
         while (day_reader_bounds(&day.reader, &(struct day_bounds){0})) {
         }
         day_reader_close(&day.reader);
-        result = report_day_damage(&day.file, fault);
+        result = report_day_damage(&file, fault);
     }
     for (uint32_t i = 1; i < day.columns.count && result == QRES_OK; i++) {
         const struct query_column *column = &day.columns.of[i];
@@ -94,6 +97,7 @@ int day_scan_fields(const char *path, struct segment_summary *schema,
         }
     }
     close_day(&day);
+    day_file_free(&file);
     return result;
 }
 
@@ -168,12 +172,8 @@ static int pass_group(struct scanned_day *day, const struct time_ranges *times,
     return QRES_OK;
 }
 
-static int pass_day(struct scanned_day *day, const struct time_ranges *times,
-                    const struct row_request *request) {
-    struct ns_range span = time_ranges_span(times);
-    const struct query_range range = {{span.first, true},
-                                      {ns_add(span.last, 1), true}};
-
+static int select_day_fields(struct scanned_day *day,
+                             const struct row_request *request) {
     RETURN_IF_ERROR(ARRAY_PAD(&day->values, request->fields->count + 1));
     for (uint32_t i = 0; i < day->columns.count; i++) {
         uint32_t field = name_table_find(
@@ -184,7 +184,17 @@ static int pass_day(struct scanned_day *day, const struct time_ranges *times,
             RETURN_IF_ERROR(ARRAY_PUSH(&day->fields, field));
         }
     }
-    (void)day_reader_open(&day->reader, &day->file,
+    return QRES_OK;
+}
+
+static int pass_day(struct scanned_day *day, const struct time_ranges *times,
+                    const struct row_request *request) {
+    struct ns_range span = time_ranges_span(times);
+    const struct query_range range = {{span.first, true},
+                                      {ns_add(span.last, 1), true}};
+
+    RETURN_IF_ERROR(select_day_fields(day, request));
+    (void)day_reader_open(&day->reader, day->file,
                           (struct day_selection){.columns = day->selected,
                                                  .is_typed = true,
                                                  .skips_damage = true,
@@ -205,7 +215,8 @@ static int pass_day(struct scanned_day *day, const struct time_ranges *times,
 int day_scan(const char *path, const struct time_zone *zone,
              const struct time_ranges *times,
              const struct row_request *request) {
-    struct scanned_day day = {.file = {.path = path, .zone = zone}};
+    struct day_file file = {.path = path, .zone = zone};
+    struct scanned_day day = {.file = &file};
     bool is_wanted = false;
     struct fault damage = {0};
     int result =
@@ -215,13 +226,180 @@ int day_scan(const char *path, const struct time_zone *zone,
         return result;
     }
     if (fault_code(&damage, open_day(&day, &damage)) == QRES_OK &&
-        day.file.columns.count != 0) {
+        file.columns.count != 0) {
         result = pass_day(&day, times, request);
-        (void)report_day_damage(&day.file, &damage);
+        (void)report_day_damage(&file, &damage);
     }
     if (result == QRES_OK) {
         result = query_control_skip(request->control, &damage);
     }
     close_day(&day);
+    day_file_free(&file);
     return result == QRES_OK ? query_control_check(request->control) : result;
+}
+
+/* ---- one row group at a time -------------------------------------------- */
+
+static int add_day_steps(struct day_plan *plan, struct day_reader *reader) {
+    size_t step_count = 0;      /* up to the last one in the range */
+    uint64_t timeless_rows = 0; /* after that one */
+    struct day_bounds next;
+    bool has_next = day_reader_bounds(reader, &next);
+
+    while (has_next) {
+        struct day_bounds group = next;
+        struct query_instant last = reader->clock.previous;
+        bool is_inside;
+
+        while ((has_next = day_reader_bounds(reader, &next)) &&
+               next.needs_previous) {
+            day_bounds_join(&group, &next);
+            last = reader->clock.previous;
+        }
+        is_inside = query_range_overlaps(&plan->range, group.first, group.last);
+        if (!is_inside && step_count == 0) {
+            plan->first_row = group.end_row;
+            plan->before = last;
+            plan->timeless_rows += group.timeless_rows;
+            continue;
+        }
+        RETURN_IF_ERROR(ARRAY_PUSH(
+            &plan->steps,
+            (struct day_step){group.end_row,
+                              is_inside ? group.first.utc_ns : INT64_MAX}));
+        step_count = is_inside ? plan->steps.count : step_count;
+        timeless_rows = is_inside ? 0 : timeless_rows + group.timeless_rows;
+    }
+    plan->steps.count = step_count;
+    plan->timeless_rows += timeless_rows;
+    for (size_t i = step_count; i-- > 1;) {
+        struct day_step *step = &plan->steps.items[i];
+
+        if (step->floor_ns < step[-1].floor_ns) {
+            step[-1].floor_ns = step->floor_ns;
+        }
+    }
+    return QRES_OK;
+}
+
+void day_plan_make(struct day_plan *plan) {
+    struct day_reader reader;
+    bool is_open = day_reader_open(
+        &reader, &plan->file,
+        (struct day_selection){
+            .is_time_only = true, .is_typed = true, .skips_damage = true});
+    const struct day_step all = {day_reader_count(&reader), INT64_MIN};
+
+    plan->before = reader.clock.previous;
+    /* A single row group has no index, so its times would be decoded twice. */
+    (void)fault_code(&reader.fault,
+                     is_open && plan->is_tight &&
+                             reader.printer.index.places.count == 1
+                         ? ARRAY_PUSH(&plan->steps, all)
+                         : add_day_steps(plan, &reader));
+    day_reader_close(&reader);
+}
+
+/* The reader stays closed if the file is unreadable. */
+static int start_day_steps(struct day_plan *plan, struct scanned_day *day,
+                           const struct row_request *request) {
+    struct day_selection selection = {
+        .columns = plan->columns,
+        .is_typed = request->sink->put_original == NULL,
+        .skips_damage = true,
+        .first_row = plan->first_row,
+        .end_row = plan->steps.items[plan->steps.count - 1].end_row};
+
+    day->file = &plan->file;
+    if (selection.is_typed) {
+        int result = open_day(day, &(struct fault){0});
+
+        if (result != QRES_OK || day->columns.count == 0) {
+            return result == QRES_E_MEMORY ? result : QRES_OK;
+        }
+        RETURN_IF_ERROR(select_day_fields(day, request));
+        selection.range = &plan->range;
+        selection.columns = day->selected;
+    }
+    (void)day_reader_open(&day->reader, day->file, selection);
+    day->reader.clock.previous = plan->before;
+    return QRES_OK;
+}
+
+static int pass_planned_rows(struct day_plan *plan, struct scanned_day *day,
+                             struct original_row source,
+                             struct row_sink *sink) {
+    struct day_reader *reader = &day->reader;
+    const struct query_instant *time = &reader->clock.previous;
+
+    while (day_reader_row(reader)) {
+        if (!query_range_overlaps(&plan->range, *time, *time)) {
+            plan->timeless_rows += !reader->has_time;
+        } else if (sink->put_original != NULL) {
+            const struct original_row row = {
+                time->utc_ns, source.snapshot,
+                source.origin | (reader->has_time ? 0 : ORIGINAL_TIMELESS),
+                reader->line};
+
+            RETURN_IF_ERROR(sink->put_original(sink, &row));
+        } else {
+            const struct queued_row row = {.time_ns = time->utc_ns,
+                                           .origin = reader->next - 1,
+                                           .size = (uint32_t)reader->line.size};
+
+            RETURN_IF_ERROR(pass_day_row(day, &row, reader->line.text, sink));
+        }
+    }
+    return QRES_OK;
+}
+
+/* Compaction may have changed the row groups since the plan was made. */
+int day_plan_step(struct day_plan *plan, struct scanned_day **day,
+                  struct original_row source,
+                  const struct row_request *request) {
+    uint64_t end_row = plan->steps.items[plan->next_step++].end_row;
+    struct day_reader *reader;
+
+    if (*day == NULL) {
+        *day = calloc(1, sizeof **day);
+        if (*day == NULL) {
+            return QRES_E_MEMORY;
+        }
+        RETURN_IF_ERROR(start_day_steps(plan, *day, request));
+    }
+    reader = &(*day)->reader;
+    while (reader->file != NULL &&
+           reader->printer.group_row + reader->printer.group_rows < end_row &&
+           day_reader_group(reader)) {
+        RETURN_IF_ERROR(pass_planned_rows(plan, *day, source, request->sink));
+    }
+    return query_control_check(request->control);
+}
+
+int day_plan_end(struct day_plan *plan, struct scanned_day **day,
+                 const struct row_request *request) {
+    struct fault damage = {0};
+
+    if (*day != NULL) {
+        close_day(*day);
+        free(*day);
+        *day = NULL;
+    }
+    if (request == NULL || plan->file.path == NULL) {
+        return QRES_OK;
+    }
+    /* A read of originals may take long, and goes on after retention. */
+    (void)(plan->file.is_open || request->sink->put_original != NULL
+               ? report_day_damage(&plan->file, &damage)
+               : report_unopened_day(&plan->file, &damage));
+    damage.has_offset = plan->file.damage.has_offset;
+    damage.offset = plan->file.damage.offset;
+    day_file_close(&plan->file);
+    return query_control_skip(request->control, &damage);
+}
+
+void day_plan_free(struct day_plan *plan) {
+    day_file_free(&plan->file);
+    ARRAY_FREE(&plan->steps);
+    ARRAY_FREE(&plan->columns);
 }

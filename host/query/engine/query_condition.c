@@ -6,21 +6,23 @@
 #include "base_cli.h"
 #include "query_engine_private.h"
 #include "series_scan.h"
+#include "stream_snapshot.h"
 
 int query_conditions_parse(struct archive_query *query) {
     const struct query_request *request = &query->request;
 
     if (request->where_count > QUERY_WHERE_MAX) {
-        return fault_set(
-            query->fault, QRES_E_ARG, "%swhere: %zu conditions; use at most %d",
-            request->prefix, request->where_count, QUERY_WHERE_MAX);
+        return fault_set(&query->control.fault, QRES_E_ARG,
+                         "%swhere: %zu conditions; use at most %d",
+                         request->prefix, request->where_count,
+                         QUERY_WHERE_MAX);
     }
     for (size_t i = 0; i < request->where_count; i++) {
         const char *text = request->where[i];
         size_t size = strcspn(text, "=");
 
         if (size == 0 || text[size] == '\0') {
-            return fault_set(query->fault, QRES_E_ARG,
+            return fault_set(&query->control.fault, QRES_E_ARG,
                              "invalid %swhere value '%.60s': expected "
                              "TAG=VALUE, such as device=plug1",
                              request->prefix, text);
@@ -31,16 +33,16 @@ int query_conditions_parse(struct archive_query *query) {
     return QRES_OK;
 }
 
-static int refuse_tag(const struct archive_query *query, struct qres_cell name,
+static int refuse_tag(struct archive_query *query, struct qres_cell name,
                       bool is_field) {
     const struct query_columns *columns = &query->columns;
-    const struct series_scan *own = query->parts.items[0].scan;
+    const struct series_scan *own = query->snapshots[0].scan;
     struct near_word meant = {.typed = (const char *)name.text,
                               .size = name.size};
     int size = name.size < 60 ? (int)name.size : 60;
 
     if (is_field) {
-        return fault_set(query->fault, QRES_E_ARG,
+        return fault_set(&query->control.fault, QRES_E_ARG,
                          "%swhere: \"%.*s\" is a field; rows can only be "
                          "selected by their tags",
                          query->request.prefix, size, meant.typed);
@@ -54,7 +56,7 @@ static int refuse_tag(const struct archive_query *query, struct qres_cell name,
         near_word_try(&meant,
                       (const char *)name_table_at(&own->schema.tags, i).text);
     }
-    return fault_set(query->fault, QRES_E_ARG,
+    return fault_set(&query->control.fault, QRES_E_ARG,
                      "%swhere: unknown tag \"%.*s\"%s", query->request.prefix,
                      size, meant.typed,
                      meant.hint[0] != '\0'
@@ -65,7 +67,7 @@ static int refuse_tag(const struct archive_query *query, struct qres_cell name,
 
 int query_conditions_resolve(struct archive_query *query) {
     struct query_columns *columns = &query->columns;
-    const struct series_scan *own = query->parts.items[0].scan;
+    const struct series_scan *own = query->snapshots[0].scan;
     bool is_hours = query->summarised[0] != '\0';
 
     for (size_t i = 0; i < query->request.where_count; i++) {

@@ -10,13 +10,11 @@
 #include "day_reader.h"
 #include "hour_rollup.h"
 #include "row_queue.h"
+#include "row_sink.h"
 #include "series_log.h"
 #include "state_paths.h"
 
-struct query_control;
-struct row_request;
-struct series_scan;
-struct series_sources;
+struct stream_snapshot;
 
 /* ==== Query clock (query_clock.c) ========================================= */
 
@@ -114,7 +112,10 @@ struct day_bounds {
     struct query_instant last;
     uint64_t timeless_rows;
     uint64_t end_row;
+    bool needs_previous; /* its first row may take the time of the one before */
 };
+
+void day_bounds_join(struct day_bounds *bounds, const struct day_bounds *next);
 
 /* These four return false at the end and after an error. */
 bool day_reader_group(struct day_reader *reader);
@@ -281,21 +282,15 @@ int query_writer_flush(struct query_writer *writer);
 int query_writer_finish(struct query_writer *writer);
 void query_writer_close(struct query_writer *writer);
 
-/* ==== Query state ========================================================= */
-
-/* What the planning and the execution of a query share. */
+/* ==== Exports (archive_query.c) =========================================== */
 
 /* The queried stream, or the stream of a measurement that its source fed. */
 struct query_part {
     char stream[STREAM_NAME_SIZE];
     char measurement[STREAM_NAME_SIZE]; /* "" for the queried stream */
-    struct time_zone *zone;
-    struct archive_list files;
-
-    struct series_scan *scan;             /* NULL: it has no series */
-    bool is_in_range;                     /* some of them may be inside */
-    const struct segment_summary *schema; /* NULL: they have no rows */
-    struct u32_array columns; /* of that schema's tags, and then its fields */
+    struct u32_array columns; /* of its schema's tags, and then its fields */
+    struct series_tag tags[QUERY_WHERE_MAX]; /* these two narrow its scan */
+    struct name_table fields;
 };
 
 /* TAG=VALUE; an empty value selects the rows that lack the tag. */
@@ -305,69 +300,34 @@ struct query_condition {
     bool is_in_name; /* the column has names of series, such as t{TAG=VALUE} */
 };
 
-/* A day file, with the row groups from the first to the last in the range. */
-struct query_day {
-    struct day_file file;
-    uint32_t part;
-    struct day_selection selection; /* end_row 0: it has no such rows */
-    struct query_instant before;    /* the time of the row before them */
-    bool is_prefix; /* the selected columns are the first of the output */
-};
-
-/*
- * A row group to read, or the end of a file. A row can be written only when no
- * remaining step has an earlier one.
- */
-struct query_step {
-    uint32_t day;
-    uint64_t end_row; /* UINT64_MAX: the end */
-    int64_t floor_ns; /* no row of the range here or later is earlier */
-};
-
 struct archive_query {
+    struct row_sink sink;
+    struct query_control control;
     struct query_request request;
     struct query_range range;
     struct query_condition conditions[QUERY_WHERE_MAX];
-    ARRAY(struct query_part) parts; /* the queried stream first */
+    ARRAY(struct query_part) parts;    /* the queried stream first */
+    struct stream_snapshot *snapshots; /* [parts.count] */
     /* The stream whose series STREAM.hours summarises, or "". */
     char summarised[STREAM_NAME_SIZE];
     struct query_columns columns;
     bool has_columns;            /* false until the stream has a row */
     uint32_t measurement_column; /* or QUERY_NO_COLUMN */
-    unsigned time_digits;
-    int64_t last_series_ns; /* INT64_MIN: there are none */
+    int64_t last_series_ns;      /* INT64_MIN: there are none */
+    struct series_log log;       /* if there are several parts */
+    int damage_result;           /* the first that was reported */
 
-    ARRAY(struct query_day) days;
-    ARRAY(struct query_step) steps;
-    size_t next_step;
-    struct day_reader reader; /* of that step; open if it has a file */
-    uint64_t timeless_rows;   /* that the range left out */
-
-    struct series_log log; /* if there are several parts */
-    struct segment_summary hours_schema;
-    int damage_result; /* the first that was reported */
-
-    struct row_queue queue;
     struct query_writer writer;
     ARRAY(struct query_cell) cells; /* of one row */
     ARRAY(uint8_t) texts;           /* its tag values */
     struct qres_buffer room;
-    struct fault *fault;
 };
 
-/* query_plan.c: finds the parts, their rows in the range, and the columns. */
-int query_plan(struct archive_query *query, const char **parameter);
-
-/* query_series.c */
-/* Reads the schema of a part's series. */
-int query_series_survey(struct archive_query *query, struct query_part *part);
-/* Passes the series rows of a part to `put`, in time order. */
-int query_series_read(struct archive_query *query, struct query_part *part,
-                      series_row_put *put, void *context);
-/* Appends the cells of a row to query->cells. */
-int query_series_cells(struct archive_query *query,
-                       const struct query_part *part,
-                       const struct series_row *row);
+/*
+ * export_sink.c: joins the columns of the snapshots, tells them which ones to
+ * read, and sets `sink`.
+ */
+int export_sink_open(struct archive_query *query, const char **parameter);
 
 /* query_condition.c */
 int query_conditions_parse(struct archive_query *query);
@@ -378,10 +338,6 @@ bool query_conditions_allow(const struct archive_query *query,
                             const char *measurement);
 /* Sets `is_match` for the row in query->cells. */
 int query_conditions_match(struct archive_query *query, bool *is_match);
-
-/* archive_query.c: tells the caller, and returns whether to go on. */
-bool query_report_damage(struct archive_query *query,
-                         const struct qres_error *error);
 
 /* ==== Day delete (day_delete.c) =========================================== */
 
@@ -418,6 +374,69 @@ int day_scan_fields(const char *path, struct segment_summary *schema,
 int day_scan(const char *path, const struct time_zone *zone,
              const struct time_ranges *times,
              const struct row_request *request);
+
+/* Opening a file compresses its logged rows, so a few files stay open. */
+#define OPEN_PLAN_COUNT 4
+
+struct day_step {
+    uint64_t end_row;
+    int64_t floor_ns; /* no row of the range here or later is earlier */
+};
+
+/*
+ * The row groups of a file from the first to the last in a range. The caller
+ * zeroes it and sets the first three fields.
+ */
+struct day_plan {
+    struct day_file file;
+    struct query_range range;
+    bool is_tight; /* the range is within the known times of the file */
+    ARRAY(struct day_step) steps;
+    size_t next_step;
+    uint64_t first_row;
+    struct query_instant before; /* the time of the row before that one */
+    uint64_t timeless_rows;      /* that the range has left out so far */
+    /* A sink of originals sets these two. */
+    struct u32_array columns; /* to read, ascending from 0 */
+    bool is_verbatim;         /* it writes their line unchanged */
+};
+
+struct scanned_day;
+
+/* Errors become the damage of the file. */
+void day_plan_make(struct day_plan *plan);
+/*
+ * Reads the next step into a sorter. `*day` starts as NULL, and `source` has
+ * the snapshot and origin of original rows.
+ */
+int day_plan_step(struct day_plan *plan, struct scanned_day **day,
+                  struct original_row source,
+                  const struct row_request *request);
+/* Closes the file and `*day`. Reports any damage, unless `request` is NULL. */
+int day_plan_end(struct day_plan *plan, struct scanned_day **day,
+                 const struct row_request *request);
+void day_plan_free(struct day_plan *plan);
+
+/* ==== Day merge (day_merge.c) ============================================= */
+
+/* Merges the day files of snapshots with the other rows of a sorter. */
+
+/* The caller zeroes it and sets the first three fields. */
+struct day_merge {
+    struct row_sorter *sorter;         /* ascending */
+    const struct row_request *request; /* whose sink it is */
+    struct ns_range range;             /* for snapshots without plans */
+    ARRAY(struct day_cursor) cursors;
+    struct day_cursor *lowest; /* NULL: all files have ended */
+};
+
+/* Close the merge in any case. */
+int day_merge_open(struct day_merge *merge, struct stream_snapshot *snapshots,
+                   size_t count);
+/* Passes on all rows up to and including a time. */
+int day_merge_pass(struct day_merge *merge, int64_t time_ns);
+/* Returns `result`, or else that of reporting damage in a partly read file. */
+int day_merge_close(struct day_merge *merge, int result);
 
 /* ==== Segment scan (segment_scan.c) ======================================= */
 

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "damage_report.h"
 #include "row_queue.h"
@@ -25,6 +26,38 @@ struct series_sources;
  */
 
 struct hour_rollup;
+
+#define ORIGINAL_SERIES   UINT32_MAX
+#define ORIGINAL_TIMELESS (UINT32_C(1) << 31)
+
+/* A row as it was recorded; see stream_snapshot_read_originals(). */
+struct original_row {
+    int64_t time_ns;
+    uint32_t snapshot;
+    /*
+     * ORIGINAL_SERIES, or the index of its day file. With ORIGINAL_TIMELESS,
+     * its time is that of the row before it.
+     */
+    uint32_t origin;
+    /*
+     * The selected cells of a day file as CSV. A series has its key and then
+     * its fields, each as a struct packed_value that any string follows.
+     */
+    struct qres_cell bytes;
+};
+
+/* Removes a value from such bytes. Returns its field in the schema. */
+static inline uint32_t original_row_take(struct qres_cell *bytes,
+                                         struct series_value *value) {
+    struct packed_value head;
+    size_t size = sizeof head;
+
+    memcpy(&head, bytes->text, size);
+    *value = value_unpack(&head, bytes->text + size);
+    size += head.type == SERIES_STRING ? value->text.size : 0;
+    *bytes = (struct qres_cell){bytes->text + size, bytes->size - size};
+    return head.field;
+}
 
 /* The first member of a stage. Arguments are valid only during a call. */
 struct row_sink {
@@ -44,6 +77,8 @@ struct row_sink {
      * is called only when all rows up to some time have been passed.
      */
     struct ns_range (*find_needed)(struct row_sink *sink);
+    /* Replaces all of the above in a read of originals; otherwise NULL. */
+    int (*put_original)(struct row_sink *sink, const struct original_row *row);
     /* Set by the stage if later rows of an ordered read would not matter. */
     bool is_complete;
 } __attribute__((aligned(8))); /* as its stage is, also on 32-bit Arm */
@@ -94,17 +129,21 @@ struct row_request {
 /* ==== Row sorter (row_sorter.c) =========================================== */
 
 /*
- * A stage that sorts rows by time, in bounded memory. Rows of equal time keep
- * their order.
+ * A stage that sorts rows by time, in bounded memory. Rows of equal time and
+ * rank keep their order.
  */
+
+/* Set in the rank of series that follow the day files of all snapshots. */
+#define RANK_SERIES (UINT32_C(1) << 31)
 
 struct row_sorter {
     struct row_sink sink;
     struct row_request output;
     bool is_descending;
+    uint32_t rank; /* of the next rows of values; the caller may set it */
     size_t
         value_count; /* of a row; the caller sets it if there are no fields */
-    uint64_t size;   /* bytes of the rows since the last flush */
+    uint64_t size;   /* bytes of the rows that it holds */
     struct row_queue queue;
     struct name_table keys;
     uint32_t key;
@@ -122,6 +161,9 @@ struct row_request row_sorter_open(struct row_sorter *sorter,
 int row_sorter_group(struct row_sorter *sorter, const uint32_t *order);
 /* Passes on the rows so far. */
 int row_sorter_flush(struct row_sorter *sorter);
+/* The same for ascending rows, up to and including a time and rank. */
+int row_sorter_flush_to(struct row_sorter *sorter, int64_t time_ns,
+                        uint32_t rank);
 void row_sorter_close(struct row_sorter *sorter);
 
 #endif

@@ -28,6 +28,7 @@ static int put_row(struct row_sink *sink, int64_t time_ns,
     struct query_control *control = sorter->output.control;
     const struct queued_row row = {
         .time_ns = sorter->is_descending ? -1 - time_ns : time_ns,
+        .rank = sorter->rank,
         .origin = sorter->key,
         .size = (uint32_t)(values_size(values, count) + sizeof time_ns)};
 
@@ -52,6 +53,21 @@ static int put_row(struct row_sink *sink, int64_t time_ns,
                          &control->fault);
 }
 
+static int queue_original(struct row_sink *sink,
+                          const struct original_row *row) {
+    struct row_sorter *sorter = (struct row_sorter *)sink;
+    const struct queued_row queued = {
+        .time_ns = row->time_ns,
+        .rank =
+            row->snapshot | (row->origin == ORIGINAL_SERIES ? RANK_SERIES : 0),
+        .origin = row->origin,
+        .size = (uint32_t)row->bytes.size};
+
+    sorter->size += sizeof queued + queued.size;
+    return row_queue_add(&sorter->queue, queued, row->bytes.text,
+                         &sorter->output.control->fault);
+}
+
 static struct ns_range find_needed(struct row_sink *sink) {
     const struct row_sorter *sorter = (struct row_sorter *)sink;
 
@@ -67,6 +83,8 @@ struct row_request row_sorter_open(struct row_sorter *sorter,
     *sorter = (struct row_sorter){
         .sink = {.select_key = select_key,
                  .put_row = put_row,
+                 .put_original =
+                     output->sink->put_original != NULL ? queue_original : NULL,
                  .find_needed = output->key_limit != 0 ? find_needed : NULL},
         .output = *output,
         .value_count = output->fields == NULL ? 0 : output->fields->count,
@@ -132,6 +150,11 @@ int row_sorter_group(struct row_sorter *sorter, const uint32_t *order) {
 }
 
 int row_sorter_flush(struct row_sorter *sorter) {
+    return row_sorter_flush_to(sorter, INT64_MAX, UINT32_MAX);
+}
+
+int row_sorter_flush_to(struct row_sorter *sorter, int64_t time_ns,
+                        uint32_t rank) {
     struct row_sink *next = sorter->output.sink;
     const struct queued_row *row;
     const uint8_t *bytes;
@@ -139,10 +162,18 @@ int row_sorter_flush(struct row_sorter *sorter) {
     bool is_wanted = false;
     int result = QRES_OK;
 
-    sorter->size = 0;
     while (result == QRES_OK && !next->is_complete &&
-           (row = row_queue_peek(&sorter->queue, &bytes)) != NULL) {
-        if (row->origin != key) {
+           (row = row_queue_peek(&sorter->queue, &bytes)) != NULL &&
+           (row->time_ns < time_ns ||
+            (row->time_ns == time_ns && row->rank <= rank))) {
+        if (next->put_original != NULL) {
+            const struct original_row original = {row->time_ns,
+                                                  row->rank & ~RANK_SERIES,
+                                                  row->origin,
+                                                  {bytes, row->size}};
+
+            result = next->put_original(next, &original);
+        } else if (row->origin != key) {
             key = row->origin;
             result = next->select_key(next, name_table_at(&sorter->keys, key),
                                       &is_wanted);
@@ -151,6 +182,7 @@ int row_sorter_flush(struct row_sorter *sorter) {
             result = pass_row(sorter, bytes);
         }
         if (result == QRES_OK) {
+            sorter->size -= sizeof *row + row->size;
             result =
                 row_queue_pop(&sorter->queue, &sorter->output.control->fault);
         }

@@ -3,10 +3,13 @@
  * order.
  *
  * Module: query/engine. An ordered read sorts one period at a time, and adapts
- * the length of the periods so that their rows fit in memory.
+ * the length of the periods so that their rows fit in memory. Day files join an
+ * ascending read through day_merge.c.
  */
 #include "query_engine_private.h"
+#include "analysis_hourly.h"
 #include "rollup_overlap.h"
+#include "series_scan.h"
 #include "stream_snapshot.h"
 
 #define PERIOD_SIZE        ((double)ROW_QUEUE_BUDGET * 0.75) /* bytes of rows */
@@ -429,6 +432,21 @@ static struct ns_range take_period(const struct time_ranges *times,
                          is_descending);
 }
 
+/* At equal times, the series of a snapshot follow its day files. */
+static int read_ranked_series(struct stream_snapshot *snapshots, size_t count,
+                              struct read_plan plan,
+                              struct row_sorter *sorter) {
+    if (is_merging_pair(snapshots, count)) {
+        sorter->rank = RANK_SERIES;
+        return read_pair_series(snapshots, plan);
+    }
+    for (uint32_t k = 0; k < count; k++) {
+        sorter->rank = 2 * k + 1;
+        RETURN_IF_ERROR(read_snapshot_series(&snapshots[k], plan));
+    }
+    return QRES_OK;
+}
+
 static int read_periods(struct stream_snapshot *snapshots, size_t count,
                         struct ns_range range, enum read_order order,
                         const struct row_request *request) {
@@ -439,6 +457,8 @@ static int read_periods(struct stream_snapshot *snapshots, size_t count,
     struct row_sorter sorter;
     const struct row_request sorted =
         row_sorter_open(&sorter, request, is_descending);
+    struct day_merge days = {&sorter, &sorted, .range = range};
+    bool is_merged = order == ROWS_ASCENDING;
     int result;
 
     for (size_t k = 0; k < count; k++) {
@@ -449,22 +469,30 @@ static int read_periods(struct stream_snapshot *snapshots, size_t count,
         period_ns = k == 0 || share_ns < period_ns ? share_ns : period_ns;
         time_ranges_add_parts(&times, range, &snapshots[k].times, true);
     }
-    result = times.lacks_memory ? QRES_E_MEMORY : QRES_OK;
+    result = times.lacks_memory
+                 ? QRES_E_MEMORY
+                 : day_merge_open(&days, snapshots, is_merged ? count : 0);
     while (result == QRES_OK && !request->sink->is_complete &&
            time_ranges_overlap(&times, range)) {
+        const struct read_plan plan = {
+            take_period(&times, &range, period_ns, is_descending), NO_SPAN,
+            is_descending, is_sorted ? &sorted : request, NULL};
+        uint64_t held_size = sorter.size;
         double growth;
 
-        result = read_unordered(
-            snapshots, count,
-            (struct read_plan){
-                take_period(&times, &range, period_ns, is_descending), NO_SPAN,
-                is_descending, is_sorted ? &sorted : request, NULL});
-        growth = PERIOD_SIZE / ((double)sorter.size + 1);
+        result = is_merged ? read_ranked_series(snapshots, count, plan, &sorter)
+                           : read_unordered(snapshots, count, plan);
+        growth = PERIOD_SIZE / ((double)(sorter.size - held_size) + 1);
         period_ns *= growth < PERIOD_GROWTH_MAX ? growth : PERIOD_GROWTH_MAX;
         if (result == QRES_OK) {
-            result = row_sorter_flush(&sorter);
+            result = is_merged ? day_merge_pass(&days, plan.range.last)
+                               : row_sorter_flush(&sorter);
         }
     }
+    if (result == QRES_OK) {
+        result = day_merge_pass(&days, INT64_MAX);
+    }
+    result = day_merge_close(&days, result);
     row_sorter_close(&sorter);
     time_ranges_free(&times);
     return result;
@@ -504,4 +532,110 @@ int stream_snapshot_read_all(struct stream_snapshot *snapshots, size_t count,
                          "query; try again");
     }
     return fault_code(&request->control->fault, result);
+}
+
+/* ---- originals ---------------------------------------------------------- */
+
+/*
+ * A scan yields series in their final order, so those of the last snapshot
+ * bypass the sorter.
+ */
+struct original_read {
+    struct day_merge days;
+    struct stream_snapshot *snapshot;
+    uint32_t index; /* of that snapshot */
+    bool is_last;
+    ARRAY(uint8_t) bytes;
+};
+
+static inline uint8_t *pack_original(uint8_t *out, uint32_t field,
+                                     const struct series_value *value) {
+    const struct packed_value head = value_pack(field, value, 0);
+
+    memcpy(out, &head, sizeof head);
+    out += sizeof head;
+    if (value->type == SERIES_STRING && value->text.size != 0) {
+        memcpy(out, value->text.text, value->text.size);
+        out += value->text.size;
+    }
+    return out;
+}
+
+static int pass_original_series(void *context, const struct series_row *row,
+                                struct fault *fault) {
+    struct original_read *read = context;
+    struct row_sorter *sorter = read->days.sorter;
+    struct row_sink *sink = read->is_last ? sorter->output.sink : &sorter->sink;
+    const struct name_table *fields = &read->snapshot->schema.fields;
+    const struct series_value key = value_of_text(row->key);
+    size_t size =
+        (row->field_count + 1) * sizeof(struct packed_value) + row->key.size;
+    uint8_t *out;
+
+    for (size_t i = 0; i < row->field_count; i++) {
+        const struct series_value *value = &row->fields[i].value;
+
+        size += value->type == SERIES_STRING ? value->text.size : 0;
+    }
+    if (ARRAY_RESIZE(&read->bytes, size) != QRES_OK) {
+        return fault_memory(fault);
+    }
+    out = pack_original(read->bytes.items, 0, &key);
+    for (size_t i = 0; i < row->field_count; i++) {
+        out = pack_original(out, name_table_find(fields, row->fields[i].name),
+                            &row->fields[i].value);
+    }
+    RETURN_IF_ERROR(read->is_last ? day_merge_pass(&read->days, row->time_ns)
+                                  : QRES_OK);
+    return sink->put_original(
+        sink, &(struct original_row){row->time_ns,
+                                     read->index,
+                                     ORIGINAL_SERIES,
+                                     {read->bytes.items, size}});
+}
+
+static int read_original_series(struct original_read *read,
+                                struct fault *fault) {
+    struct series_scan *scan = read->snapshot->scan;
+    const struct series_row *row;
+
+    if (read->snapshot->is_hourly) {
+        return series_hours_read(scan, pass_original_series, read, fault);
+    }
+    while (series_scan_next(scan, &row, fault) == QRES_OK && row != NULL) {
+        RETURN_IF_ERROR(pass_original_series(read, row, fault));
+    }
+    return fault->result;
+}
+
+int stream_snapshot_read_originals(struct stream_snapshot *snapshots,
+                                   size_t count,
+                                   const struct row_request *request) {
+    struct fault *fault = &request->control->fault;
+    struct row_sorter sorter;
+    const struct row_request sorted = row_sorter_open(&sorter, request, false);
+    struct original_read read = {.days = {&sorter, .request = &sorted}};
+    int result = day_merge_open(&read.days, snapshots, count);
+
+    while (count != 0 && !snapshots[count - 1].has_series_in_range) {
+        count--;
+    }
+    for (; read.index < count && result == QRES_OK; read.index++) {
+        read.snapshot = &snapshots[read.index];
+        read.is_last = read.index + 1 == count;
+        if (read.snapshot->has_series_in_range) {
+            result = read_original_series(&read, fault);
+        }
+        /* The next scan needs the memory. */
+        series_scan_close(read.snapshot->scan);
+        series_snapshot_close(&read.snapshot->series);
+        read.snapshot->scan = NULL;
+    }
+    if (result == QRES_OK) {
+        result = day_merge_pass(&read.days, INT64_MAX);
+    }
+    result = day_merge_close(&read.days, result);
+    row_sorter_close(&sorter);
+    ARRAY_FREE(&read.bytes);
+    return fault_code(fault, result);
 }

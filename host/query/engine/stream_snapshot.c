@@ -5,17 +5,24 @@
  */
 #include "query_engine_private.h"
 
+#include "analysis_hourly.h"
 #include "row_time.h"
+#include "series_scan.h"
+#include "series_store.h"
 #include "stream_catalog.h"
 #include "stream_snapshot.h"
 
 /* Reading a rollup takes about as long as reading so many rows per hour. */
 #define ROWS_PER_HOUR_MIN 4
 
+#define FIRST_DAY "0000-00-00"
+#define LAST_DAY  "9999-99-99"
+
 struct snapshot_opening {
     struct stream_snapshot *snapshot;
     struct query_control *control;
     struct fault *fault;
+    const struct original_request *originals; /* or NULL */
 };
 
 /* A time zone can put a row into the file of the next or previous day. */
@@ -157,41 +164,62 @@ void stream_snapshot_add_rollups(struct stream_snapshot *snapshot,
     add_snapshot_series(snapshot);
 }
 
-static int list_files(struct snapshot_opening *opening,
-                      struct snapshot_request request) {
-    const char *state = request.state;
-    const char *stream = request.stream;
-    const struct ns_range range = request.range;
+/* Lists the day files that may have rows in the range, and finds their zone. */
+static int list_days(struct snapshot_opening *opening,
+                     const struct snapshot_request *request) {
     struct stream_snapshot *snapshot = opening->snapshot;
+    struct archive_list *list = &snapshot->paths;
     struct fault *fault = opening->fault;
-    /* As with segments, the schema includes the rest of the range's days. */
-    const struct ns_range days = {ns_add(range.first, -DAY_NS),
-                                  ns_add(range.last, DAY_NS)};
-    char first[ARCHIVE_DAY_SIZE];
-    char last[ARCHIVE_DAY_SIZE];
+    bool is_original = opening->originals != NULL;
+    char first[ARCHIVE_DAY_SIZE] = FIRST_DAY;
+    char last[ARCHIVE_DAY_SIZE] = LAST_DAY;
 
-    request.logged_range = days;
-    archive_day_of(series_seconds(range.first) - QUERY_DAY_S, first);
-    archive_day_of(series_seconds(range.last) + QUERY_DAY_S, last);
-    if (archive_list(&snapshot->paths, state, stream, first, last, fault) ==
-        QRES_E_FOUND) {
+    /* Only text can show the years that nanoseconds cannot represent. */
+    if (!is_original || request->range.first > 1 - INT64_MAX) {
+        archive_day_of(series_seconds(request->range.first) - QUERY_DAY_S,
+                       first);
+    }
+    if (!is_original || request->range.last != INT64_MAX) {
+        archive_day_of(series_seconds(request->range.last) + QUERY_DAY_S, last);
+    }
+    if (archive_list(list, request->state, request->stream, first, last,
+                     fault) == QRES_OK &&
+        is_original && list->count == 0) {
+        (void)archive_list(list, request->state, request->stream, FIRST_DAY,
+                           LAST_DAY, fault);
+        for (; list->count > 1; list->count--) { /* keeps the latest */
+            free(list->paths[list->count - 2]);
+            list->paths[list->count - 2] = list->paths[list->count - 1];
+        }
+    }
+    snapshot->is_missing = fault->result == QRES_E_FOUND;
+    if (snapshot->is_missing) {
         *fault = (struct fault){0};
         return QRES_OK;
     }
     RETURN_IF_ERROR(fault->result);
-    RETURN_IF_ERROR(series_snapshot_open(&snapshot->series, &request, fault));
+    return query_time_zone(&snapshot->zone, request->state, request->stream,
+                           fault);
+}
+
+static int open_files(struct snapshot_opening *opening,
+                      struct snapshot_request request) {
+    struct stream_snapshot *snapshot = opening->snapshot;
+    const struct ns_range range = request.range;
+
+    /* As with segments, the schema includes the rest of the range's days. */
+    request.logged_range = (struct ns_range){ns_add(range.first, -DAY_NS),
+                                             ns_add(range.last, DAY_NS)};
+    if (!snapshot->is_missing) {
+        RETURN_IF_ERROR(
+            series_snapshot_open(&snapshot->series, &request, opening->fault));
+        RETURN_IF_ERROR(rollup_list_read(&snapshot->rollup_files, request.state,
+                                         request.stream, opening->fault));
+    }
     for (size_t i = 0; i < snapshot->series.damage.count; i++) {
         RETURN_IF_ERROR(query_control_skip(opening->control,
                                            &snapshot->series.damage.items[i]));
     }
-    RETURN_IF_ERROR(
-        rollup_list_read(&snapshot->rollup_files, state, stream, fault));
-    return query_time_zone(&snapshot->zone, state, stream, fault);
-}
-
-static int open_files(struct snapshot_opening *opening, struct ns_range range) {
-    struct stream_snapshot *snapshot = opening->snapshot;
-
     add_snapshot_series(snapshot);
     snapshot->span = time_ranges_span(&snapshot->times);
     for (size_t i = 0; i < snapshot->paths.count; i++) {
@@ -210,6 +238,66 @@ static int open_files(struct snapshot_opening *opening, struct ns_range range) {
                ? QRES_E_MEMORY
                : summary_add_summary(&snapshot->schema,
                                      &snapshot->series.summary);
+}
+
+static int plan_original_days(struct stream_snapshot *snapshot,
+                              const struct original_request *originals) {
+    snapshot->plans =
+        calloc(snapshot->paths.count + 1, sizeof *snapshot->plans);
+    if (snapshot->plans == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t i = 0; i < snapshot->paths.count; i++) {
+        struct day_plan *plan = &snapshot->plans[i];
+
+        if (i >= OPEN_PLAN_COUNT) {
+            day_file_close(&snapshot->plans[i - OPEN_PLAN_COUNT].file);
+        }
+        plan->file.path = snapshot->paths.paths[i];
+        plan->file.zone = snapshot->zone;
+        plan->range = *originals->range;
+        if (day_file_describe(&plan->file, originals->infers_types)) {
+            day_plan_make(plan);
+        }
+    }
+    return QRES_OK;
+}
+
+static bool skip_original_damage(void *control, const char *reason) {
+    struct fault damage = {0};
+
+    (void)fault_set(&damage, QRES_E_DATA, "%s", reason);
+    return query_control_skip(control, &damage) == QRES_OK;
+}
+
+static int open_originals(struct snapshot_opening *opening,
+                          struct snapshot_request request) {
+    struct stream_snapshot *snapshot = opening->snapshot;
+    const struct series_filter filter = {.from_ns = request.range.first,
+                                         .to_ns = request.range.last,
+                                         .on_damage = skip_original_damage,
+                                         .context = opening->control};
+    const struct segment_summary *rows;
+
+    RETURN_IF_ERROR(plan_original_days(snapshot, opening->originals));
+    if (!series_store_exists(request.state, request.stream)) {
+        return QRES_OK;
+    }
+    request.logged_range = ALL_TIME;
+    RETURN_IF_ERROR(
+        series_snapshot_open(&snapshot->series, &request, opening->fault));
+    RETURN_IF_ERROR(series_scan_attach(&snapshot->scan, &snapshot->series,
+                                       &request, &filter, opening->fault));
+    rows = &snapshot->scan->schema;
+    snapshot->is_missing = false;
+    snapshot->is_hourly = opening->originals->summarised != NULL;
+    snapshot->has_series_in_range =
+        snapshot->series.damage.count != 0 ||
+        (rows->row_count != 0 && rows->last_ns >= filter.from_ns &&
+         ns_add(rows->first_ns, snapshot->is_hourly ? -HOUR_NS : 0) <
+             filter.to_ns);
+    return snapshot->is_hourly ? series_hours_schema(&snapshot->schema)
+                               : summary_add_summary(&snapshot->schema, rows);
 }
 
 /* An earlier loss is final, so it does not make the read incomplete. */
@@ -258,9 +346,9 @@ int stream_snapshot_open_as(struct stream_snapshot *snapshot,
 
         stream_snapshot_close(snapshot);
         control->fault = (struct fault){0};
-        result = list_files(&opening, request);
+        result = list_days(&opening, &request);
         if (result == QRES_OK) {
-            result = open_files(&opening, request.range);
+            result = open_files(&opening, request);
         }
     }
     if (result == QRES_OK) {
@@ -270,7 +358,35 @@ int stream_snapshot_open_as(struct stream_snapshot *snapshot,
     return fault_code(&control->fault, result);
 }
 
+int stream_snapshot_open_originals(struct stream_snapshot *snapshot,
+                                   struct snapshot_request request,
+                                   const struct original_request *originals,
+                                   struct query_control *control) {
+    struct snapshot_opening opening = {snapshot, control, &control->fault,
+                                       originals};
+
+    *snapshot = (struct stream_snapshot){0};
+    request.range = (struct ns_range){originals->range->from.time_ns,
+                                      originals->range->to.time_ns};
+    RETURN_IF_ERROR(list_days(&opening, &request));
+    if (originals->summarised != NULL) {
+        request.stream = originals->summarised;
+    }
+    RETURN_IF_ERROR(
+        fault_code(&control->fault, open_originals(&opening, request)));
+    request.range.last = ns_add(request.range.last, -1);
+    return fault_code(&control->fault,
+                      report_losses(&snapshot->series, request.state,
+                                    request.stream, request.range, control));
+}
+
 void stream_snapshot_close(struct stream_snapshot *snapshot) {
+    for (size_t i = 0; snapshot->plans != NULL && i < snapshot->paths.count;
+         i++) {
+        day_plan_free(&snapshot->plans[i]);
+    }
+    free(snapshot->plans);
+    series_scan_close(snapshot->scan);
     for (size_t i = 0; i < snapshot->rollups.count; i++) {
         segment_reader_free(&snapshot->rollups.items[i]);
     }

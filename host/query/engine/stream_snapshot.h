@@ -15,6 +15,9 @@
 #include "row_sink.h"
 #include "series_snapshot.h"
 
+struct day_plan;
+struct query_range;
+struct series_scan;
 struct time_zone;
 
 /* A day file or the rollup of expired rows. Its rows merge with no others. */
@@ -45,6 +48,20 @@ struct stream_snapshot {
     bool repeats_expired;
     /* The caller may set it in one of two snapshots, whose rows then merge. */
     bool is_preferred;
+    bool is_missing; /* there is no such stream */
+
+    /* For originals. Their `schema` describes only the series. */
+    struct day_plan *plans;   /* [paths.count], instead of `files` */
+    struct series_scan *scan; /* or NULL; the caller may narrow its filter */
+    bool has_series_in_range; /* or may have */
+    bool is_hourly;           /* the series are read as hourly summaries */
+};
+
+/* Asks for the rows as they were recorded. Rollups are then ignored. */
+struct original_request {
+    const struct query_range *range; /* replaces that of the snapshot_request */
+    bool infers_types;               /* of the columns of day files */
+    const char *summarised; /* the stream whose hours are the series; or NULL */
 };
 
 /*
@@ -58,6 +75,14 @@ int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
 int stream_snapshot_open_as(struct stream_snapshot *snapshot,
                             struct snapshot_request request,
                             struct query_control *control);
+/*
+ * The same for originals. Without a file in the range, the latest one supplies
+ * the columns. Unreadable files are reported when the read reaches them.
+ */
+int stream_snapshot_open_originals(struct stream_snapshot *snapshot,
+                                   struct snapshot_request request,
+                                   const struct original_request *originals,
+                                   struct query_control *control);
 /*
  * A zeroed snapshot whose `series` the caller has opened can be read unordered.
  * This allows those reads to request rollups.
@@ -75,6 +100,13 @@ int stream_snapshot_read(struct stream_snapshot *snapshot,
 int stream_snapshot_read_all(struct stream_snapshot *snapshots, size_t count,
                              struct ns_range range, enum read_order order,
                              const struct row_request *request);
+/*
+ * Passes all originals to put_original() in ascending order, once. At equal
+ * times, day files precede series, each by snapshot and then by arrival.
+ */
+int stream_snapshot_read_originals(struct stream_snapshot *snapshots,
+                                   size_t count,
+                                   const struct row_request *request);
 void stream_snapshot_close(struct stream_snapshot *snapshot);
 
 #endif

@@ -76,7 +76,7 @@ static int64_t visit_recent_series(const struct recent_rows *request) {
         series_scan_close(scan);
         return last_s + 1;
     }
-    window_s = choose_window(request, &scan->snapshot.list);
+    window_s = choose_window(request, &scan->snapshot->list);
     if (window_s < ALERT_EXPIRY_S) {
         int64_t last_ns = scan->schema.last_ns;
 

@@ -24,12 +24,12 @@ static int report_missing_rows(const struct series_scan *scan,
                                struct fault *fault) {
     const struct series_filter *filter = &scan->filter;
 
-    for (size_t i = 0; i < scan->snapshot.damage.count; i++) {
-        const struct fault *damage = &scan->snapshot.damage.items[i];
+    for (size_t i = 0; i < scan->snapshot->damage.count; i++) {
+        const struct fault *damage = &scan->snapshot->damage.items[i];
 
         if (filter->on_damage != NULL
                 ? !filter->on_damage(filter->context, damage->reason)
-                : i != 0 || !scan->snapshot.is_log_damaged) {
+                : i != 0 || !scan->snapshot->is_log_damaged) {
             return fault_set(fault, damage->result, "%s", damage->reason);
         }
     }
@@ -37,6 +37,15 @@ static int report_missing_rows(const struct series_scan *scan,
 }
 
 /* ---- the schema --------------------------------------------------------- */
+
+static int add_summary_times(struct segment_summary *summary,
+                             const struct segment_summary *other) {
+    const struct segment_summary times = {.row_count = other->row_count,
+                                          .first_ns = other->first_ns,
+                                          .last_ns = other->last_ns};
+
+    return summary_add_summary(summary, &times);
+}
 
 /* Adds the times of the segments that have a day, and perhaps their columns. */
 static int add_outer_day(struct series_scan *scan, uint32_t day,
@@ -52,13 +61,9 @@ static int add_outer_day(struct series_scan *scan, uint32_t day,
 
     if (!ns_range_has(scan->request.range, start_ns) &&
         series_snapshot_open(&outer, &request, &(struct fault){0}) == QRES_OK) {
-        const struct segment_summary times = {
-            .row_count = outer.summary.row_count,
-            .first_ns = outer.summary.first_ns,
-            .last_ns = outer.summary.last_ns};
-
-        result = summary_add_summary(&scan->schema,
-                                     adds_columns ? &outer.summary : &times);
+        result = adds_columns
+                     ? summary_add_summary(&scan->schema, &outer.summary)
+                     : add_summary_times(&scan->schema, &outer.summary);
     }
     series_snapshot_close(&outer);
     return result;
@@ -81,10 +86,67 @@ static int sort_tags(struct name_table *tags) {
     return result;
 }
 
-static int make_schema(struct series_scan *scan, struct fault *fault) {
-    struct series_snapshot *snapshot = &scan->snapshot;
+/* Appends those fields of a segment that are `wanted`, without their types. */
+static int rank_fields(struct segment_summary *ranked,
+                       const struct segment_summary *segment,
+                       const struct name_table *wanted) {
+    for (uint32_t i = 0; i < segment->fields.count; i++) {
+        struct qres_cell name = name_table_at(&segment->fields, i);
 
-    RETURN_IF_ERROR(series_snapshot_open(snapshot, &scan->request, fault));
+        if (name_table_find(wanted, name) != NAME_NONE &&
+            summary_add_field(ranked, name) == NAME_NONE) {
+            return QRES_E_MEMORY;
+        }
+    }
+    return add_summary_times(ranked, segment);
+}
+
+/*
+ * Compaction keeps the order in which the list of all segments first names the
+ * fields, but not that of the segments in a range. The first segment usually
+ * decides the order.
+ */
+static int order_fields(struct series_scan *scan) {
+    const struct series_snapshot *snapshot = scan->snapshot;
+    const struct segment_list *list = &snapshot->list;
+    struct segment_summary given = scan->schema;
+    size_t source = 0;
+    int result = QRES_OK;
+
+    scan->schema = (struct segment_summary){0};
+    for (size_t i = 0; i < list->count && result == QRES_OK &&
+                       (scan->schema.row_count == 0 ||
+                        scan->schema.fields.count + 1 < given.fields.count);
+         i++) {
+        const struct segment *segment = &list->segments[i];
+        struct segment_reader outer = {0};
+
+        if (source < snapshot->sources.count && snapshot->places[source] == i) {
+            result = rank_fields(&scan->schema,
+                                 &snapshot->sources.readers[source++].summary,
+                                 &given.fields);
+        } else if (segment_deleted_part(list, segment) != DELETED_ALL &&
+                   segment_reader_open(&outer, segment_path(list, segment),
+                                       SEGMENT_CLOSED,
+                                       &(struct fault){0}) == QRES_OK) {
+            result = rank_fields(&scan->schema, &outer.summary, &given.fields);
+        }
+        segment_reader_free(&outer);
+    }
+    if (result == QRES_OK) {
+        result = summary_add_summary(&scan->schema, &given);
+    }
+    summary_free(&given);
+    return result;
+}
+
+static int make_schema(struct series_scan *scan, struct fault *fault) {
+    struct series_snapshot *snapshot = scan->snapshot;
+    bool is_own = snapshot == &scan->own_snapshot;
+
+    if (is_own) {
+        RETURN_IF_ERROR(series_snapshot_open(snapshot, &scan->request, fault));
+    }
     scan->end_sequence = snapshot->end_sequence;
     if (snapshot->list.count != snapshot->sources.count) {
         struct segment all = snapshot->list.segments[0];
@@ -92,11 +154,13 @@ static int make_schema(struct series_scan *scan, struct fault *fault) {
         for (size_t i = 1; i < snapshot->list.count; i++) {
             all = segment_join(&all, &snapshot->list.segments[i]);
         }
-        RETURN_IF_ERROR(add_outer_day(scan, all.first_day, false));
+        RETURN_IF_ERROR(is_own ? add_outer_day(scan, all.first_day, false)
+                               : QRES_OK);
         RETURN_IF_ERROR(
             add_outer_day(scan, all.last_day, snapshot->sources.count == 0));
     }
     RETURN_IF_ERROR(summary_add_summary(&scan->schema, &snapshot->summary));
+    RETURN_IF_ERROR(is_own ? QRES_OK : order_fields(scan));
     RETURN_IF_ERROR(sort_tags(&scan->schema.tags));
     return scan->filter.on_damage == NULL ? report_missing_rows(scan, fault)
                                           : QRES_OK;
@@ -105,17 +169,27 @@ static int make_schema(struct series_scan *scan, struct fault *fault) {
 int series_scan_open(struct series_scan **scan, const char *state,
                      const char *stream, const struct series_filter *filter,
                      struct fault *fault) {
+    const struct snapshot_request request = {state,
+                                             stream,
+                                             {filter->from_ns, filter->to_ns},
+                                             .logged_range = ALL_TIME};
+
+    return series_scan_attach(scan, NULL, &request, filter, fault);
+}
+
+int series_scan_attach(struct series_scan **scan,
+                       struct series_snapshot *snapshot,
+                       const struct snapshot_request *request,
+                       const struct series_filter *filter,
+                       struct fault *fault) {
     int result = QRES_E_MEMORY;
 
     *scan = calloc(1, sizeof **scan);
     if (*scan != NULL) {
         (*scan)->filter = *filter;
-        (*scan)->request =
-            (struct snapshot_request){state,
-                                      stream,
-                                      {filter->from_ns, filter->to_ns},
-                                      ALL_TIME,
-                                      .log = filter->log};
+        (*scan)->request = *request;
+        (*scan)->snapshot =
+            snapshot != NULL ? snapshot : &(*scan)->own_snapshot;
         result = make_schema(*scan, fault);
     }
     if (result != QRES_OK) {
@@ -153,7 +227,7 @@ static int read_window(struct series_scan *scan, struct fault *fault) {
     size_t size_max =
         scan->filter.memory_max != 0 ? scan->filter.memory_max : WINDOW_SIZE;
     const struct series_selection selection = {
-        .sources = scan->snapshot.sources,
+        .sources = scan->snapshot->sources,
         .fields = &scan->selected,
         .tags = scan->filter.tags,
         .tag_count = scan->filter.tag_count,
@@ -193,7 +267,7 @@ static int advance(struct series_scan *scan, struct fault *fault) {
         }
         step = (struct fault){0};
         RETURN_IF_ERROR(
-            series_snapshot_open(&scan->snapshot, &scan->request, fault));
+            series_snapshot_open(scan->snapshot, &scan->request, fault));
         RETURN_IF_ERROR(report_missing_rows(scan, fault));
     }
     return QRES_OK;
@@ -241,7 +315,7 @@ void series_scan_close(struct series_scan *scan) {
     if (scan == NULL) {
         return;
     }
-    series_snapshot_close(&scan->snapshot);
+    series_snapshot_close(&scan->own_snapshot);
     row_set_free(&scan->set);
     summary_free(&scan->schema);
     name_table_free(&scan->selected);

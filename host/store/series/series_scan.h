@@ -33,7 +33,6 @@ struct series_filter {
     bool (*on_damage)(void *context, const char *reason);
     void *context;
     size_t memory_max; /* bytes of rows that are sorted at a time; 0: 24 MB */
-    const struct series_log *log; /* as in struct snapshot_request */
 };
 
 struct series_scan {
@@ -45,8 +44,9 @@ struct series_scan {
      * times are those of the whole stream.
      */
     struct segment_summary schema;
-    struct series_snapshot snapshot;
+    struct series_snapshot *snapshot;
 
+    struct series_snapshot own_snapshot;
     struct snapshot_request request;
     uint64_t end_sequence; /* of the first snapshot */
     bool has_started;
@@ -64,6 +64,15 @@ struct series_scan {
 int series_scan_open(struct series_scan **scan, const char *state,
                      const char *stream, const struct series_filter *filter,
                      struct fault *fault);
+/*
+ * The same for a snapshot that was opened with `request`. The scan reopens it
+ * if a segment is replaced. The fields of the schema are in the order of the
+ * whole stream, and its first time is no later than the first segment's.
+ */
+int series_scan_attach(struct series_scan **scan,
+                       struct series_snapshot *snapshot,
+                       const struct snapshot_request *request,
+                       const struct series_filter *filter, struct fault *fault);
 /*
  * Sets `*row` to the next row, valid until the next call, or to NULL at the
  * end. Ties are in order of arrival, and rows that can merge are merged. A row

@@ -103,9 +103,9 @@ int series_table_plan(struct series_table **table,
         result = list_series_columns(*table);
     }
     for (size_t i = 0;
-         result == QRES_OK && i < (*table)->scan->snapshot.list.count; i++) {
+         result == QRES_OK && i < (*table)->scan->snapshot->list.count; i++) {
         result =
-            cut_segment(*table, &(*table)->scan->snapshot.list.segments[i]);
+            cut_segment(*table, &(*table)->scan->snapshot->list.segments[i]);
     }
     (void)fault_code(&fault, result);
     return files_fail(request->stream, &fault, error);
