@@ -16,6 +16,7 @@
 #include "base_json.h"
 #include "choices.h"
 #include "file_dataset.h"
+#include "file_reader.h"
 #include "file_wal.h"
 #include "files_rows.h"
 #include "format_table.h"
@@ -62,9 +63,10 @@ struct task {
     struct name_table *written; /* the outputs of this run, by file_identity */
     bool is_early;   /* before its turn: `written` and `json` are unavailable */
     bool is_current; /* the existing output has the right content */
-    bool is_raw;     /* decompress: the original may be any file */
-    bool is_text;    /* decompress: the original is a text table */
-    bool is_json;    /* decompress: it is JSON, or may be */
+    bool is_unchecked;  /* but it may have been written with other options */
+    bool is_raw;        /* decompress: the original may be any file */
+    bool is_text;       /* decompress: the original is a text table */
+    bool is_json;       /* decompress: it is JSON, or may be */
     bool may_have_tabs; /* decompress: not delimited by , or ; */
     bool is_incomplete; /* decompress: a conversion omitted rows */
 };
@@ -157,8 +159,11 @@ static bool keep_current(struct task *task) {
         json_bool(task->json, "up_to_date", true);
         json_close(task->json, '}');
     } else if (!options->quiet) {
-        visible_print(stderr, "%s%s: up to date\n", task->item->counter,
-                      task->out_name);
+        visible_print(stderr, "%s%s: %s\n", task->item->counter, task->out_name,
+                      task->is_unchecked
+                          ? "same content, kept with its earlier options; -f "
+                            "applies new ones"
+                          : "up to date");
     }
     return true;
 }
@@ -613,6 +618,51 @@ static bool repeats_output(struct task *task) {
     return is_same;
 }
 
+static bool has_storage_options(const struct options *options) {
+    return options->has_level || options->group != 0 || options->no_cross ||
+           options->prior != NULL || options->max_error != NULL ||
+           options->max_error_rel != NULL || options->time != NULL ||
+           options->time_format != NULL || options->header != NULL ||
+           options->skip != 0 || options->encoding != NULL ||
+           options->hints.column_types != NULL || options->type != 0;
+}
+
+static bool exceeds_format(const char *path, unsigned wanted) {
+    struct input in = {.fd = -1};
+    struct fault fault = {0};
+    uint16_t format = 0;
+
+    if (wanted != 0 && input_open(&in, path, &fault) == QRES_OK) {
+        (void)magic_read(&in, 0, &format, &fault);
+    }
+    input_close(&in);
+    return format > wanted;
+}
+
+/* Compares only the content if it can, so that resuming stays cheap. */
+static void check_existing_output(struct task *task, struct fault *fault) {
+    const struct options *options = task->options;
+    const struct pack_job *job = &task->job.pack;
+
+    task->is_current =
+        (bound_is_chosen(&job->choice) || job->imported != NULL) &&
+        repeats_output(task);
+    if (task->is_current ||
+        dataset_match_source(task->out_name, task->path, options->prior) !=
+            DATASET_IDENTICAL) {
+        return;
+    }
+    if (exceeds_format(task->out_name, options->format)) {
+        *fault = (struct fault){.is_output = true};
+        (void)fault_set(fault, QRES_E_EXISTS,
+                        "already exists in a newer format than --for allows; "
+                        "use -f to replace it");
+        return;
+    }
+    task->is_current = true;
+    task->is_unchecked = has_storage_options(options);
+}
+
 static int compress_one(struct task *task, struct fault *fault) {
     const struct options *options = task->options;
     const struct input_choice choice = choice_of_input(options);
@@ -631,11 +681,7 @@ static int compress_one(struct task *task, struct fault *fault) {
     }
     result = open_packed(task, fault);
     if (may_be_current(task)) {
-        task->is_current =
-            ((bound_is_chosen(&job->choice) || job->imported != NULL) &&
-             repeats_output(task)) ||
-            dataset_match_source(task->out_name, task->path, options->prior) ==
-                DATASET_IDENTICAL;
+        check_existing_output(task, fault);
     }
     return result == QRES_OK ? pack_task(task, fault) : result;
 }
