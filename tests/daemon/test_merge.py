@@ -63,6 +63,12 @@ def refused(root, line, status, words, **options):
     assert files() == before, line
 
 
+def a_repack_that_enlarges_names_the_remedy(root):
+    store(root, "a", (ROOT / "samples/jena.csv").read_text(), "--level best")
+    assert b"--level best" in qres(root, "merge a.qres").stderr
+    assert b"--level best" not in qres(root, "merge a.qres").stderr
+
+
 def repacking_gives_the_size_of_one_write(root):
     head, *lines = (ROOT / "samples/jena.csv").read_text().splitlines(True)
     store(root, "once", head + "".join(lines))
@@ -572,6 +578,7 @@ def faults_leave_the_old_or_the_new_table(root):
 
 
 CASES = (
+    a_repack_that_enlarges_names_the_remedy,
     repacking_gives_the_size_of_one_write,
     rows_keep_their_syntax_and_encoding,
     rows_that_depend_on_earlier_ones_are_normalised,

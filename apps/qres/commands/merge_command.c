@@ -176,6 +176,11 @@ static void report_merge(const struct options *options,
         print_merge_count("; removed", merged->duplicate_rows, "duplicate");
     }
     visible_print(stderr, "\n");
+    /* Level best, and the default of release 0.5, search more thoroughly. */
+    if (options->operand_count == 1 && !options->has_level &&
+        merged->size > merged->input_size + merged->input_size / 50 + 256) {
+        say("%s: larger than the input; --level best compresses more", name);
+    }
 }
 
 enum exit_code run_merge(const struct options *options) {
