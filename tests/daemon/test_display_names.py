@@ -53,6 +53,8 @@ def names_and_units_come_from_the_data(node: Node) -> None:
         ("z", "{area=shed,device=Freezer}", "Freezer shed", ""),
         ("z", "t{topic=home/attic}", "home/attic t", ""),
         ("mem", "used{host=pi}", "mem pi used", ""),
+        ("mem@barn@autogen", "used{host=pi}", "mem pi (barn) used", ""),
+        ("mem@@", "used{host=pi}", "mem pi used", ""),
         ("air", "t{device=3}", "air 3 t", ""),
         ("jena", "T (degC)", "jena T", "degC"),
         ("jena", "a{b}", "jena a{b}", ""),

@@ -147,12 +147,26 @@ static void add_tag_values(struct naming *naming, bool wants_names,
     }
 }
 
+/* Tells `meter@garage@autogen` from the `meter` of another database. */
+static void add_database(const char *stream, struct display_name *out) {
+    const char *qualifier = strchr(stream, '@');
+    char database[STREAM_NAME_SIZE];
+    char words[STREAM_NAME_SIZE + 2];
+
+    if (qualifier != NULL && stream_name_is_stored(stream) &&
+        stream_name_measurement(qualifier + 1, database) != 0) {
+        (void)snprintf(words, sizeof words, "(%s)", database);
+        ADD_WORDS(out->device, qres_cell_of(words));
+    }
+}
+
 static void name_by_tags(struct naming *naming, struct display_name *out) {
     add_tag_values(naming, true, out);
     if (out->device[0] == '\0') {
         ADD_WORDS(out->device, qres_cell_of(naming->measurement));
     }
     add_tag_values(naming, false, out);
+    add_database(naming->stream, out);
 }
 
 static void find_device_name(struct naming *naming, struct display_name *out) {
