@@ -393,6 +393,35 @@ def a_cut_and_a_crash_repeat_no_forwarded_rows(node):
     hub.stop()
 
 
+def a_deleted_day_that_returns_is_forwarded(node):
+    hub = Site(node, "hub").start()
+    copy = node.folder / "copy"
+
+    def record(text, expected):
+        assert node.record(text, *QUIET, *forward(hub.url)) == 0
+        assert hub.numbers(stream="x") == expected
+
+    def qres(action, *words):
+        done = run_program("qres", action, "--state", node.state, *words)
+        assert done.returncode == 0, done
+
+    def delete(statement):
+        for state in (node.state, hub.node.state):
+            assert "error" not in result(state, statement)
+        assert "series" not in result(node.state, "SHOW MEASUREMENTS")
+        qres("check")
+
+    record("time,n\n" + table_rows(0, 3), [0, 1, 2])
+    qres("backup", copy)
+    delete(f"DELETE FROM x WHERE {between(PAST_S, PAST_S + 9)}")
+    # The correction starts with the same row.
+    record("time,n\n" + table_rows(0, 1) + table_rows(5, 900), [0, *range(5, 900)])
+    delete("DROP MEASUREMENT x")
+    qres("restore", copy, "x")
+    record("", [0, 1, 2])
+    hub.stop()
+
+
 def a_split_hour_is_summarised_again(node):
     def text(minutes):
         rows = (
@@ -468,6 +497,7 @@ if __name__ == "__main__":
                 a_dropped_series_leaves_no_names_or_alerts,
                 a_followed_table_is_neither_repeated_nor_skipped,
                 a_cut_and_a_crash_repeat_no_forwarded_rows,
+                a_deleted_day_that_returns_is_forwarded,
                 a_split_hour_is_summarised_again,
                 faults_in_series,
                 faults_in_day_files,

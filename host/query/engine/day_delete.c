@@ -261,14 +261,14 @@ static int take_day_file(struct day_deletion *work, const char *path,
 
 /* ---- changing a file ---------------------------------------------------- */
 
-static int remove_day_file(const char *path, struct row_tail *tail,
-                           struct fault *fault) {
+static int remove_day_file(const char *state, const char *path,
+                           struct row_tail *tail, struct fault *fault) {
     RETURN_IF_ERROR(row_tail_clear(tail, fault));
     RETURN_IF_ERROR(row_tail_sync(tail, fault));
     if (day_manifest_unlink(path) != 0 && errno != ENOENT) {
         return fault_system(fault, "cannot delete a day file");
     }
-    (void)unlink(STATE_PATH(DAY_CUTS_PATH, path));
+    day_cuts_retire(state, path);
     (void)unlink(STATE_PATH("%s~", path)); /* of an interrupted compaction */
     return QRES_OK;
 }
@@ -312,7 +312,7 @@ static int cut_day_file(const struct day_deletion *work, const char *path,
     if (ns_range_is_all(work->range)) {
         /* This makes it atomic, but damage or a full disk must not stop it. */
         (void)fold_recover(path, tail, &day_rewrite_job, &(struct fault){0});
-        return remove_day_file(path, tail, fault);
+        return remove_day_file(work->state, path, tail, fault);
     }
     day_manifest_settle(path);
     /* An old tail must not return beside the new file after a power cut. */
@@ -323,7 +323,7 @@ static int cut_day_file(const struct day_deletion *work, const char *path,
         verify_day_copy(work, &pass) != QRES_OK) {
         (void)unlink(pass.copy);
     } else if (pass.kept_count == 0) {
-        (void)remove_day_file(path, tail, fault);
+        (void)remove_day_file(work->state, path, tail, fault);
     } else {
         (void)fault_code(fault, install_day_copy(work, path, &pass, cuts));
     }
@@ -527,7 +527,9 @@ int day_copy_add(const struct day_copy *copy, const char *source,
         verify_day_copy(&work, &pass) == QRES_OK &&
         archive_note_arrival(copy->state, archive, day, fault) == QRES_OK &&
         take_vacant_day(&work, stem, path, &tail) == QRES_OK) {
-        (void)unlink(STATE_PATH(DAY_CUTS_PATH, path)); /* of a lost file */
+        if (access(STATE_PATH(DAY_CUTS_PATH, path), F_OK) == 0) {
+            day_cuts_retire(copy->state, path); /* its file may be lost */
+        }
         (void)state_file_rename(pass.copy, path, fault);
         row_tail_close(&tail);
         (void)day_manifest_update(copy->state, archive, false,

@@ -5,10 +5,12 @@
  */
 #include "day_files.h"
 
+#include <string.h>
 #include <unistd.h>
 
 #include "qres/bits.h"
 #include "state_file.h"
+#include "state_paths.h"
 
 #define DAY_CUTS_MAGIC "QRESCUT\1"
 
@@ -65,6 +67,28 @@ int day_cuts_write(const struct day_cuts *cuts, const char *path,
                    struct fault *fault) {
     return checked_file_write(STATE_PATH(DAY_CUTS_PATH, path), DAY_CUTS_MAGIC,
                               qres_buffer_view(&cuts->bytes), fault);
+}
+
+static bool may_be_forwarded(const char *state, const char *path) {
+    int directory_size = (int)(strrchr(path, '/') - path);
+
+    return access(STATE_PATH("%s/forward", state), F_OK) == 0 &&
+           !stream_name_is_internal(STATE_PATH("%.*s", directory_size, path));
+}
+
+void day_cuts_retire(const char *state, const char *path) {
+    uint64_t runs[] = {0, UINT64_MAX};
+    const struct u64_array all = {.items = runs, .count = 2};
+    struct day_cuts cuts = {0};
+    struct fault ignored = {0};
+
+    if (!may_be_forwarded(state, path) ||
+        day_cuts_read(&cuts, path, &ignored) != QRES_OK ||
+        day_cuts_add(&cuts, 0, &all) != QRES_OK ||
+        day_cuts_write(&cuts, path, &ignored) != QRES_OK) {
+        (void)unlink(STATE_PATH(DAY_CUTS_PATH, path));
+    }
+    qres_buffer_free(&cuts.bytes);
 }
 
 uint64_t day_cuts_move(const struct day_cuts *cuts, unsigned count,

@@ -214,6 +214,12 @@ int day_cuts_add(struct day_cuts *cuts, uint32_t first_sum,
 int day_cuts_write(const struct day_cuts *cuts, const char *path,
                    struct fault *fault);
 /*
+ * Records that a file is gone, so that a later one with its name and first row
+ * is forwarded from the start. Call it with the tail's lock. Errors are ignored,
+ * because a deletion must work on a full disk.
+ */
+void day_cuts_retire(const char *state, const char *path);
+/*
  * The current number of a position from the time when the file had `count` cuts
  * and that first row. Returns 0 if that was another file.
  */
