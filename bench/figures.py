@@ -1,6 +1,7 @@
 """figures.py: what the scripts here share: arguments, sets, means."""
 
 import math
+import os
 import pathlib
 import re
 import subprocess
@@ -33,6 +34,18 @@ def processor() -> str:
     names = [line.split(":")[1].strip() for line in text.splitlines()
              if line.startswith("model name")]
     return names[0] if names else "unknown processor"
+
+
+def cores() -> str:
+    return f"{os.cpu_count()} cores of {processor()}"
+
+
+def checked(name: str, value: float, most: float) -> str:
+    """Formats a figure for a page. Only the terminal shows a missed target."""
+    if value > most:
+        print(f"missed target: {name} is {value:.2f}; expected at most {most:g}",
+              file=sys.stderr)
+    return f"{value:.2f}"
 
 
 def files_of(data, name):

@@ -44,7 +44,7 @@ There are 300 series in 20 measurements, each with 36 monthly segments and rollu
 `m0` has a value every ten minutes, and the others every hour. Each logged row is a
 record of its own. Both servers must return the same values.
 
-Figures are milliseconds of CPU time per request; the target is a ratio of at most 2.
+Figures are milliseconds of CPU time per request.
 Requests follow each other, so `qresd` reuses its query process and that process's
 cache. The first query after an idle second costs more. `qresd` always searches all
 three years. For `SHOW`, VictoriaMetrics lists the label values of the selector.

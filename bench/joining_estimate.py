@@ -7,8 +7,6 @@ with libsodium and the HTTP server. All sockets are on loopback.
 from __future__ import annotations
 
 import json
-import os
-import platform
 import re
 import statistics
 import sys
@@ -18,6 +16,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+import figures
 import numpy as np
 from numpy.typing import NDArray
 
@@ -206,7 +205,7 @@ The earlier run of the last row also started from other random weights.
 
 Times are from the start of `qresd` until `GET /api/v1/model` returns any model, with
 {ROUND_S} s rounds, polled every 0.05 s. They are medians of {JOINS} joins on
-{os.cpu_count()} {platform.machine()} cores. Bytes are the payload that the joining node
+{figures.cores()}. Bytes are the payload that the joining node
 sent and received. The estimate's bytes come in addition to the others, and the gene
 must be copied to each node beforehand.
 

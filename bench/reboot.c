@@ -238,6 +238,23 @@ static double teach(size_t half) {
     return (double)column_count * AFTER;
 }
 
+static const char *processor_name(void) {
+    static char name[128] = "unknown processor";
+    char line[256];
+    FILE *file = fopen("/proc/cpuinfo", "r");
+
+    if (file == NULL) {
+        return name;
+    }
+    while (fgets(line, sizeof line, file) != NULL) {
+        if (sscanf(line, "model name : %127[^\n]", name) == 1) {
+            break;
+        }
+    }
+    (void)fclose(file);
+    return name;
+}
+
 static void report(const char *path, uint64_t median, uint64_t worst,
                    double warm, double cold, double known) {
     FILE *file = fopen(path, "w");
@@ -248,7 +265,7 @@ static void report(const char *path, uint64_t median, uint64_t worst,
     (void)fprintf(
         file,
         "# Model recovery after a restart\n\n"
-        "Written by `bench/reboot.c` from `samples/jena.csv`.\n\n"
+        "Written by `bench/reboot.c` from `samples/jena.csv` on %s.\n\n"
         "Each of %u models trains on %zu samples and is saved. A new process "
         "then loads\n"
         "the models. The last three rows give the compressed size of the next "
@@ -261,8 +278,8 @@ static void report(const char *path, uint64_t median, uint64_t worst,
         "| restored model | %.3f bits per sample |\n"
         "| untrained model with a known scale | %.3f bits per sample |\n"
         "| untrained model | %.3f bits per sample |\n",
-        column_count, row_count / 2, AFTER, STARTS, (double)median / 1e6,
-        (double)worst / 1e6, warm, known, cold);
+        processor_name(), column_count, row_count / 2, AFTER, STARTS,
+        (double)median / 1e6, (double)worst / 1e6, warm, known, cold);
     (void)fclose(file);
 }
 

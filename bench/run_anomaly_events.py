@@ -41,20 +41,20 @@ PAGE = """\
 
 Written by `bench/run_anomaly_events.py build/release/qres`,
 which runs `qres anomalies FILE --json` at the default sensitivity. The results do not
-depend on the hardware. The rules for events were fixed on the tuning half, except that
-a first run of the held-out half led to a longer pause for devices with few columns and
-two more names of angles. That run gave 1.00 events per week for PurpleAir and 0.84 for
-VLINDER, so their rows below are no longer independent.
+depend on the hardware. The rules for events were fixed on the tuning half. The held-out
+rows of PurpleAir and VLINDER are not independent: they informed the pause for devices
+with few columns, and two names of angles. Without those rules, they have 1.00 and 0.84
+events per week.
 
 ## Weather stations
 
 Each run starts without history at another date and lasts up to four weeks. Runs of DTU
-and Jena overlap. The target is at most one event per week of readings. The stations are
+and Jena overlap. Rates are per week of readings. The stations are
 presumed healthy, so a real fault counts as a false event. Over half of VLINDER's events
 are one such fault: a jump of up to 17 °C in five minutes on 3 September.
 
 | Half | Source | Runs | Findings per week | Events per week | In the first week \
-| Runs above the target |
+| Runs with over one event per week |
 |---|---|---:|---:|---:|---:|---:|
 {}
 

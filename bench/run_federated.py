@@ -8,13 +8,13 @@ Requires Linux and the Python packages scikit-learn and flwr; exits with code 77
 without them. Runs for about 15 minutes and writes bench/results/federated.md.
 
 --check writes nothing. It trains on the first seed over sockets, and fails if
-the swarm misses an accuracy target there. That guards against regressions; the
-report judges the targets on more seeds.
+the swarm misses an accuracy target there. That guards against regressions; a
+full run judges the targets on more seeds.
 
 --large trains a convolutional network through a projection instead, for about
 30 minutes, and writes large_models.md and large_models.svg. It requires flwr,
-matplotlib and the dataset of federated/activity.py. Its page
-marks missed targets. With --check it starts no recorders, and fails only on the
+matplotlib and the dataset of federated/activity.py. It
+prints missed targets. With --check it starts no recorders, and fails only on the
 regression limits of federated/large_report.py.
 
 --defaults compares `qres swarm create` and `qres swarm run` with Flower and with

@@ -132,9 +132,6 @@ inside the 90 % interval.
 
 ## A two-day-old node with the fleet's weights
 
-The targets at 6 h on weather are an error of at most {ERROR_MAX} and a coverage of
-{COVERAGE[0]} to {COVERAGE[1]}. They apply to the mean; single fleets miss them.
-
 {table("Fleet", joining)}
 
 The weather in Beijing has 6 stations and the air quality 11, over four years (UCI

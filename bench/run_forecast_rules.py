@@ -118,7 +118,7 @@ def report(programs: list[str], series: dict[str, Any], days: int) -> None:
     print_row("**Mean**", "", *(
         f"{geometric_mean(one.ratio for one in scores):.3f} | "
         f"{mean(one.coverage for one in scores):.1f}" for scores in columns))
-    print_row("Series within the target", "", *(
+    print_row("Series with error ≤ 1.05; coverage 87 to 93 %", "", *(
         f"{sum(one.ratio <= 1.05 for one in scores)} | "
         f"{sum(87 <= one.coverage <= 93 for one in scores)}" for scores in columns))
     print_row("Intervals wrongly below 0", "", *(

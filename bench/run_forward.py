@@ -22,11 +22,12 @@ from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
+import figures
 import ingest_data
 import public_data
 from ingest_data import Point
 from ingest_servers import Qres, Usage, free_port, measured, wait_for
-from run_ingest import describe_processor, table
+from run_ingest import table
 
 HERE = Path(__file__).resolve().parent
 MOSQUITTO = shutil.which("mosquitto", path=f"{os.environ['PATH']}:/usr/sbin") or ""
@@ -53,8 +54,6 @@ real; each device is another part of a recording. Timestamps are regular.
 - *gzip* is only the body of the same batches as line protocol, at level 6, with the
   `site` tag and in nanoseconds. Agents send lines in order of arrival. `qresd` groups
   them by device when it forwards to a database.
-- The target is at most a third of gzip in order of arrival, at 30 rows per device:
-  **{verdict}**.
 
 ## Catching up
 
@@ -285,15 +284,16 @@ def main() -> int:
         text, is_met = size_table(bench, data)
         if not options.only_sizes:
             text = PAGE.format(
-                processor=describe_processor(),
+                processor=figures.cores(),
                 batches=BATCHES,
                 devices=DEVICES,
                 sizes=text,
-                verdict="met" if is_met else "missed",
                 capacity=capacity_table(bench, data),
             )
             (HERE / "results/forward.md").write_text(text)
     print(text)
+    verdict = "met" if is_met else "missed"
+    print(f"target {verdict}: at most a third of gzip, at 30 rows per device")
     return int(not is_met)
 
 

@@ -65,10 +65,6 @@ def read_frame(path: Path, method: str) -> Any:
     return getattr(qres.open(path, threads=1), method)()
 
 
-def mark(value: float, most: float) -> str:
-    return f"{value:.2f}" if value <= most else f"**{value:.2f}**"
-
-
 def compare(path: Path, level: str, rows: int, dtype: str,
             has_time: bool) -> Iterator[str]:
     numbers = make_numbers(rows, dtype)
@@ -89,9 +85,10 @@ def compare(path: Path, level: str, rows: int, dtype: str,
         found, read = timed(partial(read_frame, path, method))
         if not found.equals(frame):
             raise SystemExit(f"{case}: the {library} frame changed in a round trip")
+        ratios = (figures.checked("write / array", write / encode, RATIO_MAX),
+                  figures.checked("read / array", read / decode, RATIO_MAX))
         yield (f"| {case} | {library} | {path.stat().st_size} | {write:.0f} | "
-               f"{read:.0f} | {mark(write / encode, RATIO_MAX)} | "
-               f"{mark(read / decode, RATIO_MAX)} |")
+               f"{read:.0f} | {' | '.join(ratios)} |")
 
 
 def open_times(command: str, directory: Path) -> Iterator[str]:
@@ -108,21 +105,19 @@ def open_times(command: str, directory: Path) -> Iterator[str]:
         shape, spent = timed(partial(lambda one: qres.open(one, threads=1).shape, path))
         if shape != (rows, COLUMNS + 1):
             raise SystemExit(f"{path}: shape is {shape}; expected {rows, COLUMNS + 1}")
-        yield f"| {origin} | {path.stat().st_size} | {mark(spent, OPEN_MS_MAX)} |"
+        ms = figures.checked("the time to open, in ms,", spent, OPEN_MS_MAX)
+        yield f"| {origin} | {path.stat().st_size} | {ms} |"
 
 
 def report(command: str, directory: Path) -> Iterator[str]:
     yield f"""# DataFrame speed
 
-Written by `bench/run_frames.py QRES --write`.
+Written by `bench/run_frames.py QRES --write` on {figures.processor()}.
 
 This benchmark measures the overhead of DataFrames (`qres.write` and `qres.open`)
 over NumPy arrays (`qres.compress` and `qres.decompress`). The data consists of
 {COLUMNS} random walks with two decimal places. Times are process CPU time on one
 thread, the median of {REPEATS} calls on a shared machine.
-
-Bold values miss the target: at most {RATIO_MAX} times the array's time to write or
-read, and at most {OPEN_MS_MAX} ms to open a file.
 
 ## Writing and reading
 

@@ -8,7 +8,6 @@ If a server or the datasets are missing, nothing is measured and the exit code i
 
 import argparse
 import math
-import os
 import shutil
 import subprocess
 import sys
@@ -54,7 +53,7 @@ PAGE = """\
 Written by `bench/run_ingest.py BUILD`. One run on {processor}, with
 Debian's {versions}.
 
-{targets}
+{summary}
 
 ## Method
 
@@ -200,6 +199,7 @@ def judge(results: dict[str, dict[str, Result]]) -> list[list[str]]:
     rows = []
     for title, figure, relation, target in (
         ("Samples per CPU second, `tsbs`, ratio", speeds["tsbs"], "≥", 2),
+        ("Samples per CPU second, `real`, ratio", speeds["real"], "≥", 0),  # no target
         ("Peak memory, `tsbs`, ratio", tsbs.pss_mb / rival.pss_mb, "≤", 0.15),
         ("Bytes stored, `tsbs`, ratio", tsbs.stored / rival.stored, "≤", 0.7),
         ("Query CPU time, `tsbs`, geometric mean of ratios", queries, "≤", 1),
@@ -211,10 +211,6 @@ def judge(results: dict[str, dict[str, Result]]) -> list[list[str]]:
         verdict = "met" if is_met else "missed"
         rows.append([title, f"{figure:.3g}", f"{relation} {target}", verdict])
     return rows
-
-
-def describe_processor() -> str:
-    return f"{os.cpu_count()} cores of {figures.processor()}"
 
 
 def describe_servers() -> str:
@@ -237,7 +233,7 @@ def describe_servers() -> str:
 def report_history(options: argparse.Namespace) -> int:
     rows = list(ingest_history.measure(options.history, options.build.resolve()))
     page = ingest_history.PAGE.format(
-        processor=describe_processor(),
+        processor=figures.cores(),
         versions=describe_servers(),
         table=table(ingest_history.HEADER, rows),
     )
@@ -295,9 +291,9 @@ def main() -> int:
     header = ["`qresd`; ratios are to VictoriaMetrics", "Measured", "Target", "Result"]
     print(table(header, verdicts))
     page = PAGE.format(
-        processor=describe_processor(),
+        processor=figures.cores(),
         versions=describe_servers(),
-        targets=table(header, verdicts),
+        summary=table(header[:2], [row[:2] for row in verdicts]),
         sections="\n\n".join(sections),
     )
     if options.scale == 1:

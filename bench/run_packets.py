@@ -110,11 +110,6 @@ def against_peers(results, peers, names):
                     / len(names))
 
 
-def bold(value, wanted):
-    return f"**{value:.2f}**" if wanted is not None and value >= wanted \
-        else f"{value:.2f}"
-
-
 INTRODUCTION = """\
 # Compression of 256-row packets
 
@@ -122,7 +117,7 @@ Written by `bench/run_packets.py build/release/qres`. All round trips were verif
 
 Each packet holds 256 rows of all columns of a dataset. Values are compression
 ratios: float32 bytes divided by packet bytes, including the header and CRC-16.
-Packets use level 1 unless stated. Bold values meet the target in the next column.
+Packets use level 1 unless stated.
 
 - **cold**: packets that can each be decoded alone.
 - **warm**: packets that can be decoded only after the previous one.
@@ -133,26 +128,25 @@ Packets use level 1 unless stated. Bold values meet the target in the next colum
 - **best other codec**: the best stored result for blocks of 256 samples, from
   `bench/peers.csv`.
 
-| dataset | cold | target | warm | target | cold, trained on 25% | cold, level 0 | \
+| dataset | cold | warm | cold, trained on 25% | cold, level 0 | \
 warm, level 0 | link, bytes | best other codec |"""
 
 
 def write_table(results, peers, means, out):
     print(INTRODUCTION, file=out)
-    print("|---|" + "---:|" * 9, file=out)
+    print("|---|" + "---:|" * 7, file=out)
     for name in figures.SETS:
-        cold, warm = TARGETS.get(name, (None, None))
-        print(f"| {name} | {bold(ratio(results, name, 'cold'), cold)} | "
-              f"{cold or '-'} | {bold(ratio(results, name, 'warm'), warm)} | "
-              f"{warm or '-'} | {ratio(results, name, 'quarter'):.2f} | "
+        print(f"| {name} | {ratio(results, name, 'cold'):.2f} | "
+              f"{ratio(results, name, 'warm'):.2f} | "
+              f"{ratio(results, name, 'quarter'):.2f} | "
               f"{ratio(results, name, 'cold 0'):.2f} | "
               f"{ratio(results, name, 'warm 0'):.2f} | "
               f"{results[name, 'cold']['schema_bytes']:,} | "
               f"{peers[name][0]:.2f} {peers[name][1]} |", file=out)
     print("\nThe geometric mean of the cold ratio divided by the best other "
-          f"codec's ratio is\n{means[0]:.3f} over the 16 datasets that have a "
-          f"target (target: {ALL}). It is {means[1]:.3f}\nexcluding "
-          f"{', '.join(HIDDEN)} (target: {OTHERS}).", file=out)
+          f"codec's ratio is\n{means[0]:.3f} without published_proxies and "
+          f"alp_samples. It is {means[1]:.3f}\nalso excluding "
+          f"{', '.join(HIDDEN)}.", file=out)
 
 
 def missed(results, means):

@@ -83,7 +83,7 @@ def write_table(results, out):
               f"{100 * (sums['surprise_bits'] / 8 / sums['coded_bytes'] - 1):+.1f} % |",
               file=out)
     print(f"\nThe model beats both simple predictors on {wins[0]} of "
-          f"{len(results)} datasets, and level 1\non {wins[1]} (target: 12). "
+          f"{len(results)} datasets, and level 1\non {wins[1]}. "
           "The anomaly score is within 3% of the actual size on "
           f"{sum(1 for s in results.values() if abs(off(s)) < 0.03)}.",
           file=out)

@@ -181,7 +181,7 @@ def table_row(cells: Iterable[str]) -> str:
 
 
 def show_ratio(ratio: float, target: float = math.inf) -> str:
-    return f"**{ratio:.2f}**" if ratio > target else f"{ratio:.2f}"
+    return figures.checked("a ratio in the next row", ratio, target)
 
 
 def compare(options: argparse.Namespace, table: str, subjects: list[Subject],
@@ -342,11 +342,7 @@ Each query runs on every column. Its time is CPU time on one thread, including o
 the files, as the median of {options.repeats} runs. Cells are geometric means over the
 columns, and **numbers without a unit are multiples of Parquet's**. "All" is the
 geometric mean of the five queries. The slowest scan is the highest ratio of any
-column's mean or hourly means.
-
-Bold ratios miss a target: {TARGETS["default"]:g} at the default level, \
-{TARGETS["quick"]:g} at level `quick` with a size of {QUICK_SIZE_TARGET:g},
-{DAILY_TARGET:g} for daily files, and {SCAN_TARGET:g} for the slowest scan."""
+column's mean or hourly means."""
     for part in options.parts:
         with tempfile.TemporaryDirectory() as options.scratch:
             yield ""

@@ -399,7 +399,7 @@ Each synthetic ramp rises from noise to a level of {level:g}, which it reaches a
 is the number of samples from the first prestorm or storm alarm until the noise-free
 ramp reaches that level.
 
-- Median warning time: **{median:g} samples** (target: at least 4).
+- Median warning time: **{median:g} samples**.
 - 10th percentile: {tenth} samples.
 - Ramps without an alarm: {missed}.
 
@@ -411,8 +411,7 @@ CALM_TEXT = """\
 
 ## False alarms
 
-These synthetic streams contain no anomalies. Rates are per 10,000 samples, and the
-target for all alarms is at most 1.
+These synthetic streams contain no anomalies. Rates are per 10,000 samples.
 
 | stream | samples | all alarms | storm alarms |
 |---|---:|---:|---:|"""
@@ -424,7 +423,7 @@ The CUSUM threshold is {threshold:.2f}, at which it raises no more false alarms 
 white noise than the storm alarm does. On the ramps, the storm alarm follows the
 CUSUM alarm by this many samples:
 
-- Median: **{median:g}** (target: at most 3).
+- Median: **{median:g}**.
 - 90th percentile: {ninetieth:g}.
 - Ramps with a delay of at most 3: {share:.0f}%.
 

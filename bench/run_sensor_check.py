@@ -16,8 +16,8 @@ from collections.abc import Iterator
 from itertools import islice
 from pathlib import Path
 
+import figures
 from ingest_servers import Qres, Usage
-from run_ingest import describe_processor
 
 DEVICES = 1000
 FIELDS = 10
@@ -100,7 +100,7 @@ def main() -> int:
         found = set((server.state / "watched/fleet").read_text().splitlines())
     planted = planted_faults()
     page = PAGE.format(
-        processor=describe_processor(),
+        processor=figures.cores(),
         devices=DEVICES,
         fields=FIELDS,
         samples=samples,

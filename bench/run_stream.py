@@ -134,13 +134,13 @@ class Set:
 
 
 def targets(sets):
-    """What was to be reached: text, whether it was, the figure."""
+    """Yields each measure, whether it passes the check, and its result."""
     runs = [run for one in sets for run in one.all_runs()]
     wrong = sum(run["broken"] for run in runs)
     settled = sum(run["samples"]["exact"] + run["samples"]["confirmed"]
                   for run in runs)
     worst = max(run["worst_error_of_bound"] for run in runs)
-    yield ("exact and confirmed samples are within their bounds, with and "
+    yield ("exact and confirmed samples outside their bounds, with and "
            "without loss", wrong == 0 and worst <= 1,
            f"{wrong} violations in {settled:,} samples; the largest error is "
            f"{worst:.3f} times its bound")
@@ -148,13 +148,13 @@ def targets(sets):
             if run.get("rows_to_recover", 2**64) > run["heartbeat_rows"]]
     most = max(run.get("rows_to_recover", 0) for one in sets
                for run in one.losses.values())
-    yield ("the receiver recovers within one heartbeat interval of the last loss",
-           not late, ", ".join(late) or f"at most {most} rows")
+    yield ("streams not recovered one heartbeat interval after the last loss",
+           not late, ", ".join(late) or f"none; recovery takes at most {most} rows")
     larger = [f"{one.name} at {bound}" for one in sets
               for bound, run in one.runs.items()
               if run["bytes"] > run["send_on_delta_bytes"]]
-    yield ("no stream sends more bytes than send-on-delta", not larger,
-           ", ".join(larger) or f"{len(sets) * len(BOUNDS)} streams checked")
+    yield ("streams that send more bytes than send-on-delta", not larger,
+           ", ".join(larger) or f"none of {len(sets) * len(BOUNDS)}")
 
 
 def table(head, rows):
@@ -223,10 +223,9 @@ def write(path, sets, practical):
                               "relative traffic", "key frames"],
                              [line for one in sets
                               for line in one.loss_lines()]))
-        out.write("\n## Targets\n\n")
-        out.writelines(table(["target", "met", "result"],
-                             [[text, "yes" if met else "**no**", figure]
-                              for text, met, figure in targets(sets)]))
+        out.write("\n## Error bounds, recovery and traffic\n\n")
+        out.writelines(table(["measure", "result"],
+                             [[text, figure] for text, _, figure in targets(sets)]))
 
 
 def main():

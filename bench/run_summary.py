@@ -66,16 +66,20 @@ def misses(qres, data):
                 yield f"{row['series']}: {reached} is below the published ratio"
 
 
-INTRODUCTION = """\
+INTRODUCTION = f"""\
 # Comparison with the best other codecs
 
-Written by `bench/run_summary.py build/release/qres`.
+Written by `bench/run_summary.py build/release/qres` on {figures.processor()}.
 
 Each section is the output of `qres bench` on the public datasets. A compression
 ratio is the size of the raw samples divided by the compressed size. The results for
 other codecs in the first two sections come from `bench/peers.csv`. In their names,
 `pco` is Pcodec and `TP` is TurboPFor. A *cold packet* can be decoded without any
 earlier packet.
+
+A speed is the best of up to five runs inside `qres bench`. [peers.md](peers.md) gives
+medians through the Python package, so its speeds differ. Compare speeds only within one
+page, because pages can come from different processors.
 
 In the last section, *proxy* marks a synthetic series, `bytes` is the mean size of a
 sample in the narrowest type that holds it, and `published` is the ratio that the

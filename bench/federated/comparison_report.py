@@ -1,7 +1,5 @@
 """comparison_report.py: writes the page on the defaults of `qres swarm create`."""
-import os
-import platform
-
+import figures
 import numpy as np
 
 from . import with_flower
@@ -19,7 +17,7 @@ The same clients train under Flower's FedAvg and in swarms with the defaults of
 `qres swarm create`, through `qres swarm run`. Every client and recorder is a process.
 
 To write this page, install `flwr`, `torch` and Debian's `dataset-fashion-mnist` and
-`fortunes`, unpack the [sensor data](large_models.md#data-and-licence) into DIR, and run
+`fortunes`, fetch the [sensor data](large_models.md#data-and-licence), and run
 `bench/run_federated.py BUILD --defaults --seeds {seeds}`.
 """
 
@@ -46,42 +44,43 @@ class Row:
         return f"{self.means[system].timed_s:.1f} ({self.means[system].total_s:.0f})"
 
 
-def judge(value: float, target: float) -> str:
-    return f"{value:.2f}: {'met' if value <= target else '**missed**'}"
-
-
 def write_accuracy(rows: list[Row]) -> str:
     participation = min(run.participation for row in rows
                         for runs in row.runs.values() for run in runs)
     return section("Accuracy", f"""\
 Test accuracy in per cent, averaged over the last {FINAL_MODELS} models and the seeds.
-The target is to lose at most {LOSS_TARGET} point. Nobody attacks the untrusting swarm,
-whose members count equally. In the run with the lowest participation, members trained
-for {100 * participation:.0f} % of the steps.""") + table(
+Nobody attacks the untrusting swarm, whose members count equally. In the run with the
+lowest participation, members trained for {100 * participation:.0f} % of the
+steps.""") + table(
         ["Task", "Best member alone", *COLUMNS.values(), "Points lost by QRES"],
         ([row.name, *map(row.accuracy, row.runs),
-          judge(row.flower.accuracy - row.swarm.accuracy, LOSS_TARGET)]
+          figures.checked(f"the loss of {row.name}",
+                          row.flower.accuracy - row.swarm.accuracy, LOSS_TARGET)]
          for row in rows))
 
 
 def write_costs(rows: list[Row]) -> str:
-    return section("Traffic", f"""\
+    return section("Traffic", """\
 Bytes that all nodes sent, per member and step, with IP, UDP and TCP headers. Half of
-Flower's come from its server; it sends uncompressed float32 without TLS. The target
-is a ratio of {BYTES_TARGET}.""") + table(
+Flower's come from its server; it sends uncompressed float32 without TLS.
+""") + table(
         ["Task", *COLUMNS.values(), "QRES / Flower"],
         ([row.name, *(f"{row.means[system].sent:,.0f}" for system in COLUMNS),
-          judge(row.swarm.sent / row.flower.sent, BYTES_TARGET)] for row in rows)
+          figures.checked(f"the traffic ratio of {row.name}",
+                          row.swarm.sent / row.flower.sent, BYTES_TARGET)]
+         for row in rows)
     ) + section("Wall time", f"""\
 Seconds for the {TIMED_STEPS} steps after the first, and in brackets for the whole run
-with the start of the clients and recorders. All processes share {os.cpu_count()}
-{platform.machine()} cores. The clients of Flower {with_flower.load().__version__}
-connect to `start_server` through a relay on loopback that counts their bytes. The
-target is a ratio of {TIME_TARGET}. A swarm waits for its clock, so short local training
+with the start of the clients and recorders. All processes share {figures.cores()}.
+The clients of Flower {with_flower.load().__version__}
+connect to `start_server` through a relay on loopback that counts their bytes.
+A swarm waits for its clock, so short local training
 takes a whole step. Steps with `--untrusted` are several times longer.""") + table(
         ["Task", "Flower", "QRES", "QRES / Flower"],
         ([row.name, row.seconds("flower"), row.seconds("swarm"),
-          judge(row.swarm.timed_s / row.flower.timed_s, TIME_TARGET)] for row in rows))
+          figures.checked(f"the time ratio of {row.name}",
+                          row.swarm.timed_s / row.flower.timed_s, TIME_TARGET)]
+         for row in rows))
 
 
 def write_tasks(rows: list[Row]) -> str:

@@ -3,6 +3,7 @@ import platform
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+import figures
 import numpy as np
 
 from . import with_flower
@@ -107,7 +108,7 @@ class Report:
             for attack in ATTACKS}
         return dict(sorted(found.items(), key=lambda item: item[1]))
 
-    def write_targets(self) -> str:
+    def write_accuracy(self) -> str:
         cases = [("No attackers", self.swarm, self.flower, CLEAN_TARGET)]
         for attack in REVERSED, *list(self.screen())[:3]:
             cases.append((attack.capitalize(), replace(self.swarm, attack=attack),
@@ -116,14 +117,14 @@ class Report:
         rows = []
         for name, run, baseline, target in cases:
             loss = self.accuracy(baseline) - self.accuracy(run)
-            rows.append([name, self.cell(run), f"{loss:.2f}",
-                         f"{target}: {'met' if loss <= target else '**missed**'}"])
-        return section("Accuracy targets", f"""\
+            rows.append([name, self.cell(run),
+                         figures.checked(f"the loss of '{name}'", loss, target)])
+        return section("Accuracy", f"""\
 Figures are test accuracy in per cent: the mean and range of {self.seeds} seeds. K is
 512. The first row is compared with Flower, and the others with the first row. In those,
 3 of 16 members attack. The last three attacks were the most harmful in
 [validation](#attacks-in-validation).""") + table(
-            ["Case", "Accuracy", "Points lost", "Target"], rows)
+            ["Case", "Accuracy", "Points lost"], rows)
 
     def write_traffic(self) -> str:
         flower = self.series[0]
@@ -222,7 +223,7 @@ default 10 s, so a busy machine causes retransmissions, which are counted.""") +
              for count in COUNTS])
 
     def write(self) -> str:
-        return (INTRODUCTION + self.write_targets() + self.write_traffic() +
+        return (INTRODUCTION + self.write_accuracy() + self.write_traffic() +
                 self.write_levels() + self.write_variants() + self.write_attacks() +
                 self.write_method() + self.write_processes() + CREDIT)
 

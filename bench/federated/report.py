@@ -1,11 +1,10 @@
 """report.py: runs the measurements and formats them as Markdown."""
-import os
-import platform
 import sys
 import textwrap
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
+import figures
 import numpy as np
 
 from . import experiments, with_flower, with_recorders
@@ -63,8 +62,8 @@ def make_tasks(split: str = UNEVEN, seeds: int = SEEDS) -> list[Task]:
 
 def write_costs(swarm: Outcome, flower: Outcome) -> str:
     return section("Traffic and time", f"""\
-Per training step, without attackers, on {platform.machine()} with {os.cpu_count()}
-cores. Bytes include IP, UDP and TCP headers. Flower's come from the kernel's TCP
+Per training step, without attackers, on {figures.cores()}.
+Bytes include IP, UDP and TCP headers. Flower's come from the kernel's TCP
 counters, and QRES's from each recorder's count of the datagrams that it sent. The
 recorders have 1 s rounds, the shortest possible, and a real-time clock. A step
 took {swarm.rounds:.1f} rounds, so the default of 5 s rounds makes it five times as
@@ -113,13 +112,12 @@ makes no claim to robustness, and Flower's robust strategies were not run. Seeds
     return text + ("" if is_check else write_costs(swarms[0], flowers[0])), is_met
 
 
-def write_targets(library: Library) -> str:
-    text = section("Accuracy targets", f"""\
-The loss under attack depends strongly on the split, so the targets are judged on
+def write_accuracy(library: Library) -> str:
+    text = section("Accuracy", f"""\
+The loss under attack depends strongly on the split, so it is measured on
 {TARGET_SEEDS} seeds, in one process through `libqres`. The baseline is FedAvg without
-attackers: the library's mean, weighted by the number of examples as in Flower. The
-target is a loss of at most {CLEAN_TARGET} points without attackers, and
-{ATTACKED_TARGET} points with 3 of 16.""")
+attackers: the library's mean, weighted by the number of examples as in Flower.
+""")
     tasks = make_tasks(seeds=TARGET_SEEDS)
     rule = make_rule(library, DEFAULT)
     clean = np.array([experiments.train_fedavg(library, task) for task in tasks])
@@ -129,12 +127,11 @@ target is a loss of at most {CLEAN_TARGET} points without attackers, and
                          for task in tasks])
         losses = clean - ours
         target = CLEAN_TARGET if attack == "none" else ATTACKED_TARGET
+        figures.checked(f"the mean loss under '{attack}'", losses.mean(), target)
         rows.append([attack, ours.mean(), losses.mean(),
-                     losses.std(ddof=1) / np.sqrt(len(tasks)), losses.max(),
-                     "met" if losses.mean() <= target else "**missed**"])
+                     losses.std(ddof=1) / np.sqrt(len(tasks)), losses.max()])
     return text + f"\nFedAvg reaches {clean.mean():.1f} %.\n" + table(
-        ["Attack", "Clipped mean", "Mean loss", "Standard error", "Largest loss",
-         "Target"], rows)
+        ["Attack", "Clipped mean", "Mean loss", "Standard error", "Largest loss"], rows)
 
 
 def measure_rules(library: Library, split: str,
@@ -237,7 +234,7 @@ def write(build: Path, is_check: bool) -> tuple[str, bool]:
     library = Library(build / "core" / "libqres.so")
     text, is_met = write_comparison(build, library, is_check)
     if not is_check:
-        text = (write_targets(library) + text + write_rules(library) +
+        text = (write_accuracy(library) + text + write_rules(library) +
                 write_freshness(library) + write_view(library) +
                 write_small_parts(library))
     return INTRODUCTION + text, is_met

@@ -52,12 +52,13 @@ def format_means(cases: list[Case]) -> str:
 
 def format_cliffs(cases: list[Case]) -> str:
     rows = []
-    for title, level, others, target in (
+    for title, level, others, ratio in (
         ("default / level 1", "default", ["level 1"], 1.15),
         ("level 2 / smaller of both", "level 2", ["default", "level 1"], 1.01),
     ):
         ratios = [
             case.qres[level] / min(case.qres[one] for one in others) for case in cases
         ]
-        rows.append([title, max(ratios), target, sum(one > target for one in ratios)])
-    return markdown(["size ratio", "largest", "target", "tables above target"], rows)
+        count = sum(one > ratio for one in ratios)
+        rows.append([title, max(ratios), f"{count} above {ratio}"])
+    return markdown(["size ratio", "largest", "tables"], rows)

@@ -17,6 +17,10 @@ import tempfile
 import time
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "bench"))
+
+import figures
+
 ROW_SIZE = 16
 LIMIT = 128 << 20  # of the address space
 READ_MAX = 1000000
@@ -95,7 +99,7 @@ def read_so_far():
 INTRODUCTION = f"""\
 # Compressing a stream larger than memory
 
-Written by `tests/property/long_stream.py`.
+Written by `tests/property/long_stream.py` on {figures.processor()}.
 
 Four columns of float32 are piped through `qres compress` and `qres decompress`, each
 limited to {LIMIT >> 20} MB of address space, and every byte is verified. `qres cat`

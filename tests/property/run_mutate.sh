@@ -28,8 +28,10 @@ A test case combines one kind of corruption with one class of file. *Rejected* c
 the files that produced an error, and *slowest* is the longest time for one file.
 
 END
+processor=$(sed -n '/^model name/{s/.*: //p;q;}' /proc/cpuinfo || true)
 sed -i "/^- $way,/d" $table
-printf -- '- %s, seed %s, %s test cases failed:%s\n' "$way" "$seed" \
+printf -- '- %s, seed %s, %s test cases failed:%s, on %s\n' "$way" "$seed" \
     "$(grep -c '^not ok' "$log" || true)" \
-    "$(sed -n 's/^#\( [0-9]* files.*\)/\1/p' "$log")" >>$table
+    "$(sed -n 's/^#\( [0-9]* files.*\)/\1/p' "$log")" \
+    "${processor:-unknown processor}" >>$table
 exit $status
