@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """run_anomalies.py: scores `qres anomalies` on labelled data.
 
-Writes bench/results/anomalies.md. Exits with 77 if NAB, SKAB or the Beijing stations
-are missing. Without UCR or MSL, the report is only printed.
+Writes bench/results/anomalies.md. Exits with 77 if NAB or the Beijing stations are
+missing. Without SKAB, UCR or MSL, the report is only printed.
 """
 
 import argparse
@@ -272,7 +272,7 @@ def main() -> int:
     parser.add_argument("qres")
     parser.add_argument("--check", action="store_true", help="fail on a missed target")
     args = parser.parse_args()
-    nab = public_data.require("corpus/nab", "corpus/skab", "data/fleet")
+    nab = public_data.require("corpus/nab", "data/fleet")
     root = public_data.ROOT
     lines: list[str] = []
     is_met = measure_nab(args.qres, nab, lines)
@@ -287,8 +287,9 @@ def main() -> int:
             corpus = load_ucr(root / "corpus/ucr", is_tuning)
             measure_shape(args.qres, name, corpus, lines)
     is_met &= measure_rates(args.qres, root / "data", lines)
-    measure_skab(args.qres, root / "corpus/skab", lines)
-    if has_design and has_archive:
+    if has_skab := public_data.is_present("corpus/skab"):
+        measure_skab(args.qres, root / "corpus/skab", lines)
+    if has_design and has_archive and has_skab:
         (HERE / "results/anomalies.md").write_text("\n".join(lines) + "\n")
     print("\n".join(lines))
     return int(args.check and not is_met)

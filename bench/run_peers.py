@@ -203,7 +203,7 @@ def processor() -> str:
 def write_page(measured: dict[str, Results]) -> None:
     page = (
         "# QRES and other compressors\n\n"
-        "Written by `bench/run_peers.py build/release/qres` on one thread of\n"
+        "Written by `bench/readme_figures.sh` on one thread of\n"
         f"{processor()}. All round trips were verified.\n"
         "Figures are geometric means over n datasets. Ratios and speeds of frames\n"
         "refer to the size of their CSV files. `edge` and `fast` are for devices.\n"
@@ -258,7 +258,7 @@ def write_headline(measured: dict[str, Results]) -> None:
 def main() -> int:
     options = parse_arguments()
     if not options.only:
-        public_data.require(*workloads.ARRAY_DATA, "corpus/tables")
+        public_data.require("readme")
     absent = [f"the {one} command" for one in ("zstd", "xz") if not shutil.which(one)]
     if absent:
         print(f"SKIPPED: cannot find {', '.join(absent)}", file=sys.stderr)

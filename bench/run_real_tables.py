@@ -2,7 +2,7 @@
 """run_real_tables.py: compares QRES with OpenZL, pco, Vortex, Parquet, xz and SZ3.
 
 Measures whole tables, arrays and error bounds, verifies all decoded data and prints a
-Markdown report. real_tables/manifest.csv lists the sources of the tables.
+Markdown report. real_tables/manifest.csv lists the tables.
 The exit code is 77 if data or a Python package is missing.
 """
 
@@ -92,7 +92,7 @@ def report(options: argparse.Namespace, versions: str) -> Iterator[str]:
         yield METHOD.format(processor=figures.processor(), versions=versions)
     for section in [options.only] if options.only else SECTIONS:
         if section == "arrays":
-            yield from benchmark.arrays(public_data.ROOT / "corpus/arrays", 32)
+            yield from benchmark.arrays(32)
             continue
         wanted = [
             one
@@ -114,7 +114,9 @@ def main() -> int:
     except metadata.PackageNotFoundError as error:
         print(f"SKIPPED: {error.name} not found; run pip install {' '.join(PACKAGES)}")
         return SKIPPED
-    public_data.require("corpus/tables", "corpus/more-tables", "corpus/arrays")
+    public_data.require("corpus/arrays")
+    if options.only != "arrays":
+        public_data.require("corpus/tables", "corpus/more-tables")
     paragraphs = []
     for paragraph in report(options, versions):
         print(paragraph, end="\n\n", flush=True)

@@ -272,7 +272,8 @@ def main() -> int:
         return 2
     qres = Path(words[0]).resolve() / "qres"
     data = public_data.require("data", "corpus/nab", "corpus/tables", "corpus/arrays",
-                               "corpus/exports", "corpus/stations")
+                               "corpus/stations")
+    is_complete = public_data.is_present("corpus/exports")
     datasets = uplink_data.load(data)
     unseen = defaultdict(list)
     with tempfile.TemporaryDirectory() as directory:
@@ -294,7 +295,10 @@ def main() -> int:
         report_losses(losses),
         report_unseen(unseen),
     ]
-    (HERE / "results/uplink.md").write_text("\n".join(parts))
+    if is_complete:
+        (HERE / "results/uplink.md").write_text("\n".join(parts))
+    else:
+        print("\n".join(parts))
     print("\n".join(parts), end="")
     return int("--check" in sys.argv and any(row[-1] == "missed" for row in targets))
 

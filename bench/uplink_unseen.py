@@ -16,6 +16,8 @@ from collections.abc import Iterator
 from itertools import pairwise
 from pathlib import Path
 
+import public_data
+
 Column = list[float | None]
 
 ROWS_MAX = 6000
@@ -56,14 +58,12 @@ def read_table(qres: Path, content: bytes) -> list[Column]:
     return [[to_number(row.get(key)) for row in rows] for key in rows[0]]
 
 
-def read_arrays(folder: Path) -> Iterator[tuple[str, list[Column]]]:
-    for entry in json.loads((folder / "index.json").read_text()):
-        for file in entry["files"]:
-            width = file["channels"]
-            with lzma.open(folder / f"{file['file']}.f64.xz") as stream:
-                values = array("d", stream.read(8 * width * ROWS_MAX))
-            columns = [list(map(to_number, values[i::width])) for i in range(width)]
-            yield f"arrays/{entry['set']}", columns
+def read_arrays() -> Iterator[tuple[str, list[Column]]]:
+    for name, path, width in public_data.list_arrays():
+        with lzma.open(path) as stream:
+            values = array("d", stream.read(8 * width * ROWS_MAX))
+        columns = [list(map(to_number, values[i::width])) for i in range(width)]
+        yield f"arrays/{name}", columns
 
 
 def read_files(data: Path) -> Iterator[tuple[str, bytes]]:
@@ -90,7 +90,7 @@ def read_files(data: Path) -> Iterator[tuple[str, bytes]]:
 def load(qres: Path, data: Path) -> Iterator[tuple[str, list[Column]]]:
     """Yields the name of the dataset and the signals of each of its files."""
     tables = [(name, read_table(qres, content)) for name, content in read_files(data)]
-    tables += read_arrays(data.parent / "corpus/arrays")
+    tables += read_arrays()
     for name, columns in tables:
         signals = [column for column in columns if is_signal(column)][:COLUMNS_MAX]
         if signals and len(signals[0]) >= ROWS_MIN:

@@ -14,31 +14,19 @@ import public_data
 from pyarrow import csv
 from real_tables.corpus_files import Array, list_tables, read_arrays
 
-PUBLIC_SETS = (
-    "jena_2016h1",
-    "etth1",
-    "household",
-    "beijing_pm25",
-    "airquality_uci",
-    "daphnet_acc",
-    "mitbih_100",
-    "motestrain",
-    "ecg5000",
-)
-ARRAY_DATA = ("corpus/arrays", *(f"data/{name}.csv" for name in PUBLIC_SETS))
 SHORT_COUNT = 1000
 REPETITIONS = 20
 
 
 def whole_arrays(bits: int) -> Iterator[tuple[str, list[Array]]]:
-    directory = public_data.require(*ARRAY_DATA)
-    for name in PUBLIC_SETS:
+    public_data.require("readme")
+    for name in public_data.HEADLINE_SETS:
         columns = csv.read_csv(public_data.ROOT / f"data/{name}.csv").columns
         yield (
             name,
             [np.stack([one.to_numpy().astype(f"float{bits}") for one in columns], 1)],
         )
-    yield from read_arrays(directory, bits)
+    yield from read_arrays(bits)
 
 
 def short_columns() -> Iterator[tuple[str, list[Array]]]:

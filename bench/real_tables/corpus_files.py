@@ -1,16 +1,15 @@
 """corpus_files.py: finds and verifies the tables of manifest.csv, and reads arrays.
 
-A table is the first `bytes` bytes of `path` in the GitHub repository at `commit`,
-stored as SPLIT/NAME.csv.xz. Tables without a path are in the corpus's tables/.
-Among the tables with a path, the 16 whose names have the lowest SHA-256 are held out.
+public_sets/datasets.csv has their sources. Among the tables in corpus/more-tables,
+the 16 whose names have the lowest SHA-256 are held out.
 """
 
 import csv
 import hashlib
-import json
 import lzma
 from collections.abc import Iterator
 from dataclasses import dataclass
+from itertools import groupby
 from pathlib import Path
 from typing import Any
 
@@ -42,26 +41,26 @@ class Source:
 
 
 def list_tables() -> Iterator[Source]:
-    corpus = public_data.ROOT / "corpus"
+    datasets = {one.path.name: one
+                for one in public_data.select("corpus/tables", "corpus/more-tables")}
     with Path(__file__).with_name("manifest.csv").open(newline="") as file:
         for row in csv.DictReader(file):
-            directory = corpus / ("more-tables" if row["path"] else "tables")
+            dataset = datasets[f"{row['name']}.csv.xz"]
             yield Source(
                 row["name"],
                 row["split"],
                 DELIMITERS[row["delimiter"]],
                 int(row["header_lines"]),
-                directory / f"{row['name']}.csv.xz",
-                row["sha256"],
+                dataset.path,
+                dataset.sha256,
             )
 
 
-def read_arrays(directory: Path, bits: int) -> Iterator[tuple[str, list[Array]]]:
+def read_arrays(bits: int) -> Iterator[tuple[str, list[Array]]]:
     """The name of each set and its arrays of rows by channels."""
-    for entry in json.loads((directory / "index.json").read_text()):
-        arrays = []
-        for file in entry["files"]:
-            with lzma.open(directory / f"{file['file']}.f{bits}.xz") as stream:
-                values = np.frombuffer(stream.read(), f"<f{bits // 8}")
-            arrays.append(values.reshape(-1, file["channels"]))
-        yield entry["set"], arrays
+    for name, files in groupby(public_data.list_arrays(), lambda file: file[0]):
+        yield name, [
+            np.frombuffer(lzma.decompress(path.read_bytes()), "<f8")
+            .astype(f"float{bits}").reshape(-1, width)
+            for _, path, width in files
+        ]

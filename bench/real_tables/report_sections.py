@@ -85,11 +85,11 @@ class Benchmark:
         if show_sizes:
             yield format_sizes(cases, "default")
 
-    def arrays(self, directory: Path, bits: int) -> Iterator[str]:
+    def arrays(self, bits: int) -> Iterator[str]:
         yield f"## Arrays of float{bits}"
         yield "QRES and xz compress interleaved samples; the others compress columns."
         cases = []
-        for name, arrays in read_arrays(directory, bits):
+        for name, arrays in read_arrays(bits):
             sizes = {
                 level: sum(
                     qres_size(name, command + raw_options(one), one.tobytes())

@@ -195,7 +195,7 @@ def main() -> int:
     if len(words) != 1 or any(w.startswith("-") for w in words):
         print(__doc__, file=sys.stderr)
         return 2
-    data = public_data.require("corpus/indoor")
+    data = public_data.require("corpus/indoor", "corpus/indoor/indoor.csv")
     halves = ["Tuning"] if "--tuning" in sys.argv else ["Tuning", "Held out"]
     for first, half in enumerate(halves):
         totals: dict[str, Outcomes] = defaultdict(lambda: defaultdict(list))

@@ -53,6 +53,9 @@ set_tests_properties(check.python check.planted PROPERTIES
 qres_test(check.counting GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_counting.py)
+qres_test(check.fetch_data GROUP lint LABELS check
+  COMMAND ${Python3_EXECUTABLE}
+          ${CMAKE_CURRENT_SOURCE_DIR}/test_fetch_data.py)
 qres_test(check.script GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_check_script.py)

@@ -172,6 +172,8 @@ ROWS = [
      add("core/base/planted.c", "/* TO" "DO */\n"), "holds 'TO" "DO'"),
     ("a path of one machine", "tree.py",
      add("core/base/planted.c", "/* /ho" "me/me */\n"), "holds '/ho" "me/m'"),
+    ("a path beside the repository", "tree.py",
+     add("core/base/planted.c", "/* ../sha" "red */\n"), "holds '../sha" "red'"),
     ("a link that leads nowhere", "links.py",
      add("docs/planted.md", "See [there](nowhere.md).\n", top=""),
      "planted.md:1: no nowhere.md"),

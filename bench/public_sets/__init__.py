@@ -1,0 +1,1 @@
+"""__init__.py: the manifest and the conversions of the public datasets."""
