@@ -45,7 +45,7 @@ Written by `bench/run_anomalies.py build/release/qres`, which runs
 NAB (Lavin and Ahmad, 2015; numenta/NAB) has 58 series. Numenta labelled their anomaly
 windows. A detector without alarms scores 0, and a perfect one 100.
 
-**NAB informed the design**, which descends from a prototype that was tuned on all
+**These scores are not independent**: the method was chosen by tuning on all NAB
 files. The settings were fixed on the *tuning half*: every second file in order of path,
 starting with the first. The held-out half determined no setting, although its score was
 known when the last safeguards against bad readings were added. Published
@@ -61,8 +61,9 @@ SHAPE_TEXT = """
 Wu and Keogh (2021) labelled one anomaly in each series of the UCR Time Series Anomaly
 Archive (www.cs.ucr.edu/~eamonn/time_series_data_2018), and inserted many of them
 themselves. These figures use the 200 usable series of the copy in CSTCloudOps/datasets.
-The *design* series are numbers 109, 110, 113-118, 127-131, 145-150, 152-155, 161-168,
-182, 183 and 206-208. The *tuning* series are all that come from the same recordings,
+The *initial* series are numbers 109, 110, 113-118, 127-131, 145-150, 152-155, 161-168,
+182, 183 and 206-208, on which the method was chosen.
+The *tuning* series are all that come from the same recordings,
 including distorted copies. The *held-out* series are the rest. They determined no
 setting, although their result was known when a safeguard for constant series was
 added. Many are variants of each other. MSL is telemetry of the Curiosity rover,
@@ -72,7 +73,7 @@ Series have no timestamps, and their training part is not scored. An alarm withi
 rows of the last counted one is dropped. An anomaly is found if an alarm falls between
 its start and 100 rows after its end. This is not the archive's own measure, which
 allows one guess per series. Each cell has the anomalies found, and the false alarms
-per 10,000 normal rows. The target for the findings on UCR is 75 % at no more than 2.
+per 10,000 normal rows.
 
 | Series | Anomalies | Findings, `--no-shape` | Findings | Grouped events |
 |---|---:|---:|---:|---:|"""
@@ -281,7 +282,7 @@ def main() -> int:
         design = root / "corpus/anomalies"
         measure_shape(args.qres, "MSL", load_design(design, "msl"), lines)
         corpus = load_design(design, "ucr")
-        is_met &= measure_shape(args.qres, "UCR, design", corpus, lines)
+        is_met &= measure_shape(args.qres, "UCR, initial", corpus, lines)
     if has_archive := public_data.is_present("corpus/ucr"):
         for name, is_tuning in (("UCR, tuning", True), ("**UCR, held out**", False)):
             corpus = load_ucr(root / "corpus/ucr", is_tuning)

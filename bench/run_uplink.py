@@ -290,16 +290,16 @@ def main() -> int:
     )
     parts = [
         INTRODUCTION,
-        table(["With 51-byte payloads", "Target", "Measured", "Result"], targets),
+        table(["With 51-byte payloads", "Measured"],
+              [[name, value] for name, _, value, _ in targets]),
         report_sizes([each.name for each in datasets], sizes),
         report_losses(losses),
         report_unseen(unseen),
     ]
     if is_complete:
         (HERE / "results/uplink.md").write_text("\n".join(parts))
-    else:
-        print("\n".join(parts))
-    print("\n".join(parts), end="")
+    print("\n".join(parts))
+    print(table(["Check", "Target", "Measured", "Result"], targets), end="")
     return int("--check" in sys.argv and any(row[-1] == "missed" for row in targets))
 
 
