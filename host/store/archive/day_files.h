@@ -215,7 +215,7 @@ int day_cuts_write(const struct day_cuts *cuts, const char *path,
                    struct fault *fault);
 /*
  * Records that a file is gone, so that a later one with its name and first row
- * is forwarded from the start. Call it with the tail's lock. Errors are ignored,
+ * is forwarded from the start. Call it with the tail's lock. Ignores errors,
  * because a deletion must work on a full disk.
  */
 void day_cuts_retire(const char *state, const char *path);
