@@ -29,7 +29,7 @@ ANNEX: tuple[tuple[str, str, str, tuple[int, ...]], ...] = (
      "complete files at level 1."), (0, 1, 2, 3, 4, 5, 6)),
     ("packets.md", "", ("Compression ratios of 256-row float32 packets that decode "
      "alone (cold) or depend on the previous packet (warm), and of blocks from the "
-     "best other codec."), (0, 1, 3, 9)),
+     "best other codec."), (0, 1, 2, 7)),
     ("bound.md", "", ("Compression ratios with an error bound, given as a fraction of "
      "the value range: three levels, and published figures for other codecs."),
      (0, 1, 3, 4, 5, 8, 9, 10)),
