@@ -9,8 +9,10 @@ Example: fetch_data.py readme corpus/nab
 """
 
 import argparse
+import fcntl
 import hashlib
 import lzma
+import os
 import posixpath
 import re
 import shutil
@@ -160,6 +162,15 @@ def fetch(dataset: Dataset, mirror: str | None) -> None:
         path.replace(dataset.path)
 
 
+def lock_directory() -> None:
+    """Holds a lock until exit, because a finished run deletes all downloads."""
+    ROOT.mkdir(parents=True, exist_ok=True)
+    try:
+        fcntl.flock(os.open(ROOT, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        sys.exit(f"fetch_data.py: another run is writing to {ROOT}; wait for it")
+
+
 def credit(dataset: Dataset) -> str:
     text = "{credit}, from {source}. Licence: {licence}"
     return f"{dataset.name}: {text.format_map(SOURCES[dataset.source])}"
@@ -190,6 +201,7 @@ def main() -> int:
         for dataset in datasets:
             print(credit(dataset), *list_addresses(dataset, options.mirror), sep="\n  ")
         return 0
+    lock_directory()
     socket.setdefaulttimeout(TIMEOUT_S)
     failures = 0
     for dataset in filterfalse(is_intact, datasets):

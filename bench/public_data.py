@@ -76,4 +76,4 @@ def require(name: str, *others: str) -> Path:
 
 
 if __name__ == "__main__":
-    os.execv(sys.argv[1], [sys.argv[1], *map(require, sys.argv[2:])])
+    os.execv(sys.argv[1], [sys.argv[1], *(str(require(one)) for one in sys.argv[2:])])

@@ -1,6 +1,7 @@
 """test_fetch_data.py: bench/fetch_data.py with seeded files on a loopback server."""
 
 import csv
+import fcntl
 import gzip
 import hashlib
 import io
@@ -148,6 +149,12 @@ def refuses_an_unknown_name(mirror):
     assert "'a/lo'" in mirror.fetch(2, "a/days", "a/lo") and not mirror.requests
 
 
+def refuses_a_concurrent_run(mirror):
+    mirror.data.mkdir()
+    fcntl.flock(os.open(mirror.data, os.O_RDONLY), fcntl.LOCK_EX)
+    assert "another run" in mirror.fetch(1) and not mirror.requests
+
+
 def converts_small_files(_):
     for steps, files, expected in (
         ("int12 2", [b"\x01\xf2\xfe"], b"513,-2\n"),
@@ -177,5 +184,5 @@ def manifest_pins_and_credits_every_dataset(_):
 sys.exit(tap.run(
     [converts_credits_and_repairs, continues_after_failed_downloads,
      refuses_changed_downloads, refuses_a_changed_conversion_and_keeps_the_download,
-     refuses_an_unknown_name, converts_small_files,
+     refuses_an_unknown_name, refuses_a_concurrent_run, converts_small_files,
      manifest_pins_and_credits_every_dataset], sys.argv[1:], fixture=start_mirror))
