@@ -2,7 +2,7 @@
 """run_anomaly_peers.py: the alerts of a new sensor, with and without anomaly-peers.
 
 Prints the tables of bench/results/anomaly-peers.md, which describes the method and
-the data. Exits with 77 if NumPy is missing.
+the data. Exits with 77 if NumPy or a dataset is missing.
 """
 
 import argparse
@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import home_data
+import public_data
 from run_anomalies import table_row
 from run_anomaly_events import (
     DAY,
@@ -57,16 +58,19 @@ class Trial:
     windows: dict[str, range]  # the times at which an alert detects each fault
 
 
-def load_networks(args: argparse.Namespace) -> Iterator[tuple[str, list[Quantity]]]:
-    troy = np.load(args.stations / "purpleair.npz")
+def load_networks() -> Iterator[tuple[str, list[Quantity]]]:
+    stations = public_data.require("corpus/stations")
+    fleet = public_data.require("data/fleet")
+    rooms = public_data.require("corpus/indoor/energy_weather_temp.csv")
+    troy = np.load(stations / "purpleair.npz")
     healthy = troy["ids"] != FAULTY_BAROMETER
     steps = {"temp": 9, "hum": -20, "pres": 5}
     yield "PurpleAir", [Quantity(600, troy[k][:, healthy], x) for k, x in steps.items()]
-    paths = [args.fleet / f"beijing_{k}.csv" for k in ("temperature_c", "pressure_hpa")]
+    paths = [fleet / f"beijing_{k}.csv" for k in ("temperature_c", "pressure_hpa")]
     yield "Beijing", [Quantity(3600, read_station("", k, {}).values, 5) for k in paths]
-    alps = np.load(args.stations / "st_bernard.npz")
+    alps = np.load(stations / "st_bernard.npz")
     yield "St Bernard", [Quantity(120, alps["ta"], 5), Quantity(120, alps["rh"], -20)]
-    header, *rows = ([cell.strip() for cell in row] for row in read_rows(args.house))
+    header, *rows = ([cell.strip() for cell in row] for row in read_rows(rooms))
     house = []
     for prefix, step in (("T", 5), ("RH_", -20)):
         columns = [header.index(prefix + room) for room in "12345789"]  # 6 is outdoors
@@ -181,11 +185,12 @@ def read_pump(path: Path) -> tuple[Station, Any]:
 
 
 def measure_pumps(args: argparse.Namespace, mode: str) -> list[int]:
-    donor, _ = read_pump(args.skab / "data/anomaly-free/anomaly-free.csv")
+    skab = public_data.require("corpus/skab")
+    donor, _ = read_pump(skab / "data/anomaly-free/anomaly-free.csv")
     donor = replace(donor, times=donor.times - donor.times[-1] + EPOCH - 1)
     history = format_lines("pump,id=donor", donor)
     totals = np.zeros(6, int)
-    for path in sorted(args.skab.glob("data/*/[0-9]*.csv")):
+    for path in sorted(skab.glob("data/*/[0-9]*.csv")):
         pump, fault = read_pump(path)
         lines = format_lines("pump,id=new", replace(pump, times=pump.times + EPOCH))
         # In two streams, the donor's findings leave the log's limit to the new pump.
@@ -220,16 +225,13 @@ def measure_home(qresd: Path, recording: home_data.Recording) -> list[int]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("qresd", type=Path)
-    for name in ("--stations", "--fleet", "--house"):
-        parser.add_argument(name, type=Path, required=True)
-    parser.add_argument("--skab", type=Path)
     parser.add_argument("--tuning", action="store_true", help="use the tuning sensors")
     parser.add_argument("--trials", type=int, default=60, help="per network")
     parser.add_argument("--modes", nargs="+", choices=MODES, default=MODES)
     args = parser.parse_args()
-    for name, network in load_networks(args):
+    for name, network in load_networks():
         print(table_row(name, *measure_network(args, network)), flush=True)
-    for mode in MODES[:2] if args.skab else ():
+    for mode in MODES[:2]:
         print(table_row(mode, *measure_pumps(args, mode)))
     for name, recording in home_data.RECORDINGS.items():
         print(table_row(name, *measure_home(args.qresd, recording)))

@@ -28,7 +28,7 @@ FILES = (
     "alp_samples", "beijing_nan", "beijing_pm25", "ecg5000", "etth1", "italypower",
     "mitbih_100", "motestrain", "wafer",
 )  # fmt: skip
-NAB_GROUPS = ("realAdExchange", "realTraffic", "realTweets")  # others are in DATA
+NAB_GROUPS = ("realAdExchange", "realTraffic", "realTweets")  # others are in data
 
 
 def to_number(cell: object) -> float | None:

@@ -185,7 +185,7 @@ if(sodium AND http_server)
     month lossy_month slow_month)
   long_recorder_test(private_training.512 training test_private_training.py
     weather 512 2)
-  # Skipped without the dataset in $QRES_HAPT.
+  # Skipped without the dataset corpus/hapt.
   qres_test(bench.private_activity LABELS bench:federated TIMEOUT 21600
     COMMAND ${Python3_EXECUTABLE} tests/daemon/test_private_training.py
             ${PROJECT_BINARY_DIR} activity 32 16)
