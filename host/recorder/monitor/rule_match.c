@@ -146,6 +146,43 @@ bool rule_was_narrowed(const struct rule *rule, struct rule_subject subject) {
            strstr(subject.stream, "%2A") == NULL;
 }
 
+static bool has_rule_for(const struct rule_set *set, const char *stream,
+                         const char *field) {
+    for (size_t i = 0; i < set->rules.count; i++) {
+        const char *other =
+            find_field(set->rules.items[i].setting, set->directory, stream);
+
+        if (other != NULL && strcmp(other, field) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A rule on `meter` seems to cover `meter@garage@autogen`, but does not. */
+static void warn_of_other_database(const struct rule_set *set,
+                                   const struct rule_setting *setting,
+                                   const char *stream) {
+    char plain[STREAM_NAME_SIZE];
+    char measurement[STREAM_NAME_SIZE];
+    const char *field;
+
+    if (strchr(stream, '@') == NULL ||
+        strchr(setting->selector.target, '@') != NULL) {
+        return;
+    }
+    (void)snprintf(plain, sizeof plain, "%.*s", (int)strcspn(stream, "@"),
+                   stream);
+    field = find_field(setting, set->directory, plain);
+    if (field != NULL && !has_rule_for(set, stream, field)) {
+        (void)stream_name_measurement(stream, measurement);
+        news("%s: warning: rule %s does not check this stream, which is in "
+             "another database or retention policy; add a rule for %s, or "
+             "write the stream as %s* to check all of them",
+             stream, setting->name, stream, measurement);
+    }
+}
+
 static uint32_t bind_stream(struct rule_set *set, const char *stream) {
     if (ARRAY_RESERVE(&set->binding_ends, 1) != QRES_OK ||
         ARRAY_RESERVE(&set->bindings, set->rules.count) != QRES_OK ||
@@ -164,6 +201,8 @@ static uint32_t bind_stream(struct rule_set *set, const char *stream) {
                 rule, qres_cell_of(field), strchr(field, PATTERN_ANY) != NULL,
                 false};
             rule_note_match(rule, MATCH_STREAM);
+        } else if (set->hook != NULL) { /* not in a scan of stored rows */
+            warn_of_other_database(set, rule->setting, stream);
         }
         suggest_name(rule, MATCH_NOTHING, typed, qres_cell_of(stream));
     }
