@@ -230,6 +230,11 @@ def keeps_tables_apart(node: Node) -> None:
     assert node.record("a,b\n1,2\nc,d,e\n3,4,5\n") == 0
     assert node.rows() == ["a,b,c,d,e", "1,2,,,", ",,3,4,5"]
     assert "continues in a new one" in node.said, node.said
+    assert node.record("c,d,e\n6,7,8\n") == 0
+    assert "continues in a new one" not in node.said, node.said
+    assert node.rows()[2:] == [",,3,4,5", ",,6,7,8"]
+    assert node.record("f,g\n9,10\n") == 0
+    assert "continues in a new one" in node.said, node.said
 
 
 def follows_a_file(node: Node) -> None:

@@ -288,6 +288,7 @@ static int try_file(struct archive *archive, const char *day, unsigned number,
 
 static int begin_file(struct archive *archive, const char *day,
                       struct qres_cell head, struct fault *fault) {
+    const struct fault unreported = archive->passed;
     int result;
 
     if (access(archive->folder, F_OK) != 0) {
@@ -303,6 +304,9 @@ static int begin_file(struct archive *archive, const char *day,
     for (unsigned number = 1; number < FILES_A_DAY; number++) {
         *fault = (struct fault){0};
         result = try_file(archive, day, number, fault);
+        if (result == QRES_OK && archive->coded != 0) {
+            archive->passed = unreported; /* this file is not new */
+        }
         if (!is_of_file(result)) {
             (void)snprintf(archive->day, sizeof archive->day, "%s", day);
             return result;
