@@ -422,6 +422,21 @@ def a_deleted_day_that_returns_is_forwarded(node):
     hub.stop()
 
 
+def retention_leaves_no_records_of_cuts(node):
+    hub = Site(node, "hub").start()
+    options = (*QUIET, *forward(hub.url))
+    archive = node.state / "archive/x"
+    text = f"time,n\n{stamp(PAST_S - DAY_S)},9\n" + table_rows(0, 3)
+    assert node.record(text, *options) == 0
+    statement = f"DELETE FROM x WHERE time = {PAST_S}s"
+    assert "error" not in result(node.state, statement)
+    assert node.record("", *options) == 0
+    assert len(list(archive.glob("*.cuts"))) == 1
+    run_at(node, PAST_S + 9 * DAY_S, "", "--keep-days", "1", *forward(hub.url))
+    assert list(archive.glob("*.qres*")) == []
+    hub.stop()
+
+
 def a_split_hour_is_summarised_again(node):
     def text(minutes):
         rows = (
@@ -498,6 +513,7 @@ if __name__ == "__main__":
                 a_followed_table_is_neither_repeated_nor_skipped,
                 a_cut_and_a_crash_repeat_no_forwarded_rows,
                 a_deleted_day_that_returns_is_forwarded,
+                retention_leaves_no_records_of_cuts,
                 a_split_hour_is_summarised_again,
                 faults_in_series,
                 faults_in_day_files,
