@@ -86,7 +86,7 @@ static void print_uplinks(const char *uplinks) {
     }
 }
 
-static void print_predictors(const char *list) {
+static void print_predictors(const char *list, bool can_train) {
     for (const char *each = list != NULL ? json_next(list, NULL) : NULL;
          each != NULL; each = json_next(list, each)) {
         (void)printf("  column ");
@@ -101,16 +101,16 @@ static void print_predictors(const char *list) {
         } else {
             json_print(json_member(each, "file"), stdout);
         }
-        (void)printf("%s%s\n",
-                     json_is(json_member(each, "trains_node"), "true")
-                         ? ", trains the node"
-                         : "",
-                     json_number(each, "samples") == 0 ? ", no samples yet"
-                                                       : "");
+        (void)printf(
+            "%s%s\n",
+            can_train && json_is(json_member(each, "trains_node"), "true")
+                ? ", trains the node"
+                : "",
+            json_number(each, "samples") == 0 ? ", no samples yet" : "");
     }
 }
 
-static void print_stream(const char *stream) {
+static void print_stream(const char *stream, bool can_train) {
     const char *events = json_member(stream, "events");
     const char *name = json_member(stream, "name");
     int width = count_characters(name);
@@ -124,12 +124,13 @@ static void print_stream(const char *stream) {
     if (series != 0) {
         (void)printf("%lld series", series);
         print_count(stream, "devices", "device", "");
+        (void)printf(", ");
     } else if (rows == 0 && json_number(stream, "rows_routed") != 0) {
-        (void)printf("line protocol");
-    } else {
-        (void)printf("%lld column%s", columns, columns == 1 ? "" : "s");
+        (void)printf("line protocol, ");
+    } else if (columns != 0) { /* unknown until the first input */
+        (void)printf("%lld column%s, ", columns, columns == 1 ? "" : "s");
     }
-    (void)printf(", %lld row%s synced", rows, rows == 1 ? "" : "s");
+    (void)printf("%lld row%s synced since startup", rows, rows == 1 ? "" : "s");
     print_count(stream, "rows_routed", "row", " routed to measurements");
     print_count(stream, "rows_rejected", "row", " rejected");
     print_count(stream, "text_lines_safe", "unparsed line", "");
@@ -140,7 +141,7 @@ static void print_stream(const char *stream) {
         (void)printf(", %lld series stuck", stuck);
     }
     if (json_is(json_member(stream, "silent_s"), "null")) {
-        (void)printf(", no input yet");
+        (void)printf(", waiting for input");
     } else {
         (void)printf(", last input %lld s ago",
                      json_number(stream, "silent_s"));
@@ -156,17 +157,20 @@ static void print_stream(const char *stream) {
         json_print(json_member(event, "text"), stdout);
         (void)putchar('\n');
     }
-    print_predictors(json_member(stream, "predictors"));
+    print_predictors(json_member(stream, "predictors"), can_train);
     print_uplinks(json_member(stream, "uplinks"));
 }
 
 void node_print_streams(const char *answer) {
     const char *streams = json_member(answer, "streams");
     const char *limits = json_member(answer, "limits");
+    const char *node = json_member(answer, "node");
+    /* The model of a committee swarm learns only from submissions. */
+    bool can_train = node == NULL || json_member(node, "committee") == NULL;
 
     for (const char *stream = json_next(streams, NULL); stream != NULL;
          stream = json_next(streams, stream)) {
-        print_stream(stream);
+        print_stream(stream, can_train);
     }
     if (json_number(limits, "series") != 0) {
         (void)printf(

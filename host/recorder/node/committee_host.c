@@ -176,8 +176,7 @@ static const char *find_refusal(struct committee_host *committee,
     }
     if (host->release.is_doubtful) {
         return "this member's state is an old copy, so it may have released "
-               "its "
-               "sums already; wait for the model, or, if it has never "
+               "its sums already; wait for the model, or, if it has never "
                "submitted, delete the file `budget` that its log names and "
                "restart it";
     }
@@ -837,6 +836,7 @@ bool committee_host_open(struct node_host *host,
     committee->node = host;
     stall_watch_init(&host->stall.watch, core_of(committee), &host->policy,
                      &host->file.training);
+    host->stall.watch.has_single_step = has_single_step(committee);
     committee->expiry_steps = settings->submission_expiry;
     submission_store_open(&committee->store, host->folder);
     committee->values = calloc(count, sizeof *committee->values);

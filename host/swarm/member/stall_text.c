@@ -176,6 +176,11 @@ static void describe_wait(const struct stall_watch *watch,
         add_offset(text, watch, diagnosis);
         add_phrase(text, "this node's clock");
         remedy = "synchronise the clocks";
+    } else if (diagnosis->cause == STALL_TRAINING && watch->has_single_step) {
+        add_phrase(text, "the only step waits for the sums of other members");
+        add_node_state(text, &diagnosis->members, "yet to submit");
+        remedy = "submit there, or wait three days and at least three steps "
+                 "for a model without them";
     } else if (diagnosis->cause == STALL_TRAINING) {
         add_phrase(text, "the step waits for the changes of other members");
         add_node_state(text, &diagnosis->members, "still training");

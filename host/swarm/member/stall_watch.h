@@ -100,6 +100,7 @@ struct stall_watch {
     uint64_t stall_first_us;
     uint64_t stall_last_us;
     struct committee_download download; /* the furthest attempt */
+    bool has_single_step;               /* the swarm averages class sums once */
     enum stall_change change;
     struct stall_diagnosis stall; /* STALL_NONE unless training is stalled */
 };
