@@ -99,6 +99,12 @@ def sends_nothing_before_the_charge_is_durable(directory):
         assert swarm.node(1)["privacy"]["releases"] == 1
 
 
+def backdate(budget):
+    body = bytearray(budget.read_bytes()[:-4])
+    body[48:56] = (int(budget.stat().st_ctime) - 600).to_bytes(8, "little")
+    budget.write_bytes(body + crc32c(body).to_bytes(4, "little"))
+
+
 def restored_budget_counts_as_spent(directory):
     terms = "--privacy", "8", "--privacy-releases", "1000"
     with CommitteeSwarm(BUILD, directory, 4, *OPTIONS, "--round", "3600") as swarm:
@@ -107,12 +113,36 @@ def restored_budget_counts_as_spent(directory):
         wait_until(lambda: swarm.node(1)["privacy"]["releases"] == 1, "the charge")
         swarm.stop(1)
         budget = next(directory.glob("state1/swarm/*/budget"))
-        body = bytearray(budget.read_bytes()[:-4])
-        assert not any(body[56:]), "the file contains an update"
-        body[48:56] = (int(budget.stat().st_ctime) - 600).to_bytes(8, "little")
-        budget.write_bytes(body + crc32c(body).to_bytes(4, "little"))
+        assert not any(budget.read_bytes()[56:-4]), "the file contains an update"
+        backdate(budget)
         swarm.start(1, *terms)
         expect_refusal(swarm, "budget is spent")
+
+
+def backup_before_the_first_update_is_charged(directory):
+    """Covers gossip, a committee and shared noise."""
+    for options in (), OPTIONS, ("--vector", "3", "--epsilon", "8"):
+        place = directory.with_name(f"swarm{len(options)}")
+        with CommitteeSwarm(BUILD, place, 5, *options, "--round", "60") as swarm:
+            swarm.start(1, "--privacy", "8")
+            left = swarm.node(1)["privacy"]["releases_left"]
+            assert "starting a new privacy budget" in swarm.log(1), swarm.log(1)
+            swarm.stop(1)
+            swarm.qres("backup", "--state", "state1", "backup")
+            (place / "state1").rename(place / "lost")
+            swarm.qres("restore", "--state", "state1", "backup")
+            backdate(next(place.glob("state1/swarm/*/budget")))
+            swarm.start(1, "--privacy", "8")
+            assert swarm.node(1)["privacy"]["releases_left"] < left
+            assert "has never published" in swarm.log(1), swarm.log(1)
+
+
+def unused_budget_can_change_its_unit(directory):
+    with CommitteeSwarm(BUILD, directory, 4, *OPTIONS) as swarm:
+        for unit in (), ("--privacy-blocks", "1"), ():
+            swarm.start(1, "--privacy", "8", *unit)
+            assert swarm.node(1)["privacy"]["releases_left"] == (1 if unit else 4)
+            swarm.stop(1)
 
 
 def refuses_a_roster_with_too_little_noise(directory):
@@ -244,6 +274,7 @@ CASES = [peers_receive_the_full_noise, clips_and_stops_when_the_budget_is_spent,
          refuses_a_roster_with_too_little_noise, refuses_too_many_coefficients,
          releases_one_sum_with_the_noise_of_a_block, a_retry_does_not_depend_on_the_sum,
          refuses_blocks_outside_the_proof, a_roster_cannot_change_the_unit,
+         backup_before_the_first_update_is_charged, unused_budget_can_change_its_unit,
          corrupt_masking_state_adds_no_releases]
 
 if __name__ == "__main__":

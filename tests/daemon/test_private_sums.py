@@ -207,6 +207,34 @@ def restored_state_releases_nothing_new(trial):
         assert "do not submit them again" in swarm.log(3), swarm.log(3)
 
 
+def copy_serves_only_its_own_member(trial):
+    with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
+        swarm.connect()
+        submit(swarm, 2, seeded_sums(1))
+        fleet = swarm.directory / "fleet"
+        shutil.copy(fleet / "node-02.join.release", fleet / "node-03.join.release")
+        fleet.chmod(0o500)  # as /etc is for the service
+        for number in 2, 3:
+            swarm.kill(number)
+            shutil.rmtree(swarm.directory / f"state{number}")
+            swarm.start(number)
+        fleet.chmod(0o700)
+        assert releases(swarm) == [0, 1, 0, 0]
+        assert "warning: only" not in swarm.log(2), swarm.log(2)
+
+
+def status_names_the_missing_sums(trial):
+    with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
+        swarm.start_all()
+        swarm.post_rows(1, range(300))
+        for number in 1, 2, 3:
+            submit(swarm, number, seeded_sums(number))
+        swarm.wait(5 * swarm.round_s)
+        text = trial.call("qres", "node", "status", "--state", "swarm/state1").stdout
+        assert "node 4 is yet to submit" in text, text
+        assert "column value" in text and "trains the node" not in text, text
+
+
 def replacement_is_warned_of_an_earlier_release(trial):
     with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
         swarm.connect()
@@ -377,6 +405,7 @@ CASES = [step_waits_for_everyone_across_restarts, late_member_gets_the_model_for
          example_runs_once_and_keeps_its_model, failed_writes_cost_no_release,
          lost_state_repeats_the_release, restored_state_releases_nothing_new,
          replacement_is_warned_of_an_earlier_release,
+         copy_serves_only_its_own_member, status_names_the_missing_sums,
          replacement_keeps_the_data_of_the_others,
          run_does_not_wait_for_a_revoked_member]
 MONTHS = [month, lossy_month, slow_month]

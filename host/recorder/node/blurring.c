@@ -138,6 +138,41 @@ static enum blurring_mode choose_mode(const struct blurring *blurring) {
     return BLURRING_SHARED;
 }
 
+/* Without the file, a restored backup would look like a new member. */
+static void store_unused_budget(const struct privacy_budget *budget) {
+    struct fault fault = {0};
+
+    if (access(budget->path, F_OK) != 0) {
+        news(
+            "%s: starting a new privacy budget; if this node has spent one "
+            "before its state was lost or restored, its real epsilon is higher",
+            budget->path);
+    }
+    if (privacy_budget_keep(budget, &fault) != QRES_OK) {
+        news("%s: %s", budget->path, fault.reason);
+    }
+}
+
+static void count_restored_budget(const struct blurring *blurring,
+                                  struct privacy_budget *budget) {
+    const char *remedy = budget->made == budget->missing
+                             ? "if this node has never published an update, "
+                               "delete the file and restart it"
+                             : "no action is needed";
+
+    if (blurring->training != NULL && !blurring->is_masked) {
+        /* A client may have submitted any number of changes per step. */
+        budget->spent += privacy_budget_left(budget) * budget->price.loss;
+        news("%s: the privacy budget file is an old copy, so the whole budget "
+             "counts as spent; %s",
+             budget->path, remedy);
+    } else {
+        news("%s: the privacy budget file is an old copy; counting %" PRIu64
+             " noised updates that may have been published since as spent; %s",
+             budget->path, budget->missing, remedy);
+    }
+}
+
 static bool read_budget(struct blurring *blurring) {
     const struct noise_rules *noise = &blurring->group.noise;
     struct privacy_budget budget = {.path = blurring->path};
@@ -161,18 +196,8 @@ static bool read_budget(struct blurring *blurring) {
         news("%s: %s", blurring->path, fault.reason);
         return false;
     }
-    if (budget.missing != 0 && blurring->training != NULL &&
-        !blurring->is_masked) {
-        /* A client may have submitted any number of changes per step. */
-        budget.spent += privacy_budget_left(&budget) * budget.price.loss;
-        news("%s: the privacy budget file is an old copy, so the whole budget "
-             "counts as spent",
-             blurring->path);
-    } else if (budget.missing != 0) {
-        news("%s: the privacy budget file is an old copy; counting %" PRIu64
-             " noised updates that may have been published since as spent; no "
-             "action is needed",
-             blurring->path, budget.missing);
+    if (budget.missing != 0) {
+        count_restored_budget(blurring, &budget);
     }
     if (blurring->budget.spent != 0 &&
         blurring->budget.terms.blocks != budget.terms.blocks) {
@@ -187,6 +212,9 @@ static bool read_budget(struct blurring *blurring) {
     }
     budget.honest = budget.honest > honest ? budget.honest : honest;
     blurring->budget = budget;
+    if (budget.made == 0) {
+        store_unused_budget(&budget);
+    }
     /* The previous process may have failed to sync the file. */
     blurring->is_durable = blurring->mode == BLURRING_ALONE &&
                            privacy_budget_stands(&budget, link_udp_now()) &&

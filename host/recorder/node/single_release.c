@@ -45,7 +45,22 @@ uint32_t single_release_patience_s(const struct node_host *host) {
 
 /* ---- the file ----------------------------------------------------------- */
 
-static bool write_release(const struct node_host *host, const char *path) {
+static bool contains_release(const char *path, struct qres_cell payload) {
+    struct qres_buffer bytes = {0};
+    struct fault fault = {0};
+    bool is_equal =
+        checked_file_read(path, RELEASE_MAGIC, &bytes, &fault) == QRES_OK &&
+        bytes.size == payload.size &&
+        memcmp(bytes.data, payload.text, payload.size) == 0;
+
+    qres_buffer_free(&bytes);
+    return is_equal;
+}
+
+/* The owner may have put the copy into a read-only directory. */
+static bool write_release(const struct node_host *host, bool is_copy) {
+    const char *path = is_copy ? STATE_PATH("%s.release", host->join_path)
+                               : STATE_PATH("%s/release", host->folder);
     size_t count = qres_training_coefficients(&host->file.training);
     uint8_t bytes[RELEASE_VALUES_AT + 4 * CHANGE_LANES_MAX];
     const struct qres_cell payload = {.text = bytes,
@@ -59,7 +74,8 @@ static bool write_release(const struct node_host *host, const char *path) {
         qres_store32(bytes + RELEASE_VALUES_AT + 4 * i,
                      (uint32_t)host->blurring.noised[i]);
     }
-    if (checked_file_write(path, RELEASE_MAGIC, payload, &fault) != QRES_OK) {
+    if (checked_file_write(path, RELEASE_MAGIC, payload, &fault) != QRES_OK &&
+        !(is_copy && contains_release(path, payload))) {
         news("%s", fault.reason);
         return false;
     }
@@ -92,15 +108,15 @@ static bool read_release(struct node_host *host, const char *path) {
 bool single_release_save(struct node_host *host) {
     host->release.made_s = wall_clock_s();
     host->release.loss = host->blurring.budget.price.loss;
-    return write_release(host, STATE_PATH("%s/release", host->folder));
+    return write_release(host, false);
 }
 
 void single_release_copy(const struct node_host *host) {
-    if (!write_release(host, STATE_PATH("%s.release", host->join_path))) {
+    if (!write_release(host, true)) {
         news("warning: only %s records that this member has released its "
-             "sums; if you lose that directory, do not submit them again, "
-             "because the epsilons would add up",
-             host->folder);
+             "sums; copy its file `release` to %s.release. If you lose both, "
+             "do not submit them again, because the epsilons would add up",
+             host->folder, host->join_path);
     }
 }
 
@@ -153,8 +169,6 @@ bool single_release_recover(struct node_host *host) {
     bool is_found = is_stored || is_copied;
 
     if (!is_found && budget->made == 0) {
-        /* Without this file, a restored backup would look like a new member. */
-        store_release_budget(budget);
         warn_of_other_releases(host);
         return false;
     }
@@ -165,8 +179,10 @@ bool single_release_recover(struct node_host *host) {
     if (is_copied) {
         news("%s.release: recovered the sums that this member has released",
              host->join_path);
-        (void)write_release(host, path);
-        store_release_budget(budget);
+        /* Otherwise the charge could validate older values at `path`. */
+        if (write_release(host, false)) {
+            store_release_budget(budget);
+        }
     } else if (is_charged && !is_stored) {
         news("%s is missing or damaged, and the privacy budget is spent; the "
              "model may lack this member's sums",

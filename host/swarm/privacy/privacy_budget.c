@@ -211,11 +211,13 @@ int privacy_budget_read(struct privacy_budget *budget, uint32_t speed,
             "the spent budget is unknown; restore this node's file from a "
             "backup (deleting it lets the node exceed its budget)");
     }
-    if (blocks != budget->terms.blocks) {
-        return refuse_unit(blocks, fault);
-    }
     charge_missing(budget, (int64_t)qres_load64(bytes + 48),
                    (int64_t)status.st_ctime, speed);
+    if (budget->made == 0) { /* an unused budget can change its terms */
+        budget->honest = 0;
+    } else if (blocks != budget->terms.blocks) {
+        return refuse_unit(blocks, fault);
+    }
     return QRES_OK;
 }
 
