@@ -9,6 +9,7 @@ import json
 import math
 import os
 import random
+import resource
 import struct
 import subprocess
 import sys
@@ -247,6 +248,10 @@ def late_rows_are_sorted_beyond_the_memory_budget(node):
     rows.sort(key=lambda row: row[0])
     assert node.query("x")[1:] == [line for _, line in rows]
     assert_refused(node, "set TMPDIR", "x", **missing)
+    full = run_program(
+        "qres", "query", "--state", node.state, "x", restore_signals=False,
+        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (1 << 20,) * 2))
+    assert full.returncode == 3 and "set TMPDIR" in full.stderr, full.stderr
 
 
 def series_have_typed_values(node):
@@ -424,6 +429,52 @@ def row_groups_do_not_affect_the_order_of_rows(node):
                     assert found == expected, (words, found)
 
 
+def begin_blocked_export(node, *words):
+    """The pipe fills within the first file, and six more days follow."""
+    put_day(node, "2025-02-28",
+            ["time,a,b", *(f"{iso(START + i)},0,{'z' * 900}" for i in range(3000))])
+    for at in range(START + DAY_S, START + 7 * DAY_S, DAY_S):
+        put_day(node, iso(at)[:10], ["time,a,b", f"{iso(at)},1,2"])
+    export = subprocess.Popen(
+        [BUILD / "qres", "query", "--state", node.state, "x", *words],
+        stdout=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0)
+    assert export.stdout.read(4) == b"time"
+    return export
+
+
+def deletion_during_an_export_keeps_other_rows(node):
+    lines = [f"{iso(START + i)},3,4" for i in (*range(50), *range(5000, 5100))]
+    put_day(node, "2025-02-28.2", ["time,a,b", *lines], "--group", "50")
+    with begin_blocked_export(node, "--from", iso(START + 60)) as export:
+        node.query("--influxql", f"DELETE FROM x WHERE time < {START + 30}s")
+        rows = export.communicate()[0].decode().splitlines()
+    assert export.returncode == 0
+    assert [row for row in rows if row.endswith(",3,4")] == lines[50:]
+
+
+def export_reports_days_replaced_with_other_columns(node):
+    with begin_blocked_export(node) as export:
+        for day, names in (("2025-03-01", "b,a"), ("2025-03-02", "c")):
+            (node.state / f"archive/x/{day}.qres").unlink()
+            put_day(node, day, [f"time,{names}", f"{day}T00:00:00Z,{names}"])
+        rows, errors = export.communicate()
+    assert export.returncode == 3 and errors.count(b"columns changed") == 2, errors
+    assert b",b,a" not in rows and rows.count(b",1,2\n") == 4
+
+
+def measurements_with_day_files_need_few_descriptors(node):
+    names = [f"m{i}" for i in range(12)]
+    run_at(node, START, "".join(f"{name} v=1 {START}\n" for name in names))
+    for name in names:
+        for at in range(START, START + 4 * DAY_S, DAY_S):
+            put_day(node, iso(at)[:10], ["time,v", f"{iso(at)},2"], stream=name)
+    (listing,) = node.state.glob("archive/*/measurements")
+    done = run_program(
+        "qres", "query", "--state", node.state, listing.parent.name,
+        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (40, 40)))
+    assert done.returncode == 0 and done.stdout.count("\n") == 1 + 12 * 5, done
+
+
 if __name__ == "__main__":
     sys.exit(
         main(
@@ -438,6 +489,9 @@ if __name__ == "__main__":
                 series_have_typed_values,
                 compaction_keeps_the_order_of_fields_and_rows,
                 row_groups_do_not_affect_the_order_of_rows,
+                deletion_during_an_export_keeps_other_rows,
+                export_reports_days_replaced_with_other_columns,
+                measurements_with_day_files_need_few_descriptors,
                 names_are_unique_and_valid,
                 table_rows_and_measurements_merge,
                 plain_rows_continue_as_sparse_series,

@@ -167,13 +167,9 @@ static int advance_run(struct row_queue *queue, uint32_t index,
     return fault_code(fault, heap_add(&queue->heads, row));
 }
 
-static int spill(struct row_queue *queue, struct fault *fault) {
+static int write_queue_run(struct row_queue *queue, struct fault *fault) {
     struct queue_run run = {.offset = queue->file.size};
 
-    if (!queue->has_file) {
-        queue->has_file = true;
-        RETURN_IF_ERROR(row_queue_scratch(&queue->file, fault));
-    }
     while (queue->live_size != 0) {
         const struct queued_row *row = &queue->rows.items[queue->first];
 
@@ -185,6 +181,21 @@ static int spill(struct row_queue *queue, struct fault *fault) {
     run.end = queue->file.size;
     RETURN_IF_ERROR(ARRAY_PUSH(&queue->runs, run));
     return advance_run(queue, (uint32_t)queue->runs.count - 1, fault);
+}
+
+static int spill(struct row_queue *queue, struct fault *fault) {
+    struct fault cause = {0};
+
+    if (!queue->has_file) {
+        queue->has_file = true;
+        RETURN_IF_ERROR(row_queue_scratch(&queue->file, fault));
+    }
+    return fault_code(&cause, write_queue_run(queue, &cause)) == QRES_E_IO
+               ? fault_set(fault, QRES_E_IO,
+                           "temporary file: %.100s; set TMPDIR to a directory "
+                           "with more space",
+                           cause.reason)
+               : fault_code(fault, cause.result);
 }
 
 /* ---- the queue ---------------------------------------------------------- */

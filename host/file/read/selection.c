@@ -17,6 +17,10 @@
 
 static int take_column(struct printer *printer, uint32_t column,
                        struct fault *fault) {
+    if (NATIVE_ONLY(column >= printer->column_count)) {
+        return fault_set(fault, QRES_E_ARG, "the file has no column %u",
+                         (unsigned)column);
+    }
     if (printer->positions[column] != UINT32_MAX) {
         return fault_set(
             fault, QRES_E_ARG,

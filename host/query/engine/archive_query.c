@@ -167,6 +167,10 @@ static int open_part(struct archive_query *query, size_t index) {
     if (index == 0 && snapshot->is_missing) {
         return fault_set(&query->control.fault, QRES_E_FOUND, "no such stream");
     }
+    /* A source may have fed hundreds of measurements. */
+    for (size_t i = 0; index != 0 && i < snapshot->paths.count; i++) {
+        day_plan_suspend(&snapshot->plans[i]);
+    }
     if (snapshot->scan != NULL && snapshot->scan->schema.row_count != 0 &&
         snapshot->scan->schema.last_ns > query->last_series_ns) {
         query->last_series_ns = snapshot->scan->schema.last_ns;

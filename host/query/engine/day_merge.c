@@ -40,11 +40,12 @@ static int plan_next_day(const struct day_merge *merge,
         *plan = (struct day_plan){
             .file = {.path = file->path, .zone = cursor->snapshot->zone},
             .range = {{times.first, true}, {ns_add(times.last, 1), true}},
-            .is_tight = file->rollup.path != NULL};
+            .is_tight = file->rollup.path != NULL,
+            .rest_floor_ns = plan->rest_floor_ns};
         day_plan_make(plan);
     }
     if (index >= cursor->next + OPEN_PLAN_COUNT) {
-        day_file_close(&plan->file);
+        day_plan_suspend(plan);
     }
     return query_control_check(merge->request->control);
 }
@@ -66,6 +67,21 @@ static int64_t find_day_floor(const struct day_cursor *cursor, size_t index) {
                : floor_ns;
 }
 
+/* With these, a step need not look at all remaining files. */
+static void set_rest_floors(struct day_cursor *cursor) {
+    const struct stream_snapshot *snapshot = cursor->snapshot;
+    int64_t rest_ns = INT64_MAX;
+
+    for (size_t i = snapshot->paths.count; i-- > 0;) {
+        int64_t floor_ns = i < cursor->plan_count
+                               ? find_day_floor(cursor, i)
+                               : snapshot->files.items[i].times.first;
+
+        rest_ns = floor_ns < rest_ns ? floor_ns : rest_ns;
+        cursor->plans[i].rest_floor_ns = rest_ns;
+    }
+}
+
 /* Plans only the files that could lower the floor. */
 static int update_floor(const struct day_merge *merge,
                         struct day_cursor *cursor) {
@@ -75,6 +91,9 @@ static int update_floor(const struct day_merge *merge,
     for (size_t i = cursor->next; i < snapshot->paths.count; i++) {
         int64_t floor_ns;
 
+        if (cursor->plans[i].rest_floor_ns > cursor->floor_ns) {
+            break;
+        }
         if (i >= cursor->plan_count &&
             snapshot->files.items[i].times.first > cursor->floor_ns) {
             continue;
@@ -143,6 +162,7 @@ int day_merge_open(struct day_merge *merge, struct stream_snapshot *snapshots,
         if (cursor.plans == NULL) {
             return QRES_E_MEMORY;
         }
+        set_rest_floors(&cursor);
         merge->cursors.items[merge->cursors.count] = cursor;
         RETURN_IF_ERROR(
             update_floor(merge, &merge->cursors.items[merge->cursors.count++]));

@@ -547,6 +547,23 @@ static int read_header(struct day_reader *reader, struct qres_buffer *header) {
     return QRES_OK;
 }
 
+void day_reader_check_header(struct day_reader *reader) {
+    struct qres_buffer header = {0};
+    bool is_replaced = reader->fault.result == QRES_E_ARG; /* lacks a column */
+
+    if (reader->fault.result == QRES_OK &&
+        fault_code(&reader->fault, read_header(reader, &header)) == QRES_OK) {
+        is_replaced = !qres_cell_same(qres_buffer_view(&header),
+                                      qres_buffer_view(&reader->file->header));
+    }
+    qres_buffer_free(&header);
+    if (is_replaced) {
+        reader->fault = (struct fault){0};
+        (void)fault_set(&reader->fault, QRES_E_IO,
+                        "its columns changed during the query; try again");
+    }
+}
+
 static struct stored_format format_of(const struct printer *printer,
                                       uint32_t column) {
     const struct qres_meaning *meaning =

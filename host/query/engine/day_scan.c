@@ -300,6 +300,12 @@ void day_plan_make(struct day_plan *plan) {
     day_reader_close(&reader);
 }
 
+void day_plan_suspend(struct day_plan *plan) {
+    if (plan->first_row == 0 || plan->steps.count == 0) {
+        day_file_close(&plan->file);
+    }
+}
+
 /* The reader stays closed if the file is unreadable. */
 static int start_day_steps(struct day_plan *plan, struct scanned_day *day,
                            const struct row_request *request) {
@@ -322,6 +328,7 @@ static int start_day_steps(struct day_plan *plan, struct scanned_day *day,
         selection.columns = day->selected;
     }
     (void)day_reader_open(&day->reader, day->file, selection);
+    day_reader_check_header(&day->reader);
     day->reader.clock.previous = plan->before;
     return QRES_OK;
 }

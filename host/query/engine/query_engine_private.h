@@ -117,6 +117,8 @@ struct day_bounds {
 
 void day_bounds_join(struct day_bounds *bounds, const struct day_bounds *next);
 
+/* Fails a new reader if its file no longer has the described columns. */
+void day_reader_check_header(struct day_reader *reader);
 /* These four return false at the end and after an error. */
 bool day_reader_group(struct day_reader *reader);
 /* Moves to the next row of the current row group. */
@@ -396,6 +398,7 @@ struct day_plan {
     uint64_t first_row;
     struct query_instant before; /* the time of the row before that one */
     uint64_t timeless_rows;      /* that the range has left out so far */
+    int64_t rest_floor_ns; /* for a merge: of this file and all later ones */
     /* A sink of originals sets these two. */
     struct u32_array columns; /* to read, ascending from 0 */
     bool is_verbatim;         /* it writes their line unchanged */
@@ -405,6 +408,11 @@ struct scanned_day;
 
 /* Errors become the damage of the file. */
 void day_plan_make(struct day_plan *plan);
+/*
+ * Closes the file until its first step, unless the plan skips rows: a deletion
+ * would move others into their place.
+ */
+void day_plan_suspend(struct day_plan *plan);
 /*
  * Reads the next step into a sorter. `*day` starts as NULL, and `source` has
  * the snapshot and origin of original rows.

@@ -251,7 +251,7 @@ static int plan_original_days(struct stream_snapshot *snapshot,
         struct day_plan *plan = &snapshot->plans[i];
 
         if (i >= OPEN_PLAN_COUNT) {
-            day_file_close(&snapshot->plans[i - OPEN_PLAN_COUNT].file);
+            day_plan_suspend(&snapshot->plans[i - OPEN_PLAN_COUNT]);
         }
         plan->file.path = snapshot->paths.paths[i];
         plan->file.zone = snapshot->zone;
