@@ -1,0 +1,1 @@
+import{Bn as e}from"./index-bUIULyi6.js";e();

@@ -1,1 +1,0 @@
-import{Bn as e}from"./index-CSC9nDFK.js";e();
