@@ -246,7 +246,7 @@ static void warn_of_new_budget(const struct issuer *issuer, uint64_t replaced) {
         (void)fflush(stdout);
         say("warning: the replacement has its own privacy budget; if node "
             "%" PRIu64 " has spent any, submitting the same data again adds to "
-                       "that epsilon%s",
+            "that epsilon%s",
             replaced,
             issuer->join.privacy.blocks != 0
                 ? ". In that case, submit the class sums of no windows"

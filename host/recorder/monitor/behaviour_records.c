@@ -92,6 +92,19 @@ static int put_habits(struct qres_buffer *text,
     return qres_buffer_put(text, line + at, sizeof line - at);
 }
 
+static int put_device_lines(struct qres_buffer *text,
+                            const struct behaviour_table *table,
+                            const struct behaviour_entry *entry) {
+    RETURN_IF_ERROR(state_file_print(text, DEVICE_PREFIX));
+    RETURN_IF_ERROR(
+        put_escaped(text, name_table_at(&table->keys, entry->device)));
+    if (entry->quiet_s == 0) {
+        return QRES_OK;
+    }
+    return state_file_print(text, QUIET_PREFIX "%u\t%d\n",
+                            (unsigned)entry->quiet_s, entry->has_bounds);
+}
+
 int behaviour_table_format(const struct behaviour_table *table,
                            struct qres_buffer *text) {
     uint32_t device = NAME_NONE;
@@ -104,14 +117,7 @@ int behaviour_table_format(const struct behaviour_table *table,
         }
         if (entry->device != device) {
             device = entry->device;
-            RETURN_IF_ERROR(state_file_print(text, DEVICE_PREFIX));
-            RETURN_IF_ERROR(
-                put_escaped(text, name_table_at(&table->keys, device)));
-            if (entry->quiet_s != 0) {
-                RETURN_IF_ERROR(state_file_print(text, QUIET_PREFIX "%u\t%d\n",
-                                                 (unsigned)entry->quiet_s,
-                                                 entry->has_bounds));
-            }
+            RETURN_IF_ERROR(put_device_lines(text, table, entry));
         }
         RETURN_IF_ERROR(put_habits(text, &entry->habits));
         RETURN_IF_ERROR(
