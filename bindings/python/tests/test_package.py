@@ -299,6 +299,17 @@ def test_zarr(folder):
         cwd=folder, check=True)
 
 
+# The data that the reader of the privacy guide supplies, and a swarm of one.
+PRIVATE_RECORDING = """
+import types, numpy as np, qres
+public, features, new_features = np.random.default_rng(1).normal(size=(3, 90, 10))
+labels = ["sitting", "standing", "walking"] * 30
+start = np.datetime64("2026-01-01T00:00:00") + 10 * np.arange(90)
+end = start + 9
+qres.Swarm = lambda: types.SimpleNamespace(average=lambda sums: sums)
+"""
+
+
 def test_document(folder):
     """Runs the Python examples of each page in a directory of its own."""
     for page in sorted((TREE / "docs").rglob("*.md")):
@@ -310,6 +321,8 @@ def test_document(folder):
             # These are separate scripts for a swarm; test_training_guide.py runs them.
             compile("\n".join(blocks), str(page), "exec")
             continue
+        if page.stem == "swarm-privacy":
+            blocks = [PRIVATE_RECORDING, *blocks, "assert sums.blocks == 15"]
         directory = folder / page.stem
         directory.mkdir()
         shutil.copytree(TREE / "samples", directory / "samples")
