@@ -34,6 +34,7 @@ else() # no exception passes through the library
   add_compile_options(-ffunction-sections -fdata-sections -fno-unwind-tables
     -fno-asynchronous-unwind-tables -fno-semantic-interposition)
   add_link_options(-s LINKER:--gc-sections)
+  set(strip_options -R .eh_frame -R .eh_frame_hdr) # for a reused command
 endif()
 
 find_package(Threads REQUIRED)
@@ -43,7 +44,7 @@ if(QRES_REUSE_BUILD)
   add_subdirectory(${tree}/bindings/duckdb duckdb)
   set(command ${PROJECT_BINARY_DIR}/qres${CMAKE_EXECUTABLE_SUFFIX})
   add_custom_target(command ALL VERBATIM COMMAND ${CMAKE_STRIP} -o ${command}
-    ${QRES_REUSE_BUILD}/qres${CMAKE_EXECUTABLE_SUFFIX})
+    ${strip_options} ${QRES_REUSE_BUILD}/qres${CMAKE_EXECUTABLE_SUFFIX})
 else()
   set(QRES_PROGRAMS ON)
   set(QRES_CHECKED OFF)
