@@ -85,7 +85,7 @@ def list_addresses(dataset: Dataset, mirror: str | None) -> list[str]:
     source, commit = dataset.source, SOURCES[dataset.source]["commit"]
     if "*" in dataset.files:
         return [f"{prefix}github.com/{source}/archive/{commit}.zip"]
-    base = f"raw.githubusercontent.com/{source}/{commit}" if commit else source
+    base = f"raw.githubusercontent.com/{source}/{commit}"
     return [f"{prefix}{base}/{quote(path)}" for path in expand(dataset.files)]
 
 

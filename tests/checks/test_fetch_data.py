@@ -173,7 +173,7 @@ def manifest_pins_and_credits_every_dataset(_):
     assert {row["source"] for row in sources} == {one.source for one in datasets}
     for row in sources:
         assert row["credit"] and row["licence"], row
-        assert len(row["commit"]) == (40 if "/" in row["source"] else 0), row
+        assert len(row["commit"]) == 40, row
     for one in datasets:
         assert re.fullmatch("[0-9a-f]{128}", one.source_sha256 + one.sha256), one
         assert {*re.findall(r"(?:^| \| )(\w+)", one.conversion)} <= {*STEPS, *MERGES}
