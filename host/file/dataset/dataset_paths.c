@@ -19,8 +19,9 @@
 struct path_lister {
     struct qres_dataset *dataset;
     const struct qres_dataset_plan *plan;
-    enum dataset_origin origin; /* of the current input, like the next two */
+    enum dataset_origin origin; /* of the current input, like the flags */
     bool has_series;            /* a stream's series were skipped */
+    bool has_segments;          /* those of the input itself contain rows */
     bool has_warned;
     struct fault *fault;
 };
@@ -158,13 +159,15 @@ static int exclude_ancestors(struct directory_walk *walk, const char *root) {
     return result < 0 ? result : QRES_OK;
 }
 
-/* Only a stream that was not asked for by name reports its series. */
+/* add_listing reports the series of a stream that was asked for by name. */
 static bool skips_subdirectory(struct path_lister *lister, const char *path,
                                const char *remote_file, bool is_in_root,
                                bool is_in_stream) {
     bool is_series = dataset_holds_series(path, remote_file);
 
     lister->has_series |= is_series;
+    lister->has_segments |=
+        is_series && is_in_root && dataset_has_segments(path, remote_file);
     if (is_series ? is_in_root : !is_in_stream) {
         return is_series || dataset_skips_directory(path, lister->origin);
     }
@@ -444,7 +447,7 @@ static int add_listing(struct path_lister *lister, const char *place,
                      : dataset->reporter.options.only_qres != 0
                          ? DATASET_DIRECTORY
                          : DATASET_DIRECTORY_TEXT;
-    lister->has_series = lister->has_warned = false;
+    lister->has_series = lister->has_segments = lister->has_warned = false;
     if (input->listed_in != NULL) {
         RETURN_IF_ERROR(add_given_listing(lister, next));
     } else {
@@ -464,6 +467,11 @@ static int add_listing(struct path_lister *lister, const char *place,
                          "no matching files found; %s",
                          omissions.skipped[0] != '\0' ? omissions.skipped
                                                       : "check the path");
+    }
+    if (lister->has_segments) {
+        dataset_warn(dataset, place,
+                     "skipped the rows with tags; `qres query` reads the "
+                     "whole stream");
     }
     dataset_warn(dataset, place, "%s", omissions.skipped);
     dataset_warn(dataset, place, "%s", omissions.copies);

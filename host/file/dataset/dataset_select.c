@@ -203,6 +203,11 @@ size_t dataset_stream_size(const char *remote_file) {
                : 0;
 }
 
+bool dataset_has_segments(const char *path, const char *remote_file) {
+    return remote_file != NULL ? names_segment(remote_file)
+                               : contains_name(path, names_segment);
+}
+
 /*
  * A recorder keeps these beside the daily files in STATE/archive/STREAM. In a
  * stream that was copied elsewhere, the names of its segments tell.
