@@ -94,10 +94,42 @@ def rows_per_batch(column_count: int, rows: int, size: int) -> int:
     return max(min(batch_rows(column_count), BATCH_SIZE * rows // max(size, 1)), 1)
 
 
+def needs_microseconds(stream: Stream, fine: Any, coarse: Any) -> bool:
+    """Whether INT96 timestamps overflow in nanoseconds, which pyarrow does not report.
+
+    `fine` and `coarse` read the Parquet file in nanoseconds and in microseconds.
+    """
+    owners = [a.name for a, b in zip(fine.schema_arrow, coarse.schema_arrow) if a != b]
+    if not owners:
+        return False
+
+    def ticks(file: Any) -> Iterator[tuple[str, Any]]:
+        for batch in file.iter_batches(columns=owners, use_threads=False):
+            for column in zip(batch.schema, batch.columns):
+                for field, values in flatten(*column):
+                    if field.name in stream.schema.names and hasattr(field.type, "tz"):
+                        yield field.type.unit, values.view("i8").drop_null().to_numpy()
+
+    overflows = truncates = False
+    for (fine_unit, ns), (coarse_unit, us) in zip(ticks(fine), ticks(coarse)):
+        if fine_unit != coarse_unit:
+            overflows |= bool((ns // 1000 != us).any())
+            truncates |= bool((ns != us * 1000).any())  # both wrap around alike
+    if overflows and truncates:
+        notify(f"{stream.name}: INT96 timestamps are truncated to microseconds, "
+               "because some are outside the years 1678 to 2261")
+    return overflows
+
+
 @contextlib.contextmanager
 def read_parquet(path: str, name: str, columns: Optional[Sequence[str]],
                  is_strict: bool = True) -> Iterator[Stream]:
     import pyarrow.parquet
+
+    def open_file(int96_unit: str, metadata: Any = None) -> Any:
+        return pyarrow.parquet.ParquetFile(
+            source, metadata=metadata, buffer_size=COLUMN_BUFFER_SIZE, pre_buffer=False,
+            page_checksum_verification=True, coerce_int96_timestamp_unit=int96_unit)
 
     def batches() -> Iterator[Any]:
         with reading(name, "Parquet"):
@@ -109,10 +141,13 @@ def read_parquet(path: str, name: str, columns: Optional[Sequence[str]],
 
     with open(path, "rb") as source:
         with reading(name, "Parquet"):
-            file = pyarrow.parquet.ParquetFile(
-                source, buffer_size=COLUMN_BUFFER_SIZE, pre_buffer=False,
-                page_checksum_verification=True)
+            file = open_file("ns")
             stream = flat_stream(name, file.schema_arrow, batches, columns, is_strict)
+            coarse = open_file("us", file.metadata)
+            if needs_microseconds(stream, file, coarse):
+                file = coarse
+                stream = flat_stream(name, file.schema_arrow, batches, columns,
+                                     is_strict)
         yield stream
 
 
@@ -185,7 +220,7 @@ def with_common_types(stream: Stream, common: Any, file: Reader) -> Stream:
     def family(kind: Any) -> Any:
         name = re.split(r"[\d[(<]", str(kind))[0].removeprefix("large_")
         is_number = name in ("int", "uint", "halffloat", "float", "double", "decimal")
-        return is_number or (name, getattr(kind, "tz", None) is None)
+        return is_number or (name, getattr(kind, "tz", None))
 
     def widen(field: Any) -> Any:
         place = common.get_field_index(field.name)
@@ -200,12 +235,19 @@ def with_common_types(stream: Stream, common: Any, file: Reader) -> Stream:
                "across all files; for a uniform type, convert them to one file")
         return field
 
+    def cast(array: Any, kind: Any) -> Any:
+        if array.type == kind:
+            return array
+        if array.null_count == len(array):
+            return pyarrow.nulls(len(array), kind)
+        if pyarrow.types.is_decimal(array.type) and pyarrow.types.is_floating(kind):
+            array = array.cast("string")  # a direct cast gives 0.35000000000000003
+        return array.cast(kind)
+
     def batches() -> Iterator[Any]:
         for batch in stream.batches():
-            yield pyarrow.RecordBatch.from_arrays([
-                one if one.type == kind else one.cast(kind) if one.null_count < len(one)
-                else pyarrow.nulls(len(one), kind)
-                for one, kind in zip(batch.columns, schema.types)], schema=schema)
+            yield pyarrow.RecordBatch.from_arrays(
+                list(map(cast, batch.columns, schema.types)), schema=schema)
 
     schema = pyarrow.schema(map(widen, stream.schema), stream.schema.metadata)
     return replace(stream, schema=schema, batches=batches)

@@ -15,6 +15,8 @@ import sys
 import tempfile
 import warnings
 import zipfile
+from datetime import datetime
+from decimal import Decimal
 from pathlib import Path
 
 import duckdb
@@ -147,6 +149,39 @@ def test_parquet_files_get_common_types():
     Path("d/3.csv").write_text("n,v\n" + "1,2\n" * 99 + "1,2,3,4,5\n" + "1,2\n" * 99)
     with warns("malformed"):
         assert not qres.convert("d", "a.parquet").is_complete
+
+
+def test_an_export_keeps_the_zone_of_each_file():
+    os.mkdir("d")
+    times = ["2025-06-01T00:00:00-07:00", "2025-06-01T00:00:00+09:00"]
+    for i, time in enumerate(times):
+        Path(f"d/{i}.csv").write_text(f"time,v\n{time},1\n")
+    with warns("tz=+09:00] here"):
+        qres.convert("d", "lake", to="parquet")
+    assert times == [pd.read_parquet(f"lake/{i}.parquet")["time"][0].isoformat()
+                     for i in range(2)]
+
+
+def test_exported_decimals_become_the_nearest_floats():
+    os.mkdir("d")
+    qres.write("d/a.qres", pa.table({"v": [Decimal(i) / 100 for i in range(99)]}))
+    qres.write("d/b.qres", pa.table({"v": [0.99]}))
+    qres.convert("d", "lake")
+    assert pq.read_table("lake")["v"].to_pylist() == [i / 100 for i in range(100)]
+
+
+def test_int96_timestamps_do_not_overflow():
+    far = [datetime(2025, 1, 1), None, datetime(9999, 12, 31), datetime(1, 1, 1)]
+    table = pa.table({"far": far, "fine": pa.array([-1, 1, None, 2], "timestamp[ns]"),
+                      "valid": [{"to": time, "n": 1} for time in far]})
+    for store_schema in False, True:
+        pq.write_table(table, "a.parquet", row_group_size=2, store_schema=store_schema,
+                       use_deprecated_int96_timestamps=True)
+        for name in "far", "fine":
+            qres.convert("a.parquet", "a.qres", columns=[name], replace=True)
+            assert qres.open("a.qres").to_arrow()[name].equals(table[name])
+        with warns("truncated to microseconds"):
+            assert qres.open("a.parquet").to_arrow()["valid.to"].to_pylist() == far
 
 
 def test_a_conversion_can_be_repeated():
