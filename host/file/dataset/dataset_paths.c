@@ -528,6 +528,18 @@ static void warn_of_empty_files(const struct qres_dataset *dataset) {
     }
 }
 
+/* Only a query applies tombstones and merges the versions of a row. */
+static void warn_of_segments(const struct qres_dataset *dataset) {
+    for (size_t i = 0; i < dataset->files.count; i++) {
+        if (dataset_is_segment(dataset->files.items[i].path)) {
+            dataset_warn(dataset, dataset->files.items[i].path,
+                         "a recorder's segments can contain deleted and "
+                         "replaced rows; " SERIES_REMEDY);
+            return;
+        }
+    }
+}
+
 int dataset_list(struct qres_dataset *dataset,
                  const struct qres_dataset_plan *plan, struct fault *fault) {
     struct path_lister lister = {
@@ -561,5 +573,6 @@ int dataset_list(struct qres_dataset *dataset,
     }
     dataset_warn(dataset, "dataset", "%s", omissions.copies);
     warn_of_empty_files(dataset);
+    warn_of_segments(dataset);
     return QRES_OK;
 }

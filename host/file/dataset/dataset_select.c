@@ -203,6 +203,10 @@ size_t dataset_stream_size(const char *remote_file) {
                : 0;
 }
 
+bool dataset_is_segment(const char *path) {
+    return names_segment(last_component(path));
+}
+
 bool dataset_has_segments(const char *path, const char *remote_file) {
     return remote_file != NULL ? names_segment(remote_file)
                                : contains_name(path, names_segment);

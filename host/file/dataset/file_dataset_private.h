@@ -119,6 +119,7 @@ bool dataset_is_plain_directory(const char *path);
 bool dataset_holds_series(const char *path, const char *remote_file);
 /* Whether such a directory has segments. */
 bool dataset_has_segments(const char *path, const char *remote_file);
+bool dataset_is_segment(const char *path);
 /* For a daily file of a stream, the length of its directory; otherwise 0. */
 size_t dataset_stream_size(const char *remote_file);
 /* Whether a local directory is within a stream's, and may contain tables. */
