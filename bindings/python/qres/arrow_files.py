@@ -217,10 +217,13 @@ def with_common_types(stream: Stream, common: Any, file: Reader) -> Stream:
     """Casts numbers, times and empty columns to their types in the schema `common`."""
     pyarrow = require("pyarrow")
 
+    def zone(kind: Any) -> Optional[str]:
+        return getattr(kind, "tz", None)
+
     def family(kind: Any) -> Any:
         name = re.split(r"[\d[(<]", str(kind))[0].removeprefix("large_")
         is_number = name in ("int", "uint", "halffloat", "float", "double", "decimal")
-        return is_number or (name, getattr(kind, "tz", None))
+        return is_number or (name, zone(kind) is None)
 
     def widen(field: Any) -> Any:
         place = common.get_field_index(field.name)
@@ -230,6 +233,10 @@ def with_common_types(stream: Stream, common: Any, file: Reader) -> Stream:
             return field
         if family(kind) == family(field.type) or field.name in file.places and (
                 not file.may_have(field.name, "not null")):
+            if zone(kind) and zone(field.type) not in (None, zone(kind)):
+                notify(f'{stream.name}: column "{field.name}" is converted from the '
+                       f"time zone {zone(field.type)} to {zone(kind)}, so that all "
+                       "files have one type; to keep it, convert this file separately")
             return field.with_type(kind)
         notify(f'{stream.name}: column "{field.name}" is {field.type} here, but {kind} '
                "across all files; for a uniform type, convert them to one file")

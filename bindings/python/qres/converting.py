@@ -91,8 +91,8 @@ class Converted:
         rows: The number of rows in the output.
         columns: The number of columns in the output, or in its widest file.
         is_complete: False if rows of the input were omitted because they are malformed
-            or damaged, or if a Parquet, Arrow, Excel or packed file of a directory was
-            skipped. A `Notice` gives the details.
+            or damaged, or if a recorder's segment or a Parquet, Arrow, Excel or packed
+            file of a directory was skipped. A `Notice` gives the details.
     """
 
     rows: int

@@ -29,6 +29,7 @@ from .unpacking import (
 
 # As keeps_inner_name in apps/qres/commands/compress_command.c.
 RESTORED_NAME = re.compile(r"\.([a-z0-9]{3}|jsonl?|ndjson|data|nmea)$", re.IGNORECASE)
+SEGMENT_PATH = re.compile(r"/series/\d{8}-\d{8}_[^/]*\.qres$")  # spec/series.md 3.1
 
 
 class Tree:
@@ -149,11 +150,15 @@ def reversible_stem(name: str) -> str:
 
 
 def omits_tables(listed: Iterable[Input], read: list[str]) -> bool:
-    """Whether a file that only Python reads is neither in `read` nor their archive."""
+    """Whether `read` lacks a recorder's segment, or a file that only Python reads.
+
+    A zip archive counts as read if one of its members is.
+    """
     paths = {os.path.abspath(re.sub(r"(?i)(\.zip)/.*", r"\1", one)) for one in read}
     paths.update(map(os.path.abspath, read))
     return any(os.path.abspath(one.path) not in paths for one in listed
                if COLUMNAR_NAME.search(one.path) or PACKED_NAME.search(one.path)
+               or SEGMENT_PATH.search(one.path)
                or one.path.lower().endswith((".zip", ".xlsx")))
 
 

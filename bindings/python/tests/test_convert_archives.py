@@ -151,15 +151,15 @@ def test_parquet_files_get_common_types():
         assert not qres.convert("d", "a.parquet").is_complete
 
 
-def test_an_export_keeps_the_zone_of_each_file():
+def test_an_export_reports_a_changed_zone():
     os.mkdir("d")
-    times = ["2025-06-01T00:00:00-07:00", "2025-06-01T00:00:00+09:00"]
+    times = ["2025-01-01T00:00:00+01:00", "2025-06-01T00:00:00+02:00"]
     for i, time in enumerate(times):
         Path(f"d/{i}.csv").write_text(f"time,v\n{time},1\n")
-    with warns("tz=+09:00] here"):
+    with warns("from the time zone +02:00 to +01:00"):
         qres.convert("d", "lake", to="parquet")
-    assert times == [pd.read_parquet(f"lake/{i}.parquet")["time"][0].isoformat()
-                     for i in range(2)]
+    found = pl.read_parquet("lake")["time"].to_list()
+    assert found == list(map(datetime.fromisoformat, times))
 
 
 def test_exported_decimals_become_the_nearest_floats():
@@ -333,6 +333,16 @@ def test_a_skipped_table_makes_a_conversion_incomplete():
     for target, to in targets:
         with warns("skipped b.parquet"):
             assert not qres.convert("d", target, to=to, replace=True).is_complete
+
+
+def test_skipped_series_make_a_conversion_incomplete():
+    os.makedirs("archive/m/series")
+    qres.write("archive/m/2025-06-01.qres", TABLE)
+    qres.write("archive/m/series/20250602-20250602_0-6_20250602.qres", TABLE)
+    for source in "archive", "archive/m":
+        for target in "out/", "out.parquet":
+            with warns("rows with tags"):
+                assert not qres.convert(source, target, replace=True).is_complete
 
 
 def test_imported_text_keeps_its_name():
