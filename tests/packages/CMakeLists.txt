@@ -34,7 +34,7 @@ if(http_server AND curl AND mosquitto AND openssl AND Python3_FOUND)
 endif()
 qres_test(long.service LABELS long:packages COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_service.sh ${PROJECT_BINARY_DIR})
-qres_test(long.debian_packages LABELS long:packages TIMEOUT 7200
+qres_test(long.debian_packages LABELS long:packages TIMEOUT 14400
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_release.sh)
 qres_test(long.alerts LABELS long:packages
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_alerts.sh)

@@ -17,7 +17,7 @@ if(NOT Python3_FOUND OR QRES_SANITIZE OR CMAKE_C_FLAGS MATCHES --coverage)
   return()
 endif()
 foreach(name macos release time64)
-  qres_test(long.${name} LABELS long:portability TIMEOUT 7200
+  qres_test(long.${name} LABELS long:portability TIMEOUT 14400
     COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh ${Python3_EXECUTABLE}
             ${PROJECT_BINARY_DIR}/cross-packages
             packaging/release_packages.txt

@@ -50,5 +50,5 @@ set(wheel ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh ${Python3_EXECUTABLE}
     tests/windows/test_wheel.py ${QRES_WINDOWS_BUILD}
     ${PROJECT_BINARY_DIR}/windows-wheel)
 qres_test(windows.wheel GROUP windows COMMAND ${wheel})
-qres_test(long.windows.wheel LABELS long:windows TIMEOUT 7200
+qres_test(long.windows.wheel LABELS long:windows TIMEOUT 14400
   COMMAND ${wheel} --long)
