@@ -42,8 +42,8 @@ def test_formats_and_malformed_rows(folder):
         lines = [",".join(f"c{i}" for i in range(len(rows[0]))), *map(",".join, rows)]
         lines[700] = inserted + lines[700]
         ending = "\r\n" if "\r" in inserted else "\n"  # the last row may differ
-        table = qres.open(compress(folder, ending.join(lines) + end))
-        with warnings.catch_warnings(record=True) as caught:
+        path = compress(folder, ending.join(lines) + end)
+        with qres.open(path) as table, warnings.catch_warnings(record=True) as caught:
             warnings.simplefilter("always")
             arrays = table.to_numpy()
         assert [f" {malformed} malformed" in str(one.message) for one in caught] == (
