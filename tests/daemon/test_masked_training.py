@@ -121,7 +121,8 @@ def uses_no_change_twice_even_after_a_restart(swarm: MaskedSwarm) -> None:
     before = read_weights(swarm)
     swarm.kill(3)
     swarm.connect()
-    requests = post(swarm, changes)
+    requests = post(swarm, {1: changes[1]})  # so that two clients wait on this member
+    requests += post(swarm, changes)
     swarm.settle(changes)
     requests.pop().close()  # this client returns after the refusal
     swarm.finish_step()

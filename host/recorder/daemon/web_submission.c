@@ -205,10 +205,13 @@ static void on_failure(void *context, const char *code, const char *message) {
 
     submission->failure_code = code;
     submission->failure = message;
+    if (submission->waiters == NULL) {
+        return;
+    }
     while (submission->waiters != NULL) {
         answer_failure(web, release(submission->waiters));
-        finish_submission(web);
     }
+    finish_submission(web);
 }
 
 static bool has_training_ended(const struct web *web,
