@@ -104,6 +104,7 @@ int64_t qres_number_nearest(unsigned format, soft_float x);
 static inline int64_t number_expand_digits(unsigned digits, int64_t ordinal) {
     uint64_t least = qres_figures_powers[digits - 1];
     uint64_t size = qres_abs64(ordinal);
+    /* NOLINTNEXTLINE(clang-analyzer-core.DivideZero): a power of ten */
     uint64_t decade = (size < least ? 0 : size - least) / (9 * least);
 
     return decade + digits <= EXACT_DIGITS
