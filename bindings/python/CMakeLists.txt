@@ -25,14 +25,17 @@ endif()
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_VISIBILITY_PRESET hidden)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+if(NOT WIN32) # no exception passes through the library
+  add_compile_options(-fno-unwind-tables -fno-asynchronous-unwind-tables)
+endif()
 if(APPLE)
-  add_link_options(LINKER:-dead_strip)
+  add_link_options(LINKER:-dead_strip LINKER:-x) # -x omits local symbols
 elseif(WIN32)
   add_link_options(-s -static LINKER:--no-insert-timestamp)
   add_compile_definitions(__USE_MINGW_ANSI_STDIO=1)
-else() # no exception passes through the library
-  add_compile_options(-ffunction-sections -fdata-sections -fno-unwind-tables
-    -fno-asynchronous-unwind-tables -fno-semantic-interposition)
+else()
+  add_compile_options(-ffunction-sections -fdata-sections
+    -fno-semantic-interposition)
   add_link_options(-s LINKER:--gc-sections)
   set(strip_options -R .eh_frame -R .eh_frame_hdr) # for a reused command
 endif()
