@@ -237,6 +237,7 @@ static bool parse_coefficients(const char *model, int32_t *out, size_t count) {
 static enum exit_code prepare_values(struct exchange *job) {
     size_t count = qres_training_coefficients(&job->training);
 
+    QRES_ASSERT(count != 0);
     if (ARRAY_RESIZE(&job->units, count) != QRES_OK ||
         ARRAY_RESIZE(&job->change, count) != QRES_OK) {
         say("swarm: out of memory");

@@ -278,6 +278,7 @@ static int decode_early(struct file_reader *reader,
     struct file_page page;
     int result;
 
+    QRES_ASSERT(reader->early != NULL); /* some column has references */
     if ((marks & (MARK_REFERRED | MARK_KNOWN)) != MARK_REFERRED &&
         (!is_operand || reader->early[column] != NULL)) {
         return QRES_OK;
