@@ -30,6 +30,7 @@ if(NOT WIN32) # no exception passes through the library
 endif()
 if(APPLE)
   add_link_options(LINKER:-dead_strip LINKER:-x) # -x omits local symbols
+  add_compile_definitions(QRES_API=) # Zig's linker keeps every visible function
 elseif(WIN32)
   add_link_options(-s -static LINKER:--no-insert-timestamp)
   add_compile_definitions(__USE_MINGW_ANSI_STDIO=1)

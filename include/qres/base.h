@@ -24,7 +24,9 @@ extern "C" {
 
 /* QRES_API exports a symbol; QRES_MUST_CHECK warns if a result is ignored. */
 #if defined(__GNUC__) || defined(__clang__)
-#define QRES_API        __attribute__((visibility("default")))
+#ifndef QRES_API /* define it as empty to hide an embedded copy */
+#define QRES_API __attribute__((visibility("default")))
+#endif
 #define QRES_MUST_CHECK __attribute__((warn_unused_result))
 #else
 #define QRES_API
