@@ -42,7 +42,7 @@ const struct setting_key *remote_settings_key(enum remote_kind kind,
     const struct setting_key *key = setting_keys;
 
     while (key->kind != SETTING_REMOTE ||
-           key->offset != REMOTE_KEY((size_t)kind, option)) {
+           key->offset != REMOTE_KEY(kind, option)) {
         key++;
     }
     return key;

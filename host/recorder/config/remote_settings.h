@@ -25,7 +25,8 @@ enum remote_option {
 };
 
 /* The `offset` in the table of keys. */
-#define REMOTE_KEY(kind, option) ((kind)*REMOTE_OPTION_COUNT + (option))
+#define REMOTE_KEY(kind, option)                                               \
+    ((size_t)(kind)*REMOTE_OPTION_COUNT + (size_t)(option))
 
 /* One server, in a list. */
 struct remote_setting {

@@ -10,7 +10,7 @@
 #include "recorder_alerts.h"
 #include "settings.h"
 
-#define NO_DATA         "no data"
+#define NO_DATA_WORDS   "no data"
 #define NO_BREAK_SPACE  "\xc2\xa0"
 #define RULE_COUNT_MAX  1000
 #define DURATION_MAX_MS (UINT64_C(28) * 86400000)
@@ -43,7 +43,7 @@ static const char *parse_selector(struct rule_setting *rule,
                                   struct word_reader *reader) {
     const struct word_reader start = *reader;
     const char *remedy = series_selector_parse(&rule->selector, reader, "<>=!");
-    char *end = strstr(rule->text + (start.at - rule->text), " " NO_DATA);
+    char *end = strstr(rule->text + (start.at - rule->text), " " NO_DATA_WORDS);
     const char *separator;
 
     /* Names may contain spaces, so only a rule without an operator ends so. */
@@ -53,7 +53,7 @@ static const char *parse_selector(struct rule_setting *rule,
         remedy = series_selector_parse(&rule->selector, reader, "");
         *end = ' ';
     }
-    rule->is_no_data = word_reader_skip(reader, NO_DATA);
+    rule->is_no_data = word_reader_skip(reader, NO_DATA_WORDS);
     if (remedy != NULL || rule->is_no_data) {
         return remedy;
     }
@@ -145,11 +145,13 @@ static const char *parse_clause(struct rule_setting *rule,
 
 static const char *parse_no_data(struct rule_setting *rule,
                                  struct word_reader *reader) {
-    static const struct rule_operator no_data = {NO_DATA, NO_DATA, 0, true};
+    static const struct rule_operator no_data = {NO_DATA_WORDS, NO_DATA_WORDS,
+                                                 0, true};
 
     rule->comparison = &no_data;
-    reader->hash = alert_hash(
-        reader->hash, rule->selector.has_braces ? "} " NO_DATA : NO_DATA);
+    reader->hash =
+        alert_hash(reader->hash, rule->selector.has_braces ? "} " NO_DATA_WORDS
+                                                           : NO_DATA_WORDS);
     return strncmp(reader->at + strspn(reader->at, WORD_BLANKS), "for", 3) != 0
                ? "expected a duration, as in \"dead: kitchen:temp no data for "
                  "30m\""
