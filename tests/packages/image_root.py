@@ -15,7 +15,7 @@ from pathlib import Path
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 BASE_IMAGE = "debian:12-slim"
-BUILD_VARIABLES = ("CMAKE_BUILD_PARALLEL_LEVEL", "CMAKE_C_COMPILER_LAUNCHER")
+BUILD_VARIABLES = ("CMAKE_BUILD_PARALLEL_LEVEL",)
 
 
 def run(*command: str | Path) -> None:
