@@ -24,9 +24,9 @@ struct change_format {
     unsigned bits;
 };
 
-static inline int is_change_width(unsigned bits) {
-    return (bits >= 2 && bits <= 8) || bits == QRES_PRECISE_BITS;
-}
+/* clang warns about a function that only disabled assertions use. */
+#define IS_CHANGE_WIDTH(bits)                                                  \
+    (((bits) >= 2 && (bits) <= 8) || (bits) == QRES_PRECISE_BITS)
 
 static struct change_format
 change_format_of(const struct qres_training *training) {
@@ -35,7 +35,7 @@ change_format_of(const struct qres_training *training) {
 
     QRES_ASSERT(format.count >= 1 &&
                 format.count <= QRES_TRAINING_COEFFICIENTS_MAX);
-    QRES_ASSERT(is_change_width(format.bits));
+    QRES_ASSERT(IS_CHANGE_WIDTH(format.bits));
     QRES_ASSERT(training->norm <= INT32_MAX);
     return format;
 }
@@ -113,7 +113,7 @@ int32_t qres_change_value(const uint8_t *encoded, size_t count, unsigned bits,
                           size_t index) {
     struct change_format format = {count, bits};
 
-    QRES_ASSERT(index < count && is_change_width(bits));
+    QRES_ASSERT(index < count && IS_CHANGE_WIDTH(bits));
     return decode_level(encoded, format, index);
 }
 
