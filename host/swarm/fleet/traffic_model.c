@@ -144,8 +144,9 @@ static double digest_bytes(const struct qres_swarm_policy *policy,
 static double mean_bytes(const struct qres_swarm_policy *policy,
                          const struct swarm *swarm) {
     double steps = swarm->rounds / qres_policy_step_rounds(policy);
-    /* For two or three nodes: halfway between a tree and flooding. */
-    double copies = fmin(swarm->gossip->copies, swarm->links / 2);
+    /* A calm triangle is halfway between a tree and flooding. */
+    double copies =
+        fmin(swarm->gossip->copies, swarm->links / (swarm->is_calm ? 2 : 1));
     double unknown = share_unknown(policy, swarm, MEAN_DAYS);
     double rekeying = swarm->rounds / QRES_EPOCH_ROUNDS * swarm->links *
                       (CALLER_BYTES + ANSWERER_BYTES) / 2;
