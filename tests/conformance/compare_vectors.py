@@ -20,9 +20,7 @@ TESTS = ("test_lanes_vectors", "test_codec_narrow", "test_front_vectors",
          "test_transform_kernels")
 TEXT_TESTS = ("test_table_runs", "test_table_cells")
 TEXT_SOURCES = ("base/collections/*.c", "text/number/*.c", "text/time/*.c",
-                "text/csv/row_*.c", "text/shape/cell_*.c",
-                "text/shape/decimal_vector.c", "text/shape/shape.c",
-                "text/shape/shape_pack.c")
+                "text/csv/*.c", "text/shape/*.c", "text/codec/rewrite*.c")
 
 
 def build_text_test(command: list[str], objects: list[str],
