@@ -16,12 +16,17 @@ void qres_node_init(struct qres_node *node, const struct qres_node_parts *parts,
     node->speak_us = NEVER;
     node->ask_us = NEVER;
     node->cure_us = NEVER;
+    node->reserved[NODE_LIMITS_REQUESTS] = 1;
     if (parts->window_size != 0) {
         qres_window_small_init(parts->window, parts->window_size,
                                &parts->config->policy, 0);
     } else {
         qres_window_init(parts->window, &parts->config->policy, 0);
     }
+}
+
+void qres_node_use_legacy_requests(struct qres_node *node) {
+    node->reserved[NODE_LIMITS_REQUESTS] = 0;
 }
 
 struct qres_notice *qres_node_notice(struct step *step, enum qres_note note) {

@@ -34,7 +34,8 @@
 /* Indexes into qres_node.reserved. */
 enum {
     NODE_DISTRUST_ROUNDS, /* for which links to distrusted peers were kept */
-    NODE_SPLIT_ROUNDS     /* consecutive rounds with missing updates */
+    NODE_SPLIT_ROUNDS,    /* consecutive rounds with missing updates */
+    NODE_LIMITS_REQUESTS  /* 1, but 0 in memory snapshots of release 0.5 */
 };
 
 /* A step under way: everything that its functions work with. */

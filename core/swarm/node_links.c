@@ -12,6 +12,8 @@
 #define SOUGHT_MAX 6u
 #define QUIET_MAX  6u /* turns of greetings without a word from a link */
 
+#define SMALL_SWARM 16u /* nodes whose link requests a contact can afford */
+
 static int same_address(const struct qres_address *a,
                         const struct qres_address *b) {
     return memcmp(a, b, sizeof *a) == 0;
@@ -168,6 +170,12 @@ static struct qres_gossip_link *link_begin(struct step *step,
     return NULL;
 }
 
+/* Each new peer costs a handshake, and this node does not depend on one. */
+static int is_established(const struct step *step) {
+    return is_calm(step) && step->node->authors != 0 &&
+           qres_links_company(step);
+}
+
 /*
  * Who has two links or more takes its time to find another; in a calm swarm
  * each who asks in vain, but those without links at most until the next idle.
@@ -182,9 +190,7 @@ void qres_links_close(struct step *step, struct qres_gossip_link *link) {
         wait = has_links ? wait << node->sought
                          : ask_us(step) * ASK_TRIES << node->sought;
         wait = has_links || wait < idle_us(step) ? wait : idle_us(step);
-        /* Each new peer costs a handshake, and this node is served already. */
-        if (is_calm(step) && node->authors != 0 && qres_links_company(step) &&
-            wait < step->policy->period_us / 2) {
+        if (is_established(step) && wait < step->policy->period_us / 2) {
             wait = step->policy->period_us / 2;
         }
     }
@@ -541,9 +547,45 @@ static void mix_links(struct step *step) {
     }
 }
 
+static int is_contact(const struct step *step,
+                      const struct qres_address *peer) {
+    const struct qres_node_config *config = step->parts->config;
+    int found = 0;
+
+    for (unsigned i = 0; i < config->contact_count; i++) {
+        found |= same_address(&config->contacts[i], peer);
+    }
+    return found;
+}
+
+/*
+ * All nodes know the contacts, whose handshakes would otherwise grow with the
+ * size of the swarm (protocol.md 7.6).
+ */
+static void request_links(struct step *step) {
+    struct qres_node *node = step->node;
+    int is_limited = node->reserved[NODE_LIMITS_REQUESTS] &&
+                     is_established(step) && !step->parts->config->fixed &&
+                     step->policy->fleet > SMALL_SWARM;
+    struct qres_address peer;
+
+    for (unsigned i = 0; i < link_limit(step); i++) {
+        if (node->links[i].state != LINK_FREE ||
+            !qres_links_draw(step, &peer) ||
+            (is_limited && is_contact(step, &peer) &&
+             qres_rng_below(&node->rng, step->policy->fleet) >= SMALL_SWARM)) {
+            continue;
+        }
+        (void)link_begin(step, &peer, LINK_ASKED);
+        sooner(&node->tend_us, step->now_us + ASK_TRIES * ask_us(step));
+        if (is_limited) {
+            return;
+        }
+    }
+}
+
 void qres_links_tend(struct step *step) {
     struct qres_node *node = step->node;
-    struct qres_address peer;
 
     if (step->now_us < node->tend_us) {
         return;
@@ -556,12 +598,7 @@ void qres_links_tend(struct step *step) {
         return; /* the next one is asked later */
     }
     mix_links(step);
-    for (unsigned i = 0; i < link_limit(step); i++) {
-        if (node->links[i].state == LINK_FREE && qres_links_draw(step, &peer)) {
-            (void)link_begin(step, &peer, LINK_ASKED);
-            sooner(&node->tend_us, step->now_us + ASK_TRIES * ask_us(step));
-        }
-    }
+    request_links(step);
 }
 
 void qres_links_found(struct step *step, const struct qres_address *peer) {

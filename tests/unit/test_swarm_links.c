@@ -6,6 +6,8 @@
 #include "made_net.h"
 
 enum {
+    LINK_FREE = 0,
+    LINK_ASKED = 1,
     LINK_OPEN = 2,
     FRAME_SLOT = 3,
     FRAME_CERTIFICATE = 4,
@@ -348,6 +350,60 @@ static void wait_for_witnesses_quietly(void **state) {
     free(net);
 }
 
+/*
+ * The requests in 400 attempts of a node of a calm swarm that has a model and
+ * `open` links. It knows four peers: its contacts, or else learned addresses.
+ */
+static unsigned count_requests(uint32_t fleet, unsigned open, int are_contacts,
+                               int is_legacy) {
+    struct small_net *net = made_net(2);
+    struct net_member *member = &net->members[0];
+    struct qres_node *node = &member->node;
+    unsigned requests = 0;
+
+    net->policy.period_us = UINT64_C(3600000000);
+    assert_int_equal(net_found(net), QRES_OK);
+    for (unsigned i = 0; i < NET_NODES; i++) {
+        net_start(net, i, 0);
+    }
+    net_run(net, net_round_us(net, 8) + 1000000);
+    assert_true(node->authors != 0 && node->links[0].state == LINK_OPEN);
+    if (is_legacy) {
+        qres_node_use_legacy_requests(node);
+    }
+    member->config.policy.fleet = fleet;
+    member->config.contact_count = are_contacts ? 4 : 0;
+    node->passive_count = 4;
+    for (unsigned i = 0; i < 4; i++) {
+        node->passive[i] = member->config.contacts[i] = net_address(100 + i);
+    }
+    for (unsigned attempt = 0; attempt < 400; attempt++) {
+        struct qres_node_event tick = {.kind = QRES_EVENT_TICK};
+
+        for (unsigned i = open; i < QRES_ACTIVE_MAX; i++) {
+            node->links[i].state = LINK_FREE;
+        }
+        node->tend_us = net->now_us;
+        net_step(net, 0, &tick);
+        for (unsigned i = open; i < QRES_ACTIVE_MAX; i++) {
+            requests += node->links[i].state == LINK_ASKED;
+        }
+    }
+    free(net);
+    return requests;
+}
+
+static void limit_requests_in_large_swarms(void **state) {
+    (void)state;
+    assert_int_equal(count_requests(200, 1, 0, 0), 400);
+    /* Two draws, each with a probability of 16 / 200. */
+    assert_in_range(count_requests(200, 1, 1, 0), 40, 85);
+    /* No limit in a small swarm, in an old log, or without a link. */
+    assert_in_range(count_requests(16, 1, 1, 0), 780, 800);
+    assert_in_range(count_requests(200, 1, 1, 1), 780, 800);
+    assert_in_range(count_requests(200, 0, 1, 0), 1100, 1200);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(keep_links_among_newcomers),
@@ -359,6 +415,7 @@ int main(void) {
         cmocka_unit_test(forget_old_pieces),
         cmocka_unit_test(ask_the_dead_seldom),
         cmocka_unit_test(wait_for_witnesses_quietly),
+        cmocka_unit_test(limit_requests_in_large_swarms),
     };
 
     return cmocka_run_group_tests_name("swarm_links", tests, NULL, NULL);

@@ -256,7 +256,8 @@ static void tend_file(struct event_log *log, uint64_t now_us) {
 struct event_log *event_log_open(const char *path, uint64_t size,
                                  const struct join_file *file, int has_sensor,
                                  struct fault *fault) {
-    const struct event_node node = {*file, has_sensor ? EVENT_HAS_SENSOR : 0};
+    const struct event_node node = {
+        *file, EVENT_LIMITS_REQUESTS | (has_sensor ? EVENT_HAS_SENSOR : 0)};
     size_t name = strlen(path) + 1;
     struct event_log *log = calloc(1, sizeof *log + name);
 

@@ -142,7 +142,8 @@ int event_node_read(struct event_node *node,
     take(&in, certificate, sizeof certificate);
     take(&in, file->name, JOIN_NAME_SIZE);
     if (file->contact_count > JOIN_CONTACTS ||
-        node->flags > (EVENT_HAS_SENSOR | EVENT_IS_TOLD)) {
+        node->flags >
+            (EVENT_HAS_SENSOR | EVENT_IS_TOLD | EVENT_LIMITS_REQUESTS)) {
         return QRES_E_DATA;
     }
     take(&in, file->contacts, (size_t)file->contact_count * QRES_ADDRESS_SIZE);

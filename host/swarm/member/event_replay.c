@@ -113,6 +113,9 @@ static int begin(struct event_replay *replay,
                                  own.others, own.others_size);
     }
     qres_node_init(replay->inside.node, parts, own.seed);
+    if ((replay->node.flags & EVENT_LIMITS_REQUESTS) == 0) {
+        qres_node_use_legacy_requests(replay->inside.node);
+    }
     if (own.window_size != 0) {
         (void)!qres_node_restore(parts, own.now_us, own.window,
                                  own.window_size);

@@ -136,7 +136,8 @@ size_t event_head(enum event_record_kind kind, size_t size,
 
 enum event_node_flag {
     EVENT_HAS_SENSOR = 1,
-    EVENT_IS_TOLD = 2 /* it has no mind: its host says what it speaks */
+    EVENT_IS_TOLD = 2,        /* it has no mind: its host says what it speaks */
+    EVENT_LIMITS_REQUESTS = 4 /* absent from logs up to release 0.5 */
 };
 
 size_t event_node_pack(const struct event_node *node,

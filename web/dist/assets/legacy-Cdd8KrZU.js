@@ -1,0 +1,1 @@
+import{Bn as e}from"./index-Do98fO3B.js";e();

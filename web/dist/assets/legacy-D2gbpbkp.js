@@ -1,1 +1,0 @@
-import{Bn as e}from"./index-bUIULyi6.js";e();
