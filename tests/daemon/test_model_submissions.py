@@ -149,7 +149,11 @@ def clients_continue_after_an_unknown_outcome(directory):
             done = run_average(swarm, 4)
             assert done.returncode == 0 and "may already have" in done.stderr, done
             weights = np.load(swarm.directory / "out.npz")["w"]
-            assert np.allclose(abs(weights), 2, atol=0.3)
+            # The projection gives the others' changes random signs. If member 4 sent
+            # its change of +1 before the crash, that is a quarter of one step.
+            share = times_listed(swarm, 4) / 4
+            assert share <= 1 / 4
+            assert np.allclose(abs(weights - share), 2 - share, atol=0.3), weights
 
             client, trained = start_client(swarm, 4), {"w": np.ones(3)}
             raises(TimeoutError, "", client.average, trained)
