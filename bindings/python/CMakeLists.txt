@@ -34,6 +34,8 @@ if(APPLE)
 elseif(WIN32)
   add_link_options(-s -static LINKER:--no-insert-timestamp)
   add_compile_definitions(__USE_MINGW_ANSI_STDIO=1)
+  # With -O3 throughout, the wheel exceeds the size limit of a release.
+  add_compile_options($<$<CONFIG:Release>:-O2>)
 else()
   add_compile_options(-ffunction-sections -fdata-sections
     -fno-semantic-interposition)
@@ -57,6 +59,11 @@ else()
   add_subdirectory(${tree} tree EXCLUDE_FROM_ALL)
   set(command $<TARGET_FILE:qres>)
   add_custom_target(command ALL DEPENDS qres qres_duckdb)
+  if(WIN32) # the inner loops of compression
+    set_property(TARGET qres_host_number qres_room_bits qres_room_codec
+                        qres_room_lanes qres_room_quick qres_room_transform
+                 APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release>:-O3>)
+  endif()
 endif()
 
 find_package(Python REQUIRED COMPONENTS Interpreter)

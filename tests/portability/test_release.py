@@ -16,6 +16,10 @@ from pathlib import Path
 
 from cross_builds import ROOT, run, run_cases
 
+sys.path.insert(0, str(ROOT / "tests/windows"))
+
+import wine
+
 PACKAGE = ROOT / "bindings/python"
 FIRST_USE = PACKAGE / "tests/first_use.py"
 FIRST_TRAINING = PACKAGE / "tests/first_training.py"
@@ -146,6 +150,16 @@ def static(work):
     assert (root / "b.csv").read_bytes() == text
 
 
+def windows(work):
+    shutil.unpack_archive(release_file(work, "windows", "*windows-x86_64.zip"), work)
+    original = Path(shutil.copy(ROOT / "samples/jena.csv", work))
+    with wine.session() as environment:
+        qres = partial(run, "wine", "qres.exe", cwd=work, env=environment)
+        qres("compress", "jena.csv", "-o", "a.qres")
+        qres("decompress", "a.qres", "-o", "b.csv")
+    assert (work / "b.csv").read_bytes() == original.read_bytes()
+
+
 def macos(cpu, work):
     wheel = release_file(work, f"macos-{cpu}", f"*macosx*{cpu}.whl")
     shutil.unpack_archive(wheel, work, "zip")
@@ -184,6 +198,6 @@ def cpu_features(work):
 
 CASES = {**{case.__name__: case for case in (
     checkout, sdist, sdist_with_recorder, git_url, editable, linux, training, arm64,
-    static, cpu_features)},
+    static, windows, cpu_features)},
     **{f"macos-{cpu}": partial(macos, cpu) for cpu in ("arm64", "x86_64")}}
 sys.exit(run_cases(CASES, ()))
