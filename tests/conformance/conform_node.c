@@ -110,6 +110,8 @@ static void fold_outlet(struct conform *c, struct small_net *net) {
     for (unsigned i = 0; i < NET_NODES; i++) {
         net_start(net, i, 0);
     }
+    /* In a small swarm, this must not change any datagram. */
+    qres_node_use_legacy_requests(&net->members[0].node);
     net_run(net, net_round_us(net, 6));
     for (unsigned i = 0; i < NET_NODES; i++) {
         struct qres_node_event tick = {.kind = QRES_EVENT_TICK};
