@@ -325,6 +325,8 @@ def an_unreached_broker_is_one_alert_across_restarts(node):
     server = start(node, *words, speed=60)
     expect(hook.wait(1)["title"], "No connection to the MQTT broker")
     server.stop()
+    checked = run_program("qres", "check", "--state", node.state)
+    assert checked.returncode == 0, checked
     server = start(node, *words, speed=60)
     assert active(server, "broker-lost")
     with broker:

@@ -165,7 +165,7 @@ const struct state_entry state_table[] = {
      .contents = "Rows that the target rejected, for inspection"},
 
     {"alerts/journal", SYNC_ALWAYS, COPY_FIRST, &patterned_file_kind,
-     .shape = "^(\n[a-z]*(\n|$)|\n?[a-z]+\t)", .may_be_blank = true,
+     .shape = "^(\n[a-z-]*(\n|$)|\n?[a-z-]+\t)", .may_be_blank = true,
      .removal = "the history of alerts starts again", .is_loss = true,
      .contents = "Active and past alerts"},
     {"alerts/rules", SYNC_ALWAYS, COPY_FIRST, &patterned_file_kind,
