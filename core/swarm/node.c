@@ -5,6 +5,8 @@
  */
 #include "node.h"
 
+#include "internal/node_replay.h"
+
 #define HASTY_ROUNDS  16 /* in a row, before the host hears of it */
 #define LOSS_SLACK    16 /* Q0.8: a measured loss is off by as much */
 #define RIPENING_CALM 2  /* rounds that are enough without losses */

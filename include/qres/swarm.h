@@ -412,12 +412,6 @@ QRES_API void qres_node_init(struct qres_node *node,
                              uint64_t seed);
 
 /*
- * Makes an initialised node request links as release 0.5 did, without the
- * limits for large calm swarms. Only the replay of an old event log needs this.
- */
-QRES_API void qres_node_use_legacy_requests(struct qres_node *node);
-
-/*
  * Processes one event completely and overwrites `effects`. The work is bounded,
  * and produces at most QRES_SENDS_MAX datagrams.
  */

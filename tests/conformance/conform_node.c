@@ -3,6 +3,7 @@
  *
  * Tests: conformance of room swarm. Spec: spec/protocol.md 7 to 10.
  */
+#include "internal/node_replay.h"
 #include "qres/outlet.h"
 #include "qres/report.h"
 #include "qres/roster.h"

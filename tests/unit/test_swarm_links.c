@@ -3,6 +3,7 @@
  *
  * Tests: unit of room swarm. Spec: spec/protocol.md 8, 9.
  */
+#include "internal/node_replay.h"
 #include "made_net.h"
 
 enum {

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "event_log.h"
+#include "internal/node_replay.h"
 #include "qres/roster.h"
 #include "swarm_crypto.h"
 
