@@ -456,9 +456,11 @@ def write_log(path, hours):
 def a_stream_gives_its_daily_files_and_logs(root):
     store(root, "archive/s/2025-06-01", HEAD + rows(range(24)))
     store(root, "archive/s/2025-06-02", HEAD + rows(range(24, 30)))
-    store(root, "archive/s/series/segment", HEAD + rows(range(9)))
+    store(root, "archive/s/series/20250602-20250602_0-9_20250602",
+          HEAD + rows(range(9)))
     write_log(root / "archive/s/2025-06-02.qres-tail", range(30, 35))
-    assert "only the daily files" in merge(root, "archive/s -o a.qres")["said"]
+    said = merge(root, "archive/s -o a.qres")["said"]
+    assert said.count("rows with tags") == 1, said
     assert text(root) == HEAD + rows(range(35))
 
 

@@ -31,7 +31,13 @@ from .arrow_files import (
 from .bounds import with_bound_metadata
 from .calls import Calls
 from .column_types import ColumnTypes, format_types
-from .converting_trees import Tree, has_same_content, is_within, omits_tables
+from .converting_trees import (
+    Tree,
+    has_same_content,
+    is_within,
+    omits_logged_series,
+    omits_tables,
+)
 from .datasets import Dataset, Input, Recipe
 from .errors import (
     DataError,
@@ -343,8 +349,8 @@ def join_files(job: Job, inputs: list[Input], scratch: str) -> Converted:
                "move the file out of that directory")
     stored = (dataset.open_member(i) for i, path in enumerate(dataset.paths)
               if path.lower().endswith(".qres"))
-    is_partial = is_place(inputs[0]) and omits_tables(
-        list_place(inputs)[1].values(), [*dataset.paths, job.target])
+    is_partial = is_place(inputs[0]) and (omits_logged_series(inputs) or omits_tables(
+        list_place(inputs)[1].values(), [*dataset.paths, job.target]))
     return Converted(done.rows, done.columns, done.is_complete and not is_partial
                      and all(lib.files_is_complete(one.file) for one in stored))
 

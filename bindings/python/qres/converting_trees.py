@@ -13,7 +13,7 @@ from .datasets import Dataset, Input, Recipe
 from .errors import MissingFileError, Notice, QresError, UsageError, file_errors, notify
 from .listing import find_files, with_slashes
 from .sources import display_name, is_url
-from .staging import is_foreign, is_place, list_place, local_copy
+from .staging import is_foreign, is_place, list_place, local_copy, walk_directory
 from .streams import MEMORY_MAX, read_table
 from .table_files import File
 from .targets import OBJECT_STORES, RemoteFile, StorageOptions, remote_errors, sync_path
@@ -56,7 +56,8 @@ class Tree:
             self.files = list(map(Input, find_files(first.path)))
         if not self.files:
             raise MissingFileError(f"{self.name}: no tables to convert; check the path")
-        self.is_partial = omits_tables(files.values(), [one.path for one in self.files])
+        self.is_partial = omits_logged_series(inputs) or omits_tables(
+            files.values(), [one.path for one in self.files])
 
     def survey(self, options: dict[str, Any]) -> Any:
         """Sets `date_orders`, and returns the Arrow schema of all files, or None.
@@ -147,6 +148,14 @@ def reversible_stem(name: str) -> str:
             extension in (".csv", ".npy") and not RESTORED_NAME.search(stem)):
         return stem
     return name if RESTORED_NAME.search(name) else f"{name}."
+
+
+def omits_logged_series(inputs: list[Input]) -> bool:
+    """Whether a recorder's log may have rows with tags for a listed stream."""
+    first = inputs[0]
+    is_directory = not first.listed_in and is_place(first) and os.path.isdir(first.path)
+    paths = walk_directory(first.path) if is_directory else (one.path for one in inputs)
+    return any(path.endswith("/series/record.lock") for path in paths)
 
 
 def omits_tables(listed: Iterable[Input], read: list[str]) -> bool:

@@ -338,11 +338,15 @@ def test_a_skipped_table_makes_a_conversion_incomplete():
 def test_skipped_series_make_a_conversion_incomplete():
     os.makedirs("archive/m/series")
     qres.write("archive/m/2025-06-01.qres", TABLE)
-    qres.write("archive/m/series/20250602-20250602_0-6_20250602.qres", TABLE)
-    for source in "archive", "archive/m":
-        for target in "out/", "out.parquet":
-            with warns("rows with tags"):
-                assert not qres.convert(source, target, replace=True).is_complete
+    # A stream whose rows with tags are all in the log has only the lock file.
+    for name in "20250602-20250602_0-6_20250602.qres", "record.lock":
+        qres.write("a.qres", TABLE)
+        os.rename("a.qres", f"archive/m/series/{name}")
+        for source in "archive", "archive/m":
+            for target in "out/", "out.parquet":
+                with warns("rows with tags"):
+                    assert not qres.convert(source, target, replace=True).is_complete
+        os.remove(f"archive/m/series/{name}")
 
 
 def test_imported_text_keeps_its_name():

@@ -21,7 +21,7 @@ struct path_lister {
     const struct qres_dataset_plan *plan;
     enum dataset_origin origin; /* of the current input, like the flags */
     bool has_series;            /* a stream's series were skipped */
-    bool has_segments;          /* those of the input itself contain rows */
+    bool has_tagged_rows;       /* those of the input itself contain rows */
     bool has_warned;
     struct fault *fault;
 };
@@ -166,8 +166,8 @@ static bool skips_subdirectory(struct path_lister *lister, const char *path,
     bool is_series = dataset_holds_series(path, remote_file);
 
     lister->has_series |= is_series;
-    lister->has_segments |=
-        is_series && is_in_root && dataset_has_segments(path, remote_file);
+    lister->has_tagged_rows |=
+        is_series && is_in_root && dataset_has_tagged_rows(path, remote_file);
     if (is_series ? is_in_root : !is_in_stream) {
         return is_series || dataset_skips_directory(path, lister->origin);
     }
@@ -447,7 +447,7 @@ static int add_listing(struct path_lister *lister, const char *place,
                      : dataset->reporter.options.only_qres != 0
                          ? DATASET_DIRECTORY
                          : DATASET_DIRECTORY_TEXT;
-    lister->has_series = lister->has_segments = lister->has_warned = false;
+    lister->has_series = lister->has_tagged_rows = lister->has_warned = false;
     if (input->listed_in != NULL) {
         RETURN_IF_ERROR(add_given_listing(lister, next));
     } else {
@@ -468,7 +468,7 @@ static int add_listing(struct path_lister *lister, const char *place,
                          omissions.skipped[0] != '\0' ? omissions.skipped
                                                       : "check the path");
     }
-    if (lister->has_segments) {
+    if (lister->has_tagged_rows) {
         dataset_warn(dataset, place,
                      "skipped the rows with tags; `qres query` reads the "
                      "whole stream");

@@ -207,9 +207,14 @@ bool dataset_is_segment(const char *path) {
     return names_segment(last_component(path));
 }
 
-bool dataset_has_segments(const char *path, const char *remote_file) {
-    return remote_file != NULL ? names_segment(remote_file)
-                               : contains_name(path, names_segment);
+/* New rows are only in the log, but their writer leaves its lock file here. */
+static bool shows_tagged_rows(const char *name) {
+    return names_segment(name) || strcmp(name, "record.lock") == 0;
+}
+
+bool dataset_has_tagged_rows(const char *path, const char *remote_file) {
+    return remote_file != NULL ? shows_tagged_rows(remote_file)
+                               : contains_name(path, shows_tagged_rows);
 }
 
 /*

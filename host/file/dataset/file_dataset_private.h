@@ -117,8 +117,8 @@ bool dataset_skips_directory(const char *path, enum dataset_origin origin);
 bool dataset_is_plain_directory(const char *path);
 /* It is local unless `remote_file` is the relative path of a file in it. */
 bool dataset_holds_series(const char *path, const char *remote_file);
-/* Whether such a directory has segments. */
-bool dataset_has_segments(const char *path, const char *remote_file);
+/* Whether such a directory has segments, or the log may have rows for it. */
+bool dataset_has_tagged_rows(const char *path, const char *remote_file);
 bool dataset_is_segment(const char *path);
 /* For a daily file of a stream, the length of its directory; otherwise 0. */
 size_t dataset_stream_size(const char *remote_file);

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "directories.h"
 #include "file_dataset_private.h"
 #include "table_batch.h"
 
@@ -335,9 +334,6 @@ static int add_corrections(struct input_lister *lister,
 static int check_listing(struct merge_job *merge, const char *path,
                          bool is_first) {
     const struct qres_merge_plan *plan = &merge->request.plan;
-    char series[DATASET_PATH_SIZE];
-    struct dir_list list;
-    bool has_series;
 
     merge->blamed = path;
     merge->has_listing = true;
@@ -352,16 +348,7 @@ static int check_listing(struct merge_job *merge, const char *path,
                          "a directory or a pattern cannot be rewritten in "
                          "place; name a file with --output");
     }
-    (void)snprintf(series, sizeof series, "%s/series/", path);
-    has_series = dir_list_open(&list, series) && list.names.count != 0 &&
-                 dataset_is_in_stream(series);
-    dir_list_close(&list);
-    return has_series
-               ? merge_notice(merge,
-                              "has only the daily files of the stream %.200s; "
-                              "export its rows with tags with `qres query`",
-                              path)
-               : QRES_OK;
+    return QRES_OK;
 }
 
 static int list_merge_inputs(struct input_lister *lister,
