@@ -11,6 +11,7 @@ import shutil
 import sys
 
 from command_faults import sweep
+from forward_peers import Mock, Site, forward
 from harness import DAY_S, Node, clock, main, run_program, stamp, trust_clock
 from influx_recorder import Influx
 from influxql_command import QUIET, T0, command, values
@@ -311,6 +312,22 @@ def garbage_is_noticed_in_every_durable_kind(node):
     assert (node.state / "swarm/x/budget").exists()
 
 
+def zero_bytes_in_forwarded_names_are_no_damage(node):
+    site = Site(node, "north", *forward(Mock().url)).start()
+    site.put(f'm\0n v="ERR" {T0}\nm\0n w=1 {T0}')
+    site.wait(sent=1, backlog=0)
+    site.stop()
+    node.state = site.node.state
+    (held,) = node.state.glob("forward/*/held.lp")
+    for path in (held, held.with_name("types.lp")):
+        assert path.read_bytes().startswith(b"m\0n"), path.read_bytes()
+    assert check(node.state) == []
+    held.write_bytes(b"gar\0bage\n" + held.read_bytes())
+    assert reported(node.state) == {held.name}
+    held.write_bytes(b"")
+    assert check(node.state) == []
+
+
 def fixture_rejects_an_unlisted_file(node):
     try:
         with Node(node.folder) as inner:
@@ -378,6 +395,7 @@ CASES = (
     files_lost_with_the_manifests,
     other_programs_may_compress_a_tail,
     garbage_is_noticed_in_every_durable_kind,
+    zero_bytes_in_forwarded_names_are_no_damage,
     fixture_rejects_an_unlisted_file,
     guard_stays_and_stops_older_releases,
     commands_do_not_disable_an_older_recorder,

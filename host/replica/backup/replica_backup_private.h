@@ -253,6 +253,7 @@ extern const struct file_kind sealed_file_kind; /* ends with a checksum line */
 extern const struct file_kind summed_file_kind; /* ends with its CRC-32C */
 extern const struct file_kind batch_file_kind;
 extern const struct file_kind updates_file_kind;
+extern const struct file_kind points_file_kind; /* line protocol, or empty */
 
 static inline const char *examined_name(const struct examined_file *file) {
     return file->path + strlen(file->state) + 1;

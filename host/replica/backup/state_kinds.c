@@ -11,6 +11,7 @@
 #include "databases.h"
 #include "expected_files.h"
 #include "file_wal.h"
+#include "line_protocol.h"
 #include "pin_list.h"
 #include "qres/hash.h"
 #include "query_time.h"
@@ -130,6 +131,23 @@ static bool begins_with_sequence(const struct state_entry *entry,
     return is_small;
 }
 
+/* A measurement may contain a zero byte, at which a shape would end. */
+static bool begins_with_point(const struct state_entry *entry,
+                              struct qres_cell bytes) {
+    struct line_protocol parser = {.precision_ns = 1};
+    struct qres_cell rest = bytes;
+    struct qres_cell line = line_protocol_next(&rest);
+    struct qres_cell measurement;
+    struct series_row row;
+    bool is_valid = line.size != 0 &&
+                    line_protocol_parse(&parser, line, &measurement, &row,
+                                        &(struct fault){0}) != QRES_E_DATA;
+
+    (void)entry;
+    line_protocol_free(&parser);
+    return is_valid || bytes.size == 0;
+}
+
 const struct file_kind patterned_file_kind = {verify_content, repair_by_removal,
                                               .accepts = has_entry_shape};
 const struct file_kind sealed_file_kind = {verify_content, repair_by_removal,
@@ -140,6 +158,8 @@ const struct file_kind batch_file_kind = {verify_content, repair_by_removal,
                                           .accepts = is_row_batch};
 const struct file_kind updates_file_kind = {verify_content, repair_by_removal,
                                             .accepts = begins_with_sequence};
+const struct file_kind points_file_kind = {verify_content, repair_by_removal,
+                                           .accepts = begins_with_point};
 
 /* ---- time zones --------------------------------------------------------- */
 

@@ -9,9 +9,8 @@
 
 #include "replica_backup_private.h"
 
-#define TEXT_LINES    "^([^[:cntrl:]]*\n)*$"
-#define LINE_PROTOCOL "^([^\n]+ [^\n]+=|$)"
-#define JSON_OBJECT   "^[{].*[}]\n?$"
+#define TEXT_LINES  "^([^[:cntrl:]]*\n)*$"
+#define JSON_OBJECT "^[{].*[}]\n?$"
 
 /* clang-format off */
 const struct state_entry state_table[] = {
@@ -154,12 +153,11 @@ const struct state_entry state_table[] = {
      .shape = "^qres cursor [0-9]+\n",
      .removal = "rows may be forwarded again", .is_loss = true,
      .contents = "The progress of forwarding to one target"},
-    {"forward/*/types.lp", SYNC_ALWAYS, COPY_FIRST, &patterned_file_kind,
-     .shape = LINE_PROTOCOL, .removal = "the types are chosen again",
+    {"forward/*/types.lp", SYNC_ALWAYS, COPY_FIRST, &points_file_kind,
+     .removal = "the types are chosen again",
      .contents = "The field types for that target"},
-    {"forward/*/held.lp", SYNC_ALWAYS, COPY_FIRST, &patterned_file_kind,
-     .shape = LINE_PROTOCOL, .removal = "its values are not forwarded",
-     .is_loss = true,
+    {"forward/*/held.lp", SYNC_ALWAYS, COPY_FIRST, &points_file_kind,
+     .removal = "its values are not forwarded", .is_loss = true,
      .contents = "Values whose type is not chosen yet"},
     {"forward/*/rejected.lp*", SYNC_ALWAYS, COPY_FIRST,
      .contents = "Rows that the target rejected, for inspection"},
