@@ -328,6 +328,19 @@ def zero_bytes_in_forwarded_names_are_no_damage(node):
     assert check(node.state) == []
 
 
+def edited_client_ids_are_no_damage(node):
+    """The recorder reads the first line, which may be any printable UTF-8."""
+    path = node.state / "mqtt/client-id"
+    assert node.record("v\n1\n") == 0
+    path.parent.mkdir()
+    for text in ("Küche-温度\n", "hut\n\n", "hut\r\nthe earlier ID\r\n", "hut"):
+        path.write_bytes(text.encode())
+        assert check(node.state) == [], text
+    for content in (b"", b"\nhut\n", b"h\1t\n", b"h\xfct\n"):
+        path.write_bytes(content)
+        assert reported(node.state) == {path.name}, content
+
+
 def fixture_rejects_an_unlisted_file(node):
     try:
         with Node(node.folder) as inner:
@@ -396,6 +409,7 @@ CASES = (
     other_programs_may_compress_a_tail,
     garbage_is_noticed_in_every_durable_kind,
     zero_bytes_in_forwarded_names_are_no_damage,
+    edited_client_ids_are_no_damage,
     fixture_rejects_an_unlisted_file,
     guard_stays_and_stops_older_releases,
     commands_do_not_disable_an_older_recorder,

@@ -130,7 +130,7 @@ const struct state_entry state_table[] = {
      .contents = "Their progress"},
 
     {"mqtt/client-id", SYNC_ALWAYS, COPY_FIRST, &patterned_file_kind,
-     .shape = "^[[:print:]]+\r?\n?$",
+     .shape = "^([[:print:]]|[\xc2-\xf4][\x80-\xbf]+)+([\r\n]|$)",
      .removal = "a new session starts unless mqtt-client-id is set",
      .is_loss = true,
      .contents = "The default MQTT client ID"},
