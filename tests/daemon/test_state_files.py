@@ -341,6 +341,15 @@ def edited_client_ids_are_no_damage(node):
         assert reported(node.state) == {path.name}, content
 
 
+def unfinished_positions_are_no_damage(node):
+    """Releases 0.3 and 0.4 leave follow/STREAM~ after a crash or on a full disk."""
+    assert node.record("v\n1\n") == 0
+    (node.state / "follow").mkdir()
+    (node.state / "follow/x~").touch()
+    assert check(node.state) == []
+    back_up(node)
+
+
 def fixture_rejects_an_unlisted_file(node):
     try:
         with Node(node.folder) as inner:
@@ -410,6 +419,7 @@ CASES = (
     garbage_is_noticed_in_every_durable_kind,
     zero_bytes_in_forwarded_names_are_no_damage,
     edited_client_ids_are_no_damage,
+    unfinished_positions_are_no_damage,
     fixture_rejects_an_unlisted_file,
     guard_stays_and_stops_older_releases,
     commands_do_not_disable_an_older_recorder,

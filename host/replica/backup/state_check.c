@@ -333,7 +333,9 @@ static void examine_matches(struct state_check *check,
         examine_matches(check, entry, STATE_PATH("%s/%s", path, first), rest);
     } else if (dir_list_open(&entries, path)) {
         while ((name = dir_list_next(&entries)) != NULL) {
+            /* Releases 0.3 and 0.4 can leave an unfinished follow/STREAM~. */
             if (fnmatch(first, name, FNM_PERIOD) == 0 &&
+                name[strlen(name) - 1] != '~' &&
                 strcmp(name, "lost+found") != 0) {
                 examine_matches(check, entry, STATE_PATH("%s/%s", path, name),
                                 rest);
