@@ -147,6 +147,38 @@ static void print_option(const struct cli_program *program, unsigned command,
     print_wrapped(option->help, (size_t)width + 4);
 }
 
+/* Actions can have their own versions of an option. */
+static bool repeats_name(const struct cli_program *actions, size_t index) {
+    for (size_t i = 0; i < index; i++) {
+        if (strcmp(cli_option_at(actions, i)->name,
+                   cli_option_at(actions, index)->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An index; the help of each action explains its own options. */
+static void print_option_names(const struct cli_program *actions) {
+    int column = 0;
+
+    for (size_t i = 0; i < cli_option_count(actions); i++) {
+        struct cli_option option = *cli_option_at(actions, i);
+        char head[HELP_HEAD_SIZE];
+
+        if (repeats_name(actions, i)) {
+            continue;
+        }
+        option.argument = NULL;
+        if (column + 2 + write_head(&option, false, head) >= HELP_WIDTH) {
+            (void)puts(";");
+            column = 0;
+        }
+        column += printf("%s%s", column == 0 ? "  " : "; ", head);
+    }
+    (void)putchar('\n');
+}
+
 static void print_examples(const char *examples) {
     (void)printf("\nExamples:\n");
     for (const char *at = examples; *at != '\0'; at = cli_line_next(at)) {
@@ -189,6 +221,8 @@ void cli_print_command_help(const struct cli_program *program,
     if (actions != NULL) {
         (void)printf("\nActions:\n");
         print_listing(actions);
+        (void)printf("\nOptions that one or more actions accept:\n");
+        print_option_names(actions);
         print_examples(own->examples);
         (void)printf("\nRun `%s ACTION --help` for the options of an action.\n",
                      actions->name);
