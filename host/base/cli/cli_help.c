@@ -159,7 +159,7 @@ static bool repeats_name(const struct cli_program *actions, size_t index) {
 }
 
 /* An index; the help of each action explains its own options. */
-static void print_option_names(const struct cli_program *actions) {
+static void print_option_index(const struct cli_program *actions) {
     int column = 0;
 
     for (size_t i = 0; i < cli_option_count(actions); i++) {
@@ -222,7 +222,7 @@ void cli_print_command_help(const struct cli_program *program,
         (void)printf("\nActions:\n");
         print_listing(actions);
         (void)printf("\nOptions that one or more actions accept:\n");
-        print_option_names(actions);
+        print_option_index(actions);
         print_examples(own->examples);
         (void)printf("\nRun `%s ACTION --help` for the options of an action.\n",
                      actions->name);
