@@ -19,12 +19,19 @@ if(TARGET qresd)
     qres_test(compat.committee_swarm GROUP extended COMMAND ${Python3_EXECUTABLE}
       ${here}/test_released_state.py ${PROJECT_BINARY_DIR} committee_model_0_5
       committee_votes_0_5 privacy_budgets_0_5 shared_noise_0_5)
+    qres_test(compat.created_swarm GROUP extended COMMAND ${Python3_EXECUTABLE}
+      ${here}/test_released_state.py ${PROJECT_BINARY_DIR} created_swarm_0_6
+      private_sums_0_6)
   endif()
   qres_test(compat.state GROUP main COMMAND ${Python3_EXECUTABLE}
     ${here}/test_released_state.py ${PROJECT_BINARY_DIR} ${cases})
   if(mosquitto)
     qres_test(compat.mqtt GROUP peers COMMAND ${Python3_EXECUTABLE}
       ${here}/test_released_mqtt.py ${PROJECT_BINARY_DIR})
+  endif()
+  if(mosquitto AND http_server AND curl)
+    qres_test(compat.queue GROUP peers COMMAND ${Python3_EXECUTABLE}
+      ${here}/test_released_queue.py ${PROJECT_BINARY_DIR})
   endif()
 endif()
 if(TARGET qresd AND sodium AND http_server)

@@ -37,6 +37,14 @@ def update_trailer(old, new):
     return bytes(new[:-4]) + update_checksum(old[-4:], old[:-4], new[:-4])
 
 
+def update_copy(copy, convert):
+    """Converts the saved state within a copy of spec/store.md 1."""
+    header, old = bytearray(copy[:32]), copy[32:32 + read_u32(copy, 16)]
+    new = update_trailer(old, convert(old))
+    header[20:24] = update_checksum(header[20:24], old, new)
+    return update_trailer(copy[:32], header) + new + copy[32 + len(old):]
+
+
 def verify(public, message, signature):
     assert load_sodium().crypto_sign_verify_detached(
         signature, message, ctypes.c_ulonglong(len(message)), public) == 0, (
@@ -127,8 +135,10 @@ class CommitteeKeys:
         return new
 
     def convert_model(self, copy):
-        """The saved state of spec/committee.md 6, in a copy of spec/store.md 1."""
-        header, old = bytearray(copy[:32]), copy[32:32 + read_u32(copy, 16)]
+        return update_copy(copy, self.convert_saved_state)
+
+    def convert_saved_state(self, old):
+        """spec/committee.md 6."""
         new, result_at = self.replace(old), 40 + 242 * old[6]
         for at in range(40, result_at, 242):
             if any(old[at + 224:at + 242]):
@@ -136,9 +146,7 @@ class CommitteeKeys:
                 new[at + 224:at + 242] = LOOPBACK + struct.pack(">H", port)
         if old[result_at:-4]:
             new[result_at:-4] = self.convert_result(old[result_at:-4])
-        new = update_trailer(old, new)
-        header[20:24] = update_checksum(header[20:24], old, new)
-        return update_trailer(copy[:32], header) + new + copy[32 + len(old):]
+        return new
 
     def convert_budget(self, old):
         """With a time other than that of its file, it counts as a restored backup."""

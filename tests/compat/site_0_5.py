@@ -77,8 +77,8 @@ class House(DatabaseSite):
                 "--rule", "open: door:state = open",
                 "--rule", "low: tank:level < 20 for 15m")
 
-    def __init__(self, build, folder):
-        super().__init__(build, folder, STORED / "recorder/state.tar.xz")
+    def __init__(self, build, folder, archive=STORED / "recorder/state.tar.xz"):
+        super().__init__(build, folder, archive)
         self.more = load("recorder/more.json")
         self.set_clock(WRITTEN_S)
 

@@ -18,9 +18,12 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
 import archive_0_4
 import archive_0_5
+import archive_0_6
 import features_0_4
 import features_0_5
+import features_0_6
 import swarms_0_5
+import swarms_0_6
 import tap
 from released_recorder import (
     STORED,
@@ -136,11 +139,12 @@ def event_log(work):
 
 
 def main():
-    slow = (*features_0_4.SLOW_CASES, *swarms_0_5.CASES) if sys.argv[2:] else ()
+    slow = (*features_0_4.SLOW_CASES, *swarms_0_5.CASES, *swarms_0_6.SLOW_CASES)
     # The name of a case ends like that of its module, as in backup_0_4.
     later = [(case.__name__ + case.__module__[-4:], partial(case, BUILD))
              for case in (*archive_0_5.CASES, *archive_0_4.CASES, *features_0_5.CASES,
-                          *features_0_4.CASES, *slow)]
+                          *features_0_4.CASES, *archive_0_6.CASES, *features_0_6.CASES,
+                          *swarms_0_6.CASES, *(slow if sys.argv[2:] else ()))]
     return tap.run([crashed_recorder, *later, member, neighbour, event_log, settings],
                    sys.argv[2:], fixture=tap.temporary_directory, parallel=6)
 

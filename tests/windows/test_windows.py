@@ -245,7 +245,8 @@ def files_of_all_releases_are_read(here):
     ).stdout.decode()
     rows = re.findall(r"^(?:not )?ok .*", output, re.M)
     assert output.endswith(f"1..{len(rows)}\n"), output[-600:]
-    rows = [row for row in rows if not re.search(r": qres (proof|query|stream) ", row)]
+    posix_only = r": qres (proof|query|stream|uplink) "
+    rows = [row for row in rows if not re.search(posix_only, row)]
     failures = [row for row in rows if row.startswith("not")]
     assert rows and not failures, failures
     tap.comment(f"{len(rows)} rows of tests/compat")
