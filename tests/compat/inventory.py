@@ -223,6 +223,7 @@ def has_all_programs(build):
 def of_build(build, work):
     import inventory_0_4  # these need the stored files
     import inventory_0_5
+    import inventory_0_6
     import inventory_commands
 
     keys = inventory_commands.keys
@@ -235,7 +236,8 @@ def of_build(build, work):
     if has_all_programs(build):
         parts += [inventory_commands.offered(build, work),
                   inventory_0_4.offered(build, work),
-                  inventory_0_5.offered(build, work)]
+                  inventory_0_5.offered(build, work),
+                  inventory_0_6.offered(build, work)]
     return parts
 
 
@@ -262,7 +264,8 @@ def asked(lines, build):
         kinds.append("scenario|shelf|"
                      "(command|action|option|choice|json|column) qres-sim")
     if build and has_all_programs(build):
-        kinds.append("call|report|attack|setting|http|metric|influxql")
+        kinds.append("call|report|attack|setting|http|metric|influxql|"
+                     "notification|variable")
     return set(filter(re.compile(f"({'|'.join(kinds)}) ").match, lines))
 
 

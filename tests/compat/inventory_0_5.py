@@ -90,11 +90,17 @@ def calls(build, work):
     (work / "stored").symlink_to(STORED)
     shutil.copytree(work / "full", work / "damaged")
     min(work.glob("damaged/archive/climate/series/*.qres")).write_bytes(b"QRES")
-    for line in CALLS:
+    yield from run_calls(house, CALLS)
+
+
+def run_calls(site, lines):
+    for line in lines:
         command, *words = shlex.split(line)
-        done = house.qres(command, *words)
+        done = site.qres(command, *words)
         yield f"call {done.returncode} qres {line}"
         if "--json" in words:
+            if command == "swarm":  # each action has its own report
+                command += f" {words[0]}"
             for value in json_values(done.stdout):
                 yield from key_lines(f"report qres {command}", value)
 

@@ -13,7 +13,8 @@ EVENTS = ("storm", "calm", "still", "moves", "silent", "back", "unwritten", "wri
           "healed", "replaced", "missed", "anomaly", "converged", "expiring", "expired",
           "renewed", "revoked", "forward-failed", "forward-resumed", "forward-rejected",
           "forward-dropped", "duplicate-site", "firing", "recovered", "incident",
-          "resolved")
+          "resolved", "broker-lost", "broker-back", "stalled", "resumed", "overflow",
+          "discarded", "model_gap")
 # Keys of the OpenAPI document that only give it structure.
 STRUCTURE = ("properties", "content", "schema", "responses", "items",
              "application/json")
