@@ -35,7 +35,7 @@ if(TARGET qresd)
   endif()
 endif()
 if(TARGET qresd AND sodium AND http_server)
-  foreach(release 0.3 0.4 0.5)
+  foreach(release 0.3 0.4 0.5 0.6)
     qres_test(long.mixed_recorders.${release} LABELS long:mixed-recorders
       TIMEOUT 3600 COMMAND ${Python3_EXECUTABLE}
       ${here}/test_mixed_recorders.py ${PROJECT_BINARY_DIR} ${release})

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """test_mixed_recorders.py: released recorders and this version form one swarm.
 
-Usage: test_mixed_recorders.py BUILD 0.3|0.4|0.5 [OLD-BUILD]. Prints TAP. Without
+Usage: test_mixed_recorders.py BUILD 0.3|0.4|0.5|0.6 [OLD-BUILD]. Prints TAP. Without
 OLD-BUILD, it builds that release from the history of this repository.
 """
 
@@ -27,7 +27,8 @@ BUILD = Path(sys.argv[1]).resolve()
 ROOT = Path(__file__).resolve().parents[2]
 COMMITS = {"0.3": "6396a73a54b3e6c398243bbca3fa7b07fd162dc9",
            "0.4": "33d22f356dfae7e4c0436fe6ee843f8d9847c0dd",
-           "0.5": "d1d267f2b5c4adfd70db20f79529ced158ab211f"}
+           "0.5": "d1d267f2b5c4adfd70db20f79529ced158ab211f",
+           "0.6": "b95d9aa727e31b3fba544f9af02e18ae63e79576"}
 E_VERSION = -5
 NODES = 6
 ROUNDS = 10  # with a different model each, on which all members must agree
@@ -243,7 +244,8 @@ def old_command_reads_new_files(_, old):
 
 
 def rollback_loses_no_rows(work, old):
-    """The old recorder acknowledges no tagged row, and leaves nothing to report."""
+    """Releases before 0.6 acknowledge no tagged row. None leaves anything to report."""
+    refuses = sys.argv[2] in ("0.4", "0.5")
     words = ("--influx", "yes", "--http", "127.0.0.1:0", "--post", "x")
     acknowledged = set()
     with Recorder(BUILD, work, "rollback") as node:
@@ -257,7 +259,7 @@ def rollback_loses_no_rows(work, old):
                     break
                 acknowledged.add(str(value))
             status = post("/write?precision=s", f"m,z=a v=1 {1700000000 + number}")
-            if program == old:
+            if program == old and refuses:
                 assert status >= 500, status
                 node.wait_for_log("newer version")
                 node.kill()
@@ -265,7 +267,7 @@ def rollback_loses_no_rows(work, old):
                 assert status == 204, status
                 node.stop()
             node.start("--tend", *words, program=program).finish()
-        assert len(node.query("m")) == 1 + 2
+        assert len(node.query("m")) == 1 + (2 if refuses else 4)
         assert acknowledged <= {row.split(",")[-1] for row in node.query("x")}
         done = node.qres("check", "--state", node.state)
         assert done.returncode == 0, done.stdout
@@ -279,6 +281,9 @@ CASES = {
             old_masked_swarm_sums_with_both_versions,
             vector_swarm_continues_during_an_upgrade),
     "0.5": (rollback_loses_no_rows,
+            old_command_reads_new_files, committee_continues_during_an_upgrade,
+            masked_committee_trains_with_both_versions, versions_agree),
+    "0.6": (rollback_loses_no_rows,
             old_command_reads_new_files, committee_continues_during_an_upgrade,
             masked_committee_trains_with_both_versions, versions_agree),
 }
