@@ -30,10 +30,10 @@ def check_binary(path, cpu):
     assert header == (MACH_O_MAGIC, CPU_TYPES[cpu]), (path, header)
 
 
-def sources_of(unit):
+def sources_of(work, unit):
     if unit.parent.name != "Unity":
         return [unit.name]
-    return re.findall(r'#include ".*/(.*)"', unit.read_text())
+    return re.findall(r'#include ".*/(.*)"', (work / "Unity" / unit.name).read_text())
 
 
 def build_for_macos(work, cpu, **variables):
@@ -42,7 +42,7 @@ def build_for_macos(work, cpu, **variables):
     # A direct call would not flush the drive's cache.
     imports = run("llvm-nm-14", "-uA", *work.glob("**/*.dir/**/*.c.o"))
     units = re.findall(r"(?m)^(.*)\.o:.* _f(?:data)?sync$", imports)
-    callers = {source for unit in units for source in sources_of(Path(unit))}
+    callers = {source for unit in units for source in sources_of(work, Path(unit))}
     assert callers == {"platform_posix.c"}, callers
 
 
