@@ -30,6 +30,8 @@ option(QRES_WERROR "treat warnings as errors, as the presets do" OFF)
 option(QRES_CHECKED "keep the asserts of core" ON)
 option(QRES_FUZZ "build fuzz targets for libFuzzer (clang)" OFF)
 option(QRES_JOIN_SOURCES "compile fewer, larger units; requires Python" OFF)
+option(QRES_CCACHE "compile through ccache if it is installed" OFF)
+set(QRES_COLD_FLAGS "" CACHE STRING "flags for code in which tests spend little time")
 set(QRES_SANITIZE "" CACHE STRING "argument of -fsanitize=, or empty")
 
 include(cmake/flags.cmake)

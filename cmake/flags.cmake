@@ -22,6 +22,16 @@ if(top_level)
   endforeach()
 endif()
 
+# BASEDIR and NOHASHDIR let all clones share their results. With DEPEND, a miss
+# does not run the preprocessor twice.
+if(QRES_CCACHE AND NOT CMAKE_C_COMPILER_LAUNCHER)
+  find_program(CCACHE ccache)
+  if(CCACHE)
+    set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
+        CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 ${CCACHE})
+  endif()
+endif()
+
 # For every target, because modules share structs that contain these types.
 # No public header has a time_t or off_t, and none is passed to a library other
 # than libc, so programs and system libraries may use either width.

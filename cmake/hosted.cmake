@@ -120,7 +120,7 @@ if(NOT http_server)
                         "|^web_[a-z]+$")
 endif()
 
-# In the other modules, optimising sanitizer checks takes longer than it saves.
+# In the other modules, optimising takes longer than it saves the tests.
 set(hot_modules collections io number csv shape codec batch read row series
     engine influxql uplink telemetry crypto proof privacy time training)
 
@@ -171,8 +171,8 @@ foreach(line ${host_layers})
   target_link_libraries(${target} PUBLIC libqres m Threads::Threads
     PRIVATE qres_flags)
 
-  if(QRES_SANITIZE AND NOT QRES_FUZZ AND NOT module IN_LIST hot_modules)
-    target_compile_options(${target} PRIVATE -O0)
+  if(NOT module IN_LIST hot_modules)
+    target_compile_options(${target} PRIVATE ${QRES_COLD_FLAGS})
   endif()
   if(path MATCHES "^recorder")
     target_include_directories(${target} SYSTEM PUBLIC ${UV_INCLUDE_DIR})

@@ -1,10 +1,8 @@
 # cmake/programs.cmake: the programs and the peers of `bench`.
 
-# clang takes most of its time to optimise what the sanitizers add. Programs and
-# tests, unlike the libraries above, spend little time in themselves.
-if(QRES_SANITIZE AND NOT QRES_FUZZ)
-  add_compile_options(-O0)
-endif()
+# Programs and tests, unlike the libraries above, spend little time in
+# themselves.
+add_compile_options(${QRES_COLD_FLAGS})
 
 # The compressors that `qres bench` compares with; each is optional.
 add_library(qres_peers INTERFACE)
