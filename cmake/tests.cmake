@@ -29,6 +29,16 @@ foreach(line ${layers})
   list(APPEND all_rooms ${room})
 endforeach()
 
+# Unit tests that take a CPU second or more.
+set(heavy_unit_tests
+    codec_damage codec_pages file_crew file_hostile fix_decimal host_file_check
+    host_file_exact host_file_typed host_store host_time_memo host_uplink_links
+    host_uplink_timeline host_watch_low_cost lines_replay link_peers link_session
+    masking_changes masking_dropouts masking_seats masking_vectors member_census
+    member_events member_firmware member_node member_stalls prior
+    proof_forgeries proof_norm swarm_vector table_cells table_digits table_random)
+list(TRANSFORM heavy_unit_tests PREPEND unit.)
+
 # test_<room>*.c tests a room of core or, where core has none of that name, of
 # host; test_host_<room>*.c one of host. A test of a core room links that room
 # and those below it and nothing else, so a call upwards is an undefined symbol.
@@ -59,7 +69,6 @@ function(add_unit_test source)
     endif()
     target_link_libraries(${name} PRIVATE ${host_libraries})
   else()
-    list(APPEND groups core.tests)
     list(APPEND labels core)
     target_include_directories(${name} PRIVATE core/${room})
     foreach(part ${room} ${below_${room}})
@@ -88,6 +97,8 @@ function(add_unit_test source)
       return()
     endif()
     set(group extended)
+  elseif(test IN_LIST heavy_unit_tests)
+    set(group heavy)
   endif()
   qres_test(${test} GROUP ${group} LABELS ${labels} COMMAND ${name})
 endfunction()
@@ -138,7 +149,6 @@ if(hosted AND NOT CMAKE_CROSSCOMPILING)
       _POSIX_C_SOURCE=200809L)
     target_link_libraries(${name} PRIVATE ${CMOCKA_LIBRARY} qres_flags)
     add_dependencies(unit.swarm ${name})
-    add_dependencies(core.tests ${name})
     qres_test(unit.swarm_small_lean GROUP main LABELS unit core COMMAND ${name})
   else()
     message(STATUS "cmocka not found: no unit tests")
@@ -159,10 +169,14 @@ foreach(part firmware examples bench bindings/python/tests)
   endif()
 endforeach()
 
-# In a build with --coverage, the figures are the last test.
+# In a build with --coverage, the figures follow their tests.
 if(CMAKE_C_FLAGS MATCHES --coverage)
+  get_property(core_tests GLOBAL PROPERTY qres_core_tests)
   get_property(all_tests GLOBAL PROPERTY qres_tests)
   qres_test(coverage LABELS coverage long:coverage
     COMMAND tools/check_coverage.sh ${PROJECT_BINARY_DIR})
-  set_tests_properties(coverage PROPERTIES DEPENDS "${all_tests}")
+  qres_test(coverage.host LABELS coverage long:coverage
+    COMMAND tools/check_coverage.sh ${PROJECT_BINARY_DIR} host)
+  set_tests_properties(coverage PROPERTIES DEPENDS "${core_tests}")
+  set_tests_properties(coverage.host PROPERTIES DEPENDS "${all_tests}")
 endif()

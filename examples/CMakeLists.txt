@@ -50,7 +50,7 @@ endif()
 # An interpreter cannot load a library that is built with a sanitizer.
 find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND AND TARGET qres AND NOT QRES_SANITIZE AND NOT QRES_FUZZ)
-  qres_test(example.read_qres GROUP main COMMAND ${Python3_EXECUTABLE}
+  qres_test(example.read_qres GROUP heavy COMMAND ${Python3_EXECUTABLE}
             ${CMAKE_CURRENT_SOURCE_DIR}/python/test_read_qres.py
             $<TARGET_FILE:qres> $<TARGET_FILE:libqres_shared>)
 endif()

@@ -9,8 +9,7 @@ without a failed row, are failed cases of their own. With --require-all, a
 skipped case fails, unless its reason begins with "not applicable".
 
 Prints the ten tests with the most CPU time, an excerpt of each failure and the
-sum. Exits with 1 if a case failed or none passed. With --costs, prints a new
-tools/test_costs.txt instead.
+sum. Exits with 1 if a case failed or none passed.
 """
 
 import re
@@ -30,7 +29,6 @@ EXCERPT_LINES = 24
 EXCERPT_COLUMNS = 160
 EXCERPT_COUNT = 5  # further failed tests get one line each
 SKIPPED_COUNT = 20
-COST_MIN_S = 15  # the order of cheaper tests hardly matters
 
 
 @dataclass
@@ -130,23 +128,10 @@ def print_failures(tests: list[Test]) -> None:
         print(f"  complete output: {log}")
 
 
-def print_costs(tests: list[Test]) -> None:
-    """Prints each test's most expensive run."""
-    print("# test_costs.txt: CPU and elapsed seconds, which order the tests.\n"
-          "# After .ci/run: tools/count_cases.py --costs build/*/*.xml")
-    runs = {test.name: test for test in sorted(tests, key=lambda test: test.cpu_seconds)
-            if test.cpu_seconds + test.seconds >= COST_MIN_S}
-    for name, test in sorted(runs.items()):
-        print(f"{name:36} {test.cpu_seconds:4.0f} {test.seconds:4.0f}")
-
-
 def main() -> int:
     requires_all = "--require-all" in sys.argv
-    tests = [test for name in sys.argv[1:] if name not in ("--require-all", "--costs")
+    tests = [test for name in sys.argv[1:] if name != "--require-all"
              for test in read_tests(Path(name))]
-    if "--costs" in sys.argv:
-        print_costs(tests)
-        return 0
     cases: dict[str, str] = {}
     for test in tests:
         for name, outcome in cases_of(test):

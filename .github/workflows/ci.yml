@@ -52,6 +52,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          fetch-depth: 0 # tests take earlier releases from the history
       - name: Provide micromamba, which installs Python for Windows
         if: matrix.group == 'windows'
         uses: mamba-org/setup-micromamba@v3

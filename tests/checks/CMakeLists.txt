@@ -50,6 +50,8 @@ qres_test(check.planted GROUP lint LABELS check
 # Both install the same tools.
 set_tests_properties(check.python check.planted PROPERTIES
   RESOURCE_LOCK python_checks)
+qres_test(check.costs GROUP lint LABELS check
+  COMMAND ${Python3_EXECUTABLE} ${tools}/test_costs.py --check ${PROJECT_BINARY_DIR})
 qres_test(check.counting GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_counting.py)

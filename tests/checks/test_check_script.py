@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""test_check_script.py: ./check and its installer, in a project with one source file.
+"""test_check_script.py: ./check, .ci/run, installer and costs, in a small project.
 
 Usage: test_check_script.py [CASE...]. Prints TAP. The real package manager is never
 on the PATH.
@@ -33,6 +33,28 @@ foreach(name first second)
 endforeach()
 set_tests_properties(second PROPERTIES DEPENDS first)
 """
+GROUPS = """
+qres_test(daemon.rules GROUP peers COMMAND sh step.sh rules)
+qres_test(daemon.member GROUP peers COMMAND sh step.sh member)
+qres_test(daemon.durability GROUP slow COMMAND sh step.sh durability)
+qres_test(web.page GROUP web COMMAND sh step.sh page)
+"""
+TIERS = """\
+quick 100 main
+always 100 peers
+slot-1 100 web
+slot-2 100 slow
+other 100 memory-files long:sanitize-recorder long:sanitize-swarm
+    long:sanitize-shared
+"""
+COSTS = """\
+reference compilation 0.2 0
+other build.asan 1 0
+memory-files warns 1 1
+long:sanitize-recorder all 1 1
+long:sanitize-shared all 1 1
+long:sanitize-swarm all 1 1
+"""
 STEP = """
 echo $1 >>build/runs
 echo ok 1 - a; echo ok 2 - b
@@ -43,7 +65,7 @@ echo ok 1 - a; echo ok 2 - b
 class Project:
     def __init__(self, root):
         self.root, self.bin = root / "tree", root / "bin"
-        for name in "cmake", "tools":
+        for name in ".ci", "cmake", "tools":
             shutil.copytree(ROOT / name, self.root / name)
         for name in "check", "CMakePresets.json":
             shutil.copy(ROOT / name, self.root)
@@ -56,7 +78,8 @@ class Project:
                 (self.bin / path.name).symlink_to(path)
         for name in "cmake", "ctest", "ninja":
             self.add_program(name, f'exec "{shutil.which(name)}" "$@"')
-        self.options = {"cwd": self.root, "env": {"PATH": str(self.bin)}, "text": True,
+        environment = {"PATH": str(self.bin), "CCACHE_DIR": str(root / "cache")}
+        self.options = {"cwd": self.root, "env": environment, "text": True,
                         "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
 
     def write(self, name, text):
@@ -79,6 +102,13 @@ class Project:
         self.write("build/runs", "")
         return names
 
+    def add_tiers(self):
+        self.write("CMakeLists.txt", PROJECT + GROUPS)
+        self.write("warns.c", "int main(void) { return 0; }\n")
+        self.write("tools/test_tiers.txt", TIERS)
+        self.write("tools/test_costs.txt", COSTS)
+        self.write(".ci/slot", "2\n")
+
     def imitate_debian(self, user):
         self.write("tools/packages.txt", "demo old|new\ndemo gone\ndemo plain\n")
         self.add_program("id", f"echo {user}")
@@ -96,6 +126,56 @@ def small_project():
 def warnings_fail_only_ci(project):
     project.expect("./check", 0, "would fail CI", "libabsent not found", "1 passed")
     project.expect("./check --require-all", 1, "the build failed")
+
+
+def a_pattern_builds_and_runs_only_its_tests(project):
+    project.add_tiers()
+    project.expect("./check -R rules -R ^web", 0, "4 passed")
+    assert sorted(project.runs()) == ["page", "rules"]
+    assert not (project.root / "build/dev/warns").exists()
+    project.expect("./check -R warns", 0, "1 passed")
+    project.expect("./check web -R rules", 2, 'no test matches "rules" in web')
+
+
+def an_area_has_its_tests_of_every_group(project):
+    project.add_tiers()
+    project.write("CMakePresets.json", (ROOT / "CMakePresets.json").read_text().replace(
+        "-fuse-ld=lld-14", ""))  # the group lint does not install it
+    project.expect("./check recorder", 0, "4 passed")
+    assert sorted(project.runs()) == ["durability", "rules"]
+
+
+def ci_runs_the_committed_slot(project):
+    project.add_tiers()
+    project.expect(".ci/run", 0, "cases: 7 passed, 0 failed")
+    assert sorted(project.runs()) == ["durability", "member", "rules"]
+    project.write("build/page.sh", "echo not ok 3 - c")
+    project.expect(".ci/run --slot 1", 1, "cases: 7 passed, 1 failed")
+    project.expect(".ci/run --slot 3", 2, "unknown slot '3'")
+    project.write("warns.c", "error")
+    project.expect(".ci/run", 1, "cases: 6 passed, 1 failed")
+
+
+def costs_must_be_recorded_and_within_budget(project):
+    project.add_tiers()
+    check = "tools/test_costs.py --check build/dev"
+    project.expect(".ci/run --slot 1 2", 0)
+    project.expect(check, 1, "daemon.rules has no cost", "quick has no build cost")
+    results = " ".join(map(str, project.root.glob("build/*/*.xml")))
+    project.expect(f"tools/test_costs.py --record {results}", 0)
+    project.expect(check, 0, "other        5 of  100")
+    project.write("tools/test_tiers.txt",
+                  TIERS.replace("other 100", "other 4").replace("web", ""))
+    project.expect(check, 1, "other exceeds its budget by 1.0 s", "web has no tier")
+
+
+def another_clone_compiles_nothing(project):
+    project.expect("./check", 0)
+    shutil.rmtree(project.root / "build")
+    project.options["cwd"] = project.root.rename(project.root.with_name("other"))
+    project.expect("./check --require-all", 1, "accepts no warnings")
+    project.expect("ccache --print-stats", 0, "\ndirect_cache_hit\t1\n",
+                   "\ncache_miss\t1\n")
 
 
 def resumes_after_an_interruption(project):
@@ -148,6 +228,11 @@ def names_the_command_without_sudo(project):
 
 CASES = (
     warnings_fail_only_ci,
+    a_pattern_builds_and_runs_only_its_tests,
+    an_area_has_its_tests_of_every_group,
+    ci_runs_the_committed_slot,
+    costs_must_be_recorded_and_within_budget,
+    another_clone_compiles_nothing,
     resumes_after_an_interruption,
     results_of_other_sources_count_only_on_request,
     names_missing_programs_without_dpkg,

@@ -88,15 +88,15 @@ def run(builds, *options):
 
 
 def measures_descendants():
-    """The CPU time of an orphan reaches the costs, and a crash stays a failure."""
+    """The CPU time of an orphan is counted, and a crash stays a failure."""
     spin = "while __import__('time').process_time() < 0.3: pass"
     script = ('orphan=$("$0" -c "$1" >&2 & echo $!)\n'
               "while kill -0 $orphan 2>/dev/null; do sleep 0.1; done; kill -9 $$")
     done = subprocess.run([sys.executable, TOOL.with_name("cpu_time.py"), "sh", "-c",
                            script, sys.executable, spin],
                           stdout=subprocess.PIPE, text=True)
-    costs = run([[test("a", "fail", done.stdout * 100)]], "--costs")[1].split()
-    return done.returncode == 128 + 9 and costs[0] == "a" and int(costs[1]) >= 25
+    seconds = float(done.stdout.split("# CPU time: ")[1].split()[0])
+    return done.returncode == 128 + 9 and seconds >= 0.25
 
 
 def main():

@@ -32,9 +32,25 @@ target_link_libraries(qres_demo PRIVATE ${host_libraries} libqres qres_peers
 set_target_properties(qres_demo PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
+# Cases that take half a second or more.
+set(heavy_cases
+    append_killed bench_public bench_published bench_svg_labels bound_long_text
+    bound_never_larger bound_quick cat_npy_heads columns_threads
+    compress_many_columns compress_quick compress_raw compress_threads
+    compress_too_wide decompress_threads_damaged encoding_utf16 files_threads
+    gene_train gene_train_models hints_everywhere join_bound layout_cells
+    layout_headers meaning_npy meaning_types no_memory privacy_training proof
+    proof_learned proof_many small_table stream_interrupt stream_nobody
+    stream_udp swarm_add swarm_committee_init swarm_committee_seats swarm_create
+    swarm_daily_bytes swarm_init swarm_publishers swarm_roster swarm_vector
+    text_doubts text_limits time_spellings train_csv train_table
+    verify_cut_anywhere watch_changes watch_indoor watch_long)
+set(run_cli ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_cli.py
+    $<TARGET_FILE_DIR:qres>)
 qres_test(cli GROUP main NEEDS qres_faulty qres_demo
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_cli.py
-          $<TARGET_FILE_DIR:qres>)
+  COMMAND ${run_cli} --except ${heavy_cases})
+qres_test(cli.heavy GROUP heavy NEEDS qres_faulty qres_demo
+  COMMAND ${run_cli} ${heavy_cases})
 
 qres_test(cli.preambles GROUP extended
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_preambles.py
@@ -46,7 +62,7 @@ qres_test(cli.nonblocking GROUP main
 
 # Sanitizers work neither with a limited address space nor after LD_PRELOAD.
 if(NOT QRES_SANITIZE AND CMAKE_SYSTEM_NAME STREQUAL Linux)
-  qres_test(cli.parallel GROUP main
+  qres_test(cli.parallel GROUP heavy
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_parallel.py
             $<TARGET_FILE_DIR:qres>)
 endif()
@@ -67,8 +83,6 @@ endif()
 if(QRES_SANITIZE STREQUAL thread)
   foreach(case compress_threads decompress_threads_damaged files_threads
                columns_threads)
-    qres_test(cli.${case} GROUP main
-      COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_cli.py
-              $<TARGET_FILE_DIR:qres> ${case})
+    qres_test(cli.${case} GROUP threads COMMAND ${run_cli} ${case})
   endforeach()
 endif()

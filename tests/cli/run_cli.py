@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """run_cli.py: runs the command-line tests beside it; each file is a case.
 
-Usage: run_cli.py BUILD [--update] [NAME...]. A test is a sentence, a shell
+Usage: run_cli.py BUILD [--update] [[--except] NAME...]. A test is a sentence, a shell
 script, and what must come of it to the byte: exit code, standard output and
 standard error. It runs in an empty folder with `qres` on PATH, SAMPLES naming
 samples/, and `make_samples` to make input. What better coding may change is
@@ -105,10 +105,12 @@ def main():
     build = pathlib.Path(sys.argv[1]).resolve()
     if shutil.which("qres", path=str(build)) is None:
         raise SystemExit(f"no qres in {build}")
-    return tap.run([(path.stem, partial(run_test, path, build))
-                    for path in sorted(HERE.glob("*.test"))],
-                   [name for name in sys.argv[2:] if name != "--update"],
-                   parallel=2)
+    cases = {path.stem: partial(run_test, path, build)
+             for path in sorted(HERE.glob("*.test"))}
+    names = [name for name in sys.argv[2:] if name != "--update"]
+    if "--except" in names:
+        names = [name for name in cases if name not in names]
+    return tap.run(cases.items(), names, parallel=2)
 
 
 sys.exit(main())

@@ -91,9 +91,6 @@ foreach(source ${targets})
   if(NOT QRES_SANITIZE)
     set_target_properties(${target}_replay PROPERTIES EXCLUDE_FROM_ALL ON)
   endif()
-  if(TARGET core.tests AND labels MATCHES core)
-    add_dependencies(core.tests ${target}_replay)
-  endif()
   qres_test(fuzz.${name} GROUP sanitize LABELS ${labels}
     COMMAND ${target}_replay ${corpus})
 

@@ -24,7 +24,7 @@ target_compile_definitions(mutate PRIVATE _POSIX_C_SOURCE=200809L
   _FILE_OFFSET_BITS=64 ${slow_build})
 target_link_libraries(mutate PRIVATE qres_host_library qres_flags)
 foreach(way decoder restore)
-  qres_test(property.mutate.${way} GROUP main
+  qres_test(property.mutate.${way} GROUP heavy
     COMMAND mutate ${way} 6000)
   qres_test(long.mutate.${way} LABELS long:mutate COMMAND mutate ${way} 100000)
   qres_test(bench.mutate.${way} LABELS bench:mutate
@@ -177,7 +177,7 @@ add_executable(process_state process_state.c)
 target_compile_definitions(process_state PRIVATE _POSIX_C_SOURCE=200809L)
 target_link_libraries(process_state PRIVATE qres_host_detection qres_flags)
 target_link_options(process_state PRIVATE LINKER:--wrap=umask)
-qres_test(property.process_state GROUP main
+qres_test(property.process_state GROUP heavy
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/with_locales.sh
           $<TARGET_FILE:process_state>)
 
@@ -262,7 +262,7 @@ qres_test(property.error_bounds GROUP main COMMAND ${error_bounds} 1)
 qres_sized_test(error_bounds error_bounds 20 500 ${error_bounds} {size} 1)
 
 # Error codes and wild readings in `qres watch`.
-qres_test(property.wild_sensors GROUP main COMMAND ${Python3_EXECUTABLE}
+qres_test(property.wild_sensors GROUP heavy COMMAND ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/wild_sensors.py $<TARGET_FILE:qres>)
 
 # Each write, sync and rename fails in turn.

@@ -5,7 +5,7 @@ if(NOT Python3_FOUND)
   return()
 endif()
 
-qres_test(reference.golden GROUP main LABELS check
+qres_test(reference.golden GROUP heavy LABELS check
   COMMAND ${Python3_EXECUTABLE} tests/reference/reference_golden.py)
 if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   qres_test(reference.differential GROUP extended
@@ -71,7 +71,7 @@ endif()
 # An interpreter cannot load a library that is built with a sanitizer.
 if(TARGET libqres_shared AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE
    AND NOT QRES_FUZZ)
-  qres_test(reference.quick GROUP main
+  qres_test(reference.quick GROUP heavy
     COMMAND ${Python3_EXECUTABLE} -B tests/reference/reference_quick.py
             $<TARGET_FILE:qres> $<TARGET_FILE:libqres_shared>)
   qres_test(reference.blake3 GROUP peers

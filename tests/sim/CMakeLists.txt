@@ -13,7 +13,7 @@ function(sim_test name)
     _POSIX_C_SOURCE=200809L)
   target_link_libraries(test_${name} PRIVATE qres_simulator ${CMOCKA_LIBRARY}
     Threads::Threads qres_flags)
-  qres_test(sim.${name} GROUP main COMMAND test_${name})
+  qres_test(sim.${name} GROUP heavy COMMAND test_${name})
 endfunction()
 
 sim_test(world flood.c)

@@ -32,7 +32,7 @@ if(NOT Python3_FOUND OR NOT TARGET qres OR CMAKE_CROSSCOMPILING OR slow_build)
 endif()
 add_custom_target(windows_build
   COMMAND ${CMAKE_COMMAND} --preset windows -B ${QRES_WINDOWS_BUILD}
-          -DQRES_WERROR=${QRES_WERROR} --no-warn-unused-cli
+          -DQRES_WERROR=${test_werror} --no-warn-unused-cli
   COMMAND ${CMAKE_COMMAND} --build ${QRES_WINDOWS_BUILD} -t all windows_tests
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} VERBATIM)
 
@@ -41,14 +41,16 @@ set(system ${Python3_EXECUTABLE} tests/windows/test_windows.py
 set(cli ${Python3_EXECUTABLE} tests/windows/test_cli.py ${QRES_WINDOWS_BUILD})
 qres_test(windows.system GROUP windows NEEDS windows_build
   COMMAND ${system})
-qres_test(windows.cli GROUP windows COMMAND ${cli})
-qres_test(long.windows.system LABELS long:windows COMMAND ${system} --long)
-qres_test(long.windows.cli LABELS long:windows COMMAND ${cli} --long)
+qres_test(windows.cli GROUP windows NEEDS windows_build COMMAND ${cli})
+qres_test(long.windows.system LABELS long:windows NEEDS windows_build
+  COMMAND ${system} --long)
+qres_test(long.windows.cli LABELS long:windows NEEDS windows_build
+  COMMAND ${cli} --long)
 
 set(wheel ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh ${Python3_EXECUTABLE}
     ${PROJECT_BINARY_DIR}/windows-wheel/venv tests/windows/wheel_packages.txt
     tests/windows/test_wheel.py ${QRES_WINDOWS_BUILD}
     ${PROJECT_BINARY_DIR}/windows-wheel)
-qres_test(windows.wheel GROUP windows COMMAND ${wheel})
-qres_test(long.windows.wheel LABELS long:windows TIMEOUT 14400
+qres_test(windows.wheel GROUP windows NEEDS windows_build COMMAND ${wheel})
+qres_test(long.windows.wheel LABELS long:windows NEEDS windows_build TIMEOUT 14400
   COMMAND ${wheel} --long)

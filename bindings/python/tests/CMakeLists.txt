@@ -29,7 +29,9 @@ function(python_test name)
   set_tests_properties(python.${name} PROPERTIES FIXTURES_REQUIRED wheel)
 endfunction()
 
-python_test(sdist ${PROJECT_SOURCE_DIR}/tests/portability/test_release.py sdist)
+qres_test(python.sdist GROUP packages COMMAND ${tests}/run_installed.sh ${venv}
+  ${PROJECT_SOURCE_DIR}/tests/portability/test_release.py sdist)
+set_tests_properties(python.sdist PROPERTIES FIXTURES_REQUIRED wheel)
 python_test(wheel_size ${tests}/wheel_size.py)
 if(sodium AND http_server)
   python_test(first_training ${tests}/first_training.py)
@@ -57,7 +59,7 @@ endforeach()
 
 # 2.0.0 has another V2 interface than 2.0.1, as the next release will.
 foreach(version 1.4.5 1.5.6 2.0.0)
-  qres_test(python.duckdb_${version} GROUP python COMMAND ${tests}/with_duckdb.sh
+  qres_test(python.duckdb_${version} GROUP duckdb COMMAND ${tests}/with_duckdb.sh
     ${venv} ${version} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
   set_tests_properties(python.duckdb_${version} PROPERTIES FIXTURES_REQUIRED wheel)
 endforeach()
