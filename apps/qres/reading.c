@@ -8,7 +8,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "file_dataset.h"
 #include "qres-schema.h"
+
+void reading_say_warning(void *context, const struct qres_error *notice) {
+    (void)context;
+    if (strstr(notice->text, ": " DATASET_WARNING) != NULL) {
+        say("%s", notice->text);
+    }
+}
 
 void reading_fault(struct fault *fault, const struct qres_failure *what) {
     memset(fault, 0, sizeof *fault);

@@ -27,6 +27,8 @@ struct reading {
  */
 struct qres_options reading_begin(struct reading *reading, const char **path,
                                   const struct qres_options *options);
+/* The `notice` callback for --quiet: prints only those with DATASET_WARNING. */
+void reading_say_warning(void *context, const struct qres_error *notice);
 /* What the library says of an error, as the command says it. */
 void reading_fault(struct fault *fault, const struct qres_failure *what);
 /* Opens it; closed in any case. Errors are in reading->fault. */

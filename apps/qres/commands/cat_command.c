@@ -147,7 +147,7 @@ static int open_dataset(struct cat *cat, const struct options *options) {
         }
     }
     how.prior = options->prior;
-    how.notice = options->quiet ? NULL : say_dataset_notice;
+    how.notice = options->quiet ? reading_say_warning : say_dataset_notice;
     if (result == QRES_OK) {
         result = qres_dataset_open_plan(&cat->dataset, &plan, &how, NULL);
     }

@@ -50,16 +50,22 @@ def plan_append(path: PathLike, columns: list[Column], note: Note,
     try:
         name_index(columns[:note.index], file.arrow_index)
         dtypes, retyped = fit_columns(columns, note, file)
-        first = columns[0]
+        first, loses_index = columns[0], False
         if (note.has_unnamed_index() and len(columns) > 1
                 and first.name not in file.stored and first.dtype == "i8"
                 and first.categories is None
                 and (np.abs(first.values) <= lib.FRAME_ROW_NUMBER_MAX).all()):
             del columns[0]  # row numbers
+            starts = first.values - np.arange(len(first.values))
+            loses_index = bool(starts.any() and (starts != file.row_count).any())
         added = {column.name: column.dtype for column in columns
                  if add_columns and column.name not in file.stored}
         places = {name: i for i, name in enumerate(added, len(file.stored))}
         types = describe_types(file, columns, retyped, note.attrs)
+        if loses_index:
+            types.warnings.append(
+                f"{file.path}: dropped the unnamed index of the new rows, because the "
+                "file has none; to keep it, name it and pass add_columns=True")
         types.adds_columns = bool(added)
         types.places = file.places | places
         return bound_text(max_error, columns, [*file.stored, *added],

@@ -21,7 +21,7 @@ import polars as pl
 import pyarrow as pa
 import qres
 import xarray as xr
-from frame_checks import noticed, read, rejected, run_module, same
+from frame_checks import any_timestamps, noticed, read, rejected, run_module, same
 
 NOISE = np.random.default_rng(1).random(40000)  # uncached, and with statistics
 
@@ -61,6 +61,7 @@ def command(*arguments):
     return subprocess.check_output([sys.argv[2], *arguments], text=True)
 
 
+@noticed("unnamed index")
 def test_row_numbers_are_not_data(directory):
     os.chdir(directory)
     frame = hours(10)
@@ -80,6 +81,62 @@ def test_row_numbers_are_not_data(directory):
     same(found.to_pandas(), pd.concat([table[:3], fix, table[4:]]))
     for index in [1750000000, 1750000060], pd.Index([1, 2], name="id"), ["a", "b"]:
         assert len(merged(write_parts(pd.DataFrame({"v": 1}, index)), unique=True)) == 2
+
+
+def devices(*index, state="on"):
+    return pd.DataFrame({"time": pd.Timestamp("2026-01-01"), "state": state}, [*index])
+
+
+def quiet_warnings(*arguments):
+    return subprocess.run([sys.argv[2], *arguments, "-q"], capture_output=True,
+                          text=True, check=True).stderr
+
+
+@any_timestamps()
+def test_an_unnamed_index_distinguishes_the_rows_of_a_frame(directory):
+    os.chdir(directory)
+    frame = devices(1017, 2004, 3099)
+    for convert, sort in itertools.product((pd.DataFrame, pa.table), ([], ["--sort"])):
+        (path,) = write_parts(convert(devices(1017, 2004, 1017, 3099)))
+        for _ in range(2):  # the second time, each row is a row group
+            assert not quiet_warnings("merge", path, "--unique", "--group=1", *sort)
+            same(read(path), frame)
+    for parts in ((frame, frame), (devices(1017), devices(2004, 3099)),
+                  (devices(1017, 2004), devices(3099, 1017))):
+        appended(*parts)
+        for paths in write_parts(*parts), ["a.qres"]:
+            with noticed("kept rows that differ only"):
+                same(merged(paths, unique=True).to_pandas(), frame)
+    with noticed("unnamed index"):
+        found = merged(write_parts({"state": ["off"]}, frame), unique=True)
+    assert list(found["state"]) == ["off", "on", "on", "on"]
+    paths = write_parts(frame, devices(2004, state="off"))
+    with rejected(directory, "matches both row 1 and row 2"):
+        qres.merge(*paths, update=True)
+    same(merged(paths, update=True, key="index", unique=True).to_pandas(),
+         frame.assign(state=["on", "off", "on"]))
+
+
+@any_timestamps()
+def test_dropped_index_values_are_reported(directory):
+    os.chdir(directory)
+    parts = hours(6)[2:], hours(8)[4:].set_axis([1, 2, 6, 7])
+    appended(*parts)
+    qres.append("a.qres", parts[1])
+    for paths in write_parts(*parts), ["a.qres"]:
+        assert "only in their unnamed" in quiet_warnings("merge", *paths, "--unique")
+        same(read(paths[0]), hours(8)[2:])
+    with noticed("add it to key"):
+        same(merged(write_parts(*parts), update=True).to_pandas(), hours(8)[2:])
+    for way in WAYS:
+        for index in [0, 1], [2, 3]:
+            same(way(hours(2), hours(4)[2:].set_axis(index)).to_pandas(), hours(4))
+        with noticed("unnamed index"):
+            same(way(hours(2), hours(4)[2:].set_axis([2, 2004])).to_pandas(), hours(4))
+    for words in ["cat"], ["merge", "-fo", "m.qres"]:
+        assert "unnamed index" in quiet_warnings(*words, "0.qres", "1.qres")
+    found = merged(write_parts({"state": ["off"]}, devices(7), devices(1750000000)))
+    assert found.to_arrow()["index"].to_pylist() == [None, 7, 1750000000]
 
 
 def levels(values):

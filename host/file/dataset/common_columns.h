@@ -34,6 +34,12 @@ int category_order_find(const uint32_t *lists, size_t size, uint32_t count,
 
 /* The field that was an unnamed integer index of pandas; or COLUMN_NONE. */
 uint32_t frame_note_row_numbers(const struct qres_file *file);
+/*
+ * Whether omitting that field loses more than the positions of the rows, in the
+ * file or in a table where it starts at `first_row`. Decodes the field in the
+ * first and the last row group.
+ */
+bool frame_note_loses_index(const struct qres_file *file, uint64_t first_row);
 /* Whether a note describes the categories of a column by their positions. */
 bool frame_note_has_labels(const char *note, uint32_t column);
 /*

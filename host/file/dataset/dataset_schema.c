@@ -311,6 +311,13 @@ void dataset_schema_report(const struct qres_dataset *dataset) {
                         "them apart");
         report_conflict(dataset, traits->format, "");
     }
+    if (dataset->schema.lost_index_path != NULL) {
+        dataset_warn(
+            dataset, dataset->schema.lost_index_path,
+            DATASET_WARNING
+            "its unnamed index is omitted, because the first file has none; to "
+            "keep it, name the index or list this file first");
+    }
 }
 
 /* Cells such as 20 °C and 68 °F must not become comparable numbers. */
@@ -658,6 +665,7 @@ void dataset_schema_clear(struct dataset_schema *schema) {
     ARRAY_FREE(&schema->types);
     ARRAY_FREE(&schema->traits);
     schema->is_stale = false;
+    schema->lost_index_path = NULL;
 }
 
 void dataset_schema_free(struct dataset_schema *schema) {

@@ -69,6 +69,8 @@ int dataset_list_groups(const struct qres_dataset *dataset,
  */
 
 #define DATASET_PATH_SIZE 4096
+/* Begins a notice that the command prints even with --quiet. */
+#define DATASET_WARNING "warning: "
 
 /* The statistics of one column over a whole file. */
 struct column_summary {
@@ -138,7 +140,8 @@ struct dataset_schema {
     bool finds_nulls; /* in typed tables, which may require decoding them */
     /* `distinct` or `finds_nulls` came too late: clear it and add all again. */
     bool is_stale;
-    bool is_fixed; /* by a preset */
+    const char *lost_index_path; /* see frame_note_loses_index; or NULL */
+    bool is_fixed;               /* by a preset */
     struct batch_schema strings;
 };
 

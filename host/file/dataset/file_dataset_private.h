@@ -259,9 +259,22 @@ static inline bool merge_edits_rows(const struct merge_job *merge) {
 /* Reads any Unix time as its plain number. */
 #define MERGE_COUNT_FORMAT "%9s"
 
+/* The value of an unnamed index; see spec/inference.md 9.1. */
+struct merge_label {
+    uint32_t value; /* plus 1; 0: none */
+    uint32_t frame; /* equal for the rows of one write or append */
+};
+
+static inline bool merge_labels_distinguish(struct merge_label a,
+                                            struct merge_label b) {
+    return a.frame == b.frame && a.value != b.value && a.value != 0 &&
+           b.value != 0;
+}
+
 struct merge_row {
-    struct qres_cell bytes;     /* equal for duplicates */
-    size_t ignored_size;        /* final bytes that do not distinguish them */
+    struct qres_cell bytes; /* equal for duplicates */
+    size_t ignored_size;    /* final bytes, which hold `label` */
+    struct merge_label label;
     struct qres_cell key_cells; /* equal if the columns of `is_key` are */
     size_t input;
     bool is_malformed;
@@ -412,6 +425,8 @@ struct typed_merge {
     struct u32_array orders[BATCH_COLUMNS_MAX]; /* see category_order_find */
     bool drops_attributes;
     uint32_t row_numbers; /* their column; or COLUMN_NONE */
+    bool has_reported_index;
+    uint32_t frame; /* see struct merge_label */
     /* The input that is being read: */
     size_t input;
     struct qres_file *file;
@@ -419,6 +434,7 @@ struct typed_merge {
     struct qres_rows *texts; /* the same cells of a text table; or NULL */
     uint32_t places[BATCH_COLUMNS_MAX]; /* in `schema`; or COLUMN_NONE */
     uint64_t first_row;                 /* of the batch */
+    size_t next_group; /* the first that visited rows have not reached */
     struct batch_column scratch;
     struct batch_columns columns; /* a batch in the types of `schema` */
     struct time_columns times;

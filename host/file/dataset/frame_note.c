@@ -9,6 +9,7 @@
 #include "arrow_data.h"
 #include "base_json.h"
 #include "common_columns.h"
+#include "files_rows.h"
 
 static const char *find_frame_member(const char *note, const char *key) {
     return json_member(note, "python") != NULL ? json_member(note, key) : NULL;
@@ -51,6 +52,44 @@ uint32_t frame_note_row_numbers(const struct qres_file *file) {
                    !time_key_has(&file->printer.typed_times.key, at)
                ? at
                : COLUMN_NONE;
+}
+
+static bool counts_rows_from(struct qres_rows *rows,
+                             const struct group_place *place, uint64_t start) {
+    const struct qres_row_group part = {0, place->first_row,
+                                        place->group.row_count};
+    bool counts =
+        files_rows_decode(rows, &part, &(struct fault){0}) == QRES_OK &&
+        batch_columns_lend(&rows->columns, (size_t)rows->count) == QRES_OK;
+
+    for (size_t i = 0; counts && i < rows->count; i++) {
+        const uint64_t *values = rows->columns.cells->values;
+
+        counts = !batch_is_present(rows->columns.cells, i) ||
+                 values[i] == start + part.first_row + i;
+    }
+    return counts;
+}
+
+bool frame_note_loses_index(const struct qres_file *file, uint64_t first_row) {
+    const struct group_place *places = file->printer.index.places.items;
+    size_t count = file->printer.index.places.count;
+    uint32_t field = frame_note_row_numbers(file);
+    const uint64_t starts[] = {first_row, 0};
+    const struct qres_selection all = {0};
+    struct qres_rows *rows = NULL;
+    bool loses = field != COLUMN_NONE && file->info.row_count != 0;
+
+    if (loses && files_rows_open_columns(file, &all, &field, 1, &rows,
+                                         &(struct fault){0}) == QRES_OK) {
+        for (size_t i = 0; i < 2 && loses; i++) {
+            loses = !counts_rows_from(rows, places, starts[i]) ||
+                    (count > 1 &&
+                     !counts_rows_from(rows, &places[count - 1], starts[i]));
+        }
+    }
+    qres_rows_close(rows);
+    return loses;
 }
 
 bool frame_note_has_labels(const char *note, uint32_t column) {

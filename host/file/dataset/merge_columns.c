@@ -58,6 +58,29 @@ int typed_merge_add_column(struct typed_merge *typed,
                : column_union_add(&typed->names, qres_cell_of(field->name));
 }
 
+/* The survey may yet add the column, so only later passes warn. */
+static int report_lost_index(struct typed_merge *typed) {
+    uint64_t first_row = 0;
+
+    if (typed->categories == NULL || typed->has_reported_index ||
+        typed->merge->request.adds_columns_only) {
+        return QRES_OK;
+    }
+    for (size_t i = 0; i < typed->input; i++) {
+        first_row += typed->merge->inputs[i].row_count;
+    }
+    if (!frame_note_loses_index(typed->file, first_row)) {
+        return QRES_OK;
+    }
+    typed->has_reported_index = true;
+    return merge_notice(
+        typed->merge,
+        DATASET_WARNING
+        "dropped the unnamed index of %.160s, because the first input has "
+        "none; to keep it, name the index or list that file first",
+        typed->file->name);
+}
+
 int typed_merge_place_fields(struct typed_merge *typed) {
     const struct qres_file *file = typed->file;
     uint32_t count = (uint32_t)file->info.field_count;
@@ -73,6 +96,7 @@ int typed_merge_place_fields(struct typed_merge *typed) {
         struct qres_field *own;
 
         if (typed->places[i] == COLUMN_NONE && i == numbers) {
+            RETURN_IF_ERROR(report_lost_index(typed));
             new_count++;
             continue;
         }
@@ -85,6 +109,10 @@ int typed_merge_place_fields(struct typed_merge *typed) {
             new_count++;
             RETURN_IF_ERROR(
                 typed_merge_add_column(typed, field, &file->types[i]));
+        }
+        if (typed->places[i] == typed->row_numbers && numbers != COLUMN_NONE &&
+            i != numbers) {
+            typed->row_numbers = COLUMN_NONE; /* here it is a column of data */
         }
         own = &typed->schema.fields[typed->places[i]];
         if (typed->categories != NULL) { /* all names are known */
@@ -389,10 +417,9 @@ int typed_merge_survey(struct typed_merge *typed) {
         uint32_t column = typed->places[i];
 
         if (column == COLUMN_NONE && !has_only_row_numbers(typed, i)) {
-            return fault_set(&typed->merge->fault, QRES_E_DATA,
-                             "has an unnamed index that the first input lacks, "
-                             "and its values are not row numbers; name the "
-                             "index, or list this file first");
+            column = typed->places[i] = typed->schema.count;
+            RETURN_IF_ERROR(typed_merge_add_column(
+                typed, &typed->file->fields[i], &typed->file->types[i]));
         }
         if (column == COLUMN_NONE) {
             continue;

@@ -18,6 +18,21 @@
 /* Without a range, fewer than half as many new rows may replace so many. */
 #define MERGE_FEW_ROWS 100
 
+/* Rows that are equal except for their labels. */
+struct equal_rows {
+    struct merge_label latest; /* with a value */
+    uint32_t previous_value;
+    uint32_t first_value;
+    bool is_distinct; /* their labels differ within a frame */
+};
+
+/* A duplicate, unless its equal_rows turn out to be distinct. */
+struct relabelled_row {
+    int64_t number;
+    uint32_t equals;
+    bool has_label;
+};
+
 struct row_selector {
     struct merge_job *merge;
     const struct qres_merge_plan *plan;
@@ -28,6 +43,13 @@ struct row_selector {
     struct merge_update update;
     struct time_span deleted;
     struct row_queue candidates;
+    struct qres_buffer record;
+    bool has_labels;
+    bool ignores_labels;                     /* in this search for duplicates */
+    ARRAY(struct equal_rows) equals;         /* with one time and checksum */
+    ARRAY(struct relabelled_row) relabelled; /* likewise */
+    bool drops_labels;
+    bool keeps_equal_rows;
     struct row_queue duplicates; /* by their `number` */
     int64_t number;              /* rows so far that were not deleted */
     struct queued_row last;
@@ -119,17 +141,69 @@ static bool is_row_deleted(const struct row_selector *selector,
 /* The queue numbers the rows as they arrive, so malformed ones go in too. */
 static int queue_candidate(void *visitor, const struct merge_row *row) {
     struct row_selector *selector = visitor;
+    struct qres_buffer *record = &selector->record;
     size_t size = row->bytes.size - row->ignored_size;
-    const struct queued_row queued = {.time_ns = row->has_time ? row->key : 0,
-                                      .rank =
-                                          qres_crc32c(0, row->bytes.text, size),
-                                      .origin = row->is_malformed,
-                                      .size = (uint32_t)size};
+    struct queued_row queued = {.time_ns = row->has_time ? row->key : 0,
+                                .origin = row->is_malformed};
 
-    return is_row_deleted(selector, row)
-               ? QRES_OK
-               : row_queue_add(&selector->candidates, queued, row->bytes.text,
-                               &selector->merge->fault);
+    if (is_row_deleted(selector, row)) {
+        return QRES_OK;
+    }
+    record->size = 0;
+    RETURN_IF_ERROR(qres_buffer_put(record, row->bytes.text, size));
+    if (selector->ignores_labels) {
+        RETURN_IF_ERROR(
+            qres_buffer_put(record, &row->label, sizeof row->label));
+    } else if (row->label.value != 0) {
+        RETURN_IF_ERROR(qres_buffer_varint(record, row->label.value));
+        size = record->size;
+        selector->has_labels = true;
+    }
+    queued.rank = qres_crc32c(0, record->data, size);
+    queued.size = (uint32_t)record->size;
+    return row_queue_add(&selector->candidates, queued, record->data,
+                         &selector->merge->fault);
+}
+
+static int add_duplicate(struct row_selector *selector, int64_t number) {
+    return row_queue_add(&selector->duplicates,
+                         (struct queued_row){.time_ns = number},
+                         (const uint8_t *)"", &selector->merge->fault);
+}
+
+/* Rows that repeat a label need no entry: the first search has found them. */
+static int compare_row_label(struct row_selector *selector, uint32_t index,
+                             struct merge_label label, int64_t number) {
+    const struct relabelled_row row = {number, index, label.value != 0};
+    const struct equal_rows first = {label, label.value, label.value, false};
+    struct equal_rows *equals;
+
+    if (index == selector->equals.count) {
+        return ARRAY_PUSH(&selector->equals, first);
+    }
+    equals = &selector->equals.items[index];
+    equals->is_distinct |= merge_labels_distinguish(equals->latest, label);
+    selector->keeps_equal_rows |= equals->is_distinct;
+    equals->latest = row.has_label ? label : equals->latest;
+    if (equals->is_distinct || label.value == equals->first_value ||
+        label.value == equals->previous_value) {
+        return QRES_OK;
+    }
+    equals->previous_value = label.value;
+    return ARRAY_PUSH(&selector->relabelled, row);
+}
+
+static int settle_relabelled_rows(struct row_selector *selector) {
+    for (size_t i = 0; i < selector->relabelled.count; i++) {
+        const struct relabelled_row *row = &selector->relabelled.items[i];
+
+        if (!selector->equals.items[row->equals].is_distinct) {
+            selector->drops_labels |= row->has_label;
+            RETURN_IF_ERROR(add_duplicate(selector, row->number));
+        }
+    }
+    selector->equals.count = selector->relabelled.count = 0;
+    return QRES_OK;
 }
 
 /* `seen` has the distinct rows with the same time and checksum. */
@@ -137,16 +211,20 @@ static int note_if_duplicate(struct row_selector *selector,
                              struct name_table *seen,
                              const struct queued_row *row,
                              const uint8_t *bytes) {
-    const struct queued_row number = {.time_ns = (int64_t)row->arrival};
+    struct merge_label label;
+    size_t size = row->size - (selector->ignores_labels ? sizeof label : 0);
     uint32_t count = seen->count;
+    uint32_t index = name_table_add(seen, (struct qres_cell){bytes, size});
 
-    if (name_table_add(seen, (struct qres_cell){bytes, row->size}) ==
-        NAME_NONE) {
+    if (index == NAME_NONE) {
         return QRES_E_MEMORY;
     }
-    return seen->count != count ? QRES_OK
-                                : row_queue_add(&selector->duplicates, number,
-                                                bytes, &selector->merge->fault);
+    if (selector->ignores_labels) {
+        memcpy(&label, bytes + size, sizeof label);
+        return compare_row_label(selector, index, label, (int64_t)row->arrival);
+    }
+    return index == count ? QRES_OK
+                          : add_duplicate(selector, (int64_t)row->arrival);
 }
 
 static int list_duplicates(struct row_selector *selector) {
@@ -162,9 +240,10 @@ static int list_duplicates(struct row_selector *selector) {
     while (result == QRES_OK && (row = row_queue_peek(queue, &bytes)) != NULL) {
         if (row->time_ns != previous.time_ns || row->rank != previous.rank) {
             name_table_free(&seen);
+            result = settle_relabelled_rows(selector);
         }
         previous = *row;
-        if (row->origin == 0) {
+        if (result == QRES_OK && row->origin == 0) {
             result = note_if_duplicate(selector, &seen, row, bytes);
         }
         if (result == QRES_OK) {
@@ -177,7 +256,8 @@ static int list_duplicates(struct row_selector *selector) {
     }
     name_table_free(&seen);
     row_queue_free(queue);
-    return result;
+    *queue = (struct row_queue){.budget = merge->rows.budget};
+    return result == QRES_OK ? settle_relabelled_rows(selector) : result;
 }
 
 /* ---- the result --------------------------------------------------------- */
@@ -222,7 +302,12 @@ static int queue_result_row(void *visitor, const struct merge_row *row) {
     selector->new_rows += row->input != 0 && merge_has_sort_key(row);
     if (duplicate != NULL && duplicate->time_ns == number) {
         merge->result.duplicate_rows++;
-        return row_queue_pop(&selector->duplicates, &merge->fault);
+        do { /* both searches may have found it */
+            RETURN_IF_ERROR(
+                row_queue_pop(&selector->duplicates, &merge->fault));
+            duplicate = row_queue_peek(&selector->duplicates, &unused);
+        } while (duplicate != NULL && duplicate->time_ns == number);
+        return QRES_OK;
     }
     selector->timeless_rows += !merge_has_sort_key(row);
     selector->outside_rows += replaces && selector->has_range &&
@@ -433,6 +518,32 @@ static int walk_merged_rows(struct row_selector *selector,
                : source->walk(source->context, 0, visit, selector);
 }
 
+/* One search for both kinds would hold all labels of equal rows in memory. */
+static int find_duplicate_rows(struct row_selector *selector,
+                               const struct merge_source *source) {
+    RETURN_IF_ERROR(walk_merged_rows(selector, source, queue_candidate));
+    RETURN_IF_ERROR(list_duplicates(selector));
+    if (!selector->has_labels) {
+        return QRES_OK;
+    }
+    selector->ignores_labels = true;
+    RETURN_IF_ERROR(walk_merged_rows(selector, source, queue_candidate));
+    RETURN_IF_ERROR(list_duplicates(selector));
+    if (selector->drops_labels) {
+        RETURN_IF_ERROR(
+            merge_notice(selector->merge, DATASET_WARNING
+                         "removed rows that differ from those of an earlier "
+                         "input or append only in their unnamed index; name "
+                         "the index if it identifies rows"));
+    }
+    return selector->keeps_equal_rows
+               ? merge_notice(
+                     selector->merge,
+                     "kept rows that differ only in their unnamed index; if it "
+                     "only numbers them, write the table without it")
+               : QRES_OK;
+}
+
 static int run_selection(struct row_selector *selector,
                          const struct merge_source *source) {
     struct merge_job *merge = selector->merge;
@@ -462,8 +573,7 @@ static int run_selection(struct row_selector *selector,
         RETURN_IF_ERROR(merge_update_open(&selector->update, merge, source));
     }
     if (selector->plan->removes_duplicates != 0) {
-        RETURN_IF_ERROR(walk_merged_rows(selector, source, queue_candidate));
-        RETURN_IF_ERROR(list_duplicates(selector));
+        RETURN_IF_ERROR(find_duplicate_rows(selector, source));
     }
     RETURN_IF_ERROR(walk_merged_rows(selector, source, queue_result_row));
     if (merge_needs_times(merge)) {
@@ -490,6 +600,9 @@ int merge_select_rows(struct merge_job *merge,
 
     row_queue_free(&selector.candidates);
     row_queue_free(&selector.duplicates);
+    qres_buffer_free(&selector.record);
+    ARRAY_FREE(&selector.equals);
+    ARRAY_FREE(&selector.relabelled);
     merge_update_close(&selector.update);
     return result;
 }

@@ -262,6 +262,7 @@ static int read_typed_inputs(struct typed_merge *typed, size_t first_input,
         int result = merge_open_input(merge, i, &typed->file);
 
         typed->input = i;
+        typed->next_group = 0;
         result = result == QRES_OK ? read_typed_input(typed, step) : result;
         qres_rows_close(typed->values);
         qres_rows_close(typed->texts);
@@ -351,7 +352,41 @@ static void restore_input_clock(const struct typed_merge *typed, size_t row,
     }
 }
 
+/* The field with the input's row numbers, even if the result omits it. */
+static uint32_t find_label_field(const struct typed_merge *typed) {
+    for (uint32_t i = 0; i < typed->file->info.field_count; i++) {
+        if (typed->places[i] == COLUMN_NONE ||
+            typed->places[i] == typed->row_numbers) {
+            return i;
+        }
+    }
+    return COLUMN_NONE;
+}
+
+/* Call it for each row in order. Every append begins with a SCHEMA chunk. */
+static struct merge_label read_row_label(struct typed_merge *typed,
+                                         uint32_t field, size_t row) {
+    const struct group_index *index = &typed->file->printer.index;
+    const struct group_place *places = index->places.items;
+    const struct batch_view view = typed_merge_view(typed->values, field);
+    const struct series_value value =
+        batch_value_at(&view.type, view.cells, row);
+
+    while (typed->next_group < index->places.count &&
+           places[typed->next_group].first_row <= typed->first_row + row) {
+        size_t at = typed->next_group++;
+
+        typed->frame += at == 0 || (typed->texts == NULL &&
+                                    places[at].group.schema_offset !=
+                                        places[at - 1].group.schema_offset);
+    }
+    return (struct merge_label){
+        value.type == SERIES_INTEGER ? (uint32_t)value.integer + 1 : 0,
+        typed->frame};
+}
+
 static int visit_batch_rows(struct typed_merge *typed) {
+    uint32_t labels = find_label_field(typed);
     struct typed_times *times = &typed->row_times;
 
     RETURN_IF_ERROR(typed_merge_conform(typed));
@@ -366,6 +401,9 @@ static int visit_batch_rows(struct typed_merge *typed) {
         RETURN_IF_ERROR(pack_merged_row(typed, i));
         row.bytes = (struct qres_cell){typed->record.data, typed->record.size};
         row.ignored_size = measure_row_number(typed, i);
+        if (labels != COLUMN_NONE) {
+            row.label = read_row_label(typed, labels, i);
+        }
         row.key_cells = qres_buffer_view(&typed->key_cells);
         row.has_time =
             times->key.count != 0 &&
@@ -644,6 +682,10 @@ static int survey_typed_inputs(struct typed_merge *typed) {
     typed->schema.note = merge->request.note != NULL ? merge->request.note
                                                      : merge->first->info.note;
     RETURN_IF_ERROR(read_typed_inputs(typed, 0, typed_merge_survey));
+    if (typed->row_numbers != COLUMN_NONE &&
+        merge->is_key[typed->row_numbers]) {
+        typed->row_numbers = COLUMN_NONE;
+    }
     column_union_next_table(&typed->names);
     for (uint32_t i = 0; i < merge->fields.count; i++) {
         RETURN_IF_ERROR(apply_requested_field(typed, i));

@@ -14,6 +14,7 @@
 struct update_head {
     int64_t number;
     uint64_t key_size;
+    struct merge_label label;
 };
 
 /* A candidate among those with one timestamp and checksum. */
@@ -22,6 +23,7 @@ struct update_match {
     uint32_t input;
     uint32_t key; /* in `keys` */
     uint32_t row; /* in `rows` */
+    struct merge_label label;
 };
 
 struct update_matcher {
@@ -34,6 +36,7 @@ struct update_matcher {
     int64_t last_stored;      /* the greatest sort key of the first input */
     uint64_t early_rows;      /* added, although they do not follow that */
     uint64_t overridden_rows; /* new, but replaced by a different one */
+    bool drops_labels;
 };
 
 /* The origin of an edit is this, or the input of the replacing row. */
@@ -45,7 +48,7 @@ static int queue_update_candidate(void *visitor, const struct merge_row *row) {
     struct update_matcher *matcher = visitor;
     struct merge_job *merge = matcher->update->merge;
     const struct update_head head = {matcher->update->number++,
-                                     row->key_cells.size};
+                                     row->key_cells.size, row->label};
     struct qres_buffer *record = &matcher->record;
 
     if (!merge_has_sort_key(row)) {
@@ -89,6 +92,7 @@ static int add_update_match(struct update_matcher *matcher,
 
     memcpy(&head, bytes, sizeof head);
     match.number = head.number;
+    match.label = head.label;
     match.key = name_table_add(
         &matcher->keys,
         (struct qres_cell){bytes + sizeof head, (size_t)head.key_size});
@@ -106,6 +110,7 @@ static int resolve_update_key(struct update_matcher *matcher, uint32_t key,
     struct fault *fault = &matcher->update->merge->fault;
     const struct update_match *first = matcher->matches.items;
     const struct update_match *last = first + matcher->matches.count - 1;
+    struct merge_label latest = {0};
     struct qres_cell bytes;
 
     while (first->key != key) {
@@ -126,7 +131,8 @@ static int resolve_update_key(struct update_matcher *matcher, uint32_t key,
         if (at->key != key) {
             continue;
         }
-        if (at->input == 0 && at->row != first->row) {
+        if (at->input == 0 && (at->row != first->row ||
+                               merge_labels_distinguish(latest, at->label))) {
             return fault_set(fault, QRES_E_ARG,
                              "a new row matches both row %" PRId64
                              " and row %" PRId64
@@ -134,6 +140,9 @@ static int resolve_update_key(struct update_matcher *matcher, uint32_t key,
                              "apart to --key, or replace a time range",
                              first->number + 1, at->number + 1);
         }
+        latest = at->label.value != 0 ? at->label : latest;
+        matcher->drops_labels |=
+            at->label.value != 0 && at->label.value != first->label.value;
         matcher->overridden_rows += at->input != 0 && at->row != last->row;
         RETURN_IF_ERROR(
             row_queue_add(&matcher->update->edits, edit, bytes.text, fault));
@@ -178,6 +187,12 @@ static int find_update_edits(struct update_matcher *matcher) {
     RETURN_IF_ERROR(
         source->walk(source->context, 0, queue_update_candidate, matcher));
     RETURN_IF_ERROR(match_update_candidates(matcher));
+    if (matcher->drops_labels) {
+        RETURN_IF_ERROR(
+            merge_notice(merge, DATASET_WARNING
+                         "matched rows that differ in their unnamed index; add "
+                         "it to --key if it identifies rows"));
+    }
     if (matcher->overridden_rows != 0) {
         RETURN_IF_ERROR(
             merge_notice(merge,
