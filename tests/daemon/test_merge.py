@@ -303,11 +303,11 @@ def rows_keep_their_times_or_are_refused(root):
 
 
 def doubtful_columns_delete_nothing(root):
-    content = "start,end,v\n" + "".join(
+    content = "sent,end,v\n" + "".join(
         f"{stamp(hour)},{stamp(hour + 4)},1\n" for hour in range(9))
     store(root, "a", content)
     store(root, "b", content, "--time end")
-    store(root, "c", content, "--time start")
+    store(root, "c", content, "--time sent")
     for inputs in ("a.qres", "c.qres b.qres"):
         refused(root, f"merge {inputs} --delete --to {stamp(5)}", 2, "with --time")
     assert 'instead of "end"' in merge(root, "c.qres b.qres")["said"]
@@ -321,6 +321,35 @@ def doubtful_columns_delete_nothing(root):
     store(root, "a", "iso_time,timestamp\n" + "".join(
         f"{stamp(i)}Z,{1748736000 + 3600 * i}\n" for i in range(9)))
     assert merge(root, f"a.qres --delete --to {stamp(5)}")["rows"] == 4
+
+
+def timed_rows(head, *hours):
+    return head + "".join(",".join(map(stamp, row)) + ",1\n" for row in hours)
+
+
+def an_interval_is_selected_by_its_start(root):
+    for head in ("start,end,v\n", "interval_start,interval_end,v\n",
+                 "Valid From (UTC),Valid To (UTC),v\n"):
+        store(root, "a", timed_rows(head, (0, 1), (1, 2), (2, 3), (3, 4)))
+        store(root, "b", timed_rows(head, (2, 4)))
+        for words in f"--delete --to {stamp(1)}", "b.csv --replace":
+            assert "rows were selected by" in merge(root, f"-q a.qres {words}")["said"]
+        assert text(root) == timed_rows(head, (1, 2), (2, 4), (3, 4))
+    for head in "end,start,v\n", "start,received,v\n":
+        store(root, "a", timed_rows(head, (0, 1), (1, 2), (2, 3)))
+        refused(root, f"merge a.qres --delete --to {stamp(1)}", 2, "with --time")
+
+
+def candidates_that_agree_need_no_choice(root):
+    head, hours = "sent,seen,stored,v\n", [(i, i + 2, i + 1) for i in range(0, 20, 4)]
+    store(root, "a", timed_rows(head, *hours))
+    store(root, "b", timed_rows(head, *hours[2:4]))
+    for words in f"--to {stamp(2)}", f"--from {stamp(1)} --to {stamp(5)}":
+        refused(root, f"merge a.qres --delete {words}", 2, "with --time")
+    assert merge(root, "a.qres b.csv --replace -o c.qres")["deleted_rows"] == 2
+    assert not merge(root, f"a.qres --delete --to {stamp(3)} -q")["said"]
+    assert text(root) == timed_rows(head, *hours[1:])
+    refused(root, f"merge a.qres --delete --to {stamp(5)}", 2, "with --time")
 
 
 def an_update_replaces_only_its_rows(root):
@@ -595,6 +624,8 @@ CASES = (
     doubtful_zones_delete_nothing,
     rows_keep_their_times_or_are_refused,
     doubtful_columns_delete_nothing,
+    an_interval_is_selected_by_its_start,
+    candidates_that_agree_need_no_choice,
     an_update_replaces_only_its_rows,
     an_update_tells_sensors_apart,
     a_merge_removes_the_files_of_killed_ones,

@@ -12,7 +12,7 @@ import numpy as np
 import pandas as pd
 import pyarrow as pa
 import qres
-from frame_checks import run_module
+from frame_checks import noticed, run_module
 
 TIMES = pd.date_range("2025-06-13", periods=48, freq="h")
 LATER = TIMES + pd.Timedelta(days=100)
@@ -94,6 +94,19 @@ def test_rounded_timestamps_rival_date_parts(tmp_path):
                 capture_output=True, text=True, check=False)
             assert "--time" in done.stderr, done.stderr
             assert len(qres.open(path)) == 48
+
+
+def test_an_interval_is_selected_by_its_start(tmp_path):
+    path, ends = tmp_path / "a.qres", TIMES + pd.Timedelta(minutes=30)
+    deletion = {"delete_range": (None, "2025-06-13 00:10")}
+    qres.write(path, frame_of(start=TIMES, end=ends))
+    with noticed('selected by "start"'):
+        qres.merge(path, **deletion)
+    check(path, 1)
+    qres.write(path, frame_of(sent=TIMES, seen=ends))
+    assert "choose one" in refusal(qres.merge, path, **deletion)
+    qres.merge(path, delete_range=(None, "2025-06-13 00:40"))
+    check(path, 1)
 
 
 def test_xml_comment_as_wide_as_the_rows(tmp_path):

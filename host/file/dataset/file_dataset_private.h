@@ -173,6 +173,9 @@ struct merge_times {
     bool has_ambiguous_input;
     uint8_t date_order;
     struct time_span kept; /* of the result, if merge_needs_times */
+    struct string_array
+        rivals;            /* values of --time that must remove the same rows */
+    uint64_t deleted_hash; /* of the positions of the removed rows */
 };
 
 struct merge_job {
@@ -337,6 +340,8 @@ void merge_survey_row(struct merge_survey *survey, const struct merge_row *row);
 int merge_check_survey(struct merge_job *merge,
                        const struct merge_survey *survey,
                        const struct qres_moment range[2]);
+/* Repeats the merge as a dry run for each rival, and refuses a difference. */
+int merge_try_rivals(struct merge_job *merge);
 /* Refuses a flushed result whose rows would be read with other times. */
 int merge_verify_times(struct merge_job *merge);
 

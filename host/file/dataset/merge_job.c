@@ -319,6 +319,7 @@ static int write_merge_result(struct merge_job *merge) {
                         : merge_text_tables(merge));
     merge->result.size = merge->out.size;
     RETURN_IF_ERROR(output_reread(&merge->out, &flushed, &merge->fault));
+    RETURN_IF_ERROR(merge_try_rivals(merge));
     return merge_verify_times(merge);
 }
 
@@ -467,6 +468,7 @@ void merge_close(struct merge_job *merge) {
     }
     row_tail_close(&merge->tail);
     string_array_free(&merge->notices);
+    string_array_free(&merge->times.rivals);
     batch_schema_free(&merge->fields);
     batch_schema_free(&merge->keys);
     for (size_t i = 0; i < merge->input_count; i++) {

@@ -17,6 +17,8 @@
 #define MERGE_EARLY_NS INT64_C(100000000000000000)
 /* Without a range, fewer than half as many new rows may replace so many. */
 #define MERGE_FEW_ROWS 100
+/* 2^64 divided by the golden ratio. */
+#define MERGE_HASH_FACTOR UINT64_C(0x9e3779b97f4a7c15)
 
 /* Rows that are equal except for their labels. */
 struct equal_rows {
@@ -294,6 +296,9 @@ static int queue_result_row(void *visitor, const struct merge_row *row) {
     }
     if (is_row_deleted(selector, row)) {
         merge->result.deleted_rows++;
+        merge->times.deleted_hash =
+            (merge->times.deleted_hash + (uint64_t)number + 1) *
+            MERGE_HASH_FACTOR;
         time_span_include(&selector->deleted, &row->moment);
         selector->deletes_recent |= row->moment.clock_ns >= MERGE_EARLY_NS;
         return QRES_OK;

@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "file_dataset_private.h"
 #include "files_row_time.h"
@@ -148,22 +149,119 @@ static int find_named_rival(struct merge_job *merge, size_t index,
     return QRES_OK;
 }
 
+/* Whether two names are equal except for words such as "start" and "end". */
+static bool names_interval(const char *start, const char *end) {
+    static const char *const words[][2] = {
+        {"start", "end"},       {"start", "stop"}, {"start", "finish"},
+        {"started", "stopped"}, {"begin", "end"},  {"from", "to"},
+        {"from", "until"},      {"open", "close"}, {"departure", "arrival"},
+        {"pickup", "dropoff"},  {"von", "bis"},    {"beginn", "ende"},
+        {"start", "ende"}};
+
+    do {
+        for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+            size_t a = strlen(words[i][0]);
+            size_t b = strlen(words[i][1]);
+
+            if (strncasecmp(start, words[i][0], a) == 0 &&
+                strncasecmp(end, words[i][1], b) == 0 &&
+                strcasecmp(start + a, end + b) == 0) {
+                return true;
+            }
+        }
+    } while (*start != '\0' && *start++ == *end++);
+    return false;
+}
+
+/* Release 0.5 used the first timestamp column of a typed table. */
+static bool is_established_start(const struct qres_file *file,
+                                 uint32_t column) {
+    bool has_end = false;
+
+    for (uint32_t i = 0; i < file->info.field_count; i++) {
+        if (file->printer.source.kind == SOURCE_TYPED &&
+            batch_is_time(file->fields[i].kind) &&
+            (i < column || !batch_is_time(file->fields[column].kind))) {
+            return false;
+        }
+        has_end |=
+            names_interval(file->fields[column].name, file->fields[i].name);
+    }
+    return has_end;
+}
+
+static int refuse_rival(struct merge_job *merge, const char *rival) {
+    return fault_set(&merge->fault, QRES_E_ARG,
+                     "the timestamp of a row may be \"%.40s\" or \"%.40s\"; to "
+                     "remove rows, choose one with --time",
+                     merge->deletion.time_name, rival);
+}
+
 static int check_rivals(struct merge_job *merge, size_t index,
                         const struct qres_file *file,
                         struct time_columns *own) {
-    const struct qres_schema *schema = &file->printer.reader.schema;
-    char name[TIME_NAMES_SIZE];
-    char rival[TIME_NAMES_SIZE];
+    unsigned rank = time_name_rank(file->fields[own->key.columns[0]].name);
+    char rival[sizeof merge->deletion.time_name];
 
     RETURN_IF_ERROR(find_named_rival(merge, index, file, own));
-    time_key_name(&own->key, schema, name, sizeof name);
-    time_key_name(&own->rival, schema, rival, sizeof rival);
-    return own->rival.count == 0
-               ? QRES_OK
-               : fault_set(&merge->fault, QRES_E_ARG,
-                           "the timestamp of a row may be \"%s\" or \"%s\"; to "
-                           "remove rows, choose one with --time",
-                           name, rival);
+    if (own->rival.count == 0) {
+        return QRES_OK;
+    }
+    time_key_name(&own->rival, &file->printer.reader.schema, rival,
+                  sizeof rival);
+    if (is_established_start(file, own->key.columns[0])) {
+        return merge_notice(merge,
+                            DATASET_WARNING
+                            "rows were selected by \"%.80s\", not by "
+                            "\"%.80s\"; confirm or change that with --time",
+                            merge->deletion.time_name, rival);
+    }
+    if (merge->request.plan.updates != 0) {
+        return refuse_rival(merge, rival);
+    }
+    RETURN_IF_ERROR(string_array_add(&merge->times.rivals, rival));
+    /* The inference reports only one of several equal candidates. */
+    for (uint32_t i = 0; i < file->info.field_count; i++) {
+        const struct qres_field *field = &file->fields[i];
+
+        if (batch_is_time(field->kind) && time_name_rank(field->name) >= rank &&
+            !time_key_has(&own->key, i) && !time_key_has(&own->rival, i)) {
+            RETURN_IF_ERROR(
+                string_array_add(&merge->times.rivals, field->name));
+        }
+    }
+    return QRES_OK;
+}
+
+int merge_try_rivals(struct merge_job *merge) {
+    struct merge_request request = {.paths = merge->request.paths,
+                                    .path_count = merge->request.path_count,
+                                    .plan = merge->request.plan,
+                                    .options = merge->request.options};
+
+    request.plan.is_dry_run = 1;
+    request.plan.level = "quick";
+    request.options.notice = NULL;
+    request.options.failure = NULL;
+    for (size_t i = 0; i < merge->times.rivals.count; i++) {
+        struct merge_job *trial = NULL;
+        bool agrees;
+        int result;
+
+        request.options.time = merge->times.rivals.items[i];
+        result = merge_open(&trial, &request, NULL);
+        agrees = result == QRES_OK &&
+                 !time_key_same_columns(&trial->times.key, &merge->times.key) &&
+                 trial->result.deleted_rows == merge->result.deleted_rows &&
+                 trial->times.deleted_hash == merge->times.deleted_hash;
+        merge_close(trial);
+        if (!agrees) {
+            return result == QRES_E_CANCEL || result == QRES_E_MEMORY
+                       ? result
+                       : refuse_rival(merge, request.options.time);
+        }
+    }
+    return QRES_OK;
 }
 
 /*
@@ -314,9 +412,6 @@ int merge_note_times(struct merge_job *merge, size_t index,
     }
     field = &file->fields[own.key.columns[0]];
     if (times->key.count == 0) {
-        if (merge_removes_rows(merge) && !own.is_given) {
-            RETURN_IF_ERROR(check_rivals(merge, index, file, &own));
-        }
         times->key = placed;
         times->is_given = own.is_given;
         times->is_converted =
@@ -325,6 +420,9 @@ int merge_note_times(struct merge_job *merge, size_t index,
         time_key_name(&own.key, &file->printer.reader.schema,
                       merge->deletion.time_name,
                       sizeof merge->deletion.time_name);
+        if (merge_removes_rows(merge) && !own.is_given) {
+            RETURN_IF_ERROR(check_rivals(merge, index, file, &own));
+        }
     }
     RETURN_IF_ERROR(may_lose_rows ? check_named_zone(merge, field) : QRES_OK);
     input->has_unix_times = has_unix_format(&own.key);
