@@ -325,10 +325,13 @@ def test_a_rewritten_file_is_not_mixed_with_its_statistics(directory):
         assert table["v"].tolist() == pickle.loads(rows)["v"].tolist() == expected
         if path == "t.csv":
             Path(path).write_text("v\n1.5\n9.5\n")
+            with TestCase().assertRaisesRegex(Exception, "the file has changed"):
+                qres.scan_polars(table).collect()
         else:
             write_parts({"v": NOISE + 1, "w": NOISE[::-1]})
-        with TestCase().assertRaisesRegex(Exception, "the file has changed"):
-            qres.scan_polars(table).collect()
+            with noticed("has been rewritten"):
+                assert (table["v"][:len(NOISE)] == NOISE + 1).all()
+            assert qres.scan_polars(table).filter(pl.col("v") < 1).collect().is_empty()
         current = qres.open(path)["v"].tolist() + [1.0, 2.0] * 20
         assert pickle.loads(rows)["v"].tolist() == current != expected
 
@@ -353,6 +356,25 @@ def test_an_open_directory_outlasts_rewrites_that_keep_its_rows(directory):
             qres.merge("a.qres", level="quick")
             assert table.to_arrow().equals(expected)
             qres.merge("a.qres", other, sort=True)
+        with rejected(directory, "has changed"):
+            table["v"]
+
+
+@any_timestamps()
+def test_an_open_directory_outlasts_an_append_and_a_repack(directory):
+    os.chdir(directory)
+    falling = hours(len(NOISE))[::-1].reset_index(drop=True).assign(v=NOISE)
+    for frame in falling[["v"]], falling[["v"]].assign(w=1), falling:
+        path, other = write_parts(frame, frame[:1])
+        table = qres.open([path] + [other] * 8)
+        expected = table.to_pandas()
+        qres.append(path, frame[:2].assign(v=5.0))
+        command("merge", "-q", path, "--group", "30000")
+        with noticed("first 40000 rows"):
+            same(table.to_pandas(), expected)
+        found = qres.scan_polars(table).filter(pl.col("v") > 0.9).collect()
+        assert found["v"].to_list() == list(expected.v[expected.v > 0.9])
+        qres.write(path, frame[:9])
         with rejected(directory, "has changed"):
             table["v"]
 

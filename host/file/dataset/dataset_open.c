@@ -121,6 +121,40 @@ static struct qres_file *open_dataset_file(const struct qres_dataset *dataset,
     return file;
 }
 
+void dataset_report_rewrite(struct qres_dataset *dataset) {
+    size_t number = atomic_load(&dataset->rewritten_file);
+
+    if (number != 0 && !atomic_exchange(&dataset->has_reported_rewrite, true)) {
+        dataset_warn(
+            dataset, dataset->files.items[number - 1].path,
+            "the file has been rewritten; its first %llu rows are read, and "
+            "filters may miss changed values, until you open the table again",
+            (unsigned long long)dataset_member_at(dataset, number - 1)
+                .row_count);
+    }
+}
+
+/* Within an open file, a scan uses only the current statistics. */
+static int check_reopened_file(const struct qres_dataset *dataset, size_t index,
+                               const struct qres_file *file,
+                               struct fault *fault) {
+    const struct dataset_file *own = &dataset->files.items[index];
+    uint64_t row_count = dataset_member_at(dataset, index).row_count;
+    struct fault change = {0};
+
+    if (dataset_check_stamp(file, own->stamp, own, row_count, &change) ==
+        QRES_OK) {
+        return QRES_OK;
+    }
+    if (change.result != QRES_E_DATA ||
+        !dataset_accepts_rewrite(file, own, row_count)) {
+        *fault = change;
+        return fault->result;
+    }
+    atomic_store(&dataset->self->rewritten_file, index + 1);
+    return QRES_OK;
+}
+
 static int reopen_dataset_file(const void *context, uint64_t index,
                                struct qres_file **file, struct fault *fault) {
     const struct qres_dataset *dataset = context;
@@ -137,9 +171,7 @@ static int reopen_dataset_file(const void *context, uint64_t index,
                          "the file has other columns than when it was opened; "
                          "open it again");
     }
-    RETURN_IF_ERROR(dataset_check_stamp(
-        *file, own->stamp, own,
-        dataset_member_at(dataset, (size_t)index).row_count, fault));
+    RETURN_IF_ERROR(check_reopened_file(dataset, (size_t)index, *file, fault));
     dataset_schema_apply(&dataset->schema, &own->columns, *file);
     return QRES_OK;
 }
@@ -159,6 +191,7 @@ int qres_dataset_file(const struct qres_dataset *dataset, uint64_t index,
     files_enter(&locale);
     if (reopen_dataset_file(dataset, index, &found, &fault) == QRES_OK) {
         *file = found;
+        dataset_report_rewrite(dataset->self);
     } else {
         qres_file_close(found);
     }

@@ -285,27 +285,35 @@ static bool fits_summaries(struct qres_rows *rows,
     return true;
 }
 
+/* A timestamp column whose old bounds are known; or COLUMN_NONE. */
+static uint32_t find_summarized_time(const struct qres_file *file,
+                                     const struct dataset_file *known) {
+    for (uint32_t i = 0; known->summaries != NULL && i < known->field_count;
+         i++) {
+        if (known->summaries[i].statistics.has_bounds &&
+            (time_key_has(&file->printer.typed_times.key, i) ||
+             time_key_has(&file->printer.times.key, i))) {
+            return i;
+        }
+    }
+    return COLUMN_NONE;
+}
+
 /* Inserted rows would push the latest known timestamp out of these rows. */
 static bool reaches_known_end(struct qres_rows *rows,
                               const struct qres_row_group *part,
                               const struct dataset_file *known,
                               struct fault *fault) {
-    bool is_known = known->summaries != NULL && decode_part(rows, part, fault);
+    uint32_t time = find_summarized_time(rows->file, known);
+    struct qres_statistics now;
 
-    for (uint32_t i = 0; is_known && i < known->field_count; i++) {
-        const struct column_summary *old = &known->summaries[i];
-
-        if (old->statistics.has_bounds &&
-            (time_key_has(&rows->file->printer.typed_times.key, i) ||
-             time_key_has(&rows->file->printer.times.key, i))) {
-            const struct qres_statistics now =
-                measure_decoded(rows, i, &old->type);
-
-            return now.has_bounds &&
-                   scalar_compare(&now.max, &old->statistics.max) == 0;
-        }
+    if (time == COLUMN_NONE || !decode_part(rows, part, fault)) {
+        return false;
     }
-    return false;
+    now = measure_decoded(rows, time, &known->summaries[time].type);
+    return now.has_bounds &&
+           scalar_compare(&now.max, &known->summaries[time].statistics.max) ==
+               0;
 }
 
 /* Repacking, new columns and finer decimals all keep the rows. */
@@ -350,6 +358,38 @@ int dataset_check_stamp(const struct qres_file *file,
                : fault_set(fault, QRES_E_DATA,
                            "the file has changed since the table was opened; "
                            "open the table again");
+}
+
+bool dataset_accepts_rewrite(const struct qres_file *file,
+                             const struct dataset_file *known,
+                             uint64_t row_count) {
+    const struct group_index *index = &file->printer.index;
+    struct qres_rows *rows = NULL;
+    struct fault fault = {0};
+    bool accepts = false;
+
+    if (file->is_foreign || file->info.row_count < row_count) {
+        return false;
+    }
+    if (file->info.row_count == row_count ||
+        find_summarized_time(file, known) == COLUMN_NONE) {
+        return true;
+    }
+    (void)fault_code(&fault, files_rows_open(file, NULL, false, &rows, &fault));
+    for (size_t i = 0;
+         !accepts && fault.result == QRES_OK && i < index->places.count &&
+         index->places.items[i].first_row < row_count;
+         i++) {
+        const struct group_place *place = &index->places.items[i];
+        uint64_t rest = row_count - place->first_row;
+        const struct qres_row_group part = {
+            0, place->first_row,
+            rest < place->group.row_count ? rest : place->group.row_count};
+
+        accepts = reaches_known_end(rows, &part, known, &fault);
+    }
+    qres_rows_close(rows);
+    return accepts;
 }
 
 /* ---- row groups --------------------------------------------------------- */

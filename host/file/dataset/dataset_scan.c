@@ -227,6 +227,7 @@ int qres_scan_next(struct qres_scan *scan, const struct qres_batch **batch,
     if (scan->fault.result != QRES_OK) {
         return dataset_fail(scan->dataset, scan->path, &scan->fault, error);
     }
+    dataset_report_rewrite(scan->dataset);
     if (scan->batch.row_count == 0 && !scan->keeps_omissions) {
         report_omissions(scan);
     }

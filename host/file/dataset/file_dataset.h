@@ -168,6 +168,9 @@ struct qres_dataset {
     char time_names[2][128];
     char other_time_path[128];
     atomic_bool has_reported_times;
+    atomic_size_t
+        rewritten_file; /* 1 + its index; see dataset_report_rewrite */
+    atomic_bool has_reported_rewrite;
     bool is_reopened;                  /* with a preset */
     char directory[DATASET_PATH_SIZE]; /* current when it was opened, or "" */
     char root[DATASET_PATH_SIZE];      /* common to all inputs and files */

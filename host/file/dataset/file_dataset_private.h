@@ -32,6 +32,14 @@ int dataset_check_stamp(const struct qres_file *file,
                         const struct dataset_file *known, uint64_t row_count,
                         struct fault *fault);
 
+/*
+ * Whether a .qres file that fails that check still has `row_count` rows, and
+ * no timestamp shows that inserted rows have displaced some of them.
+ */
+bool dataset_accepts_rewrite(const struct qres_file *file,
+                             const struct dataset_file *known,
+                             uint64_t row_count);
+
 /* ==== Dataset ============================================================= */
 
 struct qres_scan {
@@ -94,6 +102,8 @@ int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count);
 
 /* ---- dataset_open.c ----------------------------------------------------- */
 
+/* Warns once of a rewritten file, which a worker thread may have found. */
+void dataset_report_rewrite(struct qres_dataset *dataset);
 /* Removes the callbacks and threads. */
 void dataset_mute(struct qres_options *options);
 /* Closes and removes the files that have `is_dropped`. Returns their number. */
