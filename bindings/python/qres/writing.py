@@ -1,6 +1,7 @@
 """writing.py: frames into .qres files."""
 
 import os
+from collections.abc import Iterator, Mapping
 from typing import Any, Optional
 
 import numpy as np
@@ -13,10 +14,10 @@ from .bounds import Bound, bound_text
 from .calls import Calls, Progress
 from .columns import Column, Lent
 from .errors import DataError, FileError, QresError, UsageError, notify
-from .frames import columns_of
+from .frames import columns_of, is_pandas, split_axis
 from .lazy_frames import as_stream
 from .listing import PathLike, is_absent, scratch_directory
-from .names import listed_names
+from .names import listed_names, stored_names
 from .notes import Note
 from .retyping import NewTypes, changed_copy, describe_types
 from .row_times import check_same_time, report_lost_offsets, time_for_copy
@@ -25,6 +26,7 @@ from .table_files import File, append_target
 from .tables import Rows, Table
 from .targets import StorageOptions, Target, local_output
 from .time_warnings import check_appended
+from .xarray_frames import is_xarray
 
 BATCH = 1 << 16  # rows; a multiple of 8
 
@@ -302,6 +304,33 @@ def is_placeholder(path: PathLike, frame: Any) -> bool:
                 and {one.name for one in fields} == set(map(str, names)))
 
 
+def without_new_index(path: PathLike, frame: Any, dropped: set[str]) -> Any:
+    """Release 0.5 stored a dict of series without their index; such files lack it."""
+    if is_arrow(frame) or is_pandas(frame) or is_xarray(frame):
+        return frame
+    if isinstance(frame, Iterator):
+        return (without_new_index(path, one, dropped) for one in frame)
+    if not isinstance(frame, Mapping) or isinstance(frame, (Rows, Table)):
+        return frame
+    arrays, index, _ = split_axis(frame)
+    if index is None or not os.path.exists(path) or (
+            not count_rows(path) and is_placeholder(path, frame)):
+        return frame
+    names = stored_names([*index.names, *arrays], index.nlevels)
+    added = set(names) - set(stored_names(arrays))
+    with append_target(path) as file:
+        if file is None or file.look("kept").note.index or file.arrow_index or any(
+                name.lower() == own.strip().lower()
+                for name in added for own in file.stored):
+            return frame
+    dropped.update(names[:index.nlevels])
+    for key, values in arrays.items():
+        if hasattr(values, "iloc"):
+            arrays[key] = values.reset_index(drop=True)
+            arrays[key].attrs = frame[key].attrs
+    return arrays
+
+
 def append(path: PathLike, frame: Any, *, add_columns: bool = False,
            max_error: Bound = None, level: Optional[str] = None,
            threads: Optional[int] = None, progress: Optional[Progress] = None,
@@ -316,7 +345,8 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
     the file is rewritten atomically.
 
     If the new rows lack timestamps, or stored rows lie within their time range, they
-    are appended, and a `Notice` follows.
+    are appended, and a `Notice` follows. If the file has no index, a dict of series is
+    appended without its index, also with a `Notice`, unless `add_columns` is set.
 
     Args:
         path: The file to append to. A URL is downloaded and uploaded whole.
@@ -341,15 +371,21 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
         DataError: The file is corrupt, or the new rows do not match its columns.
         FileError: The file cannot be written or is locked by another process.
     """
+    dropped: set[str] = set()
     with local_output(path, storage_options, appends=True) as local, as_stream(
-            frame) as rows:
+            frame if add_columns else without_new_index(local, frame, dropped)) as rows:
+        name = display_name(os.fsdecode(path))
         is_new = not os.path.exists(local) and is_absent(local)
         stored = 0 if is_new else count_rows(local)
         if is_new or not stored and is_placeholder(local, rows):
             write(local, rows, max_error=max_error, level=level, threads=threads,
                   progress=progress, replace=not is_new, time=time)
         else:
-            check_same_time(local, display_name(os.fsdecode(path)), time)
+            check_same_time(local, name, time)
             put(local, rows, lib.QRES_APPEND, level, max_error, threads, progress,
                 add_columns)
-            check_appended(local, display_name(os.fsdecode(path)), stored)
+            check_appended(local, name, stored)
+    if dropped:
+        notify(f"{name}: appended the series without their index "
+               f"({', '.join(sorted(dropped))}), which the file lacks; to store it, "
+               "pass add_columns=True")

@@ -274,6 +274,23 @@ def test_series_keep_their_axis(directory):
         qres.write("a.qres", {"a": frame.v[:2], "b": frame.v[1:]})
 
 
+def test_series_are_appended_to_a_file_without_their_index(directory):
+    os.chdir(directory)
+    series = hours(3).set_index("time").v
+    for one in (series, series.rename_axis(None), series.rename_axis("v"),
+                series.to_xarray(), pd.concat({"a": series})):
+        for rows, count in ({"v": one}, 1), (iter([{"v": one}] * 2), 2):
+            with noticed("without their index"):
+                found = appended({"v": [9.0]}, rows).to_pandas()
+            same(found, pd.DataFrame({"v": [9.0] + [0.0, 0.5, 1.0] * count}))
+    with rejected(directory, "time"):
+        qres.append("a.qres", series.to_frame())
+    qres.append("a.qres", {"v": series}, add_columns=True)
+    assert list(read("a.qres").time[-3:]) == list(series.index)
+    same(appended({"v": series[:1]}, {"v": series[1:]}).to_pandas(), series.to_frame())
+    same(appended(hours(1), {"v": series[1:]}).to_pandas(), hours(3))
+
+
 def test_attrs(directory):
     os.chdir(directory)
     first, second = hours(4)[:2], hours(4)[2:]
