@@ -20,7 +20,8 @@ enum copy_option { COPY_LEVEL, COPY_MAX_ERROR, COPY_TIME, COPY_OPTION_COUNT };
 
 /* A bound statement. */
 struct copy_statement {
-    char *target; /* a file, or the directory of several */
+    atomic_bool has_warned; /* once for all partitions */
+    char *target;           /* a file, or the directory of several */
     char *options[COPY_OPTION_COUNT];
     duck_logical_type *types;
     char **names;
@@ -30,12 +31,13 @@ struct copy_statement {
 
 /* One output file. DuckDB calls for it on one thread at a time. */
 struct copy_file {
-    const struct copy_statement *statement;
+    struct copy_statement *statement;
     char *path;
     bool is_staged; /* DuckDB will rename it to the target */
     duck_arrow_exporter exporter;
     struct arrow_import *import; /* NULL after an error */
     uint64_t row_count;
+    struct qres_error notice; /* the first; or empty */
 };
 
 /* ---- binding ------------------------------------------------------------- */
@@ -298,6 +300,14 @@ static uint64_t count_idle_threads(struct duck_call call) {
     return count > 1 ? (uint64_t)count - 1 : 0;
 }
 
+static void on_copy_notice(void *context, const struct qres_error *notice) {
+    struct copy_file *file = context;
+
+    if (file->notice.text[0] == '\0') {
+        file->notice = *notice;
+    }
+}
+
 static void open_copy_file(struct copy_file *file, struct duck_call call) {
     const struct copy_statement *statement = file->statement;
     bool is_single =
@@ -306,6 +316,8 @@ static void open_copy_file(struct copy_file *file, struct duck_call call) {
         plan_copy(statement, file->is_staged ? QRES_NEW : QRES_REPLACE);
     const struct qres_options options = {
         .time = statement->options[COPY_TIME],
+        .notice = on_copy_notice,
+        .context = file,
         .memory_max = 1, /* the first batch has all categories of an ENUM */
         .threads = is_single ? count_idle_threads(call) : 0};
     struct ArrowSchema schema;
@@ -457,6 +469,10 @@ static void on_copy_finish(duck_info info, duck_context context,
         duck_fail_library(call, &failure);
     } else if (file->is_staged) {
         keep_permissions(file);
+    }
+    if (file->notice.text[0] != '\0' &&
+        !atomic_exchange(&file->statement->has_warned, true)) {
+        duck_warn(call, &file->notice);
     }
 }
 

@@ -151,6 +151,8 @@ char *duck_concat(struct duck_call call, const char *head, const char *tail);
 void duck_notices_route(const struct duck_call *call);
 const struct duck_call *duck_notices_target(void);
 void duck_on_notice(void *table, const struct qres_error *notice);
+/* Shows a notice of the library while a statement runs. */
+void duck_warn(struct duck_call call, struct qres_error *notice);
 /* Whether a setting exists and, cast to text, equals `text`. */
 bool duck_setting_is(struct duck_call call, const char *name, const char *text);
 

@@ -175,6 +175,11 @@ static void show_warning(struct duck_call call, bool is_bound, char *text) {
     (void)platform_write(PLATFORM_STDERR, line, strlen(line));
 }
 
+void duck_warn(struct duck_call call, struct qres_error *notice) {
+    (void)duck_str_repair(notice->text);
+    show_warning(call, true, notice->text);
+}
+
 void duck_on_notice(void *table, const struct qres_error *notice) {
     struct duck_table *bound = table;
     struct qres_error own = *notice;

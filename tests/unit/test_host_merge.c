@@ -46,6 +46,44 @@ static void logged_rows_get_new_columns_and_are_sorted(void **state) {
     (void)remove_path(state);
 }
 
+static void on_notice(void *context, const struct qres_error *what) {
+    *(struct qres_error *)context = *what;
+}
+
+static void a_later_time_column_is_reported(void **state) {
+    static const struct qres_field times[] = {
+        {.name = "built", .kind = QRES_TIME_US},
+        {.name = "time", .kind = QRES_TIME_US}};
+    static const int64_t values[2][3] = {{0}, {1000000, 2000000, 3000000}};
+    const struct qres_cells cells[] = {{.values = values[0]},
+                                       {.values = values[1]}};
+    const struct qres_merge_plan deletion = {.range_action = QRES_RANGE_DELETE,
+                                             .stop = "1970-01-01T00:00:03Z"};
+    const uint64_t modes[] = {QRES_APPEND, QRES_REPLACE};
+
+    (void)make_path(state);
+    for (size_t i = 0; i < 2; i++) {
+        const struct qres_plan plan = {
+            .fields = times, .field_count = 2, .mode = modes[i]};
+        struct qres_error notice = {0};
+        const struct qres_options options = {.notice = on_notice,
+                                             .context = &notice};
+        struct qres_appender *appender;
+
+        assert_int_equal(
+            qres_appender_open(&appender, path, &plan, &options, NULL),
+            QRES_OK);
+        assert_int_equal(qres_appender_push(appender, cells, 3, NULL), QRES_OK);
+        assert_int_equal(qres_appender_finish(appender, NULL), QRES_OK);
+        qres_appender_close(appender);
+        assert_non_null(strstr(notice.text, "apply to \"time\", not"));
+        assert_int_equal(qres_merge(paths, &deletion, NULL, NULL, NULL),
+                         QRES_OK);
+        expect("built,time\n1970-01-01T00:00:00Z,1970-01-01T00:00:03Z\n");
+    }
+    (void)remove_path(state);
+}
+
 static void invalid_arguments_are_refused(void **state) {
     static const struct qres_merge_plan plans[] = {
         {.sorts = 2},   {.range_action = 3}, {.partitioning = 3},
@@ -69,6 +107,7 @@ int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, logged_rows_get_new_columns_and_are_sorted);
+    ROWS_TEST(&rows, a_later_time_column_is_reported);
     ROWS_TEST(&rows, invalid_arguments_are_refused);
     return rows_run("host_merge", &rows);
 }

@@ -105,13 +105,16 @@ class Source:
     def write(self, path: PathLike, mode: int, level: Optional[str],
               bounds: Optional[str], threads: Optional[int],
               progress: Optional[Progress], memory_max: int = 0,
-              time: Optional[str] = None) -> None:
+              time: Optional[str] = None, is_staged: bool = False) -> None:
+        """A staged file is temporary, so notices about it would only confuse."""
         calls = Calls(os.path.basename(os.fspath(path)), progress)
         plan = ffi.new("struct qres_plan *", {
             "mode": mode, "level": calls.text(level, "level"),
             "max_error": calls.text(bounds)})
-        calls.run(lib.arrow_import_copy, calls.text(path), self.stream, plan,
-                  calls.options(threads=threads, memory_max=memory_max, time=time),
+        options = calls.options(threads=threads, memory_max=memory_max, time=time)
+        if is_staged:
+            options.notice = ffi.NULL
+        calls.run(lib.arrow_import_copy, calls.text(path), self.stream, plan, options,
                   self.kept_bounds or ffi.NULL)
 
 

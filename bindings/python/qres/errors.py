@@ -121,8 +121,8 @@ def own_words(text: str) -> str:
         lambda found: found[1].replace("-", "_") if found[1] else found[0], text)
 
 
-ARGUMENT = re.compile(r"(?<= )(?:(columns|header|level|sheet|skip|text|threads|to)=|"
-                      r"(time_format|column_types)\b=?)")
+ARGUMENT = re.compile(r"(?<= )(?:(columns|header|level|sheet|skip|text|threads|time|to)="
+                      r"|(time_format|column_types)\b=?)")
 
 
 def as_options(text: str) -> str:

@@ -176,7 +176,7 @@ class Stager:
                              is_strict=False))
         with scratch_directory() as scratch, reader as stream:
             path = f"{scratch}/table.qres"
-            write_table(stream, path, "quick", False, self.threads)
+            write_table(stream, path, "quick", False, self.threads, is_staged=True)
             return Input(one.name, StagedSource(self.spool, one.name, path))
 
     def stage_file(self, one: Input) -> list[Input]:

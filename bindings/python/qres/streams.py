@@ -46,7 +46,7 @@ def find_columns(name: str, names: Sequence[str],
 
 
 def write_table(stream: Stream, path: str, level: Optional[str], replace: bool,
-                threads: Optional[int]) -> int:
+                threads: Optional[int], is_staged: bool = False) -> int:
     """Writes a .qres file and returns the number of rows."""
     count = 0
 
@@ -61,7 +61,7 @@ def write_table(stream: Stream, path: str, level: Optional[str], replace: bool,
             source, listed_time = source_for_copy(reader)
             source.write(
                 path, lib.QRES_REPLACE if replace else lib.QRES_NEW, level, None,
-                threads, None, WRITE_MEMORY_MAX, stream.time or listed_time)
+                threads, None, WRITE_MEMORY_MAX, stream.time or listed_time, is_staged)
         except QresError as error:
             problem = str(error).partition(": ")[2].partition("; ")[0]
             if problem.startswith("column "):

@@ -77,6 +77,8 @@ def has_mode(path, mode):
 def run(cases):
     """Calls each function in a new directory. An unexpected Notice is a failure."""
     warnings.simplefilter("error", qres.Notice)
+    # Many frames have several timestamp columns; test_row_time.py checks this notice.
+    warnings.filterwarnings("ignore", ".*not to the first timestamp column")
     failed, start = 0, Path.cwd()
     for number, (name, case) in enumerate(cases, 1):
         if isinstance(case, str):

@@ -46,6 +46,17 @@ def test_types_that_change(directory):
     assert list(frame["state"].cat.categories) == ["on", "off"]
 
 
+def test_a_later_timestamp_column_is_reported(directory):
+    connection = connect(directory)
+    connection.execute("CALL enable_logging(level = 'warning')")
+    for option in "", "(TIME 'time')":
+        connection.execute("COPY (SELECT TIMESTAMP '2020-01-01' AS built, time FROM "
+                           f"{SENSORS} LIMIT 9) TO 't.qres' {option}")
+        assert len(qres.open("t.qres").read(start="2024-01-01 00:00:05")) == 4
+        assert rows(connection, "SELECT count(*) FROM duckdb_logs WHERE message LIKE "
+                    "'%not to the first timestamp column%'") == [(1,)]
+
+
 def test_onto_its_source(directory):
     connection = connect(directory, threads=2)
     assert rows(connection, "COPY (FROM range(140000) t(v)) TO 'K.QRES'") == [(140000,)]

@@ -51,6 +51,7 @@ def main():
     count = int(sys.argv[1]) if len(sys.argv) > 1 else 2000
     first = int(sys.argv[2]) if len(sys.argv) > 2 else 0
     warnings.simplefilter("error", qres.Notice)
+    warnings.filterwarnings("ignore", ".*not to the first timestamp column")
     failed = 0
     with tempfile.TemporaryDirectory() as folder:
         for begin in range(first, first + count, 100):

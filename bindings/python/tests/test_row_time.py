@@ -109,6 +109,33 @@ def test_an_interval_is_selected_by_its_start(tmp_path):
     check(path, 1)
 
 
+def test_a_later_timestamp_column_is_reported(tmp_path):
+    with warnings.catch_warnings(action="error", category=qres.Notice):
+        qres.write(tmp_path / "b.qres", frame_of(time=TIMES, seen=LATER))
+        qres.write(tmp_path / "b.qres", frame_of(**LAYOUTS["clock"]))
+        check_later_column(tmp_path)
+
+
+def check_later_column(tmp_path):
+    frame, path = frame_of(issued=TIMES.floor("12h"), valid=TIMES), tmp_path / "a.qres"
+    frame.to_parquet(tmp_path / "a.parquet")
+    check(tmp_path / "a.parquet")
+    for write in (lambda **time: qres.write(path, frame, **time),
+                  lambda **time: qres.write(path, pa.table(frame), **time),
+                  lambda **time: qres.append(path, iter([frame]), **time),
+                  lambda **time: qres.convert(tmp_path / "a.parquet", path, **time)):
+        with noticed('"valid", not to the first timestamp column "issued"; to choose, '
+                     "pass time="):
+            write()
+        check(path)
+        qres.append(path, pa.table(frame.assign(valid=LATER, w=1)), add_columns=True)
+        for name in "issued", "valid":
+            path.unlink()
+            write(time=name)
+            assert np.array_equal(qres.open(path).timestamps(), frame[name])
+        path.unlink()
+
+
 def test_xml_comment_as_wide_as_the_rows(tmp_path):
     names = ["scan", "time", "a", "b", "v", "flag"]
     head = [f"# name {i} = {name}: Channel" for i, name in enumerate(names)]

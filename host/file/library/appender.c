@@ -7,6 +7,7 @@
 #include "file_library_private.h"
 #include "file_wal.h"
 #include "files_row_time.h"
+#include "open_file.h"
 #include "thread_pool.h"
 #include "typed_table.h"
 #include "output_name.h"
@@ -243,6 +244,7 @@ static int take_options(struct qres_appender *appender,
     wish->time.format = appender->time_format;
     wish->progress.call = options->progress;
     wish->progress.context = options->context;
+    appender->notice = options->notice;
     threads = options->threads < QRES_WORKERS_MAX
                   ? (uint32_t)options->threads + 1
                   : QRES_WORKERS_MAX;
@@ -341,7 +343,9 @@ static int open_target(struct qres_appender *appender, struct fault *fault) {
             fault, QRES_E_ARG,
             "standard output is not supported here; specify a file name");
     }
-    if (appender->mode != QRES_APPEND || recorded_is_absent(path)) {
+    appender->is_new =
+        appender->mode != QRES_APPEND || recorded_is_absent(path);
+    if (appender->is_new) {
         RETURN_IF_ERROR(output_name_check(path, ".qres", fault));
     }
     if (appender->mode == QRES_APPEND) {
@@ -524,6 +528,61 @@ static int put_head(struct qres_appender *appender, struct fault *fault) {
                            fault);
 }
 
+static void notify_appender(const struct qres_appender *appender,
+                            const char *text) {
+    const struct qres_file reporter = {
+        .name = appender->path,
+        .options = {.notice = appender->notice,
+                    .context = appender->wish.progress.context}};
+
+    files_notice(&reporter, text);
+}
+
+/* Release 0.5 always used the first timestamp column of a typed table. */
+static void notify_later_time(const struct qres_appender *appender,
+                              const struct batch_schema *schema,
+                              const struct time_key *key) {
+    const struct time_key first = typed_first_time(schema);
+    char text[FILES_TIME_TEXT_SIZE];
+
+    if (first.count == 0 || key->count == 0 ||
+        time_key_has(key, first.columns[0])) {
+        return;
+    }
+    (void)snprintf(text, sizeof text,
+                   "time ranges apply to \"%.60s\"%s, not to the first "
+                   "timestamp column \"%.60s\"; to choose, pass time= when "
+                   "writing, or run `qres merge --time`",
+                   schema->fields[key->columns[0]].name,
+                   key->count > 1 ? " and further columns" : "",
+                   schema->fields[first.columns[0]].name);
+    notify_appender(appender, text);
+}
+
+static void report_inferred_time(const struct qres_appender *appender) {
+    const struct qres_options options = {.only_qres = 1};
+    struct fault fault = {0};
+    struct qres_file *file;
+
+    if (appender_is_direct(appender)) {
+        if (appender->packer.is_time_inferred) {
+            notify_later_time(appender, &appender->plan,
+                              &appender->packer.time);
+        }
+        return;
+    }
+    if (appender->kind != ROWS_TYPED) {
+        return;
+    }
+    file = files_open(appender->path, &options, &fault);
+    if (fault.result == QRES_OK && files_know(file, &fault) == QRES_OK &&
+        !file->printer.typed_times.is_given) {
+        notify_later_time(appender, &file->printer.typed.schema,
+                          &file->printer.typed_times.key);
+    }
+    qres_file_close(file);
+}
+
 int qres_appender_finish(struct qres_appender *appender,
                          struct qres_error *error) {
     struct fault fault = {0};
@@ -543,6 +602,9 @@ int qres_appender_finish(struct qres_appender *appender,
         result = fold_replace(&appender->out, &appender->tail, &fault);
     }
     appender->is_finished = result == QRES_OK;
+    if (appender->is_finished && appender->is_new && appender->notice != NULL) {
+        report_inferred_time(appender);
+    }
     return appender_leave(appender, &fault, error);
 }
 

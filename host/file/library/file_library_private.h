@@ -113,6 +113,8 @@ struct qres_appender {
     bool is_pushed;          /* it is in the layout of appender_align */
     bool is_revocable; /* a failed copy truncates the file, so it must stay */
     bool is_finished;
+    bool is_new; /* the file did not exist, or is being replaced */
+    void (*notice)(void *context, const struct qres_error *what); /* or NULL */
     double kept_bounds[QRES_COLUMNS_MAX]; /* see appender_keep_bound */
     struct c_locale locale;
 };
