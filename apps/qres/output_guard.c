@@ -76,6 +76,18 @@ int output_guard_input(const char *output, const char *input,
                      "cannot overwrite an input file; choose another output");
 }
 
+int output_guard_name(const struct options *options, const char *output,
+                      const char *allowed, struct fault *fault) {
+    bool is_named = options->csv || options->npy || options->jsonl;
+
+    RETURN_IF_ERROR(
+        output_name_permit(output, allowed, options->force || is_named, fault));
+    if (output_name_misleads(output, allowed)) {
+        say("%s: " OUTPUT_NAME_WARNING, output);
+    }
+    return QRES_OK;
+}
+
 static bool guard_output(const struct options *options,
                          const struct output_rule *rule, const char *output,
                          const char *extensions) {
@@ -93,8 +105,8 @@ static bool guard_output(const struct options *options,
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         (void)output_guard_input(output, others[i], &fault);
     }
-    if (extensions != NULL) {
-        (void)output_name_check(output, extensions, &fault);
+    if (extensions != NULL && fault.result == QRES_OK) {
+        (void)output_guard_name(options, output, extensions, &fault);
     }
     if (fault.result != QRES_OK) {
         (void)fault_say(&fault,

@@ -19,6 +19,10 @@ enum exit_code output_guard_command(const struct options *options,
 int output_guard_input(const char *output, const char *input,
                        struct fault *fault);
 
+/* As output_name_check, but only warns with -f or an option such as --csv. */
+int output_guard_name(const struct options *options, const char *output,
+                      const char *allowed, struct fault *fault);
+
 struct qres_file;
 
 /* Whether the original text of the file may be named .tsv. */

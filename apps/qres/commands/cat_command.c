@@ -70,6 +70,7 @@ static bool is_whole(const struct qres_counts *counts) {
 }
 
 struct cat {
+    const struct options *options;
     struct reading from;          /* its fault is also that of the output */
     struct qres_dataset *dataset; /* instead of from.file; or NULL */
     struct output to;
@@ -91,14 +92,15 @@ static int check_text_name(struct cat *cat, const char *text, size_t size) {
     }
     if (path_has_extension(name, ".json") &&
         !is_byte_in((uint8_t)text[at], "{[")) {
-        return output_name_check(name, ".jsonl", &cat->from.fault);
+        return output_guard_name(cat->options, name, ".jsonl",
+                                 &cat->from.fault);
     }
     /* A title, or a single column with decimal commas, has no tab. */
     return path_has_extension(name, ".tsv") && !cat->has_tabs &&
                    memchr(text, '\t', size) == NULL &&
                    (memchr(text, ',', size) != NULL ||
                     memchr(text, ';', size) != NULL)
-               ? output_name_check(name, ".csv", &cat->from.fault)
+               ? output_guard_name(cat->options, name, ".csv", &cat->from.fault)
                : QRES_OK;
 }
 
@@ -294,7 +296,7 @@ static bool asks_for_raw(const struct options *options) {
 }
 
 enum exit_code run_cat(const struct options *options) {
-    struct cat cat = {.to = {.fd = -1}};
+    struct cat cat = {.options = options, .to = {.fd = -1}};
     struct qres_counts counts = {0};
     enum exit_code code;
 

@@ -921,7 +921,7 @@ static int decompress_one(struct task *task, struct fault *fault) {
             choose_name(task, is_marked ? "." SUFFIX : SUFFIX, suffix, fault);
     }
     if (result == QRES_OK && task->item->output != NULL && !task->is_raw) {
-        result = output_name_check(task->out_name,
+        result = output_guard_name(task->options, task->out_name,
                                    TEXT_EXTENSIONS " .npy .raw .svg", fault);
     }
     if (result == QRES_OK) {

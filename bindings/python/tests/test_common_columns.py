@@ -291,6 +291,15 @@ def test_series_are_appended_to_a_file_without_their_index(directory):
     same(appended(hours(1), {"v": series[1:]}).to_pandas(), hours(3))
 
 
+def test_unusual_output_names(directory):
+    os.chdir(directory)
+    with noticed("extension does not match"):
+        qres.write("a.zst", hours(2))
+    with noticed("extension does not match"):
+        qres.merge("a.zst", output="a.h5", replace=True)
+    same(read("a.h5"), hours(2))
+
+
 def test_attrs(directory):
     os.chdir(directory)
     first, second = hours(4)[:2], hours(4)[2:]

@@ -54,3 +54,22 @@ int output_name_check(const char *path, const char *allowed,
     }
     return QRES_OK;
 }
+
+int output_name_permit(const char *path, const char *allowed, bool is_forced,
+                       struct fault *fault) {
+    bool is_usual =
+        strcmp(allowed, ".qres") == 0 &&
+        path_has_extension(path, ".txt .raw .gz .bz2 .xz .zst .lz4") &&
+        !path_has_extension(path,
+                            ".qres.gz .qres.bz2 .qres.xz .qres.zst .qres.lz4");
+
+    /* Other formats must neither replace an archive nor pass for one. */
+    return is_usual ||
+                   (is_forced && !path_has_extension(path, ".qres .qres-tail"))
+               ? QRES_OK
+               : output_name_check(path, allowed, fault);
+}
+
+bool output_name_misleads(const char *path, const char *allowed) {
+    return output_name_check(path, allowed, &(struct fault){0}) != QRES_OK;
+}

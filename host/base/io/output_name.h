@@ -20,4 +20,16 @@ bool path_has_extension(const char *path, const char *extensions);
 int output_name_check(const char *path, const char *allowed,
                       struct fault *fault);
 
+#define OUTPUT_NAME_WARNING                                                    \
+    "warning: the extension does not match the format of the output"
+
+/*
+ * The same, but accepts such a name if `is_forced`, or if it is one that users
+ * give to .qres files. Then the caller reports OUTPUT_NAME_WARNING.
+ */
+int output_name_permit(const char *path, const char *allowed, bool is_forced,
+                       struct fault *fault);
+/* Whether output_name_check would fail. */
+bool output_name_misleads(const char *path, const char *allowed);
+
 #endif

@@ -281,8 +281,12 @@ static int open_merge_target(struct merge_job *merge) {
         merge->is_in_place = true;
     }
     if (!merge->is_in_place) {
-        RETURN_IF_ERROR(
-            output_name_check(merge->target, ".qres", &merge->fault));
+        RETURN_IF_ERROR(output_name_permit(merge->target, ".qres",
+                                           merge->request.plan.replaces != 0,
+                                           &merge->fault));
+        if (output_name_misleads(merge->target, ".qres")) {
+            RETURN_IF_ERROR(merge_notice(merge, OUTPUT_NAME_WARNING));
+        }
     }
     RETURN_IF_ERROR(open_merge_output(merge));
     for (size_t i = 0; i < merge->input_count; i++) {

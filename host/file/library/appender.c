@@ -346,7 +346,8 @@ static int open_target(struct qres_appender *appender, struct fault *fault) {
     appender->is_new =
         appender->mode != QRES_APPEND || recorded_is_absent(path);
     if (appender->is_new) {
-        RETURN_IF_ERROR(output_name_check(path, ".qres", fault));
+        /* Replacing is the default in Python, so it confirms no name. */
+        RETURN_IF_ERROR(output_name_permit(path, ".qres", false, fault));
     }
     if (appender->mode == QRES_APPEND) {
         RETURN_IF_ERROR(check_target_level(appender, fault));
@@ -604,6 +605,9 @@ int qres_appender_finish(struct qres_appender *appender,
     appender->is_finished = result == QRES_OK;
     if (appender->is_finished && appender->is_new && appender->notice != NULL) {
         report_inferred_time(appender);
+        if (output_name_misleads(appender->path, ".qres")) {
+            notify_appender(appender, OUTPUT_NAME_WARNING);
+        }
     }
     return appender_leave(appender, &fault, error);
 }

@@ -162,7 +162,7 @@ static int open_output(struct making *making, const char *to,
                                       "mutually exclusive");
     }
     QRES_ASSERT(to != NULL);
-    RETURN_IF_ERROR(output_name_check(to, ".qres", fault));
+    RETURN_IF_ERROR(output_name_permit(to, ".qres", replaces, fault));
     if (NATIVE_ONLY(replaces && making->from->options.bytes == NULL &&
                     making->from->options.read == NULL &&
                     is_own_input(&making->from->in, to))) {
@@ -254,6 +254,9 @@ int qres_compress_file(const char *from, const char *to,
         open_output(&making, to, how, &fault) == QRES_OK &&
         write_all(&making, &fault) == QRES_OK) {
         tell(&making, made);
+        if (to != NULL && output_name_misleads(to, ".qres")) {
+            files_notice(making.from, OUTPUT_NAME_WARNING);
+        }
         if (NATIVE_ONLY(to != NULL && making.counts.has_short_dates)) {
             warn_of_written_dates(making.from, to);
         }
