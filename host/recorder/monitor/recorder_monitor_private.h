@@ -622,4 +622,14 @@ void verdicts_add_unrelated(struct verdicts *verdicts, struct qres_cell checks);
 /* Prints the known faults that have ended, and saves the current ones. */
 void verdicts_close(struct verdicts *verdicts);
 
+/* ==== Row anomalies (row_anomalies.c) ===================================== */
+
+/* Reports a finding unless it is ordinary, and keeps it for the row's end. */
+__attribute__((cold)) void
+monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
+                      double value, const struct qres_anomaly_event *event);
+/* At that end: adds the kept findings to incidents. */
+__attribute__((cold)) void
+monitor_group_anomalies(const struct row_check *check);
+
 #endif
