@@ -7,6 +7,7 @@ Usage: test_quiet_house.py BUILD [CASE...]. Prints TAP.
 import math
 import random
 import re
+import shutil
 import signal
 import sys
 import time
@@ -151,6 +152,54 @@ def machines_are_not_taken_for_household_use(node):
     assert {"disk", "a", "b"} <= set(name_devices(events, "anomaly")), events
 
 
+def record_for(node, notify, rows, first=0):
+    """Returns the kinds and devices of the events that `notify` selects."""
+    path = node.folder / "events"
+    path.write_text("")
+    process = node.start("--stdin", "x", "--watch-days", "0", *HOOK[:3], notify,
+                         *HOOK[4:], "--series", "haus{d=spare} alerts=off",
+                         QRES_CLOCK=clock(time_of(len(rows))))
+    assert node.end(process, format_rows(rows, first)) == 0, node.said
+    return sorted(re.findall(r"^(\w+)(?:.*?{d=(\w+))?", path.read_text(), re.M))
+
+
+def a_leak_sensor_notifies_programs(node):
+    rows = [{**{(f"dry{i}", "wet"): 0 for i in range(8)},
+             ("sink", "wet"): row >= 3 * DAY, ("spare", "wet"): row >= 3 * DAY,
+             ("loop", "ok"): row < 3 * DAY, ("lamp", "on"): row % DAY > 70}
+            for row in range(3 * DAY + 4)]
+    assert record_for(node, "all", rows[:3 * DAY]) == []
+    learned = node.state
+    kinds = {"incidents": "incident", "findings": "anomaly", "alerts": None}
+    for notify, kind in kinds.items():
+        for has_behaviour in True, False:  # release 0.5 saved none
+            node.state = node.folder / f"{notify}-{has_behaviour}"
+            shutil.copytree(learned, node.state)
+            if not has_behaviour:
+                shutil.rmtree(node.state / "cadence")
+            found = record_for(node, notify, rows, 3 * DAY)
+            assert found == [(kind, name) for name in ("loop", "sink") if kind], found
+
+
+def a_regularly_tested_alarm_still_notifies(node):
+    rows = "".join(f"m,d=smoke alarm={int(i % 4320 == 1440)} {time_of(0) + 60 * i}\n"
+                   for i in range(29 * 1440))
+    process = node.start("--stdin", "x", *HOOK, QRES_CLOCK=clock(time_of(29 * DAY)))
+    assert node.end(process, rows) == 0, node.said
+    events = (node.folder / "events").read_text().splitlines()
+    assert name_devices(events, "incident") == ["smoke"] * 10, events
+
+
+def switches_hide_no_fault_from_people(node):
+    """More of them change than the recorder reports individually."""
+    draw = random.Random(4)
+    rows = [{**{(f"s{i}", "wet"): row >= 2 * DAY for i in range(130)},
+             ("s0", "temp"): draw.gauss(20, 0.1) + 30 * (row > 2 * DAY)}
+            for row in range(2 * DAY + 3)]
+    found = record_for(node, "alerts", rows)
+    assert found == [("incident", "s0")] and "further incidents" in node.said, found
+
+
 def each_thawing_freezer_is_an_incident(node):
     rows = list(live())[:FAULT + DAY]
     for row, values in enumerate(rows):
@@ -205,6 +254,17 @@ def a_setting_keeps_the_weak_anomalies_of_a_fleet(node):
     assert find_anomalies(9, "--series", "haus alerts=all") == alone
 
 
+def a_jump_in_a_young_fleet_is_a_finding(node):
+    draw = random.Random(1)
+    rows = [{(f"pump{i}", "flow"): draw.gauss(50, 1) for i in range(9)}
+            for _ in range(3 * DAY)]
+    for values in rows[-4:]:
+        values["pump0", "flow"] += 10
+    events = record(node, rows)
+    assert name_devices(events, "anomaly").count("pump0") == 1, events
+    assert not name_devices(events, "incident"), events
+
+
 def a_reload_ends_exempt_alerts(node):
     def list_active():
         found = server.ask("GET", "/api/v1/alerts").json()
@@ -240,11 +300,15 @@ CASES = (
     faults_are_reported_within_a_day,
     outages_hide_no_later_fault,
     machines_are_not_taken_for_household_use,
+    a_leak_sensor_notifies_programs,
+    a_regularly_tested_alarm_still_notifies,
+    switches_hide_no_fault_from_people,
     each_thawing_freezer_is_an_incident,
     a_lasting_shift_counts_but_sunshine_does_not,
     a_sensor_that_sticks_again_is_not_idle,
     exempt_series_keep_only_their_rules,
     a_setting_keeps_the_weak_anomalies_of_a_fleet,
+    a_jump_in_a_young_fleet_is_a_finding,
     a_reload_ends_exempt_alerts,
     a_stuck_value_spans_restarts,
 )

@@ -122,7 +122,8 @@ static bool is_within(const struct alert *alert, int64_t time_s,
 }
 
 static unsigned collect_kinds(const struct incident_finding *finding) {
-    return 1u << finding->key.kind | (finding->is_stuck ? STUCK_ANOMALY : 0);
+    return 1u << finding->key.kind | (finding->is_stuck ? STUCK_ANOMALY : 0) |
+           (finding->is_switch ? WITHHELD : 0);
 }
 
 static bool has_same_cause(const struct alert *alert,
@@ -139,6 +140,10 @@ static bool has_same_cause(const struct alert *alert,
 
     /* An outage and odd readings must not hide each other. */
     if (is_outage != ((incident->kinds & OUTAGE_KINDS) != 0)) {
+        return false;
+    }
+    /* Nor may an incident that people do not receive hide one that they do. */
+    if (match->finding->is_switch != incident_is_switch(alert)) {
         return false;
     }
     /* When a device freezes, its slow columns were constant already. */
@@ -527,6 +532,10 @@ void incidents_tick(struct alert_store *store, incident_reporter *report,
 
 bool incident_is_withheld(const struct alert *alert) {
     return (alert->incident.kinds & WITHHELD) != 0;
+}
+
+bool incident_is_switch(const struct alert *alert) {
+    return (alert->incident.kinds & (WITHHELD | OUTAGE_KINDS)) == WITHHELD;
 }
 
 bool incident_is_offline(const struct alert *alert) {

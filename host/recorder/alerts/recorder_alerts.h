@@ -272,6 +272,7 @@ struct incident_finding {
     bool is_weak;     /* it can join an incident, but not open or prolong one */
     bool is_late;     /* it comes from a late row */
     bool is_restored; /* an earlier run has reported it */
+    bool is_switch;   /* see incident_is_switch() */
 };
 
 void incident_add(struct alert_store *store,
@@ -311,6 +312,8 @@ void incidents_tick(struct alert_store *store, incident_reporter *report,
 bool incident_is_offline(const struct alert *alert);
 /* Its events are redundant, because another alert covers it. */
 bool incident_is_withheld(const struct alert *alert);
+/* It reports a rare change between 0 and 1, and stays withheld. */
+bool incident_is_switch(const struct alert *alert);
 /* These two invalidate `alert`. */
 void incident_set_withheld(struct alert_store *store, const struct alert *alert,
                            bool is_withheld);

@@ -74,7 +74,7 @@ struct hook {
         struct hook_quota summaries;
         uint64_t omitted;
         char stream[ALERT_TEXT_SIZE]; /* of the last omitted one */
-    } incidents[2];                   /* that begin, and that are resolved */
+    } incidents[3]; /* that begin, that are resolved, and those of switches */
     uint64_t disk_key_id; /* the `unwritten` alert that stands for all; or 0 */
     bool has_stored_rows; /* in this run */
     struct display_names names;

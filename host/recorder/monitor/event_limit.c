@@ -12,7 +12,8 @@
 #include "stream_monitor.h"
 #include "wall_clock.h"
 
-#define MINUTE_S 60
+#define MINUTE_S     60
+#define SWITCH_QUOTA 2 /* in hook->incidents */
 
 /* Also false after the clock was set back. */
 static bool is_within_minute(int64_t start_s, int64_t now_s) {
@@ -78,7 +79,9 @@ static bool on_incident(void *context, const char *kind,
                         const struct alert *alert, const char *text) {
     struct hook *hook = context;
     struct incident_quota *quota =
-        &hook->incidents[strcmp(kind, "resolved") == 0];
+        &hook->incidents[incident_is_switch(alert)
+                             ? SWITCH_QUOTA
+                             : strcmp(kind, "resolved") == 0];
     int64_t now_s = wall_clock_s();
     const char *stream = alert->key.stream;
 
@@ -120,7 +123,8 @@ static bool has_cover(const struct hook *hook, const struct alert *alert) {
 static void withhold_if_covered(void *context, struct alert *alert) {
     struct hook *hook = context;
 
-    if (alert->incident.state == INCIDENT_PENDING) {
+    if (alert->incident.state == INCIDENT_PENDING &&
+        !incident_is_switch(alert)) {
         incident_set_withheld(&hook->alerts, alert, has_cover(hook, alert));
     }
 }
@@ -142,16 +146,23 @@ void event_limit_report_incidents(struct hook *hook, bool is_last) {
     }
     alert_list_visit_active(&hook->alerts.list, withhold_if_covered, hook);
     incidents_tick(&hook->alerts, on_incident, hook);
-    for (unsigned i = 0; i < 2; i++) {
+    for (unsigned i = 0; i <= SWITCH_QUOTA; i++) {
         struct incident_quota *quota = &hook->incidents[i];
 
         if (quota->omitted != 0 &&
             (is_last || event_limit_take(&quota->summaries, 1, now_s))) {
-            hook_tell(hook, i == 0 ? "incident" : "resolved", quota->stream,
-                      "further %sincidents in all streams: %llu (too many to "
-                      "report individually)",
-                      i == 0 ? "" : "resolved ",
-                      (unsigned long long)quota->omitted);
+            char text[HOOK_TEXT_SIZE];
+            const struct hook_event event = {
+                i == 1 ? "resolved" : "incident", text,
+                .key.stream = quota->stream,
+                .reach = i == SWITCH_QUOTA ? EVENT_REDUNDANT : EVENT_FOR_ALL};
+
+            (void)snprintf(
+                text, sizeof text,
+                "further %sincidents in all streams: %llu (too many to "
+                "report individually)",
+                i == 1 ? "resolved " : "", (unsigned long long)quota->omitted);
+            hook_send(hook, &event);
             quota->omitted = 0;
         }
     }

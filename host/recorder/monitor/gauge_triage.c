@@ -13,6 +13,7 @@
 #define WEEK_S         (7 * 86400) /* shows the habits of a series */
 #define COLD_STORE_MAX 8           /* degrees Celsius */
 #define BUSY_CHANGES   16          /* the history counts no further */
+#define RARE_DIVISOR   16          /* of all samples */
 #define BUSY_REST_S    3600
 #define DEAD_FACTOR    4 /* calm weather often just exceeds the limit */
 #define DEAD_S         (20 * 3600)
@@ -248,6 +249,23 @@ gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
                : TRIAGE_NOTABLE;
 }
 
+/*
+ * A leak or smoke sensor, unlike a lamp, hardly ever changes. This relies on
+ * the detector's history, because release 0.5 saved no behaviour.
+ */
+bool gauge_has_tripped(const struct row_check *check, struct gauge *gauge) {
+    const struct anomaly_history *history = &gauge->anomaly->history;
+    bool is_on = !islessgreater(history->last, 1);
+    uint32_t alike = is_on ? history->samples - history->zeros : history->zeros;
+
+    return (is_on || !islessgreater(history->last, 0)) &&
+           !islessgreater(history->step, 1) && history->largest <= 1 &&
+           (history->changes < BUSY_CHANGES ||
+            gauge_behaviour(check, gauge).kind == VALUE_STATE) &&
+           (alike == 1 || alike <= history->samples / RARE_DIVISOR) &&
+           !gauge_is_ignored(check, gauge);
+}
+
 /* Lists the gauges of the same field in nearby devices. Returns their count. */
 static size_t list_peers(const struct row_check *check,
                          const struct gauge *gauge, const struct gauge **peers,
@@ -310,6 +328,10 @@ double gauge_caution(const struct row_check *check, const struct gauge *gauge) {
 /* An escalation replaces the weak finding that caution has withheld. */
 bool anomaly_is_listed(const struct row_anomaly *found,
                        const struct qres_anomaly_event *event, double caution) {
+    /* A young fleet opens fewer incidents, but still lists a clear jump. */
+    double score_min = found->is_minor ? caution * caution
+                                       : fmin(caution * caution, DEVICES_MAX);
+
     if (caution <= 1) {
         return event->kind < ANOMALY_RUNAWAY;
     }
@@ -319,7 +341,7 @@ bool anomaly_is_listed(const struct row_anomaly *found,
                                  event->kind == QRES_WAVEFORM_REPETITION ||
                                  event->kind == QRES_WAVEFORM_ROUGHNESS)) ||
            event->score * found->evidence.sensitivity >=
-               caution * caution * QRES_ANOMALY_ONE;
+               score_min * QRES_ANOMALY_ONE;
 }
 
 static bool has_just_run_away(const struct gauge *gauge, int64_t time_ms) {

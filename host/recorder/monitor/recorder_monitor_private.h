@@ -236,6 +236,8 @@ enum anomaly_triage {
 enum anomaly_triage
 gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
                      const struct qres_anomaly_event *event);
+/* Whether a series of 0 and 1 has just taken a value that it rarely has. */
+bool gauge_has_tripped(const struct row_check *check, struct gauge *gauge);
 /* Whether it is exempt from automatic alerts. */
 bool gauge_is_ignored(const struct row_check *check, struct gauge *gauge);
 /* After that call: whether its quantity has bursts in this detector. */

@@ -8,6 +8,22 @@
 #include "recorder_alerts.h"
 #include "stream_monitor.h"
 
+#define SWITCH_WINDOW_S 3600 /* further changes join its incident */
+
+/* It bypasses the grouping, which decides what people receive. */
+static void report_switch(const struct row_check *check,
+                          const struct row_anomaly *found) {
+    const struct incident_finding finding = {
+        .key = {ALERT_ANOMALY, check->monitor->store.stream, found->series, 0},
+        .onset_s = check->time_s,
+        .until_s = check->time_s + SWITCH_WINDOW_S,
+        .text = found->reason,
+        .is_late = check->is_late,
+        .is_switch = true};
+
+    incident_add(&check->hook->alerts, &finding);
+}
+
 void monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
                            double value,
                            const struct qres_anomaly_event *event) {
@@ -16,19 +32,29 @@ void monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
     struct row_anomaly found = {.gauge = gauge,
                                 .is_stuck = event->kind == ANOMALY_FROZEN,
                                 .is_minor = triage != TRIAGE_FAULT};
+    bool has_tripped = check->hook != NULL && triage != TRIAGE_FAULT &&
+                       gauge_has_tripped(check, gauge);
     char label[SERIES_LABEL_SIZE];
 
-    if (triage == TRIAGE_ORDINARY) {
+    if (triage == TRIAGE_ORDINARY && !has_tripped) {
         return;
     }
     unquote_alert_name(name_gauge(check, gauge, label), found.series);
     anomaly_reason(event, value, found.reason);
+    if (has_tripped) {
+        monitor_report_anomaly(check, gauge, value, event);
+        report_switch(check, &found);
+    }
+    if (triage == TRIAGE_ORDINARY) {
+        return;
+    }
     found.evidence = anomaly_weigh(&gauge->anomaly->history,
                                    &gauge->anomaly->state, found.series, event,
                                    check->monitor->sensitivity, caution);
     found.is_minor |=
         !found.is_stuck && gauge_follows_peers(check, gauge, &found.evidence);
-    if (check->hook != NULL && anomaly_is_listed(&found, event, caution)) {
+    if (check->hook != NULL && !has_tripped &&
+        anomaly_is_listed(&found, event, caution)) {
         monitor_report_anomaly(check, gauge, value, event);
     }
     found.is_minor |= caution > 1 && found.evidence.strength < 1;
