@@ -27,6 +27,7 @@ ZONE = "CET-1"
 ROUTE = "/api/v1/notifications/test"
 PROGRAM = ("--exec", "sh -c 'env >environment; printf \"%s\\n\" \"$3\" >>events' sh")
 RULE = ("--rule", "warm: °C:value > -15")
+STORED = " [value{domain=sensor,entity_id=f}]"
 # What a device calls itself, and what people then read.
 NAMES = [
     (b"a\r\nBcc: x@example.org\r\n.\r\nQUIT", "a Bcc: x@example.org . QUIT"),
@@ -91,7 +92,7 @@ def a_rule_gives_name_unit_and_local_time(node):
     expect(fired["alert_id"], active(server)[0]["id"])
     expect(fired["headers"]["Content-Type"], "application/json")
     expect(events(node, 1), ["rule warm is firing: Chest freezer is above -15 °C "
-                             "since Sun 20 Dec 12:59 CET (value -6.5 °C)"])
+                             "since Sun 20 Dec 12:59 CET (value -6.5 °C)" + STORED])
     post(server, reading(-19))
     expect(hook.wait(2)["title"], "Recovered: Chest freezer is -19 °C")
     expect([each["is_end"] for each in hook.posts], [False, True])
@@ -107,7 +108,9 @@ def an_incident_gives_name_unit_and_local_time(node):
         for i in range(-15000, 0)))
     found = hook.wait(1)
     expect((found["kind"], found["title"]), ("incident", "Check Chest freezer"))
-    for text in found["message"], events(node, 1)[0]:
+    line = events(node, 1)[0]
+    assert line.endswith(STORED), line
+    for text in found["message"], line.removesuffix(STORED):
         assert "Chest freezer" in text and " °C" in text and "{" not in text, text
         assert "ince Sun 20 Dec 12:51 CET" in text, text
 

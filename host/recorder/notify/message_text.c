@@ -37,6 +37,7 @@ struct message_draft {
     struct prose title;
     struct prose body;
     struct prose line;
+    const char *line_start;
 };
 
 /* ---- text --------------------------------------------------------------- */
@@ -201,6 +202,15 @@ static void put_with_name(const struct message_draft *draft,
     put_with_local_times(out, text, strchr(text, '\0'));
 }
 
+/* Programs of release 0.5 search their last argument for the stored name. */
+static void put_stored_name(struct message_draft *draft, const char *series) {
+    if (strstr(draft->line_start, series) == NULL) {
+        put_words(&draft->line, " [");
+        put_words(&draft->line, series);
+        put_words(&draft->line, "]");
+    }
+}
+
 /* The first number of a finding is a reading, unless a noun follows it. */
 static void put_with_unit(struct prose *out, const char *text,
                           const char *unit) {
@@ -301,6 +311,7 @@ static void word_rule(struct message_draft *draft,
     rule_report_join(report, name, format_local_time(report->since_s, since),
                      sentence);
     put_words(&draft->line, sentence);
+    put_stored_name(draft, report->series);
     word_rule_title(draft, report, statement);
     put_words(body, name);
     if (report->value[0] != '\0' && (state == NULL || report->is_stale)) {
@@ -352,6 +363,7 @@ static void word_incident(struct message_draft *draft,
     unit = report.is_outage ? "" : subject.unit;
     begin_incident_line(draft, alert->start_s, subject.field);
     put_with_unit(&draft->line, report.reason, unit);
+    put_stored_name(draft, series);
     put_words(&draft->title, event->is_end      ? "Resolved: "
                              : report.is_outage ? "No data from "
                                                 : "Check ");
@@ -404,6 +416,9 @@ static void word_other(struct message_draft *draft, const char *title) {
         word_title(draft);
     }
     put_with_name(draft, &draft->line);
+    if (strstr(event->text, event->series) != NULL) {
+        put_stored_name(draft, event->series);
+    }
     put_with_name(draft, &draft->body);
     *first = (char)toupper((unsigned char)*first);
     put_time_line(&draft->body, "At ", event->time_ms / 1000);
@@ -419,9 +434,12 @@ void message_compose(const struct display_names *names,
                      struct notification *event, struct message_texts *texts) {
     const struct alert *alert = source->alert;
     struct message_draft draft = {
-        names, event, .title = begin_prose(texts->title, TITLE_SHOWN_SIZE),
+        names,
+        event,
+        .title = begin_prose(texts->title, TITLE_SHOWN_SIZE),
         .body = begin_prose(texts->message, sizeof texts->message),
-        .line = begin_prose(texts->line, sizeof texts->line)};
+        .line = begin_prose(texts->line, sizeof texts->line),
+        .line_start = texts->line};
 
     display_name_find(names, event->stream, event->series, &draft.subject);
     if (source->report != NULL) {
