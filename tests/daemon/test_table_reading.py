@@ -13,6 +13,7 @@ from harness import free_ports, main
 
 # isort: split
 from entry_tables import TABLES, TEMPS, Table
+from influxql_command import result, values
 from query_output import objects, qres
 from recorder_fixture import wait_until
 
@@ -186,6 +187,33 @@ def dates_no_longer_merge_tagged_rows(node):
     check(node, "x")
 
 
+def the_row_time_has_two_names(node):
+    """Release 0.5 stored these tables with an added column `time`."""
+    early, late = "2025-06-13 10:00:00", "2025-06-13 11:00:00"
+    assert node.record(f"id,measured,v\n7,{early},3\n8,{late},4\n") == 0
+    for _ in range(2):  # maintenance adds rollups
+        assert node.query("x", "--columns", "time,v") == [
+            "time,v", "2025-06-13T10:00:00.000Z,3", "2025-06-13T11:00:00.000Z,4"]
+        assert read(node, "x", "--columns", "v,time,measured")[1] == {
+            "v": 4, "time": "2025-06-13T11:00:00.000Z", "measured": late}
+        assert node.query("x")[0] == "measured,id,v"
+        for text, expected in (
+            ("measured, v FROM x", [[early, 3], [late, 4]]),
+            ("measured FROM x ORDER BY time DESC LIMIT 1", [[late]]),
+            ("count(measured), sum(v) FROM x", [[2, 7]]),
+            ("last(measured) FROM x", [[late]]),
+            (f"v FROM x WHERE measured = '{late}'", [[4]]),
+            ("*, measured FROM x LIMIT 1", [[7, 3, early]]),
+        ):
+            assert values(node.state, "SELECT " + text) == expected, text
+        found = result(node.state, "SELECT * FROM x")["series"][0]
+        assert found["columns"] == ["time", "id", "v"], found
+        node.tend("x")
+    process = node.start("--stdin", "y", "--time", "y=measured")
+    assert node.end(process, f"measured,time\n{early},5\n") == 0
+    assert read(node, "y", "--columns", "time") == [{"time": 5}]
+
+
 def concatenated_files(node):
     table = TABLES["toa5"]
     assert node.record(table.text(0, 5) + table.text(5)) == 0
@@ -352,6 +380,7 @@ CASES = (
     datagrams_and_serial_lines,
     existing_streams_keep_their_time,
     dates_no_longer_merge_tagged_rows,
+    the_row_time_has_two_names,
     concatenated_files,
     the_setting_names_several_columns,
     combined_times_are_in_the_zone_of_the_stream,

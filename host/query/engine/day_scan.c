@@ -10,6 +10,7 @@
 #include "rollup_list.h"
 #include "row_sink.h"
 #include "series_run.h"
+#include "text_csv.h"
 
 struct scanned_day {
     struct day_file *file;
@@ -17,6 +18,7 @@ struct scanned_day {
     struct day_reader reader;
     struct u32_array selected; /* columns of the file */
     struct u32_array fields;   /* the number of each in the request */
+    uint32_t time_field; /* the same for the timestamp column; or NAME_NONE */
     struct row_queue queue;
     ARRAY(struct run_column) run_columns;
     ARRAY(struct series_value) values; /* of the requested fields */
@@ -101,12 +103,49 @@ int day_scan_fields(const char *path, struct segment_summary *schema,
     return result;
 }
 
+/* The timestamp column's own name, unless that is `time` or repeats. */
+static bool find_time_name(const struct scanned_day *day,
+                           struct qres_cell *name) {
+    if (day->file->columns.count == 0) {
+        return false;
+    }
+    *name = qres_buffer_view(&day->file->columns.items[0].name);
+    return name->size != 0 &&
+           name_table_find(&day->columns.titles, *name) == NAME_NONE;
+}
+
+enum series_type day_scan_time_type(const char *path, struct qres_cell name) {
+    struct day_file file = {.path = path};
+    struct scanned_day day = {.file = &file};
+    enum series_type type = SERIES_NULL;
+    struct qres_cell own;
+
+    if (open_day(&day, &(struct fault){0}) == QRES_OK &&
+        find_time_name(&day, &own) && qres_cell_same(own, name)) {
+        unsigned types = query_cell_types(&file.columns.items[0].format);
+
+        type = (types & NUMERIC_TYPES) != 0 ? SERIES_FLOAT : SERIES_STRING;
+    }
+    close_day(&day);
+    day_file_free(&file);
+    return type;
+}
+
 /* ---- rows --------------------------------------------------------------- */
 
 static int pass_day_row(struct scanned_day *day, const struct queued_row *row,
                         const uint8_t *bytes, struct row_sink *sink) {
     struct qres_cell line = {bytes, row->size};
 
+    if (day->time_field != NAME_NONE) {
+        struct qres_cell rest = line;
+        struct qres_cell text = qres_cell_of("");
+
+        (void)qres_row_next_cell(&rest, ',', &text);
+        RETURN_IF_ERROR(query_cell_value(&day->file->columns.items[0].format,
+                                         text, &day->reader.cells.items[0].room,
+                                         &day->values.items[day->time_field]));
+    }
     for (uint32_t i = 1; i < day->fields.count; i++) {
         RETURN_IF_ERROR(
             day_reader_value(&day->reader, row->origin, i, &line,
@@ -174,6 +213,11 @@ static int pass_group(struct scanned_day *day, const struct time_ranges *times,
 
 static int select_day_fields(struct scanned_day *day,
                              const struct row_request *request) {
+    struct qres_cell time_name;
+
+    day->time_field = find_time_name(day, &time_name)
+                          ? name_table_find(request->fields, time_name)
+                          : NAME_NONE;
     RETURN_IF_ERROR(ARRAY_PAD(&day->values, request->fields->count + 1));
     for (uint32_t i = 0; i < day->columns.count; i++) {
         uint32_t field = name_table_find(
@@ -194,11 +238,12 @@ static int pass_day(struct scanned_day *day, const struct time_ranges *times,
                                       {ns_add(span.last, 1), true}};
 
     RETURN_IF_ERROR(select_day_fields(day, request));
-    (void)day_reader_open(&day->reader, day->file,
-                          (struct day_selection){.columns = day->selected,
-                                                 .is_typed = true,
-                                                 .skips_damage = true,
-                                                 .range = &range});
+    (void)day_reader_open(
+        &day->reader, day->file,
+        (struct day_selection){.columns = day->selected,
+                               .is_typed = day->time_field == NAME_NONE,
+                               .skips_damage = true,
+                               .range = &range});
     while (day_reader_group(&day->reader)) {
         const int64_t *times_ns = request->sink->put_run != NULL
                                       ? day_reader_times(&day->reader)
@@ -324,6 +369,7 @@ static int start_day_steps(struct day_plan *plan, struct scanned_day *day,
             return result == QRES_E_MEMORY ? result : QRES_OK;
         }
         RETURN_IF_ERROR(select_day_fields(day, request));
+        selection.is_typed = day->time_field == NAME_NONE;
         selection.range = &plan->range;
         selection.columns = day->selected;
     }

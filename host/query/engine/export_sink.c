@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "archive_query.h"
 #include "query_engine_private.h"
 #include "series_scan.h"
 #include "stream_snapshot.h"
@@ -46,6 +47,7 @@ static int write_table_row(struct archive_query *query,
                            const struct original_row *row) {
     struct query_cell cell = {.value.type = SERIES_STRING};
     struct qres_cell line = row->bytes;
+    char time[BATCH_TEXT_SIZE];
 
     RETURN_IF_ERROR(begin_cells(query, &query->parts.items[row->snapshot]));
     for (size_t i = 0; i < day->columns.count &&
@@ -53,6 +55,16 @@ static int write_table_row(struct archive_query *query,
          i++) {
         cell.column = day->file.columns.items[day->columns.items[i]].column;
         cell.format = &day->file.columns.items[day->columns.items[i]].format;
+        RETURN_IF_ERROR(ARRAY_PUSH(&query->cells, cell));
+    }
+    if (query->columns.time_alias != 0 &&
+        (row->origin & ORIGINAL_TIMELESS) == 0) {
+        size_t size = query_print_time(
+            row->time_ns, row->time_ns % 1000000 == 0 ? 3 : 9, time);
+
+        cell = (struct query_cell){.column = query->columns.time_alias,
+                                   .value = value_of_text((struct qres_cell){
+                                       (const uint8_t *)time, size})};
         RETURN_IF_ERROR(ARRAY_PUSH(&query->cells, cell));
     }
     return write_cells(query, (row->origin & ORIGINAL_TIMELESS) != 0
@@ -252,7 +264,8 @@ static int narrow_snapshot(struct archive_query *query, size_t index) {
     for (size_t i = 0; i < snapshot->paths.count; i++) {
         snapshot->plans[i].is_verbatim =
             index == 0 && request->form == QRES_CSV &&
-            !request->escapes_formulas && request->where_count == 0;
+            !request->escapes_formulas && request->where_count == 0 &&
+            query->columns.time_alias == 0;
         RETURN_IF_ERROR(
             select_day_columns(&query->columns, &snapshot->plans[i]));
     }

@@ -217,7 +217,7 @@ int query_array_add(struct query_array *array, int64_t time_ns,
         int64_t bits = time_ns;
         bool is_present =
             kind != QRES_TEXT &&
-            (cell->column == 0 ||
+            (cell->column == 0 || cell->column == array->columns->time_alias ||
              (cell->format != NULL ? convert_stored(array, cell, kind, &bits)
                                    : convert_typed(&cell->value, kind, &bits)));
 

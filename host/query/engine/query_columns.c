@@ -182,6 +182,39 @@ static void select_column(struct query_columns *columns, uint32_t column) {
     columns->output[columns->output_count++] = column;
 }
 
+static bool lists_time(const char *list) {
+    for (;; list++) {
+        struct qres_cell item = {(const uint8_t *)list, strcspn(list, ",")};
+
+        if (qres_cell_same(qres_cell_trim(item, " ", " "),
+                           qres_cell_of("time"))) {
+            return true;
+        }
+        list += item.size;
+        if (*list == '\0') {
+            return false;
+        }
+    }
+}
+
+/* `time` selects the row's time, unless a column has that name. */
+static int add_time_alias(struct query_columns *columns) {
+    struct query_column *alias;
+
+    if (name_table_find(&columns->titles, qres_cell_of("time")) != NAME_NONE) {
+        return QRES_OK;
+    }
+    if (!append(columns, qres_cell_of(""))) {
+        return QRES_E_MEMORY;
+    }
+    columns->time_alias = columns->count - 1;
+    alias = &columns->of[columns->time_alias];
+    alias->types = QUERY_TIME_TYPE;
+    alias->roles = QUERY_TAG; /* it is not a value either */
+    RETURN_IF_ERROR(put_valid(&alias->title, qres_cell_of("time"), 0));
+    return claim_title(columns, columns->time_alias, 1);
+}
+
 int query_columns_finish(struct query_columns *columns, const char *list,
                          const char *option, struct fault *fault) {
     uint32_t count = columns->count;
@@ -190,15 +223,17 @@ int query_columns_finish(struct query_columns *columns, const char *list,
         query_columns_name_time(columns, qres_cell_of("time"),
                                 qres_cell_of(""));
     }
-    columns->output = calloc(columns->count, sizeof *columns->output);
+    columns->output = calloc(columns->count + 1u, sizeof *columns->output);
     if (columns->lacks_memory || columns->output == NULL ||
-        make_titles(columns) != QRES_OK) {
+        make_titles(columns) != QRES_OK ||
+        (list != NULL && lists_time(list) &&
+         add_time_alias(columns) != QRES_OK)) {
         return fault_code(fault, QRES_E_MEMORY);
     }
     columns->is_selection = list != NULL;
     if (list != NULL) {
-        const struct column_list titles = {list, count, title_of_column,
-                                           columns->of};
+        const struct column_list titles = {list, columns->count,
+                                           title_of_column, columns->of};
 
         RETURN_IF_ERROR(
             column_list_parse(titles, option, columns->output, &count, fault));

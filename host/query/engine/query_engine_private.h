@@ -172,6 +172,7 @@ struct query_columns {
     struct column_union names; /* of the columns from 1 on */
     struct qres_buffer time_name;
     bool has_time_name;
+    uint32_t time_alias; /* a column `time` that repeats column 0; or 0 */
     struct name_table titles;
     uint32_t *output; /* [output_count] columns */
     uint32_t output_count;
@@ -372,6 +373,8 @@ int row_request_put_run(const struct row_request *request,
 /* Adds the columns after the timestamp, with a count of 1 for their type. */
 int day_scan_fields(const char *path, struct segment_summary *schema,
                     struct fault *fault);
+/* The type of the timestamp column if it has that name, or else SERIES_NULL. */
+enum series_type day_scan_time_type(const char *path, struct qres_cell name);
 /* Reads the rows at the given times, in any order. */
 int day_scan(const char *path, const struct time_zone *zone,
              const struct time_ranges *times,

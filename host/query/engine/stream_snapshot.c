@@ -380,6 +380,22 @@ int stream_snapshot_open_originals(struct stream_snapshot *snapshot,
                                     request.stream, request.range, control));
 }
 
+enum series_type
+stream_snapshot_time_type(const struct stream_snapshot *snapshot,
+                          struct qres_cell name) {
+    const struct snapshot_file *files = snapshot->files.items;
+    size_t count = snapshot->files.count;
+    enum series_type type;
+
+    while (count != 0 && files[count - 1].path == NULL) {
+        count--;
+    }
+    type = count != 0 ? day_scan_time_type(files[0].path, name) : SERIES_NULL;
+    return type == SERIES_NULL && count > 1
+               ? day_scan_time_type(files[count - 1].path, name)
+               : type;
+}
+
 void stream_snapshot_close(struct stream_snapshot *snapshot) {
     for (size_t i = 0; snapshot->plans != NULL && i < snapshot->paths.count;
          i++) {

@@ -92,6 +92,14 @@ void stream_snapshot_add_rollups(struct stream_snapshot *snapshot,
 /* Opens the rollups of the segments. The first read that uses them calls it. */
 int stream_snapshot_open_rollups(struct stream_snapshot *snapshot,
                                  struct query_control *control);
+/*
+ * A read may also request the timestamp column of day files by its own name,
+ * which the schema and rollups lack. Returns its type if the first or last file
+ * has that name for it, and otherwise SERIES_NULL.
+ */
+enum series_type
+stream_snapshot_time_type(const struct stream_snapshot *snapshot,
+                          struct qres_cell name);
 /* Reads all or part of that range. Only ROWS_UNORDERED can use rollups. */
 int stream_snapshot_read(struct stream_snapshot *snapshot,
                          struct ns_range range, enum read_order order,

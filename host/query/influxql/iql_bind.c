@@ -23,7 +23,13 @@ static unsigned bind_name(struct iql_plan *plan, struct iql_node *node,
     bool is_field =
         name_table_find(&plan->schema.fields, node->name) != NAME_NONE;
     bool is_tag = name_table_find(&plan->schema.tags, node->name) != NAME_NONE;
+    enum series_type type = iql_field_type(&plan->schema, node->name);
 
+    if (!is_field && !is_tag && plan->statement->kind == IQL_SELECT &&
+        iql_is_ok(plan->query)) {
+        type = iql_find_time_field(plan, node->name);
+        is_field = type != SERIES_NULL;
+    }
     if (node->cast == IQL_CAST_TAG
             ? is_tag || !is_field || !plan->has_subquery
             : node->cast == 0 && !is_field && (is_tag || is_condition)) {
@@ -36,8 +42,7 @@ static unsigned bind_name(struct iql_plan *plan, struct iql_node *node,
     }
     node->kind = IQL_FIELD;
     node->cast = node->cast >= IQL_CAST_FIELD ? 0 : node->cast;
-    node->type = node->cast != 0 ? (enum series_type)node->cast
-                                 : iql_field_type(&plan->schema, node->name);
+    node->type = node->cast != 0 ? (enum series_type)node->cast : type;
     node->slot = iql_add_name(plan->query, &plan->fields, node->name);
     return USES_FIELD;
 }

@@ -193,6 +193,24 @@ void iql_add_schema(const struct iql_plan *plan, struct qres_cell measurement,
     }
 }
 
+enum series_type iql_find_time_field(struct iql_plan *plan,
+                                     struct qres_cell name) {
+    enum series_type type = SERIES_NULL;
+
+    for (uint32_t i = 0; i < plan->measurements.count && type == SERIES_NULL;
+         i++) {
+        const struct iql_snapshots snapshots = iql_catalog_open(
+            plan->query, plan->statement, name_table_at(&plan->measurements, i),
+            plan->widest_range);
+
+        for (size_t k = 0; k < snapshots.count && type == SERIES_NULL; k++) {
+            type = stream_snapshot_time_type(&snapshots.items[k], name);
+        }
+    }
+    plan->has_time_field |= type != SERIES_NULL;
+    return type;
+}
+
 static void add_measurements(struct iql_plan *plan) {
     struct iql_statement *statement = plan->statement;
 

@@ -39,7 +39,7 @@ static unsigned find_rollup_parts(const struct iql_plan *plan) {
     unsigned parts = 0;
 
     if (!plan->has_aggregates || plan->has_bare_names ||
-        plan->row_condition != NULL ||
+        plan->row_condition != NULL || plan->has_time_field ||
         (plan->is_selector && plan->buckets.interval_ns == 0)) {
         return 0;
     }

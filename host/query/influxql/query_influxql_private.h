@@ -162,6 +162,7 @@ struct iql_plan {
 
     struct name_table measurements; /* those of subqueries included; sorted */
     struct segment_summary schema;  /* of the sources */
+    bool has_time_field;            /* see iql_find_time_field() */
     bool has_subquery;
     bool has_pattern; /* the number of measurements depends on the data */
     struct name_table dimensions; /* the tags of GROUP BY, sorted */
@@ -210,6 +211,12 @@ struct ns_range iql_own_range(const struct iql_plan *plan,
 /* Adds the tags and fields that a measurement has in the range of a plan. */
 void iql_add_schema(const struct iql_plan *plan, struct qres_cell measurement,
                     struct segment_summary *schema);
+/*
+ * The type of a table's timestamp column with that name, or SERIES_NULL. It is
+ * not in the schema, so wildcards omit it.
+ */
+enum series_type iql_find_time_field(struct iql_plan *plan,
+                                     struct qres_cell name);
 /* The type of a field with values of several types is the first of them. */
 enum series_type iql_field_type(const struct segment_summary *schema,
                                 struct qres_cell name);
