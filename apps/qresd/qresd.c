@@ -205,12 +205,14 @@ static int record(struct recorder *recorder) {
                : run_result_say(recorder->set.sources, recorder->set.count);
 }
 
-static int take_over_state(const char *state) {
+static int take_over_state(const char *state, bool is_recording) {
     struct fault fault = {0};
 
     if (backup_promote(state, &fault) != QRES_OK ||
         release_guard_place(state, &fault) != QRES_OK) {
         news("%s", fault.reason);
+    } else if (is_recording || access(state, F_OK) == 0) {
+        release_defaults_store(state);
     }
     return fault.result;
 }
@@ -235,7 +237,7 @@ static int maintain(const struct qresd_options *options, char *state) {
         news("%s: %s", state, fault.reason);
         return fault.result;
     }
-    RETURN_IF_ERROR(take_over_state(state));
+    RETURN_IF_ERROR(take_over_state(state, false));
     if (options->trust_clock) {
         char line[CHANGE_ORIGIN_SIZE + 80];
 
@@ -265,6 +267,7 @@ static int run_once(const struct qresd_options *options) {
         return QRESD_EXIT_IO;
     }
     if (!options->tend && !options->trust_clock) {
+        options->settings->has_old_defaults = release_defaults_are_old(state);
         settings_warn(options->settings, state);
     }
     if (options->show) {
@@ -283,8 +286,11 @@ static int run_recorder(struct recorder *recorder) {
     if (recorder->state == NULL) {
         return QRESD_EXIT_IO;
     }
+    recorder->settings.has_old_defaults =
+        release_defaults_are_old(recorder->state);
     settings_warn(&recorder->settings, recorder->state);
-    if ((!recorder->is_test && take_over_state(recorder->state) != QRES_OK) ||
+    if ((!recorder->is_test &&
+         take_over_state(recorder->state, true) != QRES_OK) ||
         begin(recorder) != 0) {
         free(recorder->state);
         return QRESD_EXIT_IO;

@@ -112,11 +112,12 @@ static const struct cli_section help_sections[] = {
     {"Tags and timestamps",
      "key by-name time time-zone date-order arrival-time"},
     {"Storage and retention",
-     "state sync acknowledge keep-days keep-hours-days keep-size max-streams "
-     "max-series separate-databases tend trust-clock"},
+     "state sync acknowledge keep-days keep-hours-days keep-size "
+     "eviction-order "
+     "max-streams max-series separate-databases tend trust-clock"},
     {"Detection and alerts",
-     "rule series exec notify notify-repeat late-after anomaly-sensitivity "
-     "anomaly-shape anomaly-peers predictor watch-days"},
+     "rule series exec exec-retry notify notify-repeat late-after "
+     "anomaly-sensitivity anomaly-shape anomaly-peers predictor watch-days"},
     {"Notifications",
      "ntfy ntfy-credentials-file ntfy-ca-file webhook webhook-credentials-file "
      "webhook-ca-file email email-from smtp smtp-credentials-file smtp-ca-file "

@@ -72,3 +72,9 @@ def segments(node, stream):
 
 def rollups(node):
     return sorted(node.state.glob("rollups/*/*.rollup"))
+
+
+def imitate_release_0_5(state):
+    """Removes the files by which later releases recognise their directories."""
+    for name in "defaults-0.6", "wal/999999999.wal", "deletes/.reserve":
+        (state / name).unlink(missing_ok=True)

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from harness import BUILD, NOON, clock
 from http_api import check_answer
-from influx_recorder import Influx
+from influx_recorder import Influx, imitate_release_0_5
 from mqtt_peers import Broker, Client
 from mqtt_recorder import expect, run_cases
 from stepped_recorder import SteppedRecorder
@@ -90,6 +90,33 @@ def giving_up_is_visible(node):
     expect((health.status, health.json()["notifications"]["failing_targets"]), (200, 1))
     assert "status 1" in status.json()["notifications"]["targets"][0]["problem"]
     server.stop()
+
+
+def an_upgrade_does_not_repeat_a_failed_program(node):
+    program = ("--exec", "sh -c 'echo $1 >>relay; [ $1 = recovered ]' sh")
+    for is_old, retry, runs in (True, None, 1), (True, "yes", 8), (False, "no", 1):
+        node.state = node.folder / f"state-{retry}"
+        (node.folder / "relay").write_text("")
+        if is_old:
+            node.end(node.start("--stdin", "y"), "y t=1\n")
+            imitate_release_0_5(node.state)
+        server = Influx(node, *program, *RULE, "--notify", "rules",
+                        *(("--exec-retry", retry) if retry else ()),
+                        QRES_CLOCK=clock(NOON, 2000))
+        server.write("x t=9")
+        node.hear(server.process, "gave up on the firing notification")
+        server.write("x t=1")
+        node.wait_for(lambda: "recovered" in read_lines(node, "relay"))
+        server.stop()
+        expect(read_lines(node, "relay").count("firing"), runs)
+        expect("set exec-retry = yes" in node.said, retry is None)
+
+
+def the_last_argument_has_the_stored_series(node):
+    script = "case $3 in *t{device=f1}*) echo $1 >>relay; esac"
+    node.record("x,device=f1 t=9\nx,device=f2 t=9\nx,device=f1 t=1\n",
+                *RULE, "--exec", f"sh -c '{script}' sh")
+    expect(read_lines(node, "relay"), ["firing", "recovered"])
 
 
 def an_interrupted_program_is_replaced(node):
@@ -265,6 +292,8 @@ def a_refused_publication_waits_for_the_access_rules(node):
 CASES = (
     a_late_receiver_gets_everything_in_order,
     giving_up_is_visible,
+    an_upgrade_does_not_repeat_a_failed_program,
+    the_last_argument_has_the_stored_series,
     an_interrupted_program_is_replaced,
     a_hanging_program_makes_way,
     recorders_keep_their_own_queues,

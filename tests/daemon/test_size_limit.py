@@ -20,7 +20,7 @@ from harness import (
     run_program,
     stamp,
 )
-from influx_recorder import Influx, segments, table
+from influx_recorder import Influx, imitate_release_0_5, segments, table
 from influxql_command import QUIET, command, values
 
 MIDNIGHT = NOON - DAY_S // 2
@@ -98,6 +98,36 @@ def imports_lose_their_oldest_days(node):
     dates = f"{stamp(history[0])[:10]} to {stamp(kept[0] - 1)[:10]}"
     for name in "abc":
         assert f"{name}: retention deleted rows dated {dates} (keep-size)" in node.said
+
+
+def an_upgrade_keeps_the_order_of_arrival(node):
+    history, days, live = times(-200, 0), times(-200, 0, 1), times(1, 2, 2000)
+    run(node, 0, points("power,id=a", history))
+    run(node, 1, points("daily,id=a", days) + points("live,id=a", live))
+    original = node.state
+    for is_old, order in (1, None), (1, "timestamp"), (0, None), (0, "arrival"):
+        node.state = shutil.copytree(original, node.folder / f"{is_old}-{order}")
+        if is_old:
+            imitate_release_0_5(node.state)
+        words = ("--eviction-order", order) if order else ()
+        limit = shrink(node, 2, size(node) / 5, *words)
+        assert size(node) <= limit and stored(node, "live") == live
+        assert ("eviction-order" in node.said) == (is_old and not order), node.said
+        if order == "arrival" or is_old and not order:
+            assert stored(node, "daily") == days, node.said
+            assert_newest_days(stored(node, "power"), history, 0.05, 0.6)
+        else:
+            assert_newest_days(stored(node, "daily"), days, 0.3, 0.8)
+
+
+def files_of_one_arrival_are_deleted_singly(node):
+    history = times(-20, -10)
+    run(node, 0, csv_rows(history))
+    run(node, 0, "", "--tend")
+    shrink(node, 0, 1, "--eviction-order", "arrival")
+    assert stored(node, "x") == history and "more than keep-size" in node.said
+    shrink(node, 1, 1, "--eviction-order", "arrival")
+    assert stored(node, "x") == times(-19, -10)
 
 
 def segment_is_trimmed_once_a_day(node):
@@ -453,6 +483,8 @@ def interrupted_trim_counts_each_row_once(node):
 CASES = (
     interrupted_trim_counts_each_row_once,
     imports_lose_their_oldest_days,
+    an_upgrade_keeps_the_order_of_arrival,
+    files_of_one_arrival_are_deleted_singly,
     segment_is_trimmed_once_a_day,
     dense_days_count_by_their_rows,
     import_spares_live_rows,

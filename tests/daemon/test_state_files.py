@@ -13,7 +13,7 @@ import sys
 from command_faults import sweep
 from forward_peers import Mock, Site, forward
 from harness import DAY_S, Node, clock, main, run_program, stamp, trust_clock
-from influx_recorder import Influx
+from influx_recorder import Influx, imitate_release_0_5
 from influxql_command import QUIET, T0, command, values
 from recorder_fixture import STATE_TABLE
 from test_backup import back_up, files, restore
@@ -386,6 +386,60 @@ def guard_stays_and_stops_older_releases(node):
     assert files(node.state) == before
 
 
+def has_old_defaults(node):
+    process = node.start("--show", "--stdin", "x", "--exec", "true", "--keep-size=1G")
+    assert node.end(process) == 0, node.said
+    is_old = "exec-retry = no" in node.printed
+    assert ("eviction-order = arrival" in node.printed) == is_old, node.printed
+    return is_old
+
+
+def the_choice_of_defaults_lasts(node):
+    (node.state / "archive/lost+found").mkdir(parents=True)
+    assert node.record(f"m,z=a v=1 {T0}\n", *QUIET) == 0
+    assert not has_old_defaults(node)
+    original = node.state
+    for kept in GUARD, "deletes/.reserve", "defaults-0.6":
+        node.state = shutil.copytree(original, node.folder / kept.replace("/", ""))
+        imitate_release_0_5(node.state)
+        shutil.copy(original / kept, node.state / kept)
+        assert not has_old_defaults(node), kept
+    imitate_release_0_5(original)
+    first_uses = (
+        lambda: node.record("", *QUIET),
+        lambda: run_on(node, 0, "--tend"),
+        lambda: values(node.state, "DELETE FROM m WHERE time < 0"),
+    )
+    for number, use in enumerate(first_uses):
+        node.state = shutil.copytree(original, node.folder / str(number))
+        use()
+        assert (node.state / GUARD).exists() and has_old_defaults(node), number
+    assert node.qres("check", "--state", node.state, "--repair").returncode == 0
+    back_up(node)
+    node.state = restore(node.folder)
+    assert node.record("", *QUIET) == 0 and has_old_defaults(node)
+
+
+def an_interrupted_first_start_keeps_the_defaults(node):
+    assert node.record(f"m,z=a v=1 {T0}\n", *QUIET) == 0
+    imitate_release_0_5(node.state)
+    original = shutil.copytree(node.state, node.folder / "original")
+    library = node.note_synced()
+    assert node.end(node.start("--stdin", "x", *QUIET, preload=library)) == 0
+    last = next(i for i, call in enumerate(node.disk.calls(), 1) if "/wal" in call)
+    for number in range(1, last + 6):
+        for event in "kill", "power", "error":
+            shutil.rmtree(node.state)
+            shutil.copytree(original, node.state)
+            node.disk.settle()
+            node.disk.plan(**{"fail" if event == "error" else "crash": number})
+            node.end(node.start("--stdin", "x", *QUIET, preload=library))
+            if event == "power":
+                node.disk.cut_power()
+            node.disk.plan()
+            assert has_old_defaults(node), (number, event)
+
+
 def commands_do_not_disable_an_older_recorder(node):
     """A locked log without a guard imitates that recorder."""
     server = Influx(node, *QUIET)
@@ -403,6 +457,8 @@ def commands_do_not_disable_an_older_recorder(node):
 
 CASES = (
     interrupted_removals_are_no_loss,
+    the_choice_of_defaults_lasts,
+    an_interrupted_first_start_keeps_the_defaults,
     lost_rollup,
     lost_log,
     lost_tail,

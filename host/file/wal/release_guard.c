@@ -8,6 +8,7 @@
 
 #include <errno.h>
 
+#include "directories.h"
 #include "file_wal_private.h"
 #include "qres/bits.h"
 #include "qres/hash.h"
@@ -16,6 +17,57 @@
 #define STATE_VERSION 3
 
 enum { GUARD_VERSION = 7, GUARD_SUM = 20 };
+
+/* They are empty, so they cannot be damaged, and fit on a full disk. */
+#define OLD_DEFAULTS_PATH "%s/defaults-0.5"
+#define NEW_DEFAULTS_PATH "%s/defaults-0.6"
+
+/* An empty directory may be a mount point that the owner has prepared. */
+static bool has_recorder_files(const char *state) {
+    static const char *const areas[] = {"databases", "wal", "archive", "swarm"};
+    bool is_found = false;
+
+    for (size_t i = 0; i < sizeof areas / sizeof *areas && !is_found; i++) {
+        struct dir_list files;
+        const char *name;
+
+        (void)dir_list_open(&files, STATE_PATH("%s/%s", state, areas[i]));
+        while ((name = dir_list_next(&files)) != NULL) {
+            is_found |= name[0] != '.' && strcmp(name, "lost+found") != 0;
+        }
+        dir_list_close(&files);
+    }
+    return is_found;
+}
+
+/*
+ * Release 0.6 wrote its guard only beside streams, but its reserve at each
+ * start. The stored choice is read last, because a program that starts at the
+ * same time stores it before any of the other files.
+ */
+bool release_defaults_are_old(const char *state) {
+    return (has_recorder_files(state) &&
+            !platform_exists(SHARED_LOG_PATH(state, RELEASE_GUARD_FILE)) &&
+            !platform_exists(STATE_PATH("%s/deletes/.reserve", state)) &&
+            !platform_exists(STATE_PATH(NEW_DEFAULTS_PATH, state))) ||
+           platform_exists(STATE_PATH(OLD_DEFAULTS_PATH, state));
+}
+
+void release_defaults_store(const char *state) {
+    const char *path = release_defaults_are_old(state)
+                           ? STATE_PATH(OLD_DEFAULTS_PATH, state)
+                           : STATE_PATH(NEW_DEFAULTS_PATH, state);
+
+    if (!platform_exists(path)) {
+        (void)state_file_mark(path, &(struct fault){0});
+    }
+}
+
+bool release_defaults_secure(const char *state) {
+    return !release_defaults_are_old(state) ||
+           state_file_mark(STATE_PATH(OLD_DEFAULTS_PATH, state),
+                           &(struct fault){0}) == QRES_OK;
+}
 
 /* 0 without an intact guard. */
 static unsigned read_state_version(const char *state) {
@@ -45,7 +97,8 @@ int release_guard_place(const char *state, struct fault *fault) {
     uint8_t bytes[SHARED_LOG_HEADER_SIZE];
 
     if (read_state_version(state) < STATE_VERSION &&
-        platform_exists(STATE_PATH("%s/archive", state))) {
+        platform_exists(STATE_PATH("%s/archive", state)) &&
+        release_defaults_secure(state)) {
         shared_log_header_put(&(struct shared_log_header){0}, bytes);
         bytes[GUARD_VERSION] = STATE_VERSION;
         qres_store32(bytes + GUARD_SUM, qres_crc32c(0, bytes, GUARD_SUM));
@@ -78,6 +131,9 @@ int release_guard_admit_command(const char *state, struct fault *fault) {
     if (read_state_version(state) < STATE_VERSION) {
         RETURN_IF_ERROR(
             shared_log_list(state, refuse_locked_log, &state, fault));
+        if (platform_exists(state)) {
+            release_defaults_store(state);
+        }
     }
     return release_guard_place(state, fault);
 }

@@ -6,6 +6,8 @@
 #ifndef QRES_HOST_RELEASE_GUARD_H
 #define QRES_HOST_RELEASE_GUARD_H
 
+#include <stdbool.h>
+
 struct fault;
 
 #define RELEASE_GUARD_FILE "999999999.wal" /* part of the format */
@@ -22,5 +24,15 @@ int release_guard_place(const char *state, struct fault *fault);
  * release has a log open, because the guard would disable that recorder.
  */
 int release_guard_admit_command(const char *state, struct fault *fault);
+
+/* Whether the directory keeps the defaults of release 0.5. Writes nothing. */
+bool release_defaults_are_old(const char *state);
+/* Stores that choice unless the disk refuses, and creates the directory. */
+void release_defaults_store(const char *state);
+/*
+ * Call it before creating a file that marks release 0.6. False: that must wait,
+ * because the directory has the old defaults and that cannot be made durable.
+ */
+bool release_defaults_secure(const char *state);
 
 #endif

@@ -428,8 +428,8 @@ const struct setting_key setting_keys[] = {
     {"exec", "PROGRAM", TOPIC_GENERAL, TEXT("command"), OF(exec),
      .is_command = true,
      .help = "run PROGRAM with the arguments KIND STREAM TEXT for each "
-             "notification, and retry unless it exits with status 0; the "
-             "manual lists the kinds under Metrics and events",
+             "notification; the manual lists the kinds under Metrics and "
+             "events",
      .details = "The [event](metrics-and-events.md) is appended to the "
                 "command's own arguments. Quotes group words; no shell is "
                 "used."},
@@ -880,6 +880,19 @@ const struct setting_key setting_keys[] = {
          "`privacy-bound`, and `privacy-releases` defaults to 1. The epsilon "
          "per member is far larger and grows with N; `qres privacy plan` "
          "prints both. The recorder cannot check what one block contributes."},
+    {"eviction-order", "ORDER", TOPIC_GENERAL, 5, TEXT("name"),
+     OF(eviction_order), .choices = "timestamp arrival", .initial = "timestamp",
+     .is_quiet = true,
+     .help = "what --keep-size deletes first: timestamp (the oldest days) or "
+             "arrival (the files that were stored first, which is the default "
+             "after an upgrade from release 0.5)",
+     .details = "See [Limit disk use](../guides/retention.md#limit-disk-use)."},
+    {"exec-retry", "yes|no", TOPIC_GENERAL, BOOLEAN_BY(put_choice),
+     OF(exec_retry), .choices = "yes no", .initial = "yes", .is_quiet = true,
+     .help = "run the --exec program again unless it exits with status 0; the "
+             "default is no after an upgrade from release 0.5",
+     .details = "See [Run a program]"
+                "(../guides/send-notifications.md#run-a-program)."},
     {.name = NULL},
 };
 

@@ -359,6 +359,18 @@ const struct setting_origin *settings_origin(const struct settings *settings,
                : NULL;
 }
 
+bool settings_exec_retries(const struct settings *settings) {
+    return settings_origin(settings, "exec-retry") != NULL
+               ? settings->exec_retry
+               : !settings->has_old_defaults;
+}
+
+bool settings_deletes_by_arrival(const struct settings *settings) {
+    return settings_origin(settings, "eviction-order") != NULL
+               ? strcmp(settings->eviction_order, "arrival") == 0
+               : settings->has_old_defaults;
+}
+
 bool settings_watch_in_vain(const struct settings *settings) {
     return settings->watch_days != 0 &&
            settings->watch_days < SETTINGS_WATCH_LEAST;

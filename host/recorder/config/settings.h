@@ -171,6 +171,9 @@ struct settings {
     char *email_from;              /* or NULL */
     struct rule_setting *rules;    /* a list */
     struct series_setting *series; /* likewise */
+    bool has_old_defaults; /* the state directory keeps those of release 0.5 */
+    bool exec_retry;       /* see settings_exec_retries() */
+    char *eviction_order;  /* see settings_deletes_by_arrival() */
     uint64_t keep_size;
     unsigned keep_days;
     unsigned keep_hours_days; /* 0: rollups are deleted with their rows */
@@ -207,6 +210,9 @@ bool settings_take(struct settings *settings, FILE *file, const char *name,
 const char *settings_sync(const struct settings *settings);
 uint64_t settings_sync_ms(const struct settings *settings);
 bool settings_acknowledge_early(const struct settings *settings);
+/* The defaults of these two depend on the state directory: spec/wal.md 8.1. */
+bool settings_exec_retries(const struct settings *settings);
+bool settings_deletes_by_arrival(const struct settings *settings);
 /* Too few to tell who lies: verdicts take ten, and a few to judge. */
 #define SETTINGS_WATCH_LEAST 14
 bool settings_watch_in_vain(const struct settings *settings);

@@ -188,12 +188,26 @@ static void show_remotes(const struct shown *shown,
     }
 }
 
+/* The value from release 0.5 if it differs and has an effect; or NULL. */
+static const char *find_old_default(const struct settings *settings,
+                                    const struct setting_key *key) {
+    if (settings->exec != NULL && strcmp(key->name, "exec-retry") == 0) {
+        return "no";
+    }
+    return settings->keep_size != 0 && strcmp(key->name, "eviction-order") == 0
+               ? "arrival"
+               : NULL;
+}
+
 static void show_key(const struct shown *shown, const struct setting_key *key,
                      const void *target) {
     const struct setting_origin *origin =
         settings_origin(shown->settings, key->name);
     char text[NUMBER_SIZE];
 
+    if (origin == NULL && shown->settings->has_old_defaults) {
+        show_line(shown, key, NULL, find_old_default(shown->settings, key));
+    }
     if (!setting_key_is_shown(key, shown->settings, target) ||
         (key->is_quiet && origin == NULL)) {
         return;

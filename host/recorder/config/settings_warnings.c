@@ -98,11 +98,30 @@ static void warn_of_secrets(const struct settings *settings) {
     }
 }
 
+static void report_old_defaults(const struct settings *settings) {
+    if (settings->exec != NULL &&
+        settings_origin(settings, "exec-retry") == NULL) {
+        news("the state directory is from release 0.5 or earlier, so a failed "
+             "exec program is not run again; set exec-retry = yes if it exits "
+             "with status 0 on success, or exec-retry = no to confirm this");
+    }
+    if (settings->keep_size != 0 &&
+        settings_origin(settings, "eviction-order") == NULL) {
+        news("the state directory is from release 0.5 or earlier, so keep-size "
+             "deletes whole files in their order of arrival; set "
+             "eviction-order = timestamp to delete the oldest days, including "
+             "their summaries, or eviction-order = arrival to confirm this");
+    }
+}
+
 void settings_warn(const struct settings *settings, const char *state) {
     for (size_t i = 0; i < settings->warning_count; i++) {
         news("%s", settings->warnings[i]);
     }
     warn_of_secrets(settings);
+    if (settings->has_old_defaults) {
+        report_old_defaults(settings);
+    }
     if (settings->anomaly_peers != NULL &&
         settings_anomaly_sensitivity(settings) == 0) {
         news("warning: anomaly-peers has no effect while anomaly-sensitivity "

@@ -94,7 +94,8 @@ void continuous_timer_tick(struct continuous_timer *timer,
     int64_t now_ns = wall_clock_ns() - delay_ms * 1000000;
 
     if (timer->total.query_count != 0 && set->settings->keep_size != 0 &&
-        !timer->has_warned_of_size) {
+        !timer->has_warned_of_size &&
+        !settings_deletes_by_arrival(set->settings)) {
         timer->has_warned_of_size = true;
         news("warning: keep-size deletes the results of continuous queries "
              "with the days that they summarise; to keep them longer, let a "

@@ -11,6 +11,7 @@
 
 #include "base_os.h"
 #include "change_notes.h"
+#include "release_guard.h"
 #include "remote_settings.h"
 #include "row_delivery.h"
 #include "series_role.h"
@@ -517,7 +518,9 @@ int recorder_open(struct recorder *recorder) {
         status_open(&recorder->status, &recorder->loop, recorder->state);
         start_alerting(recorder);
         row_inbox_open(&recorder->inbox, &recorder->set);
-        space_reserve_create(recorder->state);
+        if (release_defaults_secure(recorder->state)) {
+            space_reserve_create(recorder->state);
+        }
         settings_log_retention(&recorder->settings, NULL);
         news("recording to %s", recorder->state);
         bad = !open_web(recorder);

@@ -18,7 +18,8 @@ bool recorder_add_targets(struct recorder *recorder) {
     struct notify_target target;
 
     if (settings->exec != NULL) {
-        if (!program_target_open(&target, &recorder->hook, settings->exec)) {
+        if (!program_target_open(&target, &recorder->hook, settings->exec,
+                                 settings_exec_retries(settings))) {
             news("out of memory");
             return false;
         }

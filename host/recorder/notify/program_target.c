@@ -212,11 +212,17 @@ static void close_program(void *context) {
 }
 
 bool program_target_open(struct notify_target *target, const struct hook *hook,
-                         const char *exec) {
+                         const char *exec, bool retries) {
     /* Some programs exit with an error after doing their work. */
     static const struct target_type type = {.name = "exec",
                                             .running_max = 16,
                                             .attempt_max = 8,
+                                            .send = send_to_program,
+                                            .close = close_program,
+                                            .cancel = cancel_program};
+    static const struct target_type once = {.name = "exec",
+                                            .running_max = 16,
+                                            .attempt_max = 1,
                                             .send = send_to_program,
                                             .close = close_program,
                                             .cancel = cancel_program};
@@ -231,6 +237,7 @@ bool program_target_open(struct notify_target *target, const struct hook *hook,
     }
     *program = (struct program_target){hook, count != 0 ? words[0] : "", words,
                                        .word_count = count};
-    *target = (struct notify_target){&type, program, exec, program->name, 0};
+    *target = (struct notify_target){retries ? &type : &once, program, exec,
+                                     program->name, 0};
     return true;
 }

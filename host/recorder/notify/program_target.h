@@ -15,6 +15,6 @@ struct hook;
  * outlive it. No shell is involved; see "Quoted words" in base_cli.h.
  */
 bool program_target_open(struct notify_target *target, const struct hook *hook,
-                         const char *exec);
+                         const char *exec, bool retries);
 
 #endif

@@ -543,6 +543,8 @@ static bool apply_limits(struct tending *tending,
     const struct retention limits = {.clock = clock,
                                      .days = settings->keep_days,
                                      .bytes = settings->keep_size,
+                                     .is_by_arrival =
+                                         settings_deletes_by_arrival(settings),
                                      .guard = tending->guard,
                                      .on_removed = size_limit_log,
                                      .databases = databases,

@@ -121,6 +121,7 @@ struct retention {
     unsigned rollup_days;
     /* Its policies limit both ages further for their streams; or NULL. */
     const struct database_catalog *databases;
+    bool is_by_arrival; /* `bytes` deletes whole files, by their age */
     bool has_maintenance_run;
     struct retention_guard guard; /* zeroed: none */
     void (*on_removed)(const struct retention_removal *removal);

@@ -152,15 +152,19 @@ static int add_daily_savings(struct size_pass *work, struct ranked_file *file,
     return result;
 }
 
+/* Maintenance is about to free the space of a dropped measurement. */
+static bool is_dropped_segment(const struct aged_file *file) {
+    return catalog_is_segment(file->stored) &&
+           segment_deleted_part(&file->catalog->segments,
+                                &file->stored->extent) == DELETED_ALL;
+}
+
 static int add_file_savings(struct size_pass *work, struct aged_file *aged,
                             struct ranked_file *file) {
     int64_t last_rank = limit_cut(work, aged, work->last_rank);
     uint64_t saved = 0;
 
-    /* Maintenance is about to free the space of a dropped measurement. */
-    if (catalog_is_segment(aged->stored) &&
-        segment_deleted_part(&aged->catalog->segments, &aged->stored->extent) ==
-            DELETED_ALL) {
+    if (is_dropped_segment(aged)) {
         return QRES_OK;
     }
     work->pass.result->bytes += aged->size;
@@ -358,8 +362,9 @@ static void cut_streams(struct size_pass *work, struct fault *fault) {
     }
 }
 
-int retention_fit(const char *state, const struct retention *limits,
-                  struct retention_result *result, struct fault *fault) {
+static int fit_by_timestamp(const char *state, const struct retention *limits,
+                            struct retention_result *result,
+                            struct fault *fault) {
     struct size_pass work = {
         .pass = {.state = state, .limits = limits, .result = result},
         .groups.size_limit = limits->bytes,
@@ -387,4 +392,86 @@ int retention_fit(const char *state, const struct retention *limits,
     ARRAY_FREE(&work.groups.all);
     string_array_free(&work.trims);
     return fault->result;
+}
+
+/* ---- whole files, in their order of arrival ----------------------------- */
+
+static uint64_t rank_whole_file(const struct aged_file *file) {
+    return (uint64_t)file->is_spared << 63 | (uint64_t)file->day << 32 |
+           (catalog_is_segment(file->stored) ? UINT32_MAX
+                                             : file->stored->extent.first_day);
+}
+
+static int compare_whole_files(const void *left, const void *right) {
+    const struct aged_file *a = left;
+    const struct aged_file *b = right;
+
+    if (rank_whole_file(a) != rank_whole_file(b)) {
+        return rank_whole_file(a) < rank_whole_file(b) ? -1 : 1;
+    }
+    return a->catalog != b->catalog ? (int)(a->catalog - b->catalog)
+                                    : (int)(a->stored - b->stored);
+}
+
+/* Reduces the files of the pass to those that must be deleted. */
+static void choose_whole_files(struct retention_pass *pass) {
+    uint64_t size = 0;
+    size_t count = 0;
+
+    for (size_t i = 0; i < pass->files.count; i++) {
+        struct aged_file file = pass->files.items[i];
+
+        if (is_dropped_segment(&file)) {
+            continue;
+        }
+        size += file.size;
+        if (file.day < pass->recent_day) {
+            file.is_spared = retention_is_needed(pass, &file);
+            pass->files.items[count++] = file;
+        }
+    }
+    pass->result->bytes = size;
+    pass->files.count = count;
+    ARRAY_SORT(&pass->files, compare_whole_files);
+    for (count = 0; count < pass->files.count && size > pass->limits->bytes;
+         count++) {
+        size -= pass->files.items[count].size;
+    }
+    pass->files.count = count;
+    pass->result->has_recent_excess = size > pass->limits->bytes;
+}
+
+static int fit_by_arrival(const char *state, const struct retention *limits,
+                          struct retention_result *result,
+                          struct fault *fault) {
+    struct retention_pass pass = {.state = state,
+                                  .limits = limits,
+                                  .result = result,
+                                  .is_for_size = true};
+    int error = retention_pass_begin(&pass, fault);
+
+    for (size_t i = 0; i < pass.catalogs.count && error == QRES_OK; i++) {
+        error = retention_pass_list(&pass, i, fault);
+    }
+    if (error == QRES_OK) {
+        choose_whole_files(&pass);
+        retention_pass_sort(&pass);
+    }
+    for (size_t i = 0; i < pass.files.count && error == QRES_OK; i++) {
+        const struct aged_file *file = &pass.files.items[i];
+
+        if (catalog_is_segment(file->stored)) {
+            (void)retention_pass_lock(&pass, file->catalog->stream, true);
+        }
+        (void)retention_expire(&pass, file, limits->has_maintenance_run);
+    }
+    retention_pass_end(&pass);
+    return error;
+}
+
+int retention_fit(const char *state, const struct retention *limits,
+                  struct retention_result *result, struct fault *fault) {
+    return limits->is_by_arrival
+               ? fit_by_arrival(state, limits, result, fault)
+               : fit_by_timestamp(state, limits, result, fault);
 }
