@@ -184,7 +184,7 @@ def lost_state_repeats_the_release(trial):
 def restored_state_releases_nothing_new(trial):
     with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
         swarm.connect()
-        (swarm.directory / "fleet/node-03.join.release").mkdir()  # not writable
+        (swarm.directory / "fleet/node-03.join.release/obstacle").mkdir(parents=True)
         for number in 2, 3:
             budget = next(swarm.directory.glob(f"state{number}/swarm/*/budget"))
             backup = bytearray(budget.read_bytes()[:-4])
@@ -205,6 +205,50 @@ def restored_state_releases_nothing_new(trial):
         swarm.start(3)
         submit(swarm, 3, seeded_sums(1))
         assert "do not submit them again" in swarm.log(3), swarm.log(3)
+
+
+class BareNameSwarm(SumsSwarm):
+    """As in the manual, the path of a join file has no directory."""
+
+    def arguments(self, number):
+        words = super().arguments(number)
+        shutil.copy(self.directory / words[3], self.directory)
+        words[3] = os.path.basename(words[3])
+        return words
+
+
+def copy_is_written_beside_a_bare_name(trial):
+    with BareNameSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
+        copy = swarm.directory / "node-02.join.release"
+
+        def restart_as_after_0_6():
+            swarm.kill(2)
+            copy.unlink()
+            copy.mkdir()
+            swarm.start(2)
+            assert copy.read_bytes() == first
+
+        swarm.connect()
+        submit(swarm, 2, seeded_sums(2))
+        first = copy.read_bytes()
+        restart_as_after_0_6()
+        swarm.kill(2)
+        shutil.rmtree(swarm.directory / "state2")
+        swarm.start(2)
+        assert releases(swarm) == [0, 1, 0, 0]
+        for number in 1, 3, 4:
+            submit(swarm, number, seeded_sums(number))
+        swarm.advance_until(swarm.has_model, "a model", 6)
+        restart_as_after_0_6()
+
+
+def service_is_told_to_load_the_copy(trial):
+    with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
+        swarm.environment["CREDENTIALS_DIRECTORY"] = "fleet"
+        swarm.connect()
+        (swarm.directory / "fleet/node-02.join.release/obstacle").mkdir(parents=True)
+        submit(swarm, 2, seeded_sums(2))
+        assert "LoadCredential=node-02.join.release:" in swarm.log(2), swarm.log(2)
 
 
 def copy_serves_only_its_own_member(trial):
@@ -405,6 +449,7 @@ CASES = [step_waits_for_everyone_across_restarts, late_member_gets_the_model_for
          example_runs_once_and_keeps_its_model, failed_writes_cost_no_release,
          lost_state_repeats_the_release, restored_state_releases_nothing_new,
          replacement_is_warned_of_an_earlier_release,
+         copy_is_written_beside_a_bare_name, service_is_told_to_load_the_copy,
          copy_serves_only_its_own_member, status_names_the_missing_sums,
          replacement_keeps_the_data_of_the_others,
          run_does_not_wait_for_a_revoked_member]

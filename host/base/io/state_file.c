@@ -13,9 +13,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define STATE_LEVELS 3 /* as in STATE/archive/STREAM */
-#define PARENT_OF(path)                                                        \
-    STATE_PATH("%.*s", (int)(platform_base_name(path) - 1 - (path)), path)
+#define STATE_LEVELS    3 /* as in STATE/archive/STREAM */
+#define PARENT_OF(path) find_parent((char[STATE_PATH_SIZE]){0}, path)
 
 char *state_path(char *out, const char *format, ...) {
     va_list arguments;
@@ -25,6 +24,14 @@ char *state_path(char *out, const char *format, ...) {
     (void)vsnprintf(out, STATE_PATH_SIZE, format, arguments);
     va_end(arguments);
     return out;
+}
+
+static char *find_parent(char *out, const char *path) {
+    size_t size = (size_t)(platform_base_name(path) - path);
+
+    size -= size > platform_root_size(path); /* a root keeps its separator */
+    return size == 0 ? state_path(out, ".")
+                     : state_path(out, "%.*s", (int)size, path);
 }
 
 static int blame_state_file(const char *path, const struct fault *cause,

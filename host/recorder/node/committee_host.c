@@ -856,6 +856,9 @@ static void resume_single_step(struct committee_host *committee) {
     bool has_release = single_release_recover(committee->node);
 
     if (!awaits_single_step(committee)) {
+        if (has_release) {
+            single_release_copy(committee->node);
+        }
         return;
     }
     expect_trainer(committee, UINT64_MAX);

@@ -12,7 +12,9 @@
 
 #ifdef QRES_HAVE_SODIUM
 
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base_platform.h"
 #include "directories.h"
@@ -111,12 +113,31 @@ bool single_release_save(struct node_host *host) {
     return write_release(host, false);
 }
 
+/* Nobody can add a file to that directory, and it ends with the service. */
+static bool is_systemd_credential(const char *path) {
+    const char *directory = getenv("CREDENTIALS_DIRECTORY");
+
+    return directory != NULL &&
+           strcmp(path, STATE_PATH("%s/%s", directory,
+                                   platform_base_name(path))) == 0;
+}
+
 void single_release_copy(const struct node_host *host) {
+    const char *path = STATE_PATH("%s.release", host->join_path);
+    const char *name = platform_base_name(path);
+
+    /* Version 0.6 left an empty directory if the join path had no slash. */
+    (void)rmdir(path);
     if (!write_release(host, true)) {
         news("warning: only %s records that this member has released its "
-             "sums; copy its file `release` to %s.release. If you lose both, "
+             "sums; copy its file `release` to %s. If you lose both, "
              "do not submit them again, because the epsilons would add up",
-             host->folder, host->join_path);
+             host->folder,
+             is_systemd_credential(path)
+                 ? STATE_PATH("/etc/qres/%s, and add "
+                              "LoadCredential=%s:/etc/qres/%s to the service",
+                              name, name, name)
+                 : path);
     }
 }
 
