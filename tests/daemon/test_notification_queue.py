@@ -19,6 +19,7 @@ from influx_recorder import Influx, imitate_release_0_5
 from mqtt_peers import Broker, Client
 from mqtt_recorder import expect, run_cases
 from stepped_recorder import SteppedRecorder
+from test_check import check
 
 # It hangs while the file hang-KIND exists, and fails while the file down does.
 SCRIPT = ("echo $$ $QRES_NOTIFICATION_ID >>tried; "
@@ -172,6 +173,41 @@ def a_damaged_record_loses_no_other(node):
     assert rule_kinds(node) == ["firing"] and "damaged records" in node.said
 
 
+def a_repair_keeps_the_intact_notifications(node):
+    (node.folder / "down").touch()
+    node.record("x,d=a t=9\nx,d=b t=9\nx,d=c t=9\n", *OPTIONS)
+    path = node.state / "alerts/queue-0"
+    good = path.read_bytes()
+    for torn in good[:-1], good[:-9], good[:-1] + b"\0", good[:-9] + bytes(99):
+        path.write_bytes(torn)
+        expect(check(node.state), [])
+    flipped = good.replace(b"{d=b}", b"{d=f}", 1)
+    for damaged in b"", good[:-1] + b"*", good[:-2] + b"*\n", flipped, b"*" + flipped:
+        path.write_bytes(damaged)
+        expect(check(node.state), [("damaged", path.name)])
+    expect(check(node.state, "--repair"), [])
+    expect((node.state / "damage/files/alerts/queue-0").read_bytes(), damaged)
+    (node.folder / "down").unlink()
+    node.record("", *OPTIONS)
+    assert rule_kinds(node) == 2 * ["firing"] and "damaged" not in node.said, node.said
+
+
+def a_repair_leaves_the_queue_to_its_recorder(node):
+    (node.folder / "down").touch()
+    server = Influx(node, *OPTIONS)
+    server.write("x,d=a t=9")
+    read_lines(node, "tried", 1)
+    with (node.state / "alerts/queue-0").open("r+b") as file:
+        file.write(b"*")
+    done = node.qres("check", "--state", node.state, "--repair")
+    assert done.returncode != 0 and "stop the recorder" in done.stderr, done
+    server.stop()
+    expect(check(node.state, "--repair"), [])
+    (node.folder / "down").unlink()
+    node.record("", *OPTIONS)
+    expect(rule_kinds(node), ["firing"])
+
+
 def events_of_release_0_5_stay_ahead_of_new_ones(node):
     node.record("x,d=a t=9\n", *RULE)
     event = "firing\tx\trule hot is firing: t{d=a} is above 5 since 10:00 (value 9)\n"
@@ -298,6 +334,8 @@ CASES = (
     a_hanging_program_makes_way,
     recorders_keep_their_own_queues,
     a_damaged_record_loses_no_other,
+    a_repair_keeps_the_intact_notifications,
+    a_repair_leaves_the_queue_to_its_recorder,
     events_of_release_0_5_stay_ahead_of_new_ones,
     reminders_skip_acknowledged_and_silenced_alerts,
     a_full_disk_is_reported_and_stops_no_alert,

@@ -328,6 +328,34 @@ def zero_bytes_in_forwarded_names_are_no_damage(node):
     assert check(node.state) == []
 
 
+def repair_flipped_bit(state, path, offset):
+    """Returns the bytes before the damage and after the repair."""
+    good = path.read_bytes()
+    assert check(state) == []
+    path.write_bytes(good[:offset] + bytes([good[offset] ^ 1]) + good[offset + 1 :])
+    assert check(state) == [("damaged", path.name)]
+    assert check(state, "--repair") == [("lost", path.name)]
+    assert check(state, "--accept-loss") == []
+    return good, path.read_bytes()
+
+
+def forwarding_keeps_its_intact_records(node):
+    central = Site(node, "central").start()
+    site = Site(node, "north", *forward(central.url)).start()
+    site.put(f"m v=1 {T0}\nn v=1 {T0}")
+    site.wait(sent=2, backlog=0)
+    site.stop()
+    central.stop()
+    (cursor,) = site.node.state.glob("forward/*/cursor")
+    header, _, *others = cursor.read_bytes().splitlines(keepends=True)
+    cursor.write_bytes(cursor.read_bytes() + others[0][:-5])  # a torn append
+    _, kept = repair_flipped_bit(site.node.state, cursor, len(header) + 12)
+    assert kept == header + b"".join(others)
+    state = central.node.state
+    good, kept = repair_flipped_bit(state, state / "forward/receipts", 20)
+    assert len(good) > 40 and kept == good[:8] + good[40:]
+
+
 def edited_client_ids_are_no_damage(node):
     """The recorder reads the first line, which may be any printable UTF-8."""
     path = node.state / "mqtt/client-id"
@@ -474,6 +502,7 @@ CASES = (
     other_programs_may_compress_a_tail,
     garbage_is_noticed_in_every_durable_kind,
     zero_bytes_in_forwarded_names_are_no_damage,
+    forwarding_keeps_its_intact_records,
     edited_client_ids_are_no_damage,
     unfinished_positions_are_no_damage,
     fixture_rejects_an_unlisted_file,

@@ -16,6 +16,8 @@ import time
 from harness import KILLS, ROOT, controlled_disk, free_ports, main
 from mqtt_peers import MOSQUITTO, Broker, Proxy
 from mqtt_recorder import expect, rows, start, texts
+from test_check import check
+from test_state_files import repair_flipped_bit
 from uplink_devices import (
     SCHEMA,
     UPLINKS,
@@ -294,6 +296,17 @@ def a_damaged_journal_is_kept_aside(node):
         assert "damaged" not in node.said, node.said
 
 
+def a_repair_keeps_the_frames_before_the_damage(node):
+    data, ends = waiting_journal(node)
+    journal(node).write_bytes(data[:-1])  # a torn append
+    expect(check(node.state), [])
+    journal(node).write_bytes(data)
+    repair_flipped_bit(node.state, journal(node), ends[1] - 1)
+    record(node, "")
+    assert "damaged" not in node.said, node.said
+    check_rows(node, range(15))
+
+
 def a_newer_version_is_left_alone(node):
     journal(node).parent.mkdir(parents=True)
     journal(node).write_bytes(b"QRESUPJ\2more")
@@ -325,6 +338,7 @@ CASES = [
     a_second_recorder_is_refused,
     a_torn_append_is_truncated,
     a_damaged_journal_is_kept_aside,
+    a_repair_keeps_the_frames_before_the_damage,
     a_newer_version_is_left_alone,
     the_frozen_journal_is_replayed,
 ]

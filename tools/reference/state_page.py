@@ -15,7 +15,7 @@ directory. A power cut can lose the latest changes to a file that is not
 
 A [backup](../guides/backup.md) also copies files that are not listed.
 [`qres check`](../guides/recovery.md#check-a-recorder) verifies the files marked in the
-last column, which also names those that `--repair` removes if they are damaged.
+last column, which also names those that `--repair` removes if it can keep no part.
 
 | Path | Contents | Synced | Backed up | Checked |
 |---|---|---|---|---|

@@ -234,6 +234,12 @@ struct file_kind {
     bool is_listed; /* by its stream or the logs, instead of by its pattern */
     /* For verify_content(). A zero byte follows the bytes. */
     bool (*accepts)(const struct state_entry *entry, struct qres_cell bytes);
+    /*
+     * For record_kinds.c: appends the part that a repair keeps. Returns 0,
+     * QRES_E_CHECKSUM for a damaged file, QRES_E_VERSION or QRES_E_MEMORY.
+     */
+    int (*salvage)(struct qres_cell bytes, struct qres_buffer *intact);
+    const char *outcome; /* of such a repair */
 };
 
 extern const struct file_kind segment_file_kind;
@@ -254,6 +260,10 @@ extern const struct file_kind summed_file_kind; /* ends with its CRC-32C */
 extern const struct file_kind batch_file_kind;
 extern const struct file_kind updates_file_kind;
 extern const struct file_kind points_file_kind; /* line protocol, or empty */
+extern const struct file_kind queue_file_kind;
+extern const struct file_kind cursor_file_kind;
+extern const struct file_kind receipts_file_kind;
+extern const struct file_kind uplinks_file_kind;
 
 static inline const char *examined_name(const struct examined_file *file) {
     return file->path + strlen(file->state) + 1;
