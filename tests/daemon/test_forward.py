@@ -6,9 +6,11 @@ Usage: test_forward.py BUILD [KILLS] [CASE...]. Prints TAP.
 
 import errno
 import http.client
+import os
 import random
 import shutil
 import signal
+import struct
 import subprocess
 import sys
 import time
@@ -24,6 +26,7 @@ from harness import (
     controlled_disk,
     copy_live_directory,
     main,
+    tap,
 )
 
 
@@ -399,6 +402,37 @@ def exposed_secret_files_are_reported(node):
         assert node.said.count("run chmod 600 on it") == count, node.said
 
 
+def set_credential_acl(path, *extra, group=0, others=0):
+    """As systemd's LoadCredential does. An entry is a tag, permissions and an ID."""
+    entries = [(1, 4, 0), (2, 4, os.geteuid()), (4, group, 0), (16, 4, 0),
+               (32, others, 0), *extra]
+    packed = b"".join(struct.pack("<HHI", *entry) for entry in sorted(entries))
+    try:
+        os.setxattr(path, "system.posix_acl_access", struct.pack("<I", 2) + packed)
+    except OSError as error:
+        if error.errno != errno.ENOTSUP:
+            raise
+        raise tap.Skip("not applicable: the file system has no ACLs") from error
+
+
+def an_acl_exposes_a_secret_only_if_it_admits_others(node):
+    secret = secret_file(node, text="me:0123456789abcdef")
+    options = ("--http", "0", "--token-file", secret, "--webhook", Mock().url,
+               "--webhook-credentials-file", secret)
+    set_credential_acl(secret)
+    assert Path(secret).stat().st_mode & 0o777 == 0o440
+    process = node.start("--stdin", "x", *options)
+    node.wait_for_http()
+    node.shut_down(process)
+    assert "other users" not in node.said, node.said
+    other_user, named_group = (2, 4, os.geteuid() + 1), (8, 4, os.geteuid())
+    for extra, rights in (([other_user], {}), ([named_group], {}),
+                          ([], {"group": 4}), ([], {"others": 4})):
+        set_credential_acl(secret, *extra, **rights)
+        assert node.record("", *options) == 3, (extra, rights, node.said)
+        assert node.said.count("other users can access") == 2, node.said
+
+
 def invalid_settings_are_explained_without_secrets(node):
     url = "http://127.0.0.1:1"
     for options, message in (
@@ -444,6 +478,7 @@ CASES = (
     damage_is_not_counted_for_other_months,
     deleted_rows_are_counted_once,
     exposed_secret_files_are_reported,
+    an_acl_exposes_a_secret_only_if_it_admits_others,
     invalid_settings_are_explained_without_secrets,
 )
 

@@ -12,6 +12,7 @@
 #include "hook.h"
 #include "recorder_config_private.h"
 #include "remote_settings.h"
+#include "swarm_crypto.h"
 
 /* A part of a table has no archive of its own, but the other files. */
 static bool was_recorded(const char *state, const char *stream) {
@@ -66,7 +67,7 @@ static void warn_if_mode(const char *key, const char *path, mode_t mask) {
     struct stat status;
 
     if (path != NULL && stat(path, &status) == 0 &&
-        (status.st_mode & mask) != 0) {
+        (status.st_mode & mask) != 0 && secret_file_is_exposed(path)) {
         news("%s: warning: other users can access this secret file (%s); run "
              "chmod 600 on it",
              path, key);

@@ -9,8 +9,12 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#ifdef __linux__
+#include <sys/xattr.h>
+#endif
 
 #include "base_platform.h"
 #include "directories.h"
@@ -76,7 +80,55 @@ int secret_file_write(const char *path, const uint8_t *bytes, size_t size) {
     return result;
 }
 
-static int read_open(int file, uint8_t *bytes, size_t room, size_t *size) {
+/*
+ * Whether the file has an ACL that admits only its owner and this user.
+ * `file` is its descriptor, or -1. Layout: linux/posix_acl_xattr.h.
+ */
+static bool has_private_acl(int file, const char *path) {
+#ifdef __linux__
+    enum { ACL_VERSION = 2, ACL_OWNER = 1, ACL_NAMED_USER = 2, ACL_MASK = 16 };
+    static const char name[] = "system.posix_acl_access";
+    static const char credentials[] = "/run/credentials/";
+    /* Root may test a service's configuration; systemd has named its user. */
+    bool is_for_service =
+        geteuid() == 0 &&
+        strncmp(path, credentials, sizeof credentials - 1) == 0;
+    uint8_t acl[4 + 32 * 8];
+    ssize_t size = file < 0 ? getxattr(path, name, acl, sizeof acl)
+                            : fgetxattr(file, name, acl, sizeof acl);
+    bool is_private = size > 4 && qres_load32(acl) == ACL_VERSION;
+
+    for (ssize_t at = 4; is_private && at + 8 <= size; at += 8) {
+        unsigned tag = qres_load16(acl + at);
+        unsigned permissions = qres_load16(acl + at + 2);
+
+        is_private =
+            permissions == 0 || tag == ACL_OWNER || tag == ACL_MASK ||
+            (tag == ACL_NAMED_USER &&
+             (is_for_service || qres_load32(acl + at + 4) == geteuid()));
+    }
+    return is_private;
+#else
+    (void)file;
+    (void)path;
+    return false;
+#endif
+}
+
+/* With an ACL, as on a systemd credential, the group bits are only its mask. */
+static bool admits_others(mode_t mode, int file, const char *path) {
+    return (mode & S_IRWXO) != 0 ||
+           ((mode & S_IRWXG) != 0 && !has_private_acl(file, path));
+}
+
+bool secret_file_is_exposed(const char *path) {
+    struct stat status;
+
+    return stat(path, &status) == 0 && admits_others(status.st_mode, -1, path);
+}
+
+static int read_open(int file, const char *path, uint8_t *bytes, size_t room,
+                     size_t *size) {
     struct stat status;
     ssize_t got;
 
@@ -87,7 +139,7 @@ static int read_open(int file, uint8_t *bytes, size_t room, size_t *size) {
         errno = EISDIR;
         return QRES_E_IO;
     }
-    if ((status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
+    if (admits_others(status.st_mode, file, path)) {
         return QRES_E_STATE;
     }
     if (status.st_size > (off_t)room) {
@@ -106,7 +158,7 @@ int secret_file_read(const char *path, uint8_t *bytes, size_t room,
     if (file < 0) {
         return errno == ENOENT ? QRES_E_FOUND : QRES_E_IO;
     }
-    result = read_open(file, bytes, room, size);
+    result = read_open(file, path, bytes, room, size);
     (void)close(file);
     return result;
 }

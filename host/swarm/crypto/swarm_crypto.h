@@ -7,6 +7,7 @@
 #ifndef QRES_HOST_SWARM_CRYPTO_H
 #define QRES_HOST_SWARM_CRYPTO_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -272,6 +273,9 @@ QRES_MUST_CHECK int secret_file_write(const char *path, const uint8_t *bytes,
  */
 QRES_MUST_CHECK int secret_file_read(const char *path, uint8_t *bytes,
                                      size_t room, size_t *size);
+
+/* Whether anyone but its owner and this user can access an existing file. */
+bool secret_file_is_exposed(const char *path);
 
 /* ==== Sodium crypto (sodium_crypto.c) ===================================== */
 
