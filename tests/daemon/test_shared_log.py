@@ -7,10 +7,11 @@ Usage: test_shared_log.py BUILD [CASE...]. Prints TAP.
 import fcntl
 import os
 import resource
+import select
 import subprocess
 import sys
 
-from harness import BUILD, main, run_program
+from harness import BUILD, NOON, clock, main, read_response, run_program, send_request
 
 HOUR = "2026-03-01T00"
 
@@ -122,6 +123,53 @@ def rows_are_synced_while_compression_fails(node):
     assert node.query("x")[1:] == "".join(rows).split()
 
 
+def lock_day(node):
+    """Takes compaction's lock of a day of x. Closing the result releases it."""
+    (node.state / "archive/x").mkdir(parents=True)
+    tail = (node.state / "archive/x/2026-03-01.qres-tail").open("w")
+    fcntl.flock(tail, fcntl.LOCK_EX)
+    return tail
+
+
+def post(node, stream, value):
+    return send_request(node.port, "POST", f"/api/v1/streams/{stream}/samples",
+                        f"time,v\n{HOUR}:00:0{value}Z,{value}\n",
+                        {"Content-Type": "text/csv"})
+
+
+def rows_read(node):
+    return {each["name"]: each["rows_read"] for each in node.status()["streams"]}["x"]
+
+
+def requests_wait_for_a_locked_day(node):
+    waiting = []
+    with lock_day(node) as tail:
+        process = node.start("--http", "0", "--post", "x", "--post", "y")
+        for value in 1, 2:
+            waiting.append(post(node, "x", value))
+            node.wait_for(lambda: rows_read(node) == len(waiting))
+            # By the end of this commit, the writer has met the lock.
+            assert read_response(post(node, "y", value)).status == 200
+            assert node.request("GET", "/health").status == 200
+        assert not select.select([each.sock for each in waiting], [], [], 0)[0]
+        os.unlink(tail.name)  # as compaction does
+    assert [read_response(each).status for each in waiting] == [200, 200]
+    node.shut_down(process)
+    assert "writing failed" not in node.said, node.said
+    assert node.rows() == node.rows("y") == ["v", "1", "2"]
+
+
+def a_lasting_lock_is_a_failure(node):
+    with lock_day(node):
+        process = node.start("--http", "0", "--post", "x", QRES_CLOCK=clock(NOON, 100))
+        assert read_response(post(node, "x", 1)).status == 202
+        node.hear(process, "file is locked")
+        assert node.request("GET", "/health").status == 503
+    node.hear(process, "writing resumed")
+    node.shut_down(process)
+    assert node.rows() == ["v", "1"]
+
+
 def rows_wait_for_the_sync_interval(node):
     process = node.start("--stdin", "x", "--sync", "60m")
     send(node, process, f"time,v\n{HOUR}:00:00Z,1\n", 1)  # starts the interval
@@ -192,6 +240,8 @@ CASES = (
     rows_survive_a_moved_state_directory,
     rows_after_a_truncated_log_are_kept,
     rows_are_synced_while_compression_fails,
+    requests_wait_for_a_locked_day,
+    a_lasting_lock_is_a_failure,
     rows_wait_for_the_sync_interval,
     alternating_days_share_their_syncs,
     claimed_stream_fails_alone,

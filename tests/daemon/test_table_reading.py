@@ -15,7 +15,6 @@ from harness import free_ports, main
 from entry_tables import TABLES, TEMPS, Table
 from influxql_command import result, values
 from query_output import objects, qres
-from recorder_fixture import wait_until
 
 ARRIVAL = "using the time of arrival"
 STORED = "'{}' was stored as a row"
@@ -112,24 +111,15 @@ def replay_keeps_settings_that_became_rows(node):
     assert STORED.format("Serial,1234") in node.said, node.said
 
 
-def post_rows(node, name, text):
-    """Repeats a request that was refused while compaction had locked its old day."""
-    def attempt():
-        answer = node.request("POST", f"/api/v1/streams/{name}/samples", text,
-                              {"Content-Type": "text/csv"})
-        is_locked = answer.status == 503 and "file is locked" in answer.text
-        return None if is_locked else answer
-
-    return wait_until(attempt, "the end of the compaction")
-
-
 def post_all(node, *options):
     words = [w.format(name) for name in TABLES for w in ("--post", "{}", *options)]
     for requests in ((0, 1), (1, 5)), ((5, 6), (6, 10)):
         process = node.start("--http", "0", *words)
         for name, table in TABLES.items():
             for start, end in requests:
-                answer = post_rows(node, name, table.text(start, end))
+                answer = node.request("POST", f"/api/v1/streams/{name}/samples",
+                                      table.text(start, end),
+                                      {"Content-Type": "text/csv"})
                 assert answer.json().get("rows") == end - start, (name, answer.text)
         node.shut_down(process)
     for name in TABLES:

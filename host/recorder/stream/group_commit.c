@@ -17,6 +17,10 @@
 #define RETRY_MS         60000 /* of a checkpoint */
 #define RETRY_MIN_MS     1000  /* if the log is full */
 
+/* The wait for a day file must leave time to stop within systemd's 30 s. */
+#define LOCK_PATIENCE_MS  20000
+#define LOCK_RETRY_MIN_MS 10
+
 /* A checkpoint costs some time for each key, and 40 bytes for each row. */
 #define LOGGED_SIZE_PER_KEY 2048
 #define LOGGED_ROWS_PER_KEY 64
@@ -292,7 +296,31 @@ static void on_commit_work(uv_work_t *work) {
     stream_writer_commit(&group->batch, group->state);
 }
 
+/*
+ * Compaction locks a day file briefly. The stream then retries in later
+ * commits, because a blocked worker would delay all streams. A lock that lasts,
+ * such as that of a second recorder, remains a failure.
+ */
+static void stall_if_locked_out(struct stream *stream) {
+    struct stream_turn *turn = &stream->turn;
+    uint64_t time_ms = now_ms(stream->config.group);
+    uint64_t waited_ms;
+
+    if (turn->lock_retry_ms == 0 || stream->writer.spent != NULL) {
+        turn->lock_since_ms = time_ms;
+    }
+    waited_ms = time_ms - turn->lock_since_ms;
+    turn->lock_retry_ms = 0;
+    if (stream->writer.is_locked_out && !stream->is_failing &&
+        waited_ms < LOCK_PATIENCE_MS / wall_clock_speed()) {
+        turn->lock_retry_ms = time_ms + LOCK_RETRY_MIN_MS + waited_ms / 8;
+        stream->writer.fault = (struct fault){0};
+        stream->writer.is_stalled = true;
+    }
+}
+
 static void finish_stream(struct stream *stream) {
+    stall_if_locked_out(stream);
     collect(stream);
     if (stream->writer.fault.result != QRES_OK) {
         mark_failing(stream, &stream->writer.fault);
@@ -392,6 +420,9 @@ static bool is_ready(const struct group_commit *group,
         (group->is_crowded && stream->pending_size > PENDING_SIZE_MAX / 2)) {
         return false;
     }
+    if (stream->turn.lock_retry_ms != 0) {
+        return now_ms(group) >= stream->turn.lock_retry_ms;
+    }
     return stream->writer.is_stalled
                ? !group->checkpoint.is_running
                : has_work(stream) &&
@@ -435,8 +466,13 @@ static void start_commit(struct group_commit *group) {
              each = each->next_part) {
             enqueue_pending(each);
         }
-        stream->writer.must_close = stream->turn.must_pause;
-        stream->turn.is_urgent = has_pending(stream);
+        /* A pause that began during a stall requires one more commit. */
+        stream->writer.must_close =
+            stream->turn.must_pause &&
+            (stream->writer.must_close || !stream->writer.is_stalled);
+        stream->turn.is_urgent =
+            has_pending(stream) ||
+            (stream->turn.must_pause && !stream->writer.must_close);
         stream->is_busy = true;
         stream->turn.next_in_batch = batch->streams;
         batch->streams = stream;
@@ -490,7 +526,24 @@ static void advance_checkpoint(struct group_commit *group) {
          log->end.used - log->begin.used > shared_log_capacity(log) / 4 * 3);
 }
 
+/* Returns 0 for none. An overdue retry follows the work that delays it. */
+static uint64_t find_wake_ms(const struct group_commit *group) {
+    uint64_t wake_ms = group->due_ms;
+
+    for (const struct stream *stream = group->streams; stream != NULL;
+         stream = stream->turn.next) {
+        uint64_t retry_ms = stream->turn.lock_retry_ms;
+
+        if (retry_ms > now_ms(group) && (wake_ms == 0 || retry_ms < wake_ms)) {
+            wake_ms = retry_ms;
+        }
+    }
+    return wake_ms;
+}
+
 static void schedule(struct group_commit *group) {
+    uint64_t wake_ms;
+
     if (group->is_stopped) {
         return;
     }
@@ -504,8 +557,9 @@ static void schedule(struct group_commit *group) {
     if (!group->is_committing && is_commit_due(group)) {
         start_commit(group);
     }
-    if (group->due_ms != 0) {
-        start_timer(group, group->due_ms - now_ms(group));
+    wake_ms = find_wake_ms(group);
+    if (wake_ms != 0) {
+        start_timer(group, wake_ms - now_ms(group));
     } else {
         (void)uv_timer_stop(&group->timer);
     }
@@ -530,7 +584,8 @@ void group_commit_note(struct stream *stream, size_t size) {
     group->pending_size += size;
     if (group->due_ms == 0) {
         group->due_ms = now_ms(group) + group->interval_ms;
-        if (!uv_is_active((uv_handle_t *)&group->timer)) {
+        if (!uv_is_active((uv_handle_t *)&group->timer) ||
+            uv_timer_get_due_in(&group->timer) > group->interval_ms) {
             start_timer(group, group->interval_ms);
         }
     }
@@ -610,7 +665,8 @@ static bool is_commit_timely(const struct group_commit *group,
                              const struct stream *stream) {
     if (group->is_failing || group->is_crowded || group->checkpoint.seals ||
         stream->is_failing || stream->turn.must_pause ||
-        stream->writer.unstored != NULL || group->compression.data == stream) {
+        stream->turn.lock_retry_ms != 0 || stream->writer.unstored != NULL ||
+        group->compression.data == stream) {
         return false;
     }
     return (stream->is_busy || !stream->writer.is_stalled) &&

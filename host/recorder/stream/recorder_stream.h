@@ -160,7 +160,8 @@ struct stream_writer {
     uint64_t appended[STREAM_INPUT_COUNT]; /* earlier rows may be missing */
     uint64_t appended_journal_size;
     struct fault fault; /* of the last flush */
-    bool is_stalled;    /* the log was full, so rows are left in the queue */
+    bool is_locked_out; /* it failed because a day file was locked */
+    bool is_stalled;    /* the queue waits for room in the log, or for a lock */
     bool is_behind;     /* has_backlog when the commit started */
     bool must_close;    /* its day files, at the end of this commit */
 };
@@ -175,6 +176,8 @@ struct stream_turn {
     bool is_paused;
     bool needs_compression;
     bool has_failed_compression;
+    uint64_t lock_retry_ms; /* 0 unless it waits for the lock of a day file */
+    uint64_t lock_since_ms;
     struct stream_mark acknowledged; /* before its sync */
 };
 

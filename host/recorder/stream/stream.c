@@ -394,12 +394,13 @@ bool stream_is_full(const struct stream *stream) {
     const struct stream *table = stream->table;
     size_t size =
         stream->pending_size + stream->writing_size + stream->upstream_size;
-    bool is_failing = stream->is_failing || stream_owner(stream)->is_failing;
+    bool is_blocked = stream->is_failing || stream_owner(stream)->is_failing ||
+                      stream_owner(stream)->turn.lock_retry_ms != 0;
 
     if (table != NULL) {
         size += table->pending_size + table->writing_size;
     }
-    return size > (is_failing || stream->config.is_lossy ? FAILING_BUFFER_SIZE
+    return size > (is_blocked || stream->config.is_lossy ? FAILING_BUFFER_SIZE
                                                          : BUFFER_SIZE);
 }
 

@@ -257,6 +257,7 @@ static int open_day(struct stream *stream, struct stream_archive *slot,
     struct archive *archive = &slot->archive;
     struct qres_cell header = {buffer->header.data, buffer->header.size};
     bool is_at;
+    int result;
 
     if (archive->folder == NULL) {
         char name[STREAM_NAME_SIZE];
@@ -289,7 +290,9 @@ static int open_day(struct stream *stream, struct stream_archive *slot,
         buffer->content == STREAM_ROWS && stream->writer.is_behind;
     /* Hourly maintenance compresses the days that ended before this. */
     archive_day_of(wall_clock_s() - 3600, archive->coded_since);
-    return archive_turn(archive, buffer->day, header, fault);
+    result = archive_turn(archive, buffer->day, header, fault);
+    stream->writer.is_locked_out = archive->is_locked;
+    return result;
 }
 
 static int append_table(struct stream *stream, struct fault *fault) {
@@ -349,6 +352,7 @@ static void append_queues(struct stream *stream) {
         struct fault fault = {0};
         int result = QRES_OK;
 
+        each->writer.is_locked_out = false;
         while (each->writer.queue != NULL && result == QRES_OK) {
             if (each->writer.queue->content == STREAM_JOURNAL) {
                 result = append_journal(each, &fault);
@@ -362,6 +366,7 @@ static void append_queues(struct stream *stream) {
         }
         if (fault.result != QRES_OK) {
             stream->writer.fault = fault;
+            stream->writer.is_locked_out = each->writer.is_locked_out;
         } else if (result != QRES_OK) {
             stream->writer.is_stalled = true;
         }
@@ -423,6 +428,7 @@ void stream_writer_commit(struct commit_batch *batch, const char *state) {
          stream = stream->turn.next_in_batch) {
         if (stream_writer_has_staged(stream)) {
             stream->writer.fault = batch->failure;
+            stream->writer.is_locked_out = false;
         }
         save_positions(stream);
     }

@@ -269,6 +269,7 @@ static int try_file(struct archive *archive, const char *day, unsigned number,
     archive->waiting = 0;
     day_manifest_settle(archive->path);
     result = row_tail_open(archive->tail, archive->path, fault);
+    archive->is_locked = archive->tail->fd >= 0 && !archive->tail->is_own;
     if (result == QRES_OK) {
         result = fold_recover(archive->path, archive->tail, &by_day, fault);
         if (is_of_file(result) && rows_have_head(&archive->tail->rows) &&
@@ -402,6 +403,7 @@ void archive_leave_if_moved(struct archive *archive) {
 int archive_turn(struct archive *archive, const char *day,
                  struct qres_cell head, struct fault *fault) {
     QRES_ASSERT(archive->folder != NULL && strlen(day) < ARCHIVE_DAY_SIZE);
+    archive->is_locked = false;
     archive_leave_if_moved(archive);
     if (!archive_is_at(archive, day, head)) {
         archive_end(archive);

@@ -53,6 +53,7 @@ struct archive {
     uint64_t waiting;    /* rows in the tail */
     uint64_t coded;      /* rows in the file */
     bool is_begun;       /* the head went in before the next rows */
+    bool is_locked;      /* another process kept archive_turn() from the file */
     /* The caller sets the first; rows only go to a file that agrees. */
     bool quotes_strings;
     bool file_quotes_strings;
