@@ -12,7 +12,16 @@ import time
 import urllib.request
 from datetime import datetime
 
-from harness import HANG_LIMIT_S, Node, free_ports, main, run_program, stations
+from harness import (
+    HANG_LIMIT_S,
+    NOON,
+    Node,
+    clock,
+    free_ports,
+    main,
+    run_program,
+    stations,
+)
 from http_api import read_metrics
 from series_input import START_S, line, wait_for_rows
 
@@ -145,6 +154,22 @@ def keeps_the_hour_in_which_a_column_appears(node):
         "2026-12-20T00:00:00Z,a,0,2,3,2,5,6,6,6",
         "2026-12-20T00:00:00Z,b,0,1,7,7,6,6,-1,6",
     ]
+
+
+def a_reset_of_a_meter_hides_no_leak(node):
+    """Both meters restart from 0 ten hours before the end, and one of them leaks."""
+    draws, totals, text = random.Random(1), {"tight": 0, "leaky": 0}, ""
+    for left in range(12 * 96, 0, -1):  # quarters of an hour
+        time_s = NOON - 900 * left
+        for name in totals:
+            used = draws.randrange(40) if time_s // 3600 % 6 == 1 else 0
+            used += 4 if name == "leaky" and left <= 4 * 26 else 0
+            totals[name] = used + (0 if left == 4 * 10 else totals[name])
+            text += f"x,d={name} total={totals[name]} {time_s}000000000\n"
+    assert node.end(node.start("--stdin", "x", QRES_CLOCK=clock(NOON)), text) == 0
+    assert node.end(node.start("--stdin", "x", "--tend", QRES_CLOCK=clock(NOON))) == 0
+    leaks = re.findall(r"series (\S+) .* not fallen below (\d+) ", node.printed)
+    assert leaks == [("total{d=leaky}", "16")], node.printed
 
 
 def limits_labels_and_names_stuck_series(node):
@@ -288,6 +313,7 @@ if __name__ == "__main__":
                 summarises_each_series_with_late_rows_and_retries,
                 keeps_the_hour_in_which_a_column_appears,
                 limits_labels_and_names_stuck_series,
+                a_reset_of_a_meter_hides_no_leak,
                 reports_the_status_of_thousands_of_streams,
                 node_trains_on_one_series_of_a_measurement,
                 neighbours_get_the_fields_of_one_device,

@@ -239,6 +239,37 @@ static void saved_results_delay_no_finding(void **state) {
     end();
 }
 
+static const struct review_request exact_request = {
+    .memory_size = REVIEW_MEMORY_SIZE, .exact_max = REVIEW_EXACT_MAX};
+
+/* Of two rooms, the first `cold_count` lose 8 degrees for the last hours. */
+static void check_cold_rooms(unsigned cold_count, const char *expected) {
+    uint64_t seed = 1;
+    double weather = 0;
+
+    begin();
+    for (int64_t hour = 0; hour < HOUR_COUNT; hour++) {
+        weather =
+            0.9 * weather + (double)(random_u64(&seed) % 101) / 200 - 0.25;
+        for (unsigned i = 0; i < 2 * 4; i++) {
+            bool is_cold = i % 2 < cold_count && hour >= HOUR_COUNT - 10;
+
+            put(i % 2, "temp", START_S + 3600 * hour + 900 * (i / 2),
+                (is_cold ? 13 : 21) + weather + 2 * sin((double)hour * 0.2618) +
+                    (double)(random_u64(&seed) % 3) / 10);
+        }
+    }
+    checkpoint();
+    (void)assert_findings(exact_request, expected);
+    end();
+}
+
+static void a_shift_that_a_peer_shares_is_no_fault(void **state) {
+    (void)state;
+    check_cold_rooms(1, "suspect temp{d=00};");
+    check_cold_rooms(2, "");
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -246,5 +277,6 @@ int main(void) {
     ROWS_TEST(&rows, occasional_error_codes_are_no_outage);
     ROWS_TEST(&rows, keeps_completed_days_until_they_change);
     ROWS_TEST(&rows, saved_results_delay_no_finding);
+    ROWS_TEST(&rows, a_shift_that_a_peer_shares_is_no_fault);
     return rows_run("recorder_review", &rows);
 }
