@@ -158,7 +158,7 @@ endif()
 # Folders that describe their own tests.
 foreach(part checks compat consumer packages daemon docs conformance cli fuzz
              property golden wasm reference uplink model sim web portability
-             windows)
+             windows previous)
   if(EXISTS ${PROJECT_SOURCE_DIR}/tests/${part}/CMakeLists.txt)
     add_subdirectory(tests/${part})
   endif()
