@@ -5,6 +5,7 @@ README.md has the rules.
 
 import json
 import re
+from collections import Counter
 from typing import NamedTuple
 
 MESSAGE = re.compile(r"(.*? |)(?:qres|qresd|qres-sim): .*|warning: .*")
@@ -134,7 +135,17 @@ def align(expected, actual, wording):
     while link:
         link, difference = link
         result.append(difference)
-    return result[::-1]
+    return list(number_additions(reversed(result)))
+
+
+def number_additions(lines):
+    """Makes the order of the lines that are added at one position significant."""
+    counts = Counter()
+    for line in lines:
+        position, sign, text = line.split(" ", 2)
+        counts[position, sign] += 1
+        count = counts[position, sign]
+        yield f"{position}.{count} {sign} {text}" if count > 1 else line
 
 
 def help_names(lines):

@@ -118,6 +118,7 @@ def an_entry_accepts_only_its_differences(_):
     assert "add this" in advice([*found, "stdout 2 - 5"], listed)
     assert "add this" in advice(found * 2, listed)
     assert "no longer" in advice(found[:1], listed)
+    assert advice(*(differences(["0"], list(x), "", WORDING) for x in ("012", "021")))
 
 
 def the_committed_list_is_valid(_):
