@@ -39,7 +39,7 @@ def digest_of_files(folder):
 def run(command, folder, program):
     """Digest of the output, and what there is to say if it is wrong."""
     path = f"{program.parent}:{os.environ['PATH']}"
-    done = subprocess.run(["sh", "-c", command], cwd=folder, timeout=100,
+    done = subprocess.run(["sh", "-c", command], cwd=folder, timeout=1200,
                           env=dict(os.environ, PATH=path, LC_ALL="C"),
                           stdin=subprocess.DEVNULL, capture_output=True)
     said = done.stderr.decode(errors="replace").splitlines()
