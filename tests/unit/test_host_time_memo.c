@@ -117,7 +117,7 @@ static void test_memo_equals_parsing(void **state) {
         struct time_key key = {{0, 1, 2, 3, 4}, keys[i].count, ""};
 
         memcpy(key.format, keys[i].format, strlen(keys[i].format));
-        for (uint32_t seed = 0; seed < 8; seed++) {
+        for (uint32_t seed = 0; seed < 1 + 7 / THINNED; seed++) {
             size_t size = print_times(keys[i].pattern, seed, text);
 
             compare_times(&key, (struct qres_cell){(uint8_t *)text, size},
@@ -162,7 +162,7 @@ static void test_mixed_formats_equal_parsing(void **state) {
     static char text[MEMO_ROW_COUNT * 32];
 
     (void)state;
-    for (uint32_t seed = 0; seed < 30; seed++) {
+    for (uint32_t seed = 0; seed < 5 + 25 / THINNED; seed++) {
         size_t size = print_mixed_times(seed, text);
 
         compare_times(&mixed[seed % 5],

@@ -94,7 +94,8 @@ static struct counts read_file(const char *text, size_t cut, bool by_name) {
 static void resumes_anywhere(void **state) {
     bool by_name = *state != NULL;
 
-    for (size_t i = 0; i < OUTPUT_COUNT * OUTPUT_COUNT * OUTPUT_COUNT; i++) {
+    for (size_t i = 0; i < OUTPUT_COUNT * OUTPUT_COUNT * OUTPUT_COUNT;
+         i += THINNED) {
         char text[512];
         struct counts once;
 
