@@ -111,10 +111,18 @@ def test_an_unnamed_index_distinguishes_the_rows_of_a_frame(directory):
         found = merged(write_parts({"state": ["off"]}, frame), unique=True)
     assert list(found["state"]) == ["off", "on", "on", "on"]
     paths = write_parts(frame, devices(2004, state="off"))
-    with rejected(directory, "matches both row 1 and row 2"):
-        qres.merge(*paths, update=True)
     same(merged(paths, update=True, key="index", unique=True).to_pandas(),
          frame.assign(state=["on", "off", "on"]))
+
+
+def test_an_update_corrects_each_copy_of_a_repeated_row(directory):
+    os.chdir(directory)
+    frame = hours(4).take([0, 1, 2, 2, 3]).reset_index(drop=True)[1:]
+    fix = frame[1:2].assign(v=9.0)
+    for new, more in (fix, []), (fix.reset_index(drop=True), ["--unique", "--sort"]):
+        paths = write_parts(frame, new)
+        assert "unnamed index" in quiet_warnings("merge", *paths, "--update", *more)
+        same(read(paths[0]), frame.assign(v=[0.5, 9.0, 9.0, 1.5]))
 
 
 @any_timestamps()

@@ -36,7 +36,7 @@ struct update_matcher {
     int64_t last_stored;      /* the greatest sort key of the first input */
     uint64_t early_rows;      /* added, although they do not follow that */
     uint64_t overridden_rows; /* new, but replaced by a different one */
-    bool drops_labels;
+    bool mixes_labels;
 };
 
 /* The origin of an edit is this, or the input of the replacing row. */
@@ -104,13 +104,31 @@ static int add_update_match(struct update_matcher *matcher,
                : QRES_E_MEMORY;
 }
 
-/* The last row with this key takes the place of the first. */
+/* Whether an unnamed index distinguishes the stored rows with this key. */
+static bool has_distinct_labels(const struct update_matcher *matcher,
+                                uint32_t key) {
+    struct merge_label latest = {0};
+
+    for (size_t i = 0; i < matcher->matches.count; i++) {
+        const struct update_match *at = &matcher->matches.items[i];
+
+        if (at->key == key && at->input == 0 && at->label.value != 0) {
+            if (merge_labels_distinguish(latest, at->label)) {
+                return true;
+            }
+            latest = at->label;
+        }
+    }
+    return false;
+}
+
+/* The last row with this key replaces the first, or each of such rows. */
 static int resolve_update_key(struct update_matcher *matcher, uint32_t key,
                               int64_t time) {
     struct fault *fault = &matcher->update->merge->fault;
     const struct update_match *first = matcher->matches.items;
     const struct update_match *last = first + matcher->matches.count - 1;
-    struct merge_label latest = {0};
+    bool keeps_stored = has_distinct_labels(matcher, key);
     struct qres_cell bytes;
 
     while (first->key != key) {
@@ -123,16 +141,16 @@ static int resolve_update_key(struct update_matcher *matcher, uint32_t key,
     bytes = name_table_at(&matcher->rows, last->row);
     for (const struct update_match *at = first; last->input != 0 && at <= last;
          at++) {
+        bool stays = at == first || (keeps_stored && at->input == 0);
         const struct queued_row edit = {
             .time_ns = at->number,
-            .origin = at == first ? last->input : EDIT_DROP,
-            .size = at == first ? (uint32_t)bytes.size : 0};
+            .origin = stays ? last->input : EDIT_DROP,
+            .size = stays ? (uint32_t)bytes.size : 0};
 
         if (at->key != key) {
             continue;
         }
-        if (at->input == 0 && (at->row != first->row ||
-                               merge_labels_distinguish(latest, at->label))) {
+        if (at->input == 0 && at->row != first->row) {
             return fault_set(fault, QRES_E_ARG,
                              "a new row matches both row %" PRId64
                              " and row %" PRId64
@@ -140,8 +158,7 @@ static int resolve_update_key(struct update_matcher *matcher, uint32_t key,
                              "apart to --key, or replace a time range",
                              first->number + 1, at->number + 1);
         }
-        latest = at->label.value != 0 ? at->label : latest;
-        matcher->drops_labels |=
+        matcher->mixes_labels |=
             at->label.value != 0 && at->label.value != first->label.value;
         matcher->overridden_rows += at->input != 0 && at->row != last->row;
         RETURN_IF_ERROR(
@@ -187,7 +204,7 @@ static int find_update_edits(struct update_matcher *matcher) {
     RETURN_IF_ERROR(
         source->walk(source->context, 0, queue_update_candidate, matcher));
     RETURN_IF_ERROR(match_update_candidates(matcher));
-    if (matcher->drops_labels) {
+    if (matcher->mixes_labels) {
         RETURN_IF_ERROR(
             merge_notice(merge, DATASET_WARNING
                          "matched rows that differ in their unnamed index; add "
