@@ -15,7 +15,7 @@ from .calls import Calls, Progress
 from .columns import Column, Lent
 from .errors import DataError, FileError, QresError, UsageError, notify
 from .frames import columns_of, is_pandas, split_axis
-from .lazy_frames import as_stream
+from .lazy_frames import DroppedIndex, as_stream
 from .listing import PathLike, is_absent, scratch_directory
 from .names import listed_names, stored_names
 from .notes import Note
@@ -265,10 +265,12 @@ def write(path: Target, frame: Any, *, max_error: Bound = None,
         FileError: The file cannot be written.
         DataError: A row exceeds the size limit.
     """
+    index = DroppedIndex()
     with local_output(path, storage_options, replace=replace) as local, as_stream(
-            frame) as rows:
+            frame, index) as rows:
         put(local, rows, lib.QRES_REPLACE if replace else lib.QRES_NEW, level,
             max_error, threads, progress, time=time)
+    index.report()
 
 
 def sink_polars(frame: Any, path: Target, **options: Any) -> None:
@@ -373,19 +375,22 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
         FileError: The file cannot be written or is locked by another process.
     """
     dropped: set[str] = set()
+    index = DroppedIndex()
     with local_output(path, storage_options, appends=True) as local, as_stream(
-            frame if add_columns else without_new_index(local, frame, dropped)) as rows:
+            frame if add_columns else without_new_index(local, frame, dropped),
+            index) as rows:
         name = display_name(os.fsdecode(path))
         is_new = not os.path.exists(local) and is_absent(local)
         stored = 0 if is_new else count_rows(local)
         if is_new or not stored and is_placeholder(local, rows):
-            write(local, rows, max_error=max_error, level=level, threads=threads,
-                  progress=progress, replace=not is_new, time=time)
+            put(local, rows, lib.QRES_NEW if is_new else lib.QRES_REPLACE, level,
+                max_error, threads, progress, time=time)
         else:
             check_same_time(local, name, time)
             put(local, rows, lib.QRES_APPEND, level, max_error, threads, progress,
                 add_columns)
             check_appended(local, name, stored)
+    index.report(stored)
     if dropped:
         notify(f"{name}: appended the series without their index "
                f"({', '.join(sorted(dropped))}), which the file lacks; to store it, "

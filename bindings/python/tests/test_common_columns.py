@@ -147,6 +147,23 @@ def test_dropped_index_values_are_reported(directory):
     assert found.to_arrow()["index"].to_pylist() == [None, 7, 1750000000]
 
 
+def test_dicts_and_iterators_report_a_dropped_index(directory):
+    os.chdir(directory)
+    frame = hours(4)
+    for wrap in (dict, lambda one: iter([one[:1], one[:0], one[1:]]),
+                 lambda one: iter([dict(one)])):
+        same(appended(wrap(frame[:2]), wrap(frame[2:])).to_pandas(), frame)
+        for index in [0, 1, 2, 2004], range(7, 11), pd.array([None, 1, 2, 3]):
+            for store in qres.write, qres.append:
+                os.remove("a.qres")
+                with TestCase().assertRaisesRegex(qres.Notice, "unnamed index"):
+                    store("a.qres", wrap(frame.set_axis(index)))
+                same(read("a.qres"), frame)
+    with noticed("unnamed index"):
+        write_parts(iter([devices(1750000000)]))
+    write_parts(iter([frame, frame]), {"id": frame.index[2:], "v": frame.v[2:]})
+
+
 def levels(values):
     return pd.DataFrame({"c": pd.Categorical(list(values), list(values), True)})
 
