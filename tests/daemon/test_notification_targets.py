@@ -11,7 +11,7 @@ from pathlib import Path
 
 from harness import NOON, clock, controlled_disk, free_ports, run_program
 from http_api import check_answer
-from influx_recorder import Influx
+from influx_recorder import Influx, imitate_release_0_5
 from mqtt_peers import Broker, Client
 from mqtt_recorder import expect, run_cases
 from notification_peers import (
@@ -163,6 +163,26 @@ def a_reminder_gives_the_present_value(node):
     assert "3.5 °C\n" in second["message"], second
     assert "value 3.5 °C" in events(node, 2)[1]
     expect(second["notification_id"], first["notification_id"])
+
+
+def an_upgrade_sends_firing_rules_only_to_new_targets(node):
+    hook = Webhook()
+    rule = "--rule", "hot: x:t > 5", "--late-after", "off"
+    waiting = "rule hot is firing: t{d=b} is above 5 since 10:00 (value 9)"
+    for more in ("--webhook", hook.url), ("--notify=rules",), ("--notify-repeat=1h",):
+        node.state = node.folder / f"state{more[0]}"
+        (node.folder / "events").write_text("")
+        node.record("x,d=a t=9\nx,d=b t=9\n", *rule)
+        imitate_release_0_5(node.state)
+        with (node.state / "alerts/rules").open("a") as file:
+            file.write(f"firing\tx\t{waiting}\n")
+        for _ in range(2):
+            expect(node.record("", *rule, *PROGRAM, *more), 0)
+        expect(["t{d=b}" in line for line in events(node, 1)], [True])
+    expect(sorted(each["series"] for each in hook.posts), ["t{d=a}", "t{d=b}"])
+    server = Influx(node, *rule, *PROGRAM, *more, QRES_CLOCK=clock(NOON, 2000))
+    node.wait_for(lambda: "t{d=a}" in "".join(events(node, 1)))  # a reminder
+    server.stop()
 
 
 def odd_limits_and_values_arrive_unchanged(node):
@@ -412,6 +432,7 @@ CASES = [
     an_ascii_subject_is_not_decoded,
     a_reminder_is_a_new_email,
     a_reminder_gives_the_present_value,
+    an_upgrade_sends_firing_rules_only_to_new_targets,
     odd_limits_and_values_arrive_unchanged,
     a_busy_server_gets_the_pause_it_asks_for,
     email_logs_in_over_verified_tls,

@@ -26,6 +26,7 @@ struct rule_report {
     int64_t since_s;                /* of a start */
     char value[DISPLAY_TEXT_SIZE];  /* of a start, with its unit */
     bool is_stale;                  /* readings have stopped since that value */
+    bool is_reported;               /* its `firing` event has been raised */
     char state[6];                  /* the value, if as short as "false" */
     char remark[HOOK_TEXT_SIZE];    /* with its punctuation: ": removed" */
 };

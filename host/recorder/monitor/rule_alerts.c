@@ -146,6 +146,7 @@ bool rule_set_report(struct rule_set *set, const struct alert_key *key,
         if (key->node == alert_hash(0, setting->name) &&
             series->phase == RULE_FIRING) {
             *report = report_phase(set, series);
+            report->is_reported = series->is_reported;
             return true;
         }
     }

@@ -273,13 +273,47 @@ static void review_alerts(struct notifier *notifier) {
 }
 
 /* One that receives notices may be a program that release 0.5 has notified. */
-static unsigned find_new_targets(const struct notify_queue *queue) {
+static unsigned find_new_targets(const struct notifier *notifier) {
+    const struct notify_queue *queue = &notifier->queue;
+    bool is_upgrade = notifier->has_old_defaults;
     unsigned targets = 0;
+    unsigned old_types = 0;
 
     for (size_t i = 0; i < queue->lane_count; i++) {
+        const char *name = notifier->targets[i].name;
+
         targets |= (unsigned)!queue->lanes[i].is_restored << i;
+        is_upgrade &= !queue->lanes[i].is_restored;
+        if (strcmp(name, "exec") == 0 || strcmp(name, "mqtt") == 0) {
+            old_types |= 1u << i;
+        }
     }
-    return targets & ~notify_queue_route(queue, NOTIFY_NOTICE);
+    return targets & ~(is_upgrade ? old_types : 0) &
+           ~notify_queue_route(queue, NOTIFY_NOTICE);
+}
+
+/* Queues an event that release 0.5 has delivered, only for `targets`. */
+static bool adopt_old_event(struct notifier *notifier,
+                            const struct alert *alert, unsigned targets) {
+    const struct hook *hook = notifier->hook;
+    char text[HOOK_TEXT_SIZE];
+    struct rule_report report;
+    const struct hook_event event = {"firing", text, alert->key, alert,
+                                     .report = &report};
+    struct notify_entry *entry;
+
+    if (!notifier->has_old_defaults || hook->rules == NULL ||
+        !hook->report_rule(hook->rules, &alert->key, &report) ||
+        !report.is_reported) {
+        return false;
+    }
+    (void)rule_report_text(&report, text);
+    queue_notification(notifier, &event, ~0u);
+    entry = find_start(notifier, alert);
+    if (entry != NULL) {
+        notifier_set_waiting(notifier, entry, targets);
+    }
+    return true;
 }
 
 /*
@@ -289,7 +323,7 @@ static unsigned find_new_targets(const struct notify_queue *queue) {
 static void adopt_alert(void *context, struct alert *alert) {
     struct notifier *notifier = context;
     const struct alert_store *store = &notifier->hook->alerts;
-    unsigned targets = find_new_targets(&notifier->queue);
+    unsigned targets = find_new_targets(notifier);
     struct notify_entry *entry =
         notify_queue_find(&notifier->queue, identify_subject(alert));
 
@@ -299,7 +333,8 @@ static void adopt_alert(void *context, struct alert *alert) {
     if (entry != NULL && !entry->notification.is_end && targets != 0) {
         notifier_set_waiting(notifier, entry, entry->waiting | targets);
     } else if (entry == NULL && store->on_unsilenced != NULL &&
-               (notifier->repeat_s != 0 || targets != 0)) {
+               (notifier->repeat_s != 0 || targets != 0) &&
+               !adopt_old_event(notifier, alert, targets)) {
         store->on_unsilenced(store->context, alert);
     }
 }
@@ -425,6 +460,7 @@ void notifier_add_target(struct notifier *notifier,
 void notifier_open(struct notifier *notifier, const struct settings *settings,
                    struct hook *hook) {
     notifier->hook = hook;
+    notifier->has_old_defaults = settings->has_old_defaults;
     notifier->repeat_s = settings_notify_repeat_s(settings);
     notifier->file = (struct notify_file){&notifier->queue, hook->alerts.state,
                                           .owner = settings_identify(settings)};

@@ -62,6 +62,7 @@ struct notifier {
     uint64_t review_ms;
     uint64_t stop_ms; /* monotonic */
     bool is_reloading;
+    bool has_old_defaults; /* as in struct settings */
     uint64_t overflow_count;
 };
 
