@@ -5,6 +5,7 @@
  */
 #include "output_guard.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base_platform.h"
@@ -76,14 +77,34 @@ int output_guard_input(const char *output, const char *input,
                      "cannot overwrite an input file; choose another output");
 }
 
+/* Only for text in a file that programs may expect to contain text. */
+static void suggest_confirmation(const char *output, const char *allowed,
+                                 struct fault *fault) {
+    size_t used = strlen(fault->reason);
+
+    if (strstr(allowed, ".jsonl") == NULL && strcmp(allowed, ".csv") != 0) {
+        return;
+    }
+    if (path_has_extension(output, ".tsv .json .xls")) {
+        (void)snprintf(fault->reason + used, sizeof fault->reason - used,
+                       ", or keep this name with %s or -f",
+                       path_has_extension(output, ".json") ? "--jsonl"
+                                                           : "--csv");
+    }
+}
+
 int output_guard_name(const struct options *options, const char *output,
                       const char *allowed, struct fault *fault) {
     bool is_named = options->csv || options->npy || options->jsonl;
 
-    RETURN_IF_ERROR(
-        output_name_permit(output, allowed, options->force || is_named, fault));
+    if (output_name_permit(output, allowed, options->force || is_named,
+                           fault) != QRES_OK) {
+        suggest_confirmation(output, allowed, fault);
+        return fault->result;
+    }
     if (output_name_misleads(output, allowed)) {
-        say("%s: " OUTPUT_NAME_WARNING, output);
+        say("%s: " OUTPUT_NAME_WARNING "%s", output,
+            output_name_hint(output, allowed));
     }
     return QRES_OK;
 }

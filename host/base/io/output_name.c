@@ -10,12 +10,13 @@
 
 #include "fault.h"
 
+#define CONVERTED_EXTENSIONS ".parquet .pq .arrow .arrows .feather .ipc .xlsx"
+
 static const struct {
     const char *extensions;
     const char *remedy; /* for commands that write tables */
 } named_formats[] = {
-    {".parquet .pq .arrow .arrows .feather .ipc .xlsx",
-     ", then run `python -m qres convert`"},
+    {CONVERTED_EXTENSIONS, ", then run `python -m qres convert`"},
     {".qres", ", then run `qres compress`"},
     {".csv .tsv .txt .json .jsonl .ndjson .npy .npz .raw .qres-tail .gz .bz2 "
      ".xz .zst .lz4 .zip .7z .tar .xls .ods .h5 .hdf5 .nc .orc .avro .pkl "
@@ -36,10 +37,21 @@ bool path_has_extension(const char *path, const char *extensions) {
     return false;
 }
 
+static bool is_table_output(const char *allowed) {
+    return strncmp(allowed, ".qres", 5) == 0 ||
+           strncmp(allowed, ".csv", 4) == 0;
+}
+
+const char *output_name_hint(const char *path, const char *allowed) {
+    return is_table_output(allowed) &&
+                   path_has_extension(path, CONVERTED_EXTENSIONS)
+               ? "; `python -m qres convert` writes that format"
+               : "";
+}
+
 int output_name_check(const char *path, const char *allowed,
                       struct fault *fault) {
-    bool is_table =
-        strncmp(allowed, ".qres", 5) == 0 || strncmp(allowed, ".csv", 4) == 0;
+    bool is_table = is_table_output(allowed);
 
     for (size_t i = 0; i < sizeof named_formats / sizeof *named_formats; i++) {
         if (path_has_extension(path, named_formats[i].extensions) &&

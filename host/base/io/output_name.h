@@ -29,6 +29,8 @@ int output_name_check(const char *path, const char *allowed,
  */
 int output_name_permit(const char *path, const char *allowed, bool is_forced,
                        struct fault *fault);
+/* The remedy to append to OUTPUT_NAME_WARNING; or "". */
+const char *output_name_hint(const char *path, const char *allowed);
 /* Whether output_name_check would fail. */
 bool output_name_misleads(const char *path, const char *allowed);
 

@@ -285,7 +285,9 @@ static int open_merge_target(struct merge_job *merge) {
                                            merge->request.plan.replaces != 0,
                                            &merge->fault));
         if (output_name_misleads(merge->target, ".qres")) {
-            RETURN_IF_ERROR(merge_notice(merge, OUTPUT_NAME_WARNING));
+            RETURN_IF_ERROR(
+                merge_notice(merge, OUTPUT_NAME_WARNING "%s",
+                             output_name_hint(merge->target, ".qres")));
         }
     }
     RETURN_IF_ERROR(open_merge_output(merge));
