@@ -340,6 +340,36 @@ def an_interval_is_selected_by_its_start(root):
         refused(root, f"merge a.qres --delete --to {stamp(1)}", 2, "with --time")
 
 
+def intervals_are_found_by_names_or_values(root):
+    deletion = f"a.qres --delete --to {stamp(1)}"
+    apart, adjoining = [(0, 1), (2, 3), (4, 7)], [(0, 1), (1, 2), (2, 4), (6, 7)]
+    cases = [(names, apart) for names in (
+        "Interval Beginning,Interval Ending", "from,till", "Start (UTC),End",
+        "debut,fin", "van,tot", "check_in,check_out", "first_seen,last_seen")]
+    cases += [("t0,t1", hours) for hours in (
+        adjoining, adjoining[::-1], sorted(adjoining * 2))]
+    for names, hours in cases:
+        head = names + ",v\n"
+        store(root, "a", timed_rows(head, *hours), "--group 3")
+        assert "rows were selected by" in merge(root, "-q " + deletion)["said"], names
+        assert text(root) == timed_rows(head, *(row for row in hours if row[0]))
+    for names, hours in (("t0,t1", apart), ("t1,t0", [row[::-1] for row in adjoining]),
+                         ("sent,received", adjoining), ("issued,valid", adjoining)):
+        store(root, "a", timed_rows(names + ",v\n", *hours))
+        refused(root, "merge " + deletion, 2, "with --time")
+
+
+def a_third_timestamp_rivals_an_interval(root):
+    for names, delays in (("contract_start,contract_end,read_at", (0, 4, 2)),
+                          ("start,measured,end", (0, 2, 4)), ("t0,t1,seen", (0, 4, 2)),
+                          ("start_time,end_time,measured", (0, 4, 2))):
+        hours = [[start + delay for delay in delays] for start in range(0, 16, 4)]
+        store(root, "a", timed_rows(names + ",v\n", *hours))
+        for words in f"--delete --to {stamp(1)}", "a.csv --update":
+            refused(root, f"merge a.qres {words}", 2, "with --time")
+        assert merge(root, f"a.qres --delete --to {stamp(3)}")["deleted_rows"] == 1
+
+
 def candidates_that_agree_need_no_choice(root):
     head, hours = "sent,seen,stored,v\n", [(i, i + 2, i + 1) for i in range(0, 20, 4)]
     store(root, "a", timed_rows(head, *hours))
@@ -625,6 +655,8 @@ CASES = (
     rows_keep_their_times_or_are_refused,
     doubtful_columns_delete_nothing,
     an_interval_is_selected_by_its_start,
+    intervals_are_found_by_names_or_values,
+    a_third_timestamp_rivals_an_interval,
     candidates_that_agree_need_no_choice,
     an_update_replaces_only_its_rows,
     an_update_tells_sensors_apart,

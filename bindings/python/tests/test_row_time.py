@@ -103,6 +103,13 @@ def test_an_interval_is_selected_by_its_start(tmp_path):
     with noticed('selected by "start"'):
         qres.merge(path, **deletion)
     check(path, 1)
+    qres.write(path, frame_of(t0=TIMES, t1=TIMES + pd.Timedelta(hours=1), site="a"))
+    with noticed('selected by "t0"'):
+        qres.merge(path, **deletion)
+    check(path, 1)
+    for measured in LATER, LATER.astype(str):
+        qres.write(path, frame_of(start=TIMES, measured=measured, end=ends))
+        assert '"measured"' in refusal(qres.merge, path, **deletion)
     qres.write(path, frame_of(sent=TIMES, seen=ends))
     assert "choose one" in refusal(qres.merge, path, **deletion)
     qres.merge(path, delete_range=(None, "2025-06-13 00:40"))
