@@ -242,6 +242,79 @@ def copy_is_written_beside_a_bare_name(trial):
         restart_as_after_0_6()
 
 
+def lose_state(swarm, number):
+    swarm.kill(number)
+    shutil.rmtree(swarm.directory / f"state{number}")
+    swarm.start(number)
+
+
+def unusable_copy_prevents_a_second_release(trial):
+    with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
+        copy = swarm.directory / "fleet/node-02.join.release"
+
+        def check_refusal():
+            lose_state(swarm, 2)
+            for part in "fleet/node-02.join.release shows", "then restart qresd":
+                raises(qres.UsageError, part, client_of(swarm, 2).average,
+                       seeded_sums(2))
+            assert not list(swarm.directory.glob("state2/swarm/*/release"))
+
+        swarm.connect()
+        submit(swarm, 2, seeded_sums(2))
+        first, made_s = copy.read_bytes(), copy.stat().st_mtime
+        for damaged in b"", bytes(len(first)), first[:-9], first[:20]:
+            copy.write_bytes(damaged)
+            check_refusal()
+            assert copy.read_bytes() == damaged
+        os.utime(copy, (0, 0))  # it still names the member
+        check_refusal()
+        copy.unlink()
+        copy.mkdir()
+        check_refusal()
+        os.utime(copy, (made_s + 60,) * 2)
+        os.utime(copy.with_suffix(""), (made_s + 120,) * 2)  # deployed again
+        check_refusal()
+        copy.rmdir()
+        copy.write_bytes(first)
+        swarm.kill(2)
+        swarm.start(2)
+        submit(swarm, 2, seeded_sums(3))
+        assert releases(swarm) == [0, 1, 0, 0] and copy.read_bytes() == first
+
+
+def leftovers_of_an_older_swarm_refuse_nothing(trial):
+    """With a traffic limit, round 0 starts long before the swarm is created."""
+    with SumsSwarm(trial, 4, "--block-epsilon", "1",
+                   "--daily-bytes", str(DAILY_BYTES)) as swarm:
+        copies = [swarm.directory / f"fleet/node-0{n}.join.release" for n in (1, 2, 3)]
+        copies[0].mkdir()
+        copies[1].write_bytes(b"QRSR")
+        for copy in copies[:2]:
+            os.utime(copy, (copy.with_suffix("").stat().st_mtime - 120,) * 2)
+        swarm.connect()
+        for number in 1, 2:
+            submit(swarm, number, seeded_sums(number))
+        shutil.copy(copies[0], copies[2])  # recent, but intact and not its own
+        lose_state(swarm, 3)
+        submit(swarm, 3, seeded_sums(3))
+        assert releases(swarm) == [1, 1, 1, 0]
+
+
+def copy_is_found_through_a_link(trial):
+    with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
+        link = swarm.directory / "fleet/node-02.join"
+        link.rename(swarm.directory / "real.join")
+        link.symlink_to("../real.join")
+        swarm.connect()
+        submit(swarm, 2, seeded_sums(2))
+        for name in "fleet/node-02.join.release", "real.join.release":
+            copy = swarm.directory / name
+            first = copy.read_bytes()
+            copy.unlink()
+            lose_state(swarm, 2)
+            assert releases(swarm) == [0, 1, 0, 0] and copy.read_bytes() == first
+
+
 def service_is_told_to_load_the_copy(trial):
     with SumsSwarm(trial, 4, "--block-epsilon", "1", "--round", "60") as swarm:
         swarm.environment["CREDENTIALS_DIRECTORY"] = "fleet"
@@ -450,6 +523,8 @@ CASES = [step_waits_for_everyone_across_restarts, late_member_gets_the_model_for
          lost_state_repeats_the_release, restored_state_releases_nothing_new,
          replacement_is_warned_of_an_earlier_release,
          copy_is_written_beside_a_bare_name, service_is_told_to_load_the_copy,
+         unusable_copy_prevents_a_second_release, copy_is_found_through_a_link,
+         leftovers_of_an_older_swarm_refuse_nothing,
          copy_serves_only_its_own_member, status_names_the_missing_sums,
          replacement_keeps_the_data_of_the_others,
          run_does_not_wait_for_a_revoked_member]

@@ -174,6 +174,9 @@ static const char *find_refusal(struct committee_host *committee,
     if (has_single_step(committee) && !awaits_single_step(committee)) {
         return "the swarm has made its only step; use its model";
     }
+    if (host->release.refusal[0] != '\0') {
+        return host->release.refusal;
+    }
     if (host->release.is_doubtful) {
         return "this member's state is an old copy, so it may have released "
                "its sums already; wait for the model, or, if it has never "

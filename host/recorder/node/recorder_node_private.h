@@ -167,7 +167,8 @@ struct node_host;
 struct single_release {
     int64_t made_s;
     uint64_t loss;
-    bool is_doubtful; /* the state was restored, and may lack a release */
+    bool is_doubtful;  /* the state was restored, and may lack a release */
+    char refusal[200]; /* names an unusable copy; or "" */
 };
 
 /* How much longer the only step of a swarm waits for the other members. */

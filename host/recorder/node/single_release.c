@@ -12,6 +12,7 @@
 
 #ifdef QRES_HAVE_SODIUM
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -29,6 +30,8 @@ enum {
     RELEASE_PATIENCE_S = 3 * 86400,
     RELEASE_PATIENCE_STEPS = 3,
     RELEASE_RESTART_S = 3600, /* for members that restart together */
+    RELEASE_SHOWN_MAX = 72,   /* bytes of a path that fit into a refusal */
+    RELEASE_MTIME_S = 2,      /* by which file systems round a time down */
     RELEASE_TIME_AT = 16,
     RELEASE_LOSS_AT = 24,
     RELEASE_VALUES_AT = 32
@@ -47,6 +50,24 @@ uint32_t single_release_patience_s(const struct node_host *host) {
 
 /* ---- the file ----------------------------------------------------------- */
 
+/* Beside the join file's given name and, if that is a link, its target. */
+struct release_copies {
+    char paths[2][STATE_PATH_SIZE];
+    size_t count;
+};
+
+static void list_release_copies(const struct node_host *host,
+                                struct release_copies *copies) {
+    char *target = platform_follow_links(host->join_path);
+
+    (void)state_path(copies->paths[0], "%s.release", host->join_path);
+    copies->count = 1;
+    if (target != NULL && strcmp(target, host->join_path) != 0) {
+        (void)state_path(copies->paths[copies->count++], "%s.release", target);
+    }
+    free(target);
+}
+
 static bool contains_release(const char *path, struct qres_cell payload) {
     struct qres_buffer bytes = {0};
     struct fault fault = {0};
@@ -60,9 +81,8 @@ static bool contains_release(const char *path, struct qres_cell payload) {
 }
 
 /* The owner may have put the copy into a read-only directory. */
-static bool write_release(const struct node_host *host, bool is_copy) {
-    const char *path = is_copy ? STATE_PATH("%s.release", host->join_path)
-                               : STATE_PATH("%s/release", host->folder);
+static bool write_release(const struct node_host *host, const char *path,
+                          bool is_copy) {
     size_t count = qres_training_coefficients(&host->file.training);
     uint8_t bytes[RELEASE_VALUES_AT + 4 * CHANGE_LANES_MAX];
     const struct qres_cell payload = {.text = bytes,
@@ -110,7 +130,7 @@ static bool read_release(struct node_host *host, const char *path) {
 bool single_release_save(struct node_host *host) {
     host->release.made_s = wall_clock_s();
     host->release.loss = host->blurring.budget.price.loss;
-    return write_release(host, false);
+    return write_release(host, STATE_PATH("%s/release", host->folder), false);
 }
 
 /* Nobody can add a file to that directory, and it ends with the service. */
@@ -125,10 +145,16 @@ static bool is_systemd_credential(const char *path) {
 void single_release_copy(const struct node_host *host) {
     const char *path = STATE_PATH("%s.release", host->join_path);
     const char *name = platform_base_name(path);
+    struct release_copies copies;
+    bool is_copied = false;
 
-    /* Version 0.6 left an empty directory if the join path had no slash. */
-    (void)rmdir(path);
-    if (!write_release(host, true)) {
+    list_release_copies(host, &copies);
+    for (size_t i = 0; i < copies.count; i++) {
+        /* Version 0.6 left an empty directory if the join path had no slash. */
+        (void)rmdir(copies.paths[i]);
+        is_copied |= write_release(host, copies.paths[i], true);
+    }
+    if (!is_copied) {
         news("warning: only %s records that this member has released its "
              "sums; copy its file `release` to %s. If you lose both, "
              "do not submit them again, because the epsilons would add up",
@@ -143,6 +169,93 @@ void single_release_copy(const struct node_host *host) {
 
 /* ---- startup ------------------------------------------------------------ */
 
+/*
+ * The latest time at which the swarm can have been created. Its first round may
+ * start half a period earlier, and its join file may have been copied since.
+ */
+static int64_t bound_creation_s(const struct node_host *host) {
+    int64_t start_s = (int64_t)(host->policy.start_us / 1000000);
+    int64_t latest_s = start_s + (int64_t)(host->policy.period_us / 2000000);
+    struct platform_status join;
+
+    (void)platform_stat(host->join_path, &join);
+    return join.modified.seconds >= start_s - RELEASE_MTIME_S &&
+                   join.modified.seconds < latest_s
+               ? join.modified.seconds
+               : latest_s;
+}
+
+static bool is_empty_release_directory(const char *path) {
+    struct dir_list files;
+    bool is_empty = true;
+
+    if (dir_list_open(&files, path)) {
+        is_empty = dir_list_next(&files) == NULL;
+        dir_list_close(&files);
+    }
+    return is_empty;
+}
+
+/* Whether a copy that read_release() has rejected may be this member's. */
+static bool shows_lost_release(const struct node_host *host, const char *path) {
+    const size_t name_at = sizeof RELEASE_MAGIC - 1;
+    struct platform_status status;
+    struct qres_buffer bytes = {0};
+    struct fault fault = {0};
+    struct qres_cell content;
+    bool is_recent;
+    bool is_lost;
+
+    if (platform_stat(path, &status) != 0) {
+        return false;
+    }
+    is_recent = status.modified.seconds >= bound_creation_s(host);
+    if (status.kind == PLATFORM_DIRECTORY) {
+        return is_recent && is_empty_release_directory(path);
+    }
+    (void)state_file_read(path, &bytes, &fault);
+    content = qres_buffer_view(&bytes);
+    is_lost = (bytes.size >= name_at + sizeof host->blurring.name &&
+               memcmp(bytes.data + name_at, host->blurring.name,
+                      sizeof host->blurring.name) == 0) ||
+              (is_recent && !checked_file_unseal(&content));
+    qres_buffer_free(&bytes);
+    return is_lost;
+}
+
+static bool refuse_second_release(struct node_host *host,
+                                  const struct release_copies *copies) {
+    for (size_t i = 0; i < copies->count; i++) {
+        const char *path = copies->paths[i];
+
+        if (shows_lost_release(host, path)) {
+            (void)snprintf(
+                host->release.refusal, sizeof host->release.refusal,
+                "%.*s shows an earlier release, but is unreadable; restore it "
+                "or the state, "
+                "or remove it to spend epsilon twice; then restart qresd",
+                RELEASE_SHOWN_MAX,
+                strlen(path) > RELEASE_SHOWN_MAX ? platform_base_name(path)
+                                                 : path);
+            news("warning: %s shows an earlier release, but is unreadable; "
+                 "this member refuses to submit",
+                 path);
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *read_release_copy(struct node_host *host,
+                                     const struct release_copies *copies) {
+    for (size_t i = 0; i < copies->count; i++) {
+        if (read_release(host, copies->paths[i])) {
+            return copies->paths[i];
+        }
+    }
+    return NULL;
+}
+
 static bool warn_of_release(const char *path) {
     if (!platform_exists(path)) {
         return false;
@@ -154,8 +267,10 @@ static bool warn_of_release(const char *path) {
 }
 
 /* Those of another swarm, or of a member that this one replaces. */
-static void warn_of_other_releases(const struct node_host *host) {
-    bool is_found = warn_of_release(STATE_PATH("%s.release", host->join_path));
+static void warn_of_other_releases(const struct node_host *host,
+                                   const struct release_copies *copies) {
+    bool is_found = warn_of_release(copies->paths[0]) ||
+                    (copies->count > 1 && warn_of_release(copies->paths[1]));
     struct dir_list nodes;
     const char *name;
 
@@ -184,24 +299,27 @@ bool single_release_recover(struct node_host *host) {
     const char *path = STATE_PATH("%s/release", host->folder);
     bool is_charged = budget->made > budget->missing;
     bool is_stored = is_charged && read_release(host, path);
-    bool is_copied =
-        !is_stored &&
-        read_release(host, STATE_PATH("%s.release", host->join_path));
-    bool is_found = is_stored || is_copied;
+    struct release_copies copies;
+    const char *copy;
+    bool is_found;
 
+    list_release_copies(host, &copies);
+    copy = is_stored ? NULL : read_release_copy(host, &copies);
+    is_found = is_stored || copy != NULL;
     if (!is_found && budget->made == 0) {
-        warn_of_other_releases(host);
+        if (!refuse_second_release(host, &copies)) {
+            warn_of_other_releases(host, &copies);
+        }
         return false;
     }
     /* However old a restored budget is, it lacks at most one release. */
     budget->made = 1;
     budget->spent = is_found ? host->release.loss : budget->price.loss;
     host->release.is_doubtful = !is_found && !is_charged;
-    if (is_copied) {
-        news("%s.release: recovered the sums that this member has released",
-             host->join_path);
+    if (copy != NULL) {
+        news("%s: recovered the sums that this member has released", copy);
         /* Otherwise the charge could validate older values at `path`. */
-        if (write_release(host, false)) {
+        if (write_release(host, path, false)) {
             store_release_budget(budget);
         }
     } else if (is_charged && !is_stored) {
