@@ -181,6 +181,23 @@ def a_leak_sensor_notifies_programs(node):
             assert found == [(kind, name) for name in ("loop", "sink") if kind], found
 
 
+def the_end_of_any_constant_notifies_programs(node):
+    steps = (0, 255), (0, 100), (0, 2), (1, 2), (1023, 0), (100, 0), (0, 0.3)
+    for days in 2, 9:
+        rows = [{**{(f"s{i}", "wet"): step[row >= days * DAY]
+                    for i, step in enumerate(steps)},
+                 ("spare", "wet"): 255 * (row >= days * DAY),
+                 ("radio", "linkquality"): 255 * (row < days * DAY),
+                 ("lamp", "power"): 40 * (row % DAY > 80)}
+                for row in range(days * DAY + 4)]
+        node.state = node.folder / f"programs-{days}"
+        found = record_for(node, "incidents", rows)
+        assert found == [("incident", f"s{i}") for i in range(len(steps))], found
+        if days == 2:
+            node.state = node.folder / "people"
+            assert record_for(node, "alerts", rows) == []
+
+
 def a_regularly_tested_alarm_still_notifies(node):
     rows = "".join(f"m,d=smoke alarm={int(i % 4320 == 1440)} {time_of(0) + 60 * i}\n"
                    for i in range(29 * 1440))
@@ -301,6 +318,7 @@ CASES = (
     outages_hide_no_later_fault,
     machines_are_not_taken_for_household_use,
     a_leak_sensor_notifies_programs,
+    the_end_of_any_constant_notifies_programs,
     a_regularly_tested_alarm_still_notifies,
     switches_hide_no_fault_from_people,
     each_thawing_freezer_is_an_incident,

@@ -312,7 +312,7 @@ void incidents_tick(struct alert_store *store, incident_reporter *report,
 bool incident_is_offline(const struct alert *alert);
 /* Its events are redundant, because another alert covers it. */
 bool incident_is_withheld(const struct alert *alert);
-/* It reports a rare change between 0 and 1, and stays withheld. */
+/* It reports a rare change of a switch or constant, and stays withheld. */
 bool incident_is_switch(const struct alert *alert);
 /* These two invalidate `alert`. */
 void incident_set_withheld(struct alert_store *store, const struct alert *alert,

@@ -9,6 +9,7 @@
 #include "stream_monitor.h"
 
 #define SWITCH_WINDOW_S 3600 /* further changes join its incident */
+#define CONSTANT_DAYS   2    /* a night or a day of rest is ordinary */
 
 /* It bypasses the grouping, which decides what people receive. */
 static void report_switch(const struct row_check *check,
@@ -22,6 +23,16 @@ static void report_switch(const struct row_check *check,
         .is_switch = true};
 
     incident_add(&check->hook->alerts, &finding);
+}
+
+/* Whether it is a first change that would open an event in a lone series. */
+static bool ends_constant(const struct row_anomaly *found, double caution) {
+    const struct anomaly_history *history = &found->gauge->anomaly->history;
+    const struct anomaly_evidence *evidence = &found->evidence;
+
+    return history->changes == 0 && history->step > 0 &&
+           (evidence->age_days * evidence->sensitivity >= CONSTANT_DAYS ||
+            evidence->strength * caution >= 1);
 }
 
 void monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
@@ -53,8 +64,9 @@ void monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
                                    check->monitor->sensitivity, caution);
     found.is_minor |=
         !found.is_stuck && gauge_follows_peers(check, gauge, &found.evidence);
+    found.ends_constant = !has_tripped && ends_constant(&found, caution);
     if (check->hook != NULL && !has_tripped &&
-        anomaly_is_listed(&found, event, caution)) {
+        (found.ends_constant || anomaly_is_listed(&found, event, caution))) {
         monitor_report_anomaly(check, gauge, value, event);
     }
     found.is_minor |= caution > 1 && found.evidence.strength < 1;
@@ -117,6 +129,9 @@ void monitor_group_anomalies(const struct row_check *check) {
         finding.until_s = anomaly_grouper_end_ms(grouper) / 1000;
         if (check->hook != NULL) {
             incident_add(&check->hook->alerts, &finding);
+            if (finding.is_weak && found->ends_constant) {
+                report_switch(check, found);
+            }
         }
     }
     ARRAY_FREE(&monitor->row_anomalies);

@@ -332,7 +332,8 @@ struct row_anomaly {
     const struct gauge *gauge;
     struct anomaly_evidence evidence;
     bool is_stuck;
-    bool is_minor; /* it can only join an incident */
+    bool is_minor;      /* it can only join an incident */
+    bool ends_constant; /* programs receive it even if it is weak */
     char series[ALERT_TEXT_SIZE];
     char reason[ANOMALY_REASON_SIZE];
 };
