@@ -99,8 +99,11 @@ def test_an_unnamed_index_distinguishes_the_rows_of_a_frame(directory):
     for convert, sort in itertools.product((pd.DataFrame, pa.table), ([], ["--sort"])):
         (path,) = write_parts(convert(devices(1017, 2004, 1017, 3099)))
         for _ in range(2):  # the second time, each row is a row group
-            assert not quiet_warnings("merge", path, "--unique", "--group=1", *sort)
+            warning = quiet_warnings("merge", path, "--unique", "--group=1", *sort)
+            assert "reset_index(drop=True)" in warning and warning.count("\n") == 1
             same(read(path), frame)
+    qres.write(path, read(path).reset_index(drop=True))
+    assert not quiet_warnings("merge", path, "--unique") and len(read(path)) == 1
     for parts in ((frame, frame), (devices(1017), devices(2004, 3099)),
                   (devices(1017, 2004), devices(3099, 1017))):
         appended(*parts)

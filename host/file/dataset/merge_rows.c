@@ -543,9 +543,10 @@ static int find_duplicate_rows(struct row_selector *selector,
     }
     return selector->keeps_equal_rows
                ? merge_notice(
-                     selector->merge,
-                     "kept rows that differ only in their unnamed index; if it "
-                     "only numbers them, write the table without it")
+                     selector->merge, DATASET_WARNING
+                     "kept rows that differ only in their unnamed index; to "
+                     "remove them, write the frame again after "
+                     "reset_index(drop=True), and repeat the merge")
                : QRES_OK;
 }
 
