@@ -110,20 +110,46 @@ def test_an_unnamed_index_distinguishes_the_rows_of_a_frame(directory):
         for paths in write_parts(*parts), ["a.qres"]:
             with noticed("kept rows that differ only"):
                 same(merged(paths, unique=True).to_pandas(), frame)
-    with noticed("unnamed index"):
-        found = merged(write_parts({"state": ["off"]}, frame), unique=True)
-    assert list(found["state"]) == ["off", "on", "on", "on"]
     paths = write_parts(frame, devices(2004, state="off"))
     same(merged(paths, update=True, key="index", unique=True).to_pandas(),
          frame.assign(state=["on", "off", "on"]))
 
 
+@any_timestamps()
+def test_a_merge_stores_the_index_for_which_it_keeps_rows(directory):
+    os.chdir(directory)
+    first = devices(0, state="off").reset_index(drop=True)
+    paths = write_parts(first, devices(1017, 2004, 3099))
+    assert "dropped" not in quiet_warnings("merge", *paths, "--unique")
+    for again in paths[:1], paths:
+        quiet_warnings("merge", *again, "--unique")
+        assert qres.open(paths[0]).to_arrow()["index"].to_pylist() == [
+            None, 1017, 2004, 3099]
+    overlap = pd.concat([devices(5, state="off"), devices(1017, 2004)])
+    with noticed("unnamed index"):
+        found = merged(write_parts(first, overlap), unique=True)
+    assert list(found["state"]) == ["off", "on", "on"]
+
+
+@any_timestamps()
+def test_an_update_overwrites_no_row_of_another_index_value(directory):
+    os.chdir(directory)
+    frame = devices(3099, 1017, 2004)
+    for new, expected in (
+            (devices(1017, state="off"), frame.assign(state=["on", "off", "on"])),
+            (frame.assign(state=list("abc"))[::-1], frame.assign(state=list("abc"))),
+            (devices(7, state="off"), pd.concat([frame, devices(7, state="off")]))):
+        paths = write_parts(frame, new)
+        assert "also matched" in quiet_warnings("merge", *paths, "--update")
+        same(read(paths[0]), expected)
+
+
 def test_an_update_corrects_each_copy_of_a_repeated_row(directory):
     os.chdir(directory)
     frame = hours(4).take([0, 1, 2, 2, 3]).reset_index(drop=True)[1:]
-    fix = frame[1:2].assign(v=9.0)
-    for new, more in (fix, []), (fix.reset_index(drop=True), ["--unique", "--sort"]):
-        paths = write_parts(frame, new)
+    fix = frame[1:2].assign(v=9.0).reset_index(drop=True)
+    for more in [], ["--unique", "--sort"]:
+        paths = write_parts(frame, fix)
         assert "unnamed index" in quiet_warnings("merge", *paths, "--update", *more)
         same(read(paths[0]), frame.assign(v=[0.5, 9.0, 9.0, 1.5]))
 

@@ -391,6 +391,7 @@ struct merge_request {
     const char *note; /* of a typed table; NULL keeps that of the file */
     /* Receives the name of the temporary file; or NULL. */
     void (*on_temporary)(const char *path);
+    bool adds_index; /* the unnamed one of a further input becomes a column */
 };
 
 /*

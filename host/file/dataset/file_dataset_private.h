@@ -208,6 +208,7 @@ struct merge_job {
     struct pack_job pack;  /* output, level, threads and progress */
     struct row_queue rows; /* see merge_select_rows */
     bool is_reordered;
+    bool needs_index;   /* kept rows differ only in an index that is omitted */
     bool ignores_clock; /* a column of times of day is not in the timestamp */
     /* See merge_note_input: */
     struct merge_times times;

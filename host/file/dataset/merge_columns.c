@@ -416,8 +416,13 @@ int typed_merge_survey(struct typed_merge *typed) {
     for (uint32_t i = 0; i < typed->file->info.field_count; i++) {
         uint32_t column = typed->places[i];
 
-        if (column == COLUMN_NONE && !has_only_row_numbers(typed, i)) {
+        if (column == COLUMN_NONE && (typed->merge->request.adds_index ||
+                                      !has_only_row_numbers(typed, i))) {
             column = typed->places[i] = typed->schema.count;
+            if (typed->merge->request.adds_index &&
+                typed->row_numbers == COLUMN_NONE) {
+                typed->row_numbers = column;
+            }
             RETURN_IF_ERROR(typed_merge_add_column(
                 typed, &typed->file->fields[i], &typed->file->types[i]));
         }

@@ -397,6 +397,14 @@ int merge_open(struct merge_job **merge, const struct merge_request *request,
         merge_close(made);
         return result;
     }
+    /* Without the index, the next --unique would delete the kept rows. */
+    if (made->needs_index && !request->adds_index) {
+        struct merge_request with_index = *request;
+
+        with_index.adds_index = true;
+        merge_close(made);
+        return merge_open(merge, &with_index, error);
+    }
     *merge = made;
     return QRES_OK;
 }

@@ -47,6 +47,7 @@ struct row_selector {
     struct row_queue candidates;
     struct qres_buffer record;
     bool has_labels;
+    bool omits_labels;                       /* from the bytes of the rows */
     bool ignores_labels;                     /* in this search for duplicates */
     ARRAY(struct equal_rows) equals;         /* with one time and checksum */
     ARRAY(struct relabelled_row) relabelled; /* likewise */
@@ -160,6 +161,7 @@ static int queue_candidate(void *visitor, const struct merge_row *row) {
         RETURN_IF_ERROR(qres_buffer_varint(record, row->label.value));
         size = record->size;
         selector->has_labels = true;
+        selector->omits_labels |= row->ignored_size == 0;
     }
     queued.rank = qres_crc32c(0, record->data, size);
     queued.size = (uint32_t)record->size;
@@ -534,6 +536,8 @@ static int find_duplicate_rows(struct row_selector *selector,
     selector->ignores_labels = true;
     RETURN_IF_ERROR(walk_merged_rows(selector, source, queue_candidate));
     RETURN_IF_ERROR(list_duplicates(selector));
+    selector->merge->needs_index =
+        selector->keeps_equal_rows && selector->omits_labels;
     if (selector->drops_labels) {
         RETURN_IF_ERROR(
             merge_notice(selector->merge, DATASET_WARNING

@@ -5,6 +5,7 @@
  * such rows together, and yields edits by row number that later walks apply.
  */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "file_dataset_private.h"
@@ -37,6 +38,7 @@ struct update_matcher {
     uint64_t early_rows;      /* added, although they do not follow that */
     uint64_t overridden_rows; /* new, but replaced by a different one */
     bool mixes_labels;
+    bool matches_labels;
 };
 
 /* The origin of an edit is this, or the input of the replacing row. */
@@ -104,15 +106,28 @@ static int add_update_match(struct update_matcher *matcher,
                : QRES_E_MEMORY;
 }
 
-/* Whether an unnamed index distinguishes the stored rows with this key. */
-static bool has_distinct_labels(const struct update_matcher *matcher,
-                                uint32_t key) {
+static int compare_match_keys(const void *left, const void *right) {
+    const struct update_match *a = left;
+    const struct update_match *b = right;
+
+    return a->key != b->key ? (a->key > b->key) - (a->key < b->key)
+                            : (a->number > b->number) - (a->number < b->number);
+}
+
+static int compare_match_labels(const void *left, const void *right) {
+    uint32_t a = ((const struct update_match *)left)->label.value;
+    uint32_t b = ((const struct update_match *)right)->label.value;
+
+    return a != b ? (a > b) - (a < b) : compare_match_keys(left, right);
+}
+
+/* Whether an unnamed index distinguishes the stored ones among these rows. */
+static bool has_distinct_labels(const struct update_match *first,
+                                const struct update_match *last) {
     struct merge_label latest = {0};
 
-    for (size_t i = 0; i < matcher->matches.count; i++) {
-        const struct update_match *at = &matcher->matches.items[i];
-
-        if (at->key == key && at->input == 0 && at->label.value != 0) {
+    for (const struct update_match *at = first; at <= last; at++) {
+        if (at->input == 0 && at->label.value != 0) {
             if (merge_labels_distinguish(latest, at->label)) {
                 return true;
             }
@@ -122,23 +137,14 @@ static bool has_distinct_labels(const struct update_matcher *matcher,
     return false;
 }
 
-/* The last row with this key replaces the first, or each of such rows. */
-static int resolve_update_key(struct update_matcher *matcher, uint32_t key,
-                              int64_t time) {
-    struct fault *fault = &matcher->update->merge->fault;
-    const struct update_match *first = matcher->matches.items;
-    const struct update_match *last = first + matcher->matches.count - 1;
-    bool keeps_stored = has_distinct_labels(matcher, key);
-    struct qres_cell bytes;
+/* The last row replaces the first, or each stored row of a distinct label. */
+static int replace_matches(struct update_matcher *matcher,
+                           const struct update_match *first,
+                           const struct update_match *last, int64_t time) {
+    const struct qres_cell bytes = name_table_at(&matcher->rows, last->row);
+    bool keeps_stored = has_distinct_labels(first, last);
 
-    while (first->key != key) {
-        first++;
-    }
-    while (last->key != key) {
-        last--;
-    }
     matcher->early_rows += first->input != 0 && time <= matcher->last_stored;
-    bytes = name_table_at(&matcher->rows, last->row);
     for (const struct update_match *at = first; last->input != 0 && at <= last;
          at++) {
         bool stays = at == first || (keeps_stored && at->input == 0);
@@ -147,22 +153,61 @@ static int resolve_update_key(struct update_matcher *matcher, uint32_t key,
             .origin = stays ? last->input : EDIT_DROP,
             .size = stays ? (uint32_t)bytes.size : 0};
 
-        if (at->key != key) {
-            continue;
-        }
+        matcher->mixes_labels |=
+            at->label.value != 0 && at->label.value != first->label.value;
+        matcher->overridden_rows += at->input != 0 && at->row != last->row;
+        RETURN_IF_ERROR(row_queue_add(&matcher->update->edits, edit, bytes.text,
+                                      &matcher->update->merge->fault));
+    }
+    return QRES_OK;
+}
+
+/* These rows have one timestamp and key, and are in the order of the inputs. */
+static int resolve_update_key(struct update_matcher *matcher,
+                              struct update_match *first,
+                              struct update_match *last, int64_t time) {
+    bool is_by_label = last->input != 0 && has_distinct_labels(first, last);
+
+    for (const struct update_match *at = first; last->input != 0 && at <= last;
+         at++) {
         if (at->input == 0 && at->row != first->row) {
-            return fault_set(fault, QRES_E_ARG,
+            return fault_set(&matcher->update->merge->fault, QRES_E_ARG,
                              "a new row matches both row %" PRId64
                              " and row %" PRId64
                              ", which differ; add the columns that tell them "
                              "apart to --key, or replace a time range",
                              first->number + 1, at->number + 1);
         }
-        matcher->mixes_labels |=
-            at->label.value != 0 && at->label.value != first->label.value;
-        matcher->overridden_rows += at->input != 0 && at->row != last->row;
-        RETURN_IF_ERROR(
-            row_queue_add(&matcher->update->edits, edit, bytes.text, fault));
+        is_by_label &= at->input == 0 || at->label.value != 0;
+    }
+    if (!is_by_label) {
+        return replace_matches(matcher, first, last, time);
+    }
+    /* The labels may name devices, whose rows must not overwrite each other. */
+    matcher->matches_labels = true;
+    qsort(first, (size_t)(last - first) + 1, sizeof *first,
+          compare_match_labels);
+    for (struct update_match *at = first; at <= last; at++) {
+        if (at == last || at[1].label.value != at->label.value) {
+            RETURN_IF_ERROR(replace_matches(matcher, first, at, time));
+            first = at + 1;
+        }
+    }
+    return QRES_OK;
+}
+
+static int resolve_update_keys(struct update_matcher *matcher, int64_t time) {
+    struct update_match *first = matcher->matches.items;
+    const struct update_match *last = first + matcher->matches.count - 1;
+
+    if (matcher->keys.count > 1) {
+        ARRAY_SORT(&matcher->matches, compare_match_keys);
+    }
+    for (struct update_match *at = first; at <= last; at++) {
+        if (at == last || at[1].key != at->key) {
+            RETURN_IF_ERROR(resolve_update_key(matcher, first, at, time));
+            first = at + 1;
+        }
     }
     return QRES_OK;
 }
@@ -187,9 +232,7 @@ static int match_update_candidates(struct update_matcher *matcher) {
             row->rank == taken.rank) {
             continue;
         }
-        for (uint32_t key = 0; key < matcher->keys.count; key++) {
-            RETURN_IF_ERROR(resolve_update_key(matcher, key, taken.time_ns));
-        }
+        RETURN_IF_ERROR(resolve_update_keys(matcher, taken.time_ns));
         matcher->matches.count = 0;
         name_table_free(&matcher->keys);
         name_table_free(&matcher->rows);
@@ -209,6 +252,13 @@ static int find_update_edits(struct update_matcher *matcher) {
             merge_notice(merge, DATASET_WARNING
                          "matched rows that differ in their unnamed index; add "
                          "it to --key if it identifies rows"));
+    }
+    if (matcher->matches_labels) {
+        RETURN_IF_ERROR(merge_notice(
+            merge, DATASET_WARNING
+            "also matched rows by their unnamed index, because stored rows "
+            "differ only in it; if it holds row numbers, repeat the merge "
+            "after reset_index(drop=True) on the new rows"));
     }
     if (matcher->overridden_rows != 0) {
         RETURN_IF_ERROR(
