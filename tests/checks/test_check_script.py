@@ -169,6 +169,18 @@ def costs_must_be_recorded_and_within_budget(project):
     project.expect(check, 1, "other exceeds its budget by 1.0 s", "web has no tier")
 
 
+def a_long_tier_runs_only_its_labels(project):
+    project.write("CMakeLists.txt", PROJECT + "".join(
+        f"qres_test({name} LABELS long:{name} COMMAND sh step.sh {name})\n"
+        for name in "abcd"))
+    project.write("warns.c", "int main(void) { return 0; }\n")
+    project.write("tools/test_tiers.txt",
+                  "long-1 9 long:a\n  long:b\nlong-10 9 long:c\nrelease 9 long:d\n")
+    for choice, expected in ("long-1", "ab"), ("--long", "abc"), ("--release", "d"):
+        project.expect(f"./check {choice}", 0, " 0 failed")
+        assert sorted(project.runs()) == list(expected)
+
+
 def another_clone_compiles_nothing(project):
     project.expect("./check", 0)
     shutil.rmtree(project.root / "build")
@@ -232,6 +244,7 @@ CASES = (
     an_area_has_its_tests_of_every_group,
     ci_runs_the_committed_slot,
     costs_must_be_recorded_and_within_budget,
+    a_long_tier_runs_only_its_labels,
     another_clone_compiles_nothing,
     resumes_after_an_interruption,
     results_of_other_sources_count_only_on_request,

@@ -89,13 +89,13 @@ foreach(target x86-64-gcc-O2 x86-64-clang-O2)
 endforeach()
 
 # Random pages: kernels for ARM against the portable form.
-qres_test(matrix.vectors LABELS long:matrix
+qres_test(matrix.vectors LABELS long:comparisons
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/compare_vectors.py
           ${PROJECT_BINARY_DIR}/vectors)
 
 # Norm proofs and forgeries, with Debian's libsodium for each processor.
-qres_test(matrix.verdicts LABELS long:matrix TIMEOUT 7200
+qres_test(matrix.verdicts LABELS long:comparisons TIMEOUT 7200
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/compare_verdicts.py
           ${PROJECT_BINARY_DIR}/verdicts)
