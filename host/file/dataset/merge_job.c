@@ -371,8 +371,9 @@ int merge_note_spelling(struct merge_job *merge,
                      name, (const char *)own.text);
 }
 
-int merge_open(struct merge_job **merge, const struct merge_request *request,
-               struct qres_error *error) {
+static int attempt_merge(struct merge_job **merge,
+                         const struct merge_request *request,
+                         struct qres_error *error) {
     struct merge_job *made = calloc(1, sizeof *made);
     struct files_locale locale;
     int result;
@@ -397,16 +398,24 @@ int merge_open(struct merge_job **merge, const struct merge_request *request,
         merge_close(made);
         return result;
     }
-    /* Without the index, the next --unique would delete the kept rows. */
-    if (made->needs_index && !request->adds_index) {
-        struct merge_request with_index = *request;
-
-        with_index.adds_index = true;
-        merge_close(made);
-        return merge_open(merge, &with_index, error);
-    }
     *merge = made;
     return QRES_OK;
+}
+
+int merge_open(struct merge_job **merge, const struct merge_request *request,
+               struct qres_error *error) {
+    struct merge_request with_index = *request;
+    struct merge_job *made = NULL;
+
+    RETURN_IF_ERROR(attempt_merge(&made, request, error));
+    if (!made->needs_index) {
+        *merge = made;
+        return QRES_OK;
+    }
+    /* Without the index, the next --unique would delete the kept rows. */
+    merge_close(made);
+    with_index.adds_index = true;
+    return attempt_merge(merge, &with_index, error);
 }
 
 const char *merge_copy_path(const struct merge_job *merge) {
