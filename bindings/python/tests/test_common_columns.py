@@ -138,7 +138,7 @@ def test_an_update_overwrites_no_row_of_another_index_value(directory):
     for new, expected in (
             (devices(1017, state="off"), frame.assign(state=["on", "off", "on"])),
             (frame.assign(state=list("abc"))[::-1], frame.assign(state=list("abc"))),
-            (devices(7, state="off"), pd.concat([frame, devices(7, state="off")]))):
+            (devices(7, 1017), pd.concat([frame, devices(7)]))):
         paths = write_parts(frame, new)
         assert "also matched" in quiet_warnings("merge", *paths, "--update")
         same(read(paths[0]), expected)
@@ -147,9 +147,10 @@ def test_an_update_overwrites_no_row_of_another_index_value(directory):
 def test_an_update_corrects_each_copy_of_a_repeated_row(directory):
     os.chdir(directory)
     frame = hours(4).take([0, 1, 2, 2, 3]).reset_index(drop=True)[1:]
-    fix = frame[1:2].assign(v=9.0).reset_index(drop=True)
-    for more in [], ["--unique", "--sort"]:
-        paths = write_parts(frame, fix)
+    fix = frame[1:2].assign(v=9.0)
+    for new, more in ((fix.set_axis([7]), []),
+                      (fix.reset_index(drop=True), ["--unique", "--sort"])):
+        paths = write_parts(frame, new)
         assert "unnamed index" in quiet_warnings("merge", *paths, "--update", *more)
         same(read(paths[0]), frame.assign(v=[0.5, 9.0, 9.0, 1.5]))
 

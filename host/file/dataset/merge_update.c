@@ -162,6 +162,19 @@ static int replace_matches(struct update_matcher *matcher,
     return QRES_OK;
 }
 
+/* Sorts by label if a new row has that of a stored row, or keeps the order. */
+static bool sort_by_shared_labels(struct update_match *first, size_t count) {
+    qsort(first, count, sizeof *first, compare_match_labels);
+    for (size_t i = 1; i < count; i++) {
+        if (first[i - 1].input == 0 && first[i].input != 0 &&
+            first[i - 1].label.value == first[i].label.value) {
+            return true;
+        }
+    }
+    qsort(first, count, sizeof *first, compare_match_keys);
+    return false;
+}
+
 /* These rows have one timestamp and key, and are in the order of the inputs. */
 static int resolve_update_key(struct update_matcher *matcher,
                               struct update_match *first,
@@ -180,13 +193,12 @@ static int resolve_update_key(struct update_matcher *matcher,
         }
         is_by_label &= at->input == 0 || at->label.value != 0;
     }
-    if (!is_by_label) {
+    if (!is_by_label ||
+        !sort_by_shared_labels(first, (size_t)(last - first) + 1)) {
         return replace_matches(matcher, first, last, time);
     }
     /* The labels may name devices, whose rows must not overwrite each other. */
     matcher->matches_labels = true;
-    qsort(first, (size_t)(last - first) + 1, sizeof *first,
-          compare_match_labels);
     for (struct update_match *at = first; at <= last; at++) {
         if (at == last || at[1].label.value != at->label.value) {
             RETURN_IF_ERROR(replace_matches(matcher, first, at, time));
