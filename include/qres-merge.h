@@ -28,6 +28,16 @@ enum qres_range_action {
     QRES_RANGE_REPLACE
 };
 
+/* What a merge in place does with the previous version of a file. */
+enum qres_undo {
+    /* Keep it for a directory, or if the timestamps are doubtful. */
+    QRES_UNDO_DEFAULT,
+    QRES_UNDO_KEEP,
+    /* Also erase older ones. With no other setting or input, do only that. */
+    QRES_UNDO_DISCARD,
+    QRES_UNDO_RESTORE /* instead of merging; only `is_dry_run` may be set */
+};
+
 /* The timestamps by which a merge deleted or replaced rows. */
 struct qres_deletion {
     char time_name[128]; /* names of the timestamp columns, or "" */
@@ -58,7 +68,8 @@ struct qres_merge_plan {
     uint64_t updates;
     struct qres_deletion *deletion; /* filled on success; or NULL */
     uint64_t is_dry_run; /* 1: compute the result, but change no file */
-    uint64_t later[3];   /* reserved */
+    uint64_t undo;       /* enum qres_undo */
+    uint64_t later[2];   /* reserved */
 };
 
 /* The result of qres_merge. */
@@ -72,7 +83,10 @@ struct qres_merged {
     uint64_t size;       /* output bytes */
     /* 1: the output restores the same text as the only input. */
     uint64_t keeps_text;
-    uint64_t later[4]; /* reserved */
+    uint64_t overridden_rows; /* new, but dropped for a later matching one */
+    uint64_t changed_files;   /* written, restored or removed */
+    uint64_t keeps_previous;  /* 1: QRES_UNDO_RESTORE can undo this merge */
+    uint64_t later[1];        /* reserved */
 };
 
 /*
@@ -93,10 +107,16 @@ struct qres_merged {
  * that is rewritten is locked against appends, and keeps the rows of its
  * write-ahead log.
  *
+ * Without `output`, the first path may be a local directory if the plan removes
+ * rows or duplicates. Each affected file is then rewritten, new rows go to
+ * their partition, and `merged` describes the whole directory. After a crash,
+ * the next merge finishes that change or rolls it back.
+ *
  * Returns 0, QRES_E_EXISTS if `output` exists and `replaces` is 0, QRES_E_IO if
  * another writer has the file open, QRES_E_ARG if rows would be removed by a
  * doubtful timestamp column, unit or time zone, or QRES_E_DATA or QRES_E_RANGE
- * if an input does not fit the table.
+ * if an input does not fit the table. QRES_UNDO_RESTORE returns QRES_E_FOUND if
+ * no version was kept, and QRES_E_DATA if a file has changed since the merge.
  */
 int qres_merge(const char *const *paths, const struct qres_merge_plan *plan,
                const struct qres_options *options, struct qres_merged *merged,

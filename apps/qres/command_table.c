@@ -70,7 +70,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "Inputs are .qres files, text tables, directories or quoted patterns. "
          "Columns are matched by name, "
          "and new ones are added. Without IN, repacks a file that has grown by "
-         "appends.\n"
+         "appends. To delete, replace or update rows, or to remove duplicates, "
+         "FILE may be a directory.\n"
          "After an error or a crash, the file has either its old or its new "
          "content. Lossy values are not rounded again. A message reports if "
          "decompress will no longer restore the original text. Rows that do "
@@ -84,9 +85,10 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres merge weather.qres day2.csv --replace\n"
          "# Correct single rows; check the effect first\n"
          "qres merge weather.qres day2.csv --update --dry-run\n"
-         "# Delete one day\n"
-         "qres merge weather.qres --delete --from 2016-02-01 --to "
-         "2016-02-02\n"},
+         "# Delete one day, and restore it\n"
+         "qres merge weather.qres --delete --from 2016-02-01 --to 2016-02-02 "
+         "\\\n  --keep-previous\n"
+         "qres merge weather.qres --undo\n"},
     [COMMAND_INFO] =
         {"info", "FILE...", "show the schema and size of .qres files",
          "Shows the number of rows, the timestamp column and the position of "

@@ -109,6 +109,16 @@ static const struct cli_option option_table[] = {
      FIELD(key), KNOWN_BY(MERGE), 0, OPTION_TEXT},
     {"dry-run", NULL, NULL, "report the result, but change no file",
      FIELD(dry_run), KNOWN_BY(MERGE), 0, OPTION_FLAG},
+    {"undo", NULL, NULL, "restore the version before the last merge",
+     FIELD(undo), KNOWN_BY(MERGE), 0, OPTION_FLAG},
+    {"keep-previous", NULL, NULL,
+     "keep the previous version for --undo; the default when rows are removed "
+     "on a terminal, in a directory, or by doubtful timestamps",
+     FIELD(keep_previous), KNOWN_BY(MERGE), 0, OPTION_FLAG},
+    {"discard-previous", NULL, NULL,
+     "keep no previous version, and erase older ones; without another change, "
+     "only erase them",
+     FIELD(discard_previous), KNOWN_BY(MERGE), 0, OPTION_FLAG},
 
     /* Compression */
     {"level", "LEVEL", LEVEL_CHOICES,

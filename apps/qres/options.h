@@ -160,6 +160,9 @@ struct options {
     bool replace_range;
     bool update;
     bool dry_run;
+    bool undo;
+    bool keep_previous;
+    bool discard_previous;
     bool prior_by_digest;
     bool force;
     bool recursive;

@@ -133,6 +133,9 @@ int merge_open(struct merge_job **, const struct merge_request *, struct qres_er
 const char *merge_copy_path(const struct merge_job *);
 int merge_commit(struct merge_job *, struct qres_error *);
 void merge_close(struct merge_job *);
+#define DATASET_PATH_SIZE ...
+_Bool merge_find_path_key(const char *target, const char *name, char *value);
+_Bool merge_keys_match(const char *, const char *);
 #define TIME_NOTE_SIZE ...
 _Bool files_time_for_copy(const struct qres_file *, const struct qres_field *,
                           uint32_t count, char *out);

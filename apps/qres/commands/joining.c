@@ -281,11 +281,19 @@ int joining_follow(struct joined **joined, const struct options *options,
         result = joined_follow(*joined, &job->tail.source, &job->head.last,
                                &job->head.choice, fault);
     }
+    if (result == QRES_OK && options->add_columns) {
+        result = merge_join_without_keys(
+            *joined, options->operands[0], path,
+            &(struct qres_options){.prior = options->prior,
+                                   .hints = &options->hints},
+            fault);
+    }
     if (result == QRES_OK) {
         result = input_survey_path(path).imported != NULL
                      ? merge_join_stored(*joined, path, &reading, fault)
                      : joined_add(*joined, path, NULL, fault);
     }
+    result = result > 0 ? QRES_OK : result;
     if (result == QRES_OK &&
         joined_settle(*joined, options->source, &problem) != QRES_OK) {
         result = fault_set(fault, problem.result, "%s%s",

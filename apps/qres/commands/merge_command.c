@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base_json.h"
 #include "reading.h"
@@ -22,8 +23,17 @@ static int on_merge_progress(void *context, uint64_t done, uint64_t total) {
 }
 
 static void on_merge_notice(void *context, const struct qres_error *what) {
-    (void)context;
-    say("%s", what->text);
+    struct merging *task = context;
+    bool is_warning = strstr(what->text, ": " DATASET_WARNING) != NULL;
+
+    if (is_warning || !task->is_quiet) {
+        progress_bar_end(&task->progress);
+        say("%s", what->text);
+    }
+    if (is_warning && task->has_report &&
+        string_array_add(&task->warnings, what->text) != QRES_OK) {
+        say("out of memory; the JSON report lacks a warning");
+    }
 }
 
 static void on_merge_failure(void *context, const struct qres_failure *what) {
@@ -51,10 +61,10 @@ static uint64_t count_merge_threads(const struct options *options) {
     return 1 + size / THREAD_INPUT_SIZE;
 }
 
-enum exit_code merging_open(struct merging *task, const struct options *options,
-                            size_t operand_count,
-                            const struct batch_schema *retyped) {
-    struct merge_request request = {
+static struct merge_request begin_merging(struct merging *task,
+                                          const struct options *options,
+                                          size_t operand_count) {
+    const struct merge_request request = {
         .paths = options->operands,
         .path_count = operand_count,
         .plan = {.output = options->output,
@@ -71,10 +81,13 @@ enum exit_code merging_open(struct merging *task, const struct options *options,
                  .key = options->key,
                  .updates = options->update || options->key != NULL,
                  .deletion = &task->deletion,
-                 .is_dry_run = options->dry_run},
+                 .is_dry_run = options->dry_run,
+                 .undo = options->undo               ? QRES_UNDO_RESTORE
+                         : options->keep_previous    ? QRES_UNDO_KEEP
+                         : options->discard_previous ? QRES_UNDO_DISCARD
+                                                     : QRES_UNDO_DEFAULT},
         .options = {.progress = on_merge_progress,
-                    .notice =
-                        options->quiet ? reading_say_warning : on_merge_notice,
+                    .notice = on_merge_notice,
                     .failure = on_merge_failure,
                     .context = task,
                     .time = options->time,
@@ -85,18 +98,27 @@ enum exit_code merging_open(struct merging *task, const struct options *options,
                     .prior = options->prior,
                     .hints = &options->hints},
         .group_rows = options->group,
-        .adds_columns_only = retyped != NULL,
-        .on_temporary = interrupt_add};
+        .on_temporary = interrupt_add,
+        .is_interactive = platform_is_terminal(PLATFORM_STDERR),
+        .is_command = true};
 
-    if (retyped != NULL) {
-        request.fields = retyped->fields;
-        request.types = retyped->types;
-        request.field_count = request.retyped_count = retyped->count;
-    }
-    *task = (struct merging){.level = {(char)('0' + options->level)}};
+    *task = (struct merging){.is_quiet = options->quiet && !options->dry_run,
+                             .level = {(char)('0' + options->level)}};
     progress_bar_begin(&task->progress, options->operands[0], 0,
                        !options->quiet);
     task->progress.counts_steps = true;
+    return request;
+}
+
+enum exit_code merging_open(struct merging *task, const struct options *options,
+                            size_t operand_count,
+                            const struct batch_schema *retyped) {
+    struct merge_request request = begin_merging(task, options, operand_count);
+
+    request.adds_columns_only = true;
+    request.fields = retyped->fields;
+    request.types = retyped->types;
+    request.field_count = request.retyped_count = retyped->count;
     if (merge_open(&task->merge, &request, NULL) == QRES_OK) {
         progress_bar_end(&task->progress);
     }
@@ -104,8 +126,8 @@ enum exit_code merging_open(struct merging *task, const struct options *options,
 }
 
 static void print_merge_json(const char *name, const struct qres_merged *merged,
-                             const struct qres_deletion *deletion,
-                             bool is_dry_run) {
+                             const struct merging *task, bool is_dry_run) {
+    const struct qres_deletion *deletion = &task->deletion;
     struct json json = {0};
 
     json_open(&json, NULL, '{');
@@ -115,9 +137,12 @@ static void print_merge_json(const char *name, const struct qres_merged *merged,
     json_count(&json, "added_columns", merged->added_columns);
     json_count(&json, "deleted_rows", merged->deleted_rows);
     json_count(&json, "duplicate_rows", merged->duplicate_rows);
+    json_count(&json, "overridden_rows", merged->overridden_rows);
+    json_count(&json, "changed_files", merged->changed_files);
     json_count(&json, "input_bytes", merged->input_size);
     json_count(&json, "bytes", merged->size);
     json_bool(&json, "keeps_text", merged->keeps_text != 0);
+    json_bool(&json, "keeps_previous", merged->keeps_previous != 0);
     json_bool(&json, "dry_run", is_dry_run);
     if (deletion->time_name[0] != '\0') {
         json_text(&json, "time_column", deletion->time_name);
@@ -126,6 +151,11 @@ static void print_merge_json(const char *name, const struct qres_merged *merged,
         json_text(&json, "first_deleted", deletion->first);
         json_text(&json, "last_deleted", deletion->last);
     }
+    json_open(&json, "warnings", '[');
+    for (size_t i = 0; i < task->warnings.count; i++) {
+        json_text(&json, NULL, task->warnings.items[i]);
+    }
+    json_close(&json, ']');
     json_close(&json, '}');
     if (!is_dry_run && say_report_is_lost()) {
         say("%s: the file was written, but the JSON report could not be; do "
@@ -140,18 +170,10 @@ static void print_merge_count(const char *lead, uint64_t count,
                   count == 1 ? "" : "s");
 }
 
-static void report_merge(const struct options *options,
-                         const struct qres_merged *merged,
-                         const struct qres_deletion *deletion) {
-    const char *name =
-        options->output != NULL ? options->output : options->operands[0];
-
-    if (options->json) {
-        print_merge_json(name, merged, deletion, options->dry_run);
-    }
-    if (options->json || (options->quiet && !options->dry_run)) {
-        return;
-    }
+static void print_merge_summary(const char *name, const struct options *options,
+                                const struct qres_merged *merged,
+                                const struct qres_deletion *deletion,
+                                bool is_directory) {
     visible_print(stderr, "%s%s", name,
                   options->dry_run ? " (dry run, nothing written)" : "");
     print_merge_count(":", merged->row_count, "row");
@@ -176,25 +198,67 @@ static void report_merge(const struct options *options,
     if (options->unique) {
         print_merge_count("; removed", merged->duplicate_rows, "duplicate");
     }
+    if (is_directory) {
+        print_merge_count("; changed", merged->changed_files, "file");
+    }
     visible_print(stderr, "\n");
     /* Level best, and the default of release 0.5, search more thoroughly. */
-    if (options->operand_count == 1 && !options->has_level &&
+    if (options->operand_count == 1 && !options->has_level && !is_directory &&
         merged->size > merged->input_size + merged->input_size / 50 + 256) {
         say("%s: larger than the input; --level best compresses more", name);
     }
 }
 
+/* A released form must not keep deleted rows unnoticed, even with --quiet. */
+static void report_merge(const struct options *options,
+                         const struct qres_merged *merged,
+                         const struct merging *task) {
+    const char *name =
+        options->output != NULL ? options->output : options->operands[0];
+    struct platform_status status;
+    bool is_directory =
+        platform_stat(name, &status) == 0 && status.kind == PLATFORM_DIRECTORY;
+    char quote[2] = "";
+
+    if (options->json) {
+        print_merge_json(name, merged, task, options->dry_run);
+    } else if (!task->is_quiet && merged->column_count != 0) {
+        print_merge_summary(name, options, merged, &task->deletion,
+                            is_directory);
+    }
+    if (strpbrk(name, " \t&;()<>|*?[$#") != NULL) {
+        quote[0] = platform_shell_quote();
+    }
+    if (merged->keeps_previous != 0 &&
+        (!(options->quiet || options->json) ||
+         !(options->keep_previous || is_directory))) {
+        say("%s: kept the previous version in .qres-undo; restore it with "
+            "`qres "
+            "merge %s%s%s --undo`, or erase it for good with "
+            "--discard-previous",
+            name, quote, name, quote);
+    }
+}
+
 enum exit_code run_merge(const struct options *options) {
+    struct merge_request request;
+    struct qres_merged merged;
     struct merging task;
 
     if (options->delete_range && options->replace_range) {
         return say_usage("merge", "--delete cannot be combined with --replace");
     }
-    if (merging_open(&task, options, options->operand_count, NULL) ==
-            EXIT_CODE_DONE &&
-        merge_commit(task.merge, NULL) == QRES_OK) {
-        report_merge(options, merge_result(task.merge), &task.deletion);
+    if (options->undo + options->keep_previous + options->discard_previous >
+        1) {
+        return say_usage("merge", "--undo, --keep-previous and "
+                                  "--discard-previous exclude each other");
     }
-    merge_close(task.merge);
+    request = begin_merging(&task, options, options->operand_count);
+    task.has_report = options->json;
+    if (merge_run(&request, &merged, NULL) == QRES_OK) {
+        progress_bar_end(&task.progress);
+        report_merge(options, &merged, &task);
+    }
+    string_array_free(&task.warnings);
     return task.code;
 }

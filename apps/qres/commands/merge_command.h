@@ -15,13 +15,16 @@ struct merging {
     struct merge_job *merge; /* to be closed; NULL after an error */
     struct progress_bar progress;
     struct qres_deletion deletion;
+    struct string_array warnings; /* for the JSON report */
+    bool has_report;
+    bool is_quiet;
     char level[2];       /* its number */
     enum exit_code code; /* of the error that was printed */
 };
 
 /*
- * Calls merge_open. Its errors, and those of merge_commit, are printed.
- * `retyped` is NULL unless this prepares an append, and may be empty.
+ * Calls merge_open to prepare an append. Its errors, and those of merge_commit,
+ * are printed. `retyped` may be empty.
  */
 enum exit_code merging_open(struct merging *task, const struct options *options,
                             size_t operand_count,

@@ -5,11 +5,12 @@ its note says what they mean, so they are converted here: a value is converted i
 keeps it. Otherwise the append fails, or warns where the rows are still usable.
 """
 
+import os
 from typing import Any, NoReturn
 
 import numpy as np
 
-from ._native import lib
+from ._native import ffi, lib
 from .calls import text_of
 from .casting import Array, cast_exactly
 from .column_types import fit_clock
@@ -234,6 +235,21 @@ def check_index(file: File, names: list[str]) -> None:
                 and file.fields[place].dtype.kind == "m"):
             notify(f"{file.path}: the new rows lack the index column {name}, which "
                    "will be null; include it")
+
+
+def repeats_path_key(column: Column, file: File) -> bool:
+    """Whether a new column is a partition key, whose nulls would override the path."""
+    value = ffi.new("char[]", lib.DATASET_PATH_SIZE)
+    if column.name in file.stored or not lib.merge_find_path_key(
+            os.fsencode(file.path), os.fsencode(column.name), value):
+        return False
+    for one in set(column.values[~column.nulls()].astype(str).tolist()):
+        if not lib.merge_keys_match(os.fsencode(one), value):
+            raise DataError(
+                f"{file.path}: the new rows have {column.name}={one}, but the file is "
+                f"in the partition {column.name}={os.fsdecode(ffi.string(value))}; "
+                "merge them into the whole directory with update=True")
+    return True
 
 
 def fit_columns(columns: list[Column], note: Note, file: File

@@ -33,6 +33,9 @@ class Merged:
         time_column: The timestamp columns that selected the rows to remove, or None.
         first_deleted: The earliest timestamp of the removed rows in ISO 8601, or None.
         last_deleted: Their latest timestamp.
+        overridden_rows: New rows that `update` dropped for a later matching one.
+        changed_files: Files that were written, restored or removed.
+        keeps_previous: Whether `merge(path, undo=True)` can undo this merge.
     """
 
     row_count: int
@@ -46,6 +49,9 @@ class Merged:
     time_column: Optional[str] = field(default=None, compare=False)
     first_deleted: Optional[str] = field(default=None, compare=False)
     last_deleted: Optional[str] = field(default=None, compare=False)
+    overridden_rows: int = field(default=0, compare=False)
+    changed_files: int = field(default=0, compare=False)
+    keeps_previous: bool = field(default=False, compare=False)
 
 
 def plan_range(calls: Calls, delete: Optional[TimeRange],
@@ -65,10 +71,31 @@ def plan_range(calls: Calls, delete: Optional[TimeRange],
     return {"range_action": action, "start": start, "stop": stop}
 
 
+def plan_undo(keep_previous: Optional[bool], undo: bool) -> int:
+    if undo and keep_previous is not None:
+        raise UsageError("undo cannot be combined with keep_previous")
+    return int(lib.QRES_UNDO_RESTORE if undo else
+               lib.QRES_UNDO_DEFAULT if keep_previous is None else
+               lib.QRES_UNDO_KEEP if keep_previous else lib.QRES_UNDO_DISCARD)
+
+
+def check_remote_target(plan: Any, name: str, local: PathLike) -> None:
+    """Only one file is uploaded, so no version or other file may change."""
+    if plan.undo in (lib.QRES_UNDO_KEEP, lib.QRES_UNDO_RESTORE):
+        raise UsageError(f"{name}: previous versions are kept only for local files; "
+                         "use the versioning of the storage")
+    if os.path.isdir(local) and plan.output == ffi.NULL:
+        raise UsageError(f"{name}: a remote directory cannot be rewritten in place; "
+                         "correct a local copy, or name an output file")
+    removes = plan.range_action or plan.updates or plan.removes_duplicates
+    plan.undo = lib.QRES_UNDO_DISCARD if removes else lib.QRES_UNDO_DEFAULT
+
+
 def describe_merge(merged: Any, deletion: Any) -> Merged:
     found: dict[str, Any] = {
         one.name: getattr(merged, one.name, None) for one in fields(Merged)}
-    found["keeps_text"] = bool(merged.keeps_text)
+    for name in ("keeps_text", "keeps_previous"):
+        found[name] = bool(found[name])
     for name, text in (("time_column", deletion.time_name),
                        ("first_deleted", deletion.first),
                        ("last_deleted", deletion.last)):
@@ -158,7 +185,8 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
           encoding: Optional[str] = None, prior: Optional[PathLike] = None,
           memory_max: int = 0, threads: Optional[int] = None,
           progress: Optional[Progress] = None, hive_partitioning: Optional[bool] = None,
-          storage_options: StorageOptions = None) -> Merged:
+          storage_options: StorageOptions = None, keep_previous: Optional[bool] = None,
+          undo: bool = False) -> Merged:
     """Rewrites a .qres file with its own rows, followed by those of other files.
 
     Without `inputs`, it repacks a file that has grown by appends. Columns are matched
@@ -166,7 +194,9 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
     `Notice` reports if the file no longer restores its original text.
 
     Args:
-        path: The first input, whose metadata the result keeps.
+        path: The first input, whose metadata the result keeps. Without `output`, it
+            may be a local directory if rows or duplicates are removed. Each affected
+            file is then rewritten, and new rows go to their partition.
         *inputs: Further .qres files, text tables, directories or patterns. URLs are
             downloaded whole.
         output: The file or URL to write. By default, `path` is rewritten, which must
@@ -195,6 +225,10 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
             rows. An exception that it raises cancels the call.
         hive_partitioning: The partition keys to store as columns, as for `open`.
         storage_options: Options of the fsspec file system, such as credentials.
+        keep_previous: Whether to keep the previous version for `undo`. By default,
+            it is kept for a directory, or if the timestamps are doubtful. False also
+            erases older versions, and without another change does only that.
+        undo: Whether to restore the version before the last merge instead.
 
     Returns:
         The numbers of rows, columns and bytes.
@@ -202,7 +236,8 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
     Raises:
         UsageError: An argument is invalid, timestamps are required but missing or
             doubtful, or a value does not fit the type of its column.
-        DataError: An input is corrupt or does not match the table.
+        DataError: An input is corrupt or does not match the table, or `undo` would
+            lose rows that were added since.
         FileTakenError: `output` exists and `replace` is False.
         FileError: A file cannot be read or written, or is locked by another writer.
     """
@@ -219,7 +254,7 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
         "level": calls.text(level, "level"), "sorts": bool(sort),
         "removes_duplicates": bool(unique), "key": calls.text(key_text(key)),
         "updates": bool(update) or key is not None, "deletion": deletion,
-        "is_dry_run": bool(dry_run),
+        "is_dry_run": bool(dry_run), "undo": plan_undo(keep_previous, undo),
         **plan_range(calls, delete_range, replace_range)})
     options = calls.options(threads=threads, time=time, time_format=time_format,
                             header=header, skip=skip, encoding=encoding, prior=prior,
@@ -230,5 +265,7 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
         with mirror.upload(target, replace or output is None, dry_run) as local:
             plan.output = calls.text(None if output is None else local)
             paths = [calls.text(mirror.download(one)) for one in (path, *inputs)]
+            if is_url(target) and any(map(str(local).startswith, mirror.roots.values())):
+                check_remote_target(plan, display_name(str(target)), local)
             calls.run(lib.qres_merge, [*paths, ffi.NULL], plan, options, merged)
     return describe_merge(merged, deletion)

@@ -7,7 +7,7 @@ from typing import Any, Optional
 import numpy as np
 
 from ._native import ffi, lib
-from .appending import fit_columns
+from .appending import fit_columns, repeats_path_key
 from .arrow_pandas import name_index
 from .arrow_writing import Source, append_directly, is_arrow, source_for_copy
 from .bounds import Bound, bound_text
@@ -52,6 +52,8 @@ def plan_append(path: PathLike, columns: list[Column], note: Note,
     try:
         name_index(columns[:note.index], file.arrow_index)
         dtypes, retyped = fit_columns(columns, note, file)
+        columns[:] = [one for one in columns
+                      if not (add_columns and repeats_path_key(one, file))] or columns
         first, loses_index = columns[0], False
         if (note.has_unnamed_index() and len(columns) > 1
                 and first.name not in file.stored and first.dtype == "i8"

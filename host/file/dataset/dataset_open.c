@@ -676,9 +676,11 @@ static int load_dataset(struct qres_dataset *dataset,
     }
     RETURN_IF_ERROR(dataset_find_repeats(
         dataset, dataset->schema.names.count - (plan->filename != NULL)));
-    if (dataset_drop_files(dataset) != 0) {
+    dataset->skips_repeats = dataset_drop_files(dataset) != 0;
+    if (dataset->skips_repeats) {
         RETURN_IF_ERROR(build_table(&loader, &date_warning));
     }
+    dataset->is_date_order_doubtful = date_warning.text[0] != '\0';
     dataset_warn(dataset, dataset->reporter.name, "%s", date_warning.text);
     dataset_schema_report(dataset);
     return QRES_OK;

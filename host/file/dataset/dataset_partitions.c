@@ -11,17 +11,8 @@
 #include "table_batch.h"
 #include "text_encoding.h"
 
-#define PARTITION_NULL "__HIVE_DEFAULT_PARTITION__"
-
 /* From the most specific to the most general. */
 enum key_type { KEY_EMPTY, KEY_INTEGER, KEY_DATE, KEY_TIMESTAMP, KEY_TEXT };
-
-/* Walks the directories of a path that are named KEY=VALUE. */
-struct key_reader {
-    const char *rest;
-    char key[DATASET_PATH_SIZE];
-    char *value; /* within `key`; NULL: null */
-};
 
 /* In a name such as 50%above, the percent sign stands for itself. */
 static void decode_key_text(char *text) {
@@ -34,7 +25,7 @@ static void decode_key_text(char *text) {
     }
 }
 
-static bool read_next_key(struct key_reader *reader) {
+bool dataset_next_key(struct key_reader *reader) {
     const char *end;
 
     while ((end = strchr(reader->rest, '/')) != NULL) {
@@ -131,7 +122,7 @@ static int collect_key_values(const struct qres_dataset *dataset,
 
         reader.rest = partitioned_part(dataset, plan, i);
         while (qres_dataset_column(dataset, i, field) < 0 &&
-               read_next_key(&reader)) {
+               dataset_next_key(&reader)) {
             if (column_names_match(qres_cell_of(reader.key), name,
                                    NAMES_IGNORE_CASE)) {
                 value = reader.value;
@@ -274,7 +265,7 @@ int dataset_add_path_columns(struct qres_dataset *dataset,
 
     for (size_t i = 0; i < dataset->files.count; i++) {
         reader.rest = partitioned_part(dataset, plan, i);
-        while (read_next_key(&reader)) {
+        while (dataset_next_key(&reader)) {
             RETURN_IF_ERROR(add_partition_key(dataset, plan, reader.key));
         }
     }

@@ -11,6 +11,7 @@
 #include "directories.h"
 #include "file_dataset_private.h"
 #include "file_wal.h"
+#include "merge_journal.h"
 #include "output_name.h"
 
 #define PATTERN_SIZE  8192
@@ -239,6 +240,20 @@ static int descend_into(struct path_lister *lister,
     *roots = walk.found;
     string_array_free(&walk.links);
     name_table_free(&walk.visited);
+    return result;
+}
+
+int dataset_list_directories(const char *root, struct string_array *found,
+                             struct fault *fault) {
+    struct path_lister lister = {.dataset = calloc(1, sizeof *lister.dataset),
+                                 .plan = &(struct qres_dataset_plan){0},
+                                 .origin = DATASET_PATTERN,
+                                 .fault = fault};
+    int result =
+        lister.dataset != NULL ? string_array_add(found, root) : QRES_E_MEMORY;
+
+    result = result == QRES_OK ? descend_into(&lister, found) : result;
+    free(lister.dataset);
     return result;
 }
 
@@ -574,5 +589,6 @@ int dataset_list(struct qres_dataset *dataset,
     dataset_warn(dataset, "dataset", "%s", omissions.copies);
     warn_of_empty_files(dataset);
     warn_of_segments(dataset);
+    journal_warn_readers(dataset);
     return QRES_OK;
 }

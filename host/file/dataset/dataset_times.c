@@ -57,9 +57,22 @@ struct time_search {
     int64_t from_ns;
     int64_t to_ns;
     struct time_span found;
+    struct group_times_array *groups; /* to be filled instead; or NULL */
+    bool needs_order;
     struct qres_counts counts;
     struct fault fault;
 };
+
+static int search_groups(struct printer *printer, struct time_search *search) {
+    size_t count = printer->index.places.count;
+
+    RETURN_IF_ERROR(ARRAY_RESIZE(search->groups, count));
+    for (size_t i = 0; i < count; i++) {
+        RETURN_IF_ERROR(selection_group_times(printer, i, search->needs_order,
+                                              &search->groups->items[i]));
+    }
+    return QRES_OK;
+}
 
 /* Returns false if the table has no timestamps, and after an error. */
 static bool search_times(const struct qres_file *file, uint64_t first_row,
@@ -91,26 +104,41 @@ static bool search_times(const struct qres_file *file, uint64_t first_row,
             (struct qres_moment){search->to_ns + 1, 0, true};
     }
     if (result == QRES_OK) {
-        result = selection_time_span(&printer, &search->found);
+        result = search->groups != NULL
+                     ? search_groups(&printer, search)
+                     : selection_time_span(&printer, &search->found);
     }
     printer_close(&printer);
     free(job.chosen);
     return fault_code(fault, result) == QRES_OK;
 }
 
-int dataset_extend_span(const struct qres_file *file, struct time_span *span,
-                        struct fault *fault) {
+int dataset_group_times(const struct qres_file *file, bool needs_order,
+                        struct group_times_array *groups, struct fault *fault) {
     struct time_search all = {.from_ns = -QRES_MOMENT_FAR + 1,
                               .to_ns = QRES_MOMENT_FAR - 1,
-                              .found = *span};
+                              .groups = groups,
+                              .needs_order = needs_order};
 
+    groups->count = 0;
     RETURN_IF_ERROR(files_know(file, fault));
     /* QRES_E_ARG: the table has no timestamps. */
     if (!search_times(file, 0, 0, &all) && all.fault.result != QRES_E_ARG) {
         *fault = all.fault;
     }
-    *span = all.found;
     return fault->result;
+}
+
+int dataset_extend_span(const struct qres_file *file, struct time_span *span,
+                        struct fault *fault) {
+    struct group_times_array groups = {0};
+    int result = dataset_group_times(file, false, &groups, fault);
+
+    for (size_t i = 0; result == QRES_OK && i < groups.count; i++) {
+        time_span_unite(span, &groups.items[i].span);
+    }
+    ARRAY_FREE(&groups);
+    return result;
 }
 
 static void check_overlap(const struct qres_file *file, uint64_t first_row,

@@ -160,6 +160,8 @@ struct qres_dataset {
     struct qres_text_hints hints;
     bool selects_types; /* see struct files_access */
     uint8_t date_order;
+    bool is_date_order_doubtful;
+    bool skips_repeats; /* see dataset_find_repeats */
     /* The first timestamp column with a zone other than UTC; or NULL. */
     const char *zoned_column;
     const char *zone;
@@ -367,6 +369,7 @@ bool dataset_zone_warning(const char *column, const char *zone,
  */
 
 struct merge_job;
+struct merge_share;
 
 /* What it points to must stay valid until merge_close. */
 struct merge_request {
@@ -391,8 +394,16 @@ struct merge_request {
     const char *note; /* of a typed table; NULL keeps that of the file */
     /* Receives the name of the temporary file; or NULL. */
     void (*on_temporary)(const char *path);
-    bool adds_index; /* the unnamed one of a further input becomes a column */
+    bool adds_index;  /* the unnamed one of a further input becomes a column */
+    bool encodes_all; /* no row group is copied */
+    bool is_interactive; /* QRES_UNDO_DEFAULT keeps a version if rows go */
+    bool is_command;     /* `qres merge`, which says how to undo */
+    const struct merge_share *share; /* in a change to a directory; or NULL */
 };
+
+/* Like qres_merge. `merged` may be NULL. */
+int merge_run(const struct merge_request *request, struct qres_merged *merged,
+              struct qres_error *error);
 
 /*
  * Locks the output until merge_close, and writes the result to a temporary
@@ -408,6 +419,20 @@ int merge_commit(struct merge_job *merge, struct qres_error *error);
 /* Discards a result that was not committed. Accepts NULL. */
 void merge_close(struct merge_job *merge);
 
+/*
+ * For an append with new columns to the file `target`. If `path` repeats
+ * partition keys of the target's path, checks their values, joins the other
+ * columns and returns 1. Otherwise returns 0, or an error.
+ */
+int merge_join_without_keys(struct joined *joined, const char *target,
+                            const char *path,
+                            const struct qres_options *options,
+                            struct fault *fault);
+/* The value that a file's path gives a column, for a binding; or false. */
+bool merge_find_path_key(const char *target, const char *name,
+                         char value[DATASET_PATH_SIZE]);
+/* Whether two texts are the same value of a partition key. */
+bool merge_keys_match(const char *a, const char *b);
 /* Like input_survey_path, but a write-ahead log alone counts as stored. */
 struct input_survey merge_survey(const char *path);
 /* Like joined_add, for the text that a .qres file restores. */

@@ -64,6 +64,9 @@ struct qres_scan {
 /* Sets `files` and `root`, and reporter.blamed after an error. */
 int dataset_list(struct qres_dataset *dataset,
                  const struct qres_dataset_plan *plan, struct fault *fault);
+/* Fills `found` with `root` and the directories below it. All end in '/'. */
+int dataset_list_directories(const char *root, struct string_array *found,
+                             struct fault *fault);
 /* The file, directory or pattern that an input stands for. */
 const char *dataset_place(const struct qres_input *input);
 
@@ -82,6 +85,16 @@ void dataset_schema_apply(const struct dataset_schema *schema,
 
 /* ---- dataset_partitions.c ----------------------------------------------- */
 
+#define PARTITION_NULL "__HIVE_DEFAULT_PARTITION__"
+
+/* Walks the directories of a path that are named KEY=VALUE. */
+struct key_reader {
+    const char *rest;
+    char key[DATASET_PATH_SIZE];
+    char *value; /* within `key`; NULL: null */
+};
+
+bool dataset_next_key(struct key_reader *reader);
 /* Adds the partition keys and the file name to a finished schema. */
 int dataset_add_path_columns(struct qres_dataset *dataset,
                              const struct qres_dataset_plan *plan,
@@ -143,6 +156,10 @@ bool dataset_is_in_stream(const char *path);
 
 /* Whether a time lies in these years, at least if its unit is larger. */
 bool dataset_scales_to_unix_time(int64_t time_ns);
+ARRAY_STRUCT(group_times_array, struct group_times);
+/* See selection_group_times. A table without timestamps gives no items. */
+int dataset_group_times(const struct qres_file *file, bool needs_order,
+                        struct group_times_array *groups, struct fault *fault);
 /* Extends a span by the times of all rows, which `known` counts. */
 int dataset_extend_span(const struct qres_file *file, struct time_span *span,
                         struct fault *fault);
@@ -154,6 +171,69 @@ int dataset_extend_span(const struct qres_file *file, struct time_span *span,
  * the rows of all inputs in common columns, and write the result. Between the
  * two, merge_rows.c selects and orders the rows as opaque bytes.
  */
+
+/* Instants in nanoseconds. */
+ARRAY_STRUCT(time_array, int64_t);
+
+/* An interval between two new rows that is far longer than the usual one. */
+struct merge_gap {
+    int64_t from_ns;
+    int64_t to_ns;
+    bool is_stray; /* the rows on one side seem to be misdated */
+};
+
+/* The instants that the rows of one input cover. */
+struct merge_period {
+    int64_t first_ns;
+    int64_t last_ns;
+    ARRAY(struct merge_gap) gaps;
+};
+
+ARRAY_STRUCT(merge_periods, struct merge_period);
+
+/* An input of a merge within a directory: a stored file, or some new rows. */
+struct merge_member {
+    const char *path;
+    /* New rows are a .qres file in this part of a scratch file. */
+    const struct output *scratch; /* or NULL */
+    uint64_t offset;
+    uint64_t size;
+    /* Positions of well-formed rows that repeat others, as a probe found. */
+    struct u64_array duplicates;
+    uint64_t probed_rows;
+    /* New rows that an update offers to several files: */
+    uint32_t *owners; /* [rows] the `number` of the matching file; or NULL */
+    uint32_t home;    /* that of the last file, which adds the others */
+};
+
+struct merge_row;
+
+/* Divides the rows of the only input into members. */
+struct merge_router {
+    /* Sets the number of the row's part, or MERGE_NO_PART to omit it. */
+    int (*route)(void *context, const struct merge_row *row, int64_t *part);
+    /* The part has been written to `scratch`, from `offset` to its end. */
+    int (*add_part)(void *context, int64_t part, uint64_t offset,
+                    uint64_t row_count);
+    void *context;
+    struct output *scratch;
+};
+
+#define MERGE_NO_PART (-1)
+
+/* How a merge takes part in a change to a directory. */
+struct merge_share {
+    struct merge_member *const *members; /* [path_count]; NULL with `router` */
+    const struct merge_router *router;   /* or NULL */
+    bool is_probe;      /* it only fills in the members' `duplicates` */
+    const char *output; /* instead of the target; NULL: nothing is kept */
+    /* The path that the result will have, if the first input is only a model
+     * for its columns and format; or NULL. */
+    const char *new_path;
+    const struct merge_periods *periods; /* that are replaced; or NULL */
+    uint32_t number;                     /* of the target, from 1 */
+    uint8_t date_order;                  /* for ambiguous dates */
+};
 
 struct merge_input {
     const char *path;
@@ -171,7 +251,10 @@ struct merge_input {
     bool has_span;        /* it replaces the rows from first_key to last_key */
     int64_t first_key;
     int64_t last_key;
-    int64_t surplus[2]; /* old minus new rows with each of these keys */
+    int64_t surplus[2];         /* old minus new rows with each of these keys */
+    struct time_array instants; /* of a further input, ascending */
+    struct merge_member *member; /* or NULL */
+    struct u32_array path_keys;  /* fields that the target's path supplies */
 };
 
 /* The timestamps of the first input that has any, and how others compare. */
@@ -181,11 +264,20 @@ struct merge_times {
     bool is_converted; /* to a typed column, so formats do not matter */
     bool has_other_formats;
     bool has_ambiguous_input;
+    bool is_doubted; /* the previous version is then kept */
     uint8_t date_order;
     struct time_span kept; /* of the result, if merge_needs_times */
     struct string_array
         rivals;            /* values of --time that must remove the same rows */
     uint64_t deleted_hash; /* of the positions of the removed rows */
+};
+
+/* The row groups of the first input. Zeroed: all are encoded again. */
+struct merge_groups {
+    struct group_times_array times; /* if merge_needs_times */
+    ARRAY(bool) is_copied;
+    bool is_used; /* by the walks from now on */
+    int64_t part; /* see merge_peek_row */
 };
 
 struct merge_job {
@@ -197,6 +289,7 @@ struct merge_job {
     struct qres_file *first;
     struct batch_schema fields; /* of the request: retyped, then new ones */
     const char *target;
+    char *root;         /* the target with a final '/', if it is a directory */
     const char *blamed; /* the file that an error is about */
     struct fault fault;
     struct string_array notices;
@@ -207,6 +300,16 @@ struct merge_job {
     struct qres_threads *threads;
     struct pack_job pack;  /* output, level, threads and progress */
     struct row_queue rows; /* see merge_select_rows */
+    struct merge_groups groups;
+    struct merge_periods periods; /* of the further inputs */
+    struct time_span deleted;
+    uint64_t added_rows;
+    uint64_t progress[2]; /* done and total, in a change to a directory */
+    bool is_finished;     /* see start_merge */
+    bool is_unchanged;    /* so the result is not written */
+    bool
+        needs_encoding; /* the types have changed, so groups cannot be copied */
+    struct dataset_stamp stamp; /* of the result */
     bool is_reordered;
     bool needs_index;   /* kept rows differ only in an index that is omitted */
     bool ignores_clock; /* a column of times of day is not in the timestamp */
@@ -226,11 +329,19 @@ struct merge_job {
 
 /* Sets `inputs` and `keys`, which also become the fields of the request. */
 int merge_list_inputs(struct merge_job *merge);
-/* A path of the request that lists the target among other files; or NULL. */
-const char *merge_find_target_listing(const struct merge_job *merge);
+/* After the commit: warns if readers may now find rows twice. */
+void merge_note_repeated_rows(struct merge_job *merge);
+/* The options of the request, for a step that reports to this merge. */
+struct qres_options merge_relay_options(struct merge_job *merge);
+/* Whether a file or directory is in the archive of a recorder. */
+bool merge_is_recorded(const char *path);
 
 /* ---- merge_job.c -------------------------------------------------------- */
 
+/* Like files_open, for any kind of input. */
+struct qres_file *merge_open_file(const struct merge_job *merge, size_t index,
+                                  const struct qres_options *options,
+                                  struct fault *fault);
 /* Opens an intact table, and blames it for errors. Close *file in any case. */
 int merge_open_input(struct merge_job *merge, size_t index,
                      struct qres_file **file);
@@ -238,6 +349,8 @@ int merge_open_input(struct merge_job *merge, size_t index,
 int merge_note_spelling(struct merge_job *merge,
                         const struct column_union *names, uint32_t column,
                         const char *name);
+/* Whether the previous version is to be kept. */
+bool merge_keeps_previous(const struct merge_job *merge);
 /* Keeps a warning until the commit. Returns 0 or QRES_E_MEMORY. */
 int merge_notice(struct merge_job *merge, const char *format, ...)
     PRINTF_LIKE(2, 3);
@@ -246,6 +359,14 @@ static inline bool merge_has_result(const struct merge_job *merge) {
     return !merge->request.adds_columns_only ||
            merge->result.added_columns != 0 ||
            merge->request.retyped_count != 0 || merge->request.note != NULL;
+}
+
+/* Zeroed outside a directory. */
+static inline const struct merge_share *
+merge_share_of(const struct merge_job *merge) {
+    static const struct merge_share none;
+
+    return merge->request.share != NULL ? merge->request.share : &none;
 }
 
 static inline bool merge_corrects_rows(const struct merge_job *merge) {
@@ -264,7 +385,9 @@ static inline bool merge_needs_times(const struct merge_job *merge) {
 
 static inline bool merge_edits_rows(const struct merge_job *merge) {
     return merge_needs_times(merge) ||
-           merge->request.plan.removes_duplicates != 0;
+           merge->request.plan.removes_duplicates != 0 ||
+           merge_share_of(merge)->router != NULL ||
+           merge_share_of(merge)->new_path != NULL;
 }
 
 /* ---- merge_rows.c ------------------------------------------------------- */
@@ -291,6 +414,10 @@ struct merge_row {
     struct merge_label label;
     struct qres_cell key_cells; /* equal if the columns of `is_key` are */
     size_t input;
+    uint64_t position; /* in a member: among its well-formed rows */
+    /* If not 0, it stands for the rows of a row group that is copied. */
+    uint32_t copied_rows;
+    size_t group;
     bool is_malformed;
     bool is_replaced; /* by an update */
     bool has_time;
@@ -304,6 +431,10 @@ static inline bool merge_has_sort_key(const struct merge_row *row) {
            row->key != -QRES_MOMENT_FAR;
 }
 
+static inline uint32_t merge_count_rows(const struct merge_row *row) {
+    return row->copied_rows != 0 ? row->copied_rows : 1;
+}
+
 typedef int merge_visit(void *visitor, const struct merge_row *row);
 
 struct merge_source {
@@ -312,6 +443,7 @@ struct merge_source {
                 void *visitor);
     void *context;
     const struct time_columns *times; /* if merge_needs_times */
+    bool may_copy;                    /* it can skip row groups */
 };
 
 /*
@@ -327,6 +459,98 @@ bool merge_is_in_new_span(const struct merge_job *merge,
 /* Fills merge->rows with the rows of the result, and counts them. */
 int merge_select_rows(struct merge_job *merge,
                       const struct merge_source *source);
+/* Fills in the first and the last timestamp of merge->deletion. */
+void merge_describe_deletion(struct merge_job *merge,
+                             const struct time_span *deleted);
+/* The `origin` of a queued row that has the index of a copied row group. */
+#define MERGE_COPIED_GROUP 1
+
+/* ---- merge_periods.c ---------------------------------------------------- */
+
+/* Parses the plan's time range. An absent bound stays zeroed. */
+int merge_parse_range(struct merge_job *merge, const char *format,
+                      struct qres_moment range[2]);
+/* Whether rows of the group may lie in that range, which must have a bound. */
+bool merge_range_overlaps(const struct qres_merge_plan *plan,
+                          const struct qres_moment range[2],
+                          const struct group_times *times);
+int merge_add_instant(struct time_array *instants,
+                      const struct qres_moment *moment);
+/* Sorts the instants, and adds their period unless there are none. */
+int merge_periods_add(struct merge_periods *periods,
+                      struct time_array *instants);
+bool merge_periods_overlap(const struct merge_periods *periods,
+                           const struct qres_moment *first,
+                           const struct qres_moment *last);
+/* The gap that contains a moment, unless another period covers it; or NULL. */
+const struct merge_gap *
+merge_periods_find_gap(const struct merge_periods *periods,
+                       const struct qres_moment *moment);
+void merge_periods_free(struct merge_periods *periods);
+/* Refuses, or warns of, a replacement of so many rows within such a gap. */
+int merge_check_gap(struct merge_job *merge, const struct merge_gap *gap,
+                    uint64_t row_count, bool may_refuse);
+/* The same if far fewer rows come than go. `is_quiet` omits the warning. */
+int merge_check_ratio(struct merge_job *merge, uint64_t added, bool is_quiet);
+
+/* ---- merge_groups.c ----------------------------------------------------- */
+
+/* Whether the request and the first input allow row groups to be copied. */
+bool merge_may_copy(const struct merge_job *merge);
+/* Chooses the row groups to copy. Requires the inputs' `instants`. */
+int merge_choose_groups(struct merge_job *merge,
+                        const struct qres_moment range[2]);
+/* Excludes the row group that has this row of the first input. */
+void merge_touch_row(struct merge_job *merge, uint64_t row);
+/* Ends the choice; the walks then visit each copied group as one row. */
+int merge_settle_groups(struct merge_job *merge);
+bool merge_skips_group(const struct merge_job *merge, size_t index);
+int merge_visit_group(const struct merge_job *merge, size_t index,
+                      merge_visit *visit, void *visitor);
+
+/* ---- merge_output.c ----------------------------------------------------- */
+
+/* Writes the rows of merge_peek_row as a file, and sets their number. */
+typedef int merge_pack(void *context, const struct pack_job *job,
+                       uint64_t *row_count);
+
+/* Like row_queue_peek, but NULL where the rows for one merge_pack end. */
+const struct queued_row *merge_peek_row(const struct merge_job *merge,
+                                        const uint8_t **bytes);
+/* Whether merge_write_rows will copy row groups, and so requires `notes`. */
+bool merge_splices(const struct merge_job *merge);
+/* Writes merge->rows. `notes` are the META chunks of the table. */
+int merge_write_rows(struct merge_job *merge, merge_pack *pack_rows,
+                     void *context, const struct qres_buffer *notes);
+
+/* ---- merge_keys.c ------------------------------------------------------- */
+
+#define MERGE_KEY_SIZE 64
+
+/* Reads some columns of a table as text, row by row. Zeroed: no columns. */
+struct key_cursor {
+    struct qres_rows *rows;
+    uint64_t row; /* in the batch */
+};
+
+int key_cursor_open(struct key_cursor *cursor, const struct qres_file *file,
+                    const struct u32_array *fields, struct fault *fault);
+/* Moves to the next row, or clears *more. Refuses malformed rows. */
+int key_cursor_next(struct key_cursor *cursor, bool *more, struct fault *fault);
+/* Empty for null. */
+struct qres_cell key_cursor_cell(const struct key_cursor *cursor,
+                                 uint32_t index);
+/* The value of the outermost directory with this key, "" for null; or NULL. */
+const char *merge_path_value(const char *path, const char *name,
+                             struct key_reader *reader);
+/* The field that is named like a partition key; or COLUMN_NONE. */
+uint32_t merge_find_key_field(const struct qres_file *file, const char *key);
+/* One form for equal values of a key, such as 06 and 6.0; it may be `out`. */
+struct qres_cell merge_normalize_key(struct qres_cell value,
+                                     char out[MERGE_KEY_SIZE]);
+/* Sets `path_keys` of the further inputs, and checks their values. */
+int merge_find_path_keys(struct merge_job *merge);
+bool merge_is_path_key(const struct u32_array *path_keys, uint32_t field);
 
 /* ---- merge_times.c ------------------------------------------------------ */
 
@@ -383,8 +607,11 @@ void merge_update_close(struct merge_update *update);
 /* Receives the stored text of a row, with its line ending. */
 typedef int merge_take_line(void *context, uint32_t row, struct qres_cell line,
                             bool is_malformed);
-/* Decodes the row group that was read last. */
-int merge_read_lines(const struct table_groups *groups, merge_take_line *take,
+/* A sink of a table decoder that appends to a buffer. */
+int merge_collect_text(void *buffer, const uint8_t *bytes, size_t size);
+/* Decodes the row group that was read last. `text` is scratch. */
+int merge_read_lines(const struct table_groups *groups,
+                     struct qres_buffer *text, merge_take_line *take,
                      void *context);
 
 /* Malformed rows that bypass a join, queued by the number of the next row. */
@@ -400,17 +627,25 @@ struct qres_head_choice merge_head_of(const struct qres_file *file);
 /* Writes that text to a scratch file, which is to be closed in any case. */
 int merge_restore_text(const struct qres_file *file, struct output *scratch,
                        struct fault *fault);
-/* Adds that text to a join. `bypass` may be NULL. */
+/* The same for an export without the `omitted` fields, in UTF-8. */
+int merge_export_text(const struct qres_file *file,
+                      const struct u32_array *omitted, enum qres_form form,
+                      struct output *scratch, struct fault *fault);
+#define MERGE_EXPORT_HEAD ((struct qres_head_choice){.header = 1, .skip = 1})
+/* Adds the text to a join. `bypass` may be NULL. */
 int merge_join_file(struct joined *joined, const char *path,
-                    const struct qres_file *file, struct merge_bypass *bypass,
-                    struct fault *fault);
+                    const struct qres_file *file,
+                    const struct u32_array *omitted,
+                    struct merge_bypass *bypass, struct fault *fault);
 
 /* ---- merge_stage.c ------------------------------------------------------ */
 
 /* The rows of all inputs as one text table. */
 struct merge_stage {
     struct output scratch;
-    struct input table; /* the scratch file, or the only input */
+    struct input first;
+    struct input appended; /* in the scratch file, unless `is_joined` */
+    struct input table;    /* both, or only one of them */
     struct merge_bypass bypass;
     bool is_joined; /* otherwise it has the format of the first input */
 };
@@ -440,6 +675,7 @@ struct typed_merge {
     bool has_text_input;
     struct u32_array orders[BATCH_COLUMNS_MAX]; /* see category_order_find */
     bool drops_attributes;
+    bool trusts_first;    /* its rows fit its types, so this pass skips them */
     uint32_t row_numbers; /* their column; or COLUMN_NONE */
     bool has_reported_index;
     uint32_t frame; /* see struct merge_label */

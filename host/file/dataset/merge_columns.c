@@ -81,6 +81,11 @@ static int report_lost_index(struct typed_merge *typed) {
         typed->file->name);
 }
 
+static bool is_path_key(const struct typed_merge *typed, uint32_t field) {
+    return merge_is_path_key(&typed->merge->inputs[typed->input].path_keys,
+                             field);
+}
+
 int typed_merge_place_fields(struct typed_merge *typed) {
     const struct qres_file *file = typed->file;
     uint32_t count = (uint32_t)file->info.field_count;
@@ -95,6 +100,11 @@ int typed_merge_place_fields(struct typed_merge *typed) {
         const struct qres_field *field = &file->fields[i];
         struct qres_field *own;
 
+        if (is_path_key(typed, i)) {
+            typed->places[i] = COLUMN_NONE;
+            new_count++;
+            continue;
+        }
         if (typed->places[i] == COLUMN_NONE && i == numbers) {
             RETURN_IF_ERROR(report_lost_index(typed));
             new_count++;
@@ -250,6 +260,7 @@ static int report_rounding(struct typed_merge *typed, uint32_t field,
     }
     typed->has_reported_rounding = true;
     return merge_notice(typed->merge,
+                        DATASET_WARNING
                         "rounded numbers with more digits than a float holds, "
                         "first in row %" PRIu64
                         " and column \"%.60s\" of %.160s; a text table or a "
@@ -416,8 +427,9 @@ int typed_merge_survey(struct typed_merge *typed) {
     for (uint32_t i = 0; i < typed->file->info.field_count; i++) {
         uint32_t column = typed->places[i];
 
-        if (column == COLUMN_NONE && (typed->merge->request.adds_index ||
-                                      !has_only_row_numbers(typed, i))) {
+        if (column == COLUMN_NONE && !is_path_key(typed, i) &&
+            (typed->merge->request.adds_index ||
+             !has_only_row_numbers(typed, i))) {
             column = typed->places[i] = typed->schema.count;
             if (typed->merge->request.adds_index &&
                 typed->row_numbers == COLUMN_NONE) {

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "file_dataset_private.h"
+#include "state_file.h"
 #include "table_batch.h"
 
 struct input_lister {
@@ -108,6 +109,25 @@ static int add_merge_inputs(struct merge_job *merge, const char *const *paths,
     for (size_t i = 0; i < count; i++) {
         RETURN_IF_ERROR(
             add_merge_input(merge, paths[i], i != 0 && merge->has_listing));
+    }
+    return QRES_OK;
+}
+
+static int add_members(struct merge_job *merge) {
+    const struct merge_request *request = &merge->request;
+
+    merge->inputs = calloc(request->path_count + 1, sizeof *merge->inputs);
+    RETURN_IF_ERROR(merge->inputs != NULL ? QRES_OK : QRES_E_MEMORY);
+    for (; merge->input_count < request->path_count; merge->input_count++) {
+        struct merge_input *input = &merge->inputs[merge->input_count];
+        struct merge_member *member =
+            request->share->members[merge->input_count];
+
+        RETURN_IF_ERROR(examine_merge_input(merge, member->path, input));
+        input->member = member;
+        input->is_stored |= member->scratch != NULL;
+        input->is_target = merge->input_count == 0;
+        input->is_muted = true;
     }
     return QRES_OK;
 }
@@ -246,8 +266,20 @@ static void on_listing_notice(void *context, const struct qres_error *what) {
 static int on_listing_progress(void *context, uint64_t done, uint64_t total) {
     const struct merge_job *merge = context;
 
-    return merge->request.options.progress(merge->request.options.context, done,
-                                           total);
+    return merge->request.options.progress(
+        merge->request.options.context,
+        merge->progress[1] != 0 ? merge->progress[0] : done,
+        merge->progress[1] != 0 ? merge->progress[1] : total);
+}
+
+struct qres_options merge_relay_options(struct merge_job *merge) {
+    struct qres_options options = merge->request.options;
+
+    options.context = merge;
+    options.failure = on_listing_failure;
+    options.notice = options.notice != NULL ? on_listing_notice : NULL;
+    options.progress = options.progress != NULL ? on_listing_progress : NULL;
+    return options;
 }
 
 static int open_merged_dataset(struct input_lister *lister) {
@@ -322,7 +354,7 @@ static int add_corrections(struct input_lister *lister,
     return merge->has_listing
                ? fault_set(&merge->fault, QRES_E_ARG,
                            "replacing would ignore the partition keys of "
-                           "%.80s; correct the file of each partition, or turn "
+                           "%.80s; merge into the whole directory, or turn "
                            "partition keys off",
                            keyed)
                : merge_notice(merge,
@@ -341,12 +373,17 @@ static int check_listing(struct merge_job *merge, const char *path,
         (is_first && merge_corrects_rows(merge))) {
         return fault_set(
             &merge->fault, QRES_E_ARG,
-            "is a directory or a pattern; name the one file to change");
+            merge_corrects_rows(merge)
+                ? "is a directory or a pattern; name one file, or a directory "
+                  "without --output"
+                : "is a directory or a pattern; name the one file to change");
     }
     if (is_first && plan->output == NULL) {
-        return fault_set(&merge->fault, QRES_E_ARG,
-                         "a directory or a pattern cannot be rewritten in "
-                         "place; name a file with --output");
+        return fault_set(
+            &merge->fault, QRES_E_ARG,
+            "a directory or a pattern cannot be rewritten in "
+            "place, except to remove rows from a directory; name a "
+            "file with --output");
     }
     return QRES_OK;
 }
@@ -379,16 +416,17 @@ static int list_merge_inputs(struct input_lister *lister,
 
 int merge_list_inputs(struct merge_job *merge) {
     struct input_lister lister = {.merge = merge,
-                                  .options = merge->request.options};
-    struct qres_options *options = &lister.options;
+                                  .options = merge_relay_options(merge)};
     struct string_array names = {0};
     int result;
 
-    options->context = merge;
-    options->failure = on_listing_failure;
-    options->notice = options->notice != NULL ? on_listing_notice : NULL;
-    options->progress = options->progress != NULL ? on_listing_progress : NULL;
-    options->memory_max = 0; /* it limits the sort, not a row group */
+    if (merge_share_of(merge)->members != NULL) {
+        return add_members(merge);
+    }
+    if (merge->request.share != NULL) {
+        return add_merge_inputs(merge, merge->request.paths, 1);
+    }
+    lister.options.memory_max = 0; /* it limits the sort, not a row group */
     result = list_merge_inputs(&lister, &names);
     qres_dataset_close(lister.dataset);
     ARRAY_FREE(&lister.key_fields);
@@ -396,7 +434,89 @@ int merge_list_inputs(struct merge_job *merge) {
     return result;
 }
 
-const char *merge_find_target_listing(const struct merge_job *merge) {
+/* ---- warnings ----------------------------------------------------------- */
+
+static bool has_state_beside(const char *path, size_t size) {
+    static const char *const names[] = {"wal",     "manifest", "arrivals",
+                                        "cadence", "follow",   "watched"};
+    struct platform_status status;
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (platform_stat(STATE_PATH("%.*s/%s", (int)size, path, names[i]),
+                          &status) == 0 &&
+            status.kind == PLATFORM_DIRECTORY) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool merge_is_recorded(const char *path) {
+    char *real = platform_real_path(path);
+    const char *full = STATE_PATH("%s/", real != NULL ? real : path);
+    bool is_found = platform_exists(STATE_PATH("%sarchive", full)) &&
+                    has_state_beside(full, strlen(full));
+
+    for (const char *at = full; (at = strchr(at + 1, '/')) != NULL;) {
+        is_found |= (strncmp(at, "/archive/", strlen("/archive/")) == 0 ||
+                     strncmp(at, "/rollups/", strlen("/rollups/")) == 0) &&
+                    has_state_beside(full, (size_t)(at - full));
+    }
+    free(real);
+    return is_found;
+}
+
+/* Whether two paths differ only in file names, numbers and partitions. */
+static bool are_in_one_table(const char *a, const char *b) {
+    const char *ends[] = {platform_base_name(a), platform_base_name(b)};
+
+    while (a < ends[0] && b < ends[1]) {
+        size_t sizes[] = {strcspn(a, "/\\"), strcspn(b, "/\\")};
+        size_t key = strcspn(a, "=");
+        bool are_numbers = *a >= '0' && *a <= '9' && *b >= '0' && *b <= '9';
+
+        if (!are_numbers &&
+            strncmp(a, b, (key < sizes[0] ? key : sizes[0]) + 1) != 0) {
+            return false;
+        }
+        a += sizes[0] + 1;
+        b += sizes[1] + 1;
+    }
+    return a == ends[0] && b == ends[1];
+}
+
+/*
+ * A further .qres file that readers of the directory still find; or NULL. A
+ * program names its files itself, so one such file is probably a correction.
+ */
+static const char *find_input_beside_target(const struct merge_job *merge) {
+    char *target = platform_real_path(merge->target);
+    const char *found = NULL;
+    size_t count = 0;
+
+    for (size_t i = merge->input_count; target != NULL && i-- != 0;) {
+        const struct merge_input *input = &merge->inputs[i];
+        char *real = input->is_stored && !input->is_target
+                         ? platform_real_path(input->path)
+                         : NULL;
+
+        if (real != NULL && are_in_one_table(target, real)) {
+            found = input->path;
+            count++;
+        }
+        free(real);
+    }
+    free(target);
+    return merge->request.is_command ||
+                   (merge->is_in_place &&
+                    (count > 1 ||
+                     merge->request.plan.range_action == QRES_RANGE_DELETE))
+               ? found
+               : NULL;
+}
+
+/* A path of the request that lists the target among other files; or NULL. */
+static const char *find_target_listing(const struct merge_job *merge) {
     for (size_t i = 0; merge->has_listing && i < merge->request.path_count;
          i++) {
         const char *const paths[] = {merge->request.paths[i], NULL};
@@ -414,4 +534,43 @@ const char *merge_find_target_listing(const struct merge_job *merge) {
         }
     }
     return NULL;
+}
+
+/* The result is committed, so a lack of memory only loses a warning. */
+void merge_note_repeated_rows(struct merge_job *merge) {
+    const char *listing = find_target_listing(merge);
+    const char *beside = find_input_beside_target(merge);
+    struct append_warnings warnings;
+
+    if (listing != NULL) {
+        (void)merge_notice(
+            merge,
+            DATASET_WARNING
+            "is now among the files of %.200s, whose rows may "
+            "therefore be read twice; move it, or delete the merged files",
+            listing);
+    } else if (beside != NULL && !merge->request.adds_columns_only &&
+               (merge->is_in_place || merge->input_count > 1)) {
+        (void)merge_notice(
+            merge,
+            DATASET_WARNING
+            "received the rows of %.120s, which is unchanged, "
+            "so readers of the directory find them twice; remove the merged "
+            "inputs%s",
+            beside,
+            merge_removes_rows(merge) ||
+                    merge->request.plan.removes_duplicates != 0
+                ? ", or name the directory to change each of its files"
+                : "");
+    }
+    if (merge->input_count == 1 || !merge->inputs[0].is_target ||
+        merge_edits_rows(merge) || merge->request.adds_columns_only ||
+        merge->keys.count != 0 || merge->request.plan.is_dry_run != 0) {
+        return;
+    }
+    dataset_check_append(merge->target, NULL, merge->inputs[0].row_count,
+                         &warnings);
+    if (warnings.overlap[0] != '\0') {
+        (void)merge_notice(merge, "%s", warnings.overlap);
+    }
 }

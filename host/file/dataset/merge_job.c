@@ -12,6 +12,9 @@
 #include "compress_job.h"
 #include "file_dataset_private.h"
 #include "file_wal.h"
+#include "files_dates.h"
+#include "header_cache.h"
+#include "merge_journal.h"
 #include "thread_pool.h"
 #include "output_name.h"
 #include "stored_kind.h"
@@ -20,6 +23,30 @@
 #define MERGE_SORT_SIZE_MIN ((size_t)1 << 16)
 
 /* ---- settings ----------------------------------------------------------- */
+
+/* Whether it names one path, and asks for no change to it. */
+static bool is_bare_request(const struct merge_request *request) {
+    const struct qres_merge_plan *plan = &request->plan;
+
+    return request->path_count == 1 && plan->output == NULL &&
+           plan->level == NULL && request->group_rows == 0 &&
+           (plan->sorts | plan->removes_duplicates | plan->range_action |
+            plan->updates) == 0 &&
+           request->options.time == NULL &&
+           request->options.time_format == NULL;
+}
+
+bool merge_keeps_previous(const struct merge_job *merge) {
+    const struct merge_request *request = &merge->request;
+
+    if (!merge->is_in_place || request->plan.undo != QRES_UNDO_DEFAULT) {
+        return merge->is_in_place && request->plan.undo == QRES_UNDO_KEEP;
+    }
+    return (merge_removes_rows(merge) ||
+            request->plan.removes_duplicates != 0) &&
+           (request->is_interactive || merge->times.is_doubted) &&
+           !merge_is_recorded(merge->target);
+}
 
 static const char *find_request_problem(const struct merge_request *request) {
     const struct qres_merge_plan *plan = &request->plan;
@@ -40,6 +67,16 @@ static const char *find_request_problem(const struct merge_request *request) {
     if (plan->partitioning > QRES_PARTITIONS_ALL) {
         return "plan: partitioning must be a value of enum qres_partitioning";
     }
+    if (plan->undo > QRES_UNDO_RESTORE) {
+        return "plan: undo must be a value of enum qres_undo";
+    }
+    if (plan->undo == QRES_UNDO_RESTORE && !is_bare_request(request)) {
+        return "undoing requires one file or directory, and no other change";
+    }
+    if (plan->undo == QRES_UNDO_KEEP && plan->output != NULL) {
+        return "only a merge in place keeps the previous version; omit the "
+               "output";
+    }
     if (options->bytes != NULL || options->read != NULL) {
         return "options: bytes and read must be NULL when merging";
     }
@@ -59,7 +96,7 @@ static const char *find_request_problem(const struct merge_request *request) {
         return "deleting requires a time range; specify --from, --to or both";
     }
     if ((plan->range_action == QRES_RANGE_REPLACE || plan->updates != 0) &&
-        request->path_count < 2) {
+        request->path_count < 2 && request->share == NULL) {
         return "replacing requires new rows; add the file that contains them";
     }
     return NULL;
@@ -170,6 +207,41 @@ static bool has_input_changed(struct merge_input *input) {
            now.modified.seconds != input->status.modified.seconds;
 }
 
+static int64_t read_piece(void *context, uint64_t offset, void *out,
+                          size_t size) {
+    const struct merge_member *piece = context;
+    uint64_t left = offset < piece->size ? piece->size - offset : 0;
+
+    return platform_read_at(piece->scratch->fd, out,
+                            size < left ? size : (size_t)left,
+                            piece->offset + offset);
+}
+
+struct qres_file *merge_open_file(const struct merge_job *merge, size_t index,
+                                  const struct qres_options *options,
+                                  struct fault *fault) {
+    static const struct header_cache none;
+    const struct merge_input *input = &merge->inputs[index];
+    struct qres_options own = *options;
+    struct qres_file *file;
+
+    if (input->member != NULL && input->member->scratch != NULL) {
+        own.read = read_piece;
+        own.size = input->member->size;
+        file = files_open_member(
+            input->path, &own,
+            &(struct files_access){.read_context = input->member,
+                                   .earlier = &none},
+            fault);
+    } else {
+        file = files_open(input->path, &own, fault);
+    }
+    if (fault->result == QRES_OK && merge_share_of(merge)->date_order != 0) {
+        files_dates_apply(file, merge->request.share->date_order);
+    }
+    return file;
+}
+
 int merge_open_input(struct merge_job *merge, size_t index,
                      struct qres_file **file) {
     struct merge_input *input = &merge->inputs[index];
@@ -187,7 +259,7 @@ int merge_open_input(struct merge_job *merge, size_t index,
     input->is_muted = true;
     options.failure = NULL;
     options.memory_max = 0; /* it limits the sort, not a row group */
-    *file = files_open(input->path, &options, fault);
+    *file = merge_open_file(merge, index, &options, fault);
     RETURN_IF_ERROR(fault->result);
     RETURN_IF_ERROR(files_know(*file, fault));
     printer = &(*file)->printer;
@@ -252,11 +324,26 @@ static int open_merge_output(struct merge_job *merge) {
     return QRES_OK;
 }
 
-static int commit_merge_output(struct merge_job *merge) {
-    output_sweep(&merge->out);
-    return merge->is_in_place
-               ? output_commit(&merge->out, &merge->fault)
-               : fold_replace(&merge->out, &merge->tail, &merge->fault);
+/* The target stays locked only while its replacement is prepared. */
+static int open_share_output(struct merge_job *merge) {
+    const struct merge_request *request = &merge->request;
+    const struct merge_share *share = request->share;
+
+    merge->is_in_place =
+        share->router == NULL && !share->is_probe && share->new_path == NULL;
+    if (share->output == NULL || request->plan.is_dry_run != 0) {
+        return row_queue_scratch(&merge->out, &merge->fault);
+    }
+    RETURN_IF_ERROR(merge->is_in_place ? lock_merge_target(merge) : QRES_OK);
+    RETURN_IF_ERROR(
+        output_open(&merge->out, share->output, false, &merge->fault));
+    if (merge->inputs[0].status.kind != PLATFORM_ABSENT) {
+        permissions_limit(&merge->out.permissions, &merge->inputs[0].status);
+    }
+    if (request->on_temporary != NULL) {
+        request->on_temporary(merge->out.temporary);
+    }
+    return QRES_OK;
 }
 
 static int open_merge_target(struct merge_job *merge) {
@@ -290,6 +377,13 @@ static int open_merge_target(struct merge_job *merge) {
                              output_name_hint(merge->target, ".qres")));
         }
     }
+    if (merge->is_in_place && !merge->request.adds_columns_only &&
+        merge_is_recorded(merge->target)) {
+        RETURN_IF_ERROR(merge_notice(
+            merge, DATASET_WARNING
+            "belongs to a recorder, whose summaries and backups do not follow "
+            "this change; prefer InfluxQL's DELETE"));
+    }
     RETURN_IF_ERROR(open_merge_output(merge));
     for (size_t i = 0; i < merge->input_count; i++) {
         const struct platform_status *input = &merge->inputs[i].status;
@@ -312,8 +406,10 @@ static int write_merge_result(struct merge_job *merge) {
         return fault_set(&merge->fault, QRES_E_ARG, "%s", problem);
     }
     RETURN_IF_ERROR(merge_list_inputs(merge));
-    RETURN_IF_ERROR(open_merge_target(merge));
+    RETURN_IF_ERROR(merge->request.share != NULL ? open_share_output(merge)
+                                                 : open_merge_target(merge));
     RETURN_IF_ERROR(merge_open_input(merge, 0, &merge->first));
+    RETURN_IF_ERROR(merge_find_path_keys(merge));
     RETURN_IF_ERROR(keep_new_fields(merge));
     if (!merge_has_result(merge) && merge->input_count == 1 &&
         merge->fields.count == 0) {
@@ -323,9 +419,17 @@ static int write_merge_result(struct merge_job *merge) {
     RETURN_IF_ERROR(merge->first->printer.source.kind == SOURCE_TYPED
                         ? merge_typed_tables(merge)
                         : merge_text_tables(merge));
-    merge->result.size = merge->out.size;
+    if (merge->needs_encoding || merge_share_of(merge)->router != NULL) {
+        return QRES_OK;
+    }
+    merge->result.size =
+        merge->is_unchanged ? merge->first->qres.size : merge->out.size;
     RETURN_IF_ERROR(output_reread(&merge->out, &flushed, &merge->fault));
     RETURN_IF_ERROR(merge_try_rivals(merge));
+    if (merge->is_unchanged) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(version_stamp(&flushed, &merge->stamp, &merge->fault));
     return merge_verify_times(merge);
 }
 
@@ -371,17 +475,15 @@ int merge_note_spelling(struct merge_job *merge,
                      name, (const char *)own.text);
 }
 
-static int attempt_merge(struct merge_job **merge,
-                         const struct merge_request *request,
-                         struct qres_error *error) {
+/* Reports a lack of memory, and then returns NULL. */
+static struct merge_job *make_merge(const struct merge_request *request,
+                                    struct qres_error *error) {
     struct merge_job *made = calloc(1, sizeof *made);
-    struct files_locale locale;
-    int result;
 
     QRES_ASSERT(request->path_count != 0);
     if (made == NULL) {
         (void)files_fail_early(&request->options, error);
-        return QRES_E_MEMORY;
+        return NULL;
     }
     made->request = *request;
     made->target =
@@ -390,32 +492,41 @@ static int attempt_merge(struct merge_job **merge,
     made->tail.fd = -1;
     made->lock = -1;
     made->out.fd = -1;
+    return made;
+}
+
+static int run_merge_step(struct merge_job *merge,
+                          int (*step)(struct merge_job *merge),
+                          struct qres_error *error) {
+    struct files_locale locale;
+
     files_enter(&locale);
-    (void)fault_code(&made->fault, write_merge_result(made));
+    (void)fault_code(&merge->fault, step(merge));
     files_leave(&locale);
-    result = report_merge_fault(made, error);
-    if (result != QRES_OK) {
-        merge_close(made);
-        return result;
-    }
-    *merge = made;
-    return QRES_OK;
+    return report_merge_fault(merge, error);
 }
 
 int merge_open(struct merge_job **merge, const struct merge_request *request,
                struct qres_error *error) {
-    struct merge_request with_index = *request;
-    struct merge_job *made = NULL;
+    struct merge_request next = *request;
 
-    RETURN_IF_ERROR(attempt_merge(&made, request, error));
-    if (!made->needs_index) {
-        *merge = made;
-        return QRES_OK;
+    for (;;) {
+        struct merge_job *made = make_merge(&next, error);
+        int result = made != NULL
+                         ? run_merge_step(made, write_merge_result, error)
+                         : QRES_E_MEMORY;
+
+        if (result == QRES_OK && !made->needs_encoding &&
+            (!made->needs_index || next.adds_index)) {
+            *merge = made;
+            return QRES_OK;
+        }
+        /* Without the index, the next --unique would delete the kept rows. */
+        next.adds_index |= result == QRES_OK && made->needs_index;
+        next.encodes_all = true;
+        merge_close(made);
+        RETURN_IF_ERROR(result);
     }
-    /* Without the index, the next --unique would delete the kept rows. */
-    merge_close(made);
-    with_index.adds_index = true;
-    return attempt_merge(merge, &with_index, error);
 }
 
 const char *merge_copy_path(const struct merge_job *merge) {
@@ -426,56 +537,38 @@ const struct qres_merged *merge_result(const struct merge_job *merge) {
     return &merge->result;
 }
 
-/* The result is committed, so a lack of memory only loses a warning. */
-static void note_repeated_rows(struct merge_job *merge) {
-    const char *listing = merge_find_target_listing(merge);
-    struct append_warnings warnings;
-
-    if (listing != NULL) {
-        (void)merge_notice(
-            merge,
-            "is now among the files of %.200s, whose rows may therefore be "
-            "read twice; move it, or delete the merged files",
-            listing);
-    }
-    if (merge->input_count == 1 || !merge->inputs[0].is_target ||
-        merge_edits_rows(merge) || merge->request.adds_columns_only ||
-        merge->keys.count != 0) {
-        return;
-    }
-    dataset_check_append(merge->target, NULL, merge->inputs[0].row_count,
-                         &warnings);
-    if (warnings.overlap[0] != '\0') {
-        (void)merge_notice(merge, "%s", warnings.overlap);
-    }
-}
-
-int merge_commit(struct merge_job *merge, struct qres_error *error) {
+static void report_merge_result(const struct merge_job *merge) {
     const struct qres_file reporter = {.options = merge->request.options,
-                                       .name = strdup(merge->target)};
+                                       .name = STATE_PATH("%s", merge->target)};
     const struct qres_merge_plan *plan = &merge->request.plan;
-    struct files_locale locale;
-    int result = reporter.name != NULL ? QRES_OK : fault_memory(&merge->fault);
 
-    merge->blamed = merge->target;
-    files_enter(&locale);
-    if (result == QRES_OK && merge_has_result(merge)) {
-        result = plan->is_dry_run == 0 ? commit_merge_output(merge) : QRES_OK;
-        if (result == QRES_OK && plan->is_dry_run == 0 &&
-            reporter.options.notice != NULL) {
-            note_repeated_rows(merge);
-        }
-        for (size_t i = 0; result == QRES_OK && i < merge->notices.count; i++) {
-            files_notice(&reporter, merge->notices.items[i]);
-        }
+    for (size_t i = 0; merge_has_result(merge) && i < merge->notices.count;
+         i++) {
+        files_notice(&reporter, merge->notices.items[i]);
     }
-    if (result == QRES_OK && plan->deletion != NULL) {
+    if (plan->deletion != NULL) {
         *plan->deletion = merge_removes_rows(merge) ? merge->deletion
                                                     : (struct qres_deletion){0};
     }
-    files_leave(&locale);
-    free(reporter.name);
-    return report_merge_fault(merge, error);
+}
+
+static int commit_merge(struct merge_job *merge) {
+    merge->blamed = merge->target;
+    if (merge_has_result(merge) && !merge->is_unchanged) {
+        merge->result.changed_files = 1;
+        RETURN_IF_ERROR(merge->request.plan.is_dry_run == 0
+                            ? merge_commit_version(merge)
+                            : QRES_OK);
+        if (merge->request.options.notice != NULL) {
+            merge_note_repeated_rows(merge);
+        }
+    }
+    report_merge_result(merge);
+    return QRES_OK;
+}
+
+int merge_commit(struct merge_job *merge, struct qres_error *error) {
+    return run_merge_step(merge, commit_merge, error);
 }
 
 void merge_close(struct merge_job *merge) {
@@ -496,20 +589,101 @@ void merge_close(struct merge_job *merge) {
     batch_schema_free(&merge->keys);
     for (size_t i = 0; i < merge->input_count; i++) {
         free((void *)merge->inputs[i].keys);
+        ARRAY_FREE(&merge->inputs[i].instants);
+        ARRAY_FREE(&merge->inputs[i].path_keys);
     }
+    ARRAY_FREE(&merge->groups.times);
+    ARRAY_FREE(&merge->groups.is_copied);
+    merge_periods_free(&merge->periods);
+    free(merge->root);
     free(merge->inputs);
     free(merge);
 }
 
 /* ---- public functions --------------------------------------------------- */
 
+static int recover_target(struct merge_job *merge,
+                          enum journal_outcome *outcome) {
+    const char *problem = find_request_problem(&merge->request);
+    const char *target = merge->target;
+    struct platform_status status;
+
+    if (problem != NULL) {
+        return fault_set(&merge->fault, QRES_E_ARG, "%s", problem);
+    }
+    if (merge->request.plan.output == NULL &&
+        platform_stat(target, &status) == 0 &&
+        status.kind == PLATFORM_DIRECTORY) {
+        bool has_slash = platform_is_separator(target[strlen(target) - 1]);
+
+        merge->root = platform_use_slashes(
+            strdup(STATE_PATH("%s%s", target, has_slash ? "" : "/")));
+        RETURN_IF_ERROR(merge->root != NULL ? QRES_OK : QRES_E_MEMORY);
+    }
+    return merge->request.plan.is_dry_run != 0
+               ? QRES_OK
+               : journal_recover(merge,
+                                 merge->root != NULL ? merge->root : target,
+                                 outcome);
+}
+
+/* Does all that is not the merge of one file, which it otherwise prepares. */
+static int start_merge(struct merge_job *merge) {
+    const struct qres_merge_plan *plan = &merge->request.plan;
+    enum journal_outcome outcome = JOURNAL_NONE;
+    bool is_directory;
+
+    RETURN_IF_ERROR(recover_target(merge, &outcome));
+    is_directory = merge->root != NULL;
+    if (plan->undo == QRES_UNDO_RESTORE && outcome == JOURNAL_ROLLED_BACK) {
+        /* The user may mean the interrupted merge, not the one before it. */
+        return fault_set(&merge->fault, QRES_E_FOUND,
+                         "nothing was undone, because a merge had been "
+                         "interrupted; check the rows, and see with --undo "
+                         "--dry-run which merge would be undone next");
+    }
+    if (plan->undo == QRES_UNDO_RESTORE) {
+        RETURN_IF_ERROR(outcome == JOURNAL_UNDONE
+                            ? QRES_OK
+                            : merge_restore_versions(merge, is_directory));
+    } else if (plan->undo == QRES_UNDO_DISCARD &&
+               is_bare_request(&merge->request)) {
+        RETURN_IF_ERROR(merge_erase_versions(merge, is_directory));
+    } else if (is_directory &&
+               (merge_removes_rows(merge) || plan->removes_duplicates != 0)) {
+        RETURN_IF_ERROR(merge_directory(merge));
+    } else {
+        return QRES_OK;
+    }
+    merge->is_finished = true;
+    report_merge_result(merge);
+    return QRES_OK;
+}
+
+int merge_run(const struct merge_request *request, struct qres_merged *merged,
+              struct qres_error *error) {
+    struct merge_job *merge = make_merge(request, error);
+    int result = merge != NULL ? run_merge_step(merge, start_merge, error)
+                               : QRES_E_MEMORY;
+
+    if (result == QRES_OK && !merge->is_finished) {
+        merge_close(merge);
+        merge = NULL;
+        RETURN_IF_ERROR(merge_open(&merge, request, error));
+        result = merge_commit(merge, error);
+    }
+    if (result == QRES_OK && merged != NULL) {
+        *merged = merge->result;
+    }
+    merge_close(merge);
+    return result;
+}
+
 static int merge_and_commit(struct merge_request *request,
                             const struct qres_options *options,
                             struct qres_merged *merged,
                             struct qres_error *error) {
-    struct merge_job *merge = NULL;
     struct fault fault = {0};
-    int result;
 
     if (request->path_count == 0) {
         (void)fault_set(&fault, QRES_E_ARG, "no input; specify a path");
@@ -518,13 +692,7 @@ static int merge_and_commit(struct merge_request *request,
     if (options != NULL) {
         request->options = *options;
     }
-    RETURN_IF_ERROR(merge_open(&merge, request, error));
-    result = merge_commit(merge, error);
-    if (result == QRES_OK && merged != NULL) {
-        *merged = merge->result;
-    }
-    merge_close(merge);
-    return result;
+    return merge_run(request, merged, error);
 }
 
 int qres_merge(const char *const *paths, const struct qres_merge_plan *plan,

@@ -51,8 +51,8 @@ static int assemble_line(void *context, uint32_t row, uint32_t column,
                            is_malformed);
 }
 
-int merge_read_lines(const struct table_groups *groups, merge_take_line *take,
-                     void *context) {
+static int assemble_lines(const struct table_groups *groups,
+                          merge_take_line *take, void *context) {
     struct qres_dialect verbatim = groups->table.dialect;
     size_t count = (size_t)verbatim.columns + 1;
     struct line_assembler assembler = {
@@ -82,6 +82,59 @@ int merge_read_lines(const struct table_groups *groups, merge_take_line *take,
     return result;
 }
 
+int merge_collect_text(void *buffer, const uint8_t *bytes, size_t size) {
+    return qres_buffer_put(buffer, bytes, size);
+}
+
+static int print_group(const struct table_groups *groups,
+                       struct qres_buffer *text) {
+    struct qres_table_decoder *decoder = NULL;
+    int result = qres_table_decoder_open(&decoder, &groups->table.dialect,
+                                         merge_collect_text, text);
+
+    if (result == QRES_OK) {
+        qres_table_decoder_skip_head(decoder);
+        result = qres_table_decoder_group(decoder, &groups->table.group);
+    }
+    if (result == QRES_OK) {
+        result = qres_table_decoder_finish(decoder);
+    }
+    qres_table_decoder_close(decoder);
+    return result;
+}
+
+/* The size of the line at `at` with its line feed; 0 if there is none. */
+static size_t measure_line(const struct qres_buffer *text, size_t at) {
+    const uint8_t *end =
+        at < text->size ? memchr(text->data + at, '\n', text->size - at) : NULL;
+
+    return end != NULL ? (size_t)(end - text->data) + 1 - at : 0;
+}
+
+/* Printing is much faster than assembling, but requires a line for each row. */
+int merge_read_lines(const struct table_groups *groups,
+                     struct qres_buffer *text, merge_take_line *take,
+                     void *context) {
+    const struct qres_table_group *group = &groups->table.group;
+    uint64_t count = 0;
+
+    text->size = 0;
+    RETURN_IF_ERROR(group->odd.size == 0 ? print_group(groups, text) : QRES_OK);
+    for (size_t at = 0, size; (size = measure_line(text, at)) != 0;
+         at += size) {
+        count++;
+    }
+    if (count != group->rows) {
+        return assemble_lines(groups, take, context);
+    }
+    for (size_t at = 0, row = 0, size; row < count; row++, at += size) {
+        size = measure_line(text, at);
+        RETURN_IF_ERROR(take(context, (uint32_t)row,
+                             (struct qres_cell){text->data + at, size}, false));
+    }
+    return QRES_OK;
+}
+
 /* ---- the original text -------------------------------------------------- */
 
 struct text_spool {
@@ -90,6 +143,7 @@ struct text_spool {
     /* Of a text table that is joined: */
     struct table_groups groups;
     struct rewritten syntax;
+    struct qres_buffer lines;
     struct qres_buffer utf8;
     struct merge_bypass *bypass;
     bool seeks_wrapper;
@@ -101,19 +155,46 @@ static int spool_exported(void *context, const void *bytes, size_t size) {
     return output_write(spool->scratch, bytes, size, spool->fault);
 }
 
-int merge_restore_text(const struct qres_file *file, struct output *scratch,
-                       struct fault *fault) {
+static int spool_export(const struct qres_file *file,
+                        const struct qres_selection *selection,
+                        enum qres_form form, struct output *scratch,
+                        struct fault *fault) {
     struct text_spool spool = {.scratch = scratch, .fault = fault};
     int result;
 
     RETURN_IF_ERROR(row_queue_scratch(scratch, fault));
-    result = qres_file_export(
-        file, NULL,
-        file->printer.source.kind == SOURCE_CSV ? QRES_ORIGINAL : QRES_CSV,
-        spool_exported, &spool, NULL);
+    result =
+        qres_file_export(file, selection, form, spool_exported, &spool, NULL);
     return result == QRES_OK ? QRES_OK
                              : fault_set(fault, result, "cannot read rows: %s",
                                          qres_result_text(result));
+}
+
+int merge_restore_text(const struct qres_file *file, struct output *scratch,
+                       struct fault *fault) {
+    return spool_export(file, NULL,
+                        file->printer.source.kind == SOURCE_CSV ? QRES_ORIGINAL
+                                                                : QRES_CSV,
+                        scratch, fault);
+}
+
+int merge_export_text(const struct qres_file *file,
+                      const struct u32_array *omitted, enum qres_form form,
+                      struct output *scratch, struct fault *fault) {
+    const char **names = calloc(file->info.field_count + 1, sizeof *names);
+    size_t count = 0;
+    int result;
+
+    RETURN_IF_ERROR(names != NULL ? QRES_OK : QRES_E_MEMORY);
+    for (uint32_t i = 0; i < file->info.field_count; i++) {
+        if (!merge_is_path_key(omitted, i)) {
+            names[count++] = file->fields[i].name;
+        }
+    }
+    result = spool_export(file, &(struct qres_selection){.names = names}, form,
+                          scratch, fault);
+    free((void *)names);
+    return result;
 }
 
 struct qres_head_choice merge_head_of(const struct qres_file *file) {
@@ -221,7 +302,8 @@ static int spool_text_table(struct text_spool *spool,
         RETURN_IF_ERROR(
             progress_tell(&progress, i, groups->index.places.count, fault));
         RETURN_IF_ERROR(table_groups_read(groups, i, NULL, fault));
-        RETURN_IF_ERROR(merge_read_lines(groups, spool_line, spool));
+        RETURN_IF_ERROR(
+            merge_read_lines(groups, &spool->lines, spool_line, spool));
     }
     /* A merge, which has a bypass, has checked that when opening the file. */
     return groups->index.is_complete || spool->bypass != NULL
@@ -245,16 +327,21 @@ static struct qres_head_choice joined_head_of(const struct qres_file *file) {
 }
 
 int merge_join_file(struct joined *joined, const char *path,
-                    const struct qres_file *file, struct merge_bypass *bypass,
-                    struct fault *fault) {
-    const struct qres_head_choice choice = joined_head_of(file);
+                    const struct qres_file *file,
+                    const struct u32_array *omitted,
+                    struct merge_bypass *bypass, struct fault *fault) {
+    const struct qres_head_choice choice =
+        omitted->count != 0 ? MERGE_EXPORT_HEAD : joined_head_of(file);
     struct output scratch = {.fd = -1};
     struct text_spool spool = {
         .scratch = &scratch, .fault = fault, .bypass = bypass};
     struct input text = {.fd = -1};
-    int result = file->printer.source.kind == SOURCE_CSV
-                     ? spool_text_table(&spool, file)
-                     : merge_restore_text(file, &scratch, fault);
+    int result =
+        omitted->count != 0
+            ? merge_export_text(file, omitted, QRES_CSV, &scratch, fault)
+        : file->printer.source.kind == SOURCE_CSV
+            ? spool_text_table(&spool, file)
+            : merge_restore_text(file, &scratch, fault);
 
     if (fault_code(fault, result) == QRES_OK) {
         (void)output_reread(&scratch, &text, fault);
@@ -262,6 +349,7 @@ int merge_join_file(struct joined *joined, const char *path,
     result = joined_add_text(joined, path, &text, &choice, fault);
     table_groups_close(&spool.groups);
     rewritten_close(&spool.syntax);
+    qres_buffer_free(&spool.lines);
     qres_buffer_free(&spool.utf8);
     output_close(&scratch);
     return result;
@@ -296,7 +384,8 @@ int merge_join_stored(struct joined *joined, const char *path,
                            "convert it to CSV");
     }
     result = result == QRES_OK
-                 ? merge_join_file(joined, path, file, NULL, fault)
+                 ? merge_join_file(joined, path, file, &(struct u32_array){0},
+                                   NULL, fault)
                  : joined_add_text(joined, path, NULL, NULL, fault);
     if (result == QRES_OK && has_column_settings(file)) {
         files_notice(file, "joined as text, without its stored types, "

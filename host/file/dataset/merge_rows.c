@@ -15,8 +15,6 @@
 
 /* March 1973: beyond 20250601 as seconds, and today's seconds as ms. */
 #define MERGE_EARLY_NS INT64_C(100000000000000000)
-/* Without a range, fewer than half as many new rows may replace so many. */
-#define MERGE_FEW_ROWS 100
 /* 2^64 divided by the golden ratio. */
 #define MERGE_HASH_FACTOR UINT64_C(0x9e3779b97f4a7c15)
 
@@ -43,7 +41,9 @@ struct row_selector {
     struct qres_moment range[2];
     struct merge_survey survey;
     struct merge_update update;
-    struct time_span deleted;
+    const struct merge_periods *periods; /* that are replaced */
+    const struct merge_gap *gap;         /* of these, with deleted rows */
+    uint64_t gap_rows;
     struct row_queue candidates;
     struct qres_buffer record;
     bool has_labels;
@@ -64,31 +64,13 @@ struct row_selector {
 
 /* ---- time ranges -------------------------------------------------------- */
 
-static int parse_merge_range(struct row_selector *selector,
-                             const char *format) {
-    const struct qres_merge_plan *plan = selector->plan;
-    struct fault *fault = &selector->merge->fault;
-
-    selector->has_range = plan->start != NULL || plan->stop != NULL;
-    RETURN_IF_ERROR(selection_parse_bound("--from", plan->start, format,
-                                          &selector->range[0], fault));
-    RETURN_IF_ERROR(selection_parse_bound("--to", plan->stop, format,
-                                          &selector->range[1], fault));
-    if (plan->start != NULL && plan->stop != NULL &&
-        selector->range[0].has_zone == selector->range[1].has_zone &&
-        selection_compare_time(&selector->range[0], &selector->range[1]) >= 0) {
-        return fault_set(fault, QRES_E_ARG,
-                         "the time range is empty; --to is exclusive and must "
-                         "be later than --from");
-    }
-    return QRES_OK;
-}
-
 static int extend_input_span(void *visitor, const struct merge_row *row) {
     struct row_selector *selector = visitor;
     struct merge_input *input = &selector->merge->inputs[row->input];
 
-    merge_survey_row(&selector->survey, row);
+    if (selector->has_spans) {
+        merge_survey_row(&selector->survey, row);
+    }
     if (!merge_has_sort_key(row)) {
         return QRES_OK;
     }
@@ -99,6 +81,19 @@ static int extend_input_span(void *visitor, const struct merge_row *row) {
         input->last_key = row->key;
     }
     input->has_span = true;
+    return merge_add_instant(&input->instants, &row->moment);
+}
+
+static int find_new_periods(struct row_selector *selector,
+                            const struct merge_source *source) {
+    struct merge_job *merge = selector->merge;
+
+    RETURN_IF_ERROR(
+        source->walk(source->context, 1, extend_input_span, selector));
+    for (size_t i = 1; i < merge->input_count; i++) {
+        RETURN_IF_ERROR(
+            merge_periods_add(&merge->periods, &merge->inputs[i].instants));
+    }
     return QRES_OK;
 }
 
@@ -118,7 +113,10 @@ bool merge_is_in_new_span(const struct merge_job *merge,
 static bool is_in_merge_range(const struct row_selector *selector,
                               const struct merge_row *row) {
     if (!selector->has_range) {
-        return merge_is_in_new_span(selector->merge, row);
+        return selector->merge->request.share != NULL
+                   ? merge_periods_overlap(selector->periods, &row->moment,
+                                           &row->moment)
+                   : merge_is_in_new_span(selector->merge, row);
     }
     return (selector->plan->start == NULL ||
             selection_compare_time(&row->moment, &selector->range[0]) >= 0) &&
@@ -170,6 +168,7 @@ static int queue_candidate(void *visitor, const struct merge_row *row) {
 }
 
 static int add_duplicate(struct row_selector *selector, int64_t number) {
+    merge_touch_row(selector->merge, (uint64_t)number);
     return row_queue_add(&selector->duplicates,
                          (struct queued_row){.time_ns = number},
                          (const uint8_t *)"", &selector->merge->fault);
@@ -280,16 +279,112 @@ static void count_span_ends(struct merge_job *merge,
     }
 }
 
+static void note_deleted_row(struct row_selector *selector,
+                             const struct merge_row *row) {
+    struct merge_job *merge = selector->merge;
+    const struct merge_gap *gap =
+        selector->plan->range_action == QRES_RANGE_REPLACE &&
+                !selector->has_range
+            ? merge_periods_find_gap(selector->periods, &row->moment)
+            : NULL;
+
+    merge->result.deleted_rows++;
+    merge->times.deleted_hash =
+        (merge->times.deleted_hash + (uint64_t)selector->number + 1) *
+        MERGE_HASH_FACTOR;
+    time_span_include(&merge->deleted, &row->moment);
+    selector->deletes_recent |= row->moment.clock_ns >= MERGE_EARLY_NS;
+    selector->gap_rows += gap != NULL;
+    if (gap != NULL && (selector->gap == NULL || gap->is_stray)) {
+        selector->gap = gap;
+    }
+}
+
+static int drop_duplicate(struct row_selector *selector,
+                          const struct merge_row *row, int64_t number) {
+    struct merge_job *merge = selector->merge;
+    const struct queued_row *duplicate;
+    const uint8_t *unused;
+
+    merge->result.duplicate_rows++;
+    /* Both searches may have found it. */
+    while ((duplicate = row_queue_peek(&selector->duplicates, &unused)) !=
+               NULL &&
+           duplicate->time_ns == number) {
+        RETURN_IF_ERROR(row_queue_pop(&selector->duplicates, &merge->fault));
+    }
+    return merge_share_of(merge)->is_probe
+               ? ARRAY_PUSH(&merge->inputs[row->input].member->duplicates,
+                            row->position)
+               : QRES_OK;
+}
+
+static int queue_kept_row(struct row_selector *selector,
+                          const struct merge_row *row, struct queued_row queued,
+                          const uint8_t *bytes) {
+    struct merge_job *merge = selector->merge;
+    const struct merge_share *share = merge_share_of(merge);
+
+    if (share->router != NULL) {
+        RETURN_IF_ERROR(
+            share->router->route(share->router->context, row, &queued.time_ns));
+        if (queued.time_ns == MERGE_NO_PART) {
+            return QRES_OK;
+        }
+    } else if (selector->plan->range_action == QRES_RANGE_REPLACE ||
+               selector->plan->sorts != 0) {
+        queued.time_ns = merge_has_sort_key(row) ? row->key : INT64_MAX;
+        merge->is_reordered |= queued.time_ns < selector->last.time_ns;
+        selector->last = queued;
+    }
+    merge->result.row_count += merge_count_rows(row);
+    merge->added_rows += row->input != 0;
+    return share->is_probe
+               ? QRES_OK
+               : row_queue_add(&merge->rows, queued, bytes, &merge->fault);
+}
+
+/* The statistics of the group stand in for the survey of its rows. */
+static int queue_copied_group(struct row_selector *selector,
+                              const struct merge_row *row) {
+    struct merge_job *merge = selector->merge;
+    struct merge_survey *survey = &selector->survey;
+
+    if (row->group < merge->groups.times.count) {
+        const struct group_times *times =
+            &merge->groups.times.items[row->group];
+        struct time_span span = survey->span;
+
+        merge_survey_row(survey,
+                         &(struct merge_row){.has_time = row->has_time,
+                                             .moment = times->span.first});
+        time_span_unite(&span, &times->span);
+        survey->span = span;
+        survey->has_zone |= times->has_zone;
+        survey->has_offset |= times->has_offset;
+        survey->lacks_zone |= times->lacks_zone;
+        time_span_unite(&merge->times.kept, &times->span);
+        selector->timeless_rows += row->copied_rows - times->span.known;
+    }
+    selector->number += row->copied_rows;
+    return queue_kept_row(selector, row,
+                          (struct queued_row){.origin = MERGE_COPIED_GROUP,
+                                              .size = sizeof row->group},
+                          (const uint8_t *)&row->group);
+}
+
 static int queue_result_row(void *visitor, const struct merge_row *row) {
     struct row_selector *selector = visitor;
     struct merge_job *merge = selector->merge;
     bool replaces = selector->plan->range_action == QRES_RANGE_REPLACE;
-    struct queued_row queued = {.size = (uint32_t)row->bytes.size};
     const uint8_t *unused;
     const struct queued_row *duplicate =
         row_queue_peek(&selector->duplicates, &unused);
     int64_t number = selector->number;
 
+    if (row->copied_rows != 0) {
+        return queue_copied_group(selector, row);
+    }
     if (row->input == 0 || !selector->has_spans) {
         merge_survey_row(&selector->survey, row);
     }
@@ -297,39 +392,24 @@ static int queue_result_row(void *visitor, const struct merge_row *row) {
         count_span_ends(merge, row);
     }
     if (is_row_deleted(selector, row)) {
-        merge->result.deleted_rows++;
-        merge->times.deleted_hash =
-            (merge->times.deleted_hash + (uint64_t)number + 1) *
-            MERGE_HASH_FACTOR;
-        time_span_include(&selector->deleted, &row->moment);
-        selector->deletes_recent |= row->moment.clock_ns >= MERGE_EARLY_NS;
+        note_deleted_row(selector, row);
         return QRES_OK;
     }
     selector->number++;
     selector->new_rows += row->input != 0 && merge_has_sort_key(row);
     if (duplicate != NULL && duplicate->time_ns == number) {
-        merge->result.duplicate_rows++;
-        do { /* both searches may have found it */
-            RETURN_IF_ERROR(
-                row_queue_pop(&selector->duplicates, &merge->fault));
-            duplicate = row_queue_peek(&selector->duplicates, &unused);
-        } while (duplicate != NULL && duplicate->time_ns == number);
-        return QRES_OK;
+        return drop_duplicate(selector, row, number);
     }
     selector->timeless_rows += !merge_has_sort_key(row);
     selector->outside_rows += replaces && selector->has_range &&
                               row->input != 0 && row->has_time &&
                               !is_in_merge_range(selector, row);
-    if (replaces || selector->plan->sorts != 0) {
-        queued.time_ns = merge_has_sort_key(row) ? row->key : INT64_MAX;
-        merge->is_reordered |= queued.time_ns < selector->last.time_ns;
-        selector->last = queued;
-    }
     if (row->has_time) {
         time_span_include(&merge->times.kept, &row->moment);
     }
-    merge->result.row_count++;
-    return row_queue_add(&merge->rows, queued, row->bytes.text, &merge->fault);
+    return queue_kept_row(
+        selector, row, (struct queued_row){.size = (uint32_t)row->bytes.size},
+        row->bytes.text);
 }
 
 /* As a Unix time, a year or a number in a larger unit precedes all rows. */
@@ -363,48 +443,35 @@ static int check_span_ends(struct merge_job *merge,
                          "rows of these days");
     }
     return merge_notice(merge,
+                        DATASET_WARNING
                         "had more rows at the first or last timestamp of "
                         "%.200s than that file, and all of them were replaced; "
                         "--update with --key keeps those of other sensors",
                         input->path);
 }
 
-/* Scattered corrections, or a clock that was reset, span many other rows. */
+/* A directory compares the numbers of rows for all of its files. */
 static int check_replacement(const struct row_selector *selector) {
     struct merge_job *merge = selector->merge;
-    uint64_t deleted = merge->result.deleted_rows;
-    uint64_t added = selector->new_rows;
     size_t notice_count = merge->notices.count;
 
     if (selector->plan->range_action != QRES_RANGE_REPLACE) {
         return QRES_OK;
     }
-    if (added == 0) {
-        return fault_set(&merge->fault, QRES_E_DATA,
-                         "no new row has a valid timestamp; check the new "
-                         "files, or delete the range instead of replacing it");
-    }
     for (size_t i = 1; i < merge->input_count; i++) {
         RETURN_IF_ERROR(check_span_ends(merge, &merge->inputs[i]));
     }
-    if (selector->has_range || deleted <= 2 * added) {
-        return QRES_OK;
+    if (merge->request.share == NULL) {
+        RETURN_IF_ERROR(merge_check_ratio(
+            merge, selector->new_rows, merge->notices.count != notice_count));
     }
-    if (deleted > MERGE_FEW_ROWS) {
-        return fault_set(
-            &merge->fault, QRES_E_ARG,
-            "would replace %" PRIu64 " rows by only %" PRIu64
-            "; use --update to correct single rows, check the new rows for a "
-            "stray timestamp, or specify the time range",
-            deleted, added);
-    }
-    return merge->notices.count != notice_count
+    /* A few scattered corrections have only ever given a warning. */
+    return selector->gap == NULL
                ? QRES_OK
-               : merge_notice(merge,
-                              "replaced %" PRIu64 " rows by only %" PRIu64
-                              "; --update corrects single rows and keeps those "
-                              "between them",
-                              deleted, added);
+               : merge_check_gap(merge, selector->gap, selector->gap_rows,
+                                 merge->request.share != NULL ||
+                                     merge->result.deleted_rows <=
+                                         2 * selector->new_rows);
 }
 
 static const char *name_key_field(const void *file, uint32_t field) {
@@ -474,17 +541,20 @@ int merge_note_input(struct merge_job *merge, size_t index,
     return QRES_OK;
 }
 
+void merge_describe_deletion(struct merge_job *merge,
+                             const struct time_span *deleted) {
+    if (deleted->known != 0 && deleted->far == 0) {
+        (void)qres_moment_write_iso(&deleted->first, merge->deletion.first);
+        (void)qres_moment_write_iso(&deleted->last, merge->deletion.last);
+    }
+}
+
 static int report_selection(const struct row_selector *selector) {
     struct merge_job *merge = selector->merge;
     uint64_t timeless = selector->timeless_rows;
     uint64_t outside = selector->outside_rows;
 
-    if (selector->deleted.known != 0 && selector->deleted.far == 0) {
-        (void)qres_moment_write_iso(&selector->deleted.first,
-                                    merge->deletion.first);
-        (void)qres_moment_write_iso(&selector->deleted.last,
-                                    merge->deletion.last);
-    }
+    merge_describe_deletion(merge, &merge->deleted);
     if (merge->partial_path != NULL && merge->result.deleted_rows != 0) {
         bool is_one = merge->lacked_count == 1;
 
@@ -498,8 +568,9 @@ static int report_selection(const struct row_selector *selector) {
         }
         RETURN_IF_ERROR(merge_notice(
             merge,
-            "%.160s lacks %" PRIu32 " column%s \"%.80s\", which %s now null in "
-            "the rows that it replaced",
+            DATASET_WARNING "%.160s lacks %" PRIu32
+                            " column%s \"%.80s\", which %s now null in "
+                            "the rows that it replaced",
             merge->partial_path, merge->lacked_count,
             is_one ? "," : "s, such as", merge->lacked_name,
             is_one ? "is" : "are"));
@@ -554,6 +625,51 @@ static int find_duplicate_rows(struct row_selector *selector,
                : QRES_OK;
 }
 
+static int check_time_columns(struct row_selector *selector,
+                              const struct time_columns *times) {
+    struct merge_job *merge = selector->merge;
+
+    RETURN_IF_ERROR(merge_check_times(times, &merge->fault));
+    RETURN_IF_ERROR(
+        merge_parse_range(merge, times->key.format, selector->range));
+    selector->has_range =
+        selector->plan->start != NULL || selector->plan->stop != NULL;
+    selector->survey.is_unix_time =
+        qres_moment_parts(times->key.format) == QRES_MOMENT_EPOCH;
+    return time_key_same_columns(&times->key, &merge->times.key)
+               ? QRES_OK
+               : fault_set(&merge->fault, QRES_E_ARG,
+                           "the merged rows suggest another timestamp column "
+                           "than the inputs; specify --time");
+}
+
+/* Everything that precedes the last walk. */
+static int prepare_selection(struct row_selector *selector,
+                             const struct merge_source *source) {
+    struct merge_job *merge = selector->merge;
+    bool is_unique = selector->plan->removes_duplicates != 0;
+
+    selector->has_spans = merge_corrects_rows(merge) && !selector->has_range;
+    if (selector->has_spans ||
+        (source->may_copy && merge->input_count > 1 &&
+         (merge_corrects_rows(merge) || selector->plan->sorts != 0))) {
+        RETURN_IF_ERROR(find_new_periods(selector, source));
+    }
+    if (source->may_copy) {
+        RETURN_IF_ERROR(merge_choose_groups(merge, selector->range));
+        RETURN_IF_ERROR(is_unique ? QRES_OK : merge_settle_groups(merge));
+    }
+    if (selector->plan->updates != 0) {
+        RETURN_IF_ERROR(merge_update_open(&selector->update, merge, source));
+    }
+    if (is_unique) {
+        RETURN_IF_ERROR(find_duplicate_rows(selector, source));
+        RETURN_IF_ERROR(source->may_copy ? merge_settle_groups(merge)
+                                         : QRES_OK);
+    }
+    return QRES_OK;
+}
+
 static int run_selection(struct row_selector *selector,
                          const struct merge_source *source) {
     struct merge_job *merge = selector->merge;
@@ -564,27 +680,9 @@ static int run_selection(struct row_selector *selector,
         row_count += merge->inputs[i].row_count;
     }
     if (merge_needs_times(merge) && row_count != 0) {
-        RETURN_IF_ERROR(merge_check_times(source->times, &merge->fault));
-        RETURN_IF_ERROR(parse_merge_range(selector, key->format));
-        selector->survey.is_unix_time =
-            qres_moment_parts(key->format) == QRES_MOMENT_EPOCH;
-        if (!time_key_same_columns(key, &merge->times.key)) {
-            return fault_set(&merge->fault, QRES_E_ARG,
-                             "the merged rows suggest another timestamp column "
-                             "than the inputs; specify --time");
-        }
+        RETURN_IF_ERROR(check_time_columns(selector, source->times));
     }
-    selector->has_spans = merge_corrects_rows(merge) && !selector->has_range;
-    if (selector->has_spans) {
-        RETURN_IF_ERROR(
-            source->walk(source->context, 1, extend_input_span, selector));
-    }
-    if (selector->plan->updates != 0) {
-        RETURN_IF_ERROR(merge_update_open(&selector->update, merge, source));
-    }
-    if (selector->plan->removes_duplicates != 0) {
-        RETURN_IF_ERROR(find_duplicate_rows(selector, source));
-    }
+    RETURN_IF_ERROR(prepare_selection(selector, source));
     RETURN_IF_ERROR(walk_merged_rows(selector, source, queue_result_row));
     if (merge_needs_times(merge)) {
         RETURN_IF_ERROR(
@@ -597,17 +695,129 @@ static int run_selection(struct row_selector *selector,
     return report_selection(selector);
 }
 
+/* ---- members of a directory --------------------------------------------- */
+
+/* Numbers the rows of a source, and omits those that are not to be merged. */
+struct member_filter {
+    struct merge_job *merge;
+    const struct merge_source *source;
+    merge_visit *visit;
+    void *visitor;
+    size_t input;
+    uint64_t position;
+    size_t next_duplicate;
+};
+
+/* The positions of duplicates hold only for the rows that the probe read. */
+static int end_member(struct member_filter *filter) {
+    struct merge_job *merge = filter->merge;
+    struct merge_member *member = merge->inputs[filter->input].member;
+
+    if (merge->request.share->is_probe) {
+        member->probed_rows = filter->position;
+    } else if (member->duplicates.count != 0 &&
+               member->probed_rows != filter->position) {
+        merge->blamed = member->path;
+        return fault_set(&merge->fault, QRES_E_IO,
+                         "the file changed during the merge; retry when it is "
+                         "no longer being written");
+    }
+    filter->input++;
+    filter->position = filter->next_duplicate = 0;
+    return QRES_OK;
+}
+
+static int filter_member_row(void *context, const struct merge_row *row) {
+    struct member_filter *filter = context;
+    const struct merge_share *share = filter->merge->request.share;
+    const struct u64_array *duplicates =
+        &share->members[row->input]->duplicates;
+    struct merge_row numbered = *row;
+
+    while (filter->input < row->input) {
+        RETURN_IF_ERROR(end_member(filter));
+    }
+    numbered.position = filter->position;
+    filter->position += !row->is_malformed;
+    if (!share->is_probe && !row->is_malformed &&
+        filter->next_duplicate < duplicates->count &&
+        duplicates->items[filter->next_duplicate] == numbered.position) {
+        filter->next_duplicate++;
+        return QRES_OK;
+    }
+    return row->input == 0 && share->new_path != NULL
+               ? QRES_OK
+               : filter->visit(filter->visitor, &numbered);
+}
+
+static int walk_members(void *context, size_t first_input, merge_visit *visit,
+                        void *visitor) {
+    struct member_filter filter = *(struct member_filter *)context;
+
+    filter.visit = visit;
+    filter.visitor = visitor;
+    filter.input = first_input;
+    RETURN_IF_ERROR(filter.source->walk(filter.source->context, first_input,
+                                        filter_member_row, &filter));
+    while (filter.input < filter.merge->input_count) {
+        RETURN_IF_ERROR(end_member(&filter));
+    }
+    return QRES_OK;
+}
+
+static void count_probed_duplicates(struct merge_job *merge) {
+    for (size_t i = 0; i < merge->input_count; i++) {
+        struct u64_array *duplicates = &merge->inputs[i].member->duplicates;
+
+        if (merge->request.share->is_probe) {
+            duplicates->count = 0; /* of an earlier attempt */
+        }
+        merge->result.duplicate_rows += duplicates->count;
+    }
+}
+
+/* ---- the selection ------------------------------------------------------ */
+
+/* Rewriting the same rows would only displace the previous version. */
+static bool needs_no_result(const struct merge_job *merge) {
+    const struct merge_request *request = &merge->request;
+    const struct merge_share *share = merge_share_of(merge);
+
+    if (share->is_probe || share->router != NULL) {
+        return share->is_probe;
+    }
+    return (request->share != NULL ||
+            (merge_keeps_previous(merge) && request->options.time == NULL &&
+             request->options.time_format == NULL &&
+             request->plan.level == NULL && request->group_rows == 0)) &&
+           !merge->is_reordered && merge->result.added_columns == 0 &&
+           merge->added_rows == 0 && merge->result.deleted_rows == 0 &&
+           (share->new_path != NULL ||
+            merge->result.row_count >= merge->first->info.row_count);
+}
+
 int merge_select_rows(struct merge_job *merge,
                       const struct merge_source *source) {
+    const struct merge_share *share = merge_share_of(merge);
+    struct member_filter filter = {.merge = merge, .source = source};
+    const struct merge_source filtered = {walk_members, &filter, source->times,
+                                          source->may_copy};
     struct row_selector selector = {
         .merge = merge,
         .plan = &merge->request.plan,
+        .periods = share->periods != NULL ? share->periods : &merge->periods,
         .survey = {.inputs = merge->inputs},
         .candidates = {.budget = merge->rows.budget},
         .duplicates = {.budget = merge->rows.budget / 4},
         .last = {.time_ns = INT64_MIN}};
-    int result = run_selection(&selector, source);
+    int result;
 
+    if (share->members != NULL) {
+        count_probed_duplicates(merge);
+    }
+    result =
+        run_selection(&selector, share->members != NULL ? &filtered : source);
+    merge->is_unchanged = needs_no_result(merge);
     row_queue_free(&selector.candidates);
     row_queue_free(&selector.duplicates);
     qres_buffer_free(&selector.record);

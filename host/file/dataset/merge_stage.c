@@ -2,8 +2,8 @@
  * merge_stage.c: collects the inputs of a merge in a temporary text table.
  *
  * Module: file/dataset. Inputs with the columns of the first one are appended
- * to a copy of it, which keeps its syntax and encoding. Others have to be
- * joined.
+ * to it in a scratch file, which keeps its syntax and encoding. Others have to
+ * be joined.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -38,7 +38,7 @@ struct staged_append {
 
 /* An append would take the lines of any other table for rows. */
 static bool has_same_syntax(const struct printer *first,
-                            const struct printer *next) {
+                            const struct printer *next, size_t omitted) {
     const struct qres_dialect *own = &first->table.dialect;
     const struct qres_dialect *other = &next->table.dialect;
 
@@ -50,18 +50,28 @@ static bool has_same_syntax(const struct printer *first,
            !source_has_layouts(&next->source) &&
            source_is_delimited(&first->source) ==
                source_is_delimited(&next->source) &&
-           own->columns == other->columns &&
+           own->columns + omitted == other->columns &&
+           (omitted == 0 || source_is_delimited(&next->source)) &&
            own->separator == other->separator &&
            (own->header || !other->header);
 }
 
 static int open_appended_text(struct staged_append *step,
                               struct merge_job *merge, size_t index) {
+    const struct u32_array *omitted = &merge->inputs[index].path_keys;
+    const struct printer *first = &merge->first->printer;
     struct fault *fault = &merge->fault;
 
     RETURN_IF_ERROR(merge_open_input(merge, index, &step->file));
-    if (!has_same_syntax(&merge->first->printer, &step->file->printer)) {
+    if (!has_same_syntax(first, &step->file->printer, omitted->count)) {
         return QRES_E_DATA;
+    }
+    if (omitted->count != 0) {
+        RETURN_IF_ERROR(merge_export_text(
+            step->file, omitted,
+            source_is_json(&first->source) ? QRES_JSONL : QRES_CSV,
+            &step->restored, fault));
+        return output_reread(&step->restored, &step->text, fault);
     }
     if (!merge->inputs[index].is_stored) {
         RETURN_IF_ERROR(
@@ -74,6 +84,28 @@ static int open_appended_text(struct staged_append *step,
     step->job.input.text.layer = 0;
     RETURN_IF_ERROR(merge_restore_text(step->file, &step->restored, fault));
     return output_reread(&step->restored, &step->text, fault);
+}
+
+/* The first input, followed by what was appended in the scratch file. */
+static int read_stage(void *context, uint64_t offset, void *out, size_t size,
+                      size_t *got, struct fault *fault) {
+    const struct merge_stage *stage = context;
+    uint64_t base = stage->first.size;
+    size_t more = 0;
+
+    *got = 0;
+    if (offset < base) {
+        RETURN_IF_ERROR(input_read_at(
+            &stage->first, offset, out,
+            size < base - offset ? size : (size_t)(base - offset), got, fault));
+    }
+    if (*got < size && offset + *got >= base && stage->appended.size != 0) {
+        RETURN_IF_ERROR(input_read_at(&stage->appended, offset + *got - base,
+                                      (uint8_t *)out + *got, size - *got, &more,
+                                      fault));
+    }
+    *got += more;
+    return QRES_OK;
 }
 
 /* QRES_E_DATA or QRES_E_ARG if the input has other columns. */
@@ -108,22 +140,28 @@ static int append_to_stage(struct merge_stage *stage, struct merge_job *merge,
             "kept as malformed rows",
             merge->blamed));
     }
-    return output_reread(&stage->scratch, &stage->table, fault);
+    RETURN_IF_ERROR(output_reread(&stage->scratch, &stage->appended, fault));
+    stage->table =
+        (struct input){.source = read_stage,
+                       .context = stage,
+                       .fd = -1,
+                       .can_seek = true,
+                       .size = stage->first.size + stage->appended.size};
+    return QRES_OK;
 }
 
 static int append_all_inputs(struct merge_stage *stage,
                              struct merge_job *merge) {
-    struct input first = stage->table;
-    int result =
-        output_keep(&stage->scratch, &first, &stage->table, &merge->fault);
+    int result = row_queue_scratch(&stage->scratch, &merge->fault);
 
+    stage->first = stage->table;
     for (size_t i = 1; result == QRES_OK && i < merge->input_count; i++) {
         struct staged_append step = {.restored = {.fd = -1},
                                      .text = {.fd = -1}};
 
         result = append_to_stage(stage, merge, &step, i);
         append_job_close(&step.job);
-        if (!merge->inputs[i].is_stored) {
+        if (step.restored.fd < 0) {
             input_close(&step.text);
         }
         output_close(&step.restored);
@@ -146,8 +184,8 @@ static int report_dropped_text(struct merge_job *merge,
                            "rewriting in place would lose the %s; merge into "
                            "another output file",
                            what)
-               : merge_notice(merge, "dropped the %s of %.200s", what,
-                              input->path);
+               : merge_notice(merge, DATASET_WARNING "dropped the %s of %.200s",
+                              what, input->path);
 }
 
 static int join_input(struct merge_stage *stage, struct merge_job *merge,
@@ -162,11 +200,12 @@ static int join_input(struct merge_stage *stage, struct merge_job *merge,
     merge->blamed = input->path;
     stage->bypass.input = (uint32_t)index;
     stage->bypass.has_wrapper = false;
-    if (index != 0 && !input_survey_needs_reader(merge_survey(input->path))) {
+    if (index != 0 && !input->is_stored && input->path_keys.count == 0 &&
+        !input_survey_needs_reader(merge_survey(input->path))) {
         result = joined_add(joined, input->path, NULL, &merge->fault);
     } else if ((result = merge_open_input(merge, index, &file)) == QRES_OK) {
-        result = merge_join_file(joined, input->path, file, &stage->bypass,
-                                 &merge->fault);
+        result = merge_join_file(joined, input->path, file, &input->path_keys,
+                                 &stage->bypass, &merge->fault);
     }
     qres_file_close(file);
     RETURN_IF_ERROR(result);

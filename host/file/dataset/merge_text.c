@@ -35,6 +35,7 @@ struct text_merge {
     struct qres_buffer key_cells; /* of the row group */
     struct span_array key_spans;  /* in `key_cells`, by row */
     struct qres_buffer unquoted;
+    struct qres_buffer lines;
     merge_visit *visit;
     void *visitor;
     size_t first_input;
@@ -453,13 +454,18 @@ static int walk_stage(void *context, size_t first_input, merge_visit *visit,
                                     merge->inputs[0].row_count) {
             continue;
         }
+        if (merge_skips_group(merge, i)) {
+            RETURN_IF_ERROR(merge_visit_group(merge, i, visit, visitor));
+            continue;
+        }
         RETURN_IF_ERROR(progress_tell(&merge->pack.progress, place->first_row,
                                       groups->index.rows, &merge->fault));
         RETURN_IF_ERROR(table_groups_read(groups, i, NULL, &merge->fault));
         if (text->times.key.count != 0) {
             RETURN_IF_ERROR(read_stage_times(text));
         }
-        RETURN_IF_ERROR(merge_read_lines(groups, visit_stage_line, text));
+        RETURN_IF_ERROR(
+            merge_read_lines(groups, &text->lines, visit_stage_line, text));
     }
     RETURN_IF_ERROR(visit_bypassed(text, INT64_MAX));
     row_queue_free(&text->stage.bypass.rows);
@@ -468,8 +474,25 @@ static int walk_stage(void *context, size_t first_input, merge_visit *visit,
     return QRES_OK;
 }
 
+/* A header row without an ending shares it with the first appended row. */
+static bool has_open_head(const struct qres_dialect *dialect) {
+    return dialect->header && dialect->head.size != 0 &&
+           dialect->head.data[dialect->head.size - 1] != '\n';
+}
+
+/* The stage must begin with the stored row groups, and read their times alike. */
+static bool may_copy_text(const struct text_merge *text) {
+    const struct time_columns *own = &text->merge->first->printer.times;
+
+    return merge_may_copy(text->merge) && !text->stage.is_joined &&
+           !has_open_head(&text->groups.table.dialect) &&
+           (!merge_needs_times(text->merge) ||
+            (own->other.count == 0 &&
+             strcmp(own->key.format, text->times.key.format) == 0));
+}
+
 static int select_stage_rows(struct text_merge *text) {
-    const struct merge_source source = {walk_stage, text, &text->times};
+    struct merge_source source = {walk_stage, text, &text->times, false};
     struct fault *fault = &text->merge->fault;
 
     if (merge_needs_times(text->merge) && text->groups.index.rows != 0) {
@@ -487,15 +510,11 @@ static int select_stage_rows(struct text_merge *text) {
         RETURN_IF_ERROR(time_rows_open(
             &text->row_times, &text->groups.table.dialect, &text->times.key));
     }
+    source.may_copy = may_copy_text(text);
     return merge_select_rows(text->merge, &source);
 }
 
 /* ---- writing ------------------------------------------------------------ */
-
-static int collect_stage_text(void *context, const uint8_t *bytes,
-                              size_t size) {
-    return qres_buffer_put(context, bytes, size);
-}
 
 /* Leaves text->text empty at the end. */
 static int refill_merged_text(struct text_merge *text, struct fault *fault) {
@@ -514,7 +533,7 @@ static int refill_merged_text(struct text_merge *text, struct fault *fault) {
         RETURN_IF_ERROR(qres_table_decoder_finish(text->decoder));
     }
     while (text->text.size < QRES_TABLE_LINE_MAX &&
-           (row = row_queue_peek(&text->merge->rows, &bytes)) != NULL) {
+           (row = merge_peek_row(text->merge, &bytes)) != NULL) {
         RETURN_IF_ERROR(qres_buffer_put(&text->text, bytes, row->size));
         RETURN_IF_ERROR(row_queue_pop(&text->merge->rows, fault));
     }
@@ -540,43 +559,74 @@ static int read_merged_text(void *context, struct pack_counts *counts,
     return QRES_OK;
 }
 
-/* A header row without an ending shares it with the first appended row. */
-static bool has_open_head(const struct qres_dialect *dialect) {
-    return dialect->header && dialect->head.size != 0 &&
-           dialect->head.data[dialect->head.size - 1] != '\n';
-}
-
-static int write_text_result(struct text_merge *text, bool is_verbatim) {
-    struct merge_job *merge = text->merge;
+static int pack_merged_text(void *context, const struct pack_job *wish,
+                            uint64_t *row_count) {
+    struct text_merge *text = context;
     const struct qres_dialect *dialect = &text->groups.table.dialect;
     const struct qres_table_start start = {.dialect = dialect,
                                            .joins = has_open_head(dialect)};
     struct input unknown = {.fd = -1};
-    struct pack_job job = merge->pack;
+    struct pack_job job = *wish;
     struct pack_counts counts = {0};
 
-    if (is_verbatim) {
-        row_queue_free(&merge->rows);
-        RETURN_IF_ERROR(qres_table_decoder_open(
-            &text->decoder, dialect, collect_stage_text, &text->text));
-        qres_table_decoder_skip_head(text->decoder);
-    }
-    text->text.size = 0;
+    text->text.size = text->text_used = 0;
     job.in = &unknown;
     job.kind = SOURCE_CSV;
     job.start = &start;
     job.rewrite = text->syntax.is_open ? &text->syntax.how : NULL;
     job.encoding = text->encoding;
-    job.kept = &text->kept;
+    job.kept = job.tail == NULL ? &text->kept : NULL;
     job.kept_bounds = text->bounds;
-    job.record_min = text->fields_note.size != 0 ? PACK_NO_RECORD : 0;
+    job.record_min =
+        text->fields_note.size != 0 || job.tail != NULL ? PACK_NO_RECORD : 0;
     job.convert = read_merged_text;
     job.converter = text;
-    RETURN_IF_ERROR(pack_table(&job, &counts, &merge->fault));
-    if (is_verbatim) {
-        merge->result.row_count = text->groups.index.rows;
+    RETURN_IF_ERROR(pack_table(&job, &counts, &text->merge->fault));
+    *row_count = counts.rows;
+    return QRES_OK;
+}
+
+static int pack_kept_notes(struct text_merge *text, struct qres_buffer *out) {
+    const struct pack_kept *kept = &text->kept;
+    struct qres_buffer *types = &text->unquoted;
+    uint8_t time[TIME_NOTE_SIZE];
+
+    if (kept->time.count != 0 || kept->time.format[0] != '\0') {
+        RETURN_IF_ERROR(chunk_put_meta(
+            out, time,
+            time_note_pack(&kept->time, kept->is_time_inferred, time)));
     }
-    return merge_check_row_count(merge, counts.rows, merge->result.row_count);
+    if (kept->fields_note.size != 0) {
+        RETURN_IF_ERROR(chunk_put_meta(out, kept->fields_note.text,
+                                       kept->fields_note.size));
+    }
+    if (kept->types == NULL) {
+        return QRES_OK;
+    }
+    types->size = 0;
+    RETURN_IF_ERROR(column_types_pack(kept->types, types, &text->merge->fault));
+    return chunk_put_meta(out, types->data, types->size);
+}
+
+static int write_text_result(struct text_merge *text, bool is_verbatim) {
+    struct merge_job *merge = text->merge;
+    struct qres_buffer notes = {0};
+    int result;
+
+    if (is_verbatim) {
+        row_queue_free(&merge->rows);
+        merge->result.row_count = text->groups.index.rows;
+        RETURN_IF_ERROR(
+            qres_table_decoder_open(&text->decoder, &text->groups.table.dialect,
+                                    merge_collect_text, &text->text));
+        qres_table_decoder_skip_head(text->decoder);
+    }
+    result = merge_splices(merge) ? pack_kept_notes(text, &notes) : QRES_OK;
+    if (result == QRES_OK) {
+        result = merge_write_rows(merge, pack_merged_text, text, &notes);
+    }
+    qres_buffer_free(&notes);
+    return result;
 }
 
 static int report_text_change(struct text_merge *text, bool is_changed) {
@@ -626,11 +676,19 @@ static int rewrite_stage(struct text_merge *text) {
     if (!is_verbatim || merge_edits_rows(merge)) {
         RETURN_IF_ERROR(select_stage_rows(text));
     }
+    if (merge->is_unchanged) {
+        merge->result.keeps_text = merge->input_count == 1;
+        return QRES_OK;
+    }
     is_changed = merge->is_reordered || merge->result.deleted_rows != 0 ||
                  merge->result.duplicate_rows != 0 ||
                  merge->request.plan.updates != 0;
-    RETURN_IF_ERROR(write_text_result(text, is_verbatim && !is_changed));
-    return report_text_change(text, is_changed);
+    RETURN_IF_ERROR(write_text_result(text, is_verbatim && !is_changed &&
+                                                !merge_splices(merge) &&
+                                                merge->request.share == NULL));
+    return merge_share_of(merge)->new_path != NULL
+               ? QRES_OK
+               : report_text_change(text, is_changed);
 }
 
 int merge_text_tables(struct merge_job *merge) {
@@ -646,6 +704,7 @@ int merge_text_tables(struct merge_job *merge) {
     qres_buffer_free(&text.key_cells);
     ARRAY_FREE(&text.key_spans);
     qres_buffer_free(&text.unquoted);
+    qres_buffer_free(&text.lines);
     table_groups_close(&text.groups);
     rewritten_close(&text.syntax);
     column_union_free(&text.names);

@@ -70,7 +70,7 @@ static struct qres_file *open_by_time(const struct merge_job *merge,
         (void)snprintf(columns + used, sizeof columns - used, ",%u",
                        (unsigned)key->columns[i]);
     }
-    return files_open(merge->inputs[index].path, &options, fault);
+    return merge_open_file(merge, index, &options, fault);
 }
 
 /* `times` gets no key if these fields do not contain timestamps. */
@@ -371,7 +371,8 @@ int merge_try_rivals(struct merge_job *merge) {
     struct merge_request request = {.paths = merge->request.paths,
                                     .path_count = merge->request.path_count,
                                     .plan = merge->request.plan,
-                                    .options = merge->request.options};
+                                    .options = merge->request.options,
+                                    .share = merge->request.share};
 
     request.plan.is_dry_run = 1;
     request.plan.level = "quick";

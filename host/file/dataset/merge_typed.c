@@ -138,6 +138,7 @@ static int store_categories(struct typed_merge *typed, uint32_t column) {
     }
     schema->types[column].category_count = 0;
     return merge_notice(typed->merge,
+                        DATASET_WARNING
                         "the categories of column \"%.80s\" exceed 16 MiB, so "
                         "their order and unused ones are not stored",
                         schema->fields[column].name);
@@ -172,20 +173,24 @@ static int expose_null_words(struct qres_rows *texts) {
     return batch_columns_lend(&texts->columns, count);
 }
 
-static int read_input_batches(struct typed_merge *typed,
-                              typed_merge_step *step) {
+/* `end` is 0 for the end of the file. */
+static int read_input_batches(struct typed_merge *typed, typed_merge_step *step,
+                              uint64_t first, uint64_t end) {
+    const struct qres_selection part = {.first_row = first, .end_row = end};
     const struct qres_selection as_text = {.as = QRES_AS_TEXT};
     struct fault *fault = &typed->merge->fault;
     uint64_t malformed;
 
+    qres_rows_close(typed->values);
     RETURN_IF_ERROR(
-        files_rows_open(typed->file, NULL, false, &typed->values, fault));
+        files_rows_open(typed->file, &part, false, &typed->values, fault));
     if (typed->file->printer.source.kind == SOURCE_CSV) {
         RETURN_IF_ERROR(files_rows_open(typed->file, &as_text, false,
                                         &typed->texts, fault));
     }
-    for (typed->first_row = 0; typed->file->printer.index.is_complete ||
-                               typed->first_row < typed->file->info.row_count;
+    for (typed->first_row = first;
+         typed->file->printer.index.is_complete ||
+         typed->first_row < typed->file->info.row_count;
          typed->first_row += typed->values->batch.row_count) {
         RETURN_IF_ERROR(next_merged_batch(typed->values, fault));
         RETURN_IF_ERROR(next_merged_batch(typed->texts, fault));
@@ -205,6 +210,29 @@ static int read_input_batches(struct typed_merge *typed,
                            "has %" PRIu64 " malformed row%s, which a typed "
                            "table cannot store; correct the file",
                            malformed, malformed == 1 ? "" : "s");
+}
+
+/* Visits each copied row group as one row, and reads the others. */
+static int read_touched_batches(struct typed_merge *typed,
+                                typed_merge_step *step) {
+    const struct group_index *index = &typed->file->printer.index;
+    uint64_t first = 0;
+
+    for (size_t i = 0; i < index->places.count; i++) {
+        const struct group_place *place = &index->places.items[i];
+
+        if (merge_skips_group(typed->merge, i)) {
+            RETURN_IF_ERROR(
+                first != place->first_row
+                    ? read_input_batches(typed, step, first, place->first_row)
+                    : QRES_OK);
+            RETURN_IF_ERROR(merge_visit_group(typed->merge, i, typed->visit,
+                                              typed->visitor));
+            first = place->first_row + place->group.row_count;
+        }
+    }
+    return first != index->rows ? read_input_batches(typed, step, first, 0)
+                                : QRES_OK;
 }
 
 static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
@@ -250,8 +278,13 @@ static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
     }
     typed->has_text_input |= file->printer.source.kind == SOURCE_CSV;
     merge->inputs[typed->input].row_count = file->info.row_count;
-    return file->info.field_count != 0 ? read_input_batches(typed, step)
-                                       : QRES_OK;
+    if (file->info.field_count == 0 ||
+        (typed->input == 0 && typed->trusts_first)) {
+        return QRES_OK;
+    }
+    return typed->input == 0 && merge->groups.is_used
+               ? read_touched_batches(typed, step)
+               : read_input_batches(typed, step, 0, 0);
 }
 
 static int read_typed_inputs(struct typed_merge *typed, size_t first_input,
@@ -475,22 +508,11 @@ static int write_input_batch(struct typed_merge *typed) {
     return write_merged_columns(typed);
 }
 
-static int write_selected_rows(struct typed_merge *typed) {
-    const struct merge_source source = {walk_typed_inputs, typed,
-                                        &typed->times};
+static int push_selected_rows(struct typed_merge *typed) {
     struct merge_job *merge = typed->merge;
     const uint8_t *bytes = NULL;
-    const struct queued_row *row;
+    const struct queued_row *row = merge_peek_row(merge, &bytes);
 
-    RETURN_IF_ERROR(merge_needs_times(merge) ? find_merged_times(typed)
-                                             : QRES_OK);
-    RETURN_IF_ERROR(merge_select_rows(merge, &source));
-    /* The remaining strings may no longer show the order of day and month. */
-    if (qres_date_order(typed->times.key.format) != QRES_ORDER_NONE) {
-        typed->packer.time = typed->times.key;
-        typed->packer.chooses_time = false;
-    }
-    row = row_queue_peek(&merge->rows, &bytes);
     while (row != NULL) {
         size_t count = 0;
 
@@ -500,7 +522,7 @@ static int write_selected_rows(struct typed_merge *typed) {
             size += row->size;
             RETURN_IF_ERROR(unpack_merged_row(typed, bytes, row->size));
             RETURN_IF_ERROR(row_queue_pop(&merge->rows, &merge->fault));
-            row = row_queue_peek(&merge->rows, &bytes);
+            row = merge_peek_row(merge, &bytes);
         }
         RETURN_IF_ERROR(batch_columns_lend(&typed->columns, count));
         RETURN_IF_ERROR(write_merged_columns(typed));
@@ -546,6 +568,7 @@ static int unite_categories(struct typed_merge *typed) {
         typed->lists_categories |= typed->schema.types[i].categories != NULL;
     }
     if (typed->lists_categories) {
+        typed->trusts_first &= !dataset_may_have_grown(typed->merge->first);
         RETURN_IF_ERROR(read_typed_inputs(typed, 0, add_batch_categories));
     }
     typed->lists_categories = false;
@@ -583,38 +606,111 @@ static int keep_first_time(struct typed_merge *typed) {
     return QRES_OK;
 }
 
-static int open_merged_packer(struct typed_merge *typed) {
-    struct merge_job *merge = typed->merge;
+static int open_merged_packer(struct typed_merge *typed,
+                              const struct pack_job *job) {
+    struct typed_packer *packer = &typed->packer;
 
-    RETURN_IF_ERROR(typed_schema_check(&typed->schema, &merge->fault));
-    RETURN_IF_ERROR(typed_packer_open(&typed->packer, &merge->pack,
-                                      &typed->schema, &merge->fault));
+    typed_packer_close(packer);
+    RETURN_IF_ERROR(
+        typed_packer_open(packer, job, &typed->schema, &typed->merge->fault));
     for (uint32_t i = 0; i < typed->schema.count; i++) {
-        typed->packer.storage[i].bound =
+        packer->storage[i].bound =
             typed->is_retyped[i] && !batch_is_real(typed->schema.fields[i].kind)
                 ? 0
                 : typed->bounds[i];
     }
-    return keep_first_time(typed);
+    RETURN_IF_ERROR(job->tail == NULL ? keep_first_time(typed) : QRES_OK);
+    /* The remaining strings may no longer show the order of day and month. */
+    if (job->tail == NULL &&
+        qres_date_order(typed->times.key.format) != QRES_ORDER_NONE) {
+        packer->time = typed->times.key;
+        packer->chooses_time = false;
+    }
+    return QRES_OK;
 }
 
-static int write_typed_result(struct typed_merge *typed) {
+static int pack_merged_rows(void *context, const struct pack_job *job,
+                            uint64_t *row_count) {
+    struct typed_merge *typed = context;
     struct merge_job *merge = typed->merge;
     struct pack_counts counts = {0};
 
-    RETURN_IF_ERROR(unite_categories(typed));
-    RETURN_IF_ERROR(open_merged_packer(typed));
+    RETURN_IF_ERROR(open_merged_packer(typed, job));
     RETURN_IF_ERROR(merge_edits_rows(merge)
-                        ? write_selected_rows(typed)
+                        ? push_selected_rows(typed)
                         : read_typed_inputs(typed, 0, write_input_batch));
     RETURN_IF_ERROR(
         typed_packer_finish(&typed->packer, &counts, &merge->fault));
-    merge->result.row_count = counts.rows;
+    *row_count = counts.rows;
+    return QRES_OK;
+}
+
+static int write_selected_rows(struct typed_merge *typed, bool may_copy) {
+    const struct merge_source source = {walk_typed_inputs, typed, &typed->times,
+                                        may_copy};
+    struct merge_job *merge = typed->merge;
+    struct qres_buffer notes = {0};
+    int result;
+
+    RETURN_IF_ERROR(merge_needs_times(merge) ? find_merged_times(typed)
+                                             : QRES_OK);
+    result = merge_select_rows(merge, &source);
+    if (result == QRES_OK && merge_splices(merge) &&
+        (result = open_merged_packer(typed, &merge->pack)) == QRES_OK) {
+        result = typed_packer_notes(&typed->packer, &notes);
+    }
+    if (result == QRES_OK && !merge->is_unchanged) {
+        result = merge_write_rows(merge, pack_merged_rows, typed, &notes);
+    }
+    qres_buffer_free(&notes);
+    return result;
+}
+
+/* Row groups can be copied only if every SCHEMA has the merged types. */
+static int compare_with_stored_types(struct typed_merge *typed) {
+    const struct printer *first = &typed->merge->first->printer;
+    struct qres_buffer *record = &typed->record;
+    bool *differs = &typed->merge->needs_encoding;
+
+    *differs = typed->merge->result.added_columns != 0;
+    for (uint32_t i = 0; !*differs && i < typed->schema.count; i++) {
+        const struct qres_column *stored = &first->reader.schema.columns[i];
+        const struct typed_storage storage = {
+            batch_schema_type(&typed->schema, i), first->typed.storage[i].phase,
+            typed->bounds[i]};
+
+        record->size = 0;
+        RETURN_IF_ERROR(typed_field_pack(&typed->schema, i, &storage, record));
+        *differs = !qres_cell_same(
+            qres_buffer_view(record),
+            (struct qres_cell){stored->note, stored->note_size});
+    }
+    return QRES_OK;
+}
+
+/* If it sets needs_encoding, the merge is repeated with a complete survey. */
+static int write_typed_result(struct typed_merge *typed) {
+    struct merge_job *merge = typed->merge;
+    bool may_copy = typed->trusts_first;
+
+    RETURN_IF_ERROR(may_copy ? compare_with_stored_types(typed) : QRES_OK);
+    RETURN_IF_ERROR(merge->needs_encoding ? QRES_OK : unite_categories(typed));
+    RETURN_IF_ERROR(may_copy ? compare_with_stored_types(typed) : QRES_OK);
+    if (merge->needs_encoding) {
+        return QRES_OK;
+    }
+    typed->trusts_first = false;
+    RETURN_IF_ERROR(typed_schema_check(&typed->schema, &merge->fault));
+    RETURN_IF_ERROR(
+        merge_edits_rows(merge)
+            ? write_selected_rows(typed, may_copy)
+            : pack_merged_rows(typed, &merge->pack, &merge->result.row_count));
     if (typed->drops_attributes) {
         RETURN_IF_ERROR(merge_notice(
-            merge, "some inputs have different attrs, or were written from "
-                   "Arrow, so only those of earlier inputs were kept; put "
-                   "values that vary in a column"));
+            merge, DATASET_WARNING
+            "some inputs have different attrs, or were written from "
+            "Arrow, so only those of earlier inputs were kept; put "
+            "values that vary in a column"));
     }
     return typed->has_text_input
                ? merge_notice(merge, "is a typed table, which keeps the values "
@@ -705,6 +801,9 @@ int merge_typed_tables(struct merge_job *merge) {
     }
     typed->merge = merge;
     typed->row_numbers = frame_note_row_numbers(merge->first);
+    /* Each SCHEMA would begin a frame; see struct merge_label. */
+    typed->trusts_first =
+        merge_may_copy(merge) && typed->row_numbers == COLUMN_NONE;
     result = survey_typed_inputs(typed);
     if (result == QRES_OK && merge_has_result(merge)) {
         result = write_typed_result(typed);

@@ -14,6 +14,7 @@
 /* A candidate is queued as this, its key cells and its bytes. */
 struct update_head {
     int64_t number;
+    uint64_t position;
     uint64_t key_size;
     struct merge_label label;
 };
@@ -21,6 +22,7 @@ struct update_head {
 /* A candidate among those with one timestamp and checksum. */
 struct update_match {
     int64_t number;
+    uint64_t position;
     uint32_t input;
     uint32_t key; /* in `keys` */
     uint32_t row; /* in `rows` */
@@ -34,9 +36,8 @@ struct update_matcher {
     ARRAY(struct update_match) matches;
     struct name_table keys;
     struct name_table rows;
-    int64_t last_stored;      /* the greatest sort key of the first input */
-    uint64_t early_rows;      /* added, although they do not follow that */
-    uint64_t overridden_rows; /* new, but replaced by a different one */
+    int64_t last_stored; /* the greatest sort key of the first input */
+    uint64_t early_rows; /* added, although they do not follow that */
     bool mixes_labels;
     bool matches_labels;
 };
@@ -49,10 +50,11 @@ struct update_matcher {
 static int queue_update_candidate(void *visitor, const struct merge_row *row) {
     struct update_matcher *matcher = visitor;
     struct merge_job *merge = matcher->update->merge;
-    const struct update_head head = {matcher->update->number++,
+    const struct update_head head = {matcher->update->number, row->position,
                                      row->key_cells.size, row->label};
     struct qres_buffer *record = &matcher->record;
 
+    matcher->update->number += merge_count_rows(row);
     if (!merge_has_sort_key(row)) {
         if (row->input == 0 || row->is_malformed) {
             return QRES_OK;
@@ -66,7 +68,7 @@ static int queue_update_candidate(void *visitor, const struct merge_row *row) {
     if (row->input == 0 && row->key > matcher->last_stored) {
         matcher->last_stored = row->key;
     }
-    if (!merge_is_in_new_span(merge, row)) {
+    if (row->copied_rows != 0 || !merge_is_in_new_span(merge, row)) {
         return QRES_OK;
     }
     record->size = 0;
@@ -94,6 +96,7 @@ static int add_update_match(struct update_matcher *matcher,
 
     memcpy(&head, bytes, sizeof head);
     match.number = head.number;
+    match.position = head.position;
     match.label = head.label;
     match.key = name_table_add(
         &matcher->keys,
@@ -137,17 +140,56 @@ static bool has_distinct_labels(const struct update_match *first,
     return false;
 }
 
+/*
+ * New rows that several files are offered belong to the one with a matching
+ * row, or else to the last one.
+ */
+static int claim_matches(struct merge_job *merge,
+                         const struct update_match *first,
+                         const struct update_match *last, bool *is_own) {
+    uint32_t number = merge_share_of(merge)->number;
+
+    *is_own = true;
+    for (const struct update_match *at = first; at <= last; at++) {
+        const struct merge_member *member = merge->inputs[at->input].member;
+        uint32_t *owner;
+
+        if (member == NULL || member->owners == NULL) {
+            continue;
+        }
+        owner = &member->owners[at->position];
+        if (first->input != 0) {
+            *is_own &= member->home == number && *owner == 0;
+        } else if (*owner != 0 && *owner != number) {
+            return fault_set(&merge->fault, QRES_E_ARG,
+                             "a new row matches both its row %" PRId64
+                             " and one in another file; add the columns that "
+                             "tell them apart to --key, run --unique first, or "
+                             "name one file",
+                             first->number + 1);
+        } else {
+            *owner = number;
+        }
+    }
+    return QRES_OK;
+}
+
 /* The last row replaces the first, or each stored row of a distinct label. */
 static int replace_matches(struct update_matcher *matcher,
                            const struct update_match *first,
                            const struct update_match *last, int64_t time) {
     const struct qres_cell bytes = name_table_at(&matcher->rows, last->row);
+    struct merge_job *merge = matcher->update->merge;
     bool keeps_stored = has_distinct_labels(first, last);
+    bool is_own;
 
-    matcher->early_rows += first->input != 0 && time <= matcher->last_stored;
+    RETURN_IF_ERROR(claim_matches(merge, first, last, &is_own));
+    matcher->early_rows +=
+        is_own && first->input != 0 && time <= matcher->last_stored;
     for (const struct update_match *at = first; last->input != 0 && at <= last;
          at++) {
-        bool stays = at == first || (keeps_stored && at->input == 0);
+        bool stays =
+            is_own && (at == first || (keeps_stored && at->input == 0));
         const struct queued_row edit = {
             .time_ns = at->number,
             .origin = stays ? last->input : EDIT_DROP,
@@ -155,9 +197,10 @@ static int replace_matches(struct update_matcher *matcher,
 
         matcher->mixes_labels |=
             at->label.value != 0 && at->label.value != first->label.value;
-        matcher->overridden_rows += at->input != 0 && at->row != last->row;
+        merge->result.overridden_rows +=
+            is_own && at->input != 0 && at->row != last->row;
         RETURN_IF_ERROR(row_queue_add(&matcher->update->edits, edit, bytes.text,
-                                      &matcher->update->merge->fault));
+                                      &merge->fault));
     }
     return QRES_OK;
 }
@@ -272,14 +315,15 @@ static int find_update_edits(struct update_matcher *matcher) {
             "differ only in it; if it holds row numbers, repeat the merge "
             "after reset_index(drop=True) on the new rows"));
     }
-    if (matcher->overridden_rows != 0) {
+    if (merge->result.overridden_rows != 0) {
         RETURN_IF_ERROR(
             merge_notice(merge,
+                         DATASET_WARNING
                          "dropped %" PRIu64
                          " new row%s for a later one with the same timestamp "
                          "and key; check that --key is complete",
-                         matcher->overridden_rows,
-                         matcher->overridden_rows == 1 ? "" : "s"));
+                         merge->result.overridden_rows,
+                         merge->result.overridden_rows == 1 ? "" : "s"));
     }
     return matcher->early_rows == 0
                ? QRES_OK
@@ -323,8 +367,9 @@ static int visit_updated_row(void *context, const struct merge_row *row) {
     const uint8_t *bytes = NULL;
     const struct queued_row *edit = row_queue_peek(&update->edits, &bytes);
     struct merge_row edited = *row;
-    int64_t number = update->number++;
+    int64_t number = update->number;
 
+    update->number += merge_count_rows(row);
     if (edit == NULL || edit->time_ns != number) {
         return update->visit(update->visitor, row);
     }

@@ -32,8 +32,8 @@ static bool is_chosen_by_user(const struct qres_file *file) {
     return is_chosen;
 }
 
-static int find_current_times(const struct qres_file *file,
-                              struct time_columns *times, struct fault *fault) {
+int files_current_time(const struct qres_file *file, struct time_columns *times,
+                       struct fault *fault) {
     const struct printer *printer = &file->printer;
 
     memset(times, 0, sizeof *times);
@@ -94,7 +94,7 @@ int files_row_time(const struct qres_file *file, struct time_columns *times,
                    struct fault *fault) {
     struct time_columns again = {0};
 
-    RETURN_IF_ERROR(find_current_times(file, times, fault));
+    RETURN_IF_ERROR(files_current_time(file, times, fault));
     if (times->is_given || times->key.count == 0 || file->info.row_count == 0) {
         return QRES_OK;
     }
@@ -226,7 +226,7 @@ bool files_describe_time(const char *path, const char *prior,
         fault.result == QRES_OK && qres_file_info(file)->row_count != 0;
 
     (void)snprintf(out, FILES_TIME_TEXT_SIZE, "no column");
-    if (has_rows && find_current_times(file, &times, &fault) == QRES_OK &&
+    if (has_rows && files_current_time(file, &times, &fault) == QRES_OK &&
         times.key.count != 0) {
         time_key_name(&times.key, &file->printer.reader.schema, name,
                       sizeof name);
@@ -250,7 +250,7 @@ bool files_has_other_time(const char *path, const char *time) {
     files_enter(&locale);
     file = files_open(path, &options, &fault);
     if (fault.result == QRES_OK &&
-        find_current_times(file, &times, &fault) == QRES_OK &&
+        files_current_time(file, &times, &fault) == QRES_OK &&
         (file->info.row_count != 0 || times.key.count != 0)) {
         is_other = time_key_parse(&named, &choice, &file->printer.reader.schema,
                                   (uint32_t)file->info.field_count,

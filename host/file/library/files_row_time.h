@@ -19,6 +19,10 @@ struct batch_schema;
 int files_row_time(const struct qres_file *file, struct time_columns *times,
                    struct fault *fault);
 
+/* The same without `rival`, which usually requires no decoding. */
+int files_current_time(const struct qres_file *file, struct time_columns *times,
+                       struct fault *fault);
+
 /*
  * Writes the value of qres_options.time that gives a copy with these columns
  * the same row times; "" if the copy must decide. Only the names of the fields

@@ -226,6 +226,23 @@ int selection_rows_by_time(struct printer *printer);
  */
 int selection_time_span(struct printer *printer, struct time_span *span);
 
+/* The timestamps of one row group. */
+struct group_times {
+    struct time_span span; /* `known` counts rows */
+    int64_t clocks_ns[2];  /* the least and the greatest clock time */
+    bool is_ordered;       /* all rows are well-formed, and in time order */
+    bool has_zone;
+    bool has_offset; /* other than 0 */
+    bool lacks_zone;
+};
+
+/*
+ * Uses the statistics where they suffice. `is_ordered` is set only with
+ * `needs_order`. The printer must have a time range that contains all rows.
+ */
+int selection_group_times(struct printer *printer, size_t index,
+                          bool needs_order, struct group_times *times);
+
 /* Whether a column is read as the timestamp of a key of several columns. */
 bool selection_is_combined(const struct printer *printer, uint32_t column);
 /* That timestamp for printer->row; NULL: the row has none. */

@@ -470,3 +470,75 @@ bool selection_has_place_by_time(const struct printer *printer,
     return !find_place_times(printer, place, range) ||
            is_in_span(printer->job, &printer->filters[0], &range[0], &range[1]);
 }
+
+static void add_group_time(struct group_times *times,
+                           const struct qres_moment *time) {
+    int64_t *clocks = times->clocks_ns;
+
+    times->is_ordered &=
+        !qres_moment_is_far(time) &&
+        (times->span.known == 0 ||
+         qres_moment_utc(time) >= qres_moment_utc(&times->span.last));
+    time_span_include(&times->span, time);
+    clocks[0] = time->clock_ns < clocks[0] ? time->clock_ns : clocks[0];
+    clocks[1] = time->clock_ns > clocks[1] ? time->clock_ns : clocks[1];
+    times->has_zone |= time->has_zone;
+    times->has_offset |= time->offset_s != 0;
+    times->lacks_zone |= !time->has_zone;
+}
+
+/* For a row group whose statistics give its time range. */
+static int check_stored_order(struct printer *printer, bool *is_ordered) {
+    uint32_t column = printer->filters[0].rows.key.columns[0];
+    const int64_t *cells;
+
+    if (printer->source.kind == SOURCE_TYPED) {
+        RETURN_IF_ERROR(read_group_times(printer));
+        cells = printer->typed_times.cells[0].values;
+    } else {
+        cells = printer->table.group.column[column].cells;
+    }
+    for (uint32_t row = 1; row < printer->group_rows; row++) {
+        *is_ordered &= cells[row - 1] <= cells[row];
+    }
+    return QRES_OK;
+}
+
+int selection_group_times(struct printer *printer, size_t index,
+                          bool needs_order, struct group_times *times) {
+    const struct group_place *place = &printer->index.places.items[index];
+    struct qres_moment range[2];
+    bool is_known;
+    bool more = true;
+
+    *times = (struct group_times){.clocks_ns = {INT64_MAX, INT64_MIN},
+                                  .is_ordered = needs_order};
+    RETURN_IF_ERROR(printer_adopt(printer, place, printer->fault));
+    is_known = selection_covers_place(printer, place) &&
+               find_place_times(printer, place, range);
+    if (!is_known || needs_order) {
+        printer->next_place = index;
+        RETURN_IF_ERROR(printer_next(printer, &more, printer->fault));
+        times->is_ordered &= printer->table.group.odd.size == 0;
+        /* The statistics may exclude the group, if all its times are far. */
+        times->span.far = printer->group_rows == 0;
+    }
+    if (is_known) {
+        add_group_time(times, &range[0]);
+        add_group_time(times, &range[1]);
+        times->span.known = place->group.row_count;
+        return needs_order ? check_stored_order(printer, &times->is_ordered)
+                           : QRES_OK;
+    }
+    for (uint32_t row = 0; row < printer->group_rows; row++) {
+        struct qres_moment time;
+        uint8_t state = get_row_time(printer, 0, row, &time);
+
+        times->span.invalid += state == TIME_OTHER;
+        if (state == TIME_KNOWN) {
+            add_group_time(times, &time);
+        }
+    }
+    times->is_ordered &= times->span.known == place->group.row_count;
+    return QRES_OK;
+}

@@ -210,6 +210,9 @@ int time_span_add(struct time_span *span, const struct time_key *key,
 void time_span_include(struct time_span *span,
                        const struct qres_moment *moment);
 
+/* Extends a span by another one, and adds its counts. */
+void time_span_unite(struct time_span *span, const struct time_span *other);
+
 #define TIME_SPAN_NO_ZONE INT32_MIN
 /* The UTC offset in minutes; 0 also if the first and last offset differ. */
 int32_t time_span_zone(const struct time_span *span);

@@ -69,6 +69,16 @@ void time_span_include(struct time_span *span,
     }
 }
 
+void time_span_unite(struct time_span *span, const struct time_span *other) {
+    if (other->known != 0) {
+        widen(span, &other->first, &other->last);
+        span->known += other->known - 1;
+    }
+    span->far += other->far;
+    span->invalid += other->invalid;
+    span->has_mixed_offsets |= other->has_mixed_offsets;
+}
+
 /* By the index record; false if that does not suffice. */
 static bool add_place(struct time_span *span, const struct time_key *key,
                       const struct qres_shape *shape,

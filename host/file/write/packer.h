@@ -195,6 +195,16 @@ int packer_finish(struct packer *packer, struct pack_counts *counts,
                   struct fault *fault);
 void packer_close(struct packer *packer);
 
+/* ==== Schema builder (schema_builder.c) =================================== */
+
+/*
+ * Puts the schema record for all row groups of a text table, which may still
+ * lack its END, into an empty buffer. It stays empty if there can be no record.
+ * Unless `is_required`, ambiguous dates also prevent one.
+ */
+void schema_builder_rebuild(const struct input *in, bool is_required,
+                            struct qres_buffer *out);
+
 /* ==== JSON columns (json_columns.c) ======================================= */
 
 /*
@@ -282,6 +292,9 @@ int typed_packer_push(struct typed_packer *packer,
                       const struct qres_batch *batch, struct fault *fault);
 /* Ends the row group with the rows pushed so far, or put into `pending`. */
 int typed_packer_flush(struct typed_packer *packer, struct fault *fault);
+/* Appends the META chunks that typed_packer_finish writes. */
+int typed_packer_notes(const struct typed_packer *packer,
+                       struct qres_buffer *out);
 int typed_packer_finish(struct typed_packer *packer, struct pack_counts *counts,
                         struct fault *fault);
 void typed_packer_close(struct typed_packer *packer);

@@ -232,3 +232,59 @@ void schema_builder_finish(struct schema_builder *builder, bool is_required,
         out->size = 0;
     }
 }
+
+/* Decodes only the columns that schema_builder_add will read. */
+static int add_stored_group(struct schema_builder *builder,
+                            struct table_groups *groups, size_t index,
+                            struct fault *fault) {
+    const struct schema_record *record = &builder->record;
+    bool *wanted = builder->meanings.wanted;
+
+    RETURN_IF_ERROR(table_groups_schema(groups, index, fault));
+    qres_meanings_choose(&builder->meanings, &groups->table.group);
+    for (uint32_t i = 0; i < record->column_count; i++) {
+        wanted[i] |= record->columns[i].time_format[0] != '\0' ||
+                     time_key_has(&record->times.key, i);
+    }
+    RETURN_IF_ERROR(table_groups_read(groups, index, wanted, fault));
+    schema_builder_add(builder, &groups->table.group);
+    return QRES_OK;
+}
+
+static int rebuild_record(struct schema_builder *builder,
+                          struct table_groups *groups, const struct input *in) {
+    struct source_format source;
+    struct fault ignored = {0};
+    struct time_key given;
+
+    RETURN_IF_ERROR(table_groups_open(groups, in, NULL, &ignored));
+    RETURN_IF_ERROR(
+        time_note_read(&given, in, groups->index.note_offset, &ignored));
+    RETURN_IF_ERROR(table_groups_read(groups, 0, NULL, &ignored));
+    RETURN_IF_ERROR(
+        source_format_read(&groups->reader.schema, &source, &ignored));
+    schema_builder_begin(builder, &groups->table.dialect,
+                         &groups->reader.schema, &given, &groups->table.group);
+    builder->record.has_types = groups->index.types_offset != 0;
+    builder->meanings.is_json |= source_is_json(&source);
+    schema_builder_add(builder, &groups->table.group);
+    for (size_t i = 1;
+         i < groups->index.places.count && builder->record.columns != NULL;
+         i++) {
+        RETURN_IF_ERROR(add_stored_group(builder, groups, i, &ignored));
+    }
+    return QRES_OK;
+}
+
+void schema_builder_rebuild(const struct input *in, bool is_required,
+                            struct qres_buffer *out) {
+    struct schema_builder builder = {0};
+    struct table_groups groups;
+
+    if (rebuild_record(&builder, &groups, in) == QRES_OK) {
+        builder.groups.reader.schema = groups.reader.schema; /* the last one */
+        schema_builder_finish(&builder, is_required, out);
+    }
+    schema_builder_close(&builder);
+    table_groups_close(&groups);
+}

@@ -496,8 +496,8 @@ static bool needs_time_note(const struct typed_packer *packer) {
            !time_key_same_columns(&packer->time, &first);
 }
 
-static int put_notes(const struct typed_packer *packer,
-                     struct qres_buffer *out) {
+int typed_packer_notes(const struct typed_packer *packer,
+                       struct qres_buffer *out) {
     struct qres_buffer extras = {0};
     uint8_t time[TIME_NOTE_SIZE];
     int result = packer->job.tail == NULL
@@ -523,7 +523,7 @@ int typed_packer_finish(struct typed_packer *packer, struct pack_counts *counts,
     packer->row_total = packer->rows + batch_column_rows(packer->pending.of);
     result = encode_pending(packer, fault);
     if (result == QRES_OK) {
-        result = put_notes(packer, &packer->packer.trailer);
+        result = typed_packer_notes(packer, &packer->packer.trailer);
     }
     if (result == QRES_OK) {
         counts->mended = 0;

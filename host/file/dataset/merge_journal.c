@@ -1,0 +1,542 @@
+/*
+ * merge_journal.c: switches several files of a directory, all or none.
+ *
+ * Module: file/dataset. Spec: spec/undo.md 2. The stamps of an entry show
+ * whether its file has been switched, so every step can be repeated.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "directories.h"
+#include "file_dataset_private.h"
+#include "merge_journal.h"
+
+#define JOURNAL_MAGIC "qres merge journal 1\n"
+#define JOURNAL_NAME  UNDO_DIRECTORY "/journal"
+#define WORK_NAME     UNDO_DIRECTORY "/work"
+
+/* The places of an entry. A rollback exchanges the last two. */
+struct entry_paths {
+    char file[STATE_PATH_SIZE];
+    char source[STATE_PATH_SIZE];
+    char backup[STATE_PATH_SIZE];
+    struct kept_version version;
+};
+
+static void locate_entry(const struct journal *journal, size_t index,
+                         struct entry_paths *paths) {
+    const struct journal_entry *entry = &journal->entries.items[index];
+    bool is_undo = journal->kind == JOURNAL_UNDO;
+
+    paths->version =
+        (struct kept_version){journal->change, journal->entries.count,
+                              is_undo ? entry->before : entry->after};
+    (void)state_path(paths->file, "%s%s", journal->root, entry->name);
+    (void)state_path(paths->source, "%s" WORK_NAME "/%zu", journal->root,
+                     index);
+    (void)state_path(paths->backup, "%s.old", paths->source);
+    if (journal->kind != JOURNAL_DISCARD) {
+        (void)version_path(is_undo ? paths->source : paths->backup, paths->file,
+                           &paths->version);
+    }
+}
+
+/* ---- switching ---------------------------------------------------------- */
+
+static int refuse_changed(const char *path, struct fault *fault) {
+    size_t size = strlen(path);
+
+    return fault_set(fault, QRES_E_IO,
+                     "%s changed during the merge; retry when it is no longer "
+                     "being written",
+                     path + (size > 100 ? size - 100 : 0));
+}
+
+/* Closing another descriptor of the file might release its lock. */
+static int exchange_locked(const char *path, int lock,
+                           struct dataset_stamp expected, const char *from,
+                           const char *to, struct fault *fault) {
+    struct dataset_stamp stamp = {0};
+    struct platform_status status;
+    bool is_done;
+
+    if (lock >= 0 && platform_fstat(lock, &status) == 0) {
+        const struct input in = {
+            .fd = lock, .can_seek = true, .size = status.size};
+
+        RETURN_IF_ERROR(version_stamp(&in, &stamp, fault));
+    }
+    if (!stamps_equal(stamp, expected)) {
+        return refuse_changed(path, fault);
+    }
+    if (platform_stat(from, &status) != 0) {
+        return fault_system(fault, "cannot find a file in " UNDO_DIRECTORY);
+    }
+    RETURN_IF_ERROR(version_make_parents(path, fault));
+    RETURN_IF_ERROR(to != NULL ? version_link(path, to, fault) : QRES_OK);
+    is_done = status.size != 0
+                  ? platform_rename(from, path) == 0
+                  : platform_unlink(path) == 0 && platform_unlink(from) == 0;
+    return is_done ? folder_keep(path, fault)
+                   : fault_system(fault, "cannot replace a file");
+}
+
+int journal_exchange(const char *path, struct dataset_stamp expected,
+                     const char *from, const char *to, struct fault *fault) {
+    struct row_tail tail = {.fd = -1};
+    int lock = -1;
+    int result = recorded_is_absent(path)
+                     ? QRES_OK
+                     : fold_lock(path, &tail, &lock, fault);
+
+    if (result == QRES_OK) {
+        result = exchange_locked(path, lock, expected, from, to, fault);
+    }
+    if (lock >= 0) {
+        (void)platform_close(lock);
+    }
+    row_tail_close(&tail);
+    return result;
+}
+
+/* A file that another program has changed must already be on that side. */
+static int move_entry(const struct journal *journal, size_t index,
+                      bool is_forward, bool is_trial, struct fault *fault) {
+    const struct journal_entry *entry = &journal->entries.items[index];
+    struct dataset_stamp start = is_forward ? entry->before : entry->after;
+    struct dataset_stamp stamp;
+    struct entry_paths paths;
+
+    locate_entry(journal, index, &paths);
+    RETURN_IF_ERROR(version_stamp_path(paths.file, &stamp, fault));
+    if (stamps_equal(stamp, is_forward ? entry->after : entry->before)) {
+        /* The sync may have failed, or not have been reached. */
+        return is_trial || stamp.size == 0 ? QRES_OK
+                                           : folder_keep(paths.file, fault);
+    }
+    if (!stamps_equal(stamp, start)) {
+        return platform_exists(paths.source) == is_forward
+                   ? refuse_changed(paths.file, fault)
+                   : QRES_OK;
+    }
+    return is_trial ? QRES_OK
+                    : journal_exchange(paths.file, start,
+                                       is_forward ? paths.source : paths.backup,
+                                       is_forward ? paths.backup : paths.source,
+                                       fault);
+}
+
+static int move_entries(const struct journal *journal, bool is_forward,
+                        bool is_trial, struct fault *fault) {
+    for (size_t i = 0; i < journal->entries.count; i++) {
+        RETURN_IF_ERROR(move_entry(journal, i, is_forward, is_trial, fault));
+    }
+    return QRES_OK;
+}
+
+/* ---- cleaning up -------------------------------------------------------- */
+
+/* For a file that is gone: its partition was new. */
+static void remove_empty_parents(char *path, size_t root_size) {
+    char *slash;
+
+    while ((slash = strrchr(path + root_size, '/')) != NULL) {
+        *slash = '\0';
+        (void)platform_rmdir(path);
+    }
+}
+
+static int tidy_entry(const struct journal *journal, size_t index,
+                      bool is_forward, struct fault *fault) {
+    bool keeps = journal->kind == JOURNAL_KEEP;
+    struct entry_paths paths;
+    int result = QRES_OK;
+
+    locate_entry(journal, index, &paths);
+    if (is_forward) {
+        result =
+            version_prune(paths.file, keeps ? &paths.version : NULL, fault);
+    } else if (keeps) {
+        (void)platform_unlink(paths.backup);
+        remove_empty_parents(
+            paths.backup,
+            (size_t)(platform_base_name(paths.file) - paths.file));
+    }
+    if (!platform_exists(paths.file)) {
+        remove_empty_parents(paths.file, strlen(journal->root));
+    }
+    return result < 0 ? result : QRES_OK;
+}
+
+static int remove_journal(const struct journal *journal, struct fault *fault) {
+    const char *path = STATE_PATH("%s" JOURNAL_NAME, journal->root);
+
+    return platform_unlink(path) == 0 || errno == ENOENT
+               ? folder_keep(path, fault)
+               : fault_system(fault, "cannot remove " JOURNAL_NAME);
+}
+
+static int end_change(const struct journal *journal, bool is_forward,
+                      struct fault *fault) {
+    for (size_t i = 0; i < journal->entries.count; i++) {
+        RETURN_IF_ERROR(tidy_entry(journal, i, is_forward, fault));
+    }
+    if (is_forward && journal->kind == JOURNAL_DISCARD) {
+        int count = version_erase_all(journal->root, fault);
+
+        RETURN_IF_ERROR(count < 0 ? count : QRES_OK);
+    }
+    return remove_journal(journal, fault);
+}
+
+static void remove_work(const char *root) {
+    const char *undo = STATE_PATH("%s" UNDO_DIRECTORY, root);
+    const char *work = STATE_PATH("%s" WORK_NAME, root);
+    struct dir_list list;
+    const char *name;
+
+    (void)dir_list_open(&list, work);
+    while ((name = dir_list_next(&list)) != NULL) {
+        dir_list_remove(&list, name);
+    }
+    dir_list_close(&list);
+    (void)dir_list_open(&list, undo);
+    while ((name = dir_list_next(&list)) != NULL) {
+        if (strncmp(name, ".journal", strlen(".journal")) == 0) {
+            dir_list_remove(&list, name); /* a temporary name of the journal */
+        }
+    }
+    dir_list_close(&list);
+    (void)platform_rmdir(work);
+    (void)platform_rmdir(undo);
+}
+
+/* ---- the journal -------------------------------------------------------- */
+
+static int lock_root(struct journal *journal, const char *root,
+                     struct fault *fault) {
+    size_t size = strlen(root);
+    bool has_slash = size != 0 && platform_is_separator(root[size - 1]);
+
+    journal->lock = -1;
+    journal->root = platform_use_slashes(
+        strdup(STATE_PATH("%s%s", root, has_slash ? "" : "/")));
+    RETURN_IF_ERROR(journal->root != NULL ? QRES_OK : QRES_E_MEMORY);
+    journal->lock = platform_lock_directory(root, PLATFORM_LOCK_TRY);
+    return journal->lock < 0 && errno == EAGAIN
+               ? fault_set(fault, QRES_E_IO,
+                           "another merge is changing %.120s; retry when it "
+                           "has finished",
+                           root)
+               : QRES_OK; /* some file systems have no locks */
+}
+
+int journal_open(struct journal *journal, const char *root,
+                 struct fault *fault) {
+    char work[STATE_PATH_SIZE];
+
+    RETURN_IF_ERROR(lock_root(journal, root, fault));
+    (void)state_path(work, "%s" WORK_NAME, journal->root);
+    journal->change = (uint64_t)platform_real_time_us();
+    RETURN_IF_ERROR(version_make_parents(work, fault));
+    /* It bypasses the permissions of subdirectories, so it is private. */
+    journal->has_work = platform_mkdir(work, 0700) == 0;
+    if (!journal->has_work) {
+        int result = fault_system(fault, "cannot create " WORK_NAME);
+
+        (void)platform_rmdir(STATE_PATH("%s" UNDO_DIRECTORY, journal->root));
+        return result;
+    }
+    return QRES_OK;
+}
+
+char *journal_next_path(char out[STATE_PATH_SIZE],
+                        const struct journal *journal) {
+    return state_path(out, "%s" WORK_NAME "/%zu", journal->root,
+                      journal->entries.count);
+}
+
+int journal_add(struct journal *journal, const char *name,
+                struct dataset_stamp before, struct dataset_stamp after) {
+    RETURN_IF_ERROR(ARRAY_RESERVE(&journal->entries, 1));
+    journal->entries.items[journal->entries.count] =
+        (struct journal_entry){strdup(name), before, after};
+    return journal->entries.items[journal->entries.count++].name != NULL
+               ? QRES_OK
+               : QRES_E_MEMORY;
+}
+
+static int pack_journal(const struct journal *journal,
+                        struct qres_buffer *out) {
+    RETURN_IF_ERROR(qres_buffer_varint(out, (uint64_t)journal->kind));
+    RETURN_IF_ERROR(qres_buffer_varint(out, journal->change));
+    for (size_t i = 0; i < journal->entries.count; i++) {
+        const struct journal_entry *entry = &journal->entries.items[i];
+
+        RETURN_IF_ERROR(qres_buffer_varint(out, entry->before.size));
+        RETURN_IF_ERROR(qres_buffer_varint(out, entry->before.checksum));
+        RETURN_IF_ERROR(qres_buffer_varint(out, entry->after.size));
+        RETURN_IF_ERROR(qres_buffer_varint(out, entry->after.checksum));
+        RETURN_IF_ERROR(qres_buffer_put_sized(out, (const uint8_t *)entry->name,
+                                              strlen(entry->name)));
+    }
+    return QRES_OK;
+}
+
+/* No name may lead out of the directory. */
+static int unpack_journal(struct journal *journal, struct qres_cell payload) {
+    struct qres_reader in;
+
+    qres_reader_init(&in, payload.text, payload.size);
+    journal->kind = (char)qres_reader_size(&in, 127);
+    journal->change = qres_reader_varint(&in);
+    while (in.error == QRES_OK && in.position < in.size) {
+        char name[STATE_PATH_SIZE];
+        struct dataset_stamp stamps[2];
+        const uint8_t *text;
+        size_t size;
+
+        for (size_t i = 0; i < 2; i++) {
+            stamps[i].size = qres_reader_varint(&in);
+            stamps[i].checksum = (uint32_t)qres_reader_varint(&in);
+        }
+        size = (size_t)qres_reader_size(&in, DATASET_PATH_SIZE);
+        text = qres_reader_bytes(&in, size);
+        if (in.error != QRES_OK ||
+            strstr(platform_use_slashes(state_path(name, "/%.*s", (int)size,
+                                                   (const char *)text)),
+                   "/../") != NULL) {
+            return QRES_E_DATA;
+        }
+        RETURN_IF_ERROR(journal_add(journal, name + 1, stamps[0], stamps[1]));
+    }
+    return in.error == QRES_OK && (journal->kind == JOURNAL_KEEP ||
+                                   journal->kind == JOURNAL_DISCARD ||
+                                   journal->kind == JOURNAL_UNDO)
+               ? QRES_OK
+               : QRES_E_DATA;
+}
+
+static int write_journal(const struct journal *journal, struct fault *fault) {
+    struct qres_buffer payload = {0};
+    int result = pack_journal(journal, &payload);
+
+    if (result == QRES_OK) {
+        result = checked_file_write(
+            STATE_PATH("%s" JOURNAL_NAME, journal->root), JOURNAL_MAGIC,
+            qres_buffer_view(&payload), fault);
+    }
+    qres_buffer_free(&payload);
+    return result;
+}
+
+static void explain_state(struct fault *fault, const char *state) {
+    const struct fault cause = *fault;
+
+    (void)snprintf(fault->reason, sizeof fault->reason, "%s: %.120s", state,
+                   cause.reason);
+}
+
+int journal_commit(struct journal *journal, struct fault *fault) {
+    struct fault rollback = {0};
+
+    RETURN_IF_ERROR(move_entries(journal, true, true, fault));
+    if (fault_code(fault, write_journal(journal, fault)) == QRES_OK &&
+        move_entries(journal, true, false, fault) == QRES_OK) {
+        if (fault_code(fault, end_change(journal, true, fault)) != QRES_OK) {
+            explain_state(fault, "all files were changed, but the next merge "
+                                 "must clean up");
+        }
+    } else if (move_entries(journal, false, false, &rollback) != QRES_OK ||
+               end_change(journal, false, &rollback) != QRES_OK) {
+        explain_state(fault, "the next merge will finish this change or roll "
+                             "it back");
+    }
+    return fault->result;
+}
+
+void journal_close(struct journal *journal) {
+    if (journal->has_work &&
+        !platform_exists(STATE_PATH("%s" JOURNAL_NAME, journal->root))) {
+        remove_work(journal->root);
+    }
+    if (journal->root != NULL && journal->lock >= 0) {
+        (void)platform_close(journal->lock);
+    }
+    for (size_t i = 0; i < journal->entries.count; i++) {
+        free(journal->entries.items[i].name);
+    }
+    ARRAY_FREE(&journal->entries);
+    free(journal->root);
+    *journal = (struct journal){0};
+}
+
+/* ---- recovery ----------------------------------------------------------- */
+
+/* Any further switch would lose rows that were written after the crash. */
+static int abandon_change(const struct journal *journal, struct fault *fault) {
+    RETURN_IF_ERROR(remove_journal(journal, fault));
+    return fault_set(
+        fault, QRES_E_DATA,
+        "an interrupted %s in %.60s reached only some files, and "
+        "files have changed since; %s",
+        journal->kind == JOURNAL_UNDO ? "undo" : "merge", journal->root,
+        journal->kind == JOURNAL_UNDO ? "undo the others one by one"
+                                      : "repeat that merge to complete it");
+}
+
+static int resume_change(const struct journal *journal,
+                         enum journal_outcome *outcome, struct fault *fault) {
+    struct fault forward = {0};
+    struct fault backward = {0};
+    bool may_finish = move_entries(journal, true, true, &forward) == QRES_OK;
+
+    if (may_finish && move_entries(journal, true, false, &forward) == QRES_OK) {
+        *outcome =
+            journal->kind == JOURNAL_UNDO ? JOURNAL_UNDONE : JOURNAL_MERGED;
+        return end_change(journal, true, fault);
+    }
+    if (move_entries(journal, false, true, &backward) != QRES_OK) {
+        *fault = may_finish ? forward : *fault;
+        return may_finish ? fault->result : abandon_change(journal, fault);
+    }
+    RETURN_IF_ERROR(move_entries(journal, false, false, fault));
+    return end_change(journal, false, fault);
+}
+
+static int recover_root(struct merge_job *merge, const char *root,
+                        enum journal_outcome *outcome) {
+    const char *path = STATE_PATH("%s" JOURNAL_NAME, root);
+    struct fault *fault = &merge->fault;
+    struct qres_buffer payload = {0};
+    struct journal journal = {0};
+    int result = lock_root(&journal, root, fault);
+
+    *outcome = JOURNAL_ROLLED_BACK;
+    journal.has_work = result == QRES_OK;
+    if (result == QRES_OK && platform_exists(path)) {
+        result = checked_file_read(path, JOURNAL_MAGIC, &payload, fault);
+        if (result == QRES_OK) {
+            result = unpack_journal(&journal, qres_buffer_view(&payload));
+        }
+        result = result == QRES_OK
+                     ? resume_change(&journal, outcome, fault)
+                     : fault_set(fault, result,
+                                 "the journal of an interrupted merge is "
+                                 "unreadable; remove %.90s, and repeat that "
+                                 "merge",
+                                 path);
+    }
+    qres_buffer_free(&payload);
+    journal_close(&journal);
+    if (result == QRES_OK) {
+        const struct qres_file reporter = {.options = merge->request.options,
+                                           .name = STATE_PATH("%s", root)};
+
+        files_notice(&reporter,
+                     *outcome == JOURNAL_ROLLED_BACK
+                         ? DATASET_WARNING "removed the unfinished files of an "
+                                           "interrupted merge"
+                         : DATASET_WARNING "finished an interrupted merge");
+    }
+    return result;
+}
+
+/* The directories that contain a path, innermost first. Each ends in '/'. */
+static int list_ancestors(const char *path, struct string_array *found) {
+    char *real = platform_real_path(path);
+    int result = QRES_OK;
+    char *slash;
+
+    while (real != NULL && result == QRES_OK &&
+           (slash = strrchr(real, '/')) != NULL) {
+        *slash = '\0';
+        result = string_array_add(found, STATE_PATH("%s/", real));
+    }
+    free(real);
+    return result;
+}
+
+/* Anyone can leave a journal in a directory such as /tmp. */
+static bool has_unfinished(const char *root, const char *name,
+                           const struct platform_status *own) {
+    struct platform_status status;
+    struct platform_status parent;
+
+    return platform_stat(STATE_PATH("%s%s", root, name), &status) == 0 &&
+           platform_stat(STATE_PATH("%s.", root), &parent) == 0 &&
+           ((parent.mode & 0002) == 0 || status.owner == own->owner ||
+            status.owner == parent.owner);
+}
+
+int journal_recover(struct merge_job *merge, const char *path,
+                    enum journal_outcome *outcome) {
+    struct string_array roots = {0};
+    struct platform_status own;
+    int result = QRES_OK;
+
+    *outcome = JOURNAL_NONE;
+    if (platform_stat(path, &own) == 0 && own.kind == PLATFORM_DIRECTORY) {
+        result = dataset_list_directories(path, &roots, &merge->fault);
+    }
+    result = result == QRES_OK ? list_ancestors(path, &roots) : result;
+    for (size_t i = 0; result == QRES_OK && i < roots.count; i++) {
+        if (has_unfinished(roots.items[i], WORK_NAME, &own) ||
+            has_unfinished(roots.items[i], JOURNAL_NAME, &own)) {
+            result = recover_root(merge, roots.items[i], outcome);
+        }
+    }
+    string_array_free(&roots);
+    return result;
+}
+
+/* ---- readers ------------------------------------------------------------ */
+
+/* The directories of a path below the first `skipped` bytes. */
+static int list_parents(const char *path, size_t skipped,
+                        struct string_array *found) {
+    for (const char *at = path + skipped; (at = strchr(at, '/')) != NULL;
+         at++) {
+        RETURN_IF_ERROR(string_array_add(
+            found, STATE_PATH("%.*s", (int)(at + 1 - path), path)));
+    }
+    return QRES_OK;
+}
+
+void journal_warn_readers(const struct qres_dataset *dataset) {
+    const char *root = STATE_PATH("%s.", dataset->root);
+    struct string_array roots = {0};
+    const char *previous = dataset->root;
+    struct platform_status own;
+    int result;
+
+    if ((dataset->files.count == 1 && !dataset->files.items[0].is_listed) ||
+        platform_stat(root, &own) != 0) {
+        return;
+    }
+    result = string_array_add(&roots, dataset->root);
+    for (size_t i = 0; result == QRES_OK && i < dataset->files.count; i++) {
+        const char *path = dataset->files.items[i].path;
+        size_t common = 0;
+
+        while (path[common] != '\0' && path[common] == previous[common]) {
+            common++;
+        }
+        result = list_parents(path, common, &roots);
+        previous = path;
+    }
+    result = result == QRES_OK ? list_ancestors(root, &roots) : result;
+    for (size_t i = 0; result == QRES_OK && i < roots.count; i++) {
+        if (has_unfinished(roots.items[i], JOURNAL_NAME, &own)) {
+            dataset_warn(
+                dataset, roots.items[i][0] != '\0' ? roots.items[i] : ".",
+                DATASET_WARNING
+                "a merge is running or was interrupted, so only some "
+                "files may be changed; repeat that merge to finish it");
+            break;
+        }
+    }
+    string_array_free(&roots);
+}

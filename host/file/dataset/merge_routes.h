@@ -1,0 +1,65 @@
+/*
+ * merge_routes.h: assigns new rows to the files of a directory.
+ *
+ * Module: file/dataset, and private to it. Spec: spec/inference.md 10.4.
+ */
+#ifndef QRES_HOST_MERGE_ROUTES_H
+#define QRES_HOST_MERGE_ROUTES_H
+
+#include "file_dataset_private.h"
+
+/* A stored file, or one that a new partition gets. */
+struct routed_file {
+    struct merge_member member; /* of a new file: only the path */
+    uint32_t partition;
+    uint32_t series;
+    struct time_span span;
+    uint64_t row_count;
+    uint64_t size;
+    bool may_be_in_range;
+    bool has_timeless_rows;
+    struct u32_array pieces; /* in the order of the inputs */
+};
+
+/* The files whose partition keys agree, except for those of the calendar. */
+struct routed_series {
+    struct merge_periods periods; /* of its new rows */
+    struct time_array instants;   /* of those in the current input */
+    /* For all instants of this closed range: */
+    int64_t from_ns;
+    int64_t to_ns;
+    struct u32_array covering; /* the files whose span contains them */
+    uint32_t neighbours[2];    /* the files before and after; or NAME_NONE */
+};
+
+struct partition_key {
+    const char *name;
+    const char *format; /* if each file's timestamps give its value; or NULL */
+    bool is_exact;      /* 7 and 07 are both values of it */
+};
+
+/* Zeroed, apart from `merge` and `dataset`. */
+struct routes {
+    struct merge_job *merge;
+    const struct qres_dataset *dataset;
+    ARRAY(struct routed_file) files; /* those of the dataset come first */
+    ARRAY(struct partition_key) keys;
+    struct name_table partitions; /* their values of all keys */
+    struct name_table series_names;
+    ARRAY(struct routed_series) series;
+    ARRAY(struct merge_member) pieces; /* the new rows for one set of files */
+    struct output scratch;             /* of the pieces */
+    uint64_t timed_rows;               /* new ones with a timestamp */
+    bool has_overlaps;                 /* a new row is within several files */
+    /* As the stored files have them: */
+    char time_name[128];
+    uint8_t date_order;
+};
+
+/* Finds the partitions and series of the stored files, which have a `span`. */
+int routes_group_files(struct routes *routes);
+/* Divides one table of new rows into pieces. */
+int routes_add_input(struct routes *routes, const char *path);
+void routes_close(struct routes *routes);
+
+#endif
