@@ -21,6 +21,7 @@
 
 /* Files in progress per thread, so that a slow one does not stall the rest. */
 #define SLOTS_PER_THREAD 8
+#define PATH_SIZE_MAX    4096
 
 struct work_totals {
     size_t done;
@@ -89,14 +90,28 @@ static int add_work_item(struct work_list *list, const char *path) {
     return QRES_OK;
 }
 
-static const char *reason_to_skip(const char *name, enum platform_kind kind) {
-    if (name[0] == '.' || strcmp(name, "lost+found") == 0) {
+static enum dataset_entry classify_work_entry(const char *path,
+                                              enum platform_kind kind) {
+    char own[PATH_SIZE_MAX];
+
+    (void)snprintf(own, sizeof own, "%s%s", path,
+                   kind == PLATFORM_DIRECTORY ? "/" : "");
+    return strlen(own) < strlen(path)
+               ? DATASET_TABLE /* opening it reports the length */
+               : dataset_classify(own,
+                                  (size_t)(platform_base_name(path) - path));
+}
+
+static const char *reason_to_skip(const char *name, enum platform_kind kind,
+                                  enum dataset_entry entry) {
+    if (name[0] == '.' || (kind == PLATFORM_DIRECTORY && name[0] != '_' &&
+                           entry == DATASET_OTHER)) {
         return "a hidden or system name";
     }
     if (kind == PLATFORM_LINK || kind == PLATFORM_SPECIAL) {
         return kind == PLATFORM_LINK ? "a symbolic link" : "a pipe or device";
     }
-    return kind == PLATFORM_DIRECTORY || dataset_may_name_table(name)
+    return kind == PLATFORM_DIRECTORY || entry == DATASET_TABLE
                ? NULL
                : "not named like a table";
 }
@@ -112,6 +127,7 @@ static int visit_work_entry(struct work_list *list, char *path) {
     bool wants_qres = list->command != COMMAND_COMPRESS;
     size_t table_size = recorded_name_size(path);
     struct platform_status status;
+    enum dataset_entry entry;
     const char *reason;
 
     if (path[table_size] != '\0') {
@@ -125,6 +141,18 @@ static int visit_work_entry(struct work_list *list, char *path) {
         fail_listing(list, path);
         return QRES_OK;
     }
+    entry = classify_work_entry(path, status.kind);
+    /* Earlier releases compressed the files of directories like _temporary. */
+    if (entry == DATASET_BOOKKEEPING &&
+        (!wants_qres || platform_base_name(path)[0] == '.')) {
+        return QRES_OK;
+    }
+    if (!wants_qres && status.kind == PLATFORM_DIRECTORY &&
+        entry == DATASET_SKIPPED && dataset_may_hold_rows(path)) {
+        say("%s: warning: its files are compressed, but skipped when the "
+            "directory above is read as a table; remove the leading underscore",
+            path);
+    }
     if (status.kind == PLATFORM_REGULAR &&
         path_has_extension(path, ".qres") != wants_qres) {
         /* Only an output directory would lack a compressed table. */
@@ -133,7 +161,7 @@ static int visit_work_entry(struct work_list *list, char *path) {
         }
         reason = "already compressed";
     } else {
-        reason = reason_to_skip(platform_base_name(path), status.kind);
+        reason = reason_to_skip(platform_base_name(path), status.kind, entry);
     }
     if (reason == NULL) {
         return status.kind == PLATFORM_DIRECTORY

@@ -65,11 +65,16 @@ int platform_sync_directory(const char *path);
 size_t recorded_name_size(const char *path);
 _Bool recorded_is_absent(const char *path);
 struct string_array { char **items; size_t count; ...; };
-void string_array_free(struct string_array *);
-_Bool dataset_may_name_table(const char *name);
+enum dataset_entry {
+    DATASET_TABLE, DATASET_SKIPPED, DATASET_HIDDEN, DATASET_OTHER, DATASET_BOOKKEEPING
+};
+enum dataset_entry dataset_classify(const char *path, size_t root_size);
+_Bool dataset_may_hold_rows(const char *path);
 _Bool dataset_is_single(const char *path);
-int dataset_list_names(const char *const *paths, const struct qres_options *,
-                       struct string_array *, struct qres_error *);
+int dataset_open_listing(struct qres_dataset **, const char *const *paths,
+                         const struct qres_options *, struct qres_error *);
+const char *dataset_listed_path(const struct qres_dataset *, size_t index);
+const struct string_array *dataset_copies(const struct qres_dataset *);
 struct dataset_preset {
     const struct qres_field *fields;
     const struct qres_logical *types;
@@ -253,6 +258,16 @@ CODE = """
 static _Bool files_is_typed(const struct qres_file *file) {
     return qres_file_info(file)->field_count != 0 &&
            file->printer.source.kind == SOURCE_TYPED;
+}
+
+/* NULL after the last file. */
+static const char *dataset_listed_path(const struct qres_dataset *dataset,
+                                       size_t index) {
+    return index < dataset->files.count ? dataset->files.items[index].path : NULL;
+}
+
+static const struct string_array *dataset_copies(const struct qres_dataset *dataset) {
+    return &dataset->copies;
 }
 
 static _Bool files_is_complete(const struct qres_file *file) {

@@ -31,13 +31,7 @@ from .arrow_files import (
 from .bounds import with_bound_metadata
 from .calls import Calls
 from .column_types import ColumnTypes, format_types
-from .converting_trees import (
-    Tree,
-    has_same_content,
-    is_within,
-    omits_logged_series,
-    omits_tables,
-)
+from .converting_trees import Tree, has_same_content, is_within
 from .datasets import Dataset, Input, Recipe
 from .errors import (
     DataError,
@@ -49,10 +43,17 @@ from .errors import (
     file_errors,
     notify,
 )
-from .listing import IS_WINDOWS, PathLike, is_absent, scratch_directory
+from .listing import (
+    IS_WINDOWS,
+    Omissions,
+    PathLike,
+    is_absent,
+    list_copies,
+    scratch_directory,
+)
 from .row_times import report_lost_offsets
 from .sources import display_name, is_url
-from .staging import Stager, is_place, list_place
+from .staging import Place, Stager, is_place
 from .streams import (
     MEMORY_MAX,
     Stream,
@@ -97,8 +98,8 @@ class Converted:
         rows: The number of rows in the output.
         columns: The number of columns in the output, or in its widest file.
         is_complete: False if rows of the input were omitted because they are malformed
-            or damaged, or if a recorder's segment or a Parquet, Arrow, Excel or packed
-            file of a directory was skipped. A `Notice` gives the details.
+            or damaged, or if a skipped entry of a directory or archive may hold rows.
+            A `Notice` gives the details.
     """
 
     rows: int
@@ -122,6 +123,8 @@ class Job:
     origin: str = ""  # the file whose permissions an unpacked input has
     common: Any = None  # the Arrow schema of all files of a directory
     date_order: int = 0  # of day and month in those files
+    omissions: Omissions = dataclasses.field(
+        default_factory=lambda: Omissions(lib.DATASET_OTHER))
 
 
 # ---- the input --------------------------------------------------------------
@@ -322,12 +325,16 @@ def open_dataset(job: Job, inputs: list[Input]) -> Dataset:
                          "files; omit it, or convert to a directory")
     options = {"threads": job.threads, "memory_max": MEMORY_MAX, **job.hints}
     try:
-        return Dataset(Recipe(inputs, options))
+        dataset = Dataset(Recipe(inputs, options))
     except (DataError, MissingFileError, UsageError):
-        staged = Stager(job.threads, job.columns).stage(inputs)
+        staged = Stager(job.threads, job.columns, job.omissions).stage(inputs)
         if staged == inputs:
             raise
-    return Dataset(Recipe(staged, options))
+        return Dataset(Recipe(staged, options))
+    if is_place(inputs[0]):
+        Place(inputs).report_unread(
+            [*dataset.paths, *list_copies(dataset.dataset), job.target], job.omissions)
+    return dataset
 
 
 def join_files(job: Job, inputs: list[Input], scratch: str) -> Converted:
@@ -349,9 +356,7 @@ def join_files(job: Job, inputs: list[Input], scratch: str) -> Converted:
                "move the file out of that directory")
     stored = (dataset.open_member(i) for i, path in enumerate(dataset.paths)
               if path.lower().endswith(".qres"))
-    is_partial = is_place(inputs[0]) and (omits_logged_series(inputs) or omits_tables(
-        list_place(inputs)[1].values(), [*dataset.paths, job.target]))
-    return Converted(done.rows, done.columns, done.is_complete and not is_partial
+    return Converted(done.rows, done.columns, done.is_complete
                      and all(lib.files_is_complete(one.file) for one in stored))
 
 
@@ -369,9 +374,11 @@ def run_unpacked(job: Job, table: Unpacked, origin: str, scratch: str) -> Conver
 def run_job(job: Job, scratch: str) -> Converted:
     input_format = detect_format(job)
     if input_format in PACKED:
-        with contextlib.closing(unpack(job.name, job.path)) as tables:
+        omissions = Omissions(lib.DATASET_HIDDEN)
+        with contextlib.closing(unpack(job.name, job.path, False, omissions)) as tables:
             table = next(tables)
             if table.is_alone:
+                job.omissions.has_rows |= omissions.has_rows
                 return run_unpacked(job, table, job.name, scratch)
         return join_files(job, [Input(job.path)], scratch)
     check_hints(job, input_format)
@@ -470,7 +477,7 @@ def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Conve
     tree.convert(job.target, storage_options, convert_file)
     return Converted(sum(one.rows for one in results),
                      max(one.columns for one in results),
-                     not tree.is_partial and all(one.is_complete for one in results))
+                     all(one.is_complete for one in results))
 
 
 def convert_source(job: Job, to: Optional[str],
@@ -485,7 +492,7 @@ def convert_source(job: Job, to: Optional[str],
                          'directory; omit it, or end the name with "/"')
     if to or (inputs or job.name.lower().endswith(".zip")) and (
             not extension or extension not in EXTENSIONS and os.path.isdir(job.target)):
-        tree = Tree(inputs or list_inputs(job.name, storage_options), to)
+        tree = Tree(inputs or list_inputs(job.name, storage_options), to, job.omissions)
         return convert_tree(job, tree, storage_options)
     with job_output(job, job.target, storage_options) as own, (
             scratch_directory()) as tmp:
@@ -563,9 +570,11 @@ def convert(source: PathLike, target: PathLike, *,
     hints = {"sheet": sheet, "text": [text] if isinstance(text, str) else text,
              "header": header, "skip": skip or None, "encoding": encoding, "time": time,
              "time_format": time_format, "column_types": format_types(column_types)}
+    job = Job(source, source, target, "",
+              [columns] if isinstance(columns, str) else columns,
+              {hint: value for hint, value in hints.items() if value is not None},
+              level, replace, threads)
     with file_errors(display_name(source)):
-        return convert_source(Job(
-            source, source, target, "",
-            [columns] if isinstance(columns, str) else columns,
-            {hint: value for hint, value in hints.items() if value is not None},
-            level, replace, threads), to, storage_options)
+        done = convert_source(job, to, storage_options)
+    return dataclasses.replace(
+        done, is_complete=done.is_complete and not job.omissions.has_rows)

@@ -6,41 +6,35 @@ import os
 import re
 import warnings
 import zipfile
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, Optional
 
 from .datasets import Dataset, Input, Recipe
 from .errors import MissingFileError, Notice, QresError, UsageError, file_errors, notify
-from .listing import find_files, with_slashes
+from .listing import Omissions, find_tables, with_slashes
 from .sources import display_name, is_url
-from .staging import is_foreign, is_place, list_place, local_copy, walk_directory
+from .staging import Place, is_foreign, is_place, local_copy
 from .streams import MEMORY_MAX, read_table
 from .table_files import File
 from .targets import OBJECT_STORES, RemoteFile, StorageOptions, remote_errors, sync_path
-from .unpacking import (
-    COLUMNAR_NAME,
-    NATIVE_NAME,
-    PACKED_NAME,
-    Unpacked,
-    report_skipped,
-    stem_of,
-    unpack,
-)
+from .unpacking import COLUMNAR_NAME, NATIVE_NAME, Unpacked, stem_of, unpack
 
 # As keeps_inner_name in apps/qres/commands/compress_command.c.
 RESTORED_NAME = re.compile(r"\.([a-z0-9]{3}|jsonl?|ndjson|data|nmea)$", re.IGNORECASE)
-SEGMENT_PATH = re.compile(r"/series/\d{8}-\d{8}_[^/]*\.qres$")  # spec/series.md 3.1
 
 
 class Tree:
     """The files of a directory, a pattern or one archive, and their output format."""
 
-    def __init__(self, inputs: list[Input], to: Optional[str]) -> None:
+    def __init__(self, inputs: list[Input], to: Optional[str],
+                 omissions: Omissions) -> None:
         first = inputs[0]
         self.name = with_slashes(first.listed_in or first.path)
-        self.root, files = (list_place(inputs) if is_place(first)
+        place = Place(inputs) if is_place(first) else None
+        self.root, files = ((place.root, place.tables) if place
                             else (self.name + "/", {self.name: first}))
-        self.files = list(files.values())
+        self.files, self.omissions = list(files.values()), omissions
+        copies: list[str] = []
         self.date_orders: dict[str, int] = {}  # by path; see `survey`
         stored = [name for name in files if name.lower().endswith(".qres")]
         if to is None and stored and any(map(COLUMNAR_NAME.search, files)):
@@ -48,16 +42,16 @@ class Tree:
                              "files; choose the output format with to=")
         self.to = to or ("parquet" if stored else "qres")
         if self.to == "qres":
-            report_skipped(self.name, stored, "already in the .qres format")
             self.files = [files[name] for name in sorted(set(files) - set(stored))]
         elif first.data is None and is_place(first) and (
                 not files or any(map(NATIVE_NAME.search, files))):
             # The library omits copies, and includes write-ahead logs.
-            self.files = list(map(Input, find_files(first.path)))
+            paths, copies = find_tables(first.path)
+            self.files = list(map(Input, paths))
+        if place:
+            place.report_unread([*copies, *(one.path for one in self.files)], omissions)
         if not self.files:
             raise MissingFileError(f"{self.name}: no tables to convert; check the path")
-        self.is_partial = omits_logged_series(inputs) or omits_tables(
-            files.values(), [one.path for one in self.files])
 
     def survey(self, options: dict[str, Any]) -> Any:
         """Sets `date_orders`, and returns the Arrow schema of all files, or None.
@@ -131,7 +125,7 @@ class Tree:
 
         for one in self.files:
             with attempt(one.path), local_copy(one) as path:
-                for table in unpack(one.path, path, keeps_all=True):
+                for table in unpack(one.path, path, True, self.omissions):
                     with attempt(table.name):
                         convert_table(table, one.path)
         if failures:
@@ -148,27 +142,6 @@ def reversible_stem(name: str) -> str:
             extension in (".csv", ".npy") and not RESTORED_NAME.search(stem)):
         return stem
     return name if RESTORED_NAME.search(name) else f"{name}."
-
-
-def omits_logged_series(inputs: list[Input]) -> bool:
-    """Whether a recorder's log may have rows with tags for a listed stream."""
-    first = inputs[0]
-    is_directory = not first.listed_in and is_place(first) and os.path.isdir(first.path)
-    paths = walk_directory(first.path) if is_directory else (one.path for one in inputs)
-    return any(path.endswith("/series/record.lock") for path in paths)
-
-
-def omits_tables(listed: Iterable[Input], read: list[str]) -> bool:
-    """Whether `read` lacks a recorder's segment, or a file that only Python reads.
-
-    A zip archive counts as read if one of its members is.
-    """
-    paths = {os.path.abspath(re.sub(r"(?i)(\.zip)/.*", r"\1", one)) for one in read}
-    paths.update(map(os.path.abspath, read))
-    return any(os.path.abspath(one.path) not in paths for one in listed
-               if COLUMNAR_NAME.search(one.path) or PACKED_NAME.search(one.path)
-               or SEGMENT_PATH.search(one.path)
-               or one.path.lower().endswith((".zip", ".xlsx")))
 
 
 def shared_date_orders(dataset: Dataset) -> dict[str, int]:

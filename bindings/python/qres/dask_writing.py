@@ -20,7 +20,7 @@ from .bounds import Bound
 from .errors import ColumnError, FileTakenError, UsageError
 from .frames import has_row_numbers
 from .lazy_frames import is_dask
-from .listing import IS_WINDOWS, PathLike, with_slashes
+from .listing import IS_WINDOWS, PathLike, is_table_name, with_slashes
 from .sources import display_name, is_url, resolve_url
 from .targets import OBJECT_STORES, StorageOptions, protocols, remote_errors, sync_path
 from .writing import write
@@ -29,7 +29,6 @@ NULL_KEY = "__HIVE_DEFAULT_PARTITION__"
 # Relative to the directory. The token keeps concurrent writers apart.
 PART = re.compile(
     r"(?P<keys>([^./][^/]*=[^/]*/)*)part-(?P<number>\d+)-[0-9a-f]{8}\.qres")
-SKIPPED = re.compile(r"(^|/)(\.|_[^/=]*/)")
 
 
 def key_directory(name: str, value: Any) -> str:
@@ -80,7 +79,7 @@ class DirectoryWriter:
                                      "writes a directory, and qres.write one file")
             names = [path[len(root):] for path in system.find(root)]
         return [name for name in names
-                if name.lower().endswith(".qres") and not SKIPPED.search(name)]
+                if name.lower().endswith(".qres") and is_table_name(name)]
 
     def stage(self, frame: Any, directory: str, number: int) -> str:
         name = f"{directory}part-{number:06}-{self.token}.qres"

@@ -12,28 +12,36 @@ import shutil
 import tempfile
 import threading
 import weakref
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 from typing import Any, Optional
 
+from ._native import lib
 from .arrow import require
 from .arrow_files import read_arrow, read_parquet
 from .datasets import Dataset, Input
-from .errors import DataError, file_errors, notify
-from .listing import is_single, scratch_directory, with_slashes
+from .errors import DataError, file_errors
+from .listing import (
+    Omissions,
+    is_absent,
+    is_single,
+    is_table_name,
+    scratch_directory,
+    table_path,
+    with_slashes,
+)
 from .sources import Source
 from .streams import write_table
 from .table_files import Reader
 from .unpacking import (
     COLUMNAR,
-    HIDDEN,
     NATIVE_NAME,
     PIECE_SIZE,
     SIGNATURE_SIZE,
     Unpacked,
     choose_tables,
+    content_decides,
     match_signature,
-    may_be_table,
     unpack,
 )
 
@@ -92,7 +100,10 @@ def is_foreign(one: Input) -> bool:
 
 
 def walk_directory(root: str) -> Iterator[str]:
-    """Follows links as the library does: once, and not to a directory above."""
+    """Yields files, and with a final slash the directories that are skipped.
+
+    Follows links as the library does: once, and not to a directory above.
+    """
     def fail(error: OSError) -> None:
         raise error
 
@@ -102,38 +113,65 @@ def walk_directory(root: str) -> Iterator[str]:
         for name in sorted(below):
             path = os.path.join(directory, name)
             real = os.path.join(os.path.realpath(path), "")
-            if name[0] == "." or name == "lost+found" or real in seen or (
-                    os.path.islink(path)
-                    and (top.startswith(real) or real.startswith(top))):
+            if real in seen or os.path.islink(path) and (
+                    top.startswith(real) or real.startswith(top)):
                 below.remove(name)
+            elif not is_table_name(name + "/"):
+                below.remove(name)
+                yield with_slashes(path) + "/"
             else:
                 seen.add(real)
 
 
-def list_place(inputs: list[Input]) -> tuple[str, dict[str, Input]]:
-    """The root of a directory or pattern, and its possible tables by relative path.
+def has_content(one: Input) -> bool:
+    """False if the entry is too empty to hold rows."""
+    if one.data is not None:
+        return bool(one.data.size if isinstance(one.data, Source) else len(one.data))
+    table = table_path(one.path)
+    return (table == one.path or not is_absent(table)) and bool(
+        lib.dataset_may_hold_rows(os.fsencode(one.path)))
 
-    `inputs` is one local path, or the files of one remote listing.
+
+class Place:
+    """A directory or pattern: one local path, or the files of one remote listing.
+
+    Attributes:
+        entries: All files and skipped directories, by their path below `root`.
+        tables: Those that may be tables.
     """
-    place = with_slashes(inputs[0].listed_in or inputs[0].path)
-    if not inputs[0].listed_in:
-        paths = (walk_directory(place) if os.path.isdir(place)
-                 else map(with_slashes, glob.glob(place, recursive=True)))
-        inputs = [Input(path) for path in paths
-                  if os.path.isfile(path) or not os.path.exists(path)]
-    root = place if place.endswith("/") else place + "/"
-    if is_pattern := not all(one.path.startswith(root) for one in inputs):
-        root = re.sub(r"[^/]*[*?[].*", "", place)
-    files = {one.path[len(root):]: one for one in inputs}
-    if any(re.search(r"(^|/)(_delta_log/|metadata/.*\.metadata\.json$)", name)
-           for name in files):
-        notify(f"{place}: the files of a Delta Lake or Iceberg table can contain "
-               "deleted rows; read it with its own library, and use qres.write")
-    # Hive gives its files no extension.
-    return root, {name: one for name, one in sorted(files.items())
-                  if may_be_table(name) or not HIDDEN.search(name + "/")
-                  and (is_pattern or "." not in os.path.basename(name))
-                  and is_foreign(one)}
+
+    def __init__(self, inputs: list[Input]) -> None:
+        self.name = name = with_slashes(inputs[0].listed_in or inputs[0].path)
+        if not inputs[0].listed_in:
+            paths = (walk_directory(name) if os.path.isdir(name) else (
+                with_slashes(path) for path in glob.glob(name, recursive=True)
+                if not os.path.isdir(path)))
+            inputs = [Input(path) for path in paths if path.endswith("/")
+                      or os.path.isfile(path) or not os.path.exists(path)]
+        self.root = name if name.endswith("/") else name + "/"
+        self.is_pattern = not all(one.path.startswith(self.root) for one in inputs)
+        if self.is_pattern:
+            self.root = re.sub(r"[^/]*[*?[].*", "", name)
+        self.entries = {one.path[len(self.root):]: one
+                        for one in sorted(inputs, key=lambda one: one.path)}
+        self.tables = {
+            key: one for key, one in self.entries.items() if is_table_name(key)
+            or content_decides(key, self.is_pattern) and is_foreign(one)}
+
+    def report_unread(self, read: Iterable[str], omissions: Omissions) -> None:
+        """A zip archive counts as read if a member is, and a log if its table is."""
+        known = set()
+        for path in map(os.path.abspath, read):
+            while path not in known:
+                known.add(path)
+                path = os.path.dirname(path)
+        omissions.report(self.name, self.root, {
+            name: has_content(one) for name, one in self.entries.items()
+            if os.path.abspath(table_path(one.path) if one.data is None else one.path)
+            not in known})
+        # The recorder's shared log may have rows with tags for such a stream.
+        omissions.has_rows |= any(one.path.endswith("/series/record.lock")
+                                  for one in self.entries.values())
 
 
 def is_place(one: Input) -> bool:
@@ -160,9 +198,10 @@ def local_copy(one: Input) -> Iterator[str]:
 class Stager:
     """`columns` is a superset of the columns that will be read, or None for all."""
 
-    def __init__(self, threads: Optional[int],
-                 columns: Optional[Sequence[str]] = None) -> None:
+    def __init__(self, threads: Optional[int], columns: Optional[Sequence[str]] = None,
+                 omissions: Optional[Omissions] = None) -> None:
         self.threads, self.columns = threads, columns
+        self.omissions = omissions or Omissions()
         self.spool: Optional[Spool] = None
 
     def stage_table(self, one: Unpacked) -> Input:
@@ -179,22 +218,22 @@ class Stager:
             write_table(stream, path, "quick", False, self.threads, is_staged=True)
             return Input(one.name, StagedSource(self.spool, one.name, path))
 
-    def stage_file(self, one: Input) -> list[Input]:
+    def stage_file(self, one: Input, keeps_all: bool = False) -> list[Input]:
         with local_copy(one) as path:
             return [one if found.path == path and found.kind not in COLUMNAR
-                    else self.stage_table(found) for found in unpack(one.path, path)]
+                    else self.stage_table(found)
+                    for found in unpack(one.path, path, keeps_all, self.omissions)]
 
     def stage_place(self, inputs: list[Input]) -> list[Input]:
-        place = with_slashes(inputs[0].listed_in or inputs[0].path)
-        root, files = list_place(inputs)
-        names = list(files)
-        is_directory = root.startswith(place)
-        if is_directory and any(map(NATIVE_NAME.search, names)) or not any(
+        place = Place(inputs)
+        files = place.tables
+        if not place.is_pattern and any(map(NATIVE_NAME.search, files)) or not any(
                 map(is_foreign, files.values())):
             return inputs
-        staged = [one for name in choose_tables(place, names, not is_directory)
-                  for one in self.stage_file(files[name])]
-        return as_listing(root, [
+        chosen = [files[name] for name in choose_tables(list(files), place.is_pattern)]
+        place.report_unread((one.path for one in chosen), self.omissions)
+        staged = [one for file in chosen for one in self.stage_file(file)]
+        return as_listing(place.root, [
             self.stage_table(Unpacked(one.path, one.path, "table")) if one.data is None
             else one for one in staged])
 

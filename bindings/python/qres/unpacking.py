@@ -10,12 +10,11 @@ import re
 import shutil
 import zipfile
 from collections.abc import Generator, Iterator
-from typing import IO, Any, NamedTuple
+from typing import IO, Any, NamedTuple, Optional
 
-from ._native import lib
 from .arrow import require
-from .errors import DataError, QresError, notify
-from .listing import scratch_directory
+from .errors import DataError, QresError
+from .listing import Omissions, is_table_name, scratch_directory
 
 # host/base/io/foreign_format.c has the same signatures.
 SIGNATURES = {
@@ -35,7 +34,6 @@ PACKED_NAME = re.compile(r"\.(zst|xz|bz2)$", re.IGNORECASE)
 EXTENSION = re.compile(
     r"(\.(csv|npy|qres|xlsx|parquet|pq|arrows?|feather|ipc))?(\.(gz|zst|xz|bz2|zip))?$",
     re.IGNORECASE)
-HIDDEN = re.compile(r"(^|/)(\.[^/]|_[^/=]*/|lost\+found/)")
 
 
 class Unpacked(NamedTuple):
@@ -76,19 +74,13 @@ def stem_of(name: str) -> str:
     return EXTENSION.sub("", name, count=1)
 
 
-def may_be_table(relative: str) -> bool:
-    name = relative.rpartition("/")[2]
-    return not HIDDEN.search(relative) and bool(
-        lib.dataset_may_name_table(os.fsencode(name)))
+def content_decides(relative: str, is_pattern: bool = False) -> bool:
+    """Hive gives its files no extension, and a pattern may select any name."""
+    return is_table_name(relative + "/") and (
+        is_pattern or "." not in relative.rpartition("/")[2])
 
 
-def report_skipped(place: str, names: list[str], reason: str) -> None:
-    if names:
-        more = f" and {len(names) - 3} more" if len(names) > 3 else ""
-        notify(f"{place}: skipped {', '.join(names[:3])}{more}, {reason}")
-
-
-def choose_tables(place: str, names: list[str], keeps_all: bool) -> list[str]:
+def choose_tables(names: list[str], keeps_all: bool) -> list[str]:
     """One copy of each table. Other extensions count only if no known one occurs."""
     def rank(name: str) -> int:
         return (0 if name.lower().endswith(".qres") else
@@ -101,8 +93,6 @@ def choose_tables(place: str, names: list[str], keeps_all: bool) -> list[str]:
     for name in sorted(names, key=lambda name: (rank(name), name)):
         if keeps_all or rank(name) <= limit:
             by_stem.setdefault(stem_of(name), name)
-    report_skipped(place, sorted(set(names) - set(by_stem.values())),
-                   "which may be copies or other data; read them separately")
     return sorted(by_stem.values())
 
 
@@ -153,22 +143,31 @@ def unpack_file(path: str, kind: str, target: str) -> None:
                            importlib.import_module("bz2").BZ2Decompressor)
 
 
-def zip_tables(archive: zipfile.ZipFile, name: str,
-               keeps_all: bool) -> dict[str, zipfile.ZipInfo]:
+def zip_tables(archive: zipfile.ZipFile, name: str, keeps_all: bool,
+               omissions: Omissions) -> dict[str, zipfile.ZipInfo]:
     files = [one for one in archive.infolist() if not one.is_dir()]
     members = {re.sub(r"^(\.*/)+", "", one.filename.replace("\\", "/")): one
                for one in files}
     if len(members) < len(files):
         raise DataError(f"{name}: several members have the same name; unpack the zip "
                         "file with another program")
-    chosen = choose_tables(name, [one for one in members
-                                  if len(members) == 1 or may_be_table(one)], keeps_all)
+
+    def is_foreign(member: str) -> bool:
+        with archive.open(members[member]) as file:
+            return match_signature(file.read(SIGNATURE_SIZE)) != "table"
+
+    chosen = choose_tables([one for one in members if len(members) == 1
+                            or is_table_name(one) or content_decides(one)
+                            and is_foreign(one)], keeps_all)
+    omissions.report(name, f"{name}/", {
+        one: members[one].file_size != 0 for one in members.keys() - chosen})
     if not chosen:
         raise DataError(f"{name}: the zip file contains no table")
     return {one: members[one] for one in chosen}
 
 
 def unpack(name: str, path: str, keeps_all: bool = False,
+           omissions: Optional[Omissions] = None,
            depth: int = 0) -> Generator[Unpacked, None, None]:
     """Yields the file or its contents. A temporary file lasts until the next one."""
     kind = file_format(path, name)
@@ -183,14 +182,15 @@ def unpack(name: str, path: str, keeps_all: bool = False,
         if kind != "zip":
             unpack_file(path, kind, target)
             inner = PACKED_NAME.sub("", name)
-            for one in unpack(inner, target, keeps_all, depth + 1):
+            for one in unpack(inner, target, keeps_all, omissions, depth + 1):
                 yield one._replace(name=name + one.name[len(inner):])
             return
         with zipfile.ZipFile(path) as archive:
-            members = zip_tables(archive, name, keeps_all)
+            members = zip_tables(archive, name, keeps_all, omissions or Omissions())
             for member, details in members.items():
                 is_alone = len(members) == 1 and "=" not in member.rpartition("/")[0]
                 with archive.open(details) as source, open(target, "wb") as output:
                     shutil.copyfileobj(source, output, PIECE_SIZE)
                 yield from (one._replace(is_alone=is_alone and one.is_alone) for one in
-                            unpack(f"{name}/{member}", target, keeps_all, depth + 1))
+                            unpack(f"{name}/{member}", target, keeps_all, omissions,
+                                   depth + 1))

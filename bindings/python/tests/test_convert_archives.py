@@ -20,6 +20,7 @@ from decimal import Decimal
 from pathlib import Path
 
 import duckdb
+import fsspec
 import numpy as np
 import pandas as pd
 import polars as pl
@@ -347,6 +348,53 @@ def test_skipped_series_make_a_conversion_incomplete():
                 with warns("rows with tags"):
                     assert not qres.convert(source, target, replace=True).is_complete
         os.remove(f"archive/m/series/{name}")
+
+
+def save_as_three_sources(name, members):
+    """A directory, a zip archive and a URL."""
+    make_zip(f"{name}.zip", members)
+    for member, data in members.items():
+        Path(name, member).parent.mkdir(parents=True, exist_ok=True)
+        Path(name, member).write_bytes(data)
+        fsspec.filesystem("memory").pipe(f"/{name}/{member}", data)
+    return name, f"{name}.zip", f"memory://{name}"
+
+
+def test_conversions_list_what_they_skip():
+    silent = dict.fromkeys(
+        ("2020/x.csv", "2021/x.csv", "_SUCCESS", "_temporary/0/x.csv",
+         ".qres-undo/x.csv", "2020/.qres-undo/x.qres", "2020/.x.csv.crc"), TEXT)
+    cases = (("", ""), ("README.md", "README.md"), ("_2019/a/x.csv", "_2019/"),
+             ("2020/LOG1", "LOG1"), (".old/x.csv", ".old/"), ("x.csv.part",) * 2)
+    for i, (member, shown) in enumerate(cases):
+        members = {**silent, member: TEXT} if member else silent
+        for k, source in enumerate(save_as_three_sources(f"skips{i}", members)):
+            for target in f"out{i}{k}/", f"out{i}{k}.qres":
+                with warns(shown) if shown else contextlib.nullcontext():
+                    done = qres.convert(source, target)
+                assert (done.rows, done.is_complete) == (4, i < 2), (source, target)
+            said = notices(qres.open, source)
+            assert shown in said if i in (2, 3) else not said, said
+    for name, said in ("skips0", ""), ("skips2", "skips2/_2019: warning"):
+        done = subprocess.run([QRES, "compress", "-qr", name, "-o", f"{name}-qres"],
+                              check=True, capture_output=True, text=True)
+        assert said in done.stderr and bool(said) == bool(done.stderr), done
+    assert names_in("skips0-qres") == ["2020/x.qres", "2021/x.qres"]
+    assert b"skipped _2019/" in subprocess.check_output(
+        [QRES, "merge", "-q", "skips2-qres", "-o", "a.qres"], stderr=subprocess.STDOUT)
+
+
+def test_only_a_verified_copy_leaves_a_conversion_complete():
+    os.mkdir("d")
+    Path("d/a.csv").write_bytes(TEXT)
+    subprocess.run([QRES, "compress", "-qr", "d"], check=True)
+    for target in "out/", "out.qres":
+        assert qres.convert("d", target).is_complete
+    Path("d/a.csv").write_bytes(TEXT + b"2025-01-01 02:00;3,5\r\n")
+    os.utime("d/a.csv", (0, 0))
+    for target in "out/", "out.qres":
+        with warns("skipped a.csv"):
+            assert not qres.convert("d", target, replace=True).is_complete
 
 
 def test_imported_text_keeps_its_name():

@@ -63,7 +63,7 @@ def test_random_queries_equal_parquet(directory):
         draw = np.random.default_rng(seed)
         frame = every_type(draw, 45_000).drop("cost", "day", "flag").to_pandas()
         frame["i16"] = frame["i16"].astype("Int16")
-        frame.to_parquet(parquet := directory / f"_{seed}.parquet")
+        frame.to_parquet(parquet := directory / f".{seed}.parquet")
         for i, part in enumerate((frame[:20_000], frame[20_000:])):
             qres.write(directory / f"{i}.qres", part.reset_index(drop=True),
                        level="fast")

@@ -676,8 +676,14 @@ static int load_dataset(struct qres_dataset *dataset,
     }
     RETURN_IF_ERROR(dataset_find_repeats(
         dataset, dataset->schema.names.count - (plan->filename != NULL)));
-    dataset->skips_repeats = dataset_drop_files(dataset) != 0;
-    if (dataset->skips_repeats) {
+    for (size_t i = 0; i < dataset->files.count; i++) {
+        const struct dataset_file *file = &dataset->files.items[i];
+
+        RETURN_IF_ERROR(file->is_dropped
+                            ? string_array_add(&dataset->copies, file->path)
+                            : QRES_OK);
+    }
+    if (dataset_drop_files(dataset) != 0) {
         RETURN_IF_ERROR(build_table(&loader, &date_warning));
     }
     dataset->is_date_order_doubtful = date_warning.text[0] != '\0';
@@ -877,11 +883,18 @@ int qres_dataset_open(struct qres_dataset **dataset, const char *const *paths,
     return make_from_paths(dataset, paths, options, false, error);
 }
 
+int dataset_open_listing(struct qres_dataset **dataset,
+                         const char *const *paths,
+                         const struct qres_options *options,
+                         struct qres_error *error) {
+    return make_from_paths(dataset, paths, options, true, error);
+}
+
 int dataset_list_names(const char *const *paths,
                        const struct qres_options *options,
                        struct string_array *names, struct qres_error *error) {
     struct qres_dataset *dataset = NULL;
-    int result = make_from_paths(&dataset, paths, options, true, error);
+    int result = dataset_open_listing(&dataset, paths, options, error);
 
     for (size_t i = 0;
          dataset != NULL && i < dataset->files.count && result == QRES_OK;
@@ -908,6 +921,7 @@ void qres_dataset_close(struct qres_dataset *dataset) {
         free(dataset->files.items[i].path);
     }
     ARRAY_FREE(&dataset->files);
+    string_array_free(&dataset->copies);
     free(dataset->reporter.name);
     dataset_schema_free(&dataset->schema);
     free(dataset);

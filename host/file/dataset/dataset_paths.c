@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "dataset_select.h"
 #include "directories.h"
 #include "file_dataset_private.h"
 #include "file_wal.h"
@@ -24,6 +25,7 @@ struct path_lister {
     bool has_series;            /* a stream's series were skipped */
     bool has_tagged_rows;       /* those of the input itself contain rows */
     bool has_warned;
+    struct string_array skipped; /* entries of that kind that may hold rows */
     struct fault *fault;
 };
 
@@ -39,6 +41,17 @@ static bool names_directory(const char *path) {
 
     return platform_stat(path, &status) == 0 &&
            status.kind == PLATFORM_DIRECTORY;
+}
+
+/* Of the last component, which may end in a slash. */
+static size_t name_offset(const char *path) {
+    size_t size = strlen(path);
+
+    size -= size != 0;
+    while (size != 0 && path[size - 1] != '/') {
+        size--;
+    }
+    return size;
 }
 
 bool dataset_is_single(const char *path) {
@@ -182,6 +195,14 @@ static bool skips_subdirectory(struct path_lister *lister, const char *path,
     return true;
 }
 
+static int note_skipped_directory(struct path_lister *lister, const char *path,
+                                  size_t parent_size) {
+    return dataset_classify(path, parent_size) == DATASET_SKIPPED &&
+                   dataset_may_hold_rows(path)
+               ? string_array_add(&lister->skipped, path)
+               : QRES_OK;
+}
+
 static int list_subdirectories(struct path_lister *lister,
                                struct directory_walk *walk, const char *path) {
     struct string_array found = {0};
@@ -195,9 +216,13 @@ static int list_subdirectories(struct path_lister *lister,
         struct platform_status status;
         bool is_link;
 
-        if (*slash != '/' || skips_subdirectory(lister, below, NULL,
-                                                path == walk->found.items[0],
-                                                dataset_is_in_stream(below))) {
+        if (*slash != '/') {
+            continue;
+        }
+        if (skips_subdirectory(lister, below, NULL,
+                               path == walk->found.items[0],
+                               dataset_is_in_stream(below))) {
+            result = note_skipped_directory(lister, below, name_offset(below));
             continue;
         }
         *slash = '\0';
@@ -342,17 +367,47 @@ static size_t common_prefix_size(const char *a, const char *b) {
     return size;
 }
 
+/* The bytes of a file's path that belong to the root of its listing. */
+static size_t given_root_size(const struct qres_input *input) {
+    size_t size = common_prefix_size(input->path, input->listed_in);
+
+    return size + (input->path[size] == '/');
+}
+
+/* Notes the directory that hides a file which may hold rows. */
+static int note_unreached_file(struct path_lister *lister,
+                               const struct qres_input *input) {
+    struct string_array *skipped = &lister->skipped;
+    size_t size = given_root_size(input);
+    char path[DATASET_PATH_SIZE];
+
+    if (lister->origin == DATASET_PATTERN ||
+        dataset_classify(input->path, size) != DATASET_SKIPPED) {
+        return QRES_OK;
+    }
+    for (size_t at = size; input->path[at] != '\0'; at++) {
+        (void)snprintf(path, sizeof path, "%.*s", (int)at + 1, input->path);
+        if (input->path[at] == '/' &&
+            dataset_classify(path, size) == DATASET_SKIPPED) {
+            return skipped->count != 0 &&
+                           strcmp(skipped->items[skipped->count - 1], path) == 0
+                       ? QRES_OK
+                       : string_array_add(skipped, path);
+        }
+    }
+    return QRES_OK;
+}
+
 /* Whether a local listing would have reached the file. */
 static bool is_reachable(struct path_lister *lister,
                          const struct qres_input *input,
                          const struct name_table *streams) {
     const char *path = input->path;
-    size_t at = common_prefix_size(path, input->listed_in);
-    size_t root_size = at + (path[at] == '/');
+    size_t root_size = given_root_size(input);
     struct qres_cell parent = {(const uint8_t *)path, root_size};
     char directory[DATASET_PATH_SIZE];
 
-    for (at = root_size; path[at] != '\0'; at++) {
+    for (size_t at = root_size; path[at] != '\0'; at++) {
         if (path[at] == '.' && at != 0 && path[at - 1] == '/') {
             return false;
         }
@@ -391,9 +446,9 @@ static int add_given_listing(struct path_lister *lister, uint64_t *next) {
         }
     }
     for (uint64_t i = first; i < *next && result == QRES_OK; i++) {
-        if (is_reachable(lister, &inputs[i], &streams)) {
-            result = add_table_path(lister, &inputs[i]);
-        }
+        result = is_reachable(lister, &inputs[i], &streams)
+                     ? add_table_path(lister, &inputs[i])
+                     : note_unreached_file(lister, &inputs[i]);
     }
     name_table_free(&streams);
     return result;
@@ -414,9 +469,12 @@ static int select_files(struct qres_dataset *dataset, size_t first,
     size_t count = dataset->files.count - first;
     const char **paths = calloc(count + 1, sizeof *paths);
     bool *is_read = calloc(count + 1, sizeof *is_read);
-    const struct dataset_listing listing = {paths, count, origin,
+    const struct dataset_listing listing = {paths,
+                                            count,
+                                            origin,
                                             !dataset_is_local(&files->input),
-                                            dataset->reporter.options.prior};
+                                            dataset->reporter.options.prior,
+                                            &dataset->copies};
     int result = paths != NULL && is_read != NULL ? QRES_OK : QRES_E_MEMORY;
 
     if (origin != DATASET_LIST) {
@@ -448,6 +506,55 @@ static bool ends_at_stars(const char *pattern) {
            (size == 2 || platform_is_separator(pattern[size - 3]));
 }
 
+/* Notes the files from `first` on that may hold rows despite their names. */
+static int note_skipped_files(struct path_lister *lister, size_t first) {
+    for (size_t i = first; i < lister->dataset->files.count; i++) {
+        const struct dataset_file *file = &lister->dataset->files.items[i];
+
+        if (dataset_classify(file->path, name_offset(file->path)) ==
+                DATASET_SKIPPED &&
+            (dataset_is_local(&file->input) ? dataset_may_hold_rows(file->path)
+                                            : file->input.size != 0)) {
+            RETURN_IF_ERROR(string_array_add(&lister->skipped, file->path));
+        }
+    }
+    return QRES_OK;
+}
+
+/* Warns about the omissions of a listing, or fails if it has no table. */
+static int report_listing(struct path_lister *lister, const char *place,
+                          const struct dataset_omissions *omissions,
+                          bool is_empty) {
+    const struct qres_dataset *dataset = lister->dataset;
+    char by_name[DATASET_WARNING_SIZE];
+    const char *const skipped[] = {omissions->skipped, by_name};
+
+    dataset_describe_skipped(&lister->skipped, by_name);
+    if (is_empty && lister->has_series) {
+        return fault_set(lister->fault, QRES_E_FOUND,
+                         "found only a recorder's series; " SERIES_REMEDY);
+    }
+    if (is_empty) {
+        return fault_set(lister->fault, QRES_E_FOUND,
+                         "no matching files found; %s",
+                         skipped[0][0] != '\0'   ? skipped[0]
+                         : skipped[1][0] != '\0' ? skipped[1]
+                                                 : "check the path");
+    }
+    if (lister->has_tagged_rows) {
+        dataset_warn(dataset, place,
+                     "skipped the rows with tags; `qres query` reads the "
+                     "whole stream");
+    }
+    for (size_t i = 0; i < sizeof skipped / sizeof *skipped; i++) {
+        if (skipped[i][0] != '\0') {
+            dataset_warn(dataset, place, DATASET_WARNING "%s", skipped[i]);
+        }
+    }
+    dataset_warn(dataset, place, "%s", omissions->copies);
+    return QRES_OK;
+}
+
 static int add_listing(struct path_lister *lister, const char *place,
                        uint64_t *next) {
     const struct qres_input *input = &lister->plan->inputs[*next];
@@ -469,28 +576,15 @@ static int add_listing(struct path_lister *lister, const char *place,
         ++*next;
         RETURN_IF_ERROR(expand_place(lister, place, is_directory));
     }
+    if (lister->origin != DATASET_PATTERN) {
+        RETURN_IF_ERROR(note_skipped_files(lister, first));
+    }
     if (dataset->files.count != first) {
         RETURN_IF_ERROR(
             select_files(dataset, first, lister->origin, &omissions));
     }
-    if (dataset->files.count == first && lister->has_series) {
-        return fault_set(lister->fault, QRES_E_FOUND,
-                         "found only a recorder's series; " SERIES_REMEDY);
-    }
-    if (dataset->files.count == first) {
-        return fault_set(lister->fault, QRES_E_FOUND,
-                         "no matching files found; %s",
-                         omissions.skipped[0] != '\0' ? omissions.skipped
-                                                      : "check the path");
-    }
-    if (lister->has_tagged_rows) {
-        dataset_warn(dataset, place,
-                     "skipped the rows with tags; `qres query` reads the "
-                     "whole stream");
-    }
-    dataset_warn(dataset, place, "%s", omissions.skipped);
-    dataset_warn(dataset, place, "%s", omissions.copies);
-    return QRES_OK;
+    return report_listing(lister, place, &omissions,
+                          dataset->files.count == first);
 }
 
 /* A shell pattern names write-ahead logs along with their files. */
@@ -569,7 +663,10 @@ int dataset_list(struct qres_dataset *dataset,
         if (!dataset->is_reopened &&
             (input->listed_in != NULL ||
              (dataset_is_local(input) && !dataset_is_single(input->path)))) {
-            RETURN_IF_ERROR(add_listing(&lister, dataset_place(input), &next));
+            int result = add_listing(&lister, dataset_place(input), &next);
+
+            string_array_free(&lister.skipped);
+            RETURN_IF_ERROR(result);
         } else if (!is_redundant_log(plan, &plan->inputs[next++])) {
             RETURN_IF_ERROR(add_table_path(&lister, input));
         }

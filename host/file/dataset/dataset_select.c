@@ -21,6 +21,15 @@
 #define NAME_SHOWN_SIZE 64
 #define COMPARED_SIZE   16384
 
+#define TEMPORARY_EXTENSIONS "~ .bak .tmp .temp .part .crdownload .qres-tail"
+#define DOCUMENT_EXTENSIONS                                                    \
+    ".lock .md .rst .pdf .png .jpg .jpeg .svg .py .pyc .sh .sql .ipynb .html " \
+    ".qprior .ini .conf .cfg .toml .yaml .yml .md5 .swp .r .docx .sha256 "     \
+    ".duckdb"
+#define OTHER_TABLE_EXTENSIONS                                                 \
+    ".parquet .pq .arrow .arrows .feather .ipc .xlsx .zip .zst .xz .bz2 .gz "  \
+    ".dat .txt .log"
+
 /* The first copy of a table in this order is the one that is read. */
 enum copy_rank { RANK_QRES, RANK_PLAIN, RANK_GZIP, RANK_BACKUP };
 
@@ -96,19 +105,10 @@ static struct listed_entry describe_entry(const char *path, size_t index) {
 }
 
 /* Loggers use any extension, so only those of other content are listed. */
-bool dataset_may_name_table(const char *name) {
-    static const char *const others[] = {
-        "~",    ".bak",  ".tmp", ".temp", ".part",   ".lock",   ".qres-tail",
-        ".md",  ".rst",  ".pdf", ".png",  ".jpg",    ".jpeg",   ".svg",
-        ".py",  ".pyc",  ".sh",  ".sql",  ".ipynb",  ".html",   ".qprior",
-        ".ini", ".conf", ".cfg", ".toml", ".yaml",   ".yml",    ".md5",
-        ".crc", ".swp",  ".r",   ".docx", ".sha256", ".duckdb", ".crdownload"};
-    size_t size = strlen(name);
-
-    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
-        if (strip_extension(name, &size, others[i])) {
-            return false;
-        }
+static bool may_name_table(const char *name) {
+    if (path_has_extension(name,
+                           TEMPORARY_EXTENSIONS " " DOCUMENT_EXTENSIONS)) {
+        return false;
     }
     return describe_entry(name, 0).is_readable ||
            (strchr(name, '.') != NULL && strchr("~#_", name[0]) == NULL &&
@@ -252,14 +252,12 @@ bool dataset_is_in_stream(const char *path) {
     return is_found;
 }
 
+/* A pattern also enters directories such as _2019. */
 bool dataset_skips_directory(const char *path, enum dataset_origin origin) {
     const char *name = last_component(path);
 
-    /* Spark and Hive keep unfinished output in names such as _temporary. */
-    return name[0] == '.' || strcmp(name, "lost+found/") == 0 ||
-           (origin != DATASET_PATTERN && name[0] == '_' &&
-            strchr(name, '=') == NULL) ||
-           strcmp(name, "hours-cache/") == 0;
+    return (origin != DATASET_PATTERN || name[0] != '_') &&
+           dataset_classify(name, 0) != DATASET_TABLE;
 }
 
 /* Of a deletion in a day file (spec/deletion.md 3.2): DAY.qres.cuts or .N~ */
@@ -272,6 +270,171 @@ static bool belongs_to_deletion(const char *name) {
     rest += strlen(".qres.");
     return strcmp(rest, "cuts") == 0 ||
            strcmp(rest + strspn(rest, "0123456789"), "~") == 0;
+}
+
+/* ---- the rule ----------------------------------------------------------- */
+
+/* `words` is delimited by spaces. A final star stands for any text. */
+static bool is_one_of(const char *name, size_t size, const char *words) {
+    while (*words != '\0') {
+        size_t own = strcspn(words, " *");
+
+        if ((words[own] == '*' ? size >= own : size == own) &&
+            memcmp(name, words, own) == 0) {
+            return true;
+        }
+        words += own + strspn(words + own, " *");
+    }
+    return false;
+}
+
+static enum dataset_entry classify_directory(const char *name, size_t size) {
+    if (is_one_of(name, size,
+                  ".qres-* hours-cache _temporary _spark_metadata _delta_log "
+                  "_change_data _symlink_format_manifest __MACOSX")) {
+        return DATASET_BOOKKEEPING;
+    }
+    if (is_one_of(name, size,
+                  "lost+found .git .hg .svn .venv .ipynb_checkpoints "
+                  "__pycache__")) {
+        return DATASET_OTHER;
+    }
+    return name[0] == '.'                                      ? DATASET_HIDDEN
+           : name[0] == '_' && memchr(name, '=', size) == NULL ? DATASET_SKIPPED
+                                                               : DATASET_TABLE;
+}
+
+/* Of Spark, Hadoop, Iceberg, file managers and QRES itself. */
+static bool is_bookkeeping_file(const char *path, const char *name) {
+    size_t parent = strlen("metadata/");
+
+    if ((size_t)(name - path) >= parent &&
+        strncmp(name - parent, "metadata/", parent) == 0 &&
+        (strcmp(name, "version-hint.text") == 0 ||
+         path_has_extension(
+             name, ".metadata.json .metadata.json.gz .avro .stats .puffin"))) {
+        return true;
+    }
+    return is_one_of(name, strlen(name),
+                     ".qres-* ._* .DS_Store Thumbs.db _SUCCESS _started_* "
+                     "_committed_* _metadata _common_metadata") ||
+           path_has_extension(name, ".crc _$folder$") ||
+           belongs_to_deletion(name);
+}
+
+/* See docs/reference/state-directory.md. */
+static bool describes_stream(const char *path, const char *name) {
+    char directory[DATASET_PATH_SIZE];
+
+    if (strcmp(name, "measurements") != 0) {
+        return is_one_of(name, strlen(name),
+                         "lock owner time-zone repeated-times") ||
+               (strncmp(name, "sequence-", 9) == 0 && name - path >= 7 &&
+                strncmp(name - 7, "series/", 7) == 0);
+    }
+    /* A table could have this name too. */
+    (void)snprintf(directory, sizeof directory, "%.*s.", (int)(name - path),
+                   path);
+    return stream_prefix_size(path) != 0 ||
+           contains_name(directory, names_daily_file);
+}
+
+static enum dataset_entry classify_file(const char *path, const char *name) {
+    bool is_document =
+        is_one_of(name, strlen(name),
+                  "README* Readme* readme* LICENSE* License* "
+                  "license* COPYING NOTICE AUTHORS CHANGELOG "
+                  "VERSION Makefile Dockerfile MD5SUMS SHA256SUMS #*");
+
+    if (is_bookkeeping_file(path, name)) {
+        return DATASET_BOOKKEEPING;
+    }
+    if (name[0] == '.') {
+        return describe_entry(name, 0).is_readable ||
+                       path_has_extension(name, OTHER_TABLE_EXTENSIONS)
+                   ? DATASET_HIDDEN
+                   : DATASET_OTHER;
+    }
+    if (may_name_table(name)) {
+        return DATASET_TABLE;
+    }
+    if (is_document || name[0] == '~' || describes_stream(path, name)) {
+        return DATASET_OTHER;
+    }
+    if (path_has_extension(name, TEMPORARY_EXTENSIONS)) {
+        return DATASET_HIDDEN;
+    }
+    return path_has_extension(name, DOCUMENT_EXTENSIONS) ? DATASET_OTHER
+                                                         : DATASET_SKIPPED;
+}
+
+enum dataset_entry dataset_classify(const char *path, size_t root_size) {
+    enum dataset_entry kind = DATASET_TABLE;
+
+    for (const char *name = path + root_size; *name != '\0';) {
+        size_t size = strcspn(name, "/");
+        enum dataset_entry own = name[size] == '/'
+                                     ? classify_directory(name, size)
+                                     : classify_file(path, name);
+
+        kind = own > kind ? own : kind;
+        name += size + (name[size] == '/');
+    }
+    return kind;
+}
+
+/* Queues a directory. Links are not followed, and so may lead to rows. */
+static bool shows_rows(struct string_array *directories, const char *path) {
+    struct platform_status status;
+    const char *name = last_component(path);
+
+    if (platform_lstat(path, &status) != 0) {
+        return false;
+    }
+    if (status.kind == PLATFORM_DIRECTORY) {
+        return classify_directory(name, strlen(name)) < DATASET_OTHER &&
+               string_array_add(directories, path) != QRES_OK;
+    }
+    return status.size != 0 && classify_file(path, name) < DATASET_OTHER;
+}
+
+bool dataset_may_hold_rows(const char *path) {
+    struct string_array directories = {0};
+    size_t size = strlen(path);
+    char *own = string_copy(path, size - (size > 1 && path[size - 1] == '/'));
+    bool is_found = own == NULL || shows_rows(&directories, own);
+
+    free(own);
+    for (size_t i = 0; !is_found && i < directories.count; i++) {
+        struct dir_list list;
+        const char *name;
+
+        is_found = !dir_list_open(&list, directories.items[i]);
+        while (!is_found && (name = dir_list_next(&list)) != NULL) {
+            own = path_join(directories.items[i], name);
+            is_found = own == NULL || shows_rows(&directories, own);
+            free(own);
+        }
+        dir_list_close(&list);
+    }
+    string_array_free(&directories);
+    return is_found;
+}
+
+void dataset_describe_skipped(const struct string_array *names,
+                              char out[DATASET_WARNING_SIZE]) {
+    struct shown_names shown = {0};
+
+    for (size_t i = 0; i < names->count; i++) {
+        show_name(&shown, names->items[i]);
+    }
+    out[0] = '\0';
+    if (shown.count != 0) {
+        (void)snprintf(out, DATASET_WARNING_SIZE,
+                       "skipped %s, which may hold rows; remove a leading "
+                       "underscore, add an extension, or read them separately",
+                       finish_names(&shown));
+    }
 }
 
 /* ---- copies ------------------------------------------------------------- */
@@ -395,14 +558,14 @@ static void describe_copies(const struct dataset_listing *listing,
 static int collect_entries(const struct dataset_listing *listing,
                            struct entry_array *entries) {
     for (size_t i = 0; i < listing->count; i++) {
-        const char *name = last_component(listing->paths[i]);
+        const char *path = listing->paths[i];
+        const char *name = last_component(path);
 
         if (listing->origin == DATASET_LIST ||
             (!belongs_to_deletion(name) &&
              (listing->origin == DATASET_PATTERN ||
-              (name[0] != '.' && dataset_may_name_table(name))))) {
-            RETURN_IF_ERROR(
-                ARRAY_PUSH(entries, describe_entry(listing->paths[i], i)));
+              classify_file(path, name) == DATASET_TABLE))) {
+            RETURN_IF_ERROR(ARRAY_PUSH(entries, describe_entry(path, i)));
         }
     }
     return QRES_OK;
@@ -447,6 +610,8 @@ int dataset_select(const struct dataset_listing *listing, bool *is_read,
             is_read[entry->index] = is_list;
             kept = kept != NULL ? kept : first->path;
             show_name(&copies, entry->path);
+        } else if (listing->copies != NULL && result == QRES_OK) {
+            result = string_array_add(listing->copies, entry->path);
         }
     }
     if (kept != NULL) {

@@ -7,9 +7,25 @@
 #define QRES_HOST_DATASET_SELECT_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
-/* False for the base names of documents, scripts and temporary files. */
-bool dataset_may_name_table(const char *name);
+/* What an entry of a directory is. All but tables are skipped. */
+enum dataset_entry {
+    DATASET_TABLE,      /* a possible table, or a directory that is entered */
+    DATASET_SKIPPED,    /* may hold rows, as _2019/ or LOG0001; readers warn */
+    DATASET_HIDDEN,     /* may hold rows, as .old/ or a.csv.bak */
+    DATASET_OTHER,      /* holds no rows, as documents and scripts */
+    DATASET_BOOKKEEPING /* never reported, as _SUCCESS or .qres-undo/ */
+};
+
+/*
+ * The one rule for directories and archives. It judges the names after the
+ * first `root_size` bytes of a path. Paths of directories end in '/'.
+ */
+enum dataset_entry dataset_classify(const char *path, size_t root_size);
+
+/* Whether a skipped local file or directory may hold rows. */
+bool dataset_may_hold_rows(const char *path);
 
 enum dataset_match {
     DATASET_DIFFERENT, /* or one of the files is unreadable */

@@ -161,7 +161,6 @@ struct qres_dataset {
     bool selects_types; /* see struct files_access */
     uint8_t date_order;
     bool is_date_order_doubtful;
-    bool skips_repeats; /* see dataset_find_repeats */
     /* The first timestamp column with a zone other than UTC; or NULL. */
     const char *zoned_column;
     const char *zone;
@@ -177,6 +176,7 @@ struct qres_dataset {
     char directory[DATASET_PATH_SIZE]; /* current when it was opened, or "" */
     char root[DATASET_PATH_SIZE];      /* common to all inputs and files */
     ARRAY(struct dataset_file) files;
+    struct string_array copies; /* skipped, as `files` has all their rows */
     ARRAY(const char *) paths;
     ARRAY(struct qres_row_group) groups;
     ARRAY(struct path_column) path_columns;
@@ -231,6 +231,11 @@ int dataset_open_preset(struct qres_dataset **dataset,
                         const struct qres_options *options,
                         const struct dataset_preset *preset,
                         struct qres_error *error);
+/* Lists NULL-terminated paths, and sets only `files` and `copies`. */
+int dataset_open_listing(struct qres_dataset **dataset,
+                         const char *const *paths,
+                         const struct qres_options *options,
+                         struct qres_error *error);
 /* Appends the files that NULL-terminated paths stand for, without opening. */
 int dataset_list_names(const char *const *paths,
                        const struct qres_options *options,
@@ -304,8 +309,9 @@ struct dataset_listing {
     const char *const *paths; /* [count] files */
     size_t count;
     enum dataset_origin origin;
-    bool is_remote;    /* only the names are examined */
-    const char *prior; /* as in qres_options */
+    bool is_remote;              /* only the names are examined */
+    const char *prior;           /* as in qres_options */
+    struct string_array *copies; /* gets those skipped silently; or NULL */
 };
 
 /* Each is a complete warning, or "". */

@@ -136,6 +136,9 @@ static inline bool dataset_is_local(const struct qres_input *input) {
 
 /* Whether recursion passes over a name. Paths of directories end in '/'. */
 bool dataset_skips_directory(const char *path, enum dataset_origin origin);
+/* The warning about entries of the kind DATASET_SKIPPED; "" for none. */
+void dataset_describe_skipped(const struct string_array *names,
+                              char out[DATASET_WARNING_SIZE]);
 /* Whether it is neither a partition nor always skipped. */
 bool dataset_is_plain_directory(const char *path);
 /* It is local unless `remote_file` is the relative path of a file in it. */
