@@ -14,6 +14,7 @@
 #include "dataset_select.h"
 #include "directories.h"
 #include "file_wal.h"
+#include "lake_log.h"
 #include "output_name.h"
 #include "thread_option.h"
 #include "thread_pool.h"
@@ -21,7 +22,6 @@
 
 /* Files in progress per thread, so that a slow one does not stall the rest. */
 #define SLOTS_PER_THREAD 8
-#define PATH_SIZE_MAX    4096
 
 struct work_totals {
     size_t done;
@@ -36,6 +36,7 @@ struct work_list {
     enum command_id command;
     ARRAY(struct work_item) items;
     struct string_array directories; /* of the current operand, root first */
+    struct string_array logs;        /* of its Delta Lake and Iceberg tables */
     size_t skipped;
     size_t failed;
     enum exit_code worst;
@@ -90,16 +91,22 @@ static int add_work_item(struct work_list *list, const char *path) {
     return QRES_OK;
 }
 
-static enum dataset_entry classify_work_entry(const char *path,
-                                              enum platform_kind kind) {
-    char own[PATH_SIZE_MAX];
+/* Also notes the logs in a directory that is to be compressed. */
+static int classify_work_entry(struct work_list *list, const char *path,
+                               bool is_directory, enum dataset_entry *entry) {
+    char *own = is_directory ? path_join(path, "") : strdup(path);
+    int result = own != NULL ? QRES_OK : QRES_E_MEMORY;
 
-    (void)snprintf(own, sizeof own, "%s%s", path,
-                   kind == PLATFORM_DIRECTORY ? "/" : "");
-    return strlen(own) < strlen(path)
-               ? DATASET_TABLE /* opening it reports the length */
-               : dataset_classify(own,
+    if (own != NULL) {
+        *entry = dataset_classify(platform_use_slashes(own),
                                   (size_t)(platform_base_name(path) - path));
+        if (list->command == COMMAND_COMPRESS &&
+            lake_list_logs(own, &list->logs) == QRES_E_MEMORY) {
+            result = QRES_E_MEMORY;
+        }
+    }
+    free(own);
+    return result;
 }
 
 static const char *reason_to_skip(const char *name, enum platform_kind kind,
@@ -127,7 +134,7 @@ static int visit_work_entry(struct work_list *list, char *path) {
     bool wants_qres = list->command != COMMAND_COMPRESS;
     size_t table_size = recorded_name_size(path);
     struct platform_status status;
-    enum dataset_entry entry;
+    enum dataset_entry entry = DATASET_TABLE;
     const char *reason;
 
     if (path[table_size] != '\0') {
@@ -141,7 +148,8 @@ static int visit_work_entry(struct work_list *list, char *path) {
         fail_listing(list, path);
         return QRES_OK;
     }
-    entry = classify_work_entry(path, status.kind);
+    RETURN_IF_ERROR(classify_work_entry(
+        list, path, status.kind == PLATFORM_DIRECTORY, &entry));
     /* Earlier releases compressed the files of directories like _temporary. */
     if (entry == DATASET_BOOKKEEPING &&
         (!wants_qres || platform_base_name(path)[0] == '.')) {
@@ -194,6 +202,72 @@ static int visit_work_directory(struct work_list *list, const char *directory) {
     return result;
 }
 
+/* Drops the items from `first` on below `root`, and keeps `paths` in step. */
+static void drop_work_items(struct work_list *list, size_t first,
+                            const char **paths, const char *root) {
+    size_t kept = first;
+
+    for (size_t i = first; i < list->items.count; i++) {
+        struct work_item *item = &list->items.items[i];
+
+        if (strncmp(item->path, root, strlen(root)) == 0) {
+            free(item->path);
+            free(item->mirror);
+        } else {
+            paths[kept - first] = item->path;
+            list->items.items[kept++] = *item;
+        }
+    }
+    list->items.count = kept;
+}
+
+/* The items from `first` on may belong to Delta Lake or Iceberg tables. */
+static int check_work_lakes(struct work_list *list, size_t first) {
+    size_t count = list->items.count - first;
+    const char **paths = calloc(count + 1, sizeof *paths);
+    struct qres_input *logs = calloc(list->logs.count + 1, sizeof *logs);
+    struct lake_listing listing = {logs, list->logs.count, paths, count, 0};
+    struct lake_verdict verdict;
+    int result = paths != NULL && logs != NULL ? 1 : QRES_E_MEMORY;
+
+    for (size_t i = 0; result == 1 && i < count; i++) {
+        paths[i] = platform_use_slashes(list->items.items[first + i].path);
+    }
+    for (size_t i = 0; result == 1 && i < list->logs.count; i++) {
+        logs[i].path = list->logs.items[i];
+    }
+    while (result == 1 && (result = lake_check_next(&listing, &verdict)) == 1) {
+        struct fault fault = {0};
+
+        if (!verdict.is_refused) {
+            say("%s: warning: %s", verdict.root, verdict.text);
+            continue;
+        }
+        (void)fault_set(&fault, QRES_E_DATA, "%s", verdict.text);
+        note_work_result(list, fault_say(&fault, verdict.root));
+        drop_work_items(list, first, paths, verdict.root);
+        listing.path_count = list->items.count - first;
+    }
+    free((void *)paths);
+    free(logs);
+    return result;
+}
+
+static int add_work_directory(struct work_list *list, const char *path) {
+    size_t first = list->items.count;
+    int result = string_array_add(&list->directories, path);
+
+    for (size_t i = 0; result == QRES_OK && i < list->directories.count; i++) {
+        result = visit_work_directory(list, list->directories.items[i]);
+    }
+    if (result == QRES_OK && list->logs.count != 0) {
+        result = check_work_lakes(list, first);
+    }
+    string_array_free(&list->directories);
+    string_array_free(&list->logs);
+    return result;
+}
+
 static int add_work_operand(struct work_list *list, const char *path,
                             struct fault *fault) {
     const char *output = list->options->output;
@@ -219,12 +293,7 @@ static int add_work_operand(struct work_list *list, const char *path,
                          "with -r, -o must name a directory; for one file, use "
                          "`qres merge` or `qres cat`");
     }
-    result = string_array_add(&list->directories, path);
-    for (size_t i = 0; result == QRES_OK && i < list->directories.count; i++) {
-        result = visit_work_directory(list, list->directories.items[i]);
-    }
-    string_array_free(&list->directories);
-    list->directories = (struct string_array){0};
+    result = add_work_directory(list, path);
     /* The empty mount point of a missing disk must not pass as verified. */
     if (result == QRES_OK && list->command != COMMAND_COMPRESS &&
         list->items.count + list->failed == before) {

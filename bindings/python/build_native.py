@@ -70,6 +70,16 @@ enum dataset_entry {
 };
 enum dataset_entry dataset_classify(const char *path, size_t root_size);
 _Bool dataset_may_hold_rows(const char *path);
+struct lake_listing {
+    struct qres_input *logs;
+    size_t log_count;
+    const char *const *paths;
+    size_t path_count;
+    ...;
+};
+struct lake_verdict { char root[...]; _Bool is_refused; char text[...]; };
+_Bool lake_is_log(const char *path);
+int lake_check_next(struct lake_listing *, struct lake_verdict *);
 _Bool dataset_is_single(const char *path);
 int dataset_open_listing(struct qres_dataset **, const char *const *paths,
                          const struct qres_options *, struct qres_error *);
@@ -247,6 +257,7 @@ CODE = """
 #include "files_arrow.h"
 #include "files_dates.h"
 #include "files_row_time.h"
+#include "lake_log.h"
 #include "number_table.h"
 #include "open_file.h"
 #include "qres-scan.h"

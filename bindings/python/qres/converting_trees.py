@@ -35,6 +35,8 @@ class Tree:
                             else (self.name + "/", {self.name: first}))
         self.files, self.omissions = list(files.values()), omissions
         copies: list[str] = []
+        if place:
+            place.check_lakes()
         self.date_orders: dict[str, int] = {}  # by path; see `survey`
         stored = [name for name in files if name.lower().endswith(".qres")]
         if to is None and stored and any(map(COLUMNAR_NAME.search, files)):

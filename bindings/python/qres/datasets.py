@@ -71,6 +71,20 @@ class FileColumn(NamedTuple):
         return flavor if flavor.startswith("numpy:") else self.note.specs[self.place]
 
 
+def lend_input(calls: Calls, one: Input) -> dict[str, Any]:
+    """The members of a struct qres_input."""
+    members = {"path": calls.text(one.path), "listed_in": calls.text(one.listed_in)}
+    if one.data is not None:  # the context has what on_read uses of Calls
+        calls.keep.append(ffi.new_handle(SimpleNamespace(
+            source=one.data, raised=calls.raised, waiting=calls.waiting)))
+        members["context"] = calls.keep[-1]
+        if isinstance(one.data, Source):
+            members.update(read=lib.on_read, size=one.data.size)
+        else:
+            members.update(bytes=(held := calls.hold(one.data)), size=len(held))
+    return members
+
+
 def common_flavor(flavors: list[str]) -> str:
     """A file of objects without nulls does not name its kind of null."""
     if all(flavor.startswith("object") for flavor in flavors):
@@ -124,19 +138,6 @@ class Dataset(Reader):
 
     # ---- opening ------------------------------------------------------------
 
-    def lend_input(self, one: Input) -> dict[str, Any]:
-        calls = self.calls
-        members = {"path": calls.text(one.path), "listed_in": calls.text(one.listed_in)}
-        if one.data is not None:  # the context has what on_read uses of Calls
-            calls.keep.append(ffi.new_handle(SimpleNamespace(
-                source=one.data, raised=calls.raised, waiting=calls.waiting)))
-            members["context"] = calls.keep[-1]
-            if isinstance(one.data, Source):
-                members.update(read=lib.on_read, size=one.data.size)
-            else:
-                members.update(bytes=(held := calls.hold(one.data)), size=len(held))
-        return members
-
     def lend_preset(self, lent: Lent) -> Any:
         recipe, text = self.recipe, self.calls.text
         fields = ffi.new("struct qres_field[]", [
@@ -157,7 +158,8 @@ class Dataset(Reader):
         options = self.calls.options(**recipe.options)
         if any(isinstance(one.data, Source) for one in recipe.inputs):
             options.threads = 0  # see File.open
-        inputs = ffi.new("struct qres_input[]", [*map(self.lend_input, recipe.inputs)])
+        inputs = ffi.new("struct qres_input[]",
+                         [lend_input(self.calls, one) for one in recipe.inputs])
         plan = ffi.new("struct qres_dataset_plan *", {
             "inputs": inputs, "input_count": len(inputs), "allows_truncated": 1,
             "filename": self.calls.text(recipe.filename),

@@ -5,6 +5,7 @@ keep their names, so the library applies its rules for columns and partition key
 """
 
 import contextlib
+import functools
 import glob
 import os
 import re
@@ -21,6 +22,7 @@ from .arrow import require
 from .arrow_files import read_arrow, read_parquet
 from .datasets import Dataset, Input
 from .errors import DataError, file_errors
+from .lakes import check_lakes, find_logs, is_log, local_logs
 from .listing import (
     Omissions,
     is_absent,
@@ -158,6 +160,23 @@ class Place:
             key: one for key, one in self.entries.items() if is_table_name(key)
             or content_decides(key, self.is_pattern) and is_foreign(one)}
 
+    def check_lakes(self) -> None:
+        """The library has no part in reading Parquet, and cannot read checkpoints."""
+        def full_name(one: Input) -> str:
+            return one.path if one.data else with_slashes(os.path.abspath(one.path))
+
+        def show(root: str) -> str:
+            is_relative = os.path.isabs(root) and not os.path.isabs(self.name)
+            return with_slashes(os.path.relpath(root)) + "/" if is_relative else root
+
+        logs = find_logs(self.tables.values())
+        for name, one in self.entries.items():
+            if one.data is None and f"/{name}".endswith("/_delta_log/"):
+                logs.update(local_logs(full_name(one).rpartition("/")[0]))
+            elif is_log(name):
+                logs[full_name(one)] = functools.partial(read_all, one)
+        check_lakes(logs, map(full_name, self.tables.values()), show)
+
     def report_unread(self, read: Iterable[str], omissions: Omissions) -> None:
         """A zip archive counts as read if a member is, and a log if its table is."""
         known = set()
@@ -195,6 +214,11 @@ def local_copy(one: Input) -> Iterator[str]:
         yield copy.name
 
 
+def read_all(one: Input) -> bytes:
+    with local_copy(one) as path, open(path, "rb") as file:
+        return file.read()
+
+
 class Stager:
     """`columns` is a superset of the columns that will be read, or None for all."""
 
@@ -230,6 +254,7 @@ class Stager:
         if not place.is_pattern and any(map(NATIVE_NAME.search, files)) or not any(
                 map(is_foreign, files.values())):
             return inputs
+        place.check_lakes()
         chosen = [files[name] for name in choose_tables(list(files), place.is_pattern)]
         place.report_unread((one.path for one in chosen), self.omissions)
         staged = [one for file in chosen for one in self.stage_file(file)]

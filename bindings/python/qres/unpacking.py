@@ -4,6 +4,7 @@ The rules are in spec/inference.md, "Archives in Python".
 """
 
 import contextlib
+import functools
 import importlib
 import os
 import re
@@ -14,6 +15,7 @@ from typing import IO, Any, NamedTuple, Optional
 
 from .arrow import require
 from .errors import DataError, QresError
+from .lakes import check_lakes, is_log
 from .listing import Omissions, is_table_name, scratch_directory
 
 # host/base/io/foreign_format.c has the same signatures.
@@ -159,6 +161,9 @@ def zip_tables(archive: zipfile.ZipFile, name: str, keeps_all: bool,
     chosen = choose_tables([one for one in members if len(members) == 1
                             or is_table_name(one) or content_decides(one)
                             and is_foreign(one)], keeps_all)
+    check_lakes({f"{name}/{one}": functools.partial(archive.read, details)
+                 for one, details in members.items() if is_log(one)},
+                [f"{name}/{one}" for one in chosen])
     omissions.report(name, f"{name}/", {
         one: members[one].file_size != 0 for one in members.keys() - chosen})
     if not chosen:

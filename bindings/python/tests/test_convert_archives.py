@@ -6,7 +6,9 @@ Usage: test_convert_archives.py TREE QRES. Prints TAP.
 
 import bz2
 import contextlib
+import gzip
 import io
+import json
 import lzma
 import os
 import pickle
@@ -395,6 +397,68 @@ def test_only_a_verified_copy_leaves_a_conversion_complete():
     for target in "out/", "out.qres":
         with warns("skipped a.csv"):
             assert not qres.convert("d", target, replace=True).is_complete
+
+
+def parquet_bytes(table):
+    pq.write_table(table, sink := io.BytesIO())
+    return sink.getvalue()
+
+
+def lake_logs():
+    """Pairs of whether a table with two data files is refused, and its log."""
+    def commit(version, *actions):
+        return {f"_delta_log/{version:020}.json":
+                "\n".join(map(json.dumps, actions)).encode()}
+
+    def checkpoint(*actions):
+        return {f"_delta_log/{9:020}.checkpoint.parquet": parquet_bytes(pa.table({
+            key: [one.get(key) for one in actions] for key in ("add", "remove")}))}
+
+    def metadata(*summaries):
+        return {"metadata/v9.metadata.json": b"{}", "metadata/v10.gz.metadata.json":
+                gzip.compress(json.dumps({
+                    "format-version": 2, "current-snapshot-id": 0,
+                    "snapshots": [{"snapshot-id": i, "summary": one}
+                                  for i, one in enumerate(summaries)]}).encode())}
+
+    a, b = ({"add": {"path": name, "deletionVector": None}} for name in "ab")
+    remove = {"remove": {"path": "a"}}
+    append = {"operation": "append", "added-data-files": "1", "total-data-files": "2"}
+    return [(False, commit(0, a, {"commitInfo": remove}) | commit(1, b)),
+            (True, commit(0, a) | commit(1, b, remove)),
+            (True, commit(0, a, {"add": {"deletionVector": {"cardinality": 1}}})),
+            (False, checkpoint(a) | commit(9, a) | commit(10, b)),
+            (True, checkpoint(a, b, remove)), (True, checkpoint(b)),
+            (False, metadata(append, append)),
+            (True, metadata({**append, "total-delete-files": "1"})),
+            (True, metadata(append, {"operation": "overwrite"})),
+            (True, metadata({**append, "total-data-files": "1"}))]
+
+
+def test_delta_and_iceberg_tables():
+    def expect(is_refused, function, *arguments):
+        if is_refused:
+            fails((qres.DataError, duckdb.Error), "that its log", function, *arguments)
+        else:
+            assert "t/: warning: this" in notices(function, *arguments), arguments
+
+    data = dict.fromkeys(("k=1/a.parquet", "k=2/b.parquet"), parquet_bytes(TABLE))
+    connection = qres.connect_duckdb()
+    for i, (is_refused, log) in enumerate(lake_logs()):
+        name = f"lake{i}"
+        members = {f"t/{key}": value for key, value in (data | log).items()}
+        for source in (*save_as_three_sources(name, members), f"{name}/t/*/*.parquet",
+                       f"memory://{name}/t/*/*.parquet"):
+            expect(is_refused, qres.open, source)
+        expect(is_refused, qres.convert, name, f"{name}-out/")
+        qres.write(f"{name}/a.qres", TABLE)
+        is_refused &= not any("checkpoint" in key for key in log)  # C cannot read it
+        expect(is_refused, connection.execute, f"from read_qres('{name}')")
+        for words in ("cat", "-q"), ("compress", "-qr"):
+            done = subprocess.run([QRES, *words, name], capture_output=True, text=True)
+            assert f"{name}/t/: {'' if is_refused else 'warning: '}this" in done.stderr
+    os.rename("lake1/t", "lake1/_t")
+    assert "skipped _t/" in notices(qres.open, "lake1")
 
 
 def test_imported_text_keeps_its_name():

@@ -12,6 +12,7 @@
 #include "directories.h"
 #include "file_dataset_private.h"
 #include "file_wal.h"
+#include "lake_log.h"
 #include "merge_journal.h"
 #include "output_name.h"
 
@@ -25,7 +26,9 @@ struct path_lister {
     bool has_series;            /* a stream's series were skipped */
     bool has_tagged_rows;       /* those of the input itself contain rows */
     bool has_warned;
-    struct string_array skipped; /* entries of that kind that may hold rows */
+    struct string_array skipped;   /* entries of that kind that may hold rows */
+    struct string_array log_paths; /* of local Delta Lake and Iceberg tables */
+    ARRAY(struct qres_input) logs;
     struct fault *fault;
 };
 
@@ -218,6 +221,11 @@ static int list_subdirectories(struct path_lister *lister,
 
         if (*slash != '/') {
             continue;
+        }
+        if (lister->origin != DATASET_PATTERN &&
+            lake_list_logs(below, &lister->log_paths) == QRES_E_MEMORY) {
+            result = QRES_E_MEMORY;
+            break;
         }
         if (skips_subdirectory(lister, below, NULL,
                                path == walk->found.items[0],
@@ -425,6 +433,21 @@ static bool is_reachable(struct path_lister *lister,
     return path[recorded_name_size(path)] == '\0';
 }
 
+/* Whether the file belongs to the log of a table that is not skipped. */
+static bool is_given_log(const struct qres_input *input) {
+    char root[DATASET_PATH_SIZE];
+    size_t size = given_root_size(input);
+
+    if (!lake_is_log(input->path)) {
+        return false;
+    }
+    (void)snprintf(root, sizeof root, "%.*s", (int)name_offset(input->path),
+                   input->path);
+    root[name_offset(root)] = '\0';
+    return size <= strlen(root) &&
+           dataset_classify(root, size) == DATASET_TABLE;
+}
+
 /* Adds the inputs from `*next` on that belong to one listing. */
 static int add_given_listing(struct path_lister *lister, uint64_t *next) {
     const struct qres_input *inputs = lister->plan->inputs;
@@ -449,6 +472,9 @@ static int add_given_listing(struct path_lister *lister, uint64_t *next) {
         result = is_reachable(lister, &inputs[i], &streams)
                      ? add_table_path(lister, &inputs[i])
                      : note_unreached_file(lister, &inputs[i]);
+        if (result == QRES_OK && is_given_log(&inputs[i])) {
+            result = ARRAY_PUSH(&lister->logs, inputs[i]);
+        }
     }
     name_table_free(&streams);
     return result;
@@ -521,6 +547,54 @@ static int note_skipped_files(struct path_lister *lister, size_t first) {
     return QRES_OK;
 }
 
+static int judge_lakes(struct path_lister *lister, const char *place,
+                       struct lake_listing *listing) {
+    struct qres_dataset *dataset = lister->dataset;
+    struct lake_verdict verdict;
+    int result;
+
+    while ((result = lake_check_next(listing, &verdict)) == 1) {
+        const char *root = verdict.root[0] != '\0' ? verdict.root : place;
+
+        if (verdict.is_refused) {
+            dataset->reporter.blamed =
+                batch_schema_keep(&dataset->schema.strings, root, strlen(root));
+            return fault_set(lister->fault, QRES_E_DATA, "%s", verdict.text);
+        }
+        dataset_warn(dataset, root, DATASET_WARNING "%s", verdict.text);
+    }
+    return result;
+}
+
+/* The files from `first` on may belong to Delta Lake or Iceberg tables. */
+static int check_lakes(struct path_lister *lister, const char *place,
+                       size_t first) {
+    size_t count = lister->dataset->files.count - first;
+    const char **paths;
+    int result;
+
+    for (size_t i = 0; i < lister->log_paths.count; i++) {
+        const struct qres_input log = {.path = lister->log_paths.items[i]};
+
+        RETURN_IF_ERROR(authorize_path(lister, log.path));
+        RETURN_IF_ERROR(ARRAY_PUSH(&lister->logs, log));
+    }
+    paths = calloc(count + 1, sizeof *paths);
+    if (paths == NULL) {
+        return QRES_E_MEMORY;
+    }
+    for (size_t i = 0; i < count; i++) {
+        paths[i] = lister->dataset->files.items[first + i].path;
+    }
+    result = judge_lakes(lister, place,
+                         &(struct lake_listing){.logs = lister->logs.items,
+                                                .log_count = lister->logs.count,
+                                                .paths = paths,
+                                                .path_count = count});
+    free((void *)paths);
+    return result;
+}
+
 /* Warns about the omissions of a listing, or fails if it has no table. */
 static int report_listing(struct path_lister *lister, const char *place,
                           const struct dataset_omissions *omissions,
@@ -577,6 +651,7 @@ static int add_listing(struct path_lister *lister, const char *place,
         RETURN_IF_ERROR(expand_place(lister, place, is_directory));
     }
     if (lister->origin != DATASET_PATTERN) {
+        RETURN_IF_ERROR(check_lakes(lister, place, first));
         RETURN_IF_ERROR(note_skipped_files(lister, first));
     }
     if (dataset->files.count != first) {
@@ -666,6 +741,8 @@ int dataset_list(struct qres_dataset *dataset,
             int result = add_listing(&lister, dataset_place(input), &next);
 
             string_array_free(&lister.skipped);
+            string_array_free(&lister.log_paths);
+            ARRAY_FREE(&lister.logs);
             RETURN_IF_ERROR(result);
         } else if (!is_redundant_log(plan, &plan->inputs[next++])) {
             RETURN_IF_ERROR(add_table_path(&lister, input));

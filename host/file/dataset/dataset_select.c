@@ -14,12 +14,14 @@
 #include "directories.h"
 #include "qres-files.h"
 #include "dataset_select.h"
+#include "lake_log.h"
 #include "output_name.h"
 #include "format_table.h"
 
 #define NAMES_SHOWN_MAX 3
 #define NAME_SHOWN_SIZE 64
 #define COMPARED_SIZE   16384
+#define UUID_TEXT_SIZE  36
 
 #define TEMPORARY_EXTENSIONS "~ .bak .tmp .temp .part .crdownload .qres-tail"
 #define DOCUMENT_EXTENSIONS                                                    \
@@ -310,9 +312,9 @@ static bool is_bookkeeping_file(const char *path, const char *name) {
 
     if ((size_t)(name - path) >= parent &&
         strncmp(name - parent, "metadata/", parent) == 0 &&
-        (strcmp(name, "version-hint.text") == 0 ||
-         path_has_extension(
-             name, ".metadata.json .metadata.json.gz .avro .stats .puffin"))) {
+        (strcmp(name, "version-hint.text") == 0 || lake_is_log(path) ||
+         (strlen(name) > UUID_TEXT_SIZE &&
+          path_has_extension(name, ".avro .stats .puffin")))) {
         return true;
     }
     return is_one_of(name, strlen(name),
