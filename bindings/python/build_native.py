@@ -70,6 +70,7 @@ enum dataset_entry {
 };
 enum dataset_entry dataset_classify(const char *path, size_t root_size);
 _Bool dataset_may_hold_rows(const char *path);
+_Bool dataset_may_be_side_file(const char *path);
 struct lake_listing {
     struct qres_input *logs;
     size_t log_count;

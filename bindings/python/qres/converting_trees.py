@@ -9,6 +9,7 @@ import zipfile
 from collections.abc import Callable, Iterator
 from typing import Any, Optional
 
+from ._native import lib
 from .datasets import Dataset, Input, Recipe
 from .errors import MissingFileError, Notice, QresError, UsageError, file_errors, notify
 from .listing import Omissions, find_tables, with_slashes
@@ -50,6 +51,8 @@ class Tree:
             # The library omits copies, and includes write-ahead logs.
             paths, copies = find_tables(first.path)
             self.files = list(map(Input, paths))
+        if place and self.to != "qres":
+            self.files = without_side_files(inputs, self.files)
         if place:
             place.report_unread([*copies, *(one.path for one in self.files)], omissions)
         if not self.files:
@@ -144,6 +147,18 @@ def reversible_stem(name: str) -> str:
             extension in (".csv", ".npy") and not RESTORED_NAME.search(stem)):
         return stem
     return name if RESTORED_NAME.search(name) else f"{name}."
+
+
+def without_side_files(inputs: list[Input], files: list[Input]) -> list[Input]:
+    """Only their columns show whether a reader skips files such as notes.txt.qres."""
+    doubtful = {one.path for one in files
+                if lib.dataset_may_be_side_file(os.fsencode(one.path))}
+    with warnings.catch_warnings(), contextlib.suppress(QresError):
+        warnings.simplefilter("ignore", Notice)
+        if doubtful:
+            doubtful -= set(Dataset(Recipe(inputs, {}, partitioning=False)).paths)
+            return [one for one in files if one.path not in doubtful]
+    return files
 
 
 def shared_date_orders(dataset: Dataset) -> dict[str, int]:

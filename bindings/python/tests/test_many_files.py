@@ -132,6 +132,24 @@ def test_skipped_tables_are_named(directory):
         qres.open("only")
 
 
+def test_compression_does_not_add_side_files(directory):
+    os.chdir(directory)
+    save("d/1.csv", day_text(1))
+    save("d/notes.txt", "Logger replaced on 2 June.\nBattery low.\n")
+    save("d/settings.json", '{"v": 100, "saved": "2025-01-01 10:00"}\n')
+    command("compress", "-r", "d")
+    expect("d", 24, "skipped notes.txt.qres, settings.json.qres")
+    with noticed("skipped notes.txt.qres"):
+        assert qres.convert("d", "out/") == qres.Converted(24, 2, False)
+    for name in "notes.txt", "settings.json":
+        os.remove(f"d/{name}")
+        os.remove(f"d/{name}.qres")
+    save_compressed("d/2.dat", day_text(2))
+    expect("d", 48)
+    save("d/sites.csv", "site,height\nnorth,3\n")
+    expect("d", 49, '"time" is missing in sites.csv')
+
+
 def test_stream_directory(directory):
     os.chdir(directory)
     stream = Path("state/archive/oven")

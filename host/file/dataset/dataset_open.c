@@ -404,13 +404,17 @@ static void note_time_zone(struct qres_dataset *dataset,
     }
 }
 
+static const struct time_key *row_time_key(const struct qres_file *file) {
+    return file->printer.typed_times.key.count != 0
+               ? &file->printer.typed_times.key
+               : &file->printer.times.key;
+}
+
 /* Each file keeps its row times, even if it has the column that others use. */
 static void note_time_columns(struct qres_dataset *dataset,
                               const struct qres_file *file) {
     const struct printer *printer = &file->printer;
-    const struct time_key *key = printer->typed_times.key.count != 0
-                                     ? &printer->typed_times.key
-                                     : &printer->times.key;
+    const struct time_key *key = row_time_key(file);
     char *first = dataset->time_names[0];
     struct time_key usual = {0};
 
@@ -485,6 +489,7 @@ static int keep_or_close(struct dataset_loader *loader, size_t index) {
 static int examine_file(struct dataset_loader *loader, size_t index) {
     struct qres_dataset *dataset = loader->dataset;
     struct dataset_file *file = &dataset->files.items[index];
+    const struct time_key *time = row_time_key(file->open);
     bool is_alone = dataset->files.count == 1;
 
     RETURN_IF_ERROR(list_file_groups(loader, index));
@@ -505,6 +510,8 @@ static int examine_file(struct dataset_loader *loader, size_t index) {
     header_cache_update(&loader->header, &file->open->qres,
                         &file->open->printer.meanings.known);
     file->is_text = file->open->is_foreign;
+    file->may_be_side_file &= file->open->printer.source.kind != SOURCE_TYPED;
+    file->time_column = time->count != 0 ? time->columns[0] + 1 : 0;
     file->field_count = file->open->info.field_count;
     file->names_checksum = checksum_names(file->open, file->field_count);
     file->stamp = dataset_stamp_of(file->open);
@@ -583,8 +590,10 @@ static void forget_member(struct dataset_file *file) {
     qres_file_close(file->open);
     free(file->summaries);
     ARRAY_FREE(&file->columns);
-    *file = (struct dataset_file){
-        .path = file->path, .input = file->input, .is_listed = file->is_listed};
+    *file = (struct dataset_file){.path = file->path,
+                                  .input = file->input,
+                                  .is_listed = file->is_listed,
+                                  .may_be_side_file = file->may_be_side_file};
 }
 
 size_t dataset_drop_files(struct qres_dataset *dataset) {
@@ -683,6 +692,7 @@ static int load_dataset(struct qres_dataset *dataset,
                             ? string_array_add(&dataset->copies, file->path)
                             : QRES_OK);
     }
+    dataset_find_side_files(dataset);
     if (dataset_drop_files(dataset) != 0) {
         RETURN_IF_ERROR(build_table(&loader, &date_warning));
     }

@@ -79,6 +79,9 @@ static int add_table_path(struct path_lister *lister,
                                 .is_listed = lister->origin != DATASET_LIST};
     bool is_local = dataset_is_local(input);
 
+    file.may_be_side_file = file.is_listed &&
+                            lister->origin != DATASET_PATTERN &&
+                            dataset_may_be_side_file(input->path);
     file.input.path = file.input.listed_in = NULL;
     file.path = is_local
                     ? string_copy(input->path, recorded_name_size(input->path))

@@ -6,6 +6,7 @@
  */
 #include "file_dataset_private.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -116,6 +117,24 @@ static bool may_name_table(const char *name) {
            (strchr(name, '.') != NULL && strchr("~#_", name[0]) == NULL &&
             strncasecmp(name, "README", 6) != 0 &&
             strncasecmp(name, "LICENSE", 7) != 0);
+}
+
+/* Numbers and short suffixes, as in a.2.qres, are parts of ordinary names. */
+bool dataset_may_be_side_file(const char *path) {
+    char name[DATASET_PATH_SIZE];
+    const char *dot;
+    size_t size;
+
+    (void)snprintf(name, sizeof name, "%s", last_component(path));
+    size = strlen(name);
+    if (!strip_extension(name, &size, ".qres")) {
+        return false;
+    }
+    name[size] = '\0';
+    dot = strrchr(name, '.');
+    return dot != NULL && !describe_entry(name, 0).is_readable &&
+           (dot[1] == '\0' || path_has_extension(name, ".json .data .nmea") ||
+            (strlen(dot) == 4 && isalpha((uint8_t)dot[1])));
 }
 
 static void show_name(struct shown_names *names, const char *path) {
@@ -436,6 +455,69 @@ void dataset_describe_skipped(const struct string_array *names,
                        "skipped %s, which may hold rows; remove a leading "
                        "underscore, add an extension, or read them separately",
                        finish_names(&shown));
+    }
+}
+
+/* ---- files without the timestamp column --------------------------------- */
+
+/* That of the largest table; UINT32_MAX if none has timestamps. */
+static uint32_t find_usual_time(const struct qres_dataset *dataset) {
+    const struct dataset_file *usual = NULL;
+    uint64_t most = 0;
+
+    for (size_t i = 0; i < dataset->files.count; i++) {
+        const struct dataset_file *file = &dataset->files.items[i];
+        uint64_t count = dataset_member_at(dataset, i).row_count;
+
+        if (file->time_column != 0 && count != 0 &&
+            (usual == NULL ||
+             file->may_be_side_file < usual->may_be_side_file ||
+             (file->may_be_side_file == usual->may_be_side_file &&
+              count > most))) {
+            usual = file;
+            most = count;
+        }
+    }
+    for (uint32_t i = 0; usual != NULL && i < usual->columns.count; i++) {
+        if (usual->columns.items[i] == usual->time_column) {
+            return i;
+        }
+    }
+    return UINT32_MAX;
+}
+
+void dataset_find_side_files(struct qres_dataset *dataset) {
+    uint32_t field = find_usual_time(dataset);
+    struct shown_names skipped = {0};
+    struct shown_names kept = {0};
+
+    for (size_t i = 0; field != UINT32_MAX && i < dataset->files.count; i++) {
+        struct dataset_file *file = &dataset->files.items[i];
+        uint64_t count = dataset_member_at(dataset, i).row_count;
+
+        if (file->is_listed && !file->is_dropped && count != 0 &&
+            qres_dataset_column(dataset, i, field) < 0 &&
+            dataset_path_value(dataset, i, field) == NULL) {
+            /* A date in a file of settings does not make it a time series. */
+            file->is_dropped = file->may_be_side_file &&
+                               (file->time_column == 0 || count == 1);
+            show_name(file->is_dropped ? &skipped : &kept, file->path);
+        }
+    }
+    if (skipped.count != 0) {
+        dataset_warn(dataset, dataset->reporter.name,
+                     DATASET_WARNING
+                     "skipped %s for lack of the timestamp column \"%.60s\" of "
+                     "the other files; to read them, use a pattern",
+                     finish_names(&skipped), dataset->info.fields[field].name);
+    }
+    if (kept.count != 0) {
+        dataset_warn(
+            dataset, dataset->reporter.name,
+            DATASET_WARNING
+            "the timestamp column \"%.60s\" is missing in %s; if these "
+            "are other tables, move them or use a pattern",
+            dataset->info.fields[field].name, finish_names(&kept));
     }
 }
 

@@ -27,6 +27,12 @@ enum dataset_entry dataset_classify(const char *path, size_t root_size);
 /* Whether a skipped local file or directory may hold rows. */
 bool dataset_may_hold_rows(const char *path);
 
+/*
+ * Whether a path is that of a compressed file which a directory would not
+ * contribute in its original form, as notes.txt.qres.
+ */
+bool dataset_may_be_side_file(const char *path);
+
 enum dataset_match {
     DATASET_DIFFERENT, /* or one of the files is unreadable */
     DATASET_PREFIX,    /* more rows or damage follow the source's bytes */

@@ -82,10 +82,12 @@ struct dataset_file {
     char *path;
     struct qres_input input; /* without `path` and `listed_in` */
     bool is_listed;          /* by a directory or a pattern */
+    bool may_be_side_file;   /* see dataset_may_be_side_file */
     bool is_dropped;
     bool is_text; /* not a .qres file */
     bool has_ambiguous_dates;
     uint64_t field_count;
+    uint32_t time_column;    /* 1 + the position of its first one; 0: none */
     uint32_t names_checksum; /* to notice that it has been replaced */
     uint32_t layout;         /* see dataset_checksum_layout */
     struct qres_file *open;  /* NULL: scans open it again */

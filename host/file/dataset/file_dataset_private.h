@@ -139,6 +139,11 @@ bool dataset_skips_directory(const char *path, enum dataset_origin origin);
 /* The warning about entries of the kind DATASET_SKIPPED; "" for none. */
 void dataset_describe_skipped(const struct string_array *names,
                               char out[DATASET_WARNING_SIZE]);
+/*
+ * Warns about listed files without the timestamp column of the others, and sets
+ * `is_dropped` of those that are read only because they were compressed.
+ */
+void dataset_find_side_files(struct qres_dataset *dataset);
 /* Whether it is neither a partition nor always skipped. */
 bool dataset_is_plain_directory(const char *path);
 /* It is local unless `remote_file` is the relative path of a file in it. */
