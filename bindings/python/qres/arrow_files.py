@@ -2,15 +2,12 @@
 
 import contextlib
 import mmap
-import re
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
 from typing import Any, Optional
 
 from .arrow import require
 from .errors import DataError, QresError, notify
 from .streams import Stream, batch_rows, find_columns
-from .table_files import Reader
 
 BATCH_SIZE = 1 << 23  # bytes; limits batches with long strings
 ROW_GROUP_SIZE = 1 << 25  # bytes of Arrow data in a row group that is written
@@ -211,53 +208,6 @@ def parquet_type(kind: Any) -> Any:
                                   kind.ordered)
     return {"string_view": pyarrow.large_string(),
             "binary_view": pyarrow.large_binary()}.get(str(kind), kind)
-
-
-def with_common_types(stream: Stream, common: Any, file: Reader) -> Stream:
-    """Casts numbers, times and empty columns to their types in the schema `common`."""
-    pyarrow = require("pyarrow")
-
-    def zone(kind: Any) -> Optional[str]:
-        return getattr(kind, "tz", None)
-
-    def family(kind: Any) -> Any:
-        name = re.split(r"[\d[(<]", str(kind))[0].removeprefix("large_")
-        is_number = name in ("int", "uint", "halffloat", "float", "double", "decimal")
-        return is_number or (name, zone(kind) is None)
-
-    def widen(field: Any) -> Any:
-        place = common.get_field_index(field.name)
-        kind = common.field(place).type if place >= 0 else field.type
-        if kind == field.type or any(
-                map(pyarrow.types.is_dictionary, (kind, field.type))):
-            return field
-        if family(kind) == family(field.type) or field.name in file.places and (
-                not file.may_have(field.name, "not null")):
-            if zone(kind) and zone(field.type) not in (None, zone(kind)):
-                notify(f'{stream.name}: column "{field.name}" is converted from the '
-                       f"time zone {zone(field.type)} to {zone(kind)}, so that all "
-                       "files have one type; to keep it, convert this file separately")
-            return field.with_type(kind)
-        notify(f'{stream.name}: column "{field.name}" is {field.type} here, but {kind} '
-               "across all files; for a uniform type, convert them to one file")
-        return field
-
-    def cast(array: Any, kind: Any) -> Any:
-        if array.type == kind:
-            return array
-        if array.null_count == len(array):
-            return pyarrow.nulls(len(array), kind)
-        if pyarrow.types.is_decimal(array.type) and pyarrow.types.is_floating(kind):
-            array = array.cast("string")  # a direct cast gives 0.35000000000000003
-        return array.cast(kind)
-
-    def batches() -> Iterator[Any]:
-        for batch in stream.batches():
-            yield pyarrow.RecordBatch.from_arrays(
-                list(map(cast, batch.columns, schema.types)), schema=schema)
-
-    schema = pyarrow.schema(map(widen, stream.schema), stream.schema.metadata)
-    return replace(stream, schema=schema, batches=batches)
 
 
 def write_parquet(stream: Stream, output: Any) -> int:

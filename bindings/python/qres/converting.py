@@ -20,18 +20,11 @@ from typing import Any, Optional, Union
 
 from ._native import ffi, lib
 from .arrow import require
-from .arrow_files import (
-    read_arrow,
-    read_parquet,
-    with_common_types,
-    write_arrow,
-    write_parquet,
-    writing,
-)
+from .arrow_files import read_arrow, read_parquet, write_arrow, write_parquet, writing
 from .bounds import with_bound_metadata
 from .calls import Calls
 from .column_types import ColumnTypes, format_types
-from .converting_trees import Tree, has_same_content, is_within
+from .converting_trees import Outputs, Tree, has_same_content, is_within
 from .datasets import Dataset, Input, Recipe
 from .errors import (
     DataError,
@@ -43,6 +36,7 @@ from .errors import (
     file_errors,
     notify,
 )
+from .export_schema import family_of, report_strings, with_common_schema, with_strings
 from .listing import (
     IS_WINDOWS,
     Omissions,
@@ -284,12 +278,12 @@ def export_file(job: Job, file: Reader, columns: Optional[Sequence[str]]) -> Con
         with atomic_output(job) as output:
             return write_text(file, rows._names, output, form)
     stream = read_table(file, rows._names, job.name)
-    if job.common is not None:
-        stream = with_common_types(stream, job.common, file)
     report_lost_offsets(file, rows._names)
     bounds = file.error_bounds()
     stream.schema = with_bound_metadata(
         stream.schema, [bounds[file.places[name]] for name in rows._names])
+    if job.common is not None:
+        stream = with_common_schema(stream, job.common, file)
     if job.output_format == "qres":
         count = write_table(stream, job.target, job.level, job.replace, job.threads)
     else:
@@ -371,6 +365,33 @@ def run_unpacked(job: Job, table: Unpacked, origin: str, scratch: str) -> Conver
         raise
 
 
+def open_with_common_types(job: Job) -> File:
+    """Reads a text table as its directory does: words as null, or numbers as text."""
+    hints = {**job.hints, "date_order": job.date_order}
+    file = open_file(job, job.path, hints)
+    types = {}
+    for field in job.common if job.common is not None and not file.is_typed else ():
+        kind, family = file.kinds.get(field.name), family_of(field.type)
+        if kind is not None and family == (
+                "number" if kind == lib.QRES_TEXT else "string") and (
+                file.may_have(field.name, "not null")):
+            types[field.name] = "real" if family == "number" else "text"
+            if family == "string":
+                report_strings(job.name, field.name)
+    if not types:
+        return file
+    declared = filter(None, (hints.get("column_types"), format_types(types)))
+    return open_file(job, job.path, {**hints, "column_types": ",".join(declared)})
+
+
+def own_columns(job: Job, file: File) -> Optional[Sequence[str]]:
+    """Omits the requested columns that only other files of the directory have."""
+    if job.columns is None or job.common is None:
+        return job.columns
+    return [name for name in job.columns if file.listed_name(name) in file.kinds
+            or name not in job.common.names] or job.columns
+
+
 def run_job(job: Job, scratch: str) -> Converted:
     input_format = detect_format(job)
     if input_format in PACKED:
@@ -389,8 +410,8 @@ def run_job(job: Job, scratch: str) -> Converted:
         *LIBRARIES.get(input_format, ()), *LIBRARIES.get(job.output_format, ()),
         *(["pyarrow"] if job.output_format == "qres" else [])})
     if input_format == "table":
-        file = open_file(job, job.path, {**job.hints, "date_order": job.date_order})
-        done = export_file(job, file, job.columns)
+        file = open_with_common_types(job)
+        done = export_file(job, file, own_columns(job, file))
         return Converted(done.rows, done.columns,
                          done.is_complete and file.look_behind() is None)
     staged = os.path.join(scratch, "table.qres")
@@ -449,20 +470,29 @@ def job_output(job: Job, target: str, storage_options: StorageOptions) -> Iterat
 
 
 def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Converted:
-    results = []
+    if not is_url(job.target) and is_within(job.target, tree.name):
+        raise UsageError(f"{job.target}: the output is inside the input; choose "
+                         "another directory")
+    outputs, results = Outputs(job.target, tree.to, storage_options), []
 
-    def write_file(table: Unpacked, origin: str, output: str) -> Converted:
+    def write_file(table: Unpacked, origin: str, output: str, common: Any) -> Converted:
         with job_output(job, output, storage_options) as own, (
                 scratch_directory()) as tmp:
-            own.date_order = tree.date_orders.get(origin, 0)
+            own.common, own.date_order = common, tree.date_orders.get(table.name, 0)
             return run_unpacked(own, table, origin, tmp)
 
-    def convert_file(table: Unpacked, origin: str, output: str) -> None:
+    def convert_file(table: Unpacked, origin: str, name: str) -> None:
+        output, common = outputs.path_of(name), job.common
         try:
-            done = write_file(table, origin, output)
-        except FileTakenError:  # an interrupted run may have finished this file
+            done = write_file(table, origin, output, common)
+        except FileTakenError:  # an earlier run may have finished this file
+            if common is not None:  # and may have known fewer columns
+                known = outputs.read_columns({name}).get(name, ())
+                common = require("pyarrow").schema([
+                    common.field(one) for one in known if common.names.count(one) == 1])
             with scratch_directory() as tmp:
-                done = write_file(table, origin, again := f"{tmp}/table.{tree.to}")
+                again = f"{tmp}/table.{tree.to}"
+                done = write_file(table, origin, again, common)
                 with local_input(output, storage_options) as existing:
                     is_current = has_same_content(again, existing)
             if not is_current:
@@ -471,10 +501,13 @@ def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Conve
 
     if EXTENSIONS[f".{tree.to}"] in COLUMNAR:
         require_libraries(tree.name, {"pyarrow"})
-        job.common = tree.survey({
-            "threads": job.threads,
-            **{hint: job.hints[hint] for hint in set(job.hints) - {"sheet", "text"}}})
-    tree.convert(job.target, storage_options, convert_file)
+        hints = {hint: job.hints[hint] for hint in set(job.hints) - {"sheet", "text"}}
+        job.common = tree.survey({"threads": job.threads, **hints}, job.columns)
+    if job.common is not None:
+        job.common = with_strings(job.common, job.hints.get("text", ()))
+        if not job.replace:
+            tree.check_earlier_types(outputs, job.common)
+    tree.convert(outputs, convert_file)
     return Converted(sum(one.rows for one in results),
                      max(one.columns for one in results),
                      all(one.is_complete for one in results))

@@ -6,16 +6,32 @@ import os
 import re
 import warnings
 import zipfile
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Optional
 
 from ._native import lib
 from .datasets import Dataset, Input, Recipe
-from .errors import MissingFileError, Notice, QresError, UsageError, file_errors, notify
-from .listing import Omissions, find_tables, with_slashes
+from .errors import (
+    FileTakenError,
+    MissingFileError,
+    Notice,
+    QresError,
+    UsageError,
+    file_errors,
+    notify,
+)
+from .export_schema import (
+    Columns,
+    common_schema,
+    find_difference,
+    find_outdated_type,
+    read_columns,
+    stored_columns,
+)
+from .listing import Omissions, find_tables, is_table_name, join_names, with_slashes
 from .sources import display_name, is_url
-from .staging import Place, is_foreign, is_place, local_copy
-from .streams import MEMORY_MAX, read_table
+from .staging import Place, Stager, is_foreign, is_place, local_copy, walk_directory
+from .streams import MEMORY_MAX
 from .table_files import File
 from .targets import OBJECT_STORES, RemoteFile, StorageOptions, remote_errors, sync_path
 from .unpacking import COLUMNAR_NAME, NATIVE_NAME, Unpacked, stem_of, unpack
@@ -38,7 +54,8 @@ class Tree:
         copies: list[str] = []
         if place:
             place.check_lakes()
-        self.date_orders: dict[str, int] = {}  # by path; see `survey`
+        self.date_orders: dict[str, int] = {}  # by name; see `survey`
+        self.surveyed: list[str] = []
         stored = [name for name in files if name.lower().endswith(".qres")]
         if to is None and stored and any(map(COLUMNAR_NAME.search, files)):
             raise UsageError(f"{self.name}: contains both .qres and Parquet or Arrow "
@@ -58,18 +75,23 @@ class Tree:
         if not self.files:
             raise MissingFileError(f"{self.name}: no tables to convert; check the path")
 
-    def survey(self, options: dict[str, Any]) -> Any:
+    def survey(self, options: dict[str, Any], columns: Optional[Sequence[str]]) -> Any:
         """Sets `date_orders`, and returns the Arrow schema of all files, or None.
 
-        Readers of Parquet apply the types of one file to all. Files with the same
-        columns share their order of day and month, unless it remains ambiguous.
+        Files with the same columns share their order of day and month, unless it
+        remains ambiguous.
         """
         options = {**options, "memory_max": MEMORY_MAX}
+        stager = Stager(options["threads"], columns)
 
         def readable() -> Iterator[Input]:
-            for one in self.files:
+            for file in self.files:
+                tables = []
                 with contextlib.suppress(QresError, OSError):
-                    if not is_foreign(one):
+                    tables = (stager.stage_file(file, keeps_all=True)
+                              if is_foreign(file) else [file])
+                for one in tables:
+                    with contextlib.suppress(QresError, OSError):
                         File(one.path, one.data, None, options).look()
                         yield one
 
@@ -83,8 +105,22 @@ class Tree:
                         if not any("ambiguous timestamps in" in str(one.message)
                                    for one in caught):
                             self.date_orders = shared_date_orders(dataset)
-                        return read_table(dataset, list(dataset.kinds), "").schema
+                        self.surveyed = dataset.paths
+                        return common_schema(dataset, [
+                            name for name in map(dataset.listed_name,
+                                                 columns or dataset.kinds)
+                            if name in dataset.kinds])
         return None
+
+    def check_earlier_types(self, outputs: "Outputs", common: Any) -> None:
+        """New files beside outputs that cannot be rewritten would mix the types."""
+        names = outputs.earlier & {self.output_name(Unpacked(name, "", ""))
+                                   for name in self.surveyed if "/../" not in name}
+        if names and (change := find_outdated_type(
+                outputs.read_columns(names), stored_columns(common, self.to))):
+            raise FileTakenError(
+                f"{outputs.name}: nothing was converted, because {change}; use "
+                "replace=True to rewrite the files that already exist")
 
     def output_name(self, table: Unpacked) -> str:
         """The members of a.zip go to the directory a."""
@@ -97,12 +133,9 @@ class Tree:
             return f"{reversible_stem(relative)}.qres"
         return f"{stem_of(relative)}.{self.to}"
 
-    def convert(self, target: str, storage_options: StorageOptions,
+    def convert(self, directory: "Outputs",
                 convert_file: Callable[[Unpacked, str, str], None]) -> None:
-        """Calls convert_file(table, its input's path, output), also after a failure."""
-        if not is_url(target) and is_within(target, self.name):
-            raise UsageError(f"{target}: the output is inside the input; choose "
-                             "another directory")
+        """Calls convert_file(table, its input's path, name), also after a failure."""
         inputs = {os.path.realpath(one.path) for one in self.files}
         outputs: set[str] = set()
         written: set[str] = set()  # in lower case, which a file system may ignore
@@ -118,13 +151,14 @@ class Tree:
                 notify(str(error))
 
         def convert_table(table: Unpacked, origin: str) -> None:
-            output = f"{target.rstrip('/')}/{self.output_name(table)}"
+            output = directory.path_of(name := self.output_name(table))
+            directory.current.add(name)
             if output.lower() in written and (output in outputs or os.path.exists(
                     output)) or os.path.realpath(output) in inputs:
                 raise UsageError(f"{table.name}: {display_name(output)} is an input "
                                  "or the output of another one; convert it separately")
-            make_parent(output, storage_options)
-            convert_file(table, origin, output)
+            make_parent(output, directory.storage_options)
+            convert_file(table, origin, name)
             outputs.add(output)
             written.add(output.lower())
 
@@ -133,10 +167,67 @@ class Tree:
                 for table in unpack(one.path, path, True, self.omissions):
                     with attempt(table.name):
                         convert_table(table, one.path)
+        directory.report()
         if failures:
             raise type(failures[0])(
                 f"{self.name}: {len(outputs)} file(s) converted and {len(failures)} "
                 f"failed, starting with {failures[0]}")
+
+
+class Outputs:
+    """The tables of one format in an output directory, by their paths below it.
+
+    Attributes:
+        earlier: Those that existed before the conversion.
+        current: Those that have a source in it.
+    """
+
+    def __init__(self, target: str, to: str, storage_options: StorageOptions) -> None:
+        self.target, self.to, self.storage_options = target, to, storage_options
+        self.name = display_name(target)
+        self.remote = RemoteFile(target, storage_options) if is_url(target) else None
+        self.earlier: set[str] = set()
+        self.current: set[str] = set()
+        # The directory may not exist, and credentials may permit only writing.
+        with contextlib.suppress(OSError), remote_errors(self.name, "list"):
+            self.earlier = {name for name in self.list_names() if is_table_name(name)
+                            and name.lower().endswith(f".{to}")}
+
+    def list_names(self) -> list[str]:
+        if self.remote is None:
+            root = with_slashes(os.path.join(self.target, ""))
+            return [path[len(root):] for path in walk_directory(root)]
+        self.remote.check_writable()
+        self.remote.system.invalidate_cache()
+        root = self.remote.path.rstrip("/") + "/"
+        return [path[len(root):] for path in self.remote.system.find(root)]
+
+    def path_of(self, name: str) -> str:
+        return f"{self.target.rstrip('/')}/{name}"
+
+    def read_columns(self, names: set[str]) -> dict[str, Columns]:
+        """Omits the files that cannot be read."""
+        found = {}
+        for name in sorted(names) if self.to not in ("qres", "jsonl", "xlsx") else ():
+            with contextlib.suppress(OSError), remote_errors(name, "read"), (
+                    self.remote.system.open(f"{self.remote.path.rstrip('/')}/{name}")
+                    if self.remote else open(self.path_of(name), "rb")) as file:
+                found[name] = read_columns(file, self.to)
+        return found
+
+    def report(self) -> None:
+        """Checks the directory as its readers will find it."""
+        if others := self.earlier - self.current:
+            notify(f"{self.name}: this conversion has no source for "
+                   f"{join_names(others)}; if it was renamed or deleted, remove the "
+                   "output, or its rows may be read twice")
+        files = self.read_columns(self.earlier | self.current)
+        if difference := find_difference(files):
+            may_help = self.to != "csv" and self.earlier & self.current
+            notify(f"{self.name}: the files differ in their schema, which other "
+                   f"programs may misread: {difference}; "
+                   + "use replace=True to rewrite them, or " * bool(may_help)
+                   + "convert them to one file")
 
 
 def reversible_stem(name: str) -> str:

@@ -154,6 +154,55 @@ def test_parquet_files_get_common_types():
         assert not qres.convert("d", "a.parquet").is_complete
 
 
+def test_an_export_has_one_schema():
+    members = {"k=a/1.csv": b"n,temp,v\n1,1,ERR\n",
+               "k=b/2.csv": b"rh,n,k,temp,v\n"
+               + b"".join(b"55,2,b,2.5,%d.5\n" % i for i in range(300))}
+    for i, source in enumerate(save_as_three_sources("columns", members)):
+        notices(qres.convert, source, f"out{i}", to="parquet")
+        files = [f"out{i}/{name}" for name in names_in(f"out{i}")]
+        for frame in (duckdb.read_parquet(files, hive_partitioning=False).df(),
+                      pd.read_parquet(files, partitioning=None)):
+            assert list(frame) == ["n", "temp", "v", "rh", "k"], frame
+            assert list(frame[["rh", "temp", "v"]].sum()) == [16500, 751, 45000]
+            assert frame.k[0] == "a"
+    qres.convert("columns", "some", to="parquet", columns=["rh", "n"])
+    assert pq.read_table("some/k=a/1.parquet", partitioning=None).to_pylist() == [
+        {"rh": None, "n": 1}]
+    with warns('column "rh" is missing in k=a/1.csv'):
+        qres.convert("columns", "text", to="csv")
+
+
+def test_an_export_widens_the_types_of_pandas():
+    os.mkdir("d")
+    many = pd.Categorical(["299"], list(map(str, range(300))))
+    qres.write("d/1.qres", pd.DataFrame({"v": pd.array([1], "Int64"),
+                                         "c": pd.Categorical(["x"])}))
+    qres.write("d/2.qres", pd.DataFrame({"v": [1.5], "c": many}))
+    qres.convert("d", "out")
+    assert pd.read_parquet("out").to_dict("list") == {"v": [1, 1.5], "c": ["x", "299"]}
+
+
+def test_a_second_export_checks_its_directory():
+    for i, target in enumerate(("out", "memory://second")):
+        def export(name, text, source=f"d{i}", target=target, **options):
+            Path(source).mkdir(exist_ok=True)
+            Path(source, name).write_text(text)
+            return qres.convert(source, target, to="parquet", **options)
+
+        export("1.csv", "n,v\n1,1\n")
+        with warns('column "w" is missing in 1.parquet'):
+            assert export("2.csv", "n,v,w\n2,2,2\n").rows == 2
+        fails(qres.FileTakenError, '"v" is int64 in 1.parquet', export, "3.csv",
+              "n,v\n3,1.5\n")
+        assert len(qres.open(target)) == 2
+        export("3.csv", "n,v\n3,1.5\n", replace=True)
+        os.remove(f"d{i}/1.csv")
+        with warns("no source for 1.parquet"):
+            export("4.csv", "n,v\n4,1\n")
+    assert duckdb.sql("select sum(v) from 'out/*.parquet'").fetchall() == [(5.5,)]
+
+
 def test_an_export_reports_a_changed_zone():
     os.mkdir("d")
     times = ["2025-01-01T00:00:00+01:00", "2025-06-01T00:00:00+02:00"]
