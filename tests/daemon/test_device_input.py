@@ -189,6 +189,11 @@ def zero_bytes_are_skipped(node):
     assert texts(node) == ["2025-06-01T10:0"]
 
 
+def zero_bytes_may_end_the_header_row(node):
+    record(node, "time,v" + "\0" * 512 + "2025-06-01T10:00:00Z,1\n")
+    assert values(node, "x", *HOUR) == [{"v": 1}]
+
+
 def graphite_has_timestamps(node):
     record(node, f"gate.load 0.5 {HOUR_S}\ngate.used 40 {HOUR_S}\n"
            f"gate.load 0.75 {HOUR_S + 10}\n", "--by-name", "x")
@@ -473,6 +478,7 @@ CASES = (
     ambiguous_dates_are_logged_or_configured,
     first_row_may_lack_its_timestamp,
     zero_bytes_are_skipped,
+    zero_bytes_may_end_the_header_row,
     graphite_has_timestamps,
     time_zone_applies_to_both_kinds_of_row,
     half_line_is_text,

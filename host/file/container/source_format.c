@@ -135,6 +135,13 @@ int source_refuse(const uint8_t *bytes, size_t size, struct fault *fault) {
             "input is not UTF-16 text; convert UTF-32 with "
             "`iconv -f UTF-32 -t UTF-8`, or use --type for raw samples");
     }
+    if (size != 0 && bytes[0] == 0 && memcmp(bytes, bytes + 1, size - 1) == 0) {
+        return fault_set(fault, QRES_E_ARG,
+                         "unrecognised input format (its first %zu bytes are "
+                         "zero); for text, remove them with `tr -d '\\000'`; "
+                         "for raw samples, specify --type and --channels",
+                         size);
+    }
     return fault_set(fault, QRES_E_ARG,
                      "unrecognised input format (not text, .npy or .qres); for "
                      "raw samples, specify --type and --channels");

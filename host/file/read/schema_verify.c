@@ -87,6 +87,9 @@ static int verify_record(struct schema_check *check,
     struct input in = check->groups.in;
     int result = file_meanings_read(&check->meanings, &in, prior, fault);
 
+    if (qres_cell_has(qres_buffer_view(&check->groups.table.dialect.head), 0)) {
+        return result; /* the record's writer kept zero bytes in names */
+    }
     if (result == QRES_OK) {
         result =
             time_columns_find(&check->times, &check->groups, &no_choice, fault);

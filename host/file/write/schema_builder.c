@@ -85,6 +85,11 @@ static int guess_times(struct schema_builder *builder,
     struct fault ignored = {0};
     int result;
 
+    /* Release 0.6 keeps zero bytes in names, so its `verify` could disagree. */
+    if (qres_cell_has(qres_buffer_view(&builder->groups.table.dialect.head),
+                      0)) {
+        return QRES_E_STATE;
+    }
     builder->guesses = calloc(record->column_count, sizeof *builder->guesses);
     if (builder->guesses == NULL) {
         return QRES_E_MEMORY;

@@ -282,7 +282,19 @@ static bool skip_zeros(const struct lines *lines, size_t *from) {
     return *from < begun->size;
 }
 
-/* What precedes a run of zero bytes within a line has lost its end. */
+/*
+ * What precedes a run of zero bytes within a line has lost its end. The first
+ * header row is used all the same, because no other line has the names.
+ */
+static bool is_fragment(const struct lines *lines, struct qres_cell line) {
+    uint8_t separator = qres_line_guess_separator(line);
+
+    return lines->columns != 0 || lines->named.size != 0 ||
+           separator == QRES_BLANKS || is_byte_in(line.text[0], "{[") ||
+           qres_cell_has(line, '=') ||
+           qres_line_classify(line, separator) != QRES_LINE_WORDS;
+}
+
 static int parse_line(struct lines *lines, uint8_t *text, size_t size,
                       const char *time) {
     struct qres_buffer line = {text, size, size};
@@ -294,7 +306,7 @@ static int parse_line(struct lines *lines, uint8_t *text, size_t size,
         if (text[at] != '\0' && gap >= GAP_SIZE) {
             line.size = (size_t)(text + at - gap - line.data);
             csv_output_replace_nul(&line, 0);
-            lines->is_fragment = true;
+            lines->is_fragment = is_fragment(lines, qres_buffer_view(&line));
             result = lines_preamble_take(lines, qres_buffer_view(&line), time);
             lines->line_at += line.size + gap;
             line = (struct qres_buffer){text + at, size - at, size - at};
@@ -303,7 +315,7 @@ static int parse_line(struct lines *lines, uint8_t *text, size_t size,
     }
     if (gap >= GAP_SIZE) {
         line.size -= gap;
-        lines->is_fragment = true;
+        lines->is_fragment = is_fragment(lines, qres_buffer_view(&line));
     }
     csv_output_replace_nul(&line, 0);
     return result == QRES_OK

@@ -16,16 +16,79 @@
 
 #define CSV_DETECT_SIZE 65536
 
+/* Counts the runs of NUL that have a part of a cell on both sides. */
+static size_t count_inner_gaps(struct qres_cell line) {
+    static const char edges[] = QRES_SEPARATORS "\"\r";
+    uint8_t before = ',';
+    size_t count = 0;
+
+    for (size_t i = 0; i < line.size; i++) {
+        if (line.text[i] != 0) {
+            count += i != 0 && line.text[i - 1] == 0 &&
+                     !is_byte_in(before, edges) &&
+                     !is_byte_in(line.text[i], edges);
+            before = line.text[i];
+        }
+    }
+    return count;
+}
+
+/* Samples of small integers alternate between NUL and one other byte. */
+static bool has_long_pieces(struct qres_cell text) {
+    size_t bytes = 0;
+    size_t pieces = 0;
+
+    for (size_t i = 0; i < text.size; i++) {
+        bytes += text.text[i] != 0;
+        pieces += text.text[i] != 0 && (i == 0 || text.text[i - 1] == 0);
+    }
+    return bytes >= 3 * pieces;
+}
+
+/*
+ * NUL in the first line is also a sign of samples or of a tar file. In text, it
+ * pads the cells or replaces one line ending, and many lines resemble rows.
+ */
+static bool has_text_lines(struct qres_cell text) {
+    size_t lines = 0;
+    size_t rows = 0;
+
+    for (size_t at = 0; at < text.size; lines++) {
+        struct qres_cell line = qres_text_next_line(text, &at);
+        size_t gaps = count_inner_gaps(line);
+
+        if (lines == 0 && gaps > 1) {
+            return false;
+        }
+        rows +=
+            (lines == 0 || gaps == 0) &&
+            (qres_line_guess_separator(line) != QRES_BLANKS ||
+             qres_line_count_if(line, QRES_BLANKS, qres_cell_is_value) != 0);
+    }
+    return rows * 3 >= lines && has_long_pieces(text);
+}
+
+/* The run of NUL after a header row may be longer than the examined bytes. */
+static bool is_header_before_zeros(struct qres_cell text, size_t size) {
+    const struct qres_cell names = {text.text, size};
+    uint8_t separator = qres_line_guess_separator(names);
+
+    return qres_cell_bare_name(qres_cell_after(text, size)).size == 0 &&
+           separator != QRES_BLANKS &&
+           qres_line_count_if(names, separator, qres_cell_is_word) > 1;
+}
+
 /*
  * A log that lost power has runs of NUL among its lines. In samples they come
- * before the first line ends, or with other bytes that no text has.
+ * with other bytes that no text has, or without lines.
  */
 static bool csv_detect(const uint8_t *bytes, size_t size) {
     const uint8_t *nul = size != 0 ? memchr(bytes, 0, size) : NULL;
+    const struct qres_cell text = {bytes, size};
     const uint8_t *line = size != 0 ? memchr(bytes, '\n', size) : NULL;
 
-    if (nul == NULL || line == NULL || nul < line) {
-        return nul == NULL;
+    if (nul == NULL) {
+        return true;
     }
     for (size_t i = 0; i < size; i++) {
         if (bytes[i] != 0 && bytes[i] < ' ' && bytes[i] != '\t' &&
@@ -33,7 +96,10 @@ static bool csv_detect(const uint8_t *bytes, size_t size) {
             return false;
         }
     }
-    return true;
+    if (line == NULL) {
+        return is_header_before_zeros(text, (size_t)(nul - bytes));
+    }
+    return line < nul || has_text_lines(text);
 }
 
 static bool is_null_text(struct qres_cell cell) {

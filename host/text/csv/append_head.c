@@ -509,6 +509,11 @@ static int follow_text(const struct qres_dialect *dialect,
         count_columns(dialect, text, own->head.size) != dialect->columns) {
         return result;
     }
+    /* Its header row ends in zero bytes, which the rules for lines miss. */
+    if (own->header && own->head.size != 0 &&
+        own->head.data[own->head.size - 1] == 0) {
+        return QRES_OK;
+    }
     follow_missed_header(dialect, own);
     find_same_head(dialect, text, &same);
     if (same.rows_from != 0 || !is_recognised(dialect, own)) {

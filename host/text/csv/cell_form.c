@@ -96,6 +96,18 @@ struct qres_cell qres_cell_bare(struct qres_cell cell) {
     return cell;
 }
 
+struct qres_cell qres_cell_bare_name(struct qres_cell name) {
+    while (name.size != 0 && (name.text[0] == 0 || is_space(name.text[0]))) {
+        name = qres_cell_after(name, 1);
+    }
+    while (name.size != 0 &&
+           (name.text[name.size - 1] == 0 || name.text[name.size - 1] == '\r' ||
+            is_space(name.text[name.size - 1]))) {
+        name.size--;
+    }
+    return qres_cell_bare(name);
+}
+
 /* A letter that numbers and times have: 1e-5, 2025-06-01T00:00Z. */
 static bool is_of_value(struct qres_cell cell, size_t at) {
     const uint8_t *text = cell.text;

@@ -439,7 +439,8 @@ bool qres_data_run_needs_more(struct qres_cell text,
         return true;
     }
     if (memchr(text.text, '\n', text.size) == NULL) {
-        return memchr(text.text, '\r', text.size) != NULL;
+        return memchr(text.text, '\r', text.size) != NULL ||
+               text.text[text.size - 1] == 0;
     }
     read_lines(&search, QRES_LOOK_SIZE);
     /* The header rules need some rows to compare with. */

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "fault.h"
 #include "header_doubts.h"
 #include "qres/bits.h"
 #include "text_csv_private.h"
@@ -168,13 +169,27 @@ static int take_wish(struct qres_header *header,
 static struct qres_span trim_name(const uint8_t *head, struct qres_span span,
                                   bool is_first) {
     struct qres_cell name =
-        qres_cell_bare((struct qres_cell){head + span.from, span.size});
+        qres_cell_bare_name((struct qres_cell){head + span.from, span.size});
 
     while (is_first && name.size > 1 && name.text[0] == '#') {
         name = qres_cell_bare(qres_cell_after(name, 1));
     }
     return (struct qres_span){(uint32_t)(name.text - head),
                               (uint32_t)name.size};
+}
+
+/* Zero bytes after a closing quote would make the header row malformed. */
+static size_t measure_names(const struct qres_dialect *dialect) {
+    struct qres_cell rest =
+        qres_cell_after(qres_buffer_view(&dialect->head), dialect->header_from);
+    size_t at = 0;
+    struct qres_cell line = qres_text_next_line(rest, &at);
+    size_t size = line.size;
+
+    while (size != 0 && line.text[size - 1] == 0) {
+        size--;
+    }
+    return size != 0 && size != line.size ? size : rest.size;
 }
 
 /* Cuts the header line; a head from a strange file may not have one. */
@@ -198,7 +213,7 @@ static int index_names(struct qres_dialect *dialect) {
     }
     spans = dialect->names.items;
     if (!qres_row_cut(&row, &cut, dialect->head.data + from,
-                      dialect->head.size - from, spans, dialect->columns) ||
+                      measure_names(dialect), spans, dialect->columns) ||
         row.irregular) {
         dialect->names.count = 0;
         return QRES_OK;
@@ -489,24 +504,23 @@ static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
     return QRES_OK;
 }
 
-int qres_dialect_detect_as(struct qres_dialect *dialect,
-                           const struct qres_head_choice *choice,
-                           const uint8_t *text, size_t size, bool whole) {
+static int find_dialect(struct qres_dialect *dialect,
+                        struct qres_header *header,
+                        const struct qres_head_choice *choice,
+                        const uint8_t *text, size_t size, bool whole) {
     struct qres_cut cut = {0, false, whole};
-    struct qres_header header;
     size_t from;
-    int result = take_wish(&header, choice, text, size);
+    int result = take_wish(header, choice, text, size);
 
-    memset(dialect, 0, sizeof *dialect);
     if (result != QRES_OK || size == 0) {
         return result;
     }
     /* Without rows the names tell how cells are parted. */
-    from = header.rows_from < size ? header.rows_from : header.from;
+    from = header->rows_from < size ? header->rows_from : header->from;
     /* So they do for a generated text, whose first row may be incomplete. */
-    if (choice->separator != 0 && header.is_there) {
-        from = header.from;
-        size = header.rows_from;
+    if (choice->separator != 0 && header->is_there) {
+        from = header->from;
+        size = header->rows_from;
     }
     if (choice->header == 0 && choice->separator == 0 &&
         qres_nmea_is_mixed(text + from, size - from)) {
@@ -514,15 +528,75 @@ int qres_dialect_detect_as(struct qres_dialect *dialect,
         find_separator(dialect, &cut, '\n', text + from, size - from);
     } else if (choice->header == 0 && choice->separator == 0) {
         result =
-            find_layout(dialect, &cut, &header, (struct qres_cell){text, size});
+            find_layout(dialect, &cut, header, (struct qres_cell){text, size});
     } else {
         find_separator(dialect, &cut, choice->separator, text + from,
                        size - from);
         if (choice->header == 0) {
-            result = find_header(&header, &cut, dialect->columns, text, size);
+            result = find_header(header, &cut, dialect->columns, text, size);
         }
     }
+    return result;
+}
+
+/* ---- zero bytes ------------------------------------------------------ */
+
+static bool has_value(struct qres_cell line) {
+    return qres_line_count_if(line, qres_line_guess_separator(line),
+                              qres_cell_is_value) != 0;
+}
+
+/*
+ * Copies a text with spaces for the zero bytes above its first values. After a
+ * crash, they may have replaced the ending of the header row; it is restored.
+ * The copy stays empty if there are no such bytes.
+ */
+static int mask_zeros(struct qres_cell text, struct qres_buffer *copy) {
+    const uint8_t *zero =
+        text.size != 0 ? memchr(text.text, 0, text.size) : NULL;
+
+    for (size_t at = 0; zero != NULL && at < text.size;) {
+        size_t from = at;
+        struct qres_cell line = qres_text_next_line(text, &at);
+        size_t end = line.size;
+
+        while (end != 0 && line.text[end - 1] != 0) {
+            end--;
+        }
+        if (end != 0 && copy->size == 0) {
+            RETURN_IF_ERROR(qres_buffer_put(copy, text.text, text.size));
+        }
+        for (size_t i = from; i < from + end; i++) {
+            copy->data[i] = copy->data[i] != 0 ? copy->data[i] : ' ';
+        }
+        if (end != 0 && has_value((struct qres_cell){copy->data + from, end})) {
+            break;
+        }
+        if (has_value(qres_cell_after(line, end))) {
+            if (end != 0) {
+                copy->data[from + end - 1] = '\n';
+            }
+            break;
+        }
+    }
+    return QRES_OK;
+}
+
+int qres_dialect_detect_as(struct qres_dialect *dialect,
+                           const struct qres_head_choice *choice,
+                           const uint8_t *text, size_t size, bool whole) {
+    struct qres_buffer masked = {0};
+    struct qres_header header;
+    int result = mask_zeros((struct qres_cell){text, size}, &masked);
+
+    memset(dialect, 0, sizeof *dialect);
     if (result == QRES_OK) {
+        result =
+            find_dialect(dialect, &header, choice,
+                         masked.size != 0 ? masked.data : text, size, whole);
+    }
+    qres_buffer_free(&masked);
+    if (result == QRES_OK && size != 0) {
         result = qres_dialect_take(dialect, &header, text);
     }
     if (result != QRES_OK) {

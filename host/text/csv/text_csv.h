@@ -295,6 +295,8 @@ static inline bool qres_form_is_value(unsigned form) {
 
 /* A cell without the spaces and quotes around it. */
 struct qres_cell qres_cell_bare(struct qres_cell cell);
+/* Also without zero bytes, which a power failure leaves in a header row. */
+struct qres_cell qres_cell_bare_name(struct qres_cell name);
 
 /* `list` is in lower case, with a space around each word. */
 bool is_word_in(const char *list, struct qres_cell cell);
