@@ -39,6 +39,14 @@ CASES = {
                    + rows(170, 3, "{t},{c}"),
                    "time,temp,note\n" + rows(0, 170, "{t},{c},shut")
                    + rows(170, 3, "{t},{c},")),
+    "remarks below empty names": (
+        "time,temp,,\n" + rows(0, 12, "{t},{c},,see {h}") + rows(12, 160, "{t},{c}"),
+        "time,temp,c2,c3\n" + rows(0, 12, "{t},{c},,see {h}")
+        + rows(12, 160, "{t},{c},,")),
+    "a late remark beyond them": (
+        "time,temp,\n" + rows(0, 170, "{t},{c},") + rows(170, 1, "{t},{c},,open"),
+        "time,temp,c2,c3\n" + rows(0, 170, "{t},{c},,")
+        + rows(170, 1, "{t},{c},,open")),
 }
 
 

@@ -70,7 +70,7 @@ struct qres_cell qres_first_name(struct qres_cell name) {
 
 struct qres_cell qres_split_name(const struct qres_split_line *line,
                                  uint32_t index) {
-    struct qres_cell name = qres_split_cell(line, index);
+    struct qres_cell name = qres_cell_bare_name(qres_split_cell(line, index));
 
     return index == 0 ? qres_first_name(name) : name;
 }
@@ -139,6 +139,8 @@ int qres_layout_columns_open(struct qres_layout_columns *columns,
 
     columns->dialect = dialect;
     columns->limit = count != 0 ? count : QRES_TABLE_COLUMNS_MAX - 1;
+    columns->name_count = names.filled;
+    columns->cell_count = names.row.cells;
     columns->has_units = units.row.cells != 0;
     if (count == 0) {
         count =
@@ -154,6 +156,12 @@ int qres_layout_columns_open(struct qres_layout_columns *columns,
     ARRAY_FREE(&names.spans);
     ARRAY_FREE(&units.spans);
     return result;
+}
+
+int qres_layout_columns_add_unnamed(struct qres_layout_columns *columns) {
+    RETURN_IF_ERROR(add_column(columns, no_text, no_text));
+    columns->first_count++;
+    return QRES_OK;
 }
 
 int qres_layout_columns_copy(struct qres_layout_columns *copy,
@@ -302,6 +310,17 @@ static int qualify_name(struct qres_buffer *out, struct qres_cell name,
     return result;
 }
 
+/* Whether a name is the one that readers give the next unnamed column. */
+static bool is_substitute_name(const struct qres_layout_columns *columns,
+                               struct qres_cell name) {
+    uint32_t next = column_union_peek(&columns->names, no_text, NAMES_EXACT);
+    uint64_t number;
+
+    return next != COLUMN_NONE && qres_cell_byte(name, 0) == 'c' &&
+           scalar_read_unsigned(qres_cell_after(name, 1), &number) &&
+           number == next;
+}
+
 static int take_column(struct qres_layout_columns *columns,
                        struct qres_cell name, struct qres_cell unit,
                        struct u32_array *order) {
@@ -314,6 +333,10 @@ static int take_column(struct qres_layout_columns *columns,
         !qres_cell_same(column_unit(columns, index), unit)) {
         result = qualify_name(&qualified, name, unit);
         name = qres_buffer_view(&qualified);
+    }
+    if (index == COLUMN_NONE && columns->names.count >= columns->limit &&
+        is_substitute_name(columns, name)) {
+        name = no_text;
     }
     index = column_union_take(&columns->names, name, NAMES_EXACT);
     if (result == QRES_OK && index == COLUMN_NONE) {

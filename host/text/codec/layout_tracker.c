@@ -152,12 +152,13 @@ static bool is_data(const struct qres_layout_tracker *tracker) {
 }
 
 /* Whether the cells of a short row could be those of the first columns. */
-static bool fits_columns(const struct qres_layout_tracker *tracker) {
+static bool fits_columns(const struct qres_layout_tracker *tracker,
+                         uint32_t count) {
     const struct qres_split_line *line = &tracker->line;
     bool has_key = !tracker->columns.has_values && line->row.cells > 1 &&
                    !qres_line_has_hash(line->text);
 
-    for (uint32_t i = 0; i < line->row.cells; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         unsigned own = column_at(tracker, i)->form;
         unsigned form = form_at(line, i);
 
@@ -220,8 +221,8 @@ static int report_line(struct qres_layout_tracker *tracker) {
         kind = QRES_TRACKED_MALFORMED;
     } else if (line->row.cells >= count) {
         kind = QRES_TRACKED_ROW;
-    } else if (is_usual(tracker) ||
-               (fits_columns(tracker) && is_complete(tracker))) {
+    } else if (is_usual(tracker) || (fits_columns(tracker, line->row.cells) &&
+                                     is_complete(tracker))) {
         size_t size = qres_split_cell(line, line->row.cells - 1).size;
 
         tracker->last_sizes.data[line->row.cells - 1] =
@@ -622,11 +623,47 @@ int qres_layout_tracker_begin(struct qres_layout_tracker *tracker,
     return result;
 }
 
+/*
+ * Whether a long row uses the empty cells at the end of the header row. Beyond
+ * those, only a remark is accepted: text after an empty cell.
+ */
+static bool uses_unnamed_cells(const struct qres_layout_tracker *tracker) {
+    const struct qres_layout_columns *columns = &tracker->columns;
+    const struct qres_split_line *line = &tracker->line;
+
+    if (line->filled <= order_count(tracker) || line->filled > columns->limit ||
+        columns->name_count >= columns->cell_count || tracker->headers != 0 ||
+        !fits_columns(tracker, order_count(tracker))) {
+        return false;
+    }
+    if (line->filled <= columns->cell_count) {
+        return true;
+    }
+    for (uint32_t i = order_count(tracker); i < line->filled; i++) {
+        if (qres_form_is_value(form_at(line, i))) {
+            return false;
+        }
+    }
+    return qres_split_cell(line, columns->name_count).size == 0 &&
+           find_joined_names(tracker) == 0;
+}
+
+static int add_unnamed_columns(struct qres_layout_tracker *tracker) {
+    for (uint32_t i = order_count(tracker); i < tracker->line.filled; i++) {
+        RETURN_IF_ERROR(qres_layout_columns_add_unnamed(&tracker->columns));
+        RETURN_IF_ERROR(ARRAY_PUSH(&tracker->order, i));
+    }
+    return QRES_OK;
+}
+
 static int put_row(struct qres_layout_tracker *tracker) {
     int result = tracker->held.size != 0 || tracker->names.size != 0
                      ? release(tracker)
                      : QRES_OK;
 
+    if (result == QRES_OK && uses_unnamed_cells(tracker)) {
+        result = add_unnamed_columns(tracker);
+    }
     if (result == QRES_OK) {
         result = report_line(tracker);
     }

@@ -87,6 +87,8 @@ struct qres_layout_columns {
     struct name_table units;
     uint32_t first_count; /* columns of the first header row */
     uint32_t limit;       /* no column is added beyond this count */
+    uint32_t name_count;  /* its cells, up to the last that is not empty */
+    uint32_t cell_count;  /* all of its cells */
     bool has_units;       /* a units row follows the first header row */
     bool has_values;      /* a column contains numbers or timestamps */
     /*

@@ -69,6 +69,9 @@ qres_layout_columns_open(struct qres_layout_columns *columns,
 QRES_MUST_CHECK int
 qres_layout_columns_sample(struct qres_layout_columns *columns,
                            struct qres_cell rows);
+/* Extends the first header row, before any other has added columns. */
+QRES_MUST_CHECK int
+qres_layout_columns_add_unnamed(struct qres_layout_columns *columns);
 /* Copies the columns to a list that allows no others. */
 QRES_MUST_CHECK int
 qres_layout_columns_copy(struct qres_layout_columns *copy,
