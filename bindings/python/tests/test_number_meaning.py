@@ -100,6 +100,14 @@ def test_null_markers_are_not_reported(tmp_path):
         assert read(table, "v")[4:] == cells[4:]
 
 
+def test_a_sole_word_among_numbers_is_reported(tmp_path):
+    for cells in ["MM", "MM", "1.5"] * 30, ["Bad Input"] * 300 + ["7", "8"]:
+        with noticed(f'"{cells[0]}" are not numbers'):
+            assert list(qres.open(write_csv(tmp_path / "a.csv", cells))["v"]) == cells
+    for codes in ["pump", *cells], ["ARMED"] * 9 + ["0"] * 2, ["MM"] * 9:
+        assert qres.open(write_csv(tmp_path / "a.csv", codes))["v"].tolist() == codes
+
+
 def test_files_with_different_units_give_text(tmp_path):
     cells = ["20.3 kW", "20.4 kW", "20100 W", "20200 W"]
     paths = two_days(tmp_path, cells[:2], cells[2:])

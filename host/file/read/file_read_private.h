@@ -246,12 +246,14 @@ struct text_doubts {
     char examples[TEXT_CLASS_COUNT][TEXT_DOUBTS_QUOTE_SIZE];
     uint64_t totals;                   /* cells such as "Total" */
     char last[TEXT_DOUBTS_QUOTE_SIZE]; /* the last cell, if it is one */
-    bool is_open;                      /* the following fields are set */
-    bool is_settled;                   /* further cells are not classified */
-    bool is_identifier;                /* by its name */
-    bool is_padded;                    /* as in struct qres_meaning */
-    bool is_mark_ambiguous;            /* see file_meanings_doubts_mark */
-    bool may_have_rows;                /* no column of the table has values */
+    bool has_several_integers; /* TEXT_CLASS_NUMBER has distinct cells */
+    bool has_several_words;    /* so has TEXT_CLASS_OTHER */
+    bool is_open;              /* the following fields are set */
+    bool is_settled;           /* further cells are not classified */
+    bool is_identifier;        /* by its name */
+    bool is_padded;            /* as in struct qres_meaning */
+    bool is_mark_ambiguous;    /* see file_meanings_doubts_mark */
+    bool may_have_rows;        /* no column of the table has values */
 };
 
 /* Classifies a cell of a column whose logical type is text. */

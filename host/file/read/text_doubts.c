@@ -159,6 +159,19 @@ static uint64_t count_classified(const struct text_doubts *doubts) {
     return all;
 }
 
+static bool is_example(const struct text_doubts *doubts, enum text_class kind,
+                       struct qres_cell cell) {
+    return qres_cell_same(cell, qres_cell_of(doubts->examples[kind]));
+}
+
+static void note_variety(struct text_doubts *doubts, enum text_class kind,
+                         struct qres_cell cell) {
+    bool is_new = cell.size != 0 && !is_example(doubts, kind, cell);
+
+    doubts->has_several_integers |= is_new && kind == TEXT_CLASS_NUMBER;
+    doubts->has_several_words |= is_new && kind == TEXT_CLASS_OTHER;
+}
+
 void text_doubts_add(struct text_doubts *doubts,
                      const struct file_meanings *meanings, uint32_t column,
                      struct qres_cell name, struct qres_cell cell) {
@@ -183,7 +196,9 @@ void text_doubts_add(struct text_doubts *doubts,
          (cell.text[0] == '#' || qres_line_marker_size(cell) != 0))) {
         return;
     }
-    found = classify_text(doubts, meaning, cell);
+    found = is_example(doubts, TEXT_CLASS_OTHER, cell)
+                ? TEXT_CLASS_OTHER
+                : classify_text(doubts, meaning, cell);
     /* In a table with both marks, the comma is the more telling example. */
     if (doubts->counts[found]++ == 0 ||
         (found == TEXT_CLASS_MARKED &&
@@ -192,7 +207,9 @@ void text_doubts_add(struct text_doubts *doubts,
         text_doubts_quote(cell, doubts->examples[found]);
     }
     others = doubts->counts[TEXT_CLASS_OTHER];
+    note_variety(doubts, found, cell);
     doubts->is_settled = others >= SETTLED_CELLS && !meaning->mixed &&
+                         doubts->has_several_words &&
                          others * 2 > count_classified(doubts);
 }
 
@@ -206,7 +223,11 @@ void text_doubts_move(struct text_doubts *to, struct text_doubts *from) {
                        sizeof to->examples[i]);
             }
             to->counts[i] += from->counts[i];
+            note_variety(to, (enum text_class)i,
+                         qres_cell_of(from->examples[i]));
         }
+        to->has_several_integers |= from->has_several_integers;
+        to->has_several_words |= from->has_several_words;
         to->totals += from->totals;
         memcpy(to->last, from->last, sizeof to->last);
         to->is_settled |= from->is_settled;
@@ -228,6 +249,11 @@ static enum text_class find_obstacle(const struct text_doubts *doubts) {
 
     if (counts[TEXT_CLASS_ROW] * 2 > all) {
         return TEXT_CLASS_ROW;
+    }
+    /* One repeated word among readings may be null; beside 0, it is a flag. */
+    if (counts[TEXT_CLASS_OTHER] > 1 && !doubts->has_several_words &&
+        (measured != 0 || doubts->has_several_integers)) {
+        all -= counts[TEXT_CLASS_OTHER];
     }
     /* Integers among words are more often codes than decimals are. */
     if (doubts->is_identifier ||
