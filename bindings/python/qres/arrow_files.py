@@ -3,11 +3,14 @@
 import contextlib
 import mmap
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from fractions import Fraction
 from typing import Any, Optional
 
 from .arrow import require
 from .errors import DataError, QresError, notify
 from .streams import Stream, batch_rows, find_columns
+from .values import SCALE_MAX
 
 BATCH_SIZE = 1 << 23  # bytes; limits batches with long strings
 ROW_GROUP_SIZE = 1 << 25  # bytes of Arrow data in a row group that is written
@@ -85,6 +88,56 @@ def flat_stream(name: str, schema: Any, batches: Callable[[], Iterator[Any]],
     return Stream(name, result, flat_batches)
 
 
+# ---- decimals ---------------------------------------------------------------
+
+def with_scale(kind: Any, scale: int) -> Any:
+    make_type = getattr(require("pyarrow"), f"decimal{kind.bit_width}")
+    return make_type(kind.precision, scale)
+
+
+def needed_scale(array: Any, scale: int) -> int:
+    """The lowest scale, from the given one on, at which all values are exact."""
+    for lower in range(scale, array.type.scale):
+        with contextlib.suppress(require("pyarrow").ArrowInvalid):
+            array.cast(with_scale(array.type, lower))
+            return lower
+    return int(array.type.scale)
+
+
+def with_storable_decimals(stream: Stream) -> Stream:
+    """Decimals that exceed 64 bits or SCALE_MAX get the scale that their values need.
+
+    The library sees only the first batches in time, but a file can be read twice.
+    """
+    pyarrow = require("pyarrow")
+    schema = stream.schema
+    scales = {i: 0 for i, kind in enumerate(schema.types)
+              if pyarrow.types.is_decimal(kind)
+              and kind.precision > SCALE_MAX and kind.scale > 0}
+    if not scales:
+        return stream
+    from pyarrow.compute import min_max
+    unfit = {i for i in scales if schema.types[i].scale > SCALE_MAX}
+    for batch in stream.batches():
+        for i, scale in scales.items():
+            array = batch.column(i)
+            scales[i] = needed_scale(array, scale)
+            if not all(-1 << 63 <= Fraction(one or 0) * 10 ** array.type.scale < 1 << 63
+                       for one in min_max(array).as_py().values()):
+                unfit.add(i)
+    for i in unfit:
+        field = schema.field(i)
+        schema = schema.set(i, field.with_type(with_scale(field.type, scales[i])))
+
+    def batches() -> Iterator[Any]:
+        for batch in stream.batches():
+            yield pyarrow.RecordBatch.from_arrays(
+                [array.cast(schema.field(i).type) if i in unfit else array
+                 for i, array in enumerate(batch.columns)], schema=schema)
+
+    return replace(stream, schema=schema, batches=batches) if unfit else stream
+
+
 # ---- reading ----------------------------------------------------------------
 
 def rows_per_batch(column_count: int, rows: int, size: int) -> int:
@@ -145,7 +198,7 @@ def read_parquet(path: str, name: str, columns: Optional[Sequence[str]],
                 file = coarse
                 stream = flat_stream(name, file.schema_arrow, batches, columns,
                                      is_strict)
-        yield stream
+        yield with_storable_decimals(stream)
 
 
 def open_ipc(data: Any, kind: str) -> tuple[Any, Iterator[Any]]:
@@ -170,7 +223,7 @@ def read_arrow(path: str, name: str, columns: Optional[Sequence[str]],
 
     def batches() -> Iterator[Any]:
         with reading(name, "Arrow"):
-            for batch in stored:
+            for batch in open_ipc(data, kind)[1]:
                 batch.validate()
                 step = rows_per_batch(batch.num_columns, batch.num_rows,
                                       batch.get_total_buffer_size())
@@ -182,9 +235,9 @@ def read_arrow(path: str, name: str, columns: Optional[Sequence[str]],
                         mapped.madvise(mmap.MADV_DONTNEED)
 
     with reading(name, "Arrow"):
-        schema, stored = open_ipc(require("pyarrow").py_buffer(mapped), kind)
-        stream = flat_stream(name, schema, batches, columns, is_strict)
-    yield stream
+        data = require("pyarrow").py_buffer(mapped)
+        stream = flat_stream(name, open_ipc(data, kind)[0], batches, columns, is_strict)
+    yield with_storable_decimals(stream)
 
 
 # ---- writing ----------------------------------------------------------------

@@ -63,10 +63,11 @@ def write_table(stream: Stream, path: str, level: Optional[str], replace: bool,
                 path, lib.QRES_REPLACE if replace else lib.QRES_NEW, level, None,
                 threads, None, WRITE_MEMORY_MAX, stream.time or listed_time, is_staged)
         except QresError as error:
-            problem = str(error).partition(": ")[2].partition("; ")[0]
+            problem, _, remedy = str(error).partition(": ")[2].partition("; ")
             if problem.startswith("column "):
-                raise DataError(f"{stream.name}: {problem}; select the other columns "
-                                "with columns=") from error
+                cast = f"{remedy}, or " if "the decimal" in problem else ""
+                raise DataError(f"{stream.name}: {problem}; {cast}select the other "
+                                "columns with columns=") from error
             raise
     return count
 

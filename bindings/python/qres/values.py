@@ -2,6 +2,7 @@
 
 import datetime
 import decimal
+import math
 import sys
 from dataclasses import replace
 from typing import Any, NoReturn, Optional
@@ -161,7 +162,10 @@ def exact_numbers(name: str, given: list[Any]) -> Array:
 
 def from_decimals(name: str, given: list[Any], missing: Array,
                   logical: Optional[Logical] = None) -> Column:
-    """Without `logical`, the scale is that of the value with the most decimals."""
+    """Without `logical`, the scale is that of the value with the most decimals.
+
+    If a value would exceed 64 bits, the final zeros of all values are dropped.
+    """
     if not all(one.is_finite() and (not one or abs(one.adjusted()) <= 2 * SCALE_MAX)
                for one in given):
         reject(name, "decimals that exceed a 64-bit integer")
@@ -169,6 +173,12 @@ def from_decimals(name: str, given: list[Any], missing: Array,
         max([0, *(-one.as_tuple().exponent for one in given)]), SCALE_MAX)
     scaled = [divmod(top * 10 ** scale, bottom)
               for top, bottom in (one.as_integer_ratio() for one in given)]
+    if not all(-1 << 63 <= count < 1 << 63 for count, _ in scaled):
+        common = math.gcd(10 ** scale, *(count for count, _ in scaled))
+        zeros = len(str(common)) - len(str(common).rstrip("0"))
+        scaled = [(count // 10 ** zeros, rest) for count, rest in scaled]
+        scale -= zeros
+        logical = logical and replace(logical, scale=scale)
     for one, (count, rest) in zip(given, scaled):
         if rest or not -1 << 63 <= count < 1 << 63:
             reject(name, f"the decimal {one} as a 64-bit integer with {scale} decimals")

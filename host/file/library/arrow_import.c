@@ -4,9 +4,10 @@
  * Module: file/library; public header: qres-schema.h.
  *
  * Batches are normally written as they arrive. They are held back in two cases:
- * categories are declared before the first row, so the dictionaries of the
- * leading batches are merged first; and only a single push is atomic, so rows
- * for an existing file are collected to the end of the stream.
+ * categories and scales are declared before the first row, so the dictionaries
+ * and wide decimals of the leading batches are examined first; and only a
+ * single push is atomic, so rows for an existing file are collected to the end
+ * of the stream.
  */
 #include "files_arrow.h"
 
@@ -23,6 +24,9 @@
 #define ARROW_PUSH_ROWS ((uint64_t)1 << 16)
 /* Assumed bytes of a value in a batch that is held back. */
 #define ARROW_HELD_VALUE_SIZE 16
+/* Lower scales rarely overflow, so only their first batch is examined. */
+#define ARROW_HELD_SCALE_MIN  9
+#define ARROW_HELD_VALUES_MIN ((uint64_t)1 << 20)
 
 struct arrow_import {
     const char *path;
@@ -115,7 +119,7 @@ static bool is_same_dictionary(const struct ArrowArray *left,
                   (size_t)left->n_buffers * sizeof *left->buffers) == 0;
 }
 
-/* Merges the dictionaries of the last batch. */
+/* Merges the dictionaries of the last batch, and surveys its decimals. */
 static int list_last_batch(struct arrow_import *import) {
     const struct ArrowArray *last = held_batch(import, import->held.count - 1);
     int result = QRES_OK;
@@ -124,9 +128,12 @@ static int list_last_batch(struct arrow_import *import) {
     import->held_values += import->plan.count * ((uint64_t)last->length + 32);
     for (size_t i = 0; i < import->plan.count && result == QRES_OK; i++) {
         struct arrow_source *source = &import->plan.sources[i];
-        const struct ArrowArray *own =
-            slice_batch(import, last, i).array->dictionary;
+        const struct arrow_slice slice = slice_batch(import, last, i);
+        const struct ArrowArray *own = slice.array->dictionary;
 
+        if (arrow_source_has_wide_decimals(source)) {
+            arrow_source_survey(source, &slice);
+        }
         if (source->has_dictionary &&
             (import->held.count == 1 ||
              !is_same_dictionary(
@@ -232,6 +239,26 @@ static int declare_arrow_types(struct arrow_import *import) {
                                  import->error);
 }
 
+/* Declares the types, unless they depend on the leading batches. */
+static int plan_held_batches(struct arrow_import *import, uint64_t memory_max) {
+    uint64_t allowed = memory_max / 2 / ARROW_HELD_VALUE_SIZE;
+    bool must_wait = import->plan.has_dictionary;
+
+    import->held_values_max = must_wait ? allowed : 0;
+    for (size_t i = 0; i < import->plan.count; i++) {
+        const struct arrow_source *source = &import->plan.sources[i];
+        bool is_wide = arrow_source_has_wide_decimals(source);
+
+        must_wait |= is_wide;
+        if (is_wide && source->type.scale >= ARROW_HELD_SCALE_MIN) {
+            import->held_values_max = allowed > ARROW_HELD_VALUES_MIN
+                                          ? allowed
+                                          : ARROW_HELD_VALUES_MIN;
+        }
+    }
+    return must_wait ? QRES_OK : declare_arrow_types(import);
+}
+
 static int start_arrow_import(struct arrow_import *import,
                               struct qres_plan plan,
                               const struct qres_options *options) {
@@ -259,10 +286,9 @@ static int start_arrow_import(struct arrow_import *import,
         plan.note = (const char *)import->plan.note.data;
     }
     import->is_appending = plan.mode == QRES_APPEND;
-    import->held_values_max = memory_max / 2 / ARROW_HELD_VALUE_SIZE;
     RETURN_IF_ERROR(qres_appender_open(&import->appender, import->path, &plan,
                                        options, import->error));
-    return import->plan.has_dictionary ? QRES_OK : declare_arrow_types(import);
+    return plan_held_batches(import, memory_max);
 }
 
 static int add_arrow_batch(struct arrow_import *import,
@@ -273,6 +299,7 @@ static int add_arrow_batch(struct arrow_import *import,
         if (import->held_values <= import->held_values_max) {
             return QRES_OK;
         }
+        arrow_plan_rescale(&import->plan, false);
         RETURN_IF_ERROR(declare_arrow_types(import));
     }
     return import->is_appending ? QRES_OK : push_held(import, ARROW_PUSH_ROWS);
@@ -280,6 +307,7 @@ static int add_arrow_batch(struct arrow_import *import,
 
 static int end_arrow_import(struct arrow_import *import) {
     if (!import->is_declared) {
+        arrow_plan_rescale(&import->plan, true);
         RETURN_IF_ERROR(declare_arrow_types(import));
     }
     RETURN_IF_ERROR(import->is_appending ? push_whole_stream(import)

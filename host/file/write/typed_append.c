@@ -388,6 +388,41 @@ static int retype_column(const struct append_job *job,
     return result;
 }
 
+static bool has_namesake(const struct batch_schema *schema, uint32_t column) {
+    for (uint32_t i = 0; i < schema->count; i++) {
+        if (i != column &&
+            strcmp(schema->fields[i].name, schema->fields[column].name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Makes room for larger values, if the stored decimals all end in zeros. */
+static int lower_scale(const struct append_job *job,
+                       struct batch_schema *schema, uint32_t column,
+                       const struct batch_view *view, struct batch_column *out,
+                       struct fault *fault) {
+    struct batch_type type = batch_schema_type(schema, column);
+    int result = QRES_E_RANGE;
+
+    if (type.logical != QRES_LOGICAL_DECIMAL || has_namesake(schema, column)) {
+        return QRES_E_RANGE;
+    }
+    while (result == QRES_E_RANGE && type.scale != 0) {
+        size_t row;
+
+        type.scale--;
+        RETURN_IF_ERROR(batch_column_reset(out, type.kind));
+        result = batch_cast(view, &type, out, &row);
+    }
+    RETURN_IF_ERROR(result);
+    RETURN_IF_ERROR(typed_stored_fit(job, column, &type, fault));
+    schema->types[column].scale = type.scale;
+    schema->types[column].origin = NULL;
+    return QRES_OK;
+}
+
 /* Finds a type that the column can have only in a rewritten file. */
 static int plan_column_rewrite(const struct append_job *job,
                                struct batch_schema *schema, uint32_t column,
@@ -395,8 +430,10 @@ static int plan_column_rewrite(const struct append_job *job,
                                struct batch_column *out, struct fault *fault) {
     int result = typed_append_widen_decimal(&schema->types[column], view, out);
 
-    if (result == QRES_E_RANGE && !job->retry->is_for_decimals) {
-        result = retype_column(job, schema, column, view, out, fault);
+    if (result == QRES_E_RANGE) {
+        result = job->retry->is_for_decimals
+                     ? lower_scale(job, schema, column, view, out, fault)
+                     : retype_column(job, schema, column, view, out, fault);
     }
     return result == QRES_OK
                ? note_retyped(&job->retry->columns, schema, column)
@@ -528,7 +565,8 @@ static int refine_decimal(struct refined_table *table, uint32_t column,
     struct qres_cells cells;
     size_t row;
 
-    if (own->type != QRES_LOGICAL_DECIMAL || own->scale > finer->scale) {
+    if (own->type != QRES_LOGICAL_DECIMAL ||
+        (own->scale > finer->scale && has_namesake(schema, column))) {
         return QRES_OK; /* another column of the same name */
     }
     own->precision = finer->precision;

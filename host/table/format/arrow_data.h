@@ -98,7 +98,8 @@ struct arrow_type {
     int64_t factor;
     uint64_t precision;
     uint64_t scale;
-    const char *zone; /* points into the format; NULL: none */
+    uint32_t dropped_digits; /* final zeros of decimals; not part of `scale` */
+    const char *zone;        /* points into the format; NULL: none */
 };
 
 /* Whether the values have the same bytes in Arrow and in cells. */
@@ -199,6 +200,9 @@ struct arrow_source {
     bool has_dictionary;
     struct arrow_dictionary categories;
     struct batch_column rows; /* converted and not yet written */
+    /* Of the surveyed decimals: */
+    uint32_t needed_scale;  /* the lowest at which all are exact */
+    uint32_t excess_digits; /* to drop, so that all fit 64 bits */
 };
 
 /* Rows of one column of a record batch. */
@@ -216,6 +220,11 @@ int arrow_source_check(const struct arrow_source *source,
 /* Adds the values of a dictionary to source->categories. */
 int arrow_source_list(struct arrow_source *source,
                       const struct ArrowArray *dictionary, struct fault *fault);
+/* Whether the column has decimals that may fit 64 bits only at a lower scale. */
+bool arrow_source_has_wide_decimals(const struct arrow_source *source);
+/* Updates needed_scale and excess_digits of such a column. */
+void arrow_source_survey(struct arrow_source *source,
+                         const struct arrow_slice *slice);
 /* Points `cells` into the array, and returns false if that is not possible. */
 bool arrow_source_borrow(const struct arrow_source *source,
                          const struct arrow_slice *slice,
@@ -259,6 +268,11 @@ int arrow_plan_make(struct arrow_plan *plan, const struct ArrowSchema *schema,
  * `only_ordered`, unordered ones are declared with an empty list.
  */
 void arrow_plan_list(struct arrow_plan *plan, bool only_ordered);
+/*
+ * Lowers the scale of the surveyed columns that do not fit. Unless the survey
+ * is complete, it leaves room for both more decimals and larger values.
+ */
+void arrow_plan_rescale(struct arrow_plan *plan, bool is_complete);
 void arrow_plan_free(struct arrow_plan *plan);
 
 /* ==== Arrow target (arrow_target.c) ======================================= */

@@ -251,6 +251,23 @@ void arrow_plan_list(struct arrow_plan *plan, bool only_ordered) {
     }
 }
 
+void arrow_plan_rescale(struct arrow_plan *plan, bool is_complete) {
+    for (size_t i = 0; i < plan->count; i++) {
+        struct arrow_source *source = &plan->sources[i];
+        uint32_t dropped = (uint32_t)source->type.scale - source->needed_scale;
+
+        if (source->excess_digits == 0) {
+            continue;
+        }
+        if (!is_complete && dropped > source->excess_digits) {
+            dropped = (dropped + source->excess_digits + 1) / 2;
+        }
+        source->type.dropped_digits = dropped;
+        source->type.scale -= dropped;
+        plan->types[i].scale = source->type.scale;
+    }
+}
+
 void arrow_plan_free(struct arrow_plan *plan) {
     for (size_t i = 0; i < plan->count; i++) {
         arrow_dictionary_free(&plan->sources[i].categories);

@@ -11,6 +11,8 @@
 
 #include <string.h>
 
+#define INT64_DIGITS 18 /* the most that always fit */
+
 /* ---- structure ---------------------------------------------------------- */
 
 static bool has_arrow_buffers(const struct arrow_type *type,
@@ -77,8 +79,13 @@ static uint32_t widen_binary16(uint16_t half) {
 static int load_scaled(const struct arrow_type *type, const uint8_t *at,
                        uint8_t out[8]) {
     int64_t value;
+    bool is_exact = true;
+    bool fits = type->dropped_digits != 0
+                    ? arrow_decimal_load(at, type->width, type->dropped_digits,
+                                         &value, &is_exact)
+                    : arrow_integer_load(at, type->width, &value);
 
-    if (!arrow_integer_load(at, type->width, &value) ||
+    if (!fits || !is_exact ||
         (batch_is_time(type->kind) && (value > INT64_MAX / type->factor ||
                                        value < -(INT64_MAX / type->factor)))) {
         return QRES_E_RANGE;
@@ -209,9 +216,15 @@ static int reject_arrow_value(const struct arrow_source *source, int result,
         return fault_code(fault, result);
     }
     if (result == QRES_E_RANGE && source->type.kind == QRES_I64) {
-        reason = "the decimal requires more than 64 bits; reduce its scale or "
-                 "cast it to a string";
-    } else if (result == QRES_E_RANGE) {
+        return fault_set(fault, result,
+                         "column \"%.60s\", %s %llu: the decimal does not fit "
+                         "64 bits with the column's %u decimal places; cast "
+                         "the column to a scale that suits all its values, to "
+                         "a float or to a string",
+                         source->name, place, (unsigned long long)row + 1,
+                         (unsigned)source->type.scale);
+    }
+    if (result == QRES_E_RANGE) {
         reason = "the timestamp is outside the range of 64-bit micro- or "
                  "nanoseconds; cast it to an integer";
     }
@@ -239,6 +252,49 @@ int arrow_source_list(struct arrow_source *source,
         }
     }
     return QRES_OK;
+}
+
+bool arrow_source_has_wide_decimals(const struct arrow_source *source) {
+    return source->type.logical == QRES_LOGICAL_DECIMAL &&
+           source->type.width > 8 && source->type.precision > INT64_DIGITS &&
+           source->type.scale != 0 && !source->has_dictionary;
+}
+
+static void survey_decimal(struct arrow_source *source, const uint8_t *at) {
+    uint32_t scale = (uint32_t)source->type.scale;
+    uint32_t width = source->type.width;
+    int64_t value;
+    bool is_exact;
+
+    while (source->excess_digits < scale &&
+           !arrow_decimal_load(at, width, source->excess_digits, &value,
+                               &is_exact)) {
+        source->excess_digits++;
+    }
+    for (; source->needed_scale < scale; source->needed_scale++) {
+        (void)arrow_decimal_load(at, width, scale - source->needed_scale,
+                                 &value, &is_exact);
+        if (is_exact) {
+            break;
+        }
+    }
+}
+
+void arrow_source_survey(struct arrow_source *source,
+                         const struct arrow_slice *slice) {
+    const struct ArrowArray *array = slice->array;
+
+    for (uint64_t i = slice->first; i < slice->first + slice->count; i++) {
+        uint64_t row = i + (uint64_t)array->offset;
+
+        if ((slice->parent_present == NULL ||
+             arrow_bit(slice->parent_present, i)) &&
+            (validity_of(array) == NULL ||
+             arrow_bit(validity_of(array), row))) {
+            survey_decimal(source, (const uint8_t *)array->buffers[1] +
+                                       row * source->type.width);
+        }
+    }
 }
 
 /* INT64_MIN would become null. */

@@ -239,6 +239,57 @@ bool arrow_integer_load(const uint8_t *at, uint32_t width, int64_t *value) {
                           memcmp(again, at, width) == 0);
 }
 
+/* Divides an unsigned integer of 32-bit words; returns the remainder. */
+static uint64_t divide_words(uint32_t *words, uint32_t count,
+                             uint32_t divisor) {
+    uint64_t rest = 0;
+
+    for (uint32_t i = count; i-- > 0;) {
+        rest = rest << 32 | words[i];
+        words[i] = (uint32_t)(rest / divisor);
+        rest %= divisor;
+    }
+    return rest;
+}
+
+bool arrow_decimal_load(const uint8_t *at, uint32_t width, uint32_t digits,
+                        int64_t *value, bool *is_exact) {
+    uint32_t words[8] = {0};
+    uint32_t count = width / 4;
+    uint64_t magnitude;
+    uint64_t carry = 1;
+    bool is_negative;
+    bool fits = true;
+
+    QRES_ASSERT(width == 16 || width == 32);
+    for (uint32_t i = 0; i < count; i++) {
+        size_t place = low_bytes_at(width, 4) == 0 ? i : count - 1 - i;
+
+        memcpy(&words[i], at + 4 * place, 4);
+    }
+    is_negative = words[count - 1] >> 31 != 0;
+    for (uint32_t i = 0; is_negative && i < count; i++, carry >>= 32) {
+        carry += (uint32_t)~words[i];
+        words[i] = (uint32_t)carry;
+    }
+    for (*is_exact = true; digits != 0;) {
+        uint32_t divisor = 1;
+
+        for (; digits != 0 && divisor < 1000000000; digits--) {
+            divisor *= 10;
+        }
+        *is_exact &= divide_words(words, count, divisor) == 0;
+    }
+    for (uint32_t i = 2; i < count; i++) {
+        fits &= words[i] == 0;
+    }
+    magnitude = (uint64_t)words[1] << 32 | words[0];
+    fits &= magnitude <= (uint64_t)INT64_MAX + is_negative;
+    magnitude = is_negative ? 0 - magnitude : magnitude;
+    memcpy(value, &magnitude, sizeof *value);
+    return fits;
+}
+
 bool arrow_integer_store(uint8_t *at, uint32_t width, int64_t value) {
     int64_t limit = width < 8 ? (int64_t)1 << (8 * width - 1) : 0;
 

@@ -43,6 +43,9 @@ void arrow_type_format(uint64_t kind, const struct qres_logical *logical,
 
 /* Signed integers of 1 to 32 bytes. They return false if the value is lost. */
 bool arrow_integer_load(const uint8_t *at, uint32_t width, int64_t *value);
+/* The same for a decimal of 16 or 32 bytes, without its last `digits`. */
+bool arrow_decimal_load(const uint8_t *at, uint32_t width, uint32_t digits,
+                        int64_t *value, bool *is_exact);
 bool arrow_integer_store(uint8_t *at, uint32_t width, int64_t value);
 
 static inline bool arrow_bit(const uint8_t *bits, uint64_t index) {
