@@ -13,10 +13,10 @@ import zipfile
 from collections.abc import Generator, Iterator
 from typing import IO, Any, NamedTuple, Optional
 
-from .arrow import require
 from .errors import DataError, QresError
 from .lakes import check_lakes, is_log
 from .listing import Omissions, is_table_name, scratch_directory
+from .zstd_files import unpack_zstd
 
 # host/base/io/foreign_format.c has the same signatures.
 SIGNATURES = {
@@ -133,11 +133,10 @@ def unpack_streams(source: IO[bytes], output: IO[bytes], make_decoder: Any) -> N
         data = decoder.unused_data
 
 
-def unpack_file(path: str, kind: str, target: str) -> None:
+def unpack_file(name: str, path: str, kind: str, target: str) -> None:
     with open(path, "rb") as source, open(target, "wb") as output:
         if kind == "zstd":
-            shutil.copyfileobj(require("pyarrow").CompressedInputStream(source, kind),
-                               output, PIECE_SIZE)
+            unpack_zstd(name, source, output)
         else:  # Python can be built without these modules
             unpack_streams(source, output,
                            importlib.import_module("lzma").LZMADecompressor
@@ -185,7 +184,7 @@ def unpack(name: str, path: str, keeps_all: bool = False,
     with scratch_directory() as scratch, unpack_errors(name):
         target = f"{scratch}/contents"
         if kind != "zip":
-            unpack_file(path, kind, target)
+            unpack_file(name, path, kind, target)
             inner = PACKED_NAME.sub("", name)
             for one in unpack(inner, target, keeps_all, omissions, depth + 1):
                 yield one._replace(name=name + one.name[len(inner):])

@@ -222,6 +222,38 @@ def test_exported_decimals_become_the_nearest_floats():
     assert pq.read_table("lake")["v"].to_pylist() == [i / 100 for i in range(100)]
 
 
+def test_wide_decimals_get_the_scale_of_their_values():
+    def table(*texts, kind=None):
+        return pa.table({"v": pa.array([one and Decimal(one) for one in texts],
+                                       kind or pa.decimal128(38, 18))})
+
+    def check(source, scale):
+        stored = qres.open("a.qres").to_arrow()["v"]
+        assert stored.to_pylist() == source["v"].to_pylist(), stored
+        assert stored.type.scale == scale, stored.type
+
+    mixed = table("0.5", None, "-21.5", "1.125")
+    for source, scale in ((mixed, 3), (table("0.5"), 18),
+                          (table("21.5", kind=pa.decimal256(76, 38)), 1)):
+        pq.write_table(source, "a.parquet", row_group_size=1)
+        qres.convert("a.parquet", "a.qres", replace=True)
+        check(source, scale)
+    for frame in (pa.Table.from_batches(mixed.to_batches(1)), mixed.to_pandas(),
+                  mixed.cast(pa.schema({"v": pa.decimal256(50, 18)}))):
+        qres.write("a.qres", frame)
+        check(mixed, 3)
+    for old, new, scale in ("21.5", "0.125", 3), ("0.5", "21.5", 17):
+        qres.write("a.qres", table(old))
+        qres.append("a.qres", table(new))
+        check(table(old, new), scale)
+    qres.write("a.qres", table("1e-18"))
+    fails(qres.UsageError, "cannot hold", qres.append, "a.qres", table("21.5"))
+    check(table("1e-18"), 18)
+    pq.write_table(table("1e-18", "21.5"), "a.parquet")
+    fails(qres.DataError, "row 2: the decimal does not fit 64 bits with the column's "
+          "18 decimal places; cast", qres.convert, "a.parquet", "b.qres")
+
+
 def test_int96_timestamps_do_not_overflow():
     far = [datetime(2025, 1, 1), None, datetime(9999, 12, 31), datetime(1, 1, 1)]
     table = pa.table({"far": far, "fine": pa.array([-1, 1, None, 2], "timestamp[ns]"),
@@ -267,6 +299,18 @@ def test_packed_text():
     assert names_in("out") == ["bz2.qres", "xz.qres", "zst.qres"]
     Path("d/xz.csv").write_bytes(TEXT)
     fails(qres.UsageError, "another one", qres.convert, "d", "out", replace=True)
+
+
+def test_zstd_with_a_long_window():
+    header = b"\x28\xb5\x2f\xfd\0\xa8"  # as from zstd --long=31
+    frame = header + (len(TEXT) << 3 | 1).to_bytes(3, "little") + TEXT
+    Path("a.csv.zst").write_bytes(frame)
+    assert list(qres.open("a.csv.zst")["v"]) == [1.5, 2.5]
+    one_segment = header[:4] + b"\xa0" + (200 << 20).to_bytes(4, "little")
+    for data, text in ((frame[:-5], "truncated"), (frame * 2, "zstd -d --long=31"),
+                       (one_segment + frame[6:], "window of 200 MiB")):
+        Path("a.csv.zst").write_bytes(data)
+        fails(qres.DataError, text, qres.open, "a.csv.zst")
 
 
 def test_zip_archives():
