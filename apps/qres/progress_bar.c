@@ -42,7 +42,10 @@ static void print_visible(struct progress_bar *progress, uint64_t done) {
     progress->shown_ms = now;
     progress->shown = true;
     (void)fputc('\r', stderr);
-    if (progress->counts_steps) {
+    if (progress->counts_steps && progress->total != 0) {
+        visible_print(stderr, "%s  %.0f s  %3.0f %% ", progress->name, seconds,
+                      100 * (double)done / (double)progress->total);
+    } else if (progress->counts_steps) {
         visible_print(stderr, "%s  %.0f s ", progress->name, seconds);
     } else if (progress->total != 0) {
         double part = (double)done / (double)progress->total;

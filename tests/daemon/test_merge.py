@@ -7,13 +7,15 @@ Usage: test_merge.py BUILD [STRIDE] [CASE...]. Prints TAP.
 import fcntl
 import json
 import os
+import pty
 import random
 import shutil
+import subprocess
 import sys
 import time
 
 from command_faults import sweep
-from harness import COUNT, NAMES, ROOT, run_program, tap
+from harness import BUILD, COUNT, NAMES, ROOT, run_program, tap
 
 STRIDE = COUNT or 3
 HEAD = "time,v\n"
@@ -638,6 +640,185 @@ def faults_leave_the_old_or_the_new_table(root):
             assert text(run.root) in allowed, run
 
 
+def kept_versions(root):
+    return sorted(path for path in root.rglob(".qres-undo/*/*"))
+
+
+def a_version_is_kept_on_request_and_restored(root):
+    store(root, "a", HEAD + rows(range(48)))
+    (root / "a.qres").chmod(0o640)
+    old, inode = (root / "a.qres").read_bytes(), (root / "a.qres").stat().st_ino
+    delete = f"a.qres --delete --to {stamp(6)} --keep-previous"
+    assert merge(root, delete)["keeps_previous"]
+    assert merge(root, delete)["changed_files"] == 0  # a repetition keeps the version
+    [kept] = kept_versions(root)
+    assert kept.stat().st_ino == inode
+    qres(root, "merge a.qres --undo --dry-run")
+    assert text(root) == HEAD + rows(range(6, 48))
+    qres(root, "merge a.qres --undo")
+    assert (root / "a.qres").read_bytes() == old and not (root / ".qres-undo").exists()
+    assert (root / "a.qres").stat().st_mode & 0o777 == 0o640
+    refused(root, "merge a.qres --undo", 3, "nothing to undo")
+    merge(root, delete)
+    write_log(root / "a.qres-tail", range(48, 50))
+    refused(root, "merge a.qres --undo", 4, "lose newer rows")
+    qres(root, "append a.qres -", input=rows([50]).encode())
+    refused(root, "merge a.qres --undo", 4, "lose newer rows")
+    report = merge(root, f"a.qres --delete --to {stamp(7)}")
+    assert "erased" in report["said"] and not report["keeps_previous"], report
+    assert not (root / ".qres-undo").exists()
+
+
+def a_terminal_keeps_a_version_and_says_so(root):
+    store(root, "a", HEAD + rows(range(48)))
+    main, terminal = pty.openpty()
+    subprocess.run([BUILD / "qres", "merge", "-q", "a.qres", "--delete", "--to",
+                    stamp(6)], cwd=root, stderr=terminal, check=True)
+    said = os.read(main, 999).decode()
+    assert "`qres merge a.qres --undo`" in said and "--discard-previous" in said, said
+    new = (root / "a.qres").read_bytes()
+    assert len(kept_versions(root)) == 1
+    qres(root, "merge a.qres --discard-previous")
+    assert not (root / ".qres-undo").exists() and (root / "a.qres").read_bytes() == new
+
+
+def a_gap_in_a_replacement_is_refused_or_reversible(root):
+    store(root, "a", HEAD + rows(range(2000)))
+    for strays in ([-200_000], [600], [2100, 2101], range(-200_000, -199_800)):
+        (root / "b.csv").write_text(HEAD + rows([*strays, *range(900, 1900)]))
+        refused(root, "merge a.qres b.csv --replace", 2, "have a gap")
+    (root / "b.csv").write_text(HEAD + rows([*range(500), *range(600, 999)]))
+    report = merge(root, "-q a.qres b.csv --replace")
+    assert "deleted 100 rows where" in report["warnings"][0], report
+    assert report["keeps_previous"] and "--undo" in report["said"], report
+    assert not merge(root, "-q a.qres b.csv --replace")["said"]  # that gap is empty
+
+
+def lost_values_are_reported_quietly_too(root):
+    store(root, "a", "time,sensor,v\n" + rows([0], "{t},a,1\n{t},b,2\n"))
+    (root / "b.csv").write_text(
+        "time,sensor,v\n" + rows(range(1, 6), "{t},a,1\n{t},b,2\n"))
+    report = merge(root, "-q a.qres b.csv --update")
+    assert report["overridden_rows"] == 5 and "dropped 5 new rows" in report["said"]
+    (root / "b.csv").write_text(HEAD + rows([1, 2]))
+    report = merge(root, "-q a.qres b.csv --replace")
+    assert ["qres: " + one for one in report["warnings"]] == report["said"].splitlines()
+    assert "now null" in report["said"], report
+
+
+def make_awkward_lines(draw, form):
+    lines = rows(range(5000), form).splitlines(True)
+    for _ in range(draw.randrange(3)):
+        at = draw.choice([1499, 1500, 4999, draw.randrange(5000)])
+        lines[at] = draw.choice([lines[at - 700], lines[at - 1], "\n", "oops\n",
+                                 form.format(t="", h=1), form.format(t="?", h=1)])
+    return lines
+
+
+def copied_row_groups_give_the_same_table(root):
+    forms = (("time,id,v\n", "{t},{h},{h}.5\n"), ("time;id;v\r\n", "{t}Z;{h};{h},5\r\n"),
+             ("time,id,v\n", '{t},{h},"a\t{h}"\n'),
+             ("", '{{"time": "{t}", "id": {h}, "v": 1.5}}\n'))
+    copies = 0
+    for seed in range(48 // STRIDE):
+        draw = random.Random(seed)
+        head, form = forms[seed % len(forms)]
+        lines, cut = make_awkward_lines(draw, form), draw.choice([3000, 5000])
+        store(root, "a", head + "".join(lines[:cut]).rstrip(), "--group 1500")
+        qres(root, "append a.qres - --group 1500", input="".join(lines[cut:]).encode())
+        first = draw.choice([0, 1490, 2990, 4000, 4995])
+        (root / "b.csv").write_text(head + rows(
+            range(first, first + 12), form.replace("{h}", "7")), newline="")
+        action = draw.choice([
+            "b.csv --update", "b.csv --replace", "b.csv --update --sort", "--unique",
+            f"--delete --from {stamp(first)} --to {stamp(first + 1600)}"])
+        whole = merge(root, f"a.qres {action} --level archive -fo whole.qres")
+        before = (root / "a.qres").read_bytes()
+        report = merge(root, f"a.qres {action}")
+        for key in ("rows", "deleted_rows", "duplicate_rows", "last_deleted"):
+            assert report.get(key) == whole.get(key), (seed, key)
+        assert text(root).rstrip() == text(root, "whole").rstrip(), seed
+        assert records(root) == records(root, "whole"), seed
+        qres(root, "verify a.qres")
+        copies += json.loads(qres(root, "info --json a.qres").stdout)[0]["groups"] > 1
+        assert report["bytes"] < len(before) + 999, seed
+    assert copies > 18 // STRIDE, copies
+
+
+def store_plant(root):
+    for site in "ns":
+        for day in (0, 1):
+            store(root, f"plant/site={site}/{day}",
+                  HEAD + rows(range(24 * day, 24 * day + 24)))
+    for path in root.glob("plant/*/*.csv"):
+        path.unlink()
+    (root / "fix.csv").write_text("site,time,v\n" + rows([23, 24], "s,{t},0.25\n"))
+
+
+def plant(root):
+    return sorted(qres(root, "cat plant").stdout.decode().splitlines()[1:])
+
+
+def a_key_of_the_path_is_not_stored(root):
+    store_plant(root)
+    for line in ("merge plant/site=n/0.qres fix.csv --update",
+                 "merge plant/site=n fix.csv --replace",
+                 "append plant/site=n/1.qres fix.csv --add-columns"):
+        refused(root, line, 4, "has rows with site=s")
+    merge(root, "plant/site=s/0.qres fix.csv --update")
+    qres(root, "append plant/site=s/1.qres fix.csv --add-columns")
+    assert text(root, "plant/site=s/0") == HEAD + rows(range(23)) + rows(
+        [23, 24], "{t},0.25\n")
+    assert sum(line.endswith(",s") for line in plant(root)) == 51
+
+
+def a_directory_changes_only_the_affected_files(root):
+    store_plant(root)
+    other = (root / "plant/site=n/0.qres").stat()
+    report = merge(root, "plant fix.csv --replace")
+    assert (report["changed_files"], report["rows"], report["deleted_rows"]) == (2, 96, 2)
+    assert (root / "plant/site=n/0.qres").stat().st_ino == other.st_ino
+    # Readers of every release skip hidden directories, and users' scripts these names.
+    assert [path.suffix for path in kept_versions(root)] == ["", ""]
+    (root / "b.csv").write_text(HEAD + rows([3]))
+    refused(root, "merge plant b.csv --update", 4, 'lacks the column "site"')
+    refused(root, "merge plant plant/site=n/0.qres --update", 2, "twice")
+    (root / "plant/site=n/late.csv").write_text(HEAD + rows([99]))
+    refused(root, f"merge plant --delete --from {stamp(40)}", 2, "qres compress")
+    assert merge(root, f"plant --delete --to {stamp(1)} --discard-previous")["rows"] == 95
+    assert not list(root.rglob(".qres-undo"))
+    said = merge(root, "-q plant/site=n/0.qres plant/site=n/1.qres --delete --to "
+                 + stamp(30))["said"]
+    assert "find them twice" in said, said
+
+
+def the_state_of_a_recorder_is_refused(root):
+    run_program("qresd", "--state", "state", "--stdin", "m", cwd=root,
+                input=HEAD + rows(range(48)))
+    for path in ("state", "state/archive/m", "."):
+        refused(root, f"merge {path} --delete --to {stamp(5)}", 2, "recorder's state")
+
+
+def faults_leave_the_old_or_the_new_directory(root):
+    store_plant(root)
+    with (root / "fix.csv").open("a") as file:
+        file.write(rows([5], "w,{t},1.5\n"))
+    for line in ("merge plant fix.csv --update", "merge plant --undo"):
+        old = plant(root)
+        runs = sweep(root, *line.split(), stride=STRIDE)
+        new = plant(next(runs).root)
+        assert new != old
+        for run in runs:
+            is_warned = b"interrupted" in qres(run.root, "cat -q plant").stderr
+            allowed = {0: [new], -9: [old, new]}.get(run.status, [old])
+            assert is_warned or plant(run.root) in allowed, run
+            qres(run.root, "merge plant --delete --to 2000-01-01")
+            assert not qres(run.root, "cat plant").stderr, run
+            assert plant(run.root) in ([old, new] if is_warned else allowed), run
+            assert bool(kept_versions(run.root)) == (len(plant(run.root)) == 97), run
+        qres(root, line)
+
+
 CASES = (
     a_repack_that_enlarges_names_the_remedy,
     repacking_gives_the_size_of_one_write,
@@ -675,6 +856,15 @@ CASES = (
     a_rewriting_append_continues_an_interrupted_one,
     faults_leave_the_old_or_the_new_typed_file,
     faults_leave_the_old_or_the_new_table,
+    a_version_is_kept_on_request_and_restored,
+    a_terminal_keeps_a_version_and_says_so,
+    a_gap_in_a_replacement_is_refused_or_reversible,
+    lost_values_are_reported_quietly_too,
+    copied_row_groups_give_the_same_table,
+    a_key_of_the_path_is_not_stored,
+    a_directory_changes_only_the_affected_files,
+    the_state_of_a_recorder_is_refused,
+    faults_leave_the_old_or_the_new_directory,
 )
 
 if __name__ == "__main__":

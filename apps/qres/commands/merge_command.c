@@ -19,6 +19,7 @@ static int on_merge_progress(void *context, uint64_t done, uint64_t total) {
     struct merging *task = context;
     const struct progress hook = progress_bar_hook(&task->progress);
 
+    task->progress.total = task->is_directory ? total : 0;
     return hook.call(hook.context, done, total);
 }
 
@@ -215,9 +216,7 @@ static void report_merge(const struct options *options,
                          const struct merging *task) {
     const char *name =
         options->output != NULL ? options->output : options->operands[0];
-    struct platform_status status;
-    bool is_directory =
-        platform_stat(name, &status) == 0 && status.kind == PLATFORM_DIRECTORY;
+    bool is_directory = task->is_directory;
     char quote[2] = "";
 
     if (options->json) {
@@ -242,6 +241,7 @@ static void report_merge(const struct options *options,
 
 enum exit_code run_merge(const struct options *options) {
     struct merge_request request;
+    struct platform_status status;
     struct qres_merged merged;
     struct merging task;
 
@@ -255,6 +255,9 @@ enum exit_code run_merge(const struct options *options) {
     }
     request = begin_merging(&task, options, options->operand_count);
     task.has_report = options->json;
+    task.is_directory = options->output == NULL &&
+                        platform_stat(options->operands[0], &status) == 0 &&
+                        status.kind == PLATFORM_DIRECTORY;
     if (merge_run(&request, &merged, NULL) == QRES_OK) {
         progress_bar_end(&task.progress);
         report_merge(options, &merged, &task);

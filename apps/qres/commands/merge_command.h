@@ -18,6 +18,7 @@ struct merging {
     struct string_array warnings; /* for the JSON report */
     bool has_report;
     bool is_quiet;
+    bool is_directory;
     char level[2];       /* its number */
     enum exit_code code; /* of the error that was printed */
 };

@@ -5,9 +5,12 @@ Usage: test_merge_model.py TREE QRES [SEEDS].
 """
 
 import collections
+import errno
+import io
 import json
 import os
 import random
+import shutil
 import subprocess
 import sys
 import warnings
@@ -15,7 +18,9 @@ from pathlib import Path
 
 import pandas as pd
 import qres
-from frame_checks import run_module
+from frame_checks import posix_only, run_module
+
+sys.path.insert(0, str(Path(sys.argv[1], "tests", "support")))
 
 SEEDS = range(int(sys.argv[3]) if sys.argv[3:] and sys.argv[3].isdigit() else 120)
 ACTIONS = ("delete", "replace", "replace range", "update")
@@ -173,6 +178,199 @@ def test_removals_equal_the_model_or_are_refused(directory):
             raise
     print(f"# accepted of {len(SEEDS) // len(ACTIONS)} each: {dict(accepted)}")
     assert min(accepted.values()) > len(SEEDS) / len(ACTIONS) / 2
+
+
+# ---- directories ------------------------------------------------------------
+
+# The path of each row's file. Files of one sensor, or of one export, overlap in time.
+LAYOUTS = {
+    "days": lambda rows: rows.time.dt.strftime("%F"),
+    "sites": lambda rows: "site=" + rows.site + rows.time.dt.strftime("/%F"),
+    "calendar": lambda rows: "site=" + rows.site + rows.time.dt.strftime(
+        "/year=%Y/month=%m/day=%-d/rows"),
+    "sensors": lambda rows: "site=" + rows.site + "/" + rows.sensor,
+    "exports": lambda rows: "export-" + (rows.n % 3).astype(str)}
+KINDS = ("text", "day first", "typed")
+COLUMNS = ["time", "site", "sensor", "n"]
+FIRST_DAY = pd.Timestamp("2025-06-29")
+
+
+def as_list(rows):
+    rows = rows.assign(time=rows.time.astype("M8[ns]").astype("int64"))
+    return sorted(zip(*(rows[name].tolist() for name in COLUMNS)))
+
+
+def tree():
+    return {path: path.is_file() and path.read_bytes() for path in Path("d").rglob("*")}
+
+
+def tables():
+    return {path: content for path, content in tree().items()
+            if path.suffix == ".qres"}
+
+
+class Archive:
+    """A directory `d`, its model, and the states to which it can be restored."""
+
+    def __init__(self, draw, library):
+        self.draw, self.library, self.next_n = draw, library, 0
+        self.layout, self.kind = draw.choice(list(LAYOUTS)), draw.choice(KINDS)
+        # With a step of a minute, the files have row groups that can be copied.
+        self.step = pd.Timedelta(minutes=1 if draw.random() < 0.2 else 180)
+        self.has_sites = self.layout not in ("days", "exports")
+        self.rows = self.make_rows(0, 72, "ns" if self.has_sites else "n", "ab")
+        self.before = None
+        shutil.rmtree("d", ignore_errors=True)
+        names = LAYOUTS[self.layout](self.rows)
+        for name, rows in self.rows.groupby(names):
+            self.store(f"d/{name}", rows.drop(columns=["site"] * self.has_sites))
+
+    def make_rows(self, first, last, sites, sensors):
+        times = pd.date_range(FIRST_DAY + first * HOUR, FIRST_DAY + last * HOUR,
+                              freq=self.step, inclusive="left")
+        rows = pd.MultiIndex.from_product([times, list(sites), list(sensors)]).to_frame(
+            index=False, name=COLUMNS[:3])
+        self.next_n += len(rows)
+        return rows.assign(n=rows.index + self.next_n - len(rows))
+
+    def store(self, stem, rows, is_new=False):
+        Path(stem).parent.mkdir(parents=True, exist_ok=True)
+        rows = rows.reset_index(drop=True)
+        if self.kind == "typed" and not (is_new and self.draw.random() < 0.5):
+            Path(f"{stem}.qres").unlink(missing_ok=True)
+            for at in range(0, len(rows), 1500):
+                qres.append(f"{stem}.qres", rows[at:at + 1500])
+            return f"{stem}.qres"
+        form = "%d/%m/%Y %H:%M" if self.kind == "day first" else "%F %T"
+        rows.to_csv(f"{stem}.csv", index=False, date_format=form)
+        if not is_new:
+            subprocess.run([sys.argv[2], "compress", "-q", f"{stem}.csv", "--group",
+                            "1500"], check=True, capture_output=True)
+            os.remove(f"{stem}.csv")
+        return f"{stem}.csv"
+
+    def plan(self, action):
+        """The words of the command, the options of Python, and the expected rows."""
+        draw, old = self.draw, self.rows
+        first = draw.randrange(-2, 26) * 3
+        last = first + draw.randint(1, 10) * 3
+        start, stop = (FIRST_DAY + hour * HOUR for hour in (first, last))
+        bounds = ["--from", str(start), "--to", str(stop)]
+        in_range = old.time.between(start, stop, "left")
+        if action == "delete":
+            return ["--delete", *bounds], {"delete_range": (start, stop)}, old[~in_range]
+        sites = draw.choice(["n", "s", "ns", "sw"]) if self.has_sites else "n"
+        new = self.make_rows(first, last, sites, "ab")
+        if action == "unique":
+            new = pd.concat([new[new.time > old.time.max()], old.sample(
+                min(9, len(old)), random_state=draw.randrange(99))])
+        elif action == "update":
+            new = new.sample(min(9, len(new)), random_state=draw.randrange(99))
+        path, both = self.store("new", new, is_new=True), pd.concat([old, new])
+        if action == "unique":
+            return [path, "--unique"], {"unique": True}, both.drop_duplicates()
+        if action == "update":
+            key = ["sensor"] + ["site"] * draw.randrange(2)
+            return ([path, "--key", ",".join(key)], {"key": key},
+                    both.drop_duplicates(COLUMNS[:3], keep="last"))
+        if action == "replace":
+            in_range, bounds = old.time.between(new.time.min(), new.time.max()), []
+        kept = old[~(in_range & old.site.isin(new.site))]
+        return ([path, "--replace", *bounds],
+                {"replace_range": (start, stop) if bounds else True},
+                pd.concat([kept, new]))
+
+    def command(self, *words, **fault):
+        variables = None
+        if fault:
+            from faulty_disk import FaultyDisk
+            disk = FaultyDisk(self.library, "d")
+            disk.plan(**fault)
+            variables = disk.env() | {"DISK_REMOVALS": "1"}
+        return subprocess.run([sys.argv[2], "merge", "d", *words], env=variables,
+                              capture_output=True, text=True, check=False)
+
+    def read(self):
+        """The rows, on which all readers agree, and whether a merge is unfinished."""
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            with qres.open("d") as table:
+                rows = as_list(table.to_pandas())
+        done = subprocess.run([sys.argv[2], "cat", "-q", "d"], capture_output=True,
+                              text=True, check=True)
+        printed = pd.read_csv(io.StringIO(done.stdout), parse_dates=["time"])
+        assert as_list(printed) == rows
+        assert as_list(self.duckdb.sql("FROM read_qres('d')").df()) == rows
+        is_unfinished = any("interrupted" in str(one.message) for one in caught)
+        assert is_unfinished == ("interrupted" in done.stderr), done
+        return rows, is_unfinished
+
+    def change(self, action):
+        """Returns what became of it."""
+        draw, old_tree, old_tables = self.draw, tree(), tables()
+        is_undo = action == "undo"
+        words, options, expected = (
+            (["--undo"], {"undo": True}, self.before[0]) if is_undo else
+            self.plan(action))
+        assert self.command(*words, "--dry-run").returncode in (0, 2, 4)
+        assert tree() == old_tree
+        call = draw.randint(1, 12 if is_undo else 30)
+        fault = draw.choice([None, {}, {"crash": call}, {"crash": call},
+                             {"fail": call, "count": draw.choice([1, 99]),
+                              "error": errno.ENOSPC}])
+        if fault is None:
+            try:
+                qres.merge("d", *words[:not words[0].startswith("-")], **options)
+                status = 0
+            except qres.QresError:
+                status = 2
+        else:
+            status = self.command(*words, **fault).returncode
+        rows, is_unfinished = self.read()
+        outcome = {0: "done", -9: "killed", 3: "failed"}.get(status, "refused")
+        if outcome == "refused":
+            assert tree() == old_tree
+        elif outcome == "failed" and not is_unfinished:
+            assert tables() == old_tables
+        if fault:
+            assert is_unfinished or rows in (as_list(self.rows), as_list(expected))
+            self.command("--delete", "--to", "2000-01-01")
+            rows, is_unfinished = self.read()
+        assert not is_unfinished and not list(Path("d").glob(".qres-undo/[jw]*[^~]"))
+        if outcome != "done" and tables() == old_tables:
+            assert rows == as_list(self.rows)
+            return outcome
+        assert rows == as_list(expected)
+        if is_undo:
+            assert tables() == self.before[1]
+            self.before = None
+        elif tables() != old_tables:
+            self.before = self.rows, old_tables
+        self.rows = expected
+        return outcome
+
+
+@posix_only("LD_PRELOAD")
+def test_directories_equal_the_model_after_kills_full_disks_and_undo(directory):
+    from faulty_disk import build_library
+    os.chdir(directory)
+    warnings.simplefilter("ignore", qres.Notice)
+    library, outcomes = build_library(directory), collections.Counter()
+    Archive.duckdb = qres.connect_duckdb()
+    for seed in SEEDS[:len(SEEDS) // 6]:
+        draw = random.Random(seed)
+        archive = Archive(draw, library)
+        for _ in range(4):
+            action = draw.choice([*ACTIONS, "unique", *["undo"] * 3 * bool(
+                archive.before)])
+            try:
+                outcomes[archive.change(action)] += 1
+            except Exception:
+                print(f"# seed {seed}: {action}, {archive.layout}, {archive.kind}")
+                raise
+    print(f"# {dict(outcomes)}")
+    assert min(outcomes["done"], 4 * outcomes["killed"], 8 * outcomes["failed"]) > (
+        4 * outcomes["refused"])
 
 
 if __name__ == "__main__":

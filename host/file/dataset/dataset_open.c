@@ -693,7 +693,8 @@ static int load_dataset(struct qres_dataset *dataset,
                             : QRES_OK);
     }
     dataset_find_side_files(dataset);
-    if (dataset_drop_files(dataset) != 0) {
+    dataset->skips_repeats = dataset_drop_files(dataset) != 0;
+    if (dataset->skips_repeats) {
         RETURN_IF_ERROR(build_table(&loader, &date_warning));
     }
     dataset->is_date_order_doubtful = date_warning.text[0] != '\0';

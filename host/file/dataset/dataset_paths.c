@@ -289,6 +289,7 @@ int dataset_list_directories(const char *root, struct string_array *found,
         lister.dataset != NULL ? string_array_add(found, root) : QRES_E_MEMORY;
 
     result = result == QRES_OK ? descend_into(&lister, found) : result;
+    string_array_free(&lister.skipped);
     free(lister.dataset);
     return result;
 }

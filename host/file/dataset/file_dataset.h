@@ -163,6 +163,7 @@ struct qres_dataset {
     bool selects_types; /* see struct files_access */
     uint8_t date_order;
     bool is_date_order_doubtful;
+    bool skips_repeats; /* see dataset_find_repeats */
     /* The first timestamp column with a zone other than UTC; or NULL. */
     const char *zoned_column;
     const char *zone;

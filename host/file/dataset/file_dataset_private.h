@@ -558,6 +558,8 @@ struct qres_cell merge_normalize_key(struct qres_cell value,
                                      char out[MERGE_KEY_SIZE]);
 /* Sets `path_keys` of the further inputs, and checks their values. */
 int merge_find_path_keys(struct merge_job *merge);
+/* Copies the plan's `key` without the partition keys that the path supplies. */
+void merge_list_stored_keys(const struct merge_job *merge, char *out);
 bool merge_is_path_key(const struct u32_array *path_keys, uint32_t field);
 
 /* ---- merge_times.c ------------------------------------------------------ */

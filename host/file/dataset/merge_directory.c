@@ -551,7 +551,7 @@ static int commit_directory(struct directory_merge *task) {
     }
     task->journal.kind = discards ? JOURNAL_DISCARD : JOURNAL_KEEP;
     merge->result.keeps_previous = !discards;
-    return journal_commit(&task->journal, &merge->fault);
+    return journal_commit(&task->journal, merge);
 }
 
 static int change_directory(struct directory_merge *task,

@@ -507,10 +507,7 @@ static const char *find_input_beside_target(const struct merge_job *merge) {
         free(real);
     }
     free(target);
-    return merge->request.is_command ||
-                   (merge->is_in_place &&
-                    (count > 1 ||
-                     merge->request.plan.range_action == QRES_RANGE_DELETE))
+    return merge->request.is_command || (merge->is_in_place && count > 1)
                ? found
                : NULL;
 }

@@ -332,34 +332,38 @@ static int write_journal(const struct journal *journal, struct fault *fault) {
     return result;
 }
 
-static void explain_state(struct fault *fault, const char *state) {
-    const struct fault cause = *fault;
-
-    (void)snprintf(fault->reason, sizeof fault->reason, "%s: %.120s", state,
-                   cause.reason);
+static bool has_journal(const struct journal *journal) {
+    return platform_exists(STATE_PATH("%s" JOURNAL_NAME, journal->root));
 }
 
-int journal_commit(struct journal *journal, struct fault *fault) {
-    struct fault rollback = {0};
+int journal_commit(struct journal *journal, struct merge_job *merge) {
+    struct fault *fault = &merge->fault;
+    struct fault later = {0};
 
     RETURN_IF_ERROR(move_entries(journal, true, true, fault));
     if (fault_code(fault, write_journal(journal, fault)) == QRES_OK &&
         move_entries(journal, true, false, fault) == QRES_OK) {
-        if (fault_code(fault, end_change(journal, true, fault)) != QRES_OK) {
-            explain_state(fault, "all files were changed, but the next merge "
-                                 "must clean up");
+        if (fault_code(&later, end_change(journal, true, &later)) != QRES_OK) {
+            (void)merge_notice(merge,
+                               DATASET_WARNING
+                               "all files were changed, but "
+                               "the next merge must clean up: %s",
+                               later.reason);
         }
-    } else if (move_entries(journal, false, false, &rollback) != QRES_OK ||
-               end_change(journal, false, &rollback) != QRES_OK) {
-        explain_state(fault, "the next merge will finish this change or roll "
-                             "it back");
+    } else if ((move_entries(journal, false, false, &later) != QRES_OK ||
+                end_change(journal, false, &later) != QRES_OK) &&
+               has_journal(journal)) {
+        later = *fault;
+        (void)snprintf(fault->reason, sizeof fault->reason,
+                       "%.130s; the next merge will finish this change or roll "
+                       "it back",
+                       later.reason);
     }
     return fault->result;
 }
 
 void journal_close(struct journal *journal) {
-    if (journal->has_work &&
-        !platform_exists(STATE_PATH("%s" JOURNAL_NAME, journal->root))) {
+    if (journal->has_work && !has_journal(journal)) {
         remove_work(journal->root);
     }
     if (journal->root != NULL && journal->lock >= 0) {

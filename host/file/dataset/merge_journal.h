@@ -101,7 +101,7 @@ char *journal_next_path(char out[STATE_PATH_SIZE],
 int journal_add(struct journal *journal, const char *name,
                 struct dataset_stamp before, struct dataset_stamp after);
 /* Switches all files, or none. */
-int journal_commit(struct journal *journal, struct fault *fault);
+int journal_commit(struct journal *journal, struct merge_job *merge);
 void journal_close(struct journal *journal);
 /*
  * Renames `from` to `path`, or removes both if `from` is empty. Fails unless

@@ -221,6 +221,31 @@ bool merge_find_path_key(const char *target, const char *name,
     return found != NULL;
 }
 
+void merge_list_stored_keys(const struct merge_job *merge, char *out) {
+    const char *new_path = merge_share_of(merge)->new_path;
+    char *end = out;
+
+    for (const char *at = merge->request.plan.key; at != NULL;) {
+        size_t size = strcspn(at, ",");
+        char value[DATASET_PATH_SIZE];
+        char *name = end + (end != out);
+
+        memcpy(name, at, size);
+        name[size] = '\0';
+        if (merge->request.plan.partitioning == QRES_PARTITIONS_NONE ||
+            merge_find_key_field(merge->first, name) != COLUMN_NONE ||
+            !merge_find_path_key(new_path != NULL ? new_path : merge->target,
+                                 name, value)) {
+            if (name != out) {
+                *end = ',';
+            }
+            end = name + size;
+        }
+        at = at[size] != '\0' ? at + size + 1 : NULL;
+    }
+    *end = '\0';
+}
+
 bool merge_keys_match(const char *a, const char *b) {
     char buffers[2][MERGE_KEY_SIZE];
 

@@ -478,15 +478,32 @@ static const char *name_key_field(const void *file, uint32_t field) {
     return ((const struct qres_file *)file)->fields[field].name;
 }
 
+static int parse_key_columns(struct merge_job *merge, uint32_t *fields,
+                             uint32_t *count) {
+    const char *key = merge->request.plan.key;
+    char *stored = key != NULL ? strdup(key) : NULL;
+    int result = QRES_OK;
+
+    if (stored == NULL) {
+        return key == NULL ? QRES_OK : QRES_E_MEMORY;
+    }
+    merge_list_stored_keys(merge, stored);
+    if (stored[0] != '\0' || key[0] == '\0') {
+        const struct column_list list = {
+            stored, (uint32_t)merge->first->info.field_count, name_key_field,
+            merge->first};
+
+        result = column_list_parse(list, "--key", fields, count, &merge->fault);
+    }
+    free(stored);
+    return result;
+}
+
 static int choose_key_columns(struct merge_job *merge) {
-    const struct column_list list = {merge->request.plan.key,
-                                     (uint32_t)merge->first->info.field_count,
-                                     name_key_field, merge->first};
     uint32_t fields[QRES_COLUMNS_MAX];
     uint32_t count = 0;
 
-    RETURN_IF_ERROR(
-        column_list_parse(list, "--key", fields, &count, &merge->fault));
+    RETURN_IF_ERROR(parse_key_columns(merge, fields, &count));
     for (uint32_t i = 0; i < count; i++) {
         uint32_t column = merge->first_places[fields[i]];
 

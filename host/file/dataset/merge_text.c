@@ -248,6 +248,7 @@ static void declare_text_keys(struct text_merge *text) {
 
 static int keep_input_settings(struct text_merge *text) {
     struct merge_job *merge = text->merge;
+    const struct time_columns *own = &merge->first->printer.times;
     int result = index_stage_names(text);
 
     for (size_t i = 0; result == QRES_OK && i < merge->input_count; i++) {
@@ -263,9 +264,16 @@ static int keep_input_settings(struct text_merge *text) {
     RETURN_IF_ERROR(result);
     declare_text_keys(text);
     merge->blamed = merge->inputs[0].path;
-    return time_key_parse(&text->kept.time, &merge->first->time,
-                          &text->groups.reader.schema,
-                          text->groups.column_count, &merge->fault);
+    RETURN_IF_ERROR(time_key_parse(&text->kept.time, &merge->first->time,
+                                   &text->groups.reader.schema,
+                                   text->groups.column_count, &merge->fault));
+    /* Only the other files of the directory show the order of day and month. */
+    if (own->other.count == 0 && merge_share_of(merge)->date_order != 0 &&
+        qres_date_order(own->key.format) != QRES_ORDER_NONE &&
+        time_key_same_columns(&own->key, &text->kept.time)) {
+        text->kept.time = own->key;
+    }
+    return QRES_OK;
 }
 
 /* ---- keys of an update -------------------------------------------------- */

@@ -162,9 +162,8 @@ static int restore_directory(struct restoration *task) {
     }
     journal->kind = JOURNAL_UNDO;
     journal->change = task->latest.change;
-    return merge->request.plan.is_dry_run != 0
-               ? QRES_OK
-               : journal_commit(journal, &merge->fault);
+    return merge->request.plan.is_dry_run != 0 ? QRES_OK
+                                               : journal_commit(journal, merge);
 }
 
 static int restore_latest(struct restoration *task, bool is_directory) {

@@ -220,9 +220,7 @@ int version_prune(const char *path, const struct kept_version *spared,
         }
     }
     dir_list_close(&list);
-    if (count > 0) {
-        (void)platform_sync_directory(directory);
-    }
+    (void)platform_sync_directory(directory);
     if (platform_rmdir(directory) == 0) {
         *strrchr(directory, '/') = '\0';
         (void)platform_rmdir(directory);
