@@ -13,6 +13,7 @@
 #include "file_read_private.h"
 #include "native_only.h"
 #include "printer.h"
+#include "table_batch.h"
 
 #define DAY_NS INT64_C(86400000000000)
 
@@ -487,49 +488,60 @@ static void add_group_time(struct group_times *times,
     times->lacks_zone |= !time->has_zone;
 }
 
-/* For a row group whose statistics give its time range. */
-static int check_stored_order(struct printer *printer, bool *is_ordered) {
+/* Measures the stored numbers of the time column, as an INDEX would. */
+static bool measure_stored_times(const struct printer *printer,
+                                 struct group_place *place, bool *is_ordered) {
     uint32_t column = printer->filters[0].rows.key.columns[0];
+    const struct typed_times *typed = &printer->typed_times;
+    bool is_typed = printer->source.kind == SOURCE_TYPED;
+    int64_t phase = is_typed ? printer->typed.storage[column].phase : 0;
     const int64_t *cells;
 
-    if (printer->source.kind == SOURCE_TYPED) {
-        RETURN_IF_ERROR(read_group_times(printer));
-        cells = printer->typed_times.cells[0].values;
-    } else {
-        cells = printer->table.group.column[column].cells;
+    if (is_typed
+            ? !typed->is_timestamp ||
+                  typed->types[0].kind !=
+                      printer->typed.storage[column].type.kind
+            : printer->table.group.column[column].shape.type != QRES_TYPE_I64) {
+        return false;
     }
-    for (uint32_t row = 1; row < printer->group_rows; row++) {
-        *is_ordered &= cells[row - 1] <= cells[row];
+    cells = is_typed ? typed->cells[0].values
+                     : printer->table.group.column[column].cells;
+    *place = (struct group_place){
+        .has_range = true, .low = cells[0], .high = cells[0]};
+    for (uint32_t row = 0; row < printer->group_rows; row++) {
+        place->missing += is_typed && !batch_is_present(&typed->cells[0], row);
+        *is_ordered &= cells[row] >= place->high;
+        place->low = cells[row] < place->low ? cells[row] : place->low;
+        place->high = cells[row] > place->high ? cells[row] : place->high;
     }
-    return QRES_OK;
+    if (place->low <= INT64_MIN + phase) { /* the null of a text table */
+        return false;
+    }
+    place->low -= phase;
+    place->high -= phase;
+    return true;
 }
 
-int selection_group_times(struct printer *printer, size_t index,
-                          bool needs_order, struct group_times *times) {
-    const struct group_place *place = &printer->index.places.items[index];
-    struct qres_moment range[2];
-    bool is_known;
+/* Decodes the time columns of a row group, without selecting rows by them. */
+static int load_time_columns(struct printer *printer, size_t index) {
+    unsigned filter_count = printer->filter_count;
     bool more = true;
+    int result;
 
-    *times = (struct group_times){.clocks_ns = {INT64_MAX, INT64_MIN},
-                                  .is_ordered = needs_order};
-    RETURN_IF_ERROR(printer_adopt(printer, place, printer->fault));
-    is_known = selection_covers_place(printer, place) &&
-               find_place_times(printer, place, range);
-    if (!is_known || needs_order) {
-        printer->next_place = index;
-        RETURN_IF_ERROR(printer_next(printer, &more, printer->fault));
-        times->is_ordered &= printer->table.group.odd.size == 0;
-        /* The statistics may exclude the group, if all its times are far. */
-        times->span.far = printer->group_rows == 0;
-    }
-    if (is_known) {
-        add_group_time(times, &range[0]);
-        add_group_time(times, &range[1]);
-        times->span.known = place->group.row_count;
-        return needs_order ? check_stored_order(printer, &times->is_ordered)
-                           : QRES_OK;
-    }
+    printer->next_place = index;
+    printer->filter_count = 0;
+    result = printer_next(printer, &more, printer->fault);
+    printer->filter_count = filter_count;
+    return result == QRES_OK && printer->source.kind == SOURCE_TYPED
+               ? read_group_times(printer)
+               : result;
+}
+
+static int parse_group_times(struct printer *printer,
+                             struct group_times *times) {
+    RETURN_IF_ERROR(printer->source.kind != SOURCE_TYPED
+                        ? read_group_times(printer)
+                        : QRES_OK);
     for (uint32_t row = 0; row < printer->group_rows; row++) {
         struct qres_moment time;
         uint8_t state = get_row_time(printer, 0, row, &time);
@@ -539,6 +551,32 @@ int selection_group_times(struct printer *printer, size_t index,
             add_group_time(times, &time);
         }
     }
-    times->is_ordered &= times->span.known == place->group.row_count;
+    times->is_ordered &= times->span.known == printer->group_rows;
+    return QRES_OK;
+}
+
+int selection_group_times(struct printer *printer, size_t index,
+                          bool needs_order, struct group_times *times) {
+    struct group_place place = printer->index.places.items[index];
+    uint32_t row_count = place.group.row_count;
+    bool is_ordered = needs_order;
+    struct qres_moment range[2];
+
+    *times = (struct group_times){.clocks_ns = {INT64_MAX, INT64_MIN}};
+    RETURN_IF_ERROR(printer_adopt(printer, &place, printer->fault));
+    if (needs_order || !selection_covers_place(printer, &place)) {
+        RETURN_IF_ERROR(load_time_columns(printer, index));
+        times->is_ordered = needs_order && printer->table.group.odd.size == 0;
+        if (!measure_stored_times(printer, &place, &is_ordered) ||
+            !selection_covers_place(printer, &place)) {
+            return parse_group_times(printer, times);
+        }
+    }
+    if (find_place_times(printer, &place, range)) {
+        add_group_time(times, &range[0]);
+        add_group_time(times, &range[1]);
+    }
+    times->span.known = row_count;
+    times->is_ordered &= is_ordered;
     return QRES_OK;
 }
