@@ -19,7 +19,8 @@ bool time_span_is_ordered(const struct qres_shape *shape, const char *format) {
 
     /* 12:30 AM comes before 1:30 AM, and AM is no part of the number. */
     return (shape->kind == QRES_SHAPE_EPOCH && !shape->nudged) ||
-           (shape->kind == QRES_SHAPE_TIME && strstr(format, "%p") == NULL &&
+           (shape->kind == QRES_SHAPE_TIME &&
+            qres_moment_find(format, "pPC") == NULL &&
             (shape->layout.order == QRES_ORDER_NONE ||
              (format[1] == first && !is_swapped)));
 }

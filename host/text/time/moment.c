@@ -25,10 +25,13 @@ struct reading {
     int minute;
     int second;
     int64_t fraction_ns;
+    int64_t counted_ns; /* adds to the time of day */
     int64_t epoch_ns;
     int64_t clock_s; /* since 1970, when all is read */
     int32_t offset_s;
     unsigned parts;
+    bool has_short_year;
+    bool is_surplus; /* a count is in the 25th hour of its day */
     bool has_minute;
     bool is_noon; /* 12-hour clock: PM */
     bool is_half; /* 12-hour clock: AM or PM was there */
@@ -281,6 +284,84 @@ static void take_decimals(struct reading *reading, const char *next) {
     }
 }
 
+static bool take_decimal_mark(struct reading *reading) {
+    return is_digit(reading, 1) &&
+           (take_word(reading, ".") || take_word(reading, ","));
+}
+
+/* 8, 08.15 or 8h15. As a number, 8.30 is printed as 8.3. */
+static void take_dotted_clock(struct reading *reading) {
+    reading->hour = take_digits(reading, 1, 2);
+    if (take_decimal_mark(reading) ||
+        (take_word(reading, "h") && is_digit(reading, 0))) {
+        int64_t fraction_ns = take_fraction(reading);
+
+        reading->minute = (int)(fraction_ns / (SECOND_NS / 100));
+        reading->failed |= fraction_ns % (SECOND_NS / 100) != 0;
+    }
+    reading->parts |= QRES_MOMENT_CLOCK;
+}
+
+/* Skips " - 02:00", "~02:00" or " to 02:00", if it is there. */
+static void skip_interval_end(struct reading *reading) {
+    static const char *const marks[] = {
+        "-",   "~", "to", "bis", "\xe2\x80\x93", "\xef\xbd\x9e", "\xe3\x80\x9c",
+        "\x96"};
+    const uint8_t *from = reading->at;
+
+    (void)take_space(reading);
+    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++) {
+        if (take_word(reading, marks[i])) {
+            (void)take_space(reading);
+            reading->at = is_digit(reading, 0) ? reading->end : from;
+            return;
+        }
+    }
+    reading->at = from;
+}
+
+/* Reads the number of a directive such as %1800n, up to its letter. */
+static int read_directive_number(const char **format) {
+    int number = 0;
+
+    for (++*format; is_ascii_digit((uint8_t) * *format) && number < 100000;
+         ++*format) {
+        number = number * 10 + (**format - '0');
+    }
+    return number;
+}
+
+/* %60o, %1800n or %1940C. Returns the rest of the format. */
+static const char *take_numbered(struct reading *reading, const char *format) {
+    int64_t unit_s = read_directive_number(&format);
+    int64_t count;
+    int64_t part_ns;
+    int64_t excess_s;
+
+    if (*format == 'C') {
+        if (reading->has_short_year) {
+            reading->year =
+                (int)(unit_s + (reading->year - unit_s % 100) % 100);
+        }
+        return format + 1;
+    }
+    count = take_digits(reading, 1, 5) - (*format == 'n');
+    part_ns = take_decimal_mark(reading) ? take_fraction(reading) * unit_s : 0;
+    if (unit_s >= 60) { /* 8.3333 hours stand for 8:20 */
+        part_ns = (part_ns + SECOND_NS / 2) / SECOND_NS * SECOND_NS;
+    }
+    excess_s = count * unit_s + (*format == 'n') - DAY_SECONDS;
+    reading->is_surplus |= excess_s > 0;
+    if ((*format != 'n' && *format != 'o') || count < 0 ||
+        excess_s > (unit_s >= 300 ? 3600 : 0)) {
+        reading->failed = true;
+        return format;
+    }
+    reading->counted_ns += count * unit_s * SECOND_NS + part_ns;
+    reading->parts |= QRES_MOMENT_CLOCK;
+    return format + 1;
+}
+
 /* What stands for `letter`; `least`: 2 where digits follow each other. */
 static void take_field(struct reading *reading, char letter, unsigned least,
                        const char *next) {
@@ -291,6 +372,7 @@ static void take_field(struct reading *reading, char letter, unsigned least,
     case 'y':
         reading->year = take_digits(reading, 2, 2);
         reading->year += reading->year < 69 ? 2000 : 1900;
+        reading->has_short_year = true;
         break;
     case 'm':
         reading->month = take_digits(reading, least, 2);
@@ -322,7 +404,14 @@ static void take_field(struct reading *reading, char letter, unsigned least,
         reading->fraction_ns = take_fraction(reading);
         break;
     case 'p':
+    case 'P':
         take_half(reading);
+        break;
+    case 'K':
+        take_dotted_clock(reading);
+        break;
+    case 'E':
+        skip_interval_end(reading);
         break;
     case 'a':
         take_weekday(reading);
@@ -409,7 +498,10 @@ static bool take_format(struct reading *reading, const char *format,
 
     while (*format != '\0' && !reading->failed) {
         if (reading->at == reading->end && !is_whole && may_end(reading)) {
-            return true;
+            const char *century =
+                reading->has_short_year ? qres_moment_find(format, "C") : NULL;
+
+            return century == NULL || take_numbered(reading, century) != NULL;
         }
         if (*format == ' ') {
             bool taken = take_space(reading);
@@ -430,6 +522,8 @@ static bool take_format(struct reading *reading, const char *format,
             take_epoch(reading,
                        format[1] == 's' ? 0 : (unsigned)format[1] - '0');
             format += format[1] == 's' ? 2 : 3;
+        } else if (is_ascii_digit((uint8_t)format[1])) {
+            format = take_numbered(reading, format);
         } else if (!glued && brief_clock_size(reading, format) != 0) {
             format = take_brief_clock(reading, format);
         } else {
@@ -459,6 +553,23 @@ static bool find_day(const struct reading *reading, int64_t *days) {
     return qres_timestamp_is_day(reading->year, reading->month, reading->day);
 }
 
+/*
+ * Adds the counts to the time of day. When summer time ends, the 25th hour is
+ * squeezed into the last second, so that its rows stay distinct and on their day.
+ */
+static bool add_counts(struct reading *reading, int64_t *seconds) {
+    int64_t time_ns = *seconds * SECOND_NS + reading->counted_ns;
+    int64_t excess_ns = time_ns - DAY_SECONDS * SECOND_NS;
+
+    if (reading->is_surplus) {
+        time_ns = (DAY_SECONDS - 1) * SECOND_NS +
+                  excess_ns / 3600 % SECOND_NS / 1000000 * 1000000;
+    }
+    *seconds = time_ns / SECOND_NS;
+    reading->fraction_ns += time_ns % SECOND_NS;
+    return excess_ns <= (reading->is_surplus ? 3600 * SECOND_NS : 0);
+}
+
 static bool find_moment(struct reading *reading, struct qres_moment *moment) {
     int64_t days;
     int64_t seconds;
@@ -481,8 +592,11 @@ static bool find_moment(struct reading *reading, struct qres_moment *moment) {
         (reading->hour == 24 && reading->minute + reading->second != 0)) {
         return false;
     }
-    seconds = days * DAY_SECONDS + reading->hour * 3600 + reading->minute * 60 +
-              reading->second;
+    seconds = reading->hour * 3600 + reading->minute * 60 + reading->second;
+    if (reading->counted_ns != 0 && !add_counts(reading, &seconds)) {
+        return false;
+    }
+    seconds += days * DAY_SECONDS;
     reading->clock_s = seconds;
     moment->clock_ns = seconds > INT64_MAX / SECOND_NS - 2 * DAY_SECONDS
                            ? QRES_MOMENT_FAR

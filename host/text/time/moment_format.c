@@ -18,7 +18,8 @@ static const char *expand(char letter) {
         {"Y", "%Y"},       {"m", "%m"},       {"d", "%d"},    {"y", "%y"},
         {"b", "%b"},       {"j", "%j"},       {"H", "%H"},    {"M", "%M"},
         {"S", "%S"},       {"I", "%I"},       {"p", "%p"},    {"a", "%a"},
-        {"A", "%a"},       {"f", "%f"},       {"z", "%z"},    {"s", "%s"}};
+        {"A", "%a"},       {"f", "%f"},       {"z", "%z"},    {"s", "%s"},
+        {"K", "%K"},       {"P", "%P"},       {"E", "%E"}};
 
     for (size_t i = 0; i < sizeof longer / sizeof longer[0]; i++) {
         if (longer[i][0][0] == letter) {
@@ -28,21 +29,46 @@ static const char *expand(char letter) {
     return NULL;
 }
 
+/* The size of %3s, %1800n, %60o or %1940C; 0 for other directives. */
+static size_t numbered_size(const char *format) {
+    size_t digits = strspn(format + 1, "0123456789");
+    char letter = format[1 + digits];
+    bool is_valid = letter == 's'   ? digits == 1 && strchr("369", format[1])
+                    : letter == 'C' ? digits == 4
+                                    : (letter == 'n' || letter == 'o') &&
+                                          digits != 0 && digits <= 5;
+
+    return is_valid && format[1] != '0' ? digits + 2 : 0;
+}
+
+const char *qres_moment_find(const char *format, const char *letters) {
+    while ((format = strchr(format, '%')) != NULL && format[1] != '\0') {
+        size_t size =
+            is_ascii_digit((uint8_t)format[1]) ? numbered_size(format) : 0;
+
+        size = size != 0 ? size : 2;
+        if (strchr(letters, format[size - 1]) != NULL) {
+            return format;
+        }
+        format += size;
+    }
+    return NULL;
+}
+
 bool qres_moment_format(const char *format, char out[QRES_MOMENT_FORMAT_SIZE]) {
     size_t size = 0;
     unsigned parts;
 
     while (*format != '\0') {
-        char single[4] = {*format, '\0', '\0', '\0'};
+        char single[8] = {*format};
         const char *piece = single;
 
         if (*format == '%') {
-            bool counts = format[1] != '\0' && format[2] == 's' &&
-                          strchr("369", format[1]) != NULL;
+            size_t numbered = numbered_size(format);
 
-            memcpy(single, format, counts ? 3 : 1);
-            piece = counts ? single : expand(format[1]);
-            format += counts ? 2 : 1;
+            memcpy(single, format, numbered);
+            piece = numbered != 0 ? single : expand(format[1]);
+            format += numbered != 0 ? numbered - 1 : 1;
         }
         if (piece == NULL || (unsigned char)*piece < ' ' ||
             size + strlen(piece) >= QRES_MOMENT_FORMAT_SIZE) {
@@ -68,12 +94,15 @@ unsigned qres_moment_parts(const char *format) {
         if (*format != '%') {
             continue;
         }
-        format++;
-        if (*format == 's' || (*format != '\0' && format[1] == 's' &&
-                               strchr("369", *format) != NULL)) {
-            parts |= QRES_MOMENT_EPOCH;
-        }
-        parts |= *format == 'H' || *format == 'I' ? QRES_MOMENT_CLOCK : 0;
+        format +=
+            is_ascii_digit((uint8_t)format[1]) && numbered_size(format) != 0
+                ? numbered_size(format) - 1
+                : format[1] != '\0';
+        parts |= *format == 's' ? QRES_MOMENT_EPOCH : 0;
+        parts |= *format == 'H' || *format == 'I' || *format == 'K' ||
+                         *format == 'n' || *format == 'o'
+                     ? QRES_MOMENT_CLOCK
+                     : 0;
         has_year = has_year || *format == 'Y' || *format == 'y';
         of_year |= *format == 'j' ? 3u : 0;
         of_year |= *format == 'm' || *format == 'b' ? 1u : 0;

@@ -41,6 +41,13 @@ struct qres_moment {
  *   %z                     zone: Z, +02:00, +0200, +02, UTC, CEST ...
  *   %s %3s %6s %9s         seconds, ms, us, ns since 1970
  *
+ * and the extended directives:
+ *
+ *   %60o %1800n            a count of so many seconds, from 0 or from 1
+ *   %K %P                  8.15 or 8h15; AM or PM after %H
+ *   %E                     the end of an interval, which is ignored
+ *   %1940C                 the first year that %y can denote
+ *
  * False if it is none, too long, or says neither day nor time.
  */
 bool qres_moment_format(const char *format, char out[QRES_MOMENT_FORMAT_SIZE]);
@@ -111,6 +118,15 @@ size_t qres_moment_write_zone(int32_t offset_s, char *out);
 #define QRES_MOMENT_CLOCK 2u
 #define QRES_MOMENT_EPOCH 4u
 unsigned qres_moment_parts(const char *format);
+
+/* The first directive with one of these letters; or NULL. */
+const char *qres_moment_find(const char *format, const char *letters);
+/* Begins a stored format, in place of that of the first column. */
+#define QRES_MOMENT_ANY_DATE "%*"
+/* Whether release 0.6 cannot parse by this format. */
+static inline bool qres_moment_is_extended(const char *format) {
+    return qres_moment_find(format, "onKPEC*") != NULL;
+}
 
 /* ==== Date order (date_order.c) =========================================== */
 
