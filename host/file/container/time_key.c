@@ -53,8 +53,14 @@ int time_key_parse(struct time_key *key, const struct time_choice *choice,
             key->count = key->columns[i] < column_count ? key->count : 0;
         }
     } else if (NATIVE_ONLY(choice->columns != NULL)) {
+        const struct time_key stored = *key;
+
         RETURN_IF_ERROR(parse_time_columns(key, schema, column_count,
                                            choice->columns, fault));
+        if (qres_moment_is_extended(stored.format) &&
+            time_key_same_columns(key, &stored)) {
+            *key = stored; /* readers cannot infer it */
+        }
     }
     return !NATIVE_ONLY(choice->format != NULL) ||
                    qres_moment_format(choice->format, key->format)
@@ -63,6 +69,38 @@ int time_key_parse(struct time_key *key, const struct time_choice *choice,
                            "invalid --time-format value '%.60s': expected a "
                            "format such as %%d.%%m.%%Y %%H:%%M",
                            choice->format);
+}
+
+bool time_key_has_parts(const struct time_key *key) {
+    const char *format = key->format;
+
+    return key->count >= 2 && format[0] == '%' && (format[1] | 0x20) == 'y' &&
+           (strncmp(format + 2, " %m", 3) == 0 ||
+            strncmp(format + 2, " %j", 3) == 0);
+}
+
+size_t time_key_date_size(const struct time_key *key) {
+    const char *century = qres_moment_find(key->format, "C");
+    size_t size = strlen(key->format);
+
+    if (century != NULL) {
+        return (size_t)(century - key->format);
+    }
+    for (uint32_t rest = key->count; rest > 1 && size != 0;) {
+        rest -= key->format[--size] == ' ';
+    }
+    return size;
+}
+
+void time_key_loosen(struct time_key *key) {
+    const size_t any_size = strlen(QRES_MOMENT_ANY_DATE);
+    size_t size = time_key_date_size(key);
+
+    if (!time_key_has_parts(key) && size >= any_size) {
+        memmove(key->format + any_size, key->format + size,
+                strlen(key->format + size) + 1);
+        memcpy(key->format, QRES_MOMENT_ANY_DATE, any_size);
+    }
 }
 
 void time_key_name(const struct time_key *key, const struct qres_schema *schema,
@@ -82,6 +120,7 @@ void time_key_name(const struct time_key *key, const struct qres_schema *schema,
 /* ---- in the file -------------------------------------------------------- */
 
 #define TAG           "qres\n"
+#define EXTENDED      "extended-"
 #define INFERRED_LINE "time-inferred=1\n"
 
 bool time_note_is_own(const struct input *in, uint64_t offset) {
@@ -92,22 +131,31 @@ bool time_note_is_payload(const char *text) {
     return text != NULL && strncmp(text, TAG, strlen(TAG)) == 0;
 }
 
+static size_t pack_time_columns(const struct time_key *key, const char *prefix,
+                                char *text, size_t size) {
+    for (uint32_t i = 0; i < key->count; i++) {
+        size += (size_t)snprintf(text + size, TIME_NOTE_SIZE - size, "%s%s%u%s",
+                                 i == 0 ? prefix : "", i == 0 ? "time=" : ",",
+                                 (unsigned)key->columns[i],
+                                 i + 1 == key->count ? "\n" : "");
+    }
+    return size;
+}
+
 size_t time_note_pack(const struct time_key *key, bool is_inferred,
                       uint8_t out[TIME_NOTE_SIZE]) {
+    const char *prefix = qres_moment_is_extended(key->format) ? EXTENDED : "";
     char *text = (char *)out;
     size_t size = (size_t)snprintf(text, TIME_NOTE_SIZE, TAG);
 
-    for (uint32_t i = 0; i < key->count; i++) {
-        size +=
-            (size_t)snprintf(text + size, TIME_NOTE_SIZE - size, "%s%u",
-                             i == 0 ? "time=" : ",", (unsigned)key->columns[i]);
+    /* Earlier releases infer this format, but need to be told the columns. */
+    if (strcmp(key->format, QRES_MOMENT_ANY_DATE " %3600o") == 0) {
+        size = pack_time_columns(key, "", text, size);
     }
-    if (key->count != 0) {
-        text[size++] = '\n';
-    }
+    size = pack_time_columns(key, prefix, text, size);
     if (key->format[0] != '\0') {
         size += (size_t)snprintf(text + size, TIME_NOTE_SIZE - size,
-                                 "time-format=%s\n", key->format);
+                                 "%stime-format=%s\n", prefix, key->format);
     }
     if (is_inferred) {
         size +=
@@ -132,8 +180,14 @@ static void read_columns(struct time_key *key, const char *text) {
 static void read_line(struct time_key *key, const char *line) {
     static const char columns[] = "time=";
     static const char format[] = "time-format=";
-    size_t size = strcspn(line, "\n");
+    size_t size;
 
+    if (strncmp(line, EXTENDED, strlen(EXTENDED)) == 0) {
+        line += strlen(EXTENDED);
+        key->count =
+            strncmp(line, columns, strlen(columns)) == 0 ? 0 : key->count;
+    }
+    size = strcspn(line, "\n");
     if (strncmp(line, columns, strlen(columns)) == 0) {
         read_columns(key, line + strlen(columns));
     } else if (strncmp(line, format, strlen(format)) == 0 &&

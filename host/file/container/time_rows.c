@@ -70,7 +70,7 @@ enum time_state time_cells_read(const char *format,
         }
         if (i != 0) {
             text[whole.size++] = ' ';
-        } else if (count == 2 && cell.size >= 19 &&
+        } else if (count >= 2 && cell.size >= 19 &&
                    memcmp(cell.text + 10, "T00:00:00", 9) == 0) {
             cell.size = 10; /* programs append a date as its midnight */
         }

@@ -137,6 +137,15 @@ struct time_choice {
 int time_key_parse(struct time_key *key, const struct time_choice *choice,
                    const struct qres_schema *schema, uint32_t column_count,
                    struct fault *fault);
+/* Whether the year, the month and so on have columns of their own. */
+bool time_key_has_parts(const struct time_key *key);
+/* The size of the part of an extended format that the first column matches. */
+size_t time_key_date_size(const struct time_key *key);
+/*
+ * Replaces that part by QRES_MOMENT_ANY_DATE, so that the rows still decide the
+ * order of day and month.
+ */
+void time_key_loosen(struct time_key *key);
 /* "date, time" */
 void time_key_name(const struct time_key *key, const struct qres_schema *schema,
                    char *out, size_t size);

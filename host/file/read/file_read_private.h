@@ -183,10 +183,6 @@ int time_columns_search(struct time_columns *times, struct table_groups *groups,
 /* Sets the key and its alternative from the evidence. */
 void time_columns_conclude(struct time_columns *times);
 
-/* Decodes the columns of a key in one row group; sets no fault. */
-int time_key_decode(const struct time_key *key, struct table_groups *groups,
-                    size_t index);
-
 /* ==== Time span (time_span.c) ============================================= */
 
 /*

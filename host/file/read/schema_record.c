@@ -23,6 +23,8 @@
 #define RECORD_ZONE_MAX 65535
 /* The earliest revision that keeps the same counts. */
 #define RECORD_REVISION_MIN 2
+/* Part of the revision, so that release 0.6 does not continue such a record. */
+#define RECORD_IGNORES_KEY 0x80
 
 int schema_record_open(struct schema_record *record, uint32_t column_count) {
     memset(record, 0, sizeof *record);
@@ -208,8 +210,13 @@ static void transfer_state(struct record_stream *stream,
 static void transfer_record(struct record_stream *stream,
                             struct schema_record *record) {
     uint32_t count = record->column_count;
+    uint8_t revision =
+        (uint8_t)(record->revision |
+                  (record->ignores_key ? RECORD_IGNORES_KEY : 0));
 
-    transfer_byte(stream, &record->revision, UINT8_MAX);
+    transfer_byte(stream, &revision, UINT8_MAX);
+    record->revision = revision & (uint8_t)~RECORD_IGNORES_KEY;
+    record->ignores_key = (revision & RECORD_IGNORES_KEY) != 0;
     transfer_count(stream, &record->row_count);
     if (transfer(stream, count, count) != count || count == 0) {
         stream->is_invalid = true;
@@ -307,7 +314,8 @@ static uint8_t *find_record(const struct input *in, uint32_t column_count,
     if (bytes != NULL &&
         (view->payload_size < RECORD_TAG_SIZE + 4 ||
          memcmp(view->payload, RECORD_TAG, RECORD_TAG_SIZE) != 0 ||
-         view->payload[RECORD_TAG_SIZE] < RECORD_REVISION_MIN)) {
+         (view->payload[RECORD_TAG_SIZE] & ~RECORD_IGNORES_KEY) <
+             RECORD_REVISION_MIN)) {
         free(bytes);
         return NULL;
     }

@@ -47,6 +47,8 @@ struct schema_record {
     uint64_t offset; /* of its chunk, if it was read */
     struct time_columns times;
     uint8_t revision;
+    /* The file stores an extended key, which `times` and the formats ignore. */
+    bool ignores_key;
     bool has_types;  /* the file has a chunk of column_types.c */
     bool has_state;  /* inference can continue with further rows */
     bool has_counts; /* release 0.5 stored them only with has_state */

@@ -117,8 +117,9 @@ static bool has_types(const struct print_job *job) {
 bool selection_has_recorded_times(const struct printer *printer) {
     const struct time_choice *choice = &printer->job->time;
 
-    return printer->record.columns != NULL && choice->columns == NULL &&
-           choice->format == NULL && choice->date_order == QRES_ORDER_NONE;
+    return printer->record.columns != NULL && !printer->record.ignores_key &&
+           choice->columns == NULL && choice->format == NULL &&
+           choice->date_order == QRES_ORDER_NONE;
 }
 
 static void take_recorded_times(struct printer *printer,

@@ -236,6 +236,15 @@ bool time_columns_derive(const struct time_columns *times, uint32_t column,
         memcpy(format, key->format, QRES_MOMENT_FORMAT_SIZE);
         return true;
     }
+    if (key->count >= 2 && key->columns[0] == column &&
+        qres_moment_is_extended(key->format) && !time_key_has_parts(key)) {
+        size_t size = time_key_date_size(key);
+
+        size += strcspn(key->format + size, " "); /* the century */
+        memcpy(format, key->format, size);
+        format[size] = '\0';
+        return true;
+    }
     if (key->count == 2 && key->columns[0] == column) {
         take_day(key->format, format);
         return true;

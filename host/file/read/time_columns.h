@@ -112,6 +112,10 @@ bool time_has_year_column(const struct qres_schema *schema, uint32_t count);
 int time_columns_to_store(struct time_key *key, struct table_groups *groups,
                           struct fault *fault);
 
+/* Decodes the columns of a key in one row group; sets no fault. */
+int time_key_decode(const struct time_key *key, struct table_groups *groups,
+                    size_t index);
+
 /* 2: the name of the timestamp; 1: of some time; 0: of anything else. */
 unsigned time_name_rank(const char *name);
 

@@ -467,11 +467,17 @@ static uint8_t find_hint(const struct table_groups *groups, uint32_t index) {
 
 /* ---- one set of columns ------------------------------------------------- */
 
+static bool leaves_date_open(const char *format) {
+    return format != NULL && strncmp(format, QRES_MOMENT_ANY_DATE,
+                                     strlen(QRES_MOMENT_ANY_DATE)) == 0;
+}
+
 /* Keeps the best trial of each date order. */
 static void try_format(struct finder *finder, const struct time_key *key,
                        const char *format, bool is_numeric_clock) {
     struct time_trial trial = {.key = *key,
-                               .is_strict = finder->format != NULL};
+                               .is_strict = finder->format != NULL &&
+                                            !leaves_date_open(finder->format)};
     struct time_trial *kept =
         &finder->evidence.readings[qres_date_order(format)];
 
@@ -559,10 +565,26 @@ static void try_parts(struct finder *finder, const struct time_key *key) {
     }
 }
 
+/* Puts each format of the first column before the stored one of the others. */
+static void try_dates(struct finder *finder, const struct time_key *key) {
+    const struct time_guess *day = &finder->guesses[key->columns[0]];
+    char joined[2 * QRES_MOMENT_FORMAT_SIZE];
+
+    /* time_cells_read takes an ISO timestamp at midnight for its date. */
+    for (unsigned i = 0; i < day->count + (is_day(day) ? 0u : 1u); i++) {
+        (void)snprintf(joined, sizeof joined, "%.63s%.63s",
+                       i < day->count ? day->formats[i] : "%Y-%m-%d",
+                       finder->format + strlen(QRES_MOMENT_ANY_DATE));
+        try_format(finder, key, joined, false);
+    }
+}
+
 static void try_formats(struct finder *finder, const struct time_key *key) {
     const struct time_guess *day = &finder->guesses[key->columns[0]];
 
-    if (finder->format != NULL) {
+    if (leaves_date_open(finder->format)) {
+        try_dates(finder, key);
+    } else if (finder->format != NULL) {
         try_format(finder, key, finder->format, false);
     } else if (key->format[0] != '\0' || key->count > 2) {
         try_parts(finder, key);

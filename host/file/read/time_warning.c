@@ -76,14 +76,17 @@ static int find_times(struct time_columns *times, struct table_groups *groups,
                       struct fault *fault) {
     static const struct time_choice no_choice;
     struct schema_record record;
+    bool ignores_key;
 
     if (schema_record_read(&record, &groups->in, groups->column_count) !=
         QRES_OK) {
         return time_columns_find(times, groups, &no_choice, fault);
     }
     *times = record.times;
+    ignores_key = record.ignores_key;
     schema_record_close(&record);
-    return QRES_OK;
+    return ignores_key ? time_columns_find(times, groups, &no_choice, fault)
+                       : QRES_OK;
 }
 
 /* Appended rows may have another order although all of their dates exist. */
