@@ -65,6 +65,9 @@ void say_dates(const char *path, const struct qres_prior *prior,
                const struct pack_counts *counts) {
     char text[TIME_WARNING_SIZE];
 
+    if (counts->time_warning[0] != '\0') {
+        say("%s: warning: %s", path, counts->time_warning);
+    }
     if (counts->has_short_dates &&
         time_warning_of_file(path, prior, "--time-format", text)) {
         say("%s: %s", path, text);

@@ -64,6 +64,14 @@ static void say_zone(const struct qres_file *file,
     }
 }
 
+static void say_row_times(const struct qres_file *file, const char *path) {
+    char text[DATASET_TIMES_TEXT_SIZE];
+
+    if (file != NULL && dataset_row_time_warning(file, text)) {
+        say("%s: warning: %s", path, text);
+    }
+}
+
 /* Rows that were asked for may be missing. */
 static bool is_whole(const struct qres_counts *counts) {
     return counts->odd_rows + counts->unread_rows + counts->doubtful_rows == 0;
@@ -280,6 +288,7 @@ static enum exit_code say_result(const struct cat *cat,
     if (!options->quiet && (options->from != NULL || options->to != NULL)) {
         say_times(counts, name);
         say_zone(cat->from.file, options, name);
+        say_row_times(cat->from.file, name);
     } else if (!options->quiet && options->rows != NULL && counts->rows == 0) {
         say("%s: no rows in the range %s; `qres info` shows the row count",
             name, options->rows);

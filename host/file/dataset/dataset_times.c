@@ -4,6 +4,7 @@
  * Module: file/dataset.
  */
 #include "file_dataset_private.h"
+#include "files_row_time.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -274,6 +275,12 @@ const struct qres_field *dataset_time_field(const struct qres_file *file) {
                    times->is_timestamp
                ? &file->fields[times->key.columns[0]]
                : NULL;
+}
+
+bool dataset_row_time_warning(const struct qres_file *file,
+                              char out[DATASET_TIMES_TEXT_SIZE]) {
+    _Static_assert(DATASET_TIMES_TEXT_SIZE >= TIME_DOUBT_SIZE, "room for it");
+    return files_warn_of_row_times(file, out);
 }
 
 bool dataset_zone_is_named(const char *zone) {

@@ -357,6 +357,10 @@ void dataset_check_append(const char *path, const char *prior,
 /* The column that a time range applies to in a typed table; otherwise NULL. */
 const struct qres_field *dataset_time_field(const struct qres_file *file);
 
+/* Whether the rows contradict their times. True at most once for a file. */
+bool dataset_row_time_warning(const struct qres_file *file,
+                              char out[DATASET_TIMES_TEXT_SIZE]);
+
 /* Whether it is neither NULL, UTC nor an offset such as "+02:00". */
 bool dataset_zone_is_named(const char *zone);
 

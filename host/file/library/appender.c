@@ -539,6 +539,17 @@ static void notify_appender(const struct qres_appender *appender,
     files_notice(&reporter, text);
 }
 
+static void notify_doubtful_times(const struct qres_appender *appender) {
+    const struct qres_file reporter = {
+        .name = appender->path,
+        .options = {.notice = appender->notice,
+                    .context = appender->wish.progress.context}};
+
+    if (appender->packer.time_warning[0] != '\0') {
+        files_notice_options(&reporter, appender->packer.time_warning);
+    }
+}
+
 /* Release 0.5 always used the first timestamp column of a typed table. */
 static void notify_later_time(const struct qres_appender *appender,
                               const struct batch_schema *schema,
@@ -566,6 +577,7 @@ static void report_inferred_time(const struct qres_appender *appender) {
     struct qres_file *file;
 
     if (appender_is_direct(appender)) {
+        notify_doubtful_times(appender);
         if (appender->packer.is_time_inferred) {
             notify_later_time(appender, &appender->plan,
                               &appender->packer.time);

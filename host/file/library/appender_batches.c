@@ -179,6 +179,7 @@ static int pack_directly(struct qres_appender *appender,
 
     if (appender->packer.schema == NULL) {
         appender->packer.chooses_time = true;
+        appender->packer.checks_times = true;
         job.out = &appender->out;
         job.level = appender->has_level ? job.level : QRES_LEVEL_ARCHIVE;
         result =

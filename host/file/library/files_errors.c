@@ -126,3 +126,10 @@ void files_notice(const struct qres_file *file, const char *text) {
         c_locale_resume(locale);
     }
 }
+
+void files_notice_options(const struct qres_file *file, const char *text) {
+    char worded[400];
+
+    put_reason(worded, sizeof worded, text);
+    files_notice(file, worded);
+}

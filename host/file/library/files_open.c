@@ -221,6 +221,10 @@ void files_say_unsplit(const struct qres_file *file,
     if (table_limits_warning(counts, warning)) {
         files_notice(file, warning);
     }
+    if (counts->time_warning[0] != '\0' && file->options.notice != NULL) {
+        file->self->has_checked_times = true;
+        files_notice_options(file, counts->time_warning);
+    }
 }
 
 /*

@@ -32,6 +32,21 @@ static bool is_chosen_by_user(const struct qres_file *file) {
     return is_chosen;
 }
 
+bool files_has_chosen_format(const struct qres_file *file) {
+    struct group_index index = {0};
+    struct fault ignored = {0};
+    struct time_key key = {0};
+
+    if (file->time.format == NULL && file->time.columns == NULL &&
+        is_chosen_by_user(file) &&
+        group_index_read(&index, &file->qres, GROUP_INDEX_NO_COLUMN,
+                         &ignored) == QRES_OK) {
+        (void)time_note_read(&key, &file->qres, index.note_offset, &ignored);
+    }
+    group_index_free(&index);
+    return file->time.format != NULL || key.format[0] != '\0';
+}
+
 int files_current_time(const struct qres_file *file, struct time_columns *times,
                        struct fault *fault) {
     const struct printer *printer = &file->printer;
@@ -102,9 +117,13 @@ int files_row_time(const struct qres_file *file, struct time_columns *times,
                         ? choose_again_for_typed(file, &again, fault)
                         : choose_again_for_text(file, &again, fault));
     if (again.key.count != 0) {
-        times->rival = time_key_same_columns(&again.key, &times->key)
-                           ? again.rival
-                           : again.key;
+        bool is_completed = qres_moment_is_extended(times->key.format) &&
+                            time_key_has(&times->key, again.key.columns[0]);
+
+        times->rival =
+            is_completed || time_key_same_columns(&again.key, &times->key)
+                ? again.rival
+                : again.key;
     }
     return QRES_OK;
 }

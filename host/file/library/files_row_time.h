@@ -7,6 +7,7 @@
 #define QRES_HOST_FILES_ROW_TIME_H
 
 #include "qres-files.h"
+#include "time_check.h"
 #include "time_columns.h"
 
 struct batch_schema;
@@ -19,9 +20,27 @@ struct batch_schema;
 int files_row_time(const struct qres_file *file, struct time_columns *times,
                    struct fault *fault);
 
-/* The same without `rival`, which usually requires no decoding. */
+/* The same without `rival`, which usually needs no rows. */
 int files_current_time(const struct qres_file *file, struct time_columns *times,
                        struct fault *fault);
+/* Whether a user has stated the time format, now or when it was written. */
+bool files_has_chosen_format(const struct qres_file *file);
+
+/*
+ * files_time_check.c: tests `key` against at most 4,096 rows from four places.
+ * Unless `has_labels` is NULL, it gets the result of time_check_has_labels.
+ */
+int files_check_row_times(const struct qres_file *file,
+                          const struct time_key *key,
+                          struct time_verdict *verdict, bool *has_labels,
+                          struct fault *fault);
+/* Decodes only the row groups that the index does not exclude. */
+int files_find_zero_date(const struct qres_file *file,
+                         const struct time_key *key, bool *is_found,
+                         struct fault *fault);
+/* For a query by time. True at most once for an open file. */
+bool files_warn_of_row_times(const struct qres_file *file,
+                             char out[TIME_DOUBT_SIZE]);
 
 /*
  * Writes the value of qres_options.time that gives a copy with these columns

@@ -90,11 +90,12 @@ struct qres_file {
     struct printer printer; /* never printed from: what is known of columns */
     struct qres_info info;
     struct files_preamble preamble;
-    struct qres_field *fields;  /* [info.field_count] */
-    struct qres_logical *types; /* likewise */
-    struct string_array texts;  /* of the fields */
-    atomic_bool claims_warning; /* a thread writes encoding_warning */
-    atomic_bool has_warning;    /* and has finished */
+    struct qres_field *fields;     /* [info.field_count] */
+    struct qres_logical *types;    /* likewise */
+    struct string_array texts;     /* of the fields */
+    atomic_bool has_checked_times; /* see files_warn_of_row_times */
+    atomic_bool claims_warning;    /* a thread writes encoding_warning */
+    atomic_bool has_warning;       /* and has finished */
     char encoding_warning[ENCODING_WARNING_SIZE];
     char *name;         /* as errors say it */
     const char *blamed; /* the same of its prior's file; or NULL */
@@ -130,11 +131,13 @@ int files_fail_early(const struct qres_options *options,
                      struct qres_error *error);
 /* For a user who should know, though all is well. */
 void files_notice(const struct qres_file *file, const char *text);
+/* The same for a text that names options of the command. */
+void files_notice_options(const struct qres_file *file, const char *text);
 /* files_text.c: notifies once per file, unless the text is empty. */
 void files_warn_of_encoding(const struct qres_file *file, const char *text);
 void files_check_encoding(const struct qres_file *file,
                           const struct text_converter *converter);
-/* Warns of rows that could not be split into cells. */
+/* Warns of rows that could not be split into cells, and of doubtful times. */
 struct pack_counts;
 void files_say_unsplit(const struct qres_file *file,
                        const struct pack_counts *counts);

@@ -174,7 +174,7 @@ static int push_rows_line(struct qres_reader *in, struct typed_packer *packer,
 int wal_batches_pack(struct qres_cell lines, struct append_job *job,
                      struct pack_job *next, struct fault *fault) {
     struct batch_schema schema = {0};
-    struct typed_packer packer = {.chooses_time = true};
+    struct typed_packer packer = {.chooses_time = true, .checks_times = true};
     struct batch_columns columns = {0};
     struct qres_buffer bytes = {0};
     struct pack_counts counts;

@@ -40,6 +40,7 @@ static int refuse_text_options(const struct pack_job *job,
 
 int compress_job_open(struct compress_job *job,
                       const struct input_choice *choice, struct fault *fault) {
+    job->pack.checks_times = true;
     if (job->pack.start != NULL) {
         job->pack.kind = SOURCE_CSV;
         return QRES_OK;

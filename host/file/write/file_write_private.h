@@ -466,4 +466,27 @@ int typed_import(struct append_job *job, const struct pack_job *next,
 int typed_import_format(struct append_job *job, const struct pack_job *next,
                         struct pack_counts *counts, struct fault *fault);
 
+/* ==== Row times of a text table (table_times.c) =========================== */
+
+struct table_groups;
+struct time_columns;
+
+/*
+ * Checks the row times against the first row group, which is borrowed.
+ *
+ *   guessed   in      time_columns_guess for `key`; NULL if it is not known
+ *   is_given  in      a user chose the columns of `key`
+ *   key       in/out  what the file stores; extended if the rows require it
+ */
+int table_times_check(struct table_groups *first,
+                      const struct time_columns *guessed, bool is_given,
+                      struct time_key *key, char warning[TIME_DOUBT_SIZE],
+                      struct fault *fault);
+/* For each row group. An earlier warning stays. */
+void table_times_note_zero_dates(const struct qres_schema *names,
+                                 const struct qres_table_group *group,
+                                 char warning[TIME_DOUBT_SIZE]);
+/* An append that names the columns of an extended key keeps its format. */
+void table_times_keep_stored(const struct input *file, struct time_key *key);
+
 #endif

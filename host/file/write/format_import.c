@@ -27,6 +27,7 @@ static int begin_imported_table(struct format_reader *reader,
 
     QRES_ASSERT(import->packer.schema == NULL);
     import->packer.chooses_time = import->target == NULL;
+    import->packer.checks_times = import->target == NULL;
     job.progress.call = NULL; /* the packer would report rows, not bytes */
     import->row_count = 0;
     batch_schema_free(&import->schema);

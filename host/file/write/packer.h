@@ -17,7 +17,7 @@
 #include "progress.h"
 #include "source_format.h"
 #include "table_batch.h"
-#include "time_rows.h"
+#include "time_check.h"
 #include "typed_page.h"
 
 struct format_entry;
@@ -102,6 +102,7 @@ struct pack_job {
     bool no_check;           /* bench: others do not decode what they wrote */
     bool prefers_speed;      /* no thorough search for transforms */
     bool quotes_strings;     /* of a new text table; see qres_dialect */
+    bool checks_times;       /* of a new text table; see time_check.h */
     bool checks_numbers;     /* append: see number_guard.c */
     uint32_t group;          /* rows; 0: the default */
     const struct tail *tail; /* append: the file so far; or NULL */
@@ -157,6 +158,7 @@ struct pack_counts {
     uint64_t ragged; /* rows with other cell counts, stored as malformed rows */
     /* Two names in different header rows that may be one column; or "". */
     char similar[2][64];
+    char time_warning[TIME_DOUBT_SIZE]; /* see time_verdict_warning */
 };
 
 /*
@@ -269,7 +271,9 @@ struct typed_packer {
     struct bounds bounds;
     struct time_key time;  /* to be noted; or zeroed */
     bool is_time_inferred; /* see time_note_pack */
-    bool chooses_time;     /* the first rows check or set `time` */
+    bool checks_times;     /* and may complete it; see row_time_complete */
+    char time_warning[TIME_DOUBT_SIZE];
+    bool chooses_time; /* the first rows check or set `time` */
     uint32_t group_rows;
     bool has_strings;
     struct batch_columns pending; /* rows that do not fill a row group yet */

@@ -6,6 +6,7 @@
  */
 #include "row_time_choice.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -297,7 +298,9 @@ int row_time_find_index(const struct batch_schema *schema,
 /* ---- the choice --------------------------------------------------------- */
 
 void row_time_drop_format(struct time_key *key) {
-    if (key->count < 2 || strncasecmp(key->format, "%Y ", 3) != 0) {
+    if (qres_moment_is_extended(key->format)) {
+        time_key_loosen(key);
+    } else if (key->count < 2 || strncasecmp(key->format, "%Y ", 3) != 0) {
         memset(key->format, 0, sizeof key->format);
     }
 }
@@ -406,6 +409,86 @@ int row_time_choose(const struct batch_schema *schema,
     }
     doubt_local_dates(&sample, times);
     row_time_drop_format(key);
+    return QRES_OK;
+}
+
+/* ---- the check of the rows ---------------------------------------------- */
+
+static struct qres_cell get_typed_cell(void *context, uint32_t row,
+                                       uint32_t column,
+                                       char room[TIME_ROOM_SIZE]) {
+    const struct choice_sample *sample = context;
+    const struct typed_slice *rows = sample->rows;
+    struct series_value value;
+    struct batch_type type;
+
+    if (row == TIME_NAME_ROW) {
+        return qres_cell_of(sample->schema->fields[column].name);
+    }
+    type = batch_schema_type(sample->schema, column);
+    value = batch_value_at(&type, &rows->cells[column], rows->first + row);
+    if (value.type == SERIES_NULL || value.type == SERIES_STRING) {
+        return value.type == SERIES_NULL ? qres_cell_of("") : value.text;
+    }
+    return (struct qres_cell){(const uint8_t *)room,
+                              batch_text_write(&type, &value, 0, room)};
+}
+
+static void note_typed_zero_dates(const struct time_cells *cells,
+                                  char warning[TIME_DOUBT_SIZE]) {
+    const struct choice_sample *sample = cells->context;
+    struct time_verdict verdict = {0};
+    char room[TIME_ROOM_SIZE];
+
+    for (uint32_t i = 0; i < cells->column_count && verdict.doubts == 0; i++) {
+        const struct qres_field *field = &sample->schema->fields[i];
+        bool is_time =
+            field->kind == QRES_TEXT && time_name_rank(field->name) != 0;
+
+        for (uint32_t row = 0; is_time && row < cells->row_count; row++) {
+            if (time_is_zero_date(cells->get(cells->context, row, i, room))) {
+                verdict.doubts = TIME_DOUBT_ZERO_DATE;
+                (void)snprintf(verdict.name, sizeof verdict.name, "%s",
+                               field->name);
+                break;
+            }
+        }
+    }
+    time_verdict_warning(&verdict, warning);
+}
+
+int row_time_complete(const struct batch_schema *schema,
+                      const struct typed_slice *rows, struct time_key *key,
+                      bool is_given, char warning[TIME_DOUBT_SIZE]) {
+    struct choice_sample sample = {
+        .schema = schema, .rows = rows, .given = *key};
+    const struct time_cells cells = {.get = get_typed_cell,
+                                     .context = &sample,
+                                     .row_count = rows->count,
+                                     .column_count = schema->count};
+    struct time_columns times = {.key = *key};
+    struct time_verdict verdict;
+
+    if (key->count == 0) {
+        note_typed_zero_dates(&cells, warning);
+    }
+    if (qres_moment_is_extended(key->format) || !time_check_may_apply(&cells)) {
+        return QRES_OK;
+    }
+    if (key->count == 1 &&
+        batch_is_time(schema->fields[key->columns[0]].kind)) {
+        strcpy(times.key.format, "%Y-%m-%dT%H:%M:%S");
+    } else {
+        RETURN_IF_ERROR(guess_from_choice_sample(&sample, &times));
+    }
+    if (time_check_improve(&cells, &times.key, is_given, &verdict) ||
+        time_check_pin_hours(&cells, &times.key)) {
+        *key = times.key;
+        time_key_loosen(key);
+    }
+    if (verdict.doubts != 0) {
+        time_verdict_warning(&verdict, warning);
+    }
     return QRES_OK;
 }
 

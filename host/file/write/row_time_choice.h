@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_ROW_TIME_CHOICE_H
 #define QRES_HOST_ROW_TIME_CHOICE_H
 
+#include "time_check.h"
 #include "time_columns.h"
 
 struct batch_schema;
@@ -33,6 +34,15 @@ int row_time_of_printed(const struct printed_rows *rows,
 int row_time_choose(const struct batch_schema *schema,
                     const struct typed_slice *rows, struct time_columns *times);
 
+/*
+ * Checks the row times of a new table against its first rows, and replaces
+ * `key`, which may be empty, if they require another reading. `is_given`: a
+ * user chose the columns. Returns 0 or QRES_E_MEMORY.
+ */
+int row_time_complete(const struct batch_schema *schema,
+                      const struct typed_slice *rows, struct time_key *key,
+                      bool is_given, char warning[TIME_DOUBT_SIZE]);
+
 /* Returns 0, QRES_E_MEMORY, or QRES_E_ARG if the values are not timestamps. */
 int row_time_check(const struct batch_schema *schema,
                    const struct typed_slice *rows, const struct time_key *key);
@@ -41,7 +51,8 @@ int row_time_check(const struct batch_schema *schema,
 int row_time_find_index(const struct batch_schema *schema,
                         struct time_key *index);
 
-/* Clears the format unless readers need it to tell the parts of a date. */
+/* Clears the format unless readers need it to tell the parts of a date, or
+ * cannot infer it. */
 void row_time_drop_format(struct time_key *key);
 
 #endif

@@ -44,6 +44,7 @@ struct table_packer {
     struct rewritten_input text; /* as the source reads it */
     struct schema_builder schema;
     struct time_key times; /* to store in a note */
+    char time_warning[TIME_DOUBT_SIZE];
     struct fault time_fault;
     int time_result;
     bool is_abbreviated; /* the SCHEMA in force omits repeated notes */
@@ -410,8 +411,13 @@ static int choose_noted_times(struct table_packer *table,
     struct table_groups groups = {0};
 
     if (has_time_options(table->job)) {
-        return time_choice_check(&table->job->time, &table->times, names,
-                                 table->dialect, group, &table->time_fault);
+        RETURN_IF_ERROR(time_choice_check(&table->job->time, &table->times,
+                                          names, table->dialect, group,
+                                          &table->time_fault));
+        if (table->job->tail != NULL && table->times.format[0] == '\0') {
+            table_times_keep_stored(table->job->tail->file, &table->times);
+        }
+        return QRES_OK;
     }
     if (table->job->tail != NULL || table->job->kept != NULL ||
         !(NATIVE_ONLY(starts_with_tabs(group)) ||
@@ -510,15 +516,25 @@ static bool needs_record(const struct table_packer *table) {
            (!is_for_device || table->schema.record.has_state);
 }
 
+static const struct time_key *
+stored_time_key(const struct table_packer *table) {
+    return NATIVE_ONLY(table->job->kept != NULL) ? &table->job->kept->time
+                                                 : &table->times;
+}
+
 static void begin_record(struct table_packer *table,
                          const struct qres_table_group *first) {
+    static const struct time_key no_key;
     const struct pack_job *job = table->job;
     const struct qres_schema *names = &table->names.schema;
-    const struct time_key *given =
-        NATIVE_ONLY(job->kept != NULL) ? &job->kept->time : &table->times;
+    const struct time_key *given = stored_time_key(table);
 
     if (job->record_min == PACK_NO_RECORD) {
         return;
+    }
+    /* The record describes the table as earlier releases read it. */
+    if (job->tail == NULL && qres_moment_is_extended(given->format)) {
+        given = &no_key;
     }
     if (job->tail == NULL && first != NULL && may_need_record(table, first)) {
         schema_builder_begin(&table->schema, table->dialect, names, given,
@@ -538,6 +554,31 @@ static void begin_record(struct table_packer *table,
     }
 }
 
+/* Reuses the guess of the schema record, if the table gets one. */
+static int check_row_times(struct table_packer *table,
+                           const struct qres_table_group *first) {
+    const struct pack_job *job = table->job;
+    const struct schema_record *record = &table->schema.record;
+    bool had_key = table->times.count != 0;
+    struct table_groups groups = {0};
+
+    if (!job->checks_times || job->tail != NULL || job->kept != NULL ||
+        job->time.format != NULL || time_note_is_payload(job->time.columns)) {
+        return QRES_OK;
+    }
+    table_groups_borrow(&groups, table->dialect, &table->names.schema, first);
+    RETURN_IF_ERROR(table_times_check(
+        &groups, record->columns != NULL ? &record->times : NULL,
+        has_time_options(job), &table->times, table->time_warning,
+        &table->time_fault));
+    if (had_key && qres_moment_is_extended(table->times.format)) {
+        schema_builder_close(&table->schema);
+        memset(&table->schema, 0, sizeof table->schema);
+        begin_record(table, first);
+    }
+    return QRES_OK;
+}
+
 static int finish_table(struct table_packer *table) {
     bool is_required = table->job->tail != NULL ||
                        table->counts->bytes >= record_text_min(table->job);
@@ -548,6 +589,10 @@ static int finish_table(struct table_packer *table) {
     }
     table->counts->unsplit = qres_table_encoder_unsplit(table->source);
     bound_table_list(&table->bound, table->counts);
+    memcpy(table->counts->time_warning, table->time_warning,
+           sizeof table->time_warning);
+    table->schema.record.ignores_key |=
+        NATIVE_ONLY(qres_moment_is_extended(stored_time_key(table)->format));
     if (is_required || needs_record(table)) {
         schema_builder_finish(&table->schema, is_required,
                               &table->packer.trailer);
@@ -698,8 +743,15 @@ static void run_group_task(void *context, uint32_t index, uint32_t worker) {
         if (table->time_result == QRES_OK) {
             begin_record(table, tasks->group);
         }
+        if (NATIVE_ONLY(table->time_result == QRES_OK)) {
+            table->time_result = check_row_times(table, tasks->group);
+        }
     } else {
         schema_builder_add(&table->schema, tasks->group);
+    }
+    if (NATIVE_ONLY(index != 0 && table->job->checks_times)) {
+        table_times_note_zero_dates(&table->names.schema, tasks->group,
+                                    table->time_warning);
     }
 }
 

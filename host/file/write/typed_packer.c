@@ -237,7 +237,8 @@ static int inherit_row_time(struct typed_packer *packer,
 
     packer->is_time_inferred =
         time_note_unpack(&(struct time_key){0}, packer->job.time.columns);
-    if (batch_is_time(packer->schema->fields[key->columns[0]].kind)) {
+    if (batch_is_time(packer->schema->fields[key->columns[0]].kind) &&
+        (key->count == 1 || !qres_moment_is_extended(key->format))) {
         key->format[0] = '\0';
     }
     result = row_time_check(packer->schema, rows, key);
@@ -249,6 +250,15 @@ static int inherit_row_time(struct typed_packer *packer,
     return result == QRES_E_ARG ? QRES_OK : result;
 }
 
+static int complete_row_time(struct typed_packer *packer,
+                             const struct typed_slice *rows, bool is_given) {
+    return NATIVE_ONLY(packer->checks_times) && packer->job.tail == NULL &&
+                   packer->job.time.format == NULL
+               ? row_time_complete(packer->schema, rows, &packer->time,
+                                   is_given, packer->time_warning)
+               : QRES_OK;
+}
+
 static int settle_row_time(struct typed_packer *packer,
                            const struct typed_slice *rows,
                            struct fault *fault) {
@@ -256,8 +266,11 @@ static int settle_row_time(struct typed_packer *packer,
     struct time_columns found;
 
     if (packer->time.count != 0 && !time_note_is_payload(given)) {
-        int result = row_time_check(packer->schema, rows, &packer->time);
+        int result = complete_row_time(packer, rows, true);
 
+        if (result == QRES_OK) {
+            result = row_time_check(packer->schema, rows, &packer->time);
+        }
         return result != QRES_E_ARG
                    ? result
                    : fault_set(
@@ -274,6 +287,7 @@ static int settle_row_time(struct typed_packer *packer,
         RETURN_IF_ERROR(row_time_choose(packer->schema, rows, &found));
         packer->time = found.key;
         packer->is_time_inferred = true;
+        return complete_row_time(packer, rows, false);
     }
     return QRES_OK;
 }
@@ -522,6 +536,8 @@ int typed_packer_finish(struct typed_packer *packer, struct pack_counts *counts,
 
     packer->row_total = packer->rows + batch_column_rows(packer->pending.of);
     result = encode_pending(packer, fault);
+    memcpy(counts->time_warning, packer->time_warning,
+           sizeof packer->time_warning);
     if (result == QRES_OK) {
         result = typed_packer_notes(packer, &packer->packer.trailer);
     }
