@@ -301,5 +301,110 @@ def test_directory_with_different_choices_warns(tmp_path):
     assert 'applies to "seen"' in str(caught[0].message)
 
 
+QUARTERS = pd.date_range("2024-10-26", periods=3 * 96, freq="15min")
+DAY = QUARTERS.normalize()
+HOUR, MINUTE = QUARTERS.hour, QUARTERS.minute
+COMPLETED = {
+    "dotted": {"Time": QUARTERS.strftime("%H.%M")},
+    "dotted float": {"Time": (HOUR * 100 + MINUTE) / 100},
+    "decimal": {"hour": HOUR + MINUTE / 60},
+    "halves": {"Time": QUARTERS.strftime("%I:%M"), "AM/PM": QUARTERS.strftime("%p")},
+    "period": {"period": HOUR * 4 + MINUTE // 15 + 1},
+    "minute": {"hour": HOUR, "minute": MINUTE},
+    "interval": {"Delivery Hour": HOUR + 1, "Delivery Interval": MINUTE // 15 + 1},
+    "range": {"time": QUARTERS.strftime("%R - ") + QUARTERS.shift(1).strftime("%R")},
+    "seconds": {"time": HOUR * 3600 + MINUTE * 60},
+}
+NIGHT = {"start": "2024-10-28 00:00", "stop": "2024-10-28 06:00"}
+
+
+def stored(frame, path):
+    """Writes a text table and a typed table, and returns their paths."""
+    frame.to_csv(path.with_suffix(".csv"), index=False)
+    qres.convert(path.with_suffix(".csv"), path.with_suffix(".text.qres"), level="fast")
+    qres.write(path.with_suffix(".qres"), frame, level="fast")
+    return [path.with_suffix(".text.qres"), path.with_suffix(".qres")]
+
+
+def deleted(path, *inputs, start=None, stop=None, **options):
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        return qres.merge(path, *inputs, delete_range=None if inputs else (start, stop),
+                          level="fast", **options).deleted_rows
+
+
+def test_further_columns_complete_the_time(tmp_path):
+    for number, (name, columns) in enumerate(COMPLETED.items()):
+        dates = DAY if number % 2 else DAY.strftime("%d.%m.%Y")
+        frame = pd.DataFrame({"date": dates, **columns, "v": 1})
+        for path in stored(frame, tmp_path / name):
+            assert np.array_equal(qres.open(path).timestamps(), QUARTERS), path
+            frame[41:42].assign(v=2).to_csv(tmp_path / "fix.csv", index=False)
+            assert deleted(path, tmp_path / "fix.csv", update=True) == 1, path
+            assert deleted(path, **NIGHT) == 24, path
+            rows = qres.open(path).read("v", stop="2024-10-26 10:30")
+            assert rows["v"].tolist() == [1] * 41 + [2], path
+
+
+def test_hour_25_and_centuries(tmp_path):
+    rows = [(f"{day:%d/%m/%Y}", hour) for day in pd.date_range("2024", "2024-12-31")
+            for hour in range(1, 25 + (f"{day:%m%d}" == "1027"))]
+    for path in stored(pd.DataFrame(rows, columns=["Fecha", "Hora"]), tmp_path / "a"):
+        command("verify", path)
+        assert deleted(path, **NIGHT) == 6, path
+        assert deleted(path, start="2024-10-27", stop="2024-10-28",
+                       time="Fecha,Hora") == 25
+    dates = pd.date_range("1960-01-01", "1975-12-31")
+    for path in stored(pd.DataFrame({"date": dates.strftime("%m/%d/%y"), "rain": 1.5}),
+                       tmp_path / "years"):
+        command("verify", path)
+        assert np.array_equal(qres.open(path).timestamps(), dates), path
+        assert deleted(path, start="1975-01-01") == 365, path
+
+
+def test_rows_that_contradict_their_times_are_not_deleted(tmp_path):
+    zero = QUARTERS.astype(str).delete(77).insert(77, "0000-00-00 00:00:00")
+    whole_day = {"start": "2024-10-27", "stop": "2024-10-27 23:59:59"}
+    for name, columns, bounds in (
+        ("ordered by", {"date": DAY, "xyz": COMPLETED["period"]["period"]}, NIGHT),
+        ("AM or PM", {"date": QUARTERS.strftime("%F %I:%M")}, NIGHT),
+        ("2068", {"date": (DAY + pd.DateOffset(years=36)).strftime("%m/%d/%y")},
+         {"start": "1960-10-28"}),
+        ("zero date", {"date": zero}, {"stop": "2024-01-01"}),
+    ):
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            paths = stored(pd.DataFrame({**columns, "v": 1}), tmp_path / name)
+            qres.open(paths[0]).read(**bounds)
+        assert sum(name in str(one.message) for one in caught) >= 2, name
+        for path in paths:
+            assert name in refusal(deleted, path, **bounds), path
+            assert name == "2068" or deleted(path, **whole_day) == 96, path
+            assert deleted(path, time="date", **bounds) != 0, path
+
+
+def test_stored_row_times_stay_but_are_checked(tmp_path):
+    """One first row leaves the file as release 0.6 would have written it."""
+    frame = pd.DataFrame({"date": DAY, **COMPLETED["period"], "v": 1})
+    path = stored(frame[:1], tmp_path / "a")[0]
+    frame[1:].to_csv(tmp_path / "rest.csv", index=False)
+    command("append", path, tmp_path / "rest.csv")
+    command("merge", path)
+    assert np.array_equal(qres.open(path).timestamps(), DAY)
+    assert "%900n" in refusal(deleted, path, **NIGHT)
+    frame[100:190].to_csv(tmp_path / "part.csv", index=False)
+    assert "whole days" in refusal(deleted, path, tmp_path / "part.csv",
+                                   replace_range=True)
+    assert deleted(path, time="date,period", time_format="%F %900n", **NIGHT) == 24
+
+
+def test_daily_rows_of_stations_are_deleted_by_the_day(tmp_path):
+    frame = pd.DataFrame({"date": DAY, "station": np.arange(3 * 96) % 96, "v": 1})
+    for path in stored(frame, tmp_path / "a"):
+        assert "divides a day" in refusal(deleted, path, **NIGHT)
+        assert deleted(path, stop="2024-10-26 13:12") == 96
+        assert deleted(path, start="2024-10-28") == 96
+
+
 if __name__ == "__main__":
     sys.exit(run_module(globals()))

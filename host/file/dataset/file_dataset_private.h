@@ -272,7 +272,7 @@ struct merge_times {
     bool is_converted; /* to a typed column, so formats do not matter */
     bool has_other_formats;
     bool has_ambiguous_input;
-    bool is_doubted; /* the previous version is then kept */
+    bool is_doubted; /* rows are removed although they contradict their times */
     uint8_t date_order;
     struct time_span kept; /* of the result, if merge_needs_times */
     struct string_array
@@ -580,6 +580,12 @@ int merge_check_times(const struct time_columns *times, struct fault *fault);
 /* The part of merge_note_input that fills merge->times. */
 int merge_note_times(struct merge_job *merge, size_t index,
                      const struct qres_file *file, const uint32_t *places);
+/*
+ * merge_doubts.c: tests the row times of an input that may lose rows. Refuses,
+ * or sets times.is_doubted and warns.
+ */
+int merge_check_row_times(struct merge_job *merge, const struct qres_file *file,
+                          const struct time_columns *own);
 void merge_survey_row(struct merge_survey *survey, const struct merge_row *row);
 /* Refuses doubtful units and zones. An absent bound of `range` is zeroed. */
 int merge_check_survey(struct merge_job *merge,

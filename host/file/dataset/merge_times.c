@@ -57,7 +57,7 @@ static struct qres_file *open_by_time(const struct merge_job *merge,
                                       size_t index, const struct time_key *key,
                                       struct fault *fault) {
     const struct qres_options *given = &merge->request.options;
-    char columns[TIME_COLUMNS_MAX * 12] = "";
+    char columns[TIME_NOTE_SIZE + 1] = "";
     const struct qres_options options = {
         .time = columns + 1,
         .time_format = given->time_format,
@@ -69,6 +69,15 @@ static struct qres_file *open_by_time(const struct merge_job *merge,
 
         (void)snprintf(columns + used, sizeof columns - used, ",%u",
                        (unsigned)key->columns[i]);
+    }
+    if (qres_moment_is_extended(key->format) ||
+        (key->count > 1 && key->format[0] != '\0')) {
+        struct time_key loose = *key;
+
+        if (qres_moment_is_extended(key->format)) {
+            time_key_loosen(&loose);
+        }
+        (void)time_note_pack(&loose, false, (uint8_t *)columns + 1);
     }
     return merge_open_file(merge, index, &options, fault);
 }
@@ -399,6 +408,14 @@ int merge_try_rivals(struct merge_job *merge) {
     return QRES_OK;
 }
 
+/* Whether the check of the rows has given two inputs different readings. */
+static bool has_completed_key(const struct time_key *first,
+                              const struct time_columns *own) {
+    return !own->is_given && strcmp(own->key.format, first->format) != 0 &&
+           (qres_moment_is_extended(first->format) ||
+            qres_moment_is_extended(own->key.format));
+}
+
 /*
  * Replaces `own` by the input's reading of the result's timestamp columns. The
  * few scattered rows of a correction are no evidence against these.
@@ -411,6 +428,7 @@ static int impose_time_columns(struct merge_job *merge, size_t index,
     struct time_key key = {0};
     char name[TIME_NAMES_SIZE];
     bool has_columns;
+    bool is_completed;
     bool yields;
 
     for (uint32_t k = 0; k < times->key.count; k++) {
@@ -421,9 +439,15 @@ static int impose_time_columns(struct merge_job *merge, size_t index,
         }
     }
     has_columns = key.count == times->key.count;
+    is_completed = has_completed_key(&times->key, own) &&
+                   time_key_has(&key, own->key.columns[0]);
+    if (qres_moment_is_extended(times->key.format) ||
+        (is_completed && time_key_same_columns(&key, &own->key))) {
+        memcpy(key.format, times->key.format, sizeof key.format);
+    }
     yields = own->key.count == 0 ||
              (has_columns && !own->is_given &&
-              (times->is_given || merge_corrects_rows(merge) ||
+              (times->is_given || merge_corrects_rows(merge) || is_completed ||
                time_key_same_columns(&own->rival, &key)));
     time_key_name(&own->key, &file->printer.reader.schema, name, sizeof name);
     if (!yields && has_columns && merge_removes_rows(merge)) {
@@ -539,7 +563,9 @@ int merge_note_times(struct merge_job *merge, size_t index,
     }
     RETURN_IF_ERROR(files_row_time(file, &own, &merge->fault));
     placed = place_time_key(own.key, places);
-    if (times->key.count != 0 && !time_key_same_columns(&placed, &times->key)) {
+    if (times->key.count != 0 &&
+        (!time_key_same_columns(&placed, &times->key) ||
+         has_completed_key(&times->key, &own))) {
         RETURN_IF_ERROR(impose_time_columns(merge, index, file, places, &own));
     }
     if (own.key.count == 0) {
@@ -560,6 +586,9 @@ int merge_note_times(struct merge_job *merge, size_t index,
         }
     }
     RETURN_IF_ERROR(may_lose_rows ? check_named_zone(merge, field) : QRES_OK);
+    if (may_lose_rows && merge_removes_rows(merge)) {
+        RETURN_IF_ERROR(merge_check_row_times(merge, file, &own));
+    }
     input->has_unix_times = has_unix_format(&own.key);
     input->time = own.key;
     times->has_ambiguous_input |= own.other.count != 0;
