@@ -177,6 +177,16 @@ def dates_no_longer_merge_tagged_rows(node):
     check(node, "x")
 
 
+def the_rows_check_their_times(node):
+    days = ("2024-10-26", "2024-10-27", "2024-10-28")
+    hours = [f"{day},{hour},1" for day in days
+             for hour in range(1, 25 + day.endswith("7"))]
+    assert node.record("\n".join(["Fecha,Hora,v", *hours, ""])) == 0
+    rows = node.query("x", "--from", "2024-10-28 01:00", "--to", "2024-10-28 06:00")
+    assert rows[1:] == [f"2024-10-28T0{hour}:00:00,2024-10-28,{hour},1"
+                        for hour in range(1, 6)], rows
+
+
 def the_row_time_has_two_names(node):
     """Release 0.5 stored these tables with an added column `time`."""
     early, late = "2025-06-13 10:00:00", "2025-06-13 11:00:00"
@@ -370,6 +380,7 @@ CASES = (
     datagrams_and_serial_lines,
     existing_streams_keep_their_time,
     dates_no_longer_merge_tagged_rows,
+    the_rows_check_their_times,
     the_row_time_has_two_names,
     concatenated_files,
     the_setting_names_several_columns,

@@ -170,7 +170,8 @@ static int choose_time(struct lines *lines, struct qres_cell row,
     order->has_time |= key->count != 0;
     order->awaits_time &= !order->has_time;
     order->keeps_parts = !lines->is_part && !lines_has_tags(lines);
-    if (key->count == 1 && !lines_has_tags(lines)) {
+    if (key->count == 1 && !lines_has_tags(lines) &&
+        !qres_moment_is_extended(key->format)) {
         *time = key->columns[0];
         memcpy(order->time_format, key->format, sizeof key->format);
         key->count = 0;

@@ -14,6 +14,7 @@
 #include "time_sample.h"
 
 #define SAMPLE_ROWS_MAX 256
+#define HALF_DAY_NS     INT64_C(43200000000000)
 #define RECENT_S        (INT64_C(2) * 86400) /* today, in any time zone */
 
 struct table_sample {
@@ -249,6 +250,52 @@ static int write_sample_lines(struct qres_buffer *out,
     return QRES_OK;
 }
 
+static struct qres_cell get_sample_cell(void *context, uint32_t row,
+                                        uint32_t column,
+                                        char room[TIME_ROOM_SIZE]) {
+    const struct table_sample *sample = context;
+
+    room[0] = '\0';
+    return row == TIME_NAME_ROW
+               ? qres_cell_bare(sample->names[column])
+               : sample->cells.items[row * sample->lines->columns + column];
+}
+
+static void warn_of_times(struct lines *lines, const char *problem) {
+    char message[TIME_DOUBT_SIZE + 80];
+
+    (void)snprintf(message, sizeof message,
+                   "warning: %s; send each row with one timestamp in ISO 8601",
+                   problem);
+    lines_notify_once(lines, NOTICE_DOUBTFUL_TIMES, message);
+}
+
+/* Completes the key if the rows require it. Returns whether it suits. */
+static bool check_sample(struct table_sample *sample, bool is_given,
+                         struct time_columns *times) {
+    size_t columns = sample->lines->columns;
+    const struct time_cells cells = {
+        .get = get_sample_cell,
+        .context = sample,
+        .row_count = (uint32_t)(sample->cells.count / columns),
+        .column_count = (uint32_t)columns,
+        .is_stream = true};
+    struct time_verdict verdict;
+    char problem[TIME_DOUBT_SIZE];
+    bool suited = suits_stream(sample, times);
+
+    (void)time_check_improve(&cells, &times->key, is_given, &verdict);
+    if (!suited && !suits_stream(sample, times)) {
+        return false;
+    }
+    if (verdict.doubts != 0) {
+        time_verdict_describe(&verdict, verdict.doubts, problem,
+                              sizeof problem);
+        warn_of_times(sample->lines, problem);
+    }
+    return true;
+}
+
 static int search_sample(struct table_sample *sample, const char *setting,
                          struct time_key *key) {
     const struct time_choice choice = {.columns = setting};
@@ -265,7 +312,7 @@ static int search_sample(struct table_sample *sample, const char *setting,
         result = time_sample_guess(&times, qres_buffer_view(&text), &choice,
                                    &(struct fault){0});
     }
-    if (result == QRES_OK && suits_stream(sample, &times)) {
+    if (result == QRES_OK && check_sample(sample, setting != NULL, &times)) {
         *key = times.key;
         sample->has_other_dates = times.has_other_dates;
     }
@@ -344,11 +391,13 @@ int column_time_choose(struct lines *lines, struct qres_cell row,
     evident -= evident != SIZE_MAX ? first : 0;
     result = add_sample_row(&sample, row);
     result = result == QRES_OK ? choose_columns(&sample, evident, key) : result;
-    is_evident = key->count == 1 && key->columns[0] == evident;
+    is_evident = key->count == 1 && key->columns[0] == evident &&
+                 !qres_moment_is_extended(key->format);
     if (key->count != 0 && (!is_evident || sample.has_other_dates)) {
         report_columns(&sample, key);
     }
     key->count = is_evident ? 0 : key->count;
+    memset(&lines->order.course, 0, sizeof lines->order.course);
     for (uint32_t i = 0; i < key->count; i++) {
         key->columns[i] += (uint32_t)first;
     }
@@ -373,10 +422,22 @@ static bool read_finer_clock(struct lines *lines, const struct qres_cell *cells,
                              struct qres_moment *moment) {
     static const char finest[] = " %H%M%S";
     struct time_key key = lines->order.combined;
+    const struct time_course *course = &lines->order.course;
     char *clock = strrchr(key.format, ' ');
 
     if (clock == NULL || strncmp(clock, finest, strlen(clock)) != 0 ||
         strlen(key.format) + sizeof finest > sizeof key.format) {
+        return false;
+    }
+    if (strcmp(clock, " %H") == 0) { /* 8.5, or a day with 25 hours */
+        memcpy(clock, " %3600o", sizeof " %3600o");
+        if (read_key_cells(&key, cells, moment)) {
+            return true;
+        }
+        memcpy(clock, " %H", sizeof " %H");
+    }
+    /* One faulty cell does not change a format that has filled a day. */
+    if (course->days != 0 && course->latest - course->earliest >= HALF_DAY_NS) {
         return false;
     }
     for (size_t size = strlen(clock) + 2; size < sizeof finest; size += 2) {
@@ -393,6 +454,26 @@ static bool read_finer_clock(struct lines *lines, const struct qres_cell *cells,
         }
     }
     return false;
+}
+
+/* Rows that arrive one by one contradict their times only after a while. */
+void column_time_follow(struct lines *lines, const struct time_key *key,
+                        const struct qres_cell *cells, int64_t time_ns) {
+    struct time_course *course = &lines->order.course;
+    char problem[TIME_DOUBT_SIZE];
+    unsigned doubts = TIME_DOUBT_ZERO_DATE;
+
+    if (!time_is_zero_date(cells[0])) {
+        time_course_add(course, time_ns);
+        doubts = course->days < 2
+                     ? 0
+                     : time_course_doubts(course, key, cells[key->count - 1]);
+    }
+    if (doubts != 0 && (lines->notified >> NOTICE_DOUBTFUL_TIMES & 1u) == 0) {
+        (void)snprintf(problem, sizeof problem, "doubtful timestamps: %s",
+                       time_doubt_text(doubts));
+        warn_of_times(lines, problem);
+    }
 }
 
 int column_time_combine(struct lines *lines, struct qres_cell *time) {
@@ -414,6 +495,7 @@ int column_time_combine(struct lines *lines, struct qres_cell *time) {
     }
     if (read_key_cells(key, cells, &moment) ||
         read_finer_clock(lines, cells, &moment)) {
+        column_time_follow(lines, key, cells, moment.clock_ns);
         RETURN_IF_ERROR(qres_buffer_put(&order->time, text,
                                         qres_moment_write_iso(&moment, text)));
     } else if (!order->keeps_parts) { /* then nothing else has their text */

@@ -117,6 +117,12 @@ bool lines_time(struct lines *lines, struct qres_cell row, int64_t *time_s) {
         !lines_read_time(lines, cell, &time_ns)) {
         return false;
     }
+    if (lines->order.combined.count == 0) {
+        struct time_key key = {.count = 1};
+
+        memcpy(key.format, lines->time_format, sizeof key.format);
+        column_time_follow(lines, &key, &cell, time_ns);
+    }
     *time_s = series_seconds(time_ns);
     return true;
 }

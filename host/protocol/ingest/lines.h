@@ -14,7 +14,7 @@
 #include "line_protocol.h"
 #include "row_time.h"
 #include "text_csv.h"
-#include "time_rows.h"
+#include "time_check.h"
 
 /* ==== CSV output (csv_output.c) =========================================== */
 
@@ -192,10 +192,11 @@ struct column_order {
     size_t searched_numbers; /* the most in a row that had no timestamp */
     unsigned untimed_rows;
     struct time_key combined; /* positions that form the first column, if any */
-    bool keeps_parts;         /* they are stored as columns too */
-    bool lacks_time;          /* the current row got its time of arrival */
-    struct qres_buffer time;  /* its combined timestamp */
-    struct cell_array cells;  /* of the current row */
+    struct time_course course; /* of the combined timestamps */
+    bool keeps_parts;          /* they are stored as columns too */
+    bool lacks_time;           /* the current row got its time of arrival */
+    struct qres_buffer time;   /* its combined timestamp */
+    struct cell_array cells;   /* of the current row */
     struct qres_buffer row;
 };
 

@@ -277,6 +277,7 @@ enum lines_notice {
     NOTICE_SHORT_ROW,
     NOTICE_TIME_COLUMNS,
     NOTICE_FINER_CLOCK,
+    NOTICE_DOUBTFUL_TIMES,
     NOTICE_NEGATIVE_FORM,
     NOTICE_THOUSANDS,
     NOTICE_UTF16
@@ -340,6 +341,9 @@ int column_time_choose(struct lines *lines, struct qres_cell row,
 const char *column_time_name(const struct lines *lines);
 /* Combines the timestamp of the row in order.cells; it may be empty. */
 int column_time_combine(struct lines *lines, struct qres_cell *time);
+/* Warns once if the rows so far contradict their times. `cells` [key->count] */
+void column_time_follow(struct lines *lines, const struct time_key *key,
+                        const struct qres_cell *cells, int64_t time_ns);
 
 /* ---- named_rows.c -------------------------------------------------------- */
 
