@@ -102,6 +102,10 @@ static int survey_times(struct directory_merge *task, size_t index,
         time_key_name(&times.key, &file->printer.reader.schema,
                       task->routes.time_name, sizeof task->routes.time_name);
     }
+    if (qres_moment_is_extended(times.key.format)) {
+        memcpy(task->routes.time_format, times.key.format,
+               sizeof times.key.format);
+    }
     RETURN_IF_ERROR(dataset_group_times(file, false, groups, &merge->fault));
     for (size_t i = 0; i < groups->count; i++) {
         time_span_unite(&routed->span, &groups->items[i].span);

@@ -544,6 +544,9 @@ static int divide_input(struct input_router *router, struct qres_file **file,
     if (request.options.time == NULL && routes->time_name[0] != '\0') {
         request.options.time = routes->time_name;
     }
+    if (request.options.time_format == NULL && routes->time_format[0] != '\0') {
+        request.options.time_format = routes->time_format;
+    }
     result = merge_open(&division, &request, NULL);
     merge_close(division);
     return result;

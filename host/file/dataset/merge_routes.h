@@ -53,6 +53,8 @@ struct routes {
     bool has_overlaps;                 /* a new row is within several files */
     /* As the stored files have them: */
     char time_name[128];
+    char
+        time_format[QRES_MOMENT_FORMAT_SIZE]; /* if a few rows cannot show it */
     uint8_t date_order;
 };
 

@@ -261,6 +261,7 @@ static int rebuild_record(struct schema_builder *builder,
     struct source_format source;
     struct fault ignored = {0};
     struct time_key given;
+    bool ignores_key;
 
     RETURN_IF_ERROR(table_groups_open(groups, in, NULL, &ignored));
     RETURN_IF_ERROR(
@@ -268,8 +269,11 @@ static int rebuild_record(struct schema_builder *builder,
     RETURN_IF_ERROR(table_groups_read(groups, 0, NULL, &ignored));
     RETURN_IF_ERROR(
         source_format_read(&groups->reader.schema, &source, &ignored));
-    schema_builder_begin(builder, &groups->table.dialect,
-                         &groups->reader.schema, &given, &groups->table.group);
+    ignores_key = qres_moment_is_extended(given.format);
+    schema_builder_begin(
+        builder, &groups->table.dialect, &groups->reader.schema,
+        ignores_key ? &(struct time_key){0} : &given, &groups->table.group);
+    builder->record.ignores_key = ignores_key;
     builder->record.has_types = groups->index.types_offset != 0;
     builder->meanings.is_json |= source_is_json(&source);
     schema_builder_add(builder, &groups->table.group);
