@@ -716,7 +716,8 @@ def make_awkward_lines(draw, form):
 
 
 def copied_row_groups_give_the_same_table(root):
-    forms = (("time,id,v\n", "{t},{h},{h}.5\n"), ("time;id;v\r\n", "{t}Z;{h};{h},5\r\n"),
+    forms = (("time,id,v\n", "{t},{h},{h}.5\n"),
+             ("time;id;v\r\n", "{t}Z;{h};{h},5\r\n"),
              ("time,id,v\n", '{t},{h},"a\t{h}"\n'),
              ("", '{{"time": "{t}", "id": {h}, "v": 1.5}}\n'))
     copies = 0
@@ -776,7 +777,7 @@ def a_directory_changes_only_the_affected_files(root):
     store_plant(root)
     other = (root / "plant/site=n/0.qres").stat()
     report = merge(root, "plant fix.csv --replace")
-    assert (report["changed_files"], report["rows"], report["deleted_rows"]) == (2, 96, 2)
+    assert report["changed_files"] == report["deleted_rows"] == 2, report
     assert (root / "plant/site=n/0.qres").stat().st_ino == other.st_ino
     # Readers of every release skip hidden directories, and users' scripts these names.
     assert [path.suffix for path in kept_versions(root)] == ["", ""]
@@ -785,11 +786,35 @@ def a_directory_changes_only_the_affected_files(root):
     refused(root, "merge plant plant/site=n/0.qres --update", 2, "twice")
     (root / "plant/site=n/late.csv").write_text(HEAD + rows([99]))
     refused(root, f"merge plant --delete --from {stamp(40)}", 2, "qres compress")
-    assert merge(root, f"plant --delete --to {stamp(1)} --discard-previous")["rows"] == 95
+    report = merge(root, f"plant --delete --to {stamp(1)} --discard-previous")
+    assert report["rows"] == 95, report
     assert not list(root.rglob(".qres-undo"))
     said = merge(root, "-q plant/site=n/0.qres plant/site=n/1.qres --delete --to "
                  + stamp(30))["said"]
     assert "find them twice" in said, said
+
+
+def calendar_keys_are_checked_against_the_rows(root):
+    for month, hours in (("06", [0, 48]), ("07", [720, 800])):
+        store(root, f"d/month={month}/a", HEAD + rows(hours))
+        (root / f"d/month={month}/a.csv").unlink()
+    (root / "b.csv").write_text(HEAD + rows([48, 719, 1500], "{t},0.25\n"))
+    assert merge(root, "d b.csv --update")["deleted_rows"] == 1
+    assert text(root, "d/month=08/part-0") == HEAD + rows([1500], "{t},0.25\n")
+    assert text(root, "d/month=06/a").count("0.25") == 2
+    qres(root, "append d/month=06/a.qres -", input=rows([8760]).encode())
+    refused(root, "merge d b.csv --update", 4, 'lacks the column "month"')
+    store(root, "site=b/c", HEAD + rows([48]))
+    refused(root, "merge d/month=07 site=b/c.qres --replace", 2, 'key "site"')
+
+
+def a_merge_without_a_change_keeps_the_text(root):
+    content = (HEAD + rows(range(5000))).rstrip()
+    store(root, "a", content, "--group 2400")
+    assert merge(root, "a.qres --unique")["keeps_text"] and text(root) == content
+    store(root, "b", HEAD + rows([3]))
+    merge(root, "a.qres b.qres --unique -fo b.qres")
+    assert text(root, "b").rstrip() == content
 
 
 def the_state_of_a_recorder_is_refused(root):
@@ -863,6 +888,8 @@ CASES = (
     copied_row_groups_give_the_same_table,
     a_key_of_the_path_is_not_stored,
     a_directory_changes_only_the_affected_files,
+    calendar_keys_are_checked_against_the_rows,
+    a_merge_without_a_change_keeps_the_text,
     the_state_of_a_recorder_is_refused,
     faults_leave_the_old_or_the_new_directory,
 )

@@ -265,7 +265,7 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
         with mirror.upload(target, replace or output is None, dry_run) as local:
             plan.output = calls.text(None if output is None else local)
             paths = [calls.text(mirror.download(one)) for one in (path, *inputs)]
-            if is_url(target) and any(map(str(local).startswith, mirror.roots.values())):
+            if str(local).startswith(tuple(mirror.roots.values())):
                 check_remote_target(plan, display_name(str(target)), local)
             calls.run(lib.qres_merge, [*paths, ffi.NULL], plan, options, merged)
     return describe_merge(merged, deletion)

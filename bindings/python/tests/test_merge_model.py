@@ -258,7 +258,8 @@ class Archive:
         bounds = ["--from", str(start), "--to", str(stop)]
         in_range = old.time.between(start, stop, "left")
         if action == "delete":
-            return ["--delete", *bounds], {"delete_range": (start, stop)}, old[~in_range]
+            return (["--delete", *bounds], {"delete_range": (start, stop)},
+                    old[~in_range])
         sites = draw.choice(["n", "s", "ns", "sw"]) if self.has_sites else "n"
         new = self.make_rows(first, last, sites, "ab")
         if action == "unique":

@@ -13,7 +13,6 @@
 #include "file_dataset_private.h"
 #include "file_wal.h"
 #include "lake_log.h"
-#include "merge_journal.h"
 #include "output_name.h"
 
 #define PATTERN_SIZE  8192
@@ -767,6 +766,6 @@ int dataset_list(struct qres_dataset *dataset,
     dataset_warn(dataset, "dataset", "%s", omissions.copies);
     warn_of_empty_files(dataset);
     warn_of_segments(dataset);
-    journal_warn_readers(dataset);
+    dataset_warn_of_journals(dataset);
     return QRES_OK;
 }

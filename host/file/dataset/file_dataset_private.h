@@ -70,6 +70,19 @@ int dataset_list_directories(const char *root, struct string_array *found,
 /* The file, directory or pattern that an input stands for. */
 const char *dataset_place(const struct qres_input *input);
 
+/* ---- dataset_journals.c ------------------------------------------------- */
+
+#define UNDO_DIRECTORY ".qres-undo"
+#define JOURNAL_NAME   UNDO_DIRECTORY "/journal"
+
+/* Adds the directories that contain a path, each with a final '/'. */
+int dataset_list_ancestors(const char *path, struct string_array *found);
+/* Whether `root` has this entry, and it applies to a file with status `own`. */
+bool dataset_has_leftover(const char *root, const char *name,
+                          const struct platform_status *own);
+/* Warns if a change to some of the dataset's files is unfinished. */
+void dataset_warn_of_journals(const struct qres_dataset *dataset);
+
 /* ---- dataset_schema.c --------------------------------------------------- */
 
 /* Adds a copy of a column. Returns 0 or QRES_E_MEMORY. */

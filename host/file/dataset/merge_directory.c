@@ -7,10 +7,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "files_row_time.h"
 #include "merge_journal.h"
-#include "merge_routes.h"
+#include "merge_routes_private.h"
 
 /* A notice that the merges of several files may give. */
 struct file_notice {
@@ -26,6 +27,7 @@ struct directory_merge {
     size_t model; /* the file whose columns and format a new one gets */
     ARRAY(const char *) paths; /* of the inputs of the next merge */
     ARRAY(struct merge_member *) members;
+    struct name_table identities; /* of the stored files and the inputs */
     struct time_span deleted;
     struct name_table texts;
     ARRAY(struct file_notice) notices; /* [texts.count] */
@@ -148,24 +150,66 @@ static int survey_file(struct directory_merge *task, size_t index) {
 
 /* ---- new rows ----------------------------------------------------------- */
 
-static bool is_stored_file(const struct directory_merge *task,
-                           const char *path) {
-    char *real = platform_real_path(path);
-    char *root = platform_real_path(task->merge->root);
-    size_t size = root != NULL ? strlen(root) : 0;
-    bool is_found = false;
+static int identify_file(struct name_table *files, const char *path,
+                         uint32_t *number) {
+    struct platform_status status;
+    uint64_t identity[2];
 
-    if (real != NULL && root != NULL && strncmp(real, root, size) == 0 &&
-        real[size] == '/') {
-        for (size_t i = 0; i < task->dataset->files.count; i++) {
-            is_found |=
-                strcmp(task->dataset->info.paths[i] + strlen(task->merge->root),
-                       real + size + 1) == 0;
+    *number = NAME_NONE;
+    if (platform_stat(path, &status) != 0 || status.inode == 0) {
+        return QRES_OK;
+    }
+    identity[0] = status.device;
+    identity[1] = status.inode;
+    *number = name_table_add(
+        files, (struct qres_cell){(const uint8_t *)identity, sizeof identity});
+    return *number != NAME_NONE ? QRES_OK : QRES_E_MEMORY;
+}
+
+/* The keys below the directory route the rows, but others would be lost. */
+static int check_input_keys(struct directory_merge *task, const char *path) {
+    struct merge_job *merge = task->merge;
+    struct key_reader reader = {.rest = path};
+    char own[DATASET_PATH_SIZE];
+
+    while (merge->request.plan.partitioning != QRES_PARTITIONS_NONE &&
+           dataset_next_key(&reader)) {
+        bool is_routed = false;
+
+        for (size_t i = 0; i < task->routes.keys.count; i++) {
+            is_routed |=
+                strcasecmp(task->routes.keys.items[i].name, reader.key) == 0;
+        }
+        if (!is_routed &&
+            !(merge_find_path_key(merge->root, reader.key, own) &&
+              merge_keys_match(own,
+                               reader.value != NULL ? reader.value : ""))) {
+            return fault_set(&merge->fault, QRES_E_ARG,
+                             "its partition key \"%.60s\" is not that of the "
+                             "directory to change; move the file, or turn "
+                             "partition keys off",
+                             reader.key);
         }
     }
-    free(real);
-    free(root);
-    return is_found;
+    return QRES_OK;
+}
+
+static int route_input(struct directory_merge *task, const char *path) {
+    struct merge_job *merge = task->merge;
+    uint32_t count = task->identities.count;
+    uint32_t number;
+
+    path = batch_schema_keep(&merge->keys, path, strlen(path));
+    RETURN_IF_ERROR(path != NULL ? QRES_OK : QRES_E_MEMORY);
+    merge->blamed = path;
+    RETURN_IF_ERROR(identify_file(&task->identities, path, &number));
+    if (number < count) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "is a file of the directory, or an earlier input, so "
+                         "its rows would be stored twice; move or omit it");
+    }
+    RETURN_IF_ERROR(check_input_keys(task, path));
+    return routes_add_input(&task->routes, path);
 }
 
 static int route_inputs(struct directory_merge *task,
@@ -178,16 +222,15 @@ static int route_inputs(struct directory_merge *task,
 
         RETURN_IF_ERROR(dataset_list_names(paths, &options, names, NULL));
     }
+    for (size_t i = 0; names->count != 0 && i < task->dataset->files.count;
+         i++) {
+        uint32_t unused;
+
+        RETURN_IF_ERROR(identify_file(&task->identities,
+                                      task->dataset->info.paths[i], &unused));
+    }
     for (size_t i = 0; i < names->count; i++) {
-        merge->blamed = batch_schema_keep(&merge->keys, names->items[i],
-                                          strlen(names->items[i]));
-        RETURN_IF_ERROR(merge->blamed != NULL ? QRES_OK : QRES_E_MEMORY);
-        if (is_stored_file(task, merge->blamed)) {
-            return fault_set(&merge->fault, QRES_E_ARG,
-                             "is itself a file of the directory, which would "
-                             "hold its rows twice; move it elsewhere first");
-        }
-        RETURN_IF_ERROR(routes_add_input(&task->routes, merge->blamed));
+        RETURN_IF_ERROR(route_input(task, names->items[i]));
     }
     return QRES_OK;
 }
@@ -545,7 +588,8 @@ static void report_file_notices(const struct directory_merge *task) {
     }
 }
 
-static int commit_directory(struct directory_merge *task) {
+static int commit_directory(struct directory_merge *task,
+                            struct string_array *paths) {
     struct merge_job *merge = task->merge;
     bool discards = merge->request.plan.undo == QRES_UNDO_DISCARD;
 
@@ -553,6 +597,8 @@ static int commit_directory(struct directory_merge *task) {
         (task->journal.entries.count == 0 && !discards)) {
         return QRES_OK;
     }
+    RETURN_IF_ERROR(version_list(merge->root, paths, &merge->fault));
+    task->journal.change = version_next_change(paths);
     task->journal.kind = discards ? JOURNAL_DISCARD : JOURNAL_KEEP;
     merge->result.keeps_previous = !discards;
     return journal_commit(&task->journal, merge);
@@ -583,7 +629,8 @@ static int change_directory(struct directory_merge *task,
     RETURN_IF_ERROR(plan->range_action == QRES_RANGE_REPLACE
                         ? check_directory_replacement(task)
                         : QRES_OK);
-    RETURN_IF_ERROR(commit_directory(task));
+    string_array_free(names);
+    RETURN_IF_ERROR(commit_directory(task, names));
     report_file_notices(task);
     merge->result.column_count += merge->result.added_columns;
     merge_describe_deletion(merge, &task->deleted);
@@ -611,5 +658,6 @@ int merge_directory(struct merge_job *merge) {
     ARRAY_FREE(&task.members);
     ARRAY_FREE(&task.notices);
     name_table_free(&task.texts);
+    name_table_free(&task.identities);
     return result;
 }

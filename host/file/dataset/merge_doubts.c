@@ -170,7 +170,7 @@ static int warn_of_doubts(struct merge_job *merge,
     return merge_notice(merge, DATASET_WARNING "%s", text);
 }
 
-/* merge_try_rivals then compares the result with that of the further columns. */
+/* merge_try_rivals then compares the result with that of further columns. */
 static bool has_completing_rival(const struct merge_job *merge,
                                  const struct time_columns *own) {
     return merge->times.rivals.count != 0 &&

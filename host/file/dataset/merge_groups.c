@@ -209,7 +209,7 @@ int merge_visit_group(const struct merge_job *merge, size_t index,
         .group = index,
         .copied_rows = find_first_place(merge, index)->group.row_count};
 
-    /* Every other row precedes or follows the group, so any key in it serves. */
+    /* Other rows precede or follow the group, so any key in it serves. */
     if (index < merge->groups.times.count &&
         merge->groups.times.items[index].span.known != 0) {
         bool counts_us =

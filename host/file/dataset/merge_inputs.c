@@ -539,6 +539,7 @@ void merge_note_repeated_rows(struct merge_job *merge) {
     const char *beside = find_input_beside_target(merge);
     struct append_warnings warnings;
 
+    /* The working directory is seldom read as one table. */
     if (listing != NULL) {
         (void)merge_notice(
             merge,
@@ -547,7 +548,9 @@ void merge_note_repeated_rows(struct merge_job *merge) {
             "therefore be read twice; move it, or delete the merged files",
             listing);
     } else if (beside != NULL && !merge->request.adds_columns_only &&
-               (merge->is_in_place || merge->input_count > 1)) {
+               (merge->is_in_place ||
+                (merge->input_count > 1 &&
+                 platform_base_name(merge->target) != merge->target))) {
         (void)merge_notice(
             merge,
             DATASET_WARNING

@@ -642,6 +642,13 @@ static int start_merge(struct merge_job *merge) {
                          "interrupted; check the rows, and see with --undo "
                          "--dry-run which merge would be undone next");
     }
+    if (outcome == JOURNAL_MERGED && merge->request.path_count > 1 &&
+        (plan->start != NULL || plan->stop != NULL)) {
+        /* Repeating it would add the new rows outside the range again. */
+        return fault_set(&merge->fault, QRES_E_IO,
+                         "only the interrupted merge was finished; run this "
+                         "one again unless it is the same");
+    }
     if (plan->undo == QRES_UNDO_RESTORE) {
         RETURN_IF_ERROR(outcome == JOURNAL_UNDONE
                             ? QRES_OK

@@ -14,7 +14,6 @@
 #include "merge_journal.h"
 
 #define JOURNAL_MAGIC "qres merge journal 1\n"
-#define JOURNAL_NAME  UNDO_DIRECTORY "/journal"
 #define WORK_NAME     UNDO_DIRECTORY "/work"
 
 /* The places of an entry. A rollback exchanges the last two. */
@@ -239,7 +238,6 @@ int journal_open(struct journal *journal, const char *root,
 
     RETURN_IF_ERROR(lock_root(journal, root, fault));
     (void)state_path(work, "%s" WORK_NAME, journal->root);
-    journal->change = (uint64_t)platform_real_time_us();
     RETURN_IF_ERROR(version_make_parents(work, fault));
     /* It bypasses the permissions of subdirectories, so it is private. */
     journal->has_work = platform_mkdir(work, 0700) == 0;
@@ -448,33 +446,6 @@ static int recover_root(struct merge_job *merge, const char *root,
     return result;
 }
 
-/* The directories that contain a path, innermost first. Each ends in '/'. */
-static int list_ancestors(const char *path, struct string_array *found) {
-    char *real = platform_real_path(path);
-    int result = QRES_OK;
-    char *slash;
-
-    while (real != NULL && result == QRES_OK &&
-           (slash = strrchr(real, '/')) != NULL) {
-        *slash = '\0';
-        result = string_array_add(found, STATE_PATH("%s/", real));
-    }
-    free(real);
-    return result;
-}
-
-/* Anyone can leave a journal in a directory such as /tmp. */
-static bool has_unfinished(const char *root, const char *name,
-                           const struct platform_status *own) {
-    struct platform_status status;
-    struct platform_status parent;
-
-    return platform_stat(STATE_PATH("%s%s", root, name), &status) == 0 &&
-           platform_stat(STATE_PATH("%s.", root), &parent) == 0 &&
-           ((parent.mode & 0002) == 0 || status.owner == own->owner ||
-            status.owner == parent.owner);
-}
-
 int journal_recover(struct merge_job *merge, const char *path,
                     enum journal_outcome *outcome) {
     struct string_array roots = {0};
@@ -485,62 +456,13 @@ int journal_recover(struct merge_job *merge, const char *path,
     if (platform_stat(path, &own) == 0 && own.kind == PLATFORM_DIRECTORY) {
         result = dataset_list_directories(path, &roots, &merge->fault);
     }
-    result = result == QRES_OK ? list_ancestors(path, &roots) : result;
+    result = result == QRES_OK ? dataset_list_ancestors(path, &roots) : result;
     for (size_t i = 0; result == QRES_OK && i < roots.count; i++) {
-        if (has_unfinished(roots.items[i], WORK_NAME, &own) ||
-            has_unfinished(roots.items[i], JOURNAL_NAME, &own)) {
+        if (dataset_has_leftover(roots.items[i], WORK_NAME, &own) ||
+            dataset_has_leftover(roots.items[i], JOURNAL_NAME, &own)) {
             result = recover_root(merge, roots.items[i], outcome);
         }
     }
     string_array_free(&roots);
     return result;
-}
-
-/* ---- readers ------------------------------------------------------------ */
-
-/* The directories of a path below the first `skipped` bytes. */
-static int list_parents(const char *path, size_t skipped,
-                        struct string_array *found) {
-    for (const char *at = path + skipped; (at = strchr(at, '/')) != NULL;
-         at++) {
-        RETURN_IF_ERROR(string_array_add(
-            found, STATE_PATH("%.*s", (int)(at + 1 - path), path)));
-    }
-    return QRES_OK;
-}
-
-void journal_warn_readers(const struct qres_dataset *dataset) {
-    const char *root = STATE_PATH("%s.", dataset->root);
-    struct string_array roots = {0};
-    const char *previous = dataset->root;
-    struct platform_status own;
-    int result;
-
-    if ((dataset->files.count == 1 && !dataset->files.items[0].is_listed) ||
-        platform_stat(root, &own) != 0) {
-        return;
-    }
-    result = string_array_add(&roots, dataset->root);
-    for (size_t i = 0; result == QRES_OK && i < dataset->files.count; i++) {
-        const char *path = dataset->files.items[i].path;
-        size_t common = 0;
-
-        while (path[common] != '\0' && path[common] == previous[common]) {
-            common++;
-        }
-        result = list_parents(path, common, &roots);
-        previous = path;
-    }
-    result = result == QRES_OK ? list_ancestors(root, &roots) : result;
-    for (size_t i = 0; result == QRES_OK && i < roots.count; i++) {
-        if (has_unfinished(roots.items[i], JOURNAL_NAME, &own)) {
-            dataset_warn(
-                dataset, roots.items[i][0] != '\0' ? roots.items[i] : ".",
-                DATASET_WARNING
-                "a merge is running or was interrupted, so only some "
-                "files may be changed; repeat that merge to finish it");
-            break;
-        }
-    }
-    string_array_free(&roots);
 }

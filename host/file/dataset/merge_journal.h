@@ -9,8 +9,6 @@
 #include "file_dataset.h"
 #include "state_file.h"
 
-#define UNDO_DIRECTORY ".qres-undo"
-
 /* ==== Previous versions (merge_versions.c) ================================ */
 
 /* What the name of a kept file records. */
@@ -37,6 +35,8 @@ char *version_path(char out[STATE_PATH_SIZE], const char *path,
                    const struct kept_version *version);
 /* Finds the latest version of a file; false if there is none. */
 bool version_find(const char *path, struct kept_version *version);
+/* The time, or a later one if the clock was set back since their versions. */
+uint64_t version_next_change(const struct string_array *paths);
 /* Durably gives a file a second name. An absent file becomes an empty one. */
 int version_link(const char *path, const char *name, struct fault *fault);
 /*
@@ -109,8 +109,6 @@ void journal_close(struct journal *journal);
  */
 int journal_exchange(const char *path, struct dataset_stamp expected,
                      const char *from, const char *to, struct fault *fault);
-/* Warns if a change to some of the dataset's files is unfinished. */
-void journal_warn_readers(const struct qres_dataset *dataset);
 
 /* ==== Undo (merge_undo.c) ================================================= */
 

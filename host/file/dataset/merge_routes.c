@@ -4,7 +4,7 @@
  * Module: file/dataset. Spec: spec/inference.md 10.4. A merge of one input
  * sorts its rows by their set of files, and writes a piece for each set.
  */
-#include "merge_routes.h"
+#include "merge_routes_private.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -46,7 +46,7 @@ static struct qres_cell read_stored_value(const struct routes *routes,
     return qres_cell_of(value != NULL ? value : "");
 }
 
-/* A format lists parts of the ISO form: y, m, d and h; in capitals, unpadded. */
+/* A format has the parts y, m, d and h, which capitals leave unpadded. */
 static struct qres_cell write_calendar_value(const char *format,
                                              const struct qres_moment *moment,
                                              char out[CALENDAR_TEXT_SIZE]) {
@@ -69,9 +69,14 @@ static struct qres_cell write_calendar_value(const char *format,
     return (struct qres_cell){(const uint8_t *)out, size};
 }
 
+/* With month=01, a file that has the January of two years does not qualify. */
 static bool follows_calendar(const struct routes *routes, size_t key,
                              const char *format) {
-    char text[CALENDAR_TEXT_SIZE];
+    const char *unit = strpbrk(format, "hH") != NULL   ? "ymdh"
+                       : strpbrk(format, "dD") != NULL ? "ymd"
+                       : strpbrk(format, "mM") != NULL ? "ym"
+                                                       : "y";
+    char texts[2][CALENDAR_TEXT_SIZE];
     struct key_reader reader;
     bool has_rows = false;
 
@@ -83,9 +88,10 @@ static bool follows_calendar(const struct routes *routes, size_t key,
         has_rows |= span->known != 0;
         if (span->known != 0 &&
             (!qres_cell_same(
-                 value, write_calendar_value(format, &span->first, text)) ||
+                 value, write_calendar_value(format, &span->first, texts[0])) ||
              !qres_cell_same(
-                 value, write_calendar_value(format, &span->last, text)))) {
+                 write_calendar_value(unit, &span->first, texts[0]),
+                 write_calendar_value(unit, &span->last, texts[1])))) {
             return false;
         }
     }
@@ -344,7 +350,7 @@ static int derive_values(struct input_router *router,
         }
         derived =
             write_calendar_value(key->format, &moment, router->values.texts[i]);
-        if (router->is_derived[i] ||
+        if (router->is_derived[i] || value->size == 0 ||
             qres_cell_same(merge_normalize_key(derived, buffers[0]),
                            merge_normalize_key(*value, buffers[1]))) {
             *value = derived;

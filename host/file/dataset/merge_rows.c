@@ -804,7 +804,8 @@ static bool needs_no_result(const struct merge_job *merge) {
         return share->is_probe;
     }
     return (request->share != NULL ||
-            (merge_keeps_previous(merge) && request->options.time == NULL &&
+            (merge_keeps_previous(merge) && merge->inputs[0].is_target &&
+             request->options.time == NULL &&
              request->options.time_format == NULL &&
              request->plan.level == NULL && request->group_rows == 0)) &&
            !merge->is_reordered && merge->result.added_columns == 0 &&

@@ -488,7 +488,7 @@ static bool has_open_head(const struct qres_dialect *dialect) {
            dialect->head.data[dialect->head.size - 1] != '\n';
 }
 
-/* The stage must begin with the stored row groups, and read their times alike. */
+/* The stage must begin with the stored groups, and read their times alike. */
 static bool may_copy_text(const struct text_merge *text) {
     const struct time_columns *own = &text->merge->first->printer.times;
 
@@ -616,6 +616,19 @@ static int pack_kept_notes(struct text_merge *text, struct qres_buffer *out) {
     return chunk_put_meta(out, types->data, types->size);
 }
 
+/* Rows pass with a line ending, which the last one of the text may lack. */
+static int keep_open_end(struct text_merge *text) {
+    static const bool no_columns[QRES_COLUMNS_MAX];
+    const struct qres_buffer *odd = &text->groups.table.group.odd;
+    struct merge_job *merge = text->merge;
+
+    RETURN_IF_ERROR(table_groups_read(&text->groups,
+                                      text->groups.index.places.count - 1,
+                                      no_columns, &merge->fault));
+    merge->groups.is_used = odd->size == 0 || odd->data[0] == 0;
+    return QRES_OK;
+}
+
 static int write_text_result(struct text_merge *text, bool is_verbatim) {
     struct merge_job *merge = text->merge;
     struct qres_buffer notes = {0};
@@ -691,9 +704,11 @@ static int rewrite_stage(struct text_merge *text) {
     is_changed = merge->is_reordered || merge->result.deleted_rows != 0 ||
                  merge->result.duplicate_rows != 0 ||
                  merge->request.plan.updates != 0;
-    RETURN_IF_ERROR(write_text_result(text, is_verbatim && !is_changed &&
-                                                !merge_splices(merge) &&
-                                                merge->request.share == NULL));
+    is_verbatim &= !is_changed && merge->request.share == NULL;
+    RETURN_IF_ERROR(is_verbatim && merge_splices(merge) ? keep_open_end(text)
+                                                        : QRES_OK);
+    RETURN_IF_ERROR(
+        write_text_result(text, is_verbatim && !merge_splices(merge)));
     return merge_share_of(merge)->new_path != NULL
                ? QRES_OK
                : report_text_change(text, is_changed);

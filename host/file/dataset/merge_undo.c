@@ -27,22 +27,21 @@ static void prune_after_commit(struct merge_job *merge,
 
 static int commit_with_version(struct merge_job *merge) {
     const char *place = merge->out.place;
-    struct kept_version version = {(uint64_t)platform_real_time_us(), 1,
-                                   merge->stamp};
+    const struct kept_version version = {
+        version_next_change(&(struct string_array){&merge->out.place, 1, 1}), 1,
+        merge->stamp};
     struct kept_version older;
     struct dataset_stamp current;
     struct fault *fault = &merge->fault;
     char name[STATE_PATH_SIZE];
 
-    RETURN_IF_ERROR(version_stamp(&merge->first->qres, &current, fault));
+    RETURN_IF_ERROR(version_stamp_path(place, &current, fault));
     /* Repeating a correction must not displace the version before it. */
     if (stamps_equal(current, merge->stamp)) {
         merge->result.changed_files = 0;
         return QRES_OK;
     }
-    if (version_find(place, &older) && older.change >= version.change) {
-        version.change = older.change + 1; /* the clock was set back */
-    }
+    (void)version_find(place, &older);
     RETURN_IF_ERROR(output_sync(&merge->out, fault));
     if (version_link(place, version_path(name, place, &version), fault) !=
             QRES_OK ||

@@ -14,6 +14,9 @@
 #include "qres/hash.h"
 
 #define COPY_SIZE 65536
+/* As in /tmp, where a version counts only if it has the owner of its file. */
+#define ANYONE_WRITES 0002
+#define STICKY_MODE   01777
 
 /* ---- stamps ------------------------------------------------------------- */
 
@@ -92,11 +95,15 @@ static bool parse_version_name(const char *name, struct kept_version *version) {
 bool version_find(const char *path, struct kept_version *version) {
     char directory[STATE_PATH_SIZE];
     struct platform_status current;
+    struct platform_status parent;
     struct dir_list list;
     const char *name;
 
     *version = (struct kept_version){0};
     (void)platform_stat(path, &current);
+    (void)platform_stat(
+        STATE_PATH("%.*s.", (int)(platform_base_name(path) - path), path),
+        &parent);
     (void)dir_list_open(&list, locate_versions(directory, path));
     while ((name = dir_list_next(&list)) != NULL) {
         struct platform_status status;
@@ -106,12 +113,27 @@ bool version_find(const char *path, struct kept_version *version) {
         if (parse_version_name(name, &found) &&
             found.change > version->change &&
             dir_list_stat(&list, name, &status) &&
-            !platform_is_same_file(&status, &current)) {
+            !platform_is_same_file(&status, &current) &&
+            ((parent.mode & ANYONE_WRITES) == 0 ||
+             status.owner == current.owner)) {
             *version = found;
         }
     }
     dir_list_close(&list);
     return version->change != 0;
+}
+
+uint64_t version_next_change(const struct string_array *paths) {
+    uint64_t change = (uint64_t)platform_real_time_us();
+    struct kept_version version;
+
+    for (size_t i = 0; i < paths->count; i++) {
+        if (version_find(paths->items[i], &version) &&
+            version.change >= change) {
+            change = version.change + 1;
+        }
+    }
+    return change;
 }
 
 /* ---- keeping ------------------------------------------------------------ */
@@ -134,7 +156,11 @@ static int make_like_parent(const char *path) {
             (void)platform_set_owner(fd, PLATFORM_KEEP_ID, parent.group);
         }
         /* This clears an inherited set-group-ID bit, so only if necessary. */
-        if (platform_get_umask(&mask) && (parent.mode & mask & 0070) != 0) {
+        if ((parent.mode & ANYONE_WRITES) != 0) {
+            (void)platform_set_mode(
+                fd, strcmp(name, UNDO_DIRECTORY) == 0 ? STICKY_MODE : 0755);
+        } else if (platform_get_umask(&mask) &&
+                   (parent.mode & mask & 0070) != 0) {
             (void)platform_set_mode(fd, (parent.mode | 0700) & 0775);
         }
         (void)platform_close(fd);
@@ -153,7 +179,10 @@ int version_make_parents(const char *path, struct fault *fault) {
         if (platform_is_separator(path[i]) &&
             !platform_exists(state_path(prefix, "%.*s", (int)i, path)) &&
             make_like_parent(prefix) != 0) {
-            return fault_system(fault, "cannot create a directory");
+            return fault_system(
+                fault, strstr(prefix, UNDO_DIRECTORY) != NULL
+                           ? "cannot create a directory in " UNDO_DIRECTORY
+                           : "cannot create a partition");
         }
     }
     return QRES_OK;

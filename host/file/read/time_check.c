@@ -227,7 +227,7 @@ static void note_year(struct time_reading *reading, int64_t clock_ns) {
     }
 }
 
-/* Rows with one time may be far apart, but their span then has too few times. */
+/* Rows with one time may be far apart, but their span then has few times. */
 static bool shares_times(const struct time_reading *reading,
                          const struct time_cells *cells) {
     const struct time_course *course = &reading->course;
@@ -372,7 +372,7 @@ bool time_check_may_apply(const struct time_cells *cells) {
 
 /* ---- the verdict -------------------------------------------------------- */
 
-/* Joins the names with commas. Returns false if --time would not accept them. */
+/* Joins the names with commas. False if --time would not accept them. */
 static bool join_column_names(const struct time_cells *cells,
                               const struct time_key *key, char *out,
                               size_t size) {

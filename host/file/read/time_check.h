@@ -41,7 +41,7 @@ enum time_doubt {
     TIME_DOUBT_MISFIT = 32   /* another format reads many more rows */
 };
 
-/* The doubts that follow from a course alone. `clock` is any row's last cell. */
+/* The doubts that follow from a course alone. `clock` is a row's last cell. */
 unsigned time_course_doubts(const struct time_course *course,
                             const struct time_key *key, struct qres_cell clock);
 /* Describes the first of some doubts. */

@@ -220,7 +220,7 @@ int arrow_source_check(const struct arrow_source *source,
 /* Adds the values of a dictionary to source->categories. */
 int arrow_source_list(struct arrow_source *source,
                       const struct ArrowArray *dictionary, struct fault *fault);
-/* Whether the column has decimals that may fit 64 bits only at a lower scale. */
+/* Whether it has decimals that may fit 64 bits only at a lower scale. */
 bool arrow_source_has_wide_decimals(const struct arrow_source *source);
 /* Updates needed_scale and excess_digits of such a column. */
 void arrow_source_survey(struct arrow_source *source,

@@ -555,7 +555,7 @@ static bool find_day(const struct reading *reading, int64_t *days) {
 
 /*
  * Adds the counts to the time of day. When summer time ends, the 25th hour is
- * squeezed into the last second, so that its rows stay distinct and on their day.
+ * squeezed into the last second, so its rows stay distinct and on their day.
  */
 static bool add_counts(struct reading *reading, int64_t *seconds) {
     int64_t time_ns = *seconds * SECOND_NS + reading->counted_ns;

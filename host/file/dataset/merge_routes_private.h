@@ -1,10 +1,10 @@
 /*
- * merge_routes.h: assigns new rows to the files of a directory.
+ * merge_routes_private.h: assigns new rows to the files of a directory.
  *
  * Module: file/dataset, and private to it. Spec: spec/inference.md 10.4.
  */
-#ifndef QRES_HOST_MERGE_ROUTES_H
-#define QRES_HOST_MERGE_ROUTES_H
+#ifndef QRES_HOST_MERGE_ROUTES_PRIVATE_H
+#define QRES_HOST_MERGE_ROUTES_PRIVATE_H
 
 #include "file_dataset_private.h"
 
