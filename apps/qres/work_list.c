@@ -192,6 +192,9 @@ static int visit_work_directory(struct work_list *list, const char *directory) {
         fail_listing(list, directory);
         return QRES_OK;
     }
+    if (platform_exists(STATE_PATH("%s/" JOURNAL_NAME, directory))) {
+        say("%s: warning: " JOURNAL_WARNING, directory);
+    }
     while (result == QRES_OK && (name = dir_list_next(&entries)) != NULL) {
         char *path = join_work_path(directory, name);
 

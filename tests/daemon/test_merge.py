@@ -658,14 +658,14 @@ def a_version_is_kept_on_request_and_restored(root):
     qres(root, "merge a.qres --undo")
     assert (root / "a.qres").read_bytes() == old and not (root / ".qres-undo").exists()
     assert (root / "a.qres").stat().st_mode & 0o777 == 0o640
-    refused(root, "merge a.qres --undo", 3, "nothing to undo")
+    refused(root, "merge a.qres --undo", 2, "nothing to undo")
     merge(root, delete)
     write_log(root / "a.qres-tail", range(48, 50))
     refused(root, "merge a.qres --undo", 4, "lose newer rows")
     qres(root, "append a.qres -", input=rows([50]).encode())
     refused(root, "merge a.qres --undo", 4, "lose newer rows")
     report = merge(root, f"a.qres --delete --to {stamp(7)}")
-    assert "erased" in report["said"] and not report["keeps_previous"], report
+    assert "erased" in report["warnings"][0] and not report["keeps_previous"], report
     assert not (root / ".qres-undo").exists()
 
 
@@ -691,7 +691,8 @@ def a_gap_in_a_replacement_is_refused_or_reversible(root):
     report = merge(root, "-q a.qres b.csv --replace")
     assert "deleted 100 rows where" in report["warnings"][0], report
     assert report["keeps_previous"] and "--undo" in report["said"], report
-    assert not merge(root, "-q a.qres b.csv --replace")["said"]  # that gap is empty
+    [warning] = merge(root, "-q a.qres b.csv --replace")["warnings"]  # the gap is empty
+    assert "erased the version" in warning, warning
 
 
 def lost_values_are_reported_quietly_too(root):
@@ -808,6 +809,30 @@ def calendar_keys_are_checked_against_the_rows(root):
     refused(root, "merge d/month=07 site=b/c.qres --replace", 2, 'key "site"')
 
 
+def a_row_may_not_contradict_the_calendar(root):
+    store(root, "d/month=06/a", HEAD + rows([0, 48]))
+    (root / "b.csv").write_text("month," + HEAD + rows([720], "6,{t},1\n"))
+    refused(root, "merge d b.csv --update", 4, "timestamp gives 07")
+    store(root, "d/month=06/a", HEAD + rows([0, 720]))  # by the ends of intervals
+    (root / "b.csv").write_text("month," + HEAD + rows([720], "7,{t},1\n"))
+    assert "may have them too" in merge(root, "d b.csv --update")["said"]
+
+
+def parts_of_a_directory_do_not_receive_each_other(root):
+    store_plant(root)
+    for options in (f"--delete --to {stamp(6)}", "--unique", "--update"):
+        refused(root, f"merge plant/site=n plant/site=s {options}", 2, "contains them")
+
+
+def files_of_two_sensors_are_not_made_unique_silently(root):
+    store(root, "d/north", HEAD + rows(range(9)))
+    store(root, "d/south", HEAD + rows(range(5, 12)))
+    [warning] = merge(root, "d --unique")["warnings"]
+    assert "south.qres" in warning and "would revert" in warning, warning
+    store(root, "d/south", HEAD + rows([5]) + rows([6], "{t},0.25\n"))
+    assert "different sensors" in merge(root, "-q d --unique")["said"]
+
+
 def a_merge_without_a_change_keeps_the_text(root):
     content = (HEAD + rows(range(5000))).rstrip()
     store(root, "a", content, "--group 2400")
@@ -835,6 +860,8 @@ def faults_leave_the_old_or_the_new_directory(root):
         assert new != old
         for run in runs:
             is_warned = b"interrupted" in qres(run.root, "cat -q plant").stderr
+            assert not is_warned or b"interrupted" in qres(
+                run.root, "verify -r plant").stderr, run
             allowed = {0: [new], -9: [old, new]}.get(run.status, [old])
             assert is_warned or plant(run.root) in allowed, run
             qres(run.root, "merge plant --delete --to 2000-01-01")
@@ -889,6 +916,9 @@ CASES = (
     a_key_of_the_path_is_not_stored,
     a_directory_changes_only_the_affected_files,
     calendar_keys_are_checked_against_the_rows,
+    a_row_may_not_contradict_the_calendar,
+    parts_of_a_directory_do_not_receive_each_other,
+    files_of_two_sensors_are_not_made_unique_silently,
     a_merge_without_a_change_keeps_the_text,
     the_state_of_a_recorder_is_refused,
     faults_leave_the_old_or_the_new_directory,

@@ -70,11 +70,9 @@ void dataset_warn_of_journals(const struct qres_dataset *dataset) {
     result = result == QRES_OK ? dataset_list_ancestors(root, &roots) : result;
     for (size_t i = 0; result == QRES_OK && i < roots.count; i++) {
         if (dataset_has_leftover(roots.items[i], JOURNAL_NAME, &own)) {
-            dataset_warn(
-                dataset, roots.items[i][0] != '\0' ? roots.items[i] : ".",
-                DATASET_WARNING
-                "a merge is running or was interrupted, so only some "
-                "files may be changed; repeat that merge to finish it");
+            dataset_warn(dataset,
+                         roots.items[i][0] != '\0' ? roots.items[i] : ".",
+                         DATASET_WARNING JOURNAL_WARNING);
             break;
         }
     }

@@ -628,11 +628,12 @@ static void describe_copies(const struct dataset_listing *listing,
                        "read twice; list one copy of each table",
                        finish_names(copies), like, last_component(kept));
     } else {
-        (void)snprintf(out, DATASET_WARNING_SIZE,
-                       "skipped %s in favour of %s%.60s, which may lack some "
-                       "of the rows; compress again, or rename or remove one "
-                       "copy",
-                       finish_names(copies), like, last_component(kept));
+        (void)snprintf(
+            out, DATASET_WARNING_SIZE,
+            "skipped %s in favour of %s%.60s, which may lack some "
+            "of the rows; compress again unless it was corrected, or "
+            "remove one copy",
+            finish_names(copies), like, last_component(kept));
     }
 }
 

@@ -9,6 +9,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#define UNDO_DIRECTORY ".qres-undo"
+#define JOURNAL_NAME   UNDO_DIRECTORY "/journal"
+#define JOURNAL_WARNING                                                        \
+    "a merge is running or was interrupted, so only some files may be "        \
+    "changed; repeat that merge to finish it"
+
 /* What an entry of a directory is. All but tables are skipped. */
 enum dataset_entry {
     DATASET_TABLE,      /* a possible table, or a directory that is entered */

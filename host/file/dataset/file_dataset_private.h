@@ -8,6 +8,7 @@
 
 #include "appender_copy.h"
 #include "common_columns.h"
+#include "dataset_select.h"
 #include "file_dataset.h"
 #include "file_wal.h"
 #include "packer.h"
@@ -71,9 +72,6 @@ int dataset_list_directories(const char *root, struct string_array *found,
 const char *dataset_place(const struct qres_input *input);
 
 /* ---- dataset_journals.c ------------------------------------------------- */
-
-#define UNDO_DIRECTORY ".qres-undo"
-#define JOURNAL_NAME   UNDO_DIRECTORY "/journal"
 
 /* Adds the directories that contain a path, each with a final '/'. */
 int dataset_list_ancestors(const char *path, struct string_array *found);
@@ -352,6 +350,8 @@ struct merge_job {
 int merge_list_inputs(struct merge_job *merge);
 /* After the commit: warns if readers may now find rows twice. */
 void merge_note_repeated_rows(struct merge_job *merge);
+/* Whether two paths differ only in file names, numbers and partitions. */
+bool merge_are_in_one_table(const char *a, const char *b);
 /* The options of the request, for a step that reports to this merge. */
 struct qres_options merge_relay_options(struct merge_job *merge);
 /* Whether a file or directory is in the archive of a recorder. */
@@ -707,6 +707,7 @@ struct typed_merge {
     bool trusts_first;    /* its rows fit its types, so this pass skips them */
     uint32_t row_numbers; /* their column; or COLUMN_NONE */
     bool has_reported_index;
+    bool has_reported_word;
     uint32_t frame; /* see struct merge_label */
     /* The input that is being read: */
     size_t input;

@@ -212,6 +212,38 @@ static int route_input(struct directory_merge *task, const char *path) {
     return routes_add_input(&task->routes, path);
 }
 
+/* A shell pattern makes one part the target of the others. */
+static int check_operand(struct merge_job *merge, const char *path) {
+    struct platform_status status;
+    char *real[2] = {platform_real_path(merge->root), platform_real_path(path)};
+    bool is_beside = false;
+    bool is_part = false;
+
+    if (real[0] != NULL && real[1] != NULL &&
+        platform_stat(path, &status) == 0 &&
+        status.kind == PLATFORM_DIRECTORY) {
+        is_beside = platform_base_name(path) != path &&
+                    merge_are_in_one_table(real[0], real[1]);
+        is_part = merge_are_in_one_table(STATE_PATH("%s/", real[0]),
+                                         STATE_PATH("%s/", real[1]));
+    }
+    free(real[0]);
+    free(real[1]);
+    if (is_part || merge->request.plan.range_action == QRES_RANGE_DELETE) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "would receive the rows of %.80s; to change both, "
+                         "name only the directory that contains them",
+                         path);
+    }
+    return !is_beside ? QRES_OK
+                      : merge_notice(merge,
+                                     DATASET_WARNING
+                                     "received the rows of %.120s, which is "
+                                     "unchanged, so readers of their parent "
+                                     "directory find them twice",
+                                     path);
+}
+
 static int route_inputs(struct directory_merge *task,
                         struct string_array *names) {
     struct merge_job *merge = task->merge;
@@ -220,6 +252,7 @@ static int route_inputs(struct directory_merge *task,
     for (size_t i = 1; i < merge->request.path_count; i++) {
         const char *const paths[] = {merge->request.paths[i], NULL};
 
+        RETURN_IF_ERROR(check_operand(merge, paths[0]));
         RETURN_IF_ERROR(dataset_list_names(paths, &options, names, NULL));
     }
     for (size_t i = 0; names->count != 0 && i < task->dataset->files.count;
@@ -253,21 +286,26 @@ static int add_pieces(struct directory_merge *task,
     return QRES_OK;
 }
 
+static int add_file_notice(struct directory_merge *task, const char *path,
+                           const char *text) {
+    uint32_t number = name_table_add(&task->texts, qres_cell_of(text));
+
+    RETURN_IF_ERROR(number != NAME_NONE
+                        ? ARRAY_PAD(&task->notices, (size_t)number + 1)
+                        : QRES_E_MEMORY);
+    if (task->notices.items[number].count++ == 0) {
+        task->notices.items[number].path = path;
+    }
+    return QRES_OK;
+}
+
 static int collect_notices(struct directory_merge *task,
                            const struct merge_job *part, const char *path) {
     for (size_t i = 0; i < part->notices.count; i++) {
         const char *text = part->notices.items[i];
-        uint32_t number;
 
-        if (part->is_unchanged && strstr(text, DATASET_WARNING) == NULL) {
-            continue;
-        }
-        number = name_table_add(&task->texts, qres_cell_of(text));
-        RETURN_IF_ERROR(number != NAME_NONE
-                            ? ARRAY_PAD(&task->notices, (size_t)number + 1)
-                            : QRES_E_MEMORY);
-        if (task->notices.items[number].count++ == 0) {
-            task->notices.items[number].path = path;
+        if (!part->is_unchanged || strstr(text, DATASET_WARNING) != NULL) {
+            RETURN_IF_ERROR(add_file_notice(task, path, text));
         }
     }
     return QRES_OK;
@@ -382,7 +420,44 @@ static void add_part_result(struct directory_merge *task,
     if (own->added_columns > total->added_columns) {
         total->added_columns = own->added_columns;
     }
+    if (own->column_count + task->routes.keys.count > total->column_count &&
+        own->added_columns != 0) {
+        total->column_count = own->column_count + task->routes.keys.count;
+    }
     time_span_unite(&task->deleted, &part->deleted);
+}
+
+/* `qres compress -r` leaves each source beside its file. */
+static bool has_source_beside(const char *path) {
+    static const char *const endings[] = {"csv",   "CSV",  "tsv",   "txt",
+                                          "jsonl", "json", "csv.gz"};
+    const char *dot = strrchr(path, '.');
+    bool is_found = false;
+
+    for (size_t i = 0; dot != NULL && i < sizeof endings / sizeof *endings;
+         i++) {
+        is_found |= platform_exists(
+            STATE_PATH("%.*s.%s", (int)(dot - path), path, endings[i]));
+    }
+    return is_found;
+}
+
+static int note_other_copies(struct directory_merge *task, const char *path) {
+    struct kept_version older;
+
+    if (task->merge->request.is_command && version_find(path, &older)) {
+        RETURN_IF_ERROR(
+            add_file_notice(task, path,
+                            "this merge erases the version that an earlier "
+                            "one kept, which then cannot be undone"));
+    }
+    return !has_source_beside(path)
+               ? QRES_OK
+               : add_file_notice(task, path,
+                                 DATASET_WARNING
+                                 "the text file of the same name keeps the old "
+                                 "rows; remove it, because compressing it "
+                                 "again would revert this change");
 }
 
 static int stage_part(struct directory_merge *task, size_t index,
@@ -407,6 +482,7 @@ static int stage_part(struct directory_merge *task, size_t index,
         return QRES_OK;
     }
     merge->result.changed_files++;
+    RETURN_IF_ERROR(note_other_copies(task, file->member.path));
     if (merge->request.plan.is_dry_run != 0) {
         return QRES_OK;
     }
@@ -452,11 +528,7 @@ static bool may_share_rows(const struct routed_file *a,
                            const struct routed_file *b) {
     return a != b && a->partition == b->partition &&
            ((a->has_timeless_rows && b->has_timeless_rows) ||
-            (a->span.known != 0 && b->span.known != 0 &&
-             qres_moment_utc(&a->span.first) <=
-                 qres_moment_utc(&b->span.last) &&
-             qres_moment_utc(&b->span.first) <=
-                 qres_moment_utc(&a->span.last)));
+            routes_spans_overlap(&a->span, &b->span));
 }
 
 /* A correction is not a duplicate of the row that it replaces. */
@@ -466,9 +538,12 @@ static int probe_partition(struct directory_merge *task,
     struct routed_file *all = task->routes.files.items;
     struct merge_share share = {.is_probe = true};
     struct merge_job *probe = NULL;
-    struct qres_merge_plan plan = {.removes_duplicates = 1,
-                                   .partitioning =
-                                       plan_part(task, all).partitioning};
+    /* Sorting reads the timestamps, by which the probe compares the files. */
+    struct qres_merge_plan plan = {
+        .removes_duplicates = 1,
+        .sorts = task->dataset->time_names[1][0] == '\0' &&
+                 !task->dataset->is_date_order_doubtful,
+        .partitioning = plan_part(task, all).partitioning};
     struct u32_array chosen = {0};
     int result = QRES_OK;
 
@@ -482,6 +557,7 @@ static int probe_partition(struct directory_merge *task,
         if (k < files->count &&
             (result = ARRAY_PUSH(&chosen, files->items[i])) == QRES_OK) {
             result = add_member(task, &all[files->items[i]].member);
+            plan.sorts &= !all[files->items[i]].has_timeless_rows;
         }
     }
     for (size_t i = 0;
@@ -623,6 +699,7 @@ static int change_directory(struct directory_merge *task,
     merge->result.size = merge->result.input_size;
     RETURN_IF_ERROR(routes_group_files(&task->routes));
     RETURN_IF_ERROR(route_inputs(task, names));
+    RETURN_IF_ERROR(routes_check_calendar(&task->routes));
     RETURN_IF_ERROR(plan->removes_duplicates != 0 ? probe_duplicates(task)
                                                   : QRES_OK);
     RETURN_IF_ERROR(prepare_files(task));
@@ -632,7 +709,6 @@ static int change_directory(struct directory_merge *task,
     string_array_free(names);
     RETURN_IF_ERROR(commit_directory(task, names));
     report_file_notices(task);
-    merge->result.column_count += merge->result.added_columns;
     merge_describe_deletion(merge, &task->deleted);
     memcpy(merge->deletion.time_name, task->routes.time_name,
            sizeof merge->deletion.time_name);

@@ -466,8 +466,7 @@ bool merge_is_recorded(const char *path) {
     return is_found;
 }
 
-/* Whether two paths differ only in file names, numbers and partitions. */
-static bool are_in_one_table(const char *a, const char *b) {
+bool merge_are_in_one_table(const char *a, const char *b) {
     const char *ends[] = {platform_base_name(a), platform_base_name(b)};
 
     while (a < ends[0] && b < ends[1]) {
@@ -500,7 +499,7 @@ static const char *find_input_beside_target(const struct merge_job *merge) {
                          ? platform_real_path(input->path)
                          : NULL;
 
-        if (real != NULL && are_in_one_table(target, real)) {
+        if (real != NULL && merge_are_in_one_table(target, real)) {
             found = input->path;
             count++;
         }

@@ -637,7 +637,7 @@ static int start_merge(struct merge_job *merge) {
     is_directory = merge->root != NULL;
     if (plan->undo == QRES_UNDO_RESTORE && outcome == JOURNAL_ROLLED_BACK) {
         /* The user may mean the interrupted merge, not the one before it. */
-        return fault_set(&merge->fault, QRES_E_FOUND,
+        return fault_set(&merge->fault, QRES_E_ARG,
                          "nothing was undone, because a merge had been "
                          "interrupted; check the rows, and see with --undo "
                          "--dry-run which merge would be undone next");

@@ -99,21 +99,23 @@ static bool follows_calendar(const struct routes *routes, size_t key,
 }
 
 /* The name suggests a format, and the rows of all files must confirm it. */
-static const char *find_calendar_format(const struct routes *routes,
-                                        size_t key) {
+static void find_calendar_format(struct routes *routes, size_t index) {
+    struct partition_key *key = &routes->keys.items[index];
     static const char *const formats[][2] = {
         {"year", "y"},   {"month", "m"},    {"month", "M"},  {"month", "y-m"},
         {"month", "ym"}, {"day", "d"},      {"day", "D"},    {"day", "y-m-d"},
         {"day", "ymd"},  {"date", "y-m-d"}, {"date", "ymd"}, {"dt", "y-m-d"},
         {"dt", "ymd"},   {"hour", "h"},     {"hour", "H"}};
 
-    for (size_t i = 0; i < sizeof formats / sizeof *formats; i++) {
-        if (strcasecmp(routes->keys.items[key].name, formats[i][0]) == 0 &&
-            follows_calendar(routes, key, formats[i][1])) {
-            return formats[i][1];
+    for (size_t i = 0;
+         key->format == NULL && i < sizeof formats / sizeof *formats; i++) {
+        if (strcasecmp(key->name, formats[i][0]) == 0) {
+            key->has_calendar_name = true;
+            key->format = follows_calendar(routes, index, formats[i][1])
+                              ? formats[i][1]
+                              : NULL;
         }
     }
-    return NULL;
 }
 
 static int check_exactness(struct routes *routes, size_t key) {
@@ -153,18 +155,17 @@ static int list_partition_keys(struct routes *routes) {
             &routes->keys,
             (struct partition_key){.name = dataset->info.fields[field].name}));
         RETURN_IF_ERROR(check_exactness(routes, i));
-        routes->keys.items[i].format = find_calendar_format(routes, i);
+        find_calendar_format(routes, i);
     }
     return QRES_OK;
 }
 
 /* ---- partitions and series ---------------------------------------------- */
 
-/* Finds or adds the partition, or the series, that has these values. */
+/* Finds or adds these values in the partitions, series or families. */
 static int identify(struct routes *routes, const struct key_values *values,
-                    bool is_series, struct qres_buffer *name,
+                    struct name_table *table, struct qres_buffer *name,
                     uint32_t *number) {
-    const struct routed_series fresh = {.from_ns = 1};
     char text[MERGE_KEY_SIZE];
 
     name->size = 0;
@@ -175,18 +176,29 @@ static int identify(struct routes *routes, const struct key_values *values,
             key->is_exact ? values->of[i]
                           : merge_normalize_key(values->of[i], text);
 
-        if (!is_series || key->format == NULL) {
+        if (table == &routes->partitions || !key->has_calendar_name ||
+            (table == &routes->series_names && key->format == NULL)) {
             RETURN_IF_ERROR(
                 qres_buffer_put_sized(name, value.text, value.size));
         }
     }
-    *number =
-        name_table_add(is_series ? &routes->series_names : &routes->partitions,
-                       qres_buffer_view(name));
-    RETURN_IF_ERROR(*number != NAME_NONE ? QRES_OK : QRES_E_MEMORY);
-    return is_series && *number == routes->series.count
-               ? ARRAY_PUSH(&routes->series, fresh)
-               : QRES_OK;
+    *number = name_table_add(table, qres_buffer_view(name));
+    return *number != NAME_NONE ? QRES_OK : QRES_E_MEMORY;
+}
+
+static int identify_series(struct routes *routes,
+                           const struct key_values *values,
+                           struct qres_buffer *name, uint32_t *number) {
+    struct routed_series fresh = {.from_ns = 1};
+
+    RETURN_IF_ERROR(
+        identify(routes, values, &routes->series_names, name, number));
+    if (*number < routes->series.count) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(
+        identify(routes, values, &routes->families, name, &fresh.family));
+    return ARRAY_PUSH(&routes->series, fresh);
 }
 
 static int keep_value(struct routes *routes, struct qres_cell value,
@@ -211,8 +223,9 @@ static int group_file(struct routes *routes, size_t index,
                                    read_stored_value(routes, index, i, &reader),
                                    &values.of[i]));
     }
-    RETURN_IF_ERROR(identify(routes, &values, false, name, &file->partition));
-    return identify(routes, &values, true, name, &file->series);
+    RETURN_IF_ERROR(
+        identify(routes, &values, &routes->partitions, name, &file->partition));
+    return identify_series(routes, &values, name, &file->series);
 }
 
 int routes_group_files(struct routes *routes) {
@@ -317,6 +330,17 @@ static int add_new_file(struct input_router *router, uint32_t partition,
     return ARRAY_PUSH(&routes->files, file);
 }
 
+static bool contradicts(const struct partition_key *key, struct qres_cell value,
+                        const struct qres_moment *moment) {
+    char buffers[2][MERGE_KEY_SIZE];
+    char text[CALENDAR_TEXT_SIZE];
+
+    return !qres_cell_same(
+        merge_normalize_key(write_calendar_value(key->format, moment, text),
+                            buffers[0]),
+        merge_normalize_key(value, buffers[1]));
+}
+
 /* Calendar keys follow the clock of the stored rows, if that has an offset. */
 static int derive_values(struct input_router *router,
                          const struct merge_row *row, uint32_t neighbour) {
@@ -334,7 +358,6 @@ static int derive_values(struct input_router *router,
     for (size_t i = 0; i < routes->keys.count; i++) {
         const struct partition_key *key = &routes->keys.items[i];
         struct qres_cell *value = &router->values.of[i];
-        char buffers[2][MERGE_KEY_SIZE];
         struct qres_cell derived;
 
         if (key->format == NULL || !row->has_time ||
@@ -351,9 +374,16 @@ static int derive_values(struct input_router *router,
         derived =
             write_calendar_value(key->format, &moment, router->values.texts[i]);
         if (router->is_derived[i] || value->size == 0 ||
-            qres_cell_same(merge_normalize_key(derived, buffers[0]),
-                           merge_normalize_key(*value, buffers[1]))) {
+            !contradicts(key, *value, &moment)) {
             *value = derived;
+        } else if (contradicts(key, *value, &row->moment)) {
+            return fault_set(&routes->merge->fault, QRES_E_DATA,
+                             "has %s=%.*s in a row whose timestamp gives %.*s; "
+                             "correct or remove that column",
+                             key->name,
+                             value->size < 30 ? (int)value->size : 30,
+                             (const char *)value->text, (int)derived.size,
+                             (const char *)derived.text);
         }
     }
     return QRES_OK;
@@ -369,8 +399,8 @@ static int choose_file(struct input_router *router, const struct merge_row *row,
     uint32_t partition;
 
     RETURN_IF_ERROR(derive_values(router, row, sides[sides[0] == NAME_NONE]));
-    RETURN_IF_ERROR(
-        identify(routes, &router->values, false, &router->name, &partition));
+    RETURN_IF_ERROR(identify(routes, &router->values, &routes->partitions,
+                             &router->name, &partition));
     for (size_t i = 0; i < 2; i++) {
         fits[i] =
             sides[i] != NAME_NONE && files[sides[i]].partition == partition;
@@ -431,7 +461,7 @@ static int route_row(void *context, const struct merge_row *row,
     }
     RETURN_IF_ERROR(read_row_values(router));
     RETURN_IF_ERROR(
-        identify(routes, &router->values, true, &router->name, &number));
+        identify_series(routes, &router->values, &router->name, &number));
     RETURN_IF_ERROR(locate_instant(routes, number, instant));
     series = &routes->series.items[number];
     if (merge_has_sort_key(row)) {
@@ -439,6 +469,9 @@ static int route_row(void *context, const struct merge_row *row,
         RETURN_IF_ERROR(merge_add_instant(&series->instants, &row->moment));
     }
     if (series->covering.count == 0) {
+        if (merge_has_sort_key(row)) {
+            time_span_include(&series->added, &row->moment);
+        }
         RETURN_IF_ERROR(choose_file(router, row, number, instant, &chosen));
         files = &chosen;
     } else {
@@ -586,6 +619,37 @@ int routes_add_input(struct routes *routes, const char *path) {
                              : result;
 }
 
+bool routes_spans_overlap(const struct time_span *a,
+                          const struct time_span *b) {
+    return a->known != 0 && b->known != 0 &&
+           qres_moment_utc(&a->first) <= qres_moment_utc(&b->last) &&
+           qres_moment_utc(&b->first) <= qres_moment_utc(&a->last);
+}
+
+int routes_check_calendar(struct routes *routes) {
+    const struct routed_series *series = routes->series.items;
+
+    for (uint32_t i = 0; i < routes->series.count; i++) {
+        for (size_t k = 0;
+             series[i].added.known != 0 && k < routes->files.count; k++) {
+            const struct routed_file *file = &routes->files.items[k];
+
+            if (file->series != i &&
+                series[file->series].family == series[i].family &&
+                routes_spans_overlap(&file->span, &series[i].added)) {
+                return merge_notice(
+                    routes->merge,
+                    DATASET_WARNING
+                    "added rows to another partition than that of %.160s, "
+                    "which covers their time and may have them too; check "
+                    "their partition keys",
+                    file->member.path);
+            }
+        }
+    }
+    return QRES_OK;
+}
+
 void routes_close(struct routes *routes) {
     for (size_t i = 0; i < routes->files.count; i++) {
         ARRAY_FREE(&routes->files.items[i].member.duplicates);
@@ -606,5 +670,6 @@ void routes_close(struct routes *routes) {
     ARRAY_FREE(&routes->pieces);
     name_table_free(&routes->partitions);
     name_table_free(&routes->series_names);
+    name_table_free(&routes->families);
     output_close(&routes->scratch);
 }

@@ -25,6 +25,8 @@ struct routed_file {
 struct routed_series {
     struct merge_periods periods; /* of its new rows */
     struct time_array instants;   /* of those in the current input */
+    struct time_span added;       /* those that are within none of its files */
+    uint32_t family; /* also ignores keys that only have a calendar's name */
     /* For all instants of this closed range: */
     int64_t from_ns;
     int64_t to_ns;
@@ -35,7 +37,8 @@ struct routed_series {
 struct partition_key {
     const char *name;
     const char *format; /* if each file's timestamps give its value; or NULL */
-    bool is_exact;      /* 7 and 07 are both values of it */
+    bool has_calendar_name;
+    bool is_exact; /* 7 and 07 are both values of it */
 };
 
 /* Zeroed, apart from `merge` and `dataset`. */
@@ -46,6 +49,7 @@ struct routes {
     ARRAY(struct partition_key) keys;
     struct name_table partitions; /* their values of all keys */
     struct name_table series_names;
+    struct name_table families;
     ARRAY(struct routed_series) series;
     ARRAY(struct merge_member) pieces; /* the new rows for one set of files */
     struct output scratch;             /* of the pieces */
@@ -62,6 +66,9 @@ struct routes {
 int routes_group_files(struct routes *routes);
 /* Divides one table of new rows into pieces. */
 int routes_add_input(struct routes *routes, const char *path);
+bool routes_spans_overlap(const struct time_span *a, const struct time_span *b);
+/* Warns of new rows whose period is stored under other calendar keys. */
+int routes_check_calendar(struct routes *routes);
 void routes_close(struct routes *routes);
 
 #endif

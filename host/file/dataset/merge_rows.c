@@ -54,7 +54,11 @@ struct row_selector {
     bool drops_labels;
     bool keeps_equal_rows;
     struct row_queue duplicates; /* by their `number` */
-    int64_t number;              /* rows so far that were not deleted */
+    struct queued_row kept;      /* the last candidate that is no duplicate */
+    /* At some timestamp, two inputs have: */
+    bool inputs_agree;  /* equal rows */
+    bool inputs_differ; /* different rows */
+    int64_t number;     /* rows so far that were not deleted */
     struct queued_row last;
     uint64_t timeless_rows;
     uint64_t outside_rows; /* new, but not in the range that they replace */
@@ -144,8 +148,9 @@ static int queue_candidate(void *visitor, const struct merge_row *row) {
     struct row_selector *selector = visitor;
     struct qres_buffer *record = &selector->record;
     size_t size = row->bytes.size - row->ignored_size;
-    struct queued_row queued = {.time_ns = row->has_time ? row->key : 0,
-                                .origin = row->is_malformed};
+    struct queued_row queued = {
+        .time_ns = row->has_time ? row->key : 0,
+        .origin = row->is_malformed ? 0 : (uint32_t)row->input + 1};
 
     if (is_row_deleted(selector, row)) {
         return QRES_OK;
@@ -226,8 +231,16 @@ static int note_if_duplicate(struct row_selector *selector,
         memcpy(&label, bytes + size, sizeof label);
         return compare_row_label(selector, index, label, (int64_t)row->arrival);
     }
-    return index == count ? QRES_OK
-                          : add_duplicate(selector, (int64_t)row->arrival);
+    if (selector->kept.origin != 0 && selector->kept.origin != row->origin &&
+        selector->kept.time_ns == row->time_ns) {
+        selector->inputs_differ |= index == count && row->time_ns != 0;
+        selector->inputs_agree |= index != count;
+    }
+    if (index != count) {
+        return add_duplicate(selector, (int64_t)row->arrival);
+    }
+    selector->kept = *row;
+    return QRES_OK;
 }
 
 static int list_duplicates(struct row_selector *selector) {
@@ -246,7 +259,7 @@ static int list_duplicates(struct row_selector *selector) {
             result = settle_relabelled_rows(selector);
         }
         previous = *row;
-        if (result == QRES_OK && row->origin == 0) {
+        if (result == QRES_OK && row->origin != 0) {
             result = note_if_duplicate(selector, &seen, row, bytes);
         }
         if (result == QRES_OK) {
@@ -836,6 +849,14 @@ int merge_select_rows(struct merge_job *merge,
     result =
         run_selection(&selector, share->members != NULL ? &filtered : source);
     merge->is_unchanged = needs_no_result(merge);
+    if (result == QRES_OK && share->is_probe && selector.inputs_agree &&
+        selector.inputs_differ) {
+        result = merge_notice(
+            merge, DATASET_WARNING
+            "removed rows that other files repeat, although they differ at "
+            "other timestamps; if they hold different sensors, undo this, and "
+            "merge each file by itself");
+    }
     row_queue_free(&selector.candidates);
     row_queue_free(&selector.duplicates);
     qres_buffer_free(&selector.record);

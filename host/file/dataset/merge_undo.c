@@ -20,8 +20,9 @@ static void prune_after_commit(struct merge_job *merge,
     if (count < 0) {
         (void)merge_notice(merge, DATASET_WARNING "%s", fault.reason);
     } else if (count != 0 && spared == NULL) {
-        (void)merge_notice(merge, "erased the version that an earlier merge "
-                                  "had kept, so that cannot be undone");
+        (void)merge_notice(merge, DATASET_WARNING
+                           "erased the version that an earlier merge "
+                           "had kept, so that cannot be undone");
     }
 }
 
@@ -102,9 +103,12 @@ static int check_restorable(struct restoration *task, const char *path,
     if (!stamps_equal(current, version->result)) {
         return fault_set(&merge->fault, QRES_E_DATA,
                          "has changed since the merge, so undoing it would "
-                         "lose newer rows; the previous version is the file in "
-                         "%s/%.60s~, which `qres merge` accepts as an input",
-                         UNDO_DIRECTORY, platform_base_name(path));
+                         "lose newer rows; `qres merge` accepts the previous "
+                         "version as an input: %s",
+                         strlen(kept) < 80
+                             ? kept
+                             : STATE_PATH(UNDO_DIRECTORY "/%.60s~/%s",
+                                          platform_base_name(path), "*"));
     }
     merge->blamed = merge->target;
     merge->result.changed_files++;
@@ -155,8 +159,9 @@ static int restore_directory(struct restoration *task) {
     if (journal->entries.count != task->latest.file_count) {
         return fault_set(&merge->fault, QRES_E_DATA,
                          "only %zu of the %" PRIu64 " files of the last merge "
-                         "have their previous version here; name the directory "
-                         "of that merge, or undo the files one by one",
+                         "have their previous version here; the others were "
+                         "merged again or are elsewhere, so undo these files "
+                         "one by one",
                          journal->entries.count, task->latest.file_count);
     }
     journal->kind = JOURNAL_UNDO;
@@ -179,7 +184,7 @@ static int restore_latest(struct restoration *task, bool is_directory) {
         }
     }
     if (task->latest.change == 0) {
-        return fault_set(&merge->fault, QRES_E_FOUND,
+        return fault_set(&merge->fault, QRES_E_ARG,
                          "nothing to undo, because no previous version is "
                          "kept; merge with --keep-previous to keep one");
     }
@@ -249,6 +254,15 @@ int merge_erase_versions(struct merge_job *merge, bool is_directory) {
     if (total == 0 && recorded_is_absent(merge->target) && !is_directory) {
         return fault_set(&merge->fault, QRES_E_FOUND,
                          "no such file or directory; check the path");
+    }
+    if (total == 0 && !is_directory &&
+        platform_exists(
+            STATE_PATH("%.*s" UNDO_DIRECTORY,
+                       (int)(platform_base_name(merge->target) - merge->target),
+                       merge->target))) {
+        return merge_notice(merge, DATASET_WARNING
+                            "has no previous version under this name; if it "
+                            "was renamed, name its directory to erase all");
     }
     return !merge->request.is_command
                ? QRES_OK
