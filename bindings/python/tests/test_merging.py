@@ -90,6 +90,17 @@ def test_replacing_keeps_the_index_and_zone(directory):
     same(read("a.qres"), days[0])
 
 
+def test_a_string_that_becomes_null_is_reported(directory):
+    os.chdir(directory)
+    qres.write("a.qres", day(1, region="NA"))
+    read("a.qres").to_csv("b.csv", index=False)
+    with warnings.catch_warnings(record=True) as notices:
+        warnings.simplefilter("always")
+        qres.merge("a.qres", "b.csv", update=True)
+    assert any('NA as null in the text column "region"' in str(one.message)
+               for one in notices), notices
+
+
 def test_types_widen_and_text_is_converted(directory):
     os.chdir(directory)
     qres.write("a.qres", day(1, n=np.int8(1), f=np.float32(0.1), id="x", note=np.nan))
