@@ -31,7 +31,8 @@ struct reading {
     int32_t offset_s;
     unsigned parts;
     bool has_short_year;
-    bool is_surplus; /* a count is in the 25th hour of its day */
+    bool is_surplus;   /* a count is in the 25th hour of its day */
+    bool is_unbounded; /* it may also be later */
     bool has_minute;
     bool is_noon; /* 12-hour clock: PM */
     bool is_half; /* 12-hour clock: AM or PM was there */
@@ -352,8 +353,10 @@ static const char *take_numbered(struct reading *reading, const char *format) {
     }
     excess_s = count * unit_s + (*format == 'n') - DAY_SECONDS;
     reading->is_surplus |= excess_s > 0;
+    reading->is_unbounded |= excess_s > 0 && *format == 'n';
     if ((*format != 'n' && *format != 'o') || count < 0 ||
-        excess_s > (unit_s >= 300 ? 3600 : 0)) {
+        excess_s > 100 * DAY_SECONDS ||
+        (*format == 'o' && excess_s > (unit_s >= 300 ? 3600 : 0))) {
         reading->failed = true;
         return format;
     }
@@ -561,7 +564,11 @@ static bool add_counts(struct reading *reading, int64_t *seconds) {
     int64_t time_ns = *seconds * SECOND_NS + reading->counted_ns;
     int64_t excess_ns = time_ns - DAY_SECONDS * SECOND_NS;
 
-    if (reading->is_surplus) {
+    if (reading->is_unbounded && excess_ns >= 3600 * SECOND_NS) {
+        time_ns =
+            DAY_SECONDS * SECOND_NS - 1000000 + excess_ns / SECOND_NS % 1000000;
+        excess_ns = 0;
+    } else if (reading->is_surplus) {
         time_ns = (DAY_SECONDS - 1) * SECOND_NS +
                   excess_ns / 3600 % SECOND_NS / 1000000 * 1000000;
     }
