@@ -346,7 +346,7 @@ def test_further_columns_complete_the_time(tmp_path):
             assert rows["v"].tolist() == [1] * 41 + [2], path
 
 
-def test_hour_25_and_centuries(tmp_path):
+def test_hours_from_1_stay_within_their_date(tmp_path):
     rows = [(f"{day:%d/%m/%Y}", hour) for day in pd.date_range("2024", "2024-12-31")
             for hour in range(1, 25 + (f"{day:%m%d}" == "1027"))]
     for path in stored(pd.DataFrame(rows, columns=["Fecha", "Hora"]), tmp_path / "a"):
@@ -354,12 +354,81 @@ def test_hour_25_and_centuries(tmp_path):
         assert deleted(path, **NIGHT) == 6, path
         assert deleted(path, start="2024-10-27", stop="2024-10-28",
                        time="Fecha,Hora") == 25
-    dates = pd.date_range("1960-01-01", "1975-12-31")
-    for path in stored(pd.DataFrame({"date": dates.strftime("%m/%d/%y"), "rain": 1.5}),
-                       tmp_path / "years"):
-        command("verify", path)
-        assert np.array_equal(qres.open(path).timestamps(), dates), path
-        assert deleted(path, start="1975-01-01") == 365, path
+    frame = pd.DataFrame({"Date": DAY, "HE": HOUR + 1, "mw": 1})[::4]
+    for path in stored(frame, tmp_path / "he"):
+        assert np.array_equal(qres.open(path).timestamps(), QUARTERS[::4]), path
+
+
+def stored_with_warning(text, frame, path):
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        paths = stored(frame, path)
+    assert sum(text in str(one.message) for one in caught) == 2, (path, caught)
+    return paths
+
+
+def test_a_century_is_only_suggested(tmp_path):
+    for first, last, inside in ((1960, 1975, 1972), (2020, 2070, 2030)):
+        dates = pd.date_range(f"{first}", f"{last}-12-31", freq="ME")
+        frame = pd.DataFrame({"date": dates.strftime("%d/%m/%y"), "rain": 1.5})
+        for path in stored_with_warning(f"%{first}C", frame, tmp_path / f"{first}"):
+            assert "two-digit" in refusal(deleted, path, stop=f"{first + 1}-01-01")
+            assert deleted(path, start=f"{inside}-01-01",
+                           stop=f"{inside + 1}-01-01") == 12
+            assert deleted(path, start=f"{last}-01-01",
+                           time_format=f"%d/%m/%y%{first}C") == 12
+
+
+def test_unread_clocks_get_a_warning_and_a_refusal(tmp_path):
+    for name, cells in (
+        ("time", (HOUR / 24 + MINUTE / 1440).map("{:.6f}".format)),
+        ("MST", HOUR * 100 + MINUTE),
+        ("Hour", (HOUR + 1).map("HE{:02}".format)),
+        ("zeit", (HOUR * 60 + MINUTE) * 60000),
+    ):
+        frame = pd.DataFrame({"date": DAY.strftime("%F"), name: cells, "v": 1})
+        for path in stored_with_warning("doubtful", frame, tmp_path / name):
+            assert "doubtful" in refusal(deleted, path, **NIGHT), path
+
+
+def periods(*counts, day=26, name="period"):
+    return pd.DataFrame([(f"2024-10-{day + i}", period + 1, 1)
+                         for i, count in enumerate(counts) for period in range(count)],
+                        columns=["date", name, "v"])
+
+
+def test_days_with_other_numbers_of_periods(tmp_path):
+    for counts in ((24, 24, 96), (24,)):
+        path = stored_with_warning("doubtful", periods(*counts),
+                                   tmp_path / f"{len(counts)}")[0]
+        assert "doubtful" in refusal(deleted, path, **NIGHT)
+    path = stored(periods(46), tmp_path / "spring")[0]
+    assert qres.open(path).timestamps()[45] == QUARTERS[90]
+    periods(48, 96, day=27).to_csv(tmp_path / "more.csv", index=False)
+    command("append", path, tmp_path / "more.csv")
+    assert "numbers of periods" in refusal(deleted, path, **NIGHT)
+    assert deleted(path, start="2024-10-28", stop="2024-10-29") == 96
+
+
+def test_invalid_hours_are_not_kept_silently(tmp_path):
+    path = tmp_path / "a.qres"
+    periods(*[24] * 4, day=22, name="hour").to_csv(tmp_path / "b.csv", index=False)
+    periods(25, day=27, name="hour").to_csv(tmp_path / "c.csv", index=False)
+    command("compress", tmp_path / "b.csv", "-o", path, "--time-format", "%F %H")
+    command("append", path, tmp_path / "c.csv")
+    assert '"25"' in refusal(deleted, path, start="2024-10-27", stop="2024-10-28")
+    assert '"25"' in refusal(deleted, path, tmp_path / "c.csv", replace_range=True)
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        qres.merge(path, delete_range=(None, "2024-10-23"))
+    assert any("kept 1 row" in str(one.message) for one in caught)
+
+
+def test_a_minimum_is_not_a_minute(tmp_path):
+    frame = pd.DataFrame({"date": DAY, "hour": HOUR, "station": MINUTE // 15,
+                          "min": MINUTE // 5 + HOUR % 3})
+    for path in stored(frame, tmp_path / "a"):
+        assert np.array_equal(qres.open(path).timestamps(), QUARTERS.floor("h")), path
 
 
 def test_rows_that_contradict_their_times_are_not_deleted(tmp_path):
@@ -399,11 +468,14 @@ def test_stored_row_times_stay_but_are_checked(tmp_path):
 
 
 def test_daily_rows_of_stations_are_deleted_by_the_day(tmp_path):
-    frame = pd.DataFrame({"date": DAY, "station": np.arange(3 * 96) % 96, "v": 1})
-    for path in stored(frame, tmp_path / "a"):
-        assert "divides a day" in refusal(deleted, path, **NIGHT)
-        assert deleted(path, stop="2024-10-26 13:12") == 96
-        assert deleted(path, start="2024-10-28") == 96
+    for name, count in (("station", 96), ("depth", 24), ("lead_hours", 24), ("v", 1)):
+        frame = pd.DataFrame({"date": DAY, name: np.arange(3 * 96) % count})
+        for path in stored(frame, tmp_path / name):
+            assert deleted(path, stop="2024-10-26 13:12") == 96
+            assert deleted(path, start="2024-10-28", stop="2024-10-28 23:00") == 96
+    frame = pd.DataFrame({"date": DAY, "shift": HOUR // 3})
+    path = stored(frame, tmp_path / "a")[0]
+    assert "divides a day" in refusal(deleted, path, **NIGHT)
 
 
 if __name__ == "__main__":

@@ -599,6 +599,11 @@ int merge_note_times(struct merge_job *merge, size_t index,
  */
 int merge_check_row_times(struct merge_job *merge, const struct qres_file *file,
                           const struct time_columns *own);
+/*
+ * Whether an input has timestamps that are invalid, not merely null. Refuses
+ * the merge if it would keep such a row of a date that it removes.
+ */
+int merge_find_invalid_times(struct merge_job *merge, bool *is_found);
 void merge_survey_row(struct merge_survey *survey, const struct merge_row *row);
 /* Refuses doubtful units and zones. An absent bound of `range` is zeroed. */
 int merge_check_survey(struct merge_job *merge,

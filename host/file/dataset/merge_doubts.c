@@ -14,10 +14,12 @@
 #define DOUBT_MINUTE_NS (60 * DOUBT_SECOND_NS)
 #define DOUBT_DAY_NS    (1440 * DOUBT_MINUTE_NS)
 #define YEAR_1969_NS    (-365 * DOUBT_DAY_NS)
-#define HALF_CENTURY_NS (18262 * DOUBT_DAY_NS)
+#define YEAR_2069_NS    (36160 * DOUBT_DAY_NS)
+#define DECADE_NS       (3652 * DOUBT_DAY_NS)
 
 #define CLOCK_DOUBTS                                                           \
-    (TIME_DOUBT_CROWDED | TIME_DOUBT_HALF_DAY | TIME_DOUBT_DIVIDED)
+    (TIME_DOUBT_CROWDED | TIME_DOUBT_HALF_DAY | TIME_DOUBT_DIVIDED |           \
+     TIME_DOUBT_PERIODS)
 
 /* Clock times. A missing bound is INT64_MIN or INT64_MAX. */
 struct doubted_range {
@@ -65,11 +67,16 @@ static bool includes_zero_date(const struct doubted_range *range) {
 static bool depends_on_century(const struct doubted_range *range,
                                const struct time_course *course) {
     int64_t first = range->from != INT64_MIN ? range->from : range->to;
+    bool rises = course->first < course->last;
 
     /* If the rows are in order, a bound near them confirms their century. */
-    return course->jumps == 0 ? first < course->low - HALF_CENTURY_NS / 5
-                              : range->from < YEAR_1969_NS ||
-                                    range->to > course->low + HALF_CENTURY_NS;
+    if (course->jumps == 0) {
+        return first < course->low - DECADE_NS;
+    }
+    /* So do two bounds, unless they include both ends of the table. */
+    return range->from < YEAR_1969_NS || range->to > YEAR_2069_NS ||
+           (range->from <= (rises ? course->first : course->last) &&
+            range->to > (rises ? course->last : course->first));
 }
 
 /* The doubts that may change which rows are in the range. */
@@ -116,22 +123,21 @@ static int refuse_doubt(struct merge_job *merge,
 }
 
 /*
- * Many rows share each time, and the range divides its unit. A limit for old
- * rows is still meaningful if they are those of different stations.
+ * Many rows share each time, and the range divides its unit. That is refused
+ * only if another column may hold their times, and none names their stations.
  */
 static int check_fine_range(struct merge_job *merge,
                             const struct qres_file *file,
                             const struct time_columns *own,
-                            const struct doubted_range *range,
                             struct time_verdict *verdict, bool is_confirmed) {
     int64_t unit_ns = verdict->shared_ns;
     const char *unit = unit_ns == DOUBT_DAY_NS      ? "day"
                        : unit_ns == DOUBT_MINUTE_NS ? "minute"
                                                     : "hour";
-    bool is_accepted = is_confirmed || own->is_given;
+    bool is_accepted =
+        is_confirmed || own->is_given || !verdict->may_be_ordered;
 
-    if (!is_accepted &&
-        (uint64_t)range->to - (uint64_t)range->from >= (uint64_t)unit_ns) {
+    if (!is_accepted) {
         RETURN_IF_ERROR(files_check_row_times(file, &own->key, verdict,
                                               &is_accepted, &merge->fault));
     }
@@ -214,7 +220,7 @@ int merge_check_row_times(struct merge_job *merge, const struct qres_file *file,
     }
     if (decisive == 0 && !is_compared && is_finer(&range, verdict.shared_ns)) {
         RETURN_IF_ERROR(
-            check_fine_range(merge, file, own, &range, &verdict, is_confirmed));
+            check_fine_range(merge, file, own, &verdict, is_confirmed));
     }
     if ((verdict.doubts & (TIME_DOUBT_DIVIDED | TIME_DOUBT_HALF_DAY)) != 0) {
         /* Without a range, new rows must fill their first and last time. */
@@ -226,4 +232,95 @@ int merge_check_row_times(struct merge_job *merge, const struct qres_file *file,
         verdict.doubts &= ~(unsigned)TIME_DOUBT_DIVIDED;
     }
     return warn_of_doubts(merge, &verdict);
+}
+
+/* ---- rows without a valid timestamp ------------------------------------- */
+
+struct invalid_search {
+    struct merge_job *merge;
+    struct doubted_range range;
+    bool may_refuse;
+    bool is_found;
+};
+
+static bool removes_part_of_day(const struct invalid_search *search,
+                                int64_t day_ns) {
+    const struct merge_job *merge = search->merge;
+
+    if (search->range.is_given) {
+        return search->range.from < day_ns + DOUBT_DAY_NS &&
+               search->range.to > day_ns;
+    }
+    for (size_t i = 1; i < merge->input_count; i++) {
+        const struct merge_input *input = &merge->inputs[i];
+
+        if (input->has_span && input->first_key < day_ns + DOUBT_DAY_NS &&
+            input->last_key > day_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A row has a valid date if it can be read with a count of 1. */
+static int check_invalid_row(void *context, const struct time_key *key,
+                             struct qres_cell *cells) {
+    struct invalid_search *search = context;
+    const struct qres_cell count = cells[key->count - 1];
+    struct qres_moment moment;
+    uint64_t unused = 0;
+
+    search->is_found = true;
+    cells[key->count - 1] = qres_cell_of("1");
+    if (!search->may_refuse || !is_ascii_digit(qres_cell_byte(count, 0)) ||
+        qres_moment_find(key->format, "M") != NULL ||
+        qres_moment_parts(key->format) == QRES_MOMENT_DAY ||
+        time_cells_read(key->format, cells, key->count, true, &moment,
+                        &unused) != TIME_KNOWN ||
+        qres_moment_is_far(&moment) ||
+        !removes_part_of_day(
+            search,
+            moment.clock_ns - (moment.clock_ns % DOUBT_DAY_NS + DOUBT_DAY_NS) %
+                                  DOUBT_DAY_NS)) {
+        return QRES_OK;
+    }
+    return fault_set(&search->merge->fault, QRES_E_ARG,
+                     "a row of %.*s would be kept, because \"%.*s\" does not "
+                     "fit the format '%.40s'; specify --time and "
+                     "--time-format, in which %%3600n reads hours 1 to 25",
+                     (int)(cells[0].size < 10 ? cells[0].size : 10),
+                     (const char *)cells[0].text,
+                     (int)(count.size < 10 ? count.size : 10),
+                     (const char *)count.text, key->format);
+}
+
+int merge_find_invalid_times(struct merge_job *merge, bool *is_found) {
+    const struct qres_options *options = &merge->request.options;
+    uint64_t action = merge->request.plan.range_action;
+    struct invalid_search search = {
+        merge, read_doubted_range(merge, merge->times.key.format), false,
+        false};
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < merge->input_count && result == QRES_OK; i++) {
+        const struct time_key *key = &merge->inputs[i].time;
+        struct qres_file *file = NULL;
+        struct time_span span = {0};
+
+        search.may_refuse = options->time == NULL &&
+                            options->time_format == NULL &&
+                            (action == QRES_RANGE_DELETE ||
+                             (action == QRES_RANGE_REPLACE && i == 0));
+        result = key->count != 0 ? merge_open_input(merge, i, &file) : QRES_OK;
+        if (result == QRES_OK && key->count == 1) {
+            result = dataset_extend_span(file, &span, &merge->fault);
+        } else if (result == QRES_OK && key->count != 0) {
+            result = files_visit_invalid_times(file, key, check_invalid_row,
+                                               &search, &merge->fault);
+        }
+        search.is_found |= span.invalid != 0;
+        qres_file_close(file);
+    }
+    *is_found = search.is_found;
+    return result;
 }

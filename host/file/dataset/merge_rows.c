@@ -606,9 +606,14 @@ static int report_selection(const struct row_selector *selector) {
             is_one ? "is" : "are"));
     }
     if (timeless != 0 && merge_needs_times(merge)) {
+        bool warns = false;
+
+        if (merge_removes_rows(merge)) {
+            RETURN_IF_ERROR(merge_find_invalid_times(merge, &warns));
+        }
         RETURN_IF_ERROR(merge_notice(
-            merge, "kept %" PRIu64 " row%s without a valid timestamp%s",
-            timeless, timeless == 1 ? "" : "s",
+            merge, "%skept %" PRIu64 " row%s without a valid timestamp%s",
+            warns ? DATASET_WARNING : "", timeless, timeless == 1 ? "" : "s",
             selector->last.time_ns != INT64_MIN ? " at the end" : ""));
     }
     return outside == 0 ? QRES_OK

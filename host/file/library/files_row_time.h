@@ -38,6 +38,13 @@ int files_check_row_times(const struct qres_file *file,
 int files_find_zero_date(const struct qres_file *file,
                          const struct time_key *key, bool *is_found,
                          struct fault *fault);
+/* Visits the rows whose cells are not null, but do not fit the key's format. */
+typedef int files_invalid_time(void *context, const struct time_key *key,
+                               struct qres_cell *cells);
+int files_visit_invalid_times(const struct qres_file *file,
+                              const struct time_key *key,
+                              files_invalid_time *visit, void *context,
+                              struct fault *fault);
 /* For a query by time. True at most once for an open file. */
 bool files_warn_of_row_times(const struct qres_file *file,
                              char out[TIME_DOUBT_SIZE]);

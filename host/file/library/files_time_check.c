@@ -14,6 +14,7 @@
 
 #define WINDOW_COUNT 4
 #define WINDOW_ROWS  1024
+#define SCAN_ROWS    262144
 
 /* The cells of one column. Malformed rows are left out. */
 struct check_window {
@@ -96,10 +97,9 @@ static int seek_window(struct file_sample *sample, uint32_t column,
 }
 
 static int read_window(struct file_sample *sample, uint32_t column,
-                       uint32_t index, struct check_window *window) {
+                       struct qres_row_group part,
+                       struct check_window *window) {
     const struct qres_selection as_text = {.as = QRES_AS_TEXT};
-    const struct qres_row_group part =
-        place_window(sample->file->info.row_count, index);
     struct qres_rows *rows = NULL;
     int result = seek_window(sample, column, &part, window);
 
@@ -122,13 +122,23 @@ static int read_window(struct file_sample *sample, uint32_t column,
     return result;
 }
 
+static struct qres_cell window_cell(const struct check_window *window,
+                                    size_t at) {
+    uint32_t from;
+
+    if (at >= window->ends.count || window->text.size == 0) {
+        return qres_cell_of("");
+    }
+    from = at != 0 ? window->ends.items[at - 1] : 0;
+    return (struct qres_cell){window->text.data + from,
+                              window->ends.items[at] - from};
+}
+
 static struct qres_cell get_file_cell(void *context, uint32_t row,
                                       uint32_t column,
                                       char room[TIME_ROOM_SIZE]) {
     struct file_sample *sample = context;
-    uint32_t at = row % WINDOW_ROWS;
     struct check_window *window;
-    uint32_t from;
 
     room[0] = '\0';
     if (row == TIME_NAME_ROW) {
@@ -137,16 +147,13 @@ static struct qres_cell get_file_cell(void *context, uint32_t row,
     window = &sample->windows[column * WINDOW_COUNT + row / WINDOW_ROWS];
     if (!window->is_read && sample->fault.result == QRES_OK) {
         window->is_read = true;
-        (void)fault_code(
-            &sample->fault,
-            read_window(sample, column, row / WINDOW_ROWS, window));
+        (void)fault_code(&sample->fault,
+                         read_window(sample, column,
+                                     place_window(sample->file->info.row_count,
+                                                  row / WINDOW_ROWS),
+                                     window));
     }
-    if (at >= window->ends.count || window->text.size == 0) {
-        return qres_cell_of("");
-    }
-    from = at != 0 ? window->ends.items[at - 1] : 0;
-    return (struct qres_cell){window->text.data + from,
-                              window->ends.items[at] - from};
+    return window_cell(window, row % WINDOW_ROWS);
 }
 
 /* Close the sample in any case. */
@@ -202,6 +209,53 @@ int files_check_row_times(const struct qres_file *file,
         }
     }
     return close_file_sample(&sample, fault);
+}
+
+/* ---- invalid times ------------------------------------------------------ */
+
+static int scan_part(struct file_sample *sample, const struct time_key *key,
+                     struct qres_row_group part, files_invalid_time *visit,
+                     void *context) {
+    struct check_window *windows = sample->windows; /* by place in the key */
+
+    for (uint32_t i = 0; i < key->count; i++) {
+        windows[i].text.size = windows[i].ends.count = 0;
+        RETURN_IF_ERROR(
+            read_window(sample, key->columns[i], part, &windows[i]));
+    }
+    for (size_t row = 0; row < windows[0].ends.count; row++) {
+        struct qres_cell cells[TIME_COLUMNS_MAX] = {{0}};
+        struct qres_moment moment;
+        uint64_t unused = 0;
+
+        for (uint32_t i = 0; i < key->count; i++) {
+            cells[i] = time_cell_trim(window_cell(&windows[i], row));
+        }
+        if (time_cells_read(key->format, cells, key->count, false, &moment,
+                            &unused) == TIME_OTHER) {
+            RETURN_IF_ERROR(visit(context, key, cells));
+        }
+    }
+    return QRES_OK;
+}
+
+int files_visit_invalid_times(const struct qres_file *file,
+                              const struct time_key *key,
+                              files_invalid_time *visit, void *context,
+                              struct fault *fault) {
+    uint64_t total = file->info.row_count;
+    struct file_sample sample;
+    int result = open_file_sample(&sample, file);
+
+    for (uint64_t row = 0; row < total && result == QRES_OK; row += SCAN_ROWS) {
+        const struct qres_row_group part = {
+            .first_row = row,
+            .row_count = total - row < SCAN_ROWS ? total - row : SCAN_ROWS};
+
+        result = scan_part(&sample, key, part, visit, context);
+    }
+    RETURN_IF_ERROR(close_file_sample(&sample, fault));
+    return fault_code(fault, result);
 }
 
 /* ---- zero dates --------------------------------------------------------- */

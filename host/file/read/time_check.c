@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "file_read_private.h"
-#include "number_format.h"
 #include "text_csv.h"
 #include "utf8.h"
 
@@ -60,7 +59,7 @@ void time_course_add(struct time_course *course, int64_t clock_ns) {
         return;
     }
     if (course->known++ == 0) {
-        course->low = course->high = clock_ns;
+        course->first = course->low = course->high = clock_ns;
         course->earliest = course->latest = time;
         course->unit = TIME_DAY_NS;
     } else {
@@ -86,8 +85,12 @@ static bool fits_half_day(const struct time_course *course) {
 /* A number without the leading zeros that would confirm its format. */
 static bool is_brief_clock(const struct time_key *key, struct qres_cell clock) {
     const char *format = strstr(key->format, " %H%M");
+    const char *last = strrchr(key->format, ' ');
     size_t digits = 0;
 
+    if (last != NULL && (strstr(last, "%K") || strstr(last, "%3600o"))) {
+        return true;
+    }
     while (is_ascii_digit(qres_cell_byte(clock, digits))) {
         digits++;
     }
@@ -113,6 +116,11 @@ unsigned time_course_doubts(const struct time_course *course,
     if (course->latest != 0 && course->latest < CHECK_HOUR_NS &&
         course->days != 0 && is_brief_clock(key, clock)) {
         doubts |= TIME_DOUBT_CROWDED;
+    }
+    /* Counts beyond the 25th hour are in the last millisecond. */
+    if (course->latest >= TIME_DAY_NS - 1000000 &&
+        qres_moment_find(key->format, "n") != NULL) {
+        doubts |= TIME_DOUBT_PERIODS;
     }
     /* Rows that are sorted leave 12 o'clock in no other way. */
     if (fits_half_day(course) && course->noon_falls != 0 &&
@@ -158,6 +166,10 @@ struct qres_cell time_cell_at(const struct time_cells *cells, uint32_t row,
                               uint32_t column, char room[TIME_ROOM_SIZE]) {
     struct qres_cell cell = cells->get(cells->context, row, column, room);
 
+    if (row == TIME_NAME_ROW && cell.size == 0) {
+        (void)snprintf(room, TIME_ROOM_SIZE, "c%u", (unsigned)column);
+        return qres_cell_of(room);
+    }
     return cell.size != 0 ? qres_cell_trim(cell, " \t\"", " \t\r\"")
                           : qres_cell_of("");
 }
@@ -218,15 +230,6 @@ static bool is_new_time(uint64_t *seen, uint32_t count, int64_t clock_ns) {
     return true;
 }
 
-static void note_year(struct time_reading *reading, int64_t clock_ns) {
-    int date[3];
-
-    if (qres_timestamp_date((clock_ns - time_of_day(clock_ns)) / TIME_DAY_NS,
-                            date)) {
-        reading->years[date[0] % 100] = true;
-    }
-}
-
 /* Rows with one time may be far apart, but their span then has few times. */
 static bool shares_times(const struct time_reading *reading,
                          const struct time_cells *cells) {
@@ -244,7 +247,6 @@ static bool shares_times(const struct time_reading *reading,
 void time_reading_run(struct time_reading *reading,
                       const struct time_cells *cells, uint32_t count) {
     const struct time_key key = reading->key;
-    bool has_short_years = qres_moment_find(key.format, "y") != NULL;
     struct sampled_row pair[2] = {{.state = TIME_MISSING},
                                   {.state = TIME_MISSING}};
     uint64_t seen[2 * TIME_SAMPLE_ROWS];
@@ -272,9 +274,6 @@ void time_reading_run(struct time_reading *reading,
         }
         if (reading->course.known == 0) {
             reading->known_row = row;
-        }
-        if (has_short_years) {
-            note_year(reading, time);
         }
         reading->distinct += is_new_time(seen, count, time);
         time_course_add(&reading->course, time);
@@ -474,12 +473,11 @@ bool time_check_improve(const struct time_cells *cells, struct time_key *key,
         best = find_given_date(cells, key);
     }
     time_check_briefly(cells, &best, verdict);
-    /* One round completes the time of day, and one sets the century. */
-    for (int i = 0; i < 2 && verdict->better.count != 0; i++) {
-        if (is_given ? !time_key_same_columns(&verdict->better, key)
-                     : !verdict->is_certain) {
-            break;
-        }
+    /* No rows can confirm a century. */
+    if (verdict->better.count != 0 &&
+        qres_moment_find(verdict->better.format, "C") == NULL &&
+        (is_given ? time_key_same_columns(&verdict->better, key)
+                  : verdict->is_certain)) {
         best = verdict->better;
         time_check_briefly(cells, &best, verdict);
     }
@@ -577,12 +575,13 @@ bool time_check_has_labels(const struct time_cells *cells,
 
 const char *time_doubt_text(unsigned doubts) {
     static const char *const texts[] = {
-        "years before 69 are read as 2000 to 2068",
+        "two-digit years are read as 1969 to 2068",
         "the zero date is read as 1970-01-01",
         "all rows fall into the first hour of their day",
         "the hours run from 1 to 12 without AM or PM",
         "the rows of one time are ordered by",
-        "another format fits more rows"};
+        "another format fits more rows",
+        "the days have different numbers of periods"};
     unsigned i = 0;
 
     while (i + 1 < sizeof texts / sizeof *texts && (doubts >> i & 1) == 0) {

@@ -14,7 +14,8 @@
 /* Order, spacing, spread and repeats of some row times. Zeroed: no rows. */
 struct time_course {
     uint64_t known;
-    int64_t last; /* clock times, like the next two */
+    int64_t first; /* clock times, like the next three */
+    int64_t last;
     int64_t low;
     int64_t high;
     int64_t earliest; /* times of day */
@@ -38,7 +39,8 @@ enum time_doubt {
     TIME_DOUBT_CROWDED = 4,  /* into the first hour of each day */
     TIME_DOUBT_HALF_DAY = 8, /* AM and PM are missing */
     TIME_DOUBT_DIVIDED = 16, /* by a column that is not in the key */
-    TIME_DOUBT_MISFIT = 32   /* another format reads many more rows */
+    TIME_DOUBT_MISFIT = 32,  /* another format reads many more rows */
+    TIME_DOUBT_PERIODS = 64  /* their length differs from day to day */
 };
 
 /* The doubts that follow from a course alone. `clock` is a row's last cell. */
@@ -74,6 +76,7 @@ struct time_verdict {
     int64_t shared_ns; /* the resolution, if many rows share a time; or 0 */
     struct time_key better; /* a reading that suits the rows; or count 0 */
     bool is_certain;        /* it needs no confirmation */
+    bool may_be_ordered;    /* rows that share a time, by another column */
     char name[33];          /* of the key's columns */
     char divider[25];       /* the name of the column of TIME_DOUBT_DIVIDED */
     char columns[41];       /* those of `better`, as a value of --time */
@@ -125,7 +128,6 @@ struct time_reading {
     uint32_t zero_dates;
     uint32_t known_row; /* the first in the table that has a time */
     bool is_shared;     /* many rows have the same time */
-    bool years[100];    /* that occur, without their century */
 };
 
 /* The row of the table that is number `index` of a sample of `count`. */
@@ -140,7 +142,8 @@ void time_reading_run(struct time_reading *reading,
 
 enum time_column_kind {
     TIME_COLUMN_OTHER,
-    TIME_COLUMN_LABEL, /* a station, a sensor */
+    TIME_COLUMN_MEASURE, /* a depth, the lead time of a forecast */
+    TIME_COLUMN_LABEL,   /* a station, a sensor */
     TIME_COLUMN_HOUR,
     TIME_COLUMN_CLOCK,
     TIME_COLUMN_PERIOD,

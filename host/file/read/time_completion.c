@@ -5,10 +5,12 @@
  * readings, and the course of the resulting times decides between them.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "column_role.h"
 #include "file_read_private.h"
+#include "number_format.h"
 #include "text_csv.h"
 #include "time_check.h"
 #include "utf8.h"
@@ -24,11 +26,26 @@ struct clock_column {
     uint32_t low;
     uint32_t high;
     uint32_t second_high;
+    uint32_t decimals;  /* the most in a cell */
+    uint32_t day_steps; /* the fewest periods of a whole day; or 0 */
+    bool has_zero;
     bool has_fraction; /* other than .0 */
+    bool has_suffix;
     bool has_colon;
     bool is_padded;  /* to four digits or more */
     bool is_ordered; /* among the rows that share a time */
+    bool is_grid;    /* it goes through 60 in equal steps, again and again */
 };
+
+/* How the numbers of a column change from row to row. */
+struct clock_moves {
+    uint32_t ups;
+    uint32_t downs;
+    uint32_t step;    /* modulo 60 */
+    uint32_t repeats; /* of a step that divides 60 */
+};
+
+static const unsigned day_periods[] = {24, 48, 96, 144, 288, 0};
 
 struct completion {
     const struct time_cells *cells;
@@ -59,15 +76,28 @@ static bool has_name_pattern(const char *words, const char *patterns) {
     return false;
 }
 
+static bool is_named_like(const struct time_cells *cells, uint32_t column,
+                          const char *patterns) {
+    char words[QRES_COLUMN_WORDS_SIZE];
+    char room[TIME_ROOM_SIZE];
+
+    (void)qres_column_words(time_cell_at(cells, TIME_NAME_ROW, column, room),
+                            words);
+    return has_name_pattern(words, patterns);
+}
+
 enum time_column_kind time_column_kind(const struct time_cells *cells,
                                        uint32_t column) {
     static const struct {
         enum time_column_kind kind;
         const char *patterns;
     } kinds[] = {
+        {TIME_COLUMN_MEASURE,
+         " lead| forecast | horizon | ahead | lag | duration | return |"
+         " depth | height | altitude | elevation | level | pres |"
+         " pressure | lat | lon | latitud| longitud|"},
         {TIME_COLUMN_OTHER,
-         " lead | forecast | horizon | ahead | lag | elapsed | duration |"
-         " run | offset | zone time | time zone | per |"},
+         " elapsed | run | offset | zone time | time zone | per |"},
         {TIME_COLUMN_HALF, " am pm | ampm | meridi|"},
         {TIME_COLUMN_PERIOD,
          "period|período|périod| interval| slot | block | quarter | half|"
@@ -106,13 +136,17 @@ static double note_clock_cell(struct clock_column *column,
                               struct qres_cell cell) {
     size_t at = 0;
     uint32_t whole = 0;
+    uint32_t decimals = 0;
     double value;
     double unit = 1;
 
-    while (at < 7 && is_ascii_digit(qres_cell_byte(cell, at))) {
+    if (column->kind != TIME_COLUMN_OTHER) {
+        cell = qres_cell_trim(cell, "HEPQ", ""); /* HE01 */
+    }
+    while (at < 9 && is_ascii_digit(qres_cell_byte(cell, at))) {
         whole = whole * 10 + (uint32_t)(cell.text[at++] - '0');
     }
-    if (at == 0 || at == 7) {
+    if (at == 0 || at == 9) {
         return -1;
     }
     column->low = whole < column->low ? whole : column->low;
@@ -122,14 +156,55 @@ static double note_clock_cell(struct clock_column *column,
     }
     column->is_padded |= at >= 4 && cell.text[0] == '0';
     column->has_colon |= qres_cell_byte(cell, at) == ':';
+    if (at == 2 && cell.size == 3 && (cell.text[2] | 0x20) == 'z') {
+        column->kind = TIME_COLUMN_CLOCK; /* 06Z */
+    }
     value = whole;
     if (is_byte_in(qres_cell_byte(cell, at), ".,h:")) {
-        while (is_ascii_digit(qres_cell_byte(cell, ++at))) {
+        for (; is_ascii_digit(qres_cell_byte(cell, ++at)); decimals++) {
             value += (cell.text[at] - '0') * (unit /= 10);
         }
-        column->has_fraction |= value != whole || unit < 0.05;
+        column->has_fraction |= value != whole || decimals > 1;
     }
+    column->decimals =
+        decimals > column->decimals ? decimals : column->decimals;
+    column->has_suffix |= at < cell.size;
+    column->has_zero |= value == 0;
     return value;
+}
+
+/* The one of `steps`, which end with 0, in a day of 23 to 25 hours; or 0. */
+static unsigned match_steps(const unsigned *steps, uint32_t count) {
+    while (*steps != 0 &&
+           (count < *steps - *steps / 24 || count > *steps + *steps / 24)) {
+        steps++;
+    }
+    return *steps;
+}
+
+static void note_move(struct clock_column *column, struct clock_moves *moves,
+                      double from, double to, bool is_adjacent) {
+    uint32_t low = (uint32_t)(from < to ? from : to);
+    uint32_t high = (uint32_t)(from < to ? to : from);
+    uint32_t step = ((uint32_t)to % 60 + 60 - (uint32_t)from % 60) % 60;
+    unsigned steps = match_steps(day_periods, high - low + 1);
+
+    moves->ups += to > from;
+    moves->downs += to < from;
+    moves->repeats += step != 0 && step == moves->step &&
+                      60 % (step > 30 ? 60 - step : step) == 0;
+    moves->step = step;
+    if (is_adjacent && low <= 1 && steps != 0 && /* the count starts again */
+        (column->day_steps == 0 || steps < column->day_steps)) {
+        column->day_steps = steps;
+    }
+}
+
+/* Whether a whole day ends at another count than the highest. */
+static bool has_uneven_days(const struct clock_column *column) {
+    unsigned steps = column->day_steps;
+
+    return steps != 0 && column->high - column->low + 1 > steps + steps / 24;
 }
 
 static bool is_one_way(uint64_t ups, uint64_t downs) {
@@ -142,30 +217,29 @@ static bool survey_clock_column(const struct completion *search,
                                 struct clock_column *column) {
     const struct time_cells *cells = search->cells;
     uint32_t count = search->own->rows;
-    uint32_t moves[2] = {0};
+    struct clock_moves moves = {0};
     uint32_t others = 0;
+    uint32_t last_row = 0;
     double last = -1;
 
     column->low = UINT32_MAX;
     for (uint32_t i = 0; i < count && others <= count / 8; i++) {
         char room[TIME_ROOM_SIZE];
+        uint32_t row = time_sample_row(cells, count, i);
         double value = note_clock_cell(
-            column, time_cell_at(cells, time_sample_row(cells, count, i),
-                                 column->index, room));
+            column, time_cell_at(cells, row, column->index, room));
 
         others += value < 0;
         if (value >= 0 && last >= 0 && value != last) {
-            moves[value < last]++;
+            note_move(column, &moves, last, value, row == last_row + 1);
         }
+        last_row = value >= 0 ? row : last_row;
         last = value >= 0 ? value : last;
-        if (i % 32 == 31 && i > 32 && column->kind == TIME_COLUMN_OTHER &&
-            moves[0] + moves[1] >= MOVES_MIN &&
-            !is_one_way(moves[0], moves[1])) {
+        if (column->kind == TIME_COLUMN_OTHER &&
+            ((column->has_fraction && !column->has_colon) ||
+             (i % 32 == 31 && i > 32 && moves.ups + moves.downs >= MOVES_MIN &&
+              !is_one_way(moves.ups, moves.downs)))) {
             return false; /* a measurement */
-        }
-        if (column->kind == TIME_COLUMN_OTHER && !column->has_colon &&
-            (column->has_fraction || column->second_high > 300)) {
-            return false; /* neither is it a count of periods */
         }
     }
     if (count > MOVES_MIN && column->high / 2 > column->second_high) {
@@ -173,9 +247,21 @@ static bool survey_clock_column(const struct completion *search,
     }
     /* A counter that never starts again does not divide each time alike. */
     column->is_ordered =
-        is_one_way(moves[0], moves[1]) &&
-        ((moves[0] != 0 && moves[1] != 0) || search->own->distinct <= 2);
+        is_one_way(moves.ups, moves.downs) &&
+        ((moves.ups != 0 && moves.downs != 0) || search->own->distinct <= 2);
+    column->is_grid = moves.repeats > 1 &&
+                      4 * (moves.repeats + 1) >= 3 * (moves.ups + moves.downs);
     return others <= count / 8;
+}
+
+/* "min" may be a minimum, and "minutes" a duration. */
+static bool is_false_part(const struct completion *search,
+                          const struct clock_column *column) {
+    return column->kind >= TIME_COLUMN_MINUTE && column->high <= 60 &&
+           !column->is_grid &&
+           !is_named_like(search->cells, column->index,
+                          " minute | minuto | minuut | second | sekunde |"
+                          " segundo | 分 | 秒 |");
 }
 
 static bool is_near_key(const struct time_key *key, uint32_t column) {
@@ -191,6 +277,31 @@ static uint32_t count_date_columns(const struct time_key *key) {
     return !time_key_has_parts(key) ? 1 : strstr(key->format, " %j") ? 2 : 3;
 }
 
+/* Whether a column often changes between rows that share their time. */
+static bool varies_within_times(const struct completion *search,
+                                uint32_t column) {
+    const struct time_key *key = &search->own->key;
+    uint32_t count = search->own->rows;
+    uint32_t changes = 0;
+
+    for (uint32_t i = 1; i < count; i++) {
+        uint32_t row = time_sample_row(search->cells, count, i);
+        bool counts = true;
+
+        for (uint32_t k = 0; k <= key->count && counts; k++) {
+            uint32_t own = k < key->count ? key->columns[k] : column;
+            char rooms[2][TIME_ROOM_SIZE];
+
+            counts = (k < key->count) ==
+                     qres_cell_same(
+                         time_cell_at(search->cells, row, own, rooms[0]),
+                         time_cell_at(search->cells, row - 1, own, rooms[1]));
+        }
+        changes += counts;
+    }
+    return changes >= MOVES_MIN && changes >= search->own->distinct;
+}
+
 /* Columns that are named like a part of a time, or are beside the key. */
 static void find_candidates(struct completion *search) {
     const struct time_key *key = &search->own->key;
@@ -202,15 +313,28 @@ static void find_candidates(struct completion *search) {
          i++) {
         struct clock_column column = {
             .index = i, .kind = time_column_kind(search->cells, i)};
+        bool is_number;
 
-        if (column.kind == TIME_COLUMN_OTHER && time_key_has(key, i)) {
+        if (column.kind <= TIME_COLUMN_MEASURE && time_key_has(key, i)) {
             column.kind = TIME_COLUMN_CLOCK;
         }
-        if (!time_key_has(&date, i) && column.kind != TIME_COLUMN_LABEL &&
-            column.kind != TIME_COLUMN_HALF &&
-            (column.kind != TIME_COLUMN_OTHER || is_near_key(key, i)) &&
-            survey_clock_column(search, &column)) {
+        if (time_key_has(&date, i) || column.kind == TIME_COLUMN_HALF ||
+            (column.kind == TIME_COLUMN_OTHER
+                 ? !is_near_key(key, i)
+                 : column.kind <= TIME_COLUMN_LABEL)) {
+            continue;
+        }
+        is_number = survey_clock_column(search, &column);
+        if (is_false_part(search, &column)) {
+            continue;
+        }
+        if (is_number) {
             search->columns[search->count++] = column;
+        }
+        if (search->own->is_shared && !search->verdict->may_be_ordered &&
+            (column.kind != TIME_COLUMN_OTHER ||
+             (is_number && column.is_ordered))) {
+            search->verdict->may_be_ordered = varies_within_times(search, i);
         }
     }
 }
@@ -267,19 +391,18 @@ static struct time_key find_date_key(const struct completion *search) {
 
 /*
  * The format of a column that counts from 0 or 1 through a span in one of
- * `steps`, which ends with 0; or "". A day may have 25 hours.
+ * `steps`, which ends with 0; or "".
  */
 static void find_count_format(const struct clock_column *column,
                               unsigned span_s, const unsigned *steps,
                               char format[16]) {
-    unsigned count = column->high - column->low + 1;
+    unsigned count = match_steps(steps, column->high - column->low + 1);
 
     format[0] = '\0';
-    for (; *steps != 0 && column->low <= 1 && !column->has_fraction; steps++) {
-        if (count >= *steps && count <= *steps + *steps / 24) {
-            (void)snprintf(format, 16, "%%%u%c", span_s / *steps,
-                           column->low == 0 ? 'o' : 'n');
-        }
+    if (count != 0 && column->low <= 1 && !column->has_fraction &&
+        !has_uneven_days(column)) {
+        (void)snprintf(format, 16, "%%%u%c", span_s / count,
+                       column->low == 0 ? 'o' : 'n');
     }
 }
 
@@ -290,6 +413,16 @@ static bool improves_clock(const struct completion *search,
     const struct time_reading *own = search->own;
     const struct time_course *course = &reading->course;
 
+    /* 0.25 may be a fraction of a day, but a stream may start at 00.00. */
+    if (course->latest < COMPLETION_HOUR_NS && !column->has_colon &&
+        (course->days != 0 || (column->kind != TIME_COLUMN_HOUR &&
+                               column->decimals != 2 && !column->is_padded))) {
+        return false;
+    }
+    if (column->kind == TIME_COLUMN_OTHER && !column->has_colon &&
+        course->steady < reading->distinct / 2) {
+        return false;
+    }
     if (!time_key_has(&own->key, column->index)) {
         return search->lacks_evidence
                    ? is_stated
@@ -325,27 +458,66 @@ static void try_clock_format(struct completion *search,
         best->course.steady >= best->rows - best->rows / 8) {
         return;
     }
-    if (format[0] != '\0' &&
-        read_with_column(search, &date, column->index, format, &reading) &&
-        improves_clock(search, column, &reading, is_stated) &&
-        (!qres_moment_is_extended(best->key.format) ||
-         (is_certain != search->is_certain
-              ? is_certain
-              : reading.distinct > best->distinct * 3 / 2 ||
-                    reading.course.steady >
-                        best->course.steady + reading.distinct / 8))) {
+    if (format[0] == '\0' ||
+        !read_with_column(search, &date, column->index, format, &reading) ||
+        !improves_clock(search, column, &reading, is_stated)) {
+        return;
+    }
+    /* 24:00 would move a row out of its date. */
+    is_certain &= reading.course.earliest != 0 || column->has_zero ||
+                  qres_moment_find(format, "n") != NULL ||
+                  (search->cells->is_stream && column->high <= 25);
+    if (!qres_moment_is_extended(best->key.format) ||
+        (is_certain != search->is_certain
+             ? is_certain
+             : reading.distinct > best->distinct * 3 / 2 ||
+                   reading.course.steady >
+                       best->course.steady + reading.distinct / 8)) {
         search->best = reading;
         search->is_certain = is_certain;
     }
 }
 
+/*
+ * Whether hour 1 begins at midnight. Readers take the hours of their own key
+ * for 01:00 to 24:00, and a stream may already have such rows.
+ */
+static bool counts_from_one(const struct completion *search,
+                            const struct clock_column *column) {
+    if (column->low == 0 || column->high > 25 || column->has_fraction ||
+        column->has_suffix) {
+        return false;
+    }
+    if (time_key_has(&search->own->key, column->index)) {
+        return column->high >= 24 && !search->cells->is_stream;
+    }
+    return column->low == 1 || column->high >= 24 ||
+           is_named_like(search->cells, column->index, " he |ending |");
+}
+
+static void try_hours(struct completion *search,
+                      const struct clock_column *column) {
+    bool is_stated = column->kind == TIME_COLUMN_HOUR ||
+                     time_key_has(&search->own->key, column->index);
+
+    if (column->has_fraction) {
+        try_clock_format(search, column, "%K%E", is_stated, true);
+    }
+    try_clock_format(search, column,
+                     counts_from_one(search, column) ? "%3600n" : "%3600o%E",
+                     is_stated, true);
+    if (column->high == 0) { /* the fraction of a day, perhaps rounded */
+        try_clock_format(search, column, "%86400o", false, false);
+    }
+}
+
 static void try_clock_column(struct completion *search,
                              const struct clock_column *column) {
-    static const unsigned periods[] = {24, 48, 96, 144, 288, 0};
     enum time_column_kind kind = column->kind;
-    bool is_hour = kind == TIME_COLUMN_HOUR ||
-                   time_key_has(&search->own->key, column->index);
     bool is_clock = kind >= TIME_COLUMN_HOUR && kind <= TIME_COLUMN_PERIOD;
+    bool is_period = kind == TIME_COLUMN_PERIOD;
+    bool is_unnamed = kind == TIME_COLUMN_OTHER && column->is_ordered;
+    bool is_stated = is_clock && column->is_padded;
     char format[16];
 
     if (column->has_colon) {
@@ -353,25 +525,33 @@ static void try_clock_column(struct completion *search,
         try_clock_format(search, column, "%H:%M:%S%E", true, true);
         return;
     }
-    /* Readers take 1 to 24 below the name of a clock for 01:00 to 24:00. */
-    find_count_format(column, 86400,
-                      periods + (is_clock && kind != TIME_COLUMN_PERIOD),
+    find_count_format(column, 86400, day_periods + (is_clock && !is_period),
                       format);
+    /* Until the next day begins, 24 periods may be the first of 48. */
     try_clock_format(search, column, format, false,
-                     kind == TIME_COLUMN_PERIOD || kind == TIME_COLUMN_CLOCK);
-    if (is_clock) {
-        try_clock_format(search, column, column->has_fraction ? "%K%E" : "",
-                         is_hour, true);
-        try_clock_format(search, column, "%3600o%E", is_hour, true);
+                     (is_period || kind == TIME_COLUMN_CLOCK) &&
+                         (column->high > 25 || column->day_steps != 0));
+    if (is_clock && (!is_period || column->has_suffix)) {
+        try_hours(search, column);
     }
-    if (is_clock && (column->high >= 100 || column->is_padded)) {
-        try_clock_format(search, column, "%H%M%E", column->is_padded, true);
-        try_clock_format(search, column, "%H%M%S%E", column->is_padded, true);
+    if ((is_clock || is_unnamed) &&
+        (column->high >= 100 || column->is_padded)) {
+        try_clock_format(search, column, "%H%M%E", is_stated, is_clock);
+        try_clock_format(search, column, "%H%M%S%E", is_stated, is_clock);
     }
-    if (kind != TIME_COLUMN_OTHER && column->high >= 1000) {
+    if (column->high >= 1000 && (kind != TIME_COLUMN_OTHER ||
+                                 (is_unnamed && search->own->distinct > 2))) {
         try_clock_format(search, column, column->high <= 1500 ? "%60o" : "%1o",
-                         false, true);
+                         false, kind != TIME_COLUMN_OTHER);
     }
+}
+
+/* Hour 25 is in the last second of its day. */
+static bool has_whole_hours(const struct time_reading *reading) {
+    const char *clock = strrchr(reading->key.format, ' ');
+
+    return reading->course.unit >= COMPLETION_HOUR_NS ||
+           (clock != NULL && strcmp(clock, " %3600n") == 0);
 }
 
 /* Hours from 1 to 24 that have minutes begin at midnight. */
@@ -398,7 +578,7 @@ static void try_finer_column(struct completion *search,
                              const struct clock_column *column) {
     static const unsigned intervals[] = {2, 4, 6, 12, 0};
     const struct time_key key = count_hours(search);
-    bool has_hours = search->best.course.unit >= COMPLETION_HOUR_NS &&
+    bool has_hours = has_whole_hours(&search->best) &&
                      !qres_moment_find(key.format, "pM") &&
                      !strstr(key.format, "%60o");
     struct time_reading reading;
@@ -420,6 +600,10 @@ static void try_finer_column(struct completion *search,
              ? column->kind != TIME_COLUMN_PERIOD && !column->has_fraction &&
                    column->index == key.columns[key.count - 1] + 1
              : divides_times(&reading, &search->best))) {
+        /* Minute 60 of hour 24 would move a row out of its date. */
+        search->is_certain &=
+            column->high < 60 ||
+            time_key_has(&search->own->key, key.columns[key.count - 1]);
         search->best = reading;
     }
 }
@@ -456,36 +640,36 @@ static void try_halves(struct completion *search) {
     }
 }
 
-/* The century begins in the longest gap between the years, near its end. */
+/*
+ * Suggests the hundred years from the decade of the oldest row. The order of
+ * the rows fits any century, so years up to 30 are taken for this one.
+ */
 static void try_century(struct completion *search) {
     const struct time_reading *own = search->own;
+    const struct time_course *course = &own->course;
     struct time_reading reading = {.key = own->key};
     char *format = reading.key.format;
     size_t size = strlen(format);
-    unsigned longest = 0;
-    unsigned first = 0;
+    int64_t ends = course->first > course->last ? course->first : course->last;
+    int date[3] = {0};
+    int year;
 
-    for (unsigned year = 0, gap = 0; year < 200; year++) {
-        if (own->years[year % 100] && gap > longest) {
-            longest = gap;
-            first = 1900 + year % 100 - gap / 4;
-        }
-        gap = own->years[year % 100] ? 0 : gap + 1;
-    }
+    (void)qres_timestamp_date(
+        (course->jumps != 0 ? ends : course->low) / TIME_DAY_NS, date);
+    year = (date[0] > 2030 ? date[0] - 100 : date[0]) / 10 * 10;
     if (qres_moment_is_extended(format) && !time_key_has_parts(&own->key)) {
         size = time_key_date_size(&own->key);
     } else if (!time_key_has_parts(&own->key)) {
         size = strlen(find_date_key(search).format);
     }
-    if (longest >= 8 && first < 1969 &&
-        (size_t)snprintf(format + size, sizeof reading.key.format - size,
-                         "%%%uC%s", first, own->key.format + size) <
-            sizeof reading.key.format - size) {
+    if ((size_t)snprintf(format + size, sizeof reading.key.format - size,
+                         "%%%dC%s", year, own->key.format + size) <
+        sizeof reading.key.format - size) {
         time_reading_run(&reading, search->cells, TIME_SAMPLE_ROWS);
-        if (reading.course.jumps <= own->course.jumps &&
-            reading.course.known >= own->course.known) {
+        if (reading.course.jumps == 0 &&
+            reading.course.known >= course->known) {
             search->best = reading;
-            search->is_certain = reading.course.jumps < own->course.jumps;
+            search->is_certain = false;
         }
     }
 }
@@ -503,31 +687,6 @@ static void note_divider(struct completion *search, uint32_t column) {
                    (int)utf8_prefix_size(name.text, name.size,
                                          sizeof verdict->divider - 1),
                    (const char *)name.text);
-}
-
-/* Whether a column often changes between rows that share their time. */
-static bool varies_within_times(const struct completion *search,
-                                uint32_t column) {
-    const struct time_key *key = &search->own->key;
-    uint32_t count = search->own->rows;
-    uint32_t changes = 0;
-
-    for (uint32_t i = 1; i < count; i++) {
-        uint32_t row = time_sample_row(search->cells, count, i);
-        bool counts = true;
-
-        for (uint32_t k = 0; k <= key->count && counts; k++) {
-            uint32_t own = k < key->count ? key->columns[k] : column;
-            char rooms[2][TIME_ROOM_SIZE];
-
-            counts = (k < key->count) ==
-                     qres_cell_same(
-                         time_cell_at(search->cells, row, own, rooms[0]),
-                         time_cell_at(search->cells, row - 1, own, rooms[1]));
-        }
-        changes += counts;
-    }
-    return changes >= MOVES_MIN && changes >= search->own->distinct;
 }
 
 /* Only minutes divide full timestamps, unless they belong to other hours. */
@@ -604,12 +763,28 @@ static void search_clock(struct completion *search) {
         }
     }
     for (uint32_t i = 0; i < 2 * search->count; i++) {
-        if (best->key.count > date_count && best->course.unit != 0 &&
+        if (best->key.count > date_count &&
+            (best->course.unit != 0 || has_whole_hours(best)) &&
             (best->is_shared || search->lacks_evidence)) {
             try_finer_column(search, &search->columns[i % search->count]);
         }
     }
     note_clock_doubts(search);
+}
+
+/* Rows that were added to a table may have periods of another length. */
+static void check_periods(struct completion *search) {
+    const struct time_key *key = &search->own->key;
+    struct clock_column column = {.index = key->columns[key->count - 1],
+                                  .kind = TIME_COLUMN_PERIOD};
+    const char *count = qres_moment_find(key->format, "no");
+    long seconds = count != NULL ? strtol(count + 1, NULL, 10) : 0;
+
+    if (seconds >= 300 && key->count == count_date_columns(key) + 1 &&
+        survey_clock_column(search, &column) && column.day_steps != 0 &&
+        column.day_steps * seconds != 86400) {
+        search->verdict->doubts |= TIME_DOUBT_PERIODS;
+    }
 }
 
 void time_complete(const struct time_cells *cells,
@@ -626,6 +801,7 @@ void time_complete(const struct time_cells *cells,
     const struct time_reading *best = &search.best;
 
     search_clock(&search);
+    check_periods(&search);
     if (best->course.earliest >= COMPLETION_HOUR_NS &&
         best->course.latest < 13 * COMPLETION_HOUR_NS &&
         qres_moment_find(best->key.format, "pP") == NULL) {
