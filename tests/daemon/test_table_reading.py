@@ -187,6 +187,15 @@ def the_rows_check_their_times(node):
                         for hour in range(1, 6)], rows
 
 
+def a_reading_outlasts_a_restart(node):
+    for day, first, last in ((1, 1, 48), (2, 1, 10), (2, 11, 48)):
+        rows = [f"2025-06-0{day},{period},A,1" for period in range(first, last + 1)]
+        text = "\n".join(["date,period,site,kwh", *rows, ""])
+        assert node.record(text, "--key", "x=site") == 0
+    rows = node.query("x", "--from", "2025-06-02")[1:]
+    assert len(rows) == 48 and rows[1].startswith("2025-06-02T00:30"), rows
+
+
 def the_row_time_has_two_names(node):
     """Release 0.5 stored these tables with an added column `time`."""
     early, late = "2025-06-13 10:00:00", "2025-06-13 11:00:00"
@@ -381,6 +390,7 @@ CASES = (
     existing_streams_keep_their_time,
     dates_no_longer_merge_tagged_rows,
     the_rows_check_their_times,
+    a_reading_outlasts_a_restart,
     the_row_time_has_two_names,
     concatenated_files,
     the_setting_names_several_columns,

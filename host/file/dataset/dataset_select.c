@@ -349,7 +349,7 @@ static bool describes_stream(const char *path, const char *name) {
 
     if (strcmp(name, "measurements") != 0) {
         return is_one_of(name, strlen(name),
-                         "lock owner time-zone repeated-times") ||
+                         "lock owner time-zone time-columns repeated-times") ||
                (strncmp(name, "sequence-", 9) == 0 && name - path >= 7 &&
                 strncmp(name - 7, "series/", 7) == 0);
     }

@@ -11,11 +11,14 @@
 
 #include "column_role.h"
 #include "protocol_ingest_private.h"
+#include "state_file.h"
 #include "time_sample.h"
 
-#define SAMPLE_ROWS_MAX 256
-#define HALF_DAY_NS     INT64_C(43200000000000)
-#define RECENT_S        (INT64_C(2) * 86400) /* today, in any time zone */
+#define READINGS_MAGIC    "QRESTIM\n"
+#define READINGS_SIZE_MAX 4096
+#define SAMPLE_ROWS_MAX   256
+#define HALF_DAY_NS       INT64_C(43200000000000)
+#define RECENT_S          (INT64_C(2) * 86400) /* today, in any time zone */
 
 struct table_sample {
     struct lines *lines;
@@ -261,6 +264,17 @@ static struct qres_cell get_sample_cell(void *context, uint32_t row,
                : sample->cells.items[row * sample->lines->columns + column];
 }
 
+static struct time_cells view_sample(struct table_sample *sample) {
+    size_t columns = sample->lines->columns;
+
+    return (struct time_cells){.get = get_sample_cell,
+                               .context = sample,
+                               .row_count =
+                                   (uint32_t)(sample->cells.count / columns),
+                               .column_count = (uint32_t)columns,
+                               .is_stream = true};
+}
+
 static void warn_of_times(struct lines *lines, const char *problem) {
     char message[TIME_DOUBT_SIZE + 80];
 
@@ -273,13 +287,7 @@ static void warn_of_times(struct lines *lines, const char *problem) {
 /* Completes the key if the rows require it. Returns whether it suits. */
 static bool check_sample(struct table_sample *sample, bool is_given,
                          struct time_columns *times) {
-    size_t columns = sample->lines->columns;
-    const struct time_cells cells = {
-        .get = get_sample_cell,
-        .context = sample,
-        .row_count = (uint32_t)(sample->cells.count / columns),
-        .column_count = (uint32_t)columns,
-        .is_stream = true};
+    const struct time_cells cells = view_sample(sample);
     struct time_verdict verdict;
     char problem[TIME_DOUBT_SIZE];
     bool suited = suits_stream(sample, times);
@@ -320,6 +328,135 @@ static int search_sample(struct table_sample *sample, const char *setting,
     return result == QRES_E_MEMORY ? result : QRES_OK;
 }
 
+/* ---- readings that outlast a run ----------------------------------------- */
+
+/* A line has a format and the names of its columns, separated by tabs. */
+static bool parse_reading(const struct table_sample *sample,
+                          struct qres_cell line, struct time_key *key) {
+    size_t columns = sample->lines->columns;
+    struct qres_cell cell;
+
+    memset(key, 0, sizeof *key);
+    if (!qres_row_next_cell(&line, '\t', &cell) ||
+        cell.size >= sizeof key->format) {
+        return false;
+    }
+    memcpy(key->format, cell.text, cell.size);
+    while (qres_row_next_cell(&line, '\t', &cell)) {
+        uint32_t i = 0;
+
+        while (i < columns &&
+               !qres_cell_same(qres_cell_bare(sample->names[i]), cell)) {
+            i++;
+        }
+        if (i == columns || key->count == TIME_COLUMNS_MAX) {
+            return false;
+        }
+        key->columns[key->count++] = i;
+    }
+    return key->count != 0;
+}
+
+/* The new reading comes first, and replaces those that apply to this table. */
+static int print_readings(const struct table_sample *sample,
+                          const struct time_key *key, struct qres_cell old,
+                          struct qres_buffer *out) {
+    RETURN_IF_ERROR(csv_output_plain(out, key->format));
+    for (uint32_t i = 0; i < key->count; i++) {
+        RETURN_IF_ERROR(csv_output_plain(out, "\t"));
+        RETURN_IF_ERROR(csv_output_raw(
+            out, qres_cell_bare(sample->names[key->columns[i]])));
+    }
+    RETURN_IF_ERROR(csv_output_plain(out, "\n"));
+    for (size_t at = 0; at < old.size && out->size < READINGS_SIZE_MAX;) {
+        struct qres_cell line = qres_line_next(old, &at);
+        struct time_key other;
+
+        if (!parse_reading(sample, line, &other)) {
+            RETURN_IF_ERROR(csv_output_raw(out, line));
+            RETURN_IF_ERROR(csv_output_plain(out, "\n"));
+        }
+    }
+    return QRES_OK;
+}
+
+static int save_reading(const struct table_sample *sample,
+                        const struct time_key *key, struct qres_cell old) {
+    struct lines *lines = sample->lines;
+    struct qres_buffer text = {0};
+    struct fault fault = {0};
+    int result = print_readings(sample, key, old, &text);
+
+    if (result == QRES_OK && !qres_cell_same(old, qres_buffer_view(&text)) &&
+        checked_file_write(lines->options->readings_path, READINGS_MAGIC,
+                           qres_buffer_view(&text), &fault) != QRES_OK) {
+        char problem[TIME_DOUBT_SIZE];
+
+        (void)snprintf(problem, sizeof problem,
+                       "a restart may change the timestamps: %.240s",
+                       fault.reason);
+        warn_of_times(lines, problem);
+    }
+    qres_buffer_free(&text);
+    return result;
+}
+
+/* Sets `key` to a saved reading of most rows. Returns whether all suit it. */
+static bool recall_reading(struct table_sample *sample, struct qres_cell saved,
+                           struct time_key *key) {
+    const struct time_cells cells = view_sample(sample);
+
+    for (size_t at = 0; at < saved.size;) {
+        struct time_reading reading;
+
+        if (!parse_reading(sample, qres_line_next(saved, &at), &reading.key)) {
+            continue;
+        }
+        if (lines_follow_dates(sample->lines,
+                               sample->cells.items[reading.key.columns[0]])) {
+            (void)qres_date_reorder(reading.key.format,
+                                    sample->lines->dates.order);
+        }
+        time_reading_run(&reading, &cells, TIME_SAMPLE_ROWS);
+        if (reading.invalid <= reading.rows / 2) {
+            *key = reading.key;
+            return (time_course_doubts(&reading.course, key, qres_cell_of("")) &
+                    TIME_DOUBT_PERIODS) == 0;
+        }
+    }
+    return false;
+}
+
+/* The first rows of a later run or request may be too few to show a reading. */
+static int recall_or_search(struct table_sample *sample, const char *setting,
+                            struct time_key *key) {
+    const struct message_options *options = sample->lines->options;
+    const char *path = options != NULL ? options->readings_path : NULL;
+    struct qres_buffer saved = {0};
+    struct time_key kept = {0};
+    bool suits = path != NULL &&
+                 checked_file_read(path, READINGS_MAGIC, &saved,
+                                   &(struct fault){0}) == QRES_OK &&
+                 recall_reading(sample, qres_buffer_view(&saved), &kept);
+    int result;
+
+    if (setting == NULL) {
+        clear_excluded(sample);
+    }
+    result = suits && setting == NULL ? QRES_OK
+                                      : search_sample(sample, setting, key);
+    if (kept.count != 0 && (suits || !qres_moment_is_extended(key->format)) &&
+        (setting == NULL || key->count == 0 ||
+         time_key_same_columns(key, &kept))) {
+        *key = kept;
+    } else if (result == QRES_OK && path != NULL && key->count != 0 &&
+               qres_moment_is_extended(key->format)) {
+        result = save_reading(sample, key, qres_buffer_view(&saved));
+    }
+    qres_buffer_free(&saved);
+    return result;
+}
+
 const char *column_time_name(const struct lines *lines) {
     struct qres_cell names = qres_buffer_view(&lines->head);
 
@@ -348,10 +485,7 @@ static int choose_columns(struct table_sample *sample, size_t evident,
         return QRES_OK;
     }
     RETURN_IF_ERROR(add_rows_ahead(sample));
-    if (setting == NULL) {
-        clear_excluded(sample);
-    }
-    return search_sample(sample, setting, key);
+    return recall_or_search(sample, setting, key);
 }
 
 static void report_columns(const struct table_sample *sample,
@@ -465,9 +599,8 @@ void column_time_follow(struct lines *lines, const struct time_key *key,
 
     if (!time_is_zero_date(cells[0])) {
         time_course_add(course, time_ns);
-        doubts = course->days < 2
-                     ? 0
-                     : time_course_doubts(course, key, cells[key->count - 1]);
+        doubts = time_course_doubts(course, key, cells[key->count - 1]) &
+                 (course->days < 2 ? TIME_DOUBT_PERIODS : ~0u);
     }
     if (doubts != 0 && (lines->notified >> NOTICE_DOUBTFUL_TIMES & 1u) == 0) {
         (void)snprintf(problem, sizeof problem, "doubtful timestamps: %s",

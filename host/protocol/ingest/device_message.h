@@ -20,6 +20,7 @@ struct message_options {
     const char *key;  /* fields that become tags: "model,id"; or NULL */
     const char *time; /* the field with the timestamp; NULL: detect it */
     const struct time_zone *zone; /* of timestamps without one; NULL: UTC */
+    const char *readings_path;    /* keeps completed row times; or NULL */
     char separator;               /* between the levels of a name; 0: '.' */
     uint8_t date_order;           /* of dates such as 06/11/25; 0: detect it */
     bool uses_arrival;            /* no field is the timestamp */

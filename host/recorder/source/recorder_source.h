@@ -155,6 +155,7 @@ struct source;
 struct source_time {
     const char *zone_name;  /* the setting; or NULL */
     struct time_zone *zone; /* or NULL */
+    char *readings_path;    /* for the options; or NULL */
     bool is_saved;          /* the file matches the setting */
     bool has_logged_save;
     bool has_checked_field;

@@ -22,8 +22,17 @@
 #define REPEAT_LOG_S   86400
 
 int source_time_init(struct source *source, const char *zone_name) {
+    const struct stream_config *config = &source->stream.config;
     struct fault fault = {0};
 
+    if (config->state != NULL && !config->is_test) {
+        source->options.readings_path = source->time.readings_path =
+            strdup(STATE_PATH("%s/archive/%s/time-columns", config->state,
+                              config->name));
+        if (source->time.readings_path == NULL) {
+            return QRES_E_MEMORY;
+        }
+    }
     source->time.zone_name = zone_name;
     if (zone_name != NULL &&
         time_zone_open(&source->time.zone, zone_name, &fault) != QRES_OK) {
@@ -35,6 +44,7 @@ int source_time_init(struct source *source, const char *zone_name) {
 
 void source_time_free(struct source *source) {
     time_zone_close(source->time.zone);
+    free(source->time.readings_path);
     repeated_times_free(&source->time.repeats);
     qres_buffer_free(&source->time.stored_fields);
 }
