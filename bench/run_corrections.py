@@ -1,0 +1,131 @@
+#!/usr/bin/env python3
+"""run_corrections.py: measures the CPU time of correcting and deleting rows.
+
+Usage: run_corrections.py QRES [--write]. Requires the installed Python package, pandas,
+DuckDB and 1 GB of temporary space. Prints the report; --write also writes it to
+bench/results/corrections.md.
+"""
+
+import os
+import resource
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from functools import partial
+from typing import Any
+
+import duckdb
+import figures
+import numpy as np
+import pandas
+import qres
+
+ROWS = 5_200_000
+SHARE_MAX = 0.05
+DAY = ("2024-06-15", "2024-06-16")
+LAYOUTS = (("10min", "M"), ("1min", "D"), ("1min", "M"), ("1min", "Y"))
+PERIOD_NAMES = {"D": "day", "M": "month", "Y": "year"}
+
+
+def measure_ms(call: Callable[[], object]) -> float:
+    """The CPU time of this process and its children."""
+    def used() -> float:
+        return sum(sum(resource.getrusage(who)[:2])
+                   for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+    start = used()
+    call()
+    return 1000 * (used() - start)
+
+
+def run_ms(command: str, line: str) -> float:
+    return measure_ms(partial(subprocess.run, [command, *line.split()], check=True))
+
+
+def make_table(times: Any) -> Any:
+    """Repeats the readings of the sample, with noise in the last digit."""
+    sample = pandas.read_csv(figures.HERE.parent / "samples" / "jena.csv")
+    draw = np.random.default_rng(1)
+    return pandas.DataFrame({"time": times} | {
+        name: (np.resize(sample[name], len(times))
+               + draw.integers(-3, 4, len(times)) / 100).round(2)
+        for name in sample.columns[1:]})
+
+
+def correct_rows(command: str) -> Iterator[str]:
+    table = make_table(pandas.date_range("2023", periods=ROWS, freq="18s"))
+    duckdb.from_df(table).write_csv("table.csv")
+    whole = run_ms(command, "compress -q table.csv")
+    yield f"| Compress {os.path.getsize('table.csv') / 1e6:.0f} MB | {whole:.0f} | |"
+    for name, rows in (("adjacent", table[ROWS // 2:][:10]),
+                       ("scattered", table[::ROWS // 10])):
+        duckdb.from_df(rows.assign(**{rows.columns[1]: 0.25})).write_csv("fix.csv")
+        spent = run_ms(command, "merge -q table.qres fix.csv --update")
+        share = figures.checked(f"the share of {name} rows", spent / whole, SHARE_MAX)
+        yield f"| Correct ten {name} rows | {spent:.0f} | {share} |"
+
+
+def delete_day(command: str, interval: str, period: str) -> str:
+    table = make_table(
+        pandas.date_range("2023", "2026", freq=interval, inclusive="left"))
+    root = f"{interval}-{period}"
+    for key, rows in table.groupby(table.time.dt.to_period(period)):
+        os.makedirs(f"{root}/part={key}")
+        qres.write(f"{root}/part={key}/a.qres", rows.reset_index(drop=True))
+        if key == pandas.Period(DAY[0], period):
+            duckdb.from_df(rows).write_parquet("old.parquet")
+    peer = measure_ms(partial(
+        duckdb.sql, f"COPY (FROM 'old.parquet' WHERE time < '{DAY[0]}' "
+                    f"OR time >= '{DAY[1]}') TO 'new.parquet'"))
+    own = run_ms(command, f"merge -q {root} --delete --from {DAY[0]} --to {DAY[1]}")
+    if qres.open(root).shape[0] != (table.time.dt.normalize() != DAY[0]).sum():
+        raise SystemExit(f"{root}: the deletion did not remove exactly one day")
+    ratio = figures.checked(f"the ratio to DuckDB for {root}", own / peer, 1)
+    return (f"| {interval} | {PERIOD_NAMES[period]} | {len(os.listdir(root))} | "
+            f"{own:.0f} | {peer:.0f} | {ratio} |")
+
+
+def report(command: str) -> Iterator[str]:
+    yield f"""# The cost of corrections
+
+Written by `bench/run_corrections.py QRES --write` on {figures.cores()}.
+
+The tables repeat the 14 columns of `samples/jena.csv`, with noise in the last digit.
+Times are the CPU time of one run on a shared machine.
+
+## Correcting rows of one file
+
+`merge --update` encodes only the row groups that change, so ten scattered rows cost
+ten row groups. The table has {ROWS:,} rows.
+
+| Operation | ms | Share of compressing |
+|---|---:|---:|"""
+    yield from correct_rows(command)
+    yield f"""
+## Deleting one day from three years
+
+QRES runs as a command on the whole directory, and reads the statistics of every file.
+DuckDB {duckdb.__version__} is already running, and is told which Parquet file to
+rewrite.
+
+| Interval | One file per | Files | QRES, ms | DuckDB, ms | Ratio |
+|---|---|---:|---:|---:|---:|"""
+    for interval, period in LAYOUTS:
+        yield delete_day(command, interval, period)
+
+
+def main() -> None:
+    if len(sys.argv) < 2:
+        raise SystemExit(__doc__)
+    command, lines = os.path.abspath(sys.argv[1]), []
+    with tempfile.TemporaryDirectory() as directory:
+        os.chdir(directory)
+        for line in report(command):
+            print(line, flush=True)
+            lines.append(line + "\n")
+    if "--write" in sys.argv:
+        (figures.HERE / "results" / "corrections.md").write_text("".join(lines))
+
+
+if __name__ == "__main__":
+    main()
