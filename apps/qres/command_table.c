@@ -85,9 +85,10 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres merge weather.qres day2.csv --replace\n"
          "# Correct single rows; check the effect first\n"
          "qres merge weather.qres day2.csv --update --dry-run\n"
-         "# Delete one day, and restore it\n"
-         "qres merge weather.qres --delete --from 2016-02-01 --to 2016-02-02 "
-         "\\\n  --keep-previous\n"
+         "# Delete one day\n"
+         "qres merge weather.qres --delete --from 2016-02-01 --to 2016-02-02\n"
+         "# Delete the rows from a date on, and restore them\n"
+         "qres merge weather.qres --delete --from 2016-02-03 --keep-previous\n"
          "qres merge weather.qres --undo\n"},
     [COMMAND_INFO] =
         {"info", "FILE...", "show the schema and size of .qres files",
