@@ -833,6 +833,18 @@ def files_of_two_sensors_are_not_made_unique_silently(root):
     assert "different sensors" in merge(root, "-q d --unique")["said"]
 
 
+def a_new_row_among_parallel_files_is_reported(root):
+    head = "time,pump,v\n"
+    for pump in "ab":
+        store(root, f"d/{pump}", head + rows(range(9), "{t}," + pump + ",{h}\n"))
+        (root / f"d/{pump}.csv").unlink()
+    (root / "fix.csv").write_text(head + rows([3], "{t},a,0.25\n"))
+    assert merge(root, "d fix.csv --key pump")["warnings"] == []
+    assert "0.25" in text(root, "d/a") and "0.25" not in text(root, "d/b")
+    (root / "fix.csv").write_text(head + rows([9], "{t},a,0.25\n"))
+    assert "by their time alone" in merge(root, "-q d fix.csv --key pump")["said"]
+
+
 def a_merge_without_a_change_keeps_the_text(root):
     content = (HEAD + rows(range(5000))).rstrip()
     store(root, "a", content, "--group 2400")
@@ -919,6 +931,7 @@ CASES = (
     a_row_may_not_contradict_the_calendar,
     parts_of_a_directory_do_not_receive_each_other,
     files_of_two_sensors_are_not_made_unique_silently,
+    a_new_row_among_parallel_files_is_reported,
     a_merge_without_a_change_keeps_the_text,
     the_state_of_a_recorder_is_refused,
     faults_leave_the_old_or_the_new_directory,

@@ -460,6 +460,25 @@ static int note_other_copies(struct directory_merge *task, const char *path) {
                                  "again would revert this change");
 }
 
+/* Only the times choose among files such as pump1.qres and pump2.qres. */
+static int note_parallel_files(struct directory_merge *task,
+                               const struct routed_file *file) {
+    for (size_t i = 0; i < task->dataset->files.count; i++) {
+        const struct routed_file *other = &task->routes.files.items[i];
+
+        if (other != file && other->partition == file->partition &&
+            routes_spans_overlap(&other->span, &file->span)) {
+            return add_file_notice(
+                task, file->member.path,
+                DATASET_WARNING
+                "received new rows by their time alone, although other files "
+                "cover its period; if these hold different sensors, merge "
+                "into each file separately");
+        }
+    }
+    return QRES_OK;
+}
+
 static int stage_part(struct directory_merge *task, size_t index,
                       struct merge_job *part) {
     const struct routed_file *file = &task->routes.files.items[index];
@@ -483,6 +502,9 @@ static int stage_part(struct directory_merge *task, size_t index,
     }
     merge->result.changed_files++;
     RETURN_IF_ERROR(note_other_copies(task, file->member.path));
+    RETURN_IF_ERROR(part->result.row_count > file->row_count
+                        ? note_parallel_files(task, file)
+                        : QRES_OK);
     if (merge->request.plan.is_dry_run != 0) {
         return QRES_OK;
     }
