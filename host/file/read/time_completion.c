@@ -778,7 +778,7 @@ static void check_periods(struct completion *search) {
     struct clock_column column = {.index = key->columns[key->count - 1],
                                   .kind = TIME_COLUMN_PERIOD};
     const char *count = qres_moment_find(key->format, "no");
-    long seconds = count != NULL ? strtol(count + 1, NULL, 10) : 0;
+    int64_t seconds = count != NULL ? strtol(count + 1, NULL, 10) : 0;
 
     if (seconds >= 300 && key->count == count_date_columns(key) + 1 &&
         survey_clock_column(search, &column) && column.day_steps != 0 &&
