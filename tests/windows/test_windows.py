@@ -307,6 +307,33 @@ def changed_files_agree(here):
     assert names_in(here) == ["a.csv", "b.csv", "c.csv", "linux.qres", "windows.qres"]
 
 
+def a_directory_is_corrected_and_restored(here):
+    def contents():
+        files = sorted(path for path in (here / "d").rglob("*") if path.is_file())
+        return [(path, path.read_bytes()) for path in files]
+
+    write_tables(here, "t.csv")
+    for site in "ns":
+        (here / f"d/site={site}").mkdir(parents=True)
+        qres(here, "compress", "t.csv", "-o", f"d/site={site}/t.qres")
+    (here / "fix.csv").write_bytes(
+        "time,Größe,ток,site\n2024-01-01T00:01:00,9.5,1,s\n"
+        "2024-01-01T00:01:00,9.5,2,w\n".encode()
+    )
+    before = contents()
+    qres(here, "merge", "d\\", "fix.csv", "--update")
+    assert linux(here, "cat", "d").stdout.count(b"9.5") == 2
+    qres(here, "merge", "d", "--undo")
+    assert contents() == before
+    delete = ("--delete", "--from", "2024-01-01T00:01")
+    qres(here, "merge", r"d\site=n\t.qres", *delete, "--keep-previous")
+    qres(here, "merge", r"d\site=n\t.qres", "--undo")
+    assert contents() == before
+    qres(here, "merge", "d", *delete, "--discard-previous")
+    assert linux(here, "cat", "d").stdout.count(b"\n") == 1 + 2
+    assert not list(here.rglob(".qres-undo"))
+
+
 def numbers_and_times_exceed_32_bits(here):
     rows = [
         f"{1890 + 30 * i}-03-01T00:00:00Z,{(-9) ** (i + 9)},{3.7 * 10.0 ** (30 * i)}\n"
@@ -575,6 +602,7 @@ QUICK = [
     *comparisons("--level 3", "--level 4 --threads 3"),
     analyses_agree,
     changed_files_agree,
+    a_directory_is_corrected_and_restored,
     numbers_and_times_exceed_32_bits,
     time_zones_need_no_database,
     unicode_names,
