@@ -28,16 +28,14 @@ def read(path):
 
 
 @contextlib.contextmanager
-def noticed(*phrases):
-    """Expects a Notice with each of these phrases, and no other warning."""
+def noticed(words):
+    """Expects a Notice with these words, and no other warning."""
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
         yield
-    for words in phrases:
-        assert any(words in str(one.message) for one in caught), (words, caught)
+    assert caught, f"no warning about {words}"
     for one in caught:
-        assert one.category is qres.Notice, one.message
-        assert any(words in str(one.message) for words in phrases), one.message
+        assert one.category is qres.Notice and words in str(one.message), one.message
 
 
 @contextlib.contextmanager

@@ -148,6 +148,9 @@ def test_compression_does_not_add_side_files(directory):
     expect("d", 48)
     save("d/sites.csv", "site,height\nnorth,3\n")
     expect("d", 49, '"time" is missing in sites.csv')
+    os.remove("d/sites.csv")
+    qres.write("d/sites.qres", {"height": [3]})
+    expect("d", 49, '"time" is missing in sites.qres')
 
 
 def test_stream_directory(directory):

@@ -180,7 +180,7 @@ def test_files_with_different_columns(directory):
              pl.DataFrame({"z": pl.Series([1], dtype=pl.Datetime("ns"))})]
     for i, part in enumerate(parts):
         qres.write(directory / f"{i}.qres", part)
-    with noticed('column "y" has text', 'column "z" is missing in 0.qres'):
+    with noticed('column "y" has text'):
         scan = qres.scan_polars(directory)
     whole = scan.collect()
     assert whole["x"].to_list() == [1, 2, 2.5, None, None]

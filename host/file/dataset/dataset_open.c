@@ -510,7 +510,8 @@ static int examine_file(struct dataset_loader *loader, size_t index) {
     header_cache_update(&loader->header, &file->open->qres,
                         &file->open->printer.meanings.known);
     file->is_text = file->open->is_foreign;
-    file->may_be_side_file &= file->open->printer.source.kind != SOURCE_TYPED;
+    file->is_typed = file->open->printer.source.kind == SOURCE_TYPED;
+    file->may_be_side_file &= !file->is_typed;
     file->time_column = time->count != 0 ? time->columns[0] + 1 : 0;
     file->field_count = file->open->info.field_count;
     file->names_checksum = checksum_names(file->open, file->field_count);

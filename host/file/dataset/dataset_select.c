@@ -460,8 +460,9 @@ void dataset_describe_skipped(const struct string_array *names,
 
 /* ---- files without the timestamp column --------------------------------- */
 
-/* That of the largest table; UINT32_MAX if none has timestamps. */
-static uint32_t find_usual_time(const struct qres_dataset *dataset) {
+/* The largest table with timestamps; or NULL. */
+static const struct dataset_file *
+find_usual_file(const struct qres_dataset *dataset) {
     const struct dataset_file *usual = NULL;
     uint64_t most = 0;
 
@@ -478,6 +479,10 @@ static uint32_t find_usual_time(const struct qres_dataset *dataset) {
             most = count;
         }
     }
+    return usual;
+}
+
+static uint32_t find_time_field(const struct dataset_file *usual) {
     for (uint32_t i = 0; usual != NULL && i < usual->columns.count; i++) {
         if (usual->columns.items[i] == usual->time_column) {
             return i;
@@ -486,8 +491,21 @@ static uint32_t find_usual_time(const struct qres_dataset *dataset) {
     return UINT32_MAX;
 }
 
+/* A program may write some columns of a table into a file of their own. */
+static bool is_typed_part(const struct dataset_file *file,
+                          const struct dataset_file *usual) {
+    bool is_part = file->is_typed;
+
+    for (size_t i = 0; is_part && i < file->columns.count; i++) {
+        is_part = file->columns.items[i] == 0 ||
+                  (i < usual->columns.count && usual->columns.items[i] != 0);
+    }
+    return is_part;
+}
+
 void dataset_find_side_files(struct qres_dataset *dataset) {
-    uint32_t field = find_usual_time(dataset);
+    const struct dataset_file *usual = find_usual_file(dataset);
+    uint32_t field = find_time_field(usual);
     struct shown_names skipped = {0};
     struct shown_names kept = {0};
 
@@ -497,7 +515,8 @@ void dataset_find_side_files(struct qres_dataset *dataset) {
 
         if (file->is_listed && !file->is_dropped && count != 0 &&
             qres_dataset_column(dataset, i, field) < 0 &&
-            dataset_path_value(dataset, i, field) == NULL) {
+            dataset_path_value(dataset, i, field) == NULL &&
+            !is_typed_part(file, usual)) {
             /* A date in a file of settings does not make it a time series. */
             file->is_dropped = file->may_be_side_file &&
                                (file->time_column == 0 || count == 1);
@@ -516,7 +535,7 @@ void dataset_find_side_files(struct qres_dataset *dataset) {
             dataset, dataset->reporter.name,
             DATASET_WARNING
             "the timestamp column \"%.60s\" is missing in %s; if these "
-            "are other tables, move them or use a pattern",
+            "are other tables, move them or select only the rest",
             dataset->info.fields[field].name, finish_names(&kept));
     }
 }

@@ -85,6 +85,7 @@ struct dataset_file {
     bool may_be_side_file;   /* see dataset_may_be_side_file */
     bool is_dropped;
     bool is_text; /* not a .qres file */
+    bool is_typed;
     bool has_ambiguous_dates;
     uint64_t field_count;
     uint32_t time_column;    /* 1 + the position of its first one; 0: none */
