@@ -249,7 +249,11 @@ int version_prune(const char *path, const struct kept_version *spared,
         }
     }
     dir_list_close(&list);
-    (void)platform_sync_directory(directory);
+    if (count >= 0 && platform_sync_directory(directory) != 0) {
+        return fault_system(fault,
+                            "cannot sync " UNDO_DIRECTORY ", so an erased "
+                            "version may return after a power cut");
+    }
     if (platform_rmdir(directory) == 0) {
         *strrchr(directory, '/') = '\0';
         (void)platform_rmdir(directory);
