@@ -28,6 +28,7 @@ const write = (recorder, lines) => post(recorder, "write?precision=ms", lines.jo
 test("after a restart, dead stations come first and cards have the stored values", () =>
   visit(stations, "overview", async (page) => {
     await shows(verdict(page), "2 active alerts");
+    await card(page, "st01").waitFor();
     assert.deepEqual((await titles(page)).slice(0, 3), [...Object.keys(DEAD), "st01"]);
     for (const [device, state] of [["st16", "Offline"], ["st02", "No alerts"]]) {
       const { hum, temp, wind } = ROWS.findLast((row) => row.device === device);
