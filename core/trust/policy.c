@@ -10,7 +10,10 @@
 #define CONTEXT      "qres/1/policy"
 #define CONTEXT_SIZE (sizeof CONTEXT - 1)
 
-#define CHAINED_OPTIONS (QRES_POLICY_COMMITTEE | QRES_POLICY_CHAINED)
+#define CHAINED_OPTIONS  (QRES_POLICY_COMMITTEE | QRES_POLICY_CHAINED)
+#define EXTENDED_OPTIONS (CHAINED_OPTIONS | QRES_POLICY_EXTENDED)
+
+enum { LIMIT_BITS = 11, LIMIT_SHIFT_MAX = 31, METRIC_DATAGRAM_SIZE = 32 };
 
 enum {
     AT_SWARM = 8,
@@ -91,6 +94,43 @@ int qres_policy_set_vector(struct qres_swarm_policy *policy, uint32_t length) {
     return QRES_OK;
 }
 
+static uint64_t unpack_limit(uint32_t field) {
+    return (uint64_t)(field % (1u << LIMIT_BITS)) << (field >> LIMIT_BITS);
+}
+
+static uint32_t pack_limit(uint64_t limit) {
+    uint32_t shift = 0;
+
+    for (; limit >> LIMIT_BITS != 0; limit /= 2) {
+        shift++;
+    }
+    return shift > LIMIT_SHIFT_MAX ? UINT16_MAX
+                                   : shift << LIMIT_BITS | (uint32_t)limit;
+}
+
+struct qres_policy_limits
+qres_policy_get_limits(const struct qres_swarm_policy *policy) {
+    uint32_t fields = qres_policy_is_extended(policy) ? policy->norm : 0;
+
+    return (struct qres_policy_limits){unpack_limit(fields >> 16),
+                                       unpack_limit(fields & UINT16_MAX)};
+}
+
+void qres_policy_set_limits(struct qres_swarm_policy *policy,
+                            struct qres_policy_limits limits) {
+    QRES_ASSERT(qres_policy_is_extended(policy));
+    policy->norm =
+        pack_limit(limits.daily_bytes) << 16 | pack_limit(limits.deadline_s);
+}
+
+static int has_extended_options(const struct qres_swarm_policy *policy) {
+    uint32_t metrics = qres_policy_metrics(policy);
+
+    return (policy->reserved & ~QRES_POLICY_EARLY_STEPS) ==
+               (EXTENDED_OPTIONS | metrics << QRES_POLICY_METRIC_SHIFT) &&
+           metrics <= QRES_METRICS_MAX;
+}
+
 /* Requires that the other fields are in range. */
 static int has_valid_options(const struct qres_swarm_policy *policy) {
     uint32_t length = qres_policy_length(policy);
@@ -99,9 +139,13 @@ static int has_valid_options(const struct qres_swarm_policy *policy) {
     uint32_t rule = options & (QRES_POLICY_CLIPPED | QRES_POLICY_MEAN);
 
     if (qres_policy_is_chained(policy)) {
-        return policy->reserved == CHAINED_OPTIONS &&
+        /* An update without a change must fit into one datagram. */
+        return (policy->reserved == CHAINED_OPTIONS ||
+                has_extended_options(policy)) &&
                policy->fleet <= QRES_TRAINING_MEMBERS_MAX &&
-               policy->datagram >= QRES_TRAINING_DATAGRAM_MIN;
+               policy->datagram >= QRES_TRAINING_DATAGRAM_MIN &&
+               policy->datagram >=
+                   (4 + qres_policy_metrics(policy)) * METRIC_DATAGRAM_SIZE;
     }
     if (qres_policy_is_committee(policy)) {
         return options == QRES_POLICY_COMMITTEE && length == 0 &&
@@ -146,6 +190,9 @@ static int is_in_range(const struct qres_swarm_policy *policy) {
 static uint8_t policy_version(const struct qres_swarm_policy *policy) {
     int has_transitions = policy->reserved / QRES_POLICY_TRANSITIONS == 1;
 
+    if (has_extended_options(policy)) {
+        return 4;
+    }
     if (policy->reserved == CHAINED_OPTIONS) {
         return 3;
     }

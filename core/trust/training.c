@@ -37,21 +37,33 @@ static int has_valid_projection(const struct qres_training *training,
                : training->weights >= training->coefficients;
 }
 
+static int has_valid_bits(const struct qres_training *training,
+                          const struct qres_swarm_policy *policy) {
+    if (training->change_bits == QRES_EXACT_BITS) {
+        return qres_policy_is_extended(policy) && training->momentum == 0 &&
+               training->rule != QRES_RULE_TRIMMED;
+    }
+    if (training->change_bits == QRES_PRECISE_BITS) {
+        return qres_policy_is_extended(policy) ||
+               (qres_policy_is_chained(policy) &&
+                training->coefficients != QRES_COEFFICIENTS_ALL);
+    }
+    return training->change_bits >= 2 && training->change_bits <= 8;
+}
+
 static int has_valid_encoding(const struct qres_training *training,
                               const struct qres_swarm_policy *policy) {
     return training->norm >= 1 && training->norm <= INT32_MAX &&
            training->fraction_bits >= 8 && training->fraction_bits <= 30 &&
-           (training->change_bits == QRES_PRECISE_BITS
-                ? qres_policy_is_chained(policy) &&
-                      training->coefficients != QRES_COEFFICIENTS_ALL
-                : training->change_bits >= 2 && training->change_bits <= 8);
+           has_valid_bits(training, policy);
 }
 
 static int has_valid_trust(const struct qres_training *training,
                            const struct qres_swarm_policy *policy) {
     if (qres_policy_is_chained(policy)) {
         return !training->is_masked &&
-               (training->faults != 0 || training->rule == QRES_RULE_MEAN);
+               (training->faults != 0 ? !qres_policy_has_early_steps(policy)
+                                      : training->rule == QRES_RULE_MEAN);
     }
     return training->is_masked <= 1 && training->faults != 0;
 }

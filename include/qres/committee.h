@@ -189,6 +189,58 @@ QRES_MUST_CHECK QRES_API int
 qres_committee_offer(struct qres_committee *member,
                      const struct qres_committee_submission *submission);
 
+#define QRES_METRIC_NAME_SIZE 24
+
+/* A named number, such as an accuracy. */
+struct qres_metric {
+    char name[QRES_METRIC_NAME_SIZE]; /* see below; zeros fill the rest */
+    uint64_t value;                   /* bits of a finite IEEE 754 binary64 */
+};
+
+/* Returns 1 if a name has 1 to 24 printable ASCII characters, otherwise 0. */
+QRES_API int qres_metric_has_valid_name(const struct qres_metric *metric);
+
+/* The purpose of a submission. The last two have no change. */
+enum qres_submission_kind {
+    QRES_SUBMIT_CHANGE,
+    QRES_SUBMIT_ABSTENTION, /* counts for the quorum, but not for any mean */
+    QRES_SUBMIT_EVALUATION  /* the loss and metrics of the member's model */
+};
+
+/* The parts of a submission that require an extended policy. */
+struct qres_committee_extension {
+    /*
+     * With QRES_EXACT_BITS, the change as [K] binary64 numbers, in weights and
+     * not in units. NULL selects the submission's `change`.
+     */
+    const uint64_t *change;
+    const struct qres_metric *metrics; /* [metric_count] */
+    uint32_t metric_count;             /* up to qres_policy_metrics() */
+    uint8_t kind;                      /* enum qres_submission_kind */
+};
+
+/*
+ * Like qres_committee_offer(). An evaluation is included in a result that
+ * applies no step, and expires if a step is applied first. One without a loss
+ * and metrics counts only for the quorum.
+ *
+ * Returns 0; QRES_E_ARG if the policy does not permit the extension, or a
+ * metric is invalid or repeated; or QRES_E_RANGE if the change exceeds the
+ * limit or is not finite. After an error, the member is unchanged.
+ */
+QRES_MUST_CHECK QRES_API int qres_committee_offer_extended(
+    struct qres_committee *member,
+    const struct qres_committee_submission *submission,
+    const struct qres_committee_extension *extension);
+
+/*
+ * Reports whether the member has used up its traffic budget. If so, it sends no
+ * large datagram twice in a step, except to a peer that needs a whole model,
+ * and takes no part in early steps. Only an extended policy is affected.
+ */
+QRES_API void qres_committee_set_over_budget(struct qres_committee *member,
+                                             int is_over_budget);
+
 /* The state of the latest submission. */
 enum qres_submission_outcome {
     QRES_OUTCOME_NONE,
@@ -253,6 +305,35 @@ qres_committee_get_lineage(const struct qres_committee *member,
 /* Returns the node number of a contributor of that model, ascending. */
 QRES_API uint32_t
 qres_committee_contributor(const struct qres_committee *member, uint32_t index);
+
+/*
+ * Returns 1 if that contributor counted only for the quorum: it abstained, or
+ * its submission was not of the result's kind.
+ */
+QRES_API int qres_committee_has_abstained(const struct qres_committee *member,
+                                          uint32_t index);
+
+/*
+ * The rest of the newest result. If that is an evaluation, it has its own step,
+ * digest, contributors and loss, but the coefficients and depth of its parent.
+ */
+struct qres_committee_summary {
+    /* [8 K] little-endian binary64 with QRES_EXACT_BITS, otherwise NULL */
+    const uint8_t *coefficients;
+    struct qres_metric metrics[QRES_METRICS_MAX]; /* combined like the loss */
+    uint8_t digest[QRES_BLAKE3_SIZE]; /* of the last applied step, or zeros */
+    uint32_t metric_count;
+    uint32_t results; /* applied steps plus evaluations */
+    uint8_t is_evaluation;
+};
+
+/*
+ * Describes the newest result under any policy. With QRES_EXACT_BITS, the
+ * coefficients of qres_committee_get_model() are these, rounded and saturated.
+ */
+QRES_API void
+qres_committee_get_summary(const struct qres_committee *member,
+                           struct qres_committee_summary *summary);
 
 /* A member's connectivity and progress. */
 struct qres_committee_status {

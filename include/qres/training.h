@@ -31,6 +31,10 @@ extern "C" {
 
 /* A chained policy can have this change_bits, which then applies to results. */
 #define QRES_PRECISE_BITS 24
+/* Under an extended policy: changes and coefficients are IEEE 754 binary64. */
+#define QRES_EXACT_BITS 64
+
+#define QRES_METRICS_MAX 8 /* upper limit of qres_policy_metrics() */
 
 /* How the coefficients relate to the weights: spec/projection.md. */
 enum qres_projection_kind {
@@ -48,7 +52,7 @@ struct qres_training {
     uint16_t coefficients; /* 1 to QRES_LENGTH_MAX, or QRES_COEFFICIENTS_ALL */
     uint8_t projection;    /* enum qres_projection_kind */
     uint8_t fraction_bits; /* a unit is 2^-fraction_bits; 8 to 30 */
-    uint8_t change_bits;   /* per coefficient of an update: 2 to 8, or 24 */
+    uint8_t change_bits;   /* per coefficient of an update: 2 to 8, 24 or 64 */
     uint8_t momentum;      /* Q0.8 */
     uint8_t rule;          /* enum qres_rule; unused if is_masked */
     uint8_t faults;        /* f, with 3 f + 1 <= policy.fleet; 0: trusting */
@@ -80,6 +84,41 @@ static inline int
 qres_policy_is_chained(const struct qres_swarm_policy *policy) {
     return (policy->reserved & QRES_POLICY_CHAINED) != 0;
 }
+
+/*
+ * Returns 1 if members can also abstain, evaluate and report metrics, and steps
+ * have a deadline.
+ */
+static inline int
+qres_policy_is_extended(const struct qres_swarm_policy *policy) {
+    return (policy->reserved & QRES_POLICY_EXTENDED) != 0;
+}
+
+/* Returns 1 if a step begins as soon as the previous one is certified. */
+static inline int
+qres_policy_has_early_steps(const struct qres_swarm_policy *policy) {
+    return (policy->reserved & QRES_POLICY_EARLY_STEPS) != 0;
+}
+
+/* Returns the number of named metrics that an update can carry. */
+static inline uint32_t
+qres_policy_metrics(const struct qres_swarm_policy *policy) {
+    return policy->reserved >> QRES_POLICY_METRIC_SHIFT & 15;
+}
+
+/* The limits of an extended policy. It stores 11 significant bits of each. */
+struct qres_policy_limits {
+    uint64_t daily_bytes; /* that a member may send; 0: any number */
+    uint64_t deadline_s;  /* for training; 0: it follows the usual time */
+};
+
+/* Returns the limits, which are 0 unless the policy is extended. */
+QRES_API struct qres_policy_limits
+qres_policy_get_limits(const struct qres_swarm_policy *policy);
+
+/* Rounds the limits down, and stores them in an extended policy's `norm`. */
+QRES_API void qres_policy_set_limits(struct qres_swarm_policy *policy,
+                                     struct qres_policy_limits limits);
 
 /* Returns the number of seats, and of contributors, that a step requires. */
 static inline uint32_t

@@ -67,6 +67,9 @@ struct qres_signer {
 #define QRES_POLICY_COMMITTEE    32u  /* a committee swarm: qres/committee.h */
 #define QRES_POLICY_TRANSITIONS  64u  /* masked; proofs name the parent model */
 #define QRES_POLICY_CHAINED      128u /* committee; updates name their parent */
+#define QRES_POLICY_EXTENDED     256u /* chained; abstentions and metrics */
+#define QRES_POLICY_EARLY_STEPS  512u /* extended; a result starts a step */
+#define QRES_POLICY_METRIC_SHIFT 12   /* bits 12 to 15: metrics per update */
 #define QRES_POLICY_LENGTH_SHIFT 16   /* bits 16 to 31: length of the vector */
 
 #define QRES_LENGTH_MAX 8192 /* weights of a vector swarm */
