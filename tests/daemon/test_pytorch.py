@@ -114,7 +114,7 @@ def tied_weights_count_once() -> None:
     assert torch.equal(target[1].weight, source[0].weight)
 
 
-def narrow_types_are_exact_or_refused() -> None:
+def narrow_types_are_exact() -> None:
     path, model = WORK / "half.npz", create_model().half()
     qres.save_weights(path, model.state_dict())
     state = qres.load_weights(path, create_model().half().state_dict())
@@ -122,11 +122,13 @@ def narrow_types_are_exact_or_refused() -> None:
     assert (flatten(state) == flatten(model.state_dict())).all()
     raises(ValueError, "pass its state_dict()", qres.save_weights, path, model)
     state = model.bfloat16().state_dict()
-    raises(ValueError, "torch.bfloat16: expected", qres.save_weights, path, state)
+    qres.save_weights(path, state, replace=True)
+    loaded = qres.load_weights(path, create_model().bfloat16().state_dict())
+    assert all(torch.equal(loaded[name], value) for name, value in state.items())
     assert repr(unflatten(flatten(state), state)) == repr(state)  # as with --vector
 
 
-CASES = (tied_weights_count_once, narrow_types_are_exact_or_refused,
+CASES = (tied_weights_count_once, narrow_types_are_exact,
          convolutional_network_learns)
 
 if __name__ == "__main__":

@@ -34,7 +34,8 @@ from .fields import Field
 from .flower_training import FlowerResult, FlowerStep, train_flower
 from .merging import Merged, merge
 from .polars_scan import scan_polars
-from .swarm_client import Swarm, SwarmHistoryEntry, SwarmModel, SwarmPolicy
+from .swarm_client import Swarm
+from .swarm_results import SwarmEvaluation, SwarmHistoryEntry, SwarmModel, SwarmPolicy
 from .tables import Rows, Table
 from .tables import open_table as open
 from .watching import Event, Watched, watch
@@ -52,9 +53,9 @@ __all__ = [
     "DataError", "Event", "Field", "FileError", "FileTakenError", "FlowerResult",
     "FlowerStep", "Merged", "MissingFileError", "Notice", "QresError", "Rows",
     "SpaceError", "Swarm", "SwarmAccessError", "SwarmConnectionError",
-    "SwarmHistoryEntry", "SwarmModel", "SwarmPolicy", "SwarmTimeoutError", "Table",
-    "UsageError", "Watched", "anomalies", "append", "class_sums", "compress",
-    "compress_adaptive", "connect_duckdb", "convert", "decompress",
-    "decompress_adaptive", "duckdb_extension", "load_weights", "merge", "open",
-    "read_dask", "save_weights", "scan_polars", "sink_polars", "to_qres",
+    "SwarmEvaluation", "SwarmHistoryEntry", "SwarmModel", "SwarmPolicy",
+    "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies", "append",
+    "class_sums", "compress", "compress_adaptive", "connect_duckdb", "convert",
+    "decompress", "decompress_adaptive", "duckdb_extension", "load_weights", "merge",
+    "open", "read_dask", "save_weights", "scan_polars", "sink_polars", "to_qres",
     "train_flower", "watch", "write"]

@@ -6,6 +6,7 @@ Spec: spec/projection.md 1.1 and 1.3.
 from __future__ import annotations
 
 import enum
+import functools
 import hashlib
 import re
 import struct
@@ -40,6 +41,7 @@ STATISTICS = {"running_mean": Role.MEAN, "running_var": Role.VARIANCE,
               "moving_mean": Role.MEAN, "moving_variance": Role.VARIANCE}
 
 
+@functools.lru_cache(maxsize=4096)
 def named_statistic(name: str) -> Role | None:
     return STATISTICS.get(re.split("[./]", name)[-1])
 

@@ -5,7 +5,6 @@ Spec: spec/projection.md.
 
 from __future__ import annotations
 
-import base64
 from typing import TYPE_CHECKING, Any, Optional
 
 import numpy as np
@@ -20,35 +19,24 @@ from .array_roles import (
 )
 from .batch_statistics import rebuild_statistic, statistic_change
 from .errors import UsageError, notify
-from .projection import COEFFICIENT_MAX, Projection
+from .projection import EXACT_BITS, Projection
 from .rounding_check import RoundingCheck
-from .weights import Array, SharedArrays, concatenate, marks_of
+from .weights import Array, SharedArrays, concatenate, marks_of, round_to_bfloat16
 
 if TYPE_CHECKING:
-    from .swarm_client import SwarmPolicy
+    from .swarm_results import SwarmPolicy
 
 GlobalArrays = list[Optional[Array]]  # None stands for a local array
 
-LISTED_MAX = 8192  # coefficients; more are packed, which QRES 0.5 does not support
 COARSE_MAX = 100  # units; rounding distorts a smaller change by 0.5 % or more
 
 
 def fill(template: Any, arrays: GlobalArrays) -> Any:
     """Returns a global model with the structure and local arrays of `template`."""
-    return SharedArrays.matching(template, len(arrays)).replace(arrays)
+    return SharedArrays.matching(template, len(arrays), finite=False).replace(arrays)
 
 
-def read_coefficients(model: dict[str, Any]) -> Array:
-    """Returns the coefficients in a recorder's response, or raises ValueError."""
-    if "packed_coefficients" in model:
-        return np.frombuffer(base64.b64decode(model["packed_coefficients"]), "<i4")
-    if not all(isinstance(each, int) and ~COEFFICIENT_MAX <= each <= COEFFICIENT_MAX
-               for each in model["coefficients"]):
-        raise ValueError("invalid coefficients")
-    return np.array(model["coefficients"])
-
-
-def identify(policy: SwarmPolicy, initial: Any) -> tuple[dict[str, Array], list[Role]]:
+def identify(policy: SwarmPolicy, initial: Any) -> tuple[SharedArrays, list[Role]]:
     """Returns the arrays of `initial` and the roles that give the swarm's digest."""
     marks, sizes = marks_of(initial), []
     for statistics in Statistics:
@@ -59,9 +47,11 @@ def identify(policy: SwarmPolicy, initial: Any) -> tuple[dict[str, Array], list[
         sizes.append(sum(array.size for array, role in zip(shared.arrays, roles)
                          if role not in (Role.LOCAL, Role.FROZEN)))
         if sizes[-1] == policy.weights and digest(arrays, roles) == policy.initial:
-            return arrays, roles
+            return shared, roles
     problem = ("values, shapes, dtypes or marks differ" if policy.weights in sizes else
                f"got {sizes[0]} weights, expected {policy.weights}")
+    if policy.weights in sizes and shared.in_bfloat16:
+        problem += " (a model in bfloat16 requires a swarm that was created from one)"
     raise UsageError(
         f"these are not the initial weights of swarm {policy.swarm}: {problem}; use "
         "qres.load_weights() on the swarm's --model file, and pass its result "
@@ -75,7 +65,8 @@ class ProjectedModel:
         if policy.projection != "fixed":
             raise UsageError(f"swarm {policy.swarm} uses the unknown projection "
                              f"{policy.projection!r}; upgrade the qres package")
-        arrays, self.roles = identify(policy, initial)
+        shared, self.roles = identify(policy, initial)
+        arrays = dict(zip(shared.names, shared.arrays))
         self.policy = policy
         self.digest = policy.initial
         self.projection = Projection(
@@ -89,13 +80,19 @@ class ProjectedModel:
         self._zeros = [np.zeros(self.initial[i].shape) for i in self.averaged]
         # With one coefficient per weight, an array moves only if a member trains it.
         self._untouched = self.trained if policy.coefficients < policy.weights else []
+        # The arrays in bfloat16, as the script received `base` and as it asked since.
+        self._in_bfloat16 = self._asked_bfloat16 = shared.in_bfloat16
         self._has_submitted = False
-        self._rounding = RoundingCheck(policy.bits, self.projection.buckets)
+        self._rounding = RoundingCheck(policy.bits,
+                                       self.projection.locate(np.arange(policy.weights)))
         self._warn_of_trained_variances(arrays)
         self.reset()
 
     def reset(self) -> None:
-        self.base = self.rebuild(np.zeros(self.policy.coefficients, dtype=np.int64))
+        self.continue_from(self.rebuild(np.zeros(self.policy.coefficients, np.int32)))
+
+    def continue_from(self, base: GlobalArrays) -> None:
+        self.base, self._in_bfloat16 = base, self._asked_bfloat16
 
     def rebuild(self, coefficients: Array) -> GlobalArrays:
         if len(coefficients) != self.policy.coefficients:
@@ -109,6 +106,7 @@ class ProjectedModel:
                 for i, role in enumerate(self.roles)]
 
     def make_submission(self, weights: Any) -> dict[str, Any]:
+        """The field "change" is an array: weights with 64 bits, otherwise units."""
         shared = SharedArrays.matching(weights, len(self.base))
         shared.check_layout(self.base)
         new = shared.arrays
@@ -118,22 +116,36 @@ class ProjectedModel:
                     f"array {self.names[i]!r} has a negative value, but the swarm "
                     "averages it as a variance; if it is not one, make a new swarm "
                     "from a dict that gives it another name")
-        base = {i: array for i, array in enumerate(self.base) if array is not None}
+        # Training began at the rounded values, so their rounding is not a change.
+        rounded = self._in_bfloat16 | shared.in_bfloat16
+        base = {i: round_to_bfloat16(array) if i in rounded else array
+                for i, array in enumerate(self.base) if array is not None}
         statistics = [statistic_change(self.roles[i], self.initial[i], base[i], new[i])
                       for i in self.averaged]
-        change = self.projection.project([new[i] for i in self.trained] + statistics,
-                                         [base[i] for i in self.trained] + self._zeros)
-        if not self._has_submitted and np.abs(change).max() < COARSE_MAX:
+        is_exact = self.policy.bits == EXACT_BITS
+        project = (self.projection.project_exactly if is_exact
+                   else self.projection.project)
+        change = project([new[i] for i in self.trained] + statistics,
+                         [base[i] for i in self.trained] + self._zeros)
+        if not (is_exact or self._has_submitted) and np.abs(change).max() < COARSE_MAX:
             self._warn_of_rounding(base, new)
         self._has_submitted = True
         if self._rounding.steps_left and len(change) == self.policy.weights:
             self._warn_of_mixed_scales(base, new, change)
-        if change.any():
+        if self._untouched and change.any():
             self._warn_of_drift(base, new)
-        if len(change) > LISTED_MAX:
-            packed = base64.b64encode(change.astype("<i4").tobytes())
-            return {"packed_change": packed.decode(), "initial": self.digest}
-        return {"change": (change * 2.0**-self.policy.fraction_bits).tolist(),
+        self._asked_bfloat16 = shared.in_bfloat16
+        return {"change": change, "initial": self.digest}
+
+    def make_abstention(self, template: Any) -> dict[str, Any]:
+        shared = SharedArrays.matching(template, len(self.base), finite=False)
+        shared.check_layout(self.base)
+        self._asked_bfloat16 = shared.in_bfloat16
+        return {"abstain": True, "initial": self.digest}
+
+    def make_zero_submission(self, template: Any) -> dict[str, Any]:
+        self.make_abstention(template)
+        return {"change": np.zeros(self.policy.coefficients, dtype=np.int32),
                 "initial": self.digest}
 
     def make_sums_submission(self, sums: Array) -> dict[str, Any]:
@@ -144,8 +156,7 @@ class ProjectedModel:
                 f"class sums of shape {sums.shape} require a swarm that was created "
                 "with --block-epsilon from zeros of that shape; swarm "
                 f"{self.policy.swarm} has the shape {self.initial[0].shape}")
-        change = np.zeros(sums.size)
-        change[self.projection.buckets] = sums.ravel() * self.projection.signs
+        change = self.projection.sum_buckets(sums.ravel() * self.projection.signs)
         return {"change": change.tolist(), "initial": self.digest}
 
     def _indices(self, *roles: Role) -> list[int]:

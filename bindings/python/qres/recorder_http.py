@@ -10,6 +10,7 @@ import re
 import socket
 import ssl
 import time
+from collections.abc import Callable
 from contextlib import suppress
 from urllib.parse import urlsplit
 
@@ -23,6 +24,16 @@ RETRY_INTERVAL_MAX_S = 5.0
 RESPONSE_SIZE_MAX = 16 << 20
 # The second occurs if localhost also names ::1, but IPv6 is disabled.
 NOT_LISTENING = (errno.ECONNREFUSED, errno.EADDRNOTAVAIL)
+BINARY_TYPE = "application/vnd.qres.model"
+
+
+class RecorderUnreachable(SwarmConnectionError):
+    """No connection was possible, as opposed to an unexpected response."""
+
+
+def is_binary(content: bytes) -> bool:
+    """The binary form starts with a u32 below 2**24, and JSON has no zero byte."""
+    return content[3:4] == b"\0"
 
 
 class RecorderHttp:
@@ -39,7 +50,7 @@ class RecorderHttp:
         if not is_valid:
             raise UsageError(f"invalid url {url!r}: expected http://HOST:PORT, as in "
                              "http://localhost:7380")
-        self._headers = {"Content-Type": "application/json", "Connection": "close"}
+        self._headers = {"Connection": "close"}
         if token is not None:
             if not isinstance(token, str):
                 raise UsageError(f"token has type {type(token).__name__}: expected the "
@@ -53,6 +64,7 @@ class RecorderHttp:
         self._path = parts.path.rstrip("/") + "/api/v1/model"
         self._was_reached = False
         self._starting_until = -math.inf
+        self.outage_max_s: float | None = None  # ends retries before the timeout
         self.url = url
         self.has_token = token is not None
 
@@ -60,9 +72,14 @@ class RecorderHttp:
         """Lets requests wait this long from now for the recorder to open its port."""
         self._starting_until = time.monotonic() + wait_s
 
-    def request(self, query: str, body: bytes | None,
-                timeout: float | None) -> tuple[int, bytes]:
-        """Repeats a request while the recorder is restarting or busy."""
+    def request(self, query: str, body: bytes | None, timeout: float | None, *,
+                binary: bool = False,
+                before_retry: Callable[[float], None] | None = None
+                ) -> tuple[int, bytes]:
+        """Repeats a request while the recorder is restarting or busy.
+
+        `binary` accepts a model in binary form. `before_retry` gets the seconds left.
+        """
         interval_s = RETRY_INTERVAL_S
         deadline = None if timeout is None else time.monotonic() + timeout
         retry_until = deadline
@@ -77,7 +94,7 @@ class RecorderHttp:
             elif body is not None:
                 wait_s = None
             try:
-                status, content = self.exchange(target, body, wait_s)
+                status, content = self.exchange(target, body, wait_s, binary)
             except (OSError, http.client.HTTPException) as failure:
                 if (not self._was_reached and started < self._starting_until
                         and getattr(failure, "errno", None) in NOT_LISTENING):
@@ -85,7 +102,7 @@ class RecorderHttp:
                     continue
                 reason = getattr(failure, "strerror", None) or repr(failure)
                 if not self._was_reached or isinstance(failure, ssl.SSLError):
-                    raise SwarmConnectionError(
+                    raise RecorderUnreachable(
                         f"{self.url}: cannot reach the recorder: {reason}; check that "
                         "qresd is running with this --http address") from None
             else:
@@ -101,15 +118,24 @@ class RecorderHttp:
             now = time.monotonic()
             if deadline is None and (retry_until is None or now - started > RESTART_S):
                 retry_until = now + RESTART_S
-            if retry_until is not None and now >= retry_until:
-                raise SwarmTimeoutError(
-                    f"{self.url}: the recorder was still unavailable when the time "
-                    f"ran out: {reason}")
-            time.sleep(min(interval_s, (retry_until or math.inf) - now))
+            assert retry_until is not None
+            if self.outage_max_s is not None:
+                retry_until = min(retry_until, now + self.outage_max_s)
+            if now >= retry_until:
+                state = ("was still unavailable when the time ran out"
+                         if self.outage_max_s is None else "is unavailable")
+                raise SwarmTimeoutError(f"{self.url}: the recorder {state}: {reason}")
+            time.sleep(min(interval_s, retry_until - now))
+            if before_retry is not None:
+                before_retry(max(retry_until - time.monotonic(), 0))
             interval_s = min(1.1 * interval_s, RETRY_INTERVAL_MAX_S)
 
-    def exchange(self, query: str, body: bytes | None,
-                 wait_s: float | None) -> tuple[int, bytes]:
+    def exchange(self, query: str, body: bytes | None, wait_s: float | None,
+                 binary: bool = False) -> tuple[int, bytes]:
+        headers = {**self._headers, "Content-Type":
+                   BINARY_TYPE if body and is_binary(body) else "application/json"}
+        if binary:
+            headers["Accept"] = BINARY_TYPE
         kind = (http.client.HTTPSConnection if self._is_tls
                 else http.client.HTTPConnection)
         connection = kind(*self._address, timeout=RESPONSE_S)
@@ -120,7 +146,7 @@ class RecorderHttp:
             # A refusal can arrive before the whole body has been sent.
             with suppress(ConnectionError):
                 connection.request("GET" if body is None else "POST",
-                                   self._path + query, body, self._headers)
+                                   self._path + query, body, headers)
             try:
                 response = connection.getresponse()
             except ConnectionError:

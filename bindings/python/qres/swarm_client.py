@@ -5,17 +5,13 @@ This module and those that it imports do not need the compiled extension.
 
 from __future__ import annotations
 
-import json
-import math
-import operator
 import os
 import re
 import time
 import weakref
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field
-from datetime import datetime
+from dataclasses import replace
 from http.client import HTTPException
 from typing import Any, TypeVar, cast
 from urllib.parse import quote
@@ -23,230 +19,56 @@ from urllib.parse import quote
 import numpy as np
 
 from .block_sums import ClassSums
-from .errors import (
-    SwarmAccessError,
-    SwarmConnectionError,
-    SwarmTimeoutError,
-    UsageError,
-    notify,
-)
-from .projected_model import GlobalArrays, ProjectedModel, fill, read_coefficients
+from .errors import SwarmTimeoutError, UsageError, notify
+from .local_arrays import LocalArrays
+from .model_api import ChangeConsumed, ModelApi, TrainingEnded
+from .projected_model import ProjectedModel, fill
 from .recorder_http import (
     RESPONSE_S,
     RESTART_S,
     RETRY_INTERVAL_S,
-    TIMEOUT_MIN_S,
     RecorderHttp,
-    read_refusal,
+    RecorderUnreachable,
 )
+from .swarm_arguments import (
+    check_error,
+    check_integer,
+    check_timeout,
+    has_no_examples,
+    make_report,
+    make_vector_submission,
+)
+from .swarm_results import SwarmEvaluation as SwarmEvaluation
+from .swarm_results import SwarmHistoryEntry as SwarmHistoryEntry
+from .swarm_results import SwarmModel as SwarmModel
+from .swarm_results import SwarmPolicy as SwarmPolicy
 from .trainer_lease import TrainerLease
-from .weights import (
-    Vector,
-    concatenate,
-    flatten,
-    load_weights,
-    unflatten,
-    with_own_statistics,
-)
+from .weights import flatten, load_weights, unflatten, with_own_statistics
 
 Weights = TypeVar("Weights")
+Result = TypeVar("Result")
 
-LENGTH_MAX = 8192  # QRES_LENGTH_MAX
-TIMEOUT_MAX_S = 1e8  # the most that the recorder accepts
 CATCH_UP_S = 10.0  # allowed for the recorder to obtain its peers' model
 TIMEOUT_STEPS = 8  # the recorder's default timeout
 OVERRUN_S = 20.0  # for which a script may go on submitting after training has ended
 # A swarm waits for a living process for three times its last training time, or for:
-FIRST_LEASE_S = 600.0  # after start()
+FIRST_LEASE_S = 600.0  # after start(), and for an evaluation after steps()
 LOOP_LEASE_S = 86400.0  # in steps(), which knows that a change will follow
 LEASE_S = 10.0  # after average(), which may have been the last call
-AWAITED = re.compile("the step waits for[^.]*")  # in the recorder's timeout message
-START_FIRST = "in a swarm created with --model, call start(initial_weights) first"
-
-
-@dataclass(frozen=True)
-class SwarmPolicy:
-    """The parameters of a swarm, and the state of this member.
-
-    Attributes:
-        swarm: The name of the swarm.
-        protocol: "committee" for rotating aggregators, or "gossip".
-        weights: The number of weights in the model.
-        coefficients: The number of values that members exchange in their place.
-        projection: "fixed", or "none" if the coefficients are the weights.
-        seed: The seed of the projection, in hexadecimal.
-        initial: The digest of the initial weights, in hexadecimal.
-        gain: The factor by which a projected change is multiplied.
-        fraction_bits: Coefficients are multiples of 2**-fraction_bits.
-        masked: Whether the swarm uses secure aggregation.
-        step_seconds: The duration of a training step.
-        current: Whether the recorder has caught up with its peers.
-        sent_bytes: The bytes that it has sent to them, including all headers.
-        transition_proofs: Whether a change must be trained from the newest model.
-        carries_loss: Whether the `loss` given to `average` enters the model. None if
-            the recorder runs QRES 0.5.
-        weighted: Whether members count in proportion to their `examples`.
-        paced: Whether steps wait for members that are training.
-        waiting: Whether they do so now, or `qres swarm run` supervises this member.
-        bits: The number of bits per coefficient of a change.
-        has_sums: Whether this member's class sums are waiting for the only step.
-    """
-
-    swarm: str
-    protocol: str
-    weights: int
-    coefficients: int
-    projection: str
-    seed: str
-    initial: str
-    gain: float
-    fraction_bits: int
-    masked: bool
-    step_seconds: float
-    current: bool = field(compare=False)
-    sent_bytes: int = field(compare=False)
-    transition_proofs: bool = False
-    carries_loss: bool | None = field(default=None, compare=False)
-    weighted: bool = field(default=False, compare=False)
-    paced: bool = field(default=False, compare=False)
-    waiting: bool = field(default=False, compare=False)
-    bits: int = field(default=0, compare=False)
-    has_sums: bool = field(default=False, compare=False)
-
-
-@dataclass(frozen=True, eq=False)
-class SwarmModel:
-    """A model of a swarm.
-
-    Attributes:
-        swarm: The name of the swarm.
-        step: The training step that produced the model.
-        round: The last round of that step.
-        members: The number of members whose weights it includes.
-        contributors: Their node numbers.
-        digest: 64 hexadecimal digits. Global models with equal digests have equal
-            weights. None for an estimate.
-        error: A robust average of the errors that the members reported, or None.
-        converged: Whether that error is below 0.01.
-        estimate: Whether this is only a joining node's first estimate, which is
-            approximate and unverified. `Swarm.average` never returns one.
-        weights: The weights, as a one-dimensional float64 array.
-        peer: The number of the node that sent an estimate, or None.
-        certified: Whether a quorum of aggregators signed the model. It is false in a
-            gossip swarm, where a network partition can produce two models.
-        applied_steps: The number of steps that changed the model, whereas `step` also
-            counts idle ones. None in a gossip swarm or with a recorder of QRES 0.5.
-        loss: The weighted mean of the contributors' losses, or None. It is the median
-            if the members do not trust each other.
-    """
-
-    swarm: str
-    step: int
-    round: int
-    members: int
-    contributors: tuple[int, ...]
-    digest: str | None
-    error: float | None
-    converged: bool
-    estimate: bool
-    weights: Vector
-    peer: int | None = None
-    certified: bool = False
-    _arrays: GlobalArrays | None = field(default=None, repr=False)  # if projected
-    applied_steps: int | None = None
-    loss: float | None = None
-
-    def weights_like(self, template: Weights) -> Weights:
-        """Returns the weights with the structure, shapes and dtypes of `template`.
-
-        Entries that stay local are copied from the template.
-
-        Raises:
-            UsageError: The template has a different layout.
-        """
-        if self._arrays is not None:
-            return cast(Weights, fill(template, self._arrays))
-        count = len(flatten(template))
-        if count != len(self.weights):
-            raise UsageError(f"the template has {count} weights, but the model has "
-                             f"{len(self.weights)}; use the same model on all members")
-        return cast(Weights, unflatten(self.weights, template))
-
-
-@dataclass(frozen=True)
-class SwarmHistoryEntry:
-    """A global model that a recorder keeps. `Swarm.model` returns its weights.
-
-    Attributes:
-        step: The training step that produced the model.
-        applied_steps: The number of steps that changed the model until then.
-        time: When the recorder obtained it, in UTC.
-        digest: 64 hexadecimal digits.
-        contributors: The node numbers of the members whose changes the step included.
-        loss: As in `SwarmModel`.
-        error: As in `SwarmModel`.
-        discarded: Whether a separately trained model replaced it, as after a network
-            partition. None if the recorder missed the steps that would show this.
-    """
-
-    step: int
-    applied_steps: int
-    time: datetime
-    digest: str
-    contributors: tuple[int, ...]
-    loss: float | None
-    error: float | None
-    discarded: bool | None
-
-
-class ChangeConsumed(UsageError):
-    """This change is outdated, or may already have counted."""
-
-
-class TrainingEnded(UsageError):
-    """The recorder has the final model, and accepts no further change."""
+# Parts of the recorder's timeout message:
+AWAITED = re.compile("the step waits for[^.]*")
+CAUSE = re.compile(r"(?:within \S+ s: )(.+?)(?:\. The submission stays|$)")
+UNATTENDED = re.compile("known to have submitted(?!.*unreachable)")
+NEW_SWARM = "a new swarm from `qres swarm create`, without --microcontrollers"
 
 
 def initial_path() -> str:
     return os.environ.get("QRES_INITIAL") or "initial.npz"
 
 
-def check_integer(name: str, value: Any, minimum: int) -> int:
-    with suppress(TypeError):
-        if not isinstance(value, bool) and minimum <= operator.index(value) < 2**32:
-            return operator.index(value)
-    raise UsageError(f"invalid {name} {value!r}: expected an integer from {minimum} "
-                     f"to {2**32 - 1}")
-
-
-def check_loss(loss: Any) -> float:
-    with suppress(TypeError, ValueError, RuntimeError):  # PyTorch raises the last
-        value = float(loss.item() if hasattr(loss, "item") else loss)
-        if math.isfinite(value):
-            return value
-    raise UsageError(f"invalid loss {loss!r}: expected one finite number, or None")
-
-
-def make_vector_submission(weights: Any) -> dict[str, Any]:
-    vector = flatten(weights)
-    if len(vector) == 0:
-        raise UsageError("got 0 weights: expected floating-point arrays; integer "
-                         "arrays stay local")
-    if len(vector) > LENGTH_MAX:
-        raise UsageError(f"got {len(vector)} weights, but a swarm created with "
-                         f"--vector has at most {LENGTH_MAX}; {START_FIRST}")
-    return {"weights": vector.tolist()}
-
-
 def tracks_submissions(policy: SwarmPolicy) -> bool:
     """Whether the recorder withdraws changes and recognises retries by their parent."""
     return policy.protocol == "committee" and policy.carries_loss is not None
-
-
-def check_timeout(timeout: float | None) -> float | None:
-    if timeout is not None and not timeout >= 0:
-        raise UsageError(f"invalid timeout {timeout!r}: expected seconds, 0 or more")
-    return None if timeout is None else min(timeout, TIMEOUT_MAX_S)
 
 
 class Swarm:
@@ -261,12 +83,14 @@ class Swarm:
     default is `$QRES_SWARM_URL`, which `qres swarm run` sets, or http://localhost:7380.
     `token` is the content of its token file. `timeout` is the default for `average`,
     in seconds; with None, the call waits for eight training steps and at least a
-    minute, and longer while steps wait for members that are training. Proxy settings
-    in the environment are ignored. Use one object per thread.
+    minute, and longer while steps wait for members that are training. In a `steps`
+    loop, it then warns and keeps waiting. Proxy settings in the environment are
+    ignored. Use one object per thread.
     See [Train your own model](../guides/train-your-own-model.md).
 
     Attributes:
-        last: The `SwarmModel` that `start` or `average` last returned, or None.
+        last: The `SwarmModel` that `start`, `average` or `abstain` last returned, or
+            None.
     """
 
     def __init__(self, url: str | None = None, token: str | None = None,
@@ -274,9 +98,9 @@ class Swarm:
         if url is None:
             url = os.environ.get("QRES_SWARM_URL") or "http://localhost:7380"
         self._http = RecorderHttp(url, token)
-        self._policy: SwarmPolicy | None = None  # as of start()
-        self._projected: ProjectedModel | None = None
-        self._notices: set[str] = set()
+        self._api = ModelApi(self._http)
+        self._local_arrays = LocalArrays()
+        self._lease_s = FIRST_LEASE_S  # outside steps()
         self._lease = TrainerLease(self._http)
         weakref.finalize(self, self._lease.release)
         self._last_step: int | None = None  # of the running steps() loop
@@ -290,6 +114,14 @@ class Swarm:
 
     def __repr__(self) -> str:
         return f"qres.Swarm({self.url!r})"
+
+    @property
+    def _policy(self) -> SwarmPolicy | None:
+        return self._api.policy
+
+    @property
+    def _projected(self) -> ProjectedModel | None:
+        return self._api.projected
 
     def join(self, like: Weights | None = None,
              timeout: float | None = None) -> Weights:
@@ -363,23 +195,28 @@ class Swarm:
         model = self._catch_up(projected, wait_s)
         if model is not None:
             weights = model.weights_like(initial)
-        self._policy, self._projected = policy, projected
+        self._api.policy, self._api.projected = policy, projected
         self._continue_from(model)
+        self._local_arrays.remember(initial)
+        self._lease_s = FIRST_LEASE_S
         self._ended_at, self._submissions_at_start = None, self._submissions
         if not only_reads:
-            self._hold_lease(FIRST_LEASE_S)
+            self._hold_lease()
         return cast(Weights, weights)
 
     def steps(self, count: int) -> Iterator[int]:
         """Yields step numbers from 1 until the global model has `count` applied steps.
 
-        Call `start` first, and `average` in each iteration. All members leave the loop
-        with the same model: one that joins late or restarts skips the completed steps.
-        So does a second `qres swarm run`. Under that command, the loop also ends when
-        another member's script exits.
+        Call `start` first, and `average` or `abstain` in each iteration. All members
+        leave the loop with the same model: one that joins late or restarts skips the
+        completed steps. So does a second `qres swarm run`. Under that command, the loop
+        also ends when another member's script exits.
+
+        In the loop, calls without a timeout outlast any outage, also of the recorder.
+        They issue a `Notice` with its cause, and another when training resumes.
 
         Raises:
-            UsageError: `start` or `average` was not called, or the swarm does not count
+            UsageError: One of those calls is missing, or the swarm does not count
                 applied steps, as with gossip or a recorder of QRES 0.5.
         """
         if self._policy is None or not tracks_submissions(self._policy):
@@ -389,21 +226,27 @@ class Swarm:
         if count and self._applied_steps() >= last:
             notify(f"nothing to train: {self._applied_steps()} steps are "
                    f"already applied; ask for more than {count} to continue")
+        submissions = None
         try:
             while self._applied_steps() < last and self._ended_at is None:
                 self._last_step, submissions = last, self._submissions
-                self._hold_lease(LOOP_LEASE_S)
+                self._hold_lease()
                 yield self._applied_steps() + 1
                 if self._submissions == submissions:
                     raise UsageError("expected a call of average() in each iteration "
-                                     "of steps()")
+                                     "of steps(), or of abstain() to skip a step")
         finally:
             self._last_step = None
-            self._lease.release()
+            if self._policy.extended and self._submissions != submissions:
+                # An evaluation may follow. The swarm's deadline limits the wait.
+                self._lease.hold(FIRST_LEASE_S)
+            else:
+                self._lease.release()
 
     def average(self, weights: Weights, error: float | None = None,
                 timeout: float | None = None, *, loss: float | None = None,
-                examples: int | None = None) -> Weights:
+                examples: int | None = None,
+                metrics: Mapping[str, float] | None = None) -> Weights:
         """Submits weights and waits for the first global model that includes them.
 
         In a swarm created with `--model`, it submits the projected change since the
@@ -424,12 +267,14 @@ class Swarm:
 
         If a recorder that this object has reached restarts, the call submits the
         weights again, until the timeout. Without a timeout or a call of `start`, it
-        allows a minute for the restart.
+        allows a minute for the restart. In a `steps` loop without a timeout, it warns
+        and keeps waiting.
 
         Args:
-            weights: A floating-point NumPy array or PyTorch tensor of any shape, or
+            weights: A floating-point array of NumPy, PyTorch or JAX, of any shape, or
                 a list, tuple or dict of them or of numbers. Integer and boolean
-                arrays stay local: they are returned unchanged. With `--model`, so do
+                arrays stay local: they are returned unchanged, with a `Notice` if they
+                change and are not scalar counters. With `--model`, so do
                 plain integers, arrays that `save_weights` marked as local, and the
                 statistics of batch normalisation unless the swarm averages them. With
                 `--vector`, arrays are flattened in row-major order, and dicts in the
@@ -440,6 +285,10 @@ class Swarm:
             loss: The training loss, which enters `last.loss`. The default is `error`.
             examples: The number of training examples, as this member's weight. If the
                 swarm cannot use this or `loss`, the first call issues a `Notice`.
+                With 0, the call is the same as `abstain`.
+            metrics: Named numbers, such as `{"accuracy": 0.9}`, which enter
+                `last.metrics` like the loss. A name has 1 to 24 printable ASCII
+                characters, and `policy().metrics_max` limits their number.
 
         Returns:
             The global model in the structure, shapes and dtypes of `weights`, which
@@ -461,34 +310,95 @@ class Swarm:
         timeout = self.timeout if timeout is None else check_timeout(timeout)
         if isinstance(weights, ClassSums):
             return cast(Weights, self._average_sums(weights, timeout))
+        if has_no_examples(examples):
+            return self.abstain(weights, timeout)
+        report = self._make_report(loss, examples, metrics)
+        if error is not None:
+            report["error"] = check_error(error)
         body = (make_vector_submission(weights) if self._projected is None
                 else self._projected.make_submission(weights))
-        if self._policy is not None and (self._policy.transition_proofs
-                                         or tracks_submissions(self._policy)):
-            body["parent"] = self.last.digest if self.last else "0" * 64
-        body.update(self._make_report(loss, examples))
-        if error is not None:
-            body["error"] = float(error)
-            if not 0 <= body["error"] < math.inf:
-                raise UsageError(f"invalid error {body['error']}: expected a finite "
-                                 "number, 0 or more, or None")
-        training_s = time.monotonic() - self._training_since
-        self._submissions += 1
+        self._local_arrays.warn_of_changes(weights)
+        return self._take_step(weights, {**body, **report}, timeout)
+
+    def abstain(self, weights: Weights, timeout: float | None = None) -> Weights:
+        """Takes part in a step without a change, and waits for its global model.
+
+        The member counts for the quorum, but not for the mean, the loss or the metrics.
+        If all members abstain, the step is applied and leaves the weights unchanged.
+        A swarm whose policy is not `extended` has no abstentions, so the call issues a
+        `Notice` and submits the unchanged model with one example.
+
+        Args:
+            weights: Gives the result its structure and its local arrays.
+            timeout: See `average`, also for the result and the exceptions.
+        """
+        timeout = self.timeout if timeout is None else check_timeout(timeout)
+        policy, projected = self._policy, self._projected
+        if projected is not None and projected.policy.extended:
+            return self._take_step(weights, projected.make_abstention(weights), timeout)
+        body = (projected.make_zero_submission(weights) if projected else
+                make_vector_submission(self.last.weights if self.last else weights))
+        if policy is not None and policy.weighted:
+            body["examples"] = 1
+        self._api.notify_once(
+            "this swarm has no abstentions, so the member submits the unchanged model, "
+            f"which counts in the mean; abstaining requires {NEW_SWARM}")
+        return self._take_step(weights, body, timeout)
+
+    def evaluate(self, metrics: Mapping[str, float] | None = None, *,
+                 loss: float | None = None, examples: int | None = None,
+                 timeout: float | None = None) -> SwarmEvaluation | None:
+        """Reports how the model in `last` performs here, and returns the swarm's mean.
+
+            weights = swarm.average(train(weights))
+            result = swarm.evaluate({"accuracy": test(weights)}, examples=len(x_test))
+
+        Call it on every member: after `start`, in a `steps` loop or after the loop. It
+        applies no step. The result also enters `last.evaluation` and the history.
+        Without values, or with `examples=0`, the member counts only for the quorum.
+
+        Args:
+            metrics: Named numbers, as for `average`.
+            loss: The model's loss on this member's data.
+            examples: The number of test examples, as this member's weight.
+            timeout: See `average`, also for the exceptions.
+
+        Returns:
+            The evaluation, or None with a `Notice` if a newer model has overtaken it
+            or the swarm's policy is not `extended`. If the other members have finished
+            without this one, it issues a `Notice` and returns their evaluation, if any.
+        """
+        timeout = self.timeout if timeout is None else check_timeout(timeout)
+        body = {} if has_no_examples(examples) else make_report(loss, examples, metrics)
+        if self._policy is None:
+            raise UsageError("evaluate() requires a call of join() or start() first")
+        if not self._policy.extended:
+            self._api.notify_once("this swarm has no evaluations, so evaluate() "
+                                  f"returns None; they require {NEW_SWARM}")
+            return None
+        body.update(evaluation=True, initial=self._policy.initial,
+                    parent=self._parent())
+        self._lease_s = max(self._lease_s,
+                            3 * (time.monotonic() - self._training_since))
         try:
-            model = self._submit(body, timeout)
-        except TrainingEnded:
-            return self._finish_training(weights)
+            evaluation = self._wait(
+                lambda limit: self._api.evaluate(body, limit), timeout,
+                is_final=self._applied_steps() >= (self._last_step or 0))
         except ChangeConsumed as refusal:
-            notify(f"continuing from the current global model: {refusal}")
-            return self._discard_change(weights)
+            notify(f"the model of step {self._applied_steps()} was not evaluated with "
+                   f"this member's values: {refusal}")
+            return None
+        except TrainingEnded:
+            notify("the other members have finished, so no evaluation includes this "
+                   "member's values; call evaluate() on every member")
+            newest = self._newest_model()
+            is_same = newest is not None and newest.digest == body["parent"]
+            evaluation = newest.evaluation if newest and is_same else None
         finally:
-            self._hold_lease(max(3 * training_s, LEASE_S))
-        if model is None or ("weights" in body
-                             and len(model.weights) != len(body["weights"])):
-            raise self._unexpected(200)
-        result = model.weights_like(weights)
-        self._continue_from(model)
-        return result
+            self._hold_lease()
+        if self.last is not None and evaluation is not None:
+            self.last = replace(self.last, evaluation=evaluation)
+        return evaluation
 
     def model(self, *, applied_steps: int | None = None,
               digest: str | None = None) -> SwarmModel | None:
@@ -510,7 +420,7 @@ class Swarm:
             if query:
                 raise UsageError("got both applied_steps and digest; pass only one")
             query = f"?applied_steps={check_integer('applied_steps', applied_steps, 1)}"
-        return self._request_model(query, None, self.timeout)
+        return self._api.get_model(query, self.timeout)
 
     def history(self) -> list[SwarmHistoryEntry]:
         """Lists the global models that the recorder keeps, oldest first.
@@ -521,18 +431,7 @@ class Swarm:
         Raises:
             UsageError: The recorder is in a gossip swarm, or runs QRES 0.5 or earlier.
         """
-        status, content = self._http.request("/history", None, self.timeout)
-        if status == 404:
-            raise UsageError(f"{self.url}: the recorder keeps no history; upgrade it")
-        fields = self._read_fields(status, content)
-        try:
-            return [SwarmHistoryEntry(
-                each["step"], each["applied_steps"],
-                datetime.strptime(each["time"], "%Y-%m-%dT%H:%M:%S%z"), each["digest"],
-                tuple(each["contributors"]), each["loss"], each["error"],
-                each["discarded"]) for each in fields["models"]]
-        except (ValueError, TypeError, KeyError):
-            raise self._unexpected(status) from None
+        return self._api.get_history(self.timeout)
 
     def local_view(self) -> SwarmModel | None:
         """Returns this node's reputation-weighted view, or None if there is no model.
@@ -540,11 +439,11 @@ class Swarm:
         Its weights differ between members; the other fields describe the global model.
         Only gossip swarms have a local view.
         """
-        return self._request_model("?view=local", None, self.timeout)
+        return self._api.get_model("?view=local", self.timeout)
 
     def policy(self) -> SwarmPolicy | None:
         """Returns the swarm's parameters, or None if the recorder runs QRES 0.4."""
-        return self._request_policy(self.timeout)
+        return self._api.get_policy(self.timeout)
 
     def _average_sums(self, sums: ClassSums, timeout: float | None) -> ClassSums:
         if sums.blocks is None:
@@ -581,36 +480,118 @@ class Swarm:
             notify(f"nothing was submitted: the model is final, with the sums of "
                    f"{model.members} members")
         if model is None:
-            raise self._unexpected(200)
+            raise self._api.unexpected(200)
         self._continue_from(model)
         return ClassSums(model.weights.reshape(zeros.shape).copy(), sums.classes)
 
     def _applied_steps(self) -> int:
         return (self.last.applied_steps or 0) if self.last else 0
 
-    def _hold_lease(self, limit_s: float) -> None:
+    def _parent(self) -> str | None:
+        return self.last.digest if self.last else "0" * 64
+
+    def _hold_lease(self) -> None:
         self._training_since = time.monotonic()
         if self._policy is not None and self._policy.paced:
-            self._lease.hold(limit_s)
+            self._lease.hold(LOOP_LEASE_S if self._last_step else self._lease_s)
+
+    def _take_step(self, weights: Weights, body: dict[str, Any],
+                   timeout: float | None) -> Weights:
+        if self._policy is not None and (self._policy.transition_proofs
+                                         or tracks_submissions(self._policy)):
+            body["parent"] = self._parent()
+        training_s = time.monotonic() - self._training_since
+        # After an abstention, the next training takes as long as the last one.
+        self._lease_s = max(3 * training_s,
+                            self._lease_s if "abstain" in body else LEASE_S)
+        self._submissions += 1
+        try:
+            model = self._submit(body, timeout)
+        except TrainingEnded:
+            return self._finish_training(weights)
+        except ChangeConsumed as refusal:
+            notify(f"continuing from the current global model: {refusal}")
+            return self._discard_change(weights)
+        finally:
+            self._hold_lease()
+        if model is None or ("weights" in body
+                             and len(model.weights) != len(body["weights"])):
+            raise self._api.unexpected(200)
+        result = model.weights_like(weights)
+        self._continue_from(model)
+        return result
 
     def _submit(self, body: dict[str, Any], timeout: float | None) -> SwarmModel | None:
-        content = json.dumps(body, separators=(",", ":")).encode()
         query = f"?last_step={self._last_step}" if self._last_step else ""
+        return self._wait(lambda limit: self._api.submit(query, body, limit), timeout)
+
+    def _wait(self, post: Callable[[float | None], Result], timeout: float | None,
+              is_final: bool = False) -> Result:
+        """Repeats a submission if it has no timeout. After a final one, none follow."""
         if timeout is not None or self._policy is None:
-            return self._request_model(query, content, timeout)
+            return post(timeout)
         # A step can last days, and so can an outage that costs no step.
-        timeout = max(RESTART_S, TIMEOUT_STEPS * self._policy.step_seconds)
-        while True:
-            try:
-                return self._request_model(query, content, check_timeout(timeout))
-            except SwarmTimeoutError as late:
-                policy = self._request_policy(0)
-                if policy is None or not policy.waiting:
-                    raise
-                if awaited := AWAITED.search(str(late)):
-                    self._notify_once(f"{awaited[0]}. A script or notebook that is "
-                                      "idle after start() counts as training for "
-                                      f"{FIRST_LEASE_S / 60:g} minutes")
+        limit = check_timeout(max(RESTART_S, TIMEOUT_STEPS * self._policy.step_seconds))
+
+        def attempt() -> Result:
+            while True:
+                try:
+                    return post(limit)
+                except SwarmTimeoutError as late:
+                    if is_final and UNATTENDED.search(str(late)):
+                        raise TrainingEnded(str(late)) from None
+                    if self._last_step:
+                        raise
+                    policy = self._api.get_policy(0)
+                    if policy is None or not policy.waiting:
+                        raise
+                    if awaited := AWAITED.search(str(late)):
+                        self._api.notify_once(
+                            f"{awaited[0]}. A script or notebook that is idle after "
+                            f"start() counts as training for {FIRST_LEASE_S / 60:g} "
+                            "minutes")
+
+        return self._outlast_outages(attempt) if self._last_step else attempt()
+
+    def _outlast_outages(self, request: Callable[[], Result]) -> Result:
+        """Repeats a request until it succeeds, and reports each new cause of delay."""
+        started = time.monotonic()
+        causes: set[str] = set()
+        step = self._applied_steps()  # Python would hide a repeated warning
+
+        def report_resumption() -> None:
+            if causes:
+                notify(f"training resumes after {time.monotonic() - started:.0f} s of "
+                       f"waiting with {step} applied steps")
+
+        self._http.outage_max_s = RESTART_S  # a step can be much longer
+        try:
+            while True:
+                try:
+                    result = request()
+                    break
+                except (SwarmTimeoutError, RecorderUnreachable) as failure:
+                    found = CAUSE.search(str(failure))
+                    cause = found[1] if found else str(failure)
+                # A count of seconds or bytes does not make it another cause.
+                if (kind := re.sub(r"(?<!node )\b[0-9.]+", "", cause)) not in causes:
+                    causes.add(kind)
+                    notify(f"still waiting after {time.monotonic() - started:.0f} s, "
+                           f"with {step} applied steps: {cause}. Training continues "
+                           "by itself when this is resolved")
+                time.sleep(RETRY_INTERVAL_S)
+        except ChangeConsumed:
+            report_resumption()
+            raise
+        finally:
+            self._http.outage_max_s = None
+        report_resumption()
+        return result
+
+    def _newest_model(self) -> SwarmModel | None:
+        if self._last_step and self.timeout is None:
+            return self._outlast_outages(self.model)
+        return self.model()
 
     def _finish_training(self, weights: Weights) -> Weights:
         final = self._discard_change(weights)
@@ -626,19 +607,14 @@ class Swarm:
             raise SystemExit(0)
         return final
 
-    def _notify_once(self, message: str) -> None:
-        if message not in self._notices:
-            self._notices.add(message)
-            notify(message)
-
-    def _make_report(self, loss: float | None, examples: int | None) -> dict[str, Any]:
-        report: dict[str, Any] = {}
-        if loss is not None:
-            report["loss"] = check_loss(loss)
-        if examples is not None:
-            report["examples"] = check_integer("examples", examples, 1)
-        if report and self._policy is not None and self._policy.carries_loss is None:
-            self._notify_once("a recorder of QRES 0.5 ignores loss and examples")
+    def _make_report(self, loss: float | None, examples: int | None,
+                     metrics: Mapping[str, float] | None) -> dict[str, Any]:
+        report, policy = make_report(loss, examples, metrics), self._policy
+        if "metrics" in report and not (policy and policy.extended):
+            self._api.notify_once(f"metrics are ignored; they require {NEW_SWARM}")
+            del report["metrics"]
+        if report and policy is not None and policy.carries_loss is None:
+            self._api.notify_once("a recorder of QRES 0.5 ignores loss and examples")
             return {}
         return report
 
@@ -649,8 +625,7 @@ class Swarm:
             is_late = time.monotonic() >= deadline
             policy = self.policy()
             if policy is None or policy.current or is_late:
-                response = self._http.request("", None, self.timeout)
-                model = self._read_model(response, projected)
+                model = self._api.get_first_model(projected, self.timeout)
                 if model is not None and model.estimate:
                     model = None
                 # A gossip node cannot tell whether its peers have a model.
@@ -664,7 +639,7 @@ class Swarm:
         return model
 
     def _discard_change(self, weights: Weights) -> Weights:
-        model = self.model()
+        model = self._newest_model()
         self._continue_from(model)
         if model is not None:
             return model.weights_like(weights)
@@ -676,85 +651,4 @@ class Swarm:
     def _continue_from(self, model: SwarmModel | None) -> None:
         self.last = model
         if self._projected and model and model._arrays:
-            self._projected.base = model._arrays
-
-    def _request_policy(self, timeout: float | None) -> SwarmPolicy | None:
-        status, content = self._http.request("/policy", None, timeout)
-        if status == 404:
-            return None
-        fields = {"transition_proofs": False, "carries_loss": None, "weighted": False,
-                  "paced": False, "waiting": False, "bits": 0, "has_sums": False,
-                  **self._read_fields(status, content)}
-        try:
-            return SwarmPolicy(**{name: fields[name]
-                                  for name in SwarmPolicy.__dataclass_fields__})
-        except KeyError:
-            raise self._unexpected(status) from None
-
-    def _request_model(self, query: str, body: bytes | None,
-                       timeout: float | None) -> SwarmModel | None:
-        started = time.monotonic()
-        # A new swarm may have the same initial weights, but it has another seed.
-        if self._projected and self._request_policy(timeout) != self._policy:
-            raise UsageError(f"{self.url}: the recorder has joined another swarm; call "
-                             "start(initial_weights) again")
-        if timeout:
-            timeout = max(timeout - (time.monotonic() - started), TIMEOUT_MIN_S)
-        response = self._http.request(query, body, timeout)
-        return self._read_model(response, self._projected)
-
-    def _read_model(self, response: tuple[int, bytes],
-                    projected: ProjectedModel | None) -> SwarmModel | None:
-        status, content = response
-        if status == 404 and read_refusal(content)[0] == "model":
-            return None
-        fields: dict[str, Any] = {"peer": None, "certified": False,
-                                  "applied_steps": None, "loss": None,
-                                  **self._read_fields(status, content), "_arrays": None}
-        if "notice" in fields:
-            self._notify_once(str(fields["notice"]))
-        if projected is None and "coefficients" in fields and "weights" not in fields:
-            raise UsageError(START_FIRST)
-        try:
-            fields["contributors"] = tuple(fields["contributors"])
-            if projected is None:
-                fields["weights"] = np.array(fields["weights"], dtype=float).ravel()
-            else:
-                fields["_arrays"] = projected.rebuild(read_coefficients(fields))
-                fields["weights"] = concatenate(
-                    [array for array in fields["_arrays"] if array is not None])
-            return SwarmModel(**{name: fields[name]
-                                 for name in SwarmModel.__dataclass_fields__})
-        except (ValueError, TypeError, KeyError):
-            raise self._unexpected(status) from None
-
-    def _read_fields(self, status: int, content: bytes) -> dict[str, Any]:
-        """Returns the object in a response, or raises the recorder's refusal."""
-        if status == 200:
-            try:
-                return {**json.loads(content)}
-            except (ValueError, TypeError):
-                raise self._unexpected(status) from None
-        code, message = read_refusal(content)
-        if code in ("consumed", "parent"):
-            raise ChangeConsumed(message)
-        if code == "ended":
-            raise TrainingEnded(message)
-        if code in ("step", "damaged"):
-            raise UsageError(message)
-        if code in ("body", "initial") and self._policy is None:
-            message = f"{message.partition(';')[0]}; {START_FIRST}"
-        if status == 401:
-            problem = "wrong" if self._http.has_token else "missing"
-            raise SwarmAccessError(f"{self.url}: {problem} token; pass the content of "
-                                   "the recorder's token file as token=")
-        if not message or status not in (400, 403, 409, 413, 504):
-            raise self._unexpected(status)
-        if status == 403:
-            raise SwarmAccessError(f"{self.url}: {message}")
-        raise (SwarmTimeoutError if status == 504 else UsageError)(message)
-
-    def _unexpected(self, status: int) -> SwarmConnectionError:
-        return SwarmConnectionError(
-            f"{self.url}: unexpected response with HTTP status {status}; check that "
-            "this is the --http address of a qresd that supports vector swarms")
+            self._projected.continue_from(model._arrays)

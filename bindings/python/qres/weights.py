@@ -6,9 +6,11 @@ A swarm created with --vector averages one vector: see flatten(). A swarm create
 
 from __future__ import annotations
 
+import functools
 import numbers
 import os
 import re
+import sys
 import zipfile
 import zlib
 from collections import OrderedDict
@@ -37,6 +39,7 @@ Selection = Union[str, int, Iterable[Union[str, int]]]
 # The comments of an .npz file's members.
 MARKS = {b"qres local": Role.LOCAL, b"qres frozen": Role.FROZEN}
 STATISTIC_MARK = b"qres statistic"
+BFLOAT16_MAX = np.float32((2 - 2.0**-7) * 2.0**127)
 
 
 def is_tensor(value: Any) -> bool:
@@ -44,33 +47,69 @@ def is_tensor(value: Any) -> bool:
     return hasattr(value, "new_tensor") and hasattr(value, "detach")
 
 
+def is_jax_array(value: Any) -> bool:
+    return isinstance(value, getattr(sys.modules.get("jax"), "Array", ()))
+
+
+def is_bfloat16(value: Any) -> bool:
+    dtype = getattr(value, "dtype", None)
+    return getattr(dtype, "kind", "V") == "V" and str(dtype).endswith("bfloat16")
+
+
+def round_to_bfloat16(array: Array) -> Array:
+    """Returns the nearest finite bfloat16 values, ties to even, as float32."""
+    bits = np.clip(np.atleast_1d(array).astype(np.float32), -BFLOAT16_MAX,
+                   BFLOAT16_MAX).view(np.uint32)
+    bits += (bits >> 16 & 1) + 0x7FFF
+    bits &= 0xFFFF0000
+    return bits.view(np.float32).reshape(array.shape)
+
+
 def is_integer_array(value: Any) -> bool:
     if is_tensor(value):
         return not (value.is_floating_point() or value.is_complex())
-    return isinstance(value, np.ndarray) and value.dtype.kind in "biu"
+    return ((isinstance(value, np.ndarray) or is_jax_array(value))
+            and getattr(value.dtype, "kind", "") in ("b", "i", "u"))
+
+
+def no_weights(weights: Any) -> UsageError:
+    if isinstance(weights, (list, tuple)) and not weights:
+        return UsageError(
+            "got 0 weights: the list is empty, as from a Flower client that inherits "
+            "get_parameters from NumPyClient; save the model's own weights, such as "
+            "[t.numpy() for t in model.state_dict().values()] or model.get_weights()")
+    return UsageError("got 0 weights: expected floating-point arrays; integer arrays "
+                      "stay local")
 
 
 def describe(keys: Keys) -> str:
     return "weights" + "".join(f"[{key!r}]" for key in keys)
 
 
-def entries(value: Any, keys: Keys = ()) -> Iterator[tuple[Keys, Any]]:
-    """Yields all entries except booleans and integer arrays, which stay local."""
+def leaves(value: Any, keys: Keys = ()) -> Iterator[tuple[Keys, Any]]:
     if isinstance(value, Mapping):
         # Members may fill a dict in different orders, so its own order is not used.
         for key in sorted(value, key=str):
-            yield from entries(value[key], (*keys, key))
+            yield from leaves(value[key], (*keys, key))
     elif isinstance(value, (list, tuple)):
         for index, item in enumerate(value):
-            yield from entries(item, (*keys, index))
-    elif not (is_integer_array(value) or isinstance(value, (bool, np.bool_))):
+            yield from leaves(item, (*keys, index))
+    elif value is not None or not keys:  # in a JAX pytree, None is an empty branch
         yield keys, value
+
+
+def entries(weights: Any) -> Iterator[tuple[Keys, Any]]:
+    """Yields all entries except booleans, integer arrays and JAX's random keys."""
+    return ((keys, value) for keys, value in leaves(weights)
+            if not (is_integer_array(value) or isinstance(value, (bool, np.bool_))
+                    or (is_jax_array(value) and value.dtype.name.startswith("key<"))))
 
 
 def replace_entries(value: Any, new: Mapping[Keys, Any], keys: Keys = ()) -> Any:
     """Returns a copy of `value` with the entries in `new`."""
     if isinstance(value, Mapping):
-        kind = OrderedDict if isinstance(value, OrderedDict) else dict
+        is_ordered = isinstance(value, OrderedDict) and not hasattr(value, "_qres_dict")
+        kind = OrderedDict if is_ordered else dict
         copy = kind((key, replace_entries(item, new, (*keys, key)))
                     for key, item in value.items())
         if kind is OrderedDict and hasattr(value, "_metadata"):
@@ -88,13 +127,20 @@ def replace_entries(value: Any, new: Mapping[Keys, Any], keys: Keys = ()) -> Any
     return value.copy() if isinstance(value, np.ndarray) else value
 
 
-def to_array(value: Any, keys: Keys) -> Array:
-    """Returns an entry as a finite floating-point array, which may share its memory."""
+def to_array(value: Any, keys: Keys, finite: bool = True) -> Array:
+    """Returns an entry as a floating-point array, which may share its memory.
+
+    NumPy lacks bfloat16, which therefore becomes float32.
+    """
     if is_tensor(value):
         try:
             array = np.asarray(value.detach().cpu().numpy())
-        except TypeError:  # NumPy lacks bfloat16
-            array = np.asarray(value.detach().cpu().double().numpy())
+        except TypeError:
+            array = np.asarray(value.detach().cpu().float().numpy())
+    elif is_bfloat16(value):
+        array = np.asarray(value).astype(np.float32)
+    elif is_jax_array(value):
+        array = np.asarray(value)
     elif isinstance(value, (np.ndarray, np.floating)):
         array = np.asarray(np.ma.filled(value, np.nan) if value.dtype.kind == "f"
                            else value)
@@ -110,7 +156,7 @@ def to_array(value: Any, keys: Keys) -> Array:
     if array.dtype.kind != "f":
         raise UsageError(f"{describe(keys)} has dtype {array.dtype}: expected floating "
                          "point; convert it or leave it out")
-    if not np.isfinite(array).all():
+    if finite and not np.isfinite(array).all():
         position = tuple(np.argwhere(~np.isfinite(array))[0]) if array.ndim else ()
         where = f"[{', '.join(map(str, position))}]" if position else ""
         raise UsageError(f"{describe(keys)}{where} is {array[position]}: expected a "
@@ -120,10 +166,19 @@ def to_array(value: Any, keys: Keys) -> Array:
 
 def from_array(array: Array, like: Any) -> Any:
     """Copies an array into the type of `like`, rounding to nearest even."""
+    if is_bfloat16(like):
+        array = round_to_bfloat16(array)
     if is_tensor(like):
-        return like.new_tensor(array.astype(np.float64))
+        native = array.dtype.newbyteorder("=")
+        return like.new_tensor(array.astype(native, order="C", copy=False))
     if isinstance(like, np.ndarray):
         return array.astype(like.dtype)
+    if is_jax_array(like):
+        # Committing an array to a device would make jit compile its functions again.
+        place = like.sharding if getattr(like, "committed", True) else None
+        return sys.modules["jax"].device_put(array.astype(like.dtype), place)
+    if is_bfloat16(like):
+        return array.astype(like.dtype)[()]
     return type(like)(array) if isinstance(like, np.floating) else float(array)
 
 
@@ -147,6 +202,7 @@ def unflatten(vector: Vector, like: Any) -> Any:
     return replace_entries(like, new)
 
 
+@functools.lru_cache(maxsize=4096)
 def sort_key(name: str) -> tuple[bytes, bytes]:
     padded = re.sub(rb"[0-9]+", lambda digits: digits[0].zfill(20), name.encode())
     return re.sub(rb"[./]", b"\1", padded), name.encode()
@@ -175,7 +231,8 @@ class SharedArrays:
     Arrays that are named as statistics are included only on request.
     """
 
-    def __init__(self, weights: Any, statistics: bool = False) -> None:
+    def __init__(self, weights: Any, statistics: bool = False,
+                 finite: bool = True) -> None:
         found: dict[str, tuple[Keys, Any]] = {}
         for keys, value in entries(weights):
             name = ".".join(map(str, keys))
@@ -187,27 +244,31 @@ class SharedArrays:
                 found[name] = keys, value
         self.names: list[str] = []
         self.arrays: list[Array] = []
+        self.in_bfloat16: set[int] = set()  # indices
         self._weights = weights
         self._places: dict[object, list[tuple[Keys, Any]]] = {}
         for name in sorted(found, key=sort_key):
-            self._add(name, *found[name])
+            self._add(name, *found[name], finite)
         self.size = sum(array.size for array in self.arrays)
 
     @classmethod
-    def matching(cls, weights: Any, count: int) -> SharedArrays:
+    def matching(cls, weights: Any, count: int, finite: bool = True) -> SharedArrays:
         """Includes the named statistics if `count` arrays require them."""
-        shared = cls(weights)
-        return shared if len(shared.arrays) >= count else cls(weights, statistics=True)
+        shared = cls(weights, False, finite)
+        return shared if len(shared.arrays) >= count else cls(weights, True, finite)
 
-    def _add(self, name: str, keys: Keys, value: Any) -> None:
-        array = to_array(value, keys)
-        if array.itemsize > 8 or (is_tensor(value)
-                                  and value.element_size() != array.itemsize):
+    def _add(self, name: str, keys: Keys, value: Any, finite: bool) -> None:
+        array = to_array(value, keys, finite)
+        size = value.element_size() if is_tensor(value) else array.itemsize
+        if size not in (2, 4, 8):
             raise UsageError(f"{describe(keys)} has dtype {value.dtype}: expected "
-                             "float16, float32 or float64; convert it to float32")
+                             "bfloat16, float16, float32 or float64; convert it to "
+                             "float32")
         identity = ((value.device, value.data_ptr(), value.shape, value.stride())
                     if is_tensor(value) and array.size else name)
         if identity not in self._places:
+            if is_bfloat16(value):
+                self.in_bfloat16.add(len(self.names))
             self.names.append(name)
             self.arrays.append(array)
         self._places.setdefault(identity, []).append((keys, value))
@@ -247,7 +308,10 @@ class SharedArrays:
         return found
 
     def check_layout(self, arrays: Sequence[Array | None]) -> None:
-        """Requires that this model can hold the values of `arrays` exactly."""
+        """Requires that this model can hold the values of `arrays`.
+
+        It holds them exactly, except that bfloat16 stands for float32.
+        """
         if len(arrays) != len(self.arrays):
             raise UsageError(
                 f"got {len(self.arrays)} shared arrays, but the initial weights have "
@@ -289,6 +353,8 @@ def with_marks(weights: Any, marks: Mapping[str, Role],
         raise UsageError("the only array is local or frozen: expected one to train")
     elif not isinstance(weights, OrderedDict):
         weights = OrderedDict(weights)
+        if any(is_jax_array(value) for _, value in leaves(weights)):
+            vars(weights)["_qres_dict"] = True  # for JAX, the two are different trees
     # Strings, because torch.load() refuses unknown classes.
     weights._qres_marks = {name: role.name for name, role in marks.items()}
     weights._qres_own_statistics = own_statistics
@@ -316,7 +382,8 @@ def save_weights(path: str | os.PathLike[str], weights: Any, *, replace: bool = 
     Args:
         path: The file to write.
         weights: As for `Swarm.average`. Integer arrays are written only as items of
-            a list. The marks of a result of `load_weights` are kept.
+            a list, and bfloat16 as float32. The marks of a result of `load_weights`
+            are kept.
         replace: Whether to overwrite an existing file. A swarm's model cannot be
             rebuilt without its initial weights.
         local: The arrays that each member keeps to itself: the name of an array or a
@@ -332,7 +399,7 @@ def save_weights(path: str | os.PathLike[str], weights: Any, *, replace: bool = 
     """
     shared = SharedArrays(weights, statistics=True)
     if shared.size == 0:
-        raise UsageError("got 0 weights: expected floating-point arrays")
+        raise no_weights(weights)
     kept, fixed = shared.select("local", local), shared.select("frozen", frozen)
     if kept & fixed:
         raise UsageError(f"array {min(kept & fixed)!r} is both local and frozen; "
@@ -386,7 +453,8 @@ def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
             structure, dtypes and local entries. Without it, the result is a dict of
             NumPy arrays. Named statistics of batch normalisation count as local
             unless `save_weights` wrote them or a swarm averaged them. Where they
-            stay local, `Swarm.start` returns those that `like` has trained.
+            stay local, `Swarm.start` returns those that `like` has trained. Where
+            `like` has bfloat16, the file's values are rounded to nearest even.
 
     Raises:
         UsageError: `like` has a different layout.

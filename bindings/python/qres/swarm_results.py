@@ -1,0 +1,193 @@
+"""swarm_results.py: the policies, models and evaluations that a Swarm returns."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import TypeVar, cast
+
+from .errors import UsageError
+from .projected_model import GlobalArrays, fill
+from .weights import Vector, flatten, unflatten
+
+Weights = TypeVar("Weights")
+
+
+@dataclass(frozen=True)
+class SwarmPolicy:
+    """The parameters of a swarm, and the state of this member.
+
+    Attributes:
+        swarm: The name of the swarm.
+        protocol: "committee" for rotating aggregators, or "gossip".
+        weights: The number of weights in the model.
+        coefficients: The number of values that members exchange in their place.
+        projection: "fixed", or "none" if the coefficients are the weights.
+        seed: The seed of the projection, in hexadecimal.
+        initial: The digest of the initial weights, in hexadecimal.
+        gain: The factor by which a projected change is multiplied.
+        fraction_bits: Coefficients are multiples of 2**-fraction_bits, unless `bits`
+            is 64.
+        masked: Whether the swarm uses secure aggregation.
+        step_seconds: The duration of a training step.
+        current: Whether the recorder has caught up with its peers.
+        sent_bytes: The bytes that it has sent to them, including all headers.
+        transition_proofs: Whether a change must be trained from the newest model.
+        carries_loss: Whether the `loss` given to `average` enters the model. None if
+            the recorder runs QRES 0.5.
+        weighted: Whether members count in proportion to their `examples`.
+        paced: Whether steps wait for members that are training.
+        waiting: Whether they do so now, or `qres swarm run` supervises this member.
+        bits: The number of bits per coefficient of a change.
+        has_sums: Whether this member's class sums are waiting for the only step.
+        extended: Whether members can abstain, evaluate and report metrics.
+        early_steps: Whether a step begins as soon as the previous one is certified.
+        metrics_max: The number of named metrics that a member can report at once.
+        deadline_seconds: How long a step waits for members that are training. None if
+            this follows their usual training time, or the swarm is not extended.
+        applied_steps: The applied steps of the recorder's model. None with a recorder
+            of QRES 0.6 or earlier.
+        binary: Whether the recorder accepts and sends values in binary form.
+    """
+
+    swarm: str
+    protocol: str
+    weights: int
+    coefficients: int
+    projection: str
+    seed: str
+    initial: str
+    gain: float
+    fraction_bits: int
+    masked: bool
+    step_seconds: float
+    current: bool = field(compare=False)
+    sent_bytes: int = field(compare=False)
+    transition_proofs: bool = False
+    carries_loss: bool | None = field(default=None, compare=False)
+    weighted: bool = field(default=False, compare=False)
+    paced: bool = field(default=False, compare=False)
+    waiting: bool = field(default=False, compare=False)
+    bits: int = field(default=0, compare=False)
+    has_sums: bool = field(default=False, compare=False)
+    extended: bool = field(default=False, compare=False)
+    early_steps: bool = field(default=False, compare=False)
+    metrics_max: int = field(default=0, compare=False)
+    deadline_seconds: float | None = field(default=None, compare=False)
+    applied_steps: int | None = field(default=None, compare=False)
+    binary: bool = field(default=False, compare=False)
+
+
+@dataclass(frozen=True)
+class SwarmEvaluation:
+    """The members' combined evaluation of a global model.
+
+    Attributes:
+        members: The number of members whose values it includes.
+        contributors: Their node numbers.
+        loss: The weighted mean of their losses, or None. It is the median if the
+            members do not trust each other.
+        metrics: Their metrics by name, each combined like the loss.
+    """
+
+    members: int
+    contributors: tuple[int, ...]
+    loss: float | None
+    metrics: dict[str, float] = field(hash=False)
+
+
+@dataclass(frozen=True, eq=False)
+class SwarmModel:
+    """A model of a swarm.
+
+    Attributes:
+        swarm: The name of the swarm.
+        step: The training step that produced the model.
+        round: The last round of that step.
+        members: The number of members whose weights it includes.
+        contributors: Their node numbers.
+        digest: 64 hexadecimal digits. Global models with equal digests have equal
+            weights. None for an estimate.
+        error: A robust average of the errors that the members reported, or None.
+        converged: Whether that error is below 0.01.
+        estimate: Whether this is only a joining node's first estimate, which is
+            approximate and unverified. `Swarm.average` never returns one.
+        weights: The weights, as a one-dimensional float64 array.
+        peer: The number of the node that sent an estimate, or None.
+        certified: Whether a quorum of aggregators signed the model. It is false in a
+            gossip swarm, where a network partition can produce two models.
+        applied_steps: The number of steps that changed the model, whereas `step` also
+            counts idle ones. None in a gossip swarm or with a recorder of QRES 0.5.
+        loss: The weighted mean of the contributors' losses, or None. It is the median
+            if the members do not trust each other.
+        metrics: The metrics that they gave to `Swarm.average`, combined like the loss.
+        abstained: The node numbers of the members that counted only for the quorum.
+        evaluation: The result of `Swarm.evaluate` for this model, or None.
+    """
+
+    swarm: str
+    step: int
+    round: int
+    members: int
+    contributors: tuple[int, ...]
+    digest: str | None
+    error: float | None
+    converged: bool
+    estimate: bool
+    weights: Vector
+    peer: int | None = None
+    certified: bool = False
+    _arrays: GlobalArrays | None = field(default=None, repr=False)  # if projected
+    applied_steps: int | None = None
+    loss: float | None = None
+    metrics: dict[str, float] = field(default_factory=dict)
+    abstained: tuple[int, ...] = ()
+    evaluation: SwarmEvaluation | None = None
+
+    def weights_like(self, template: Weights) -> Weights:
+        """Returns the weights with the structure, shapes and dtypes of `template`.
+
+        Entries that stay local are copied from the template.
+
+        Raises:
+            UsageError: The template has a different layout.
+        """
+        if self._arrays is not None:
+            return cast(Weights, fill(template, self._arrays))
+        count = len(flatten(template))
+        if count != len(self.weights):
+            raise UsageError(f"the template has {count} weights, but the model has "
+                             f"{len(self.weights)}; use the same model on all members")
+        return cast(Weights, unflatten(self.weights, template))
+
+
+@dataclass(frozen=True)
+class SwarmHistoryEntry:
+    """A global model that a recorder keeps. `Swarm.model` returns its weights.
+
+    Attributes:
+        step: The training step that produced the model.
+        applied_steps: The number of steps that changed the model until then.
+        time: When the recorder obtained it, in UTC.
+        digest: 64 hexadecimal digits.
+        contributors: The node numbers of the members whose changes the step included.
+        loss: As in `SwarmModel`.
+        error: As in `SwarmModel`.
+        discarded: Whether a separately trained model replaced it, as after a network
+            partition. None if the recorder missed the steps that would show this.
+        metrics: As in `SwarmModel`.
+        abstained: As in `SwarmModel`.
+        evaluation: As in `SwarmModel`.
+    """
+
+    step: int
+    applied_steps: int
+    time: datetime
+    digest: str
+    contributors: tuple[int, ...]
+    loss: float | None
+    error: float | None
+    discarded: bool | None
+    metrics: dict[str, float] = field(default_factory=dict, hash=False)
+    abstained: tuple[int, ...] = ()
+    evaluation: SwarmEvaluation | None = None
