@@ -4,6 +4,7 @@
  * Module: swarm. Spec: spec/committee.md 2.
  */
 #include "committee_state.h"
+#include "exact.h"
 
 /* ---- memory -------------------------------------------------------------- */
 
@@ -17,8 +18,9 @@ static size_t place_areas(const struct qres_committee_config *config,
     size_t update = committee_update_size(config);
     size_t result =
         qres_committee_layout(config, QRES_TRAINING_MEMBERS_MAX).end;
-    size_t work =
-        (qres_training_coefficients(training) + 2 * capacity) * sizeof(int32_t);
+    size_t is_extended = (size_t)qres_policy_is_extended(&config->policy);
+    size_t work = qres_training_coefficients(training) * sizeof(int32_t) +
+                  capacity * (is_extended ? EXACT_WORK_SIZE : 8);
     size_t hash = sizeof(struct qres_blake3) - QRES_TRAINING_DATAGRAM_MIN;
     const size_t sizes[AREA_COUNT] = {
         [AREA_PEERS] = peers * sizeof(struct committee_peer),
@@ -26,14 +28,15 @@ static size_t place_areas(const struct qres_committee_config *config,
             committee_ranks(training) * sizeof(struct committee_rank),
         [AREA_REPORTS] =
             qres_policy_is_chained(&config->policy)
-                ? committee_ranks(training) * sizeof(struct committee_retry)
+                ? committee_ranks(training) * sizeof(struct committee_retry) +
+                      is_extended * sizeof(struct committee_schedule)
                 : 0,
         [AREA_ROUTES] = (config->policy.fleet + config->contact_count) *
                         sizeof(struct committee_route),
         [AREA_UPDATES] = (has_seat ? peers : 1) * update,
         [AREA_SUBMISSION] = update - QRES_SIGNATURE_SIZE,
         [AREA_PROPOSAL] = PROPOSAL_HEADER_SIZE + capacity * PROPOSAL_ENTRY_SIZE,
-        [AREA_ORDER] = peers * sizeof(uint16_t),
+        [AREA_ORDER] = (1 + is_extended) * peers * sizeof(uint16_t),
         [AREA_RESULT] = result,
         [AREA_CANDIDATE] =
             has_seat * qres_committee_layout(config, capacity).end,
@@ -92,6 +95,14 @@ uint64_t qres_committee_time(const struct qres_committee *member,
            member->config.policy.period_us / PHASE_COUNT * phase;
 }
 
+void qres_committee_set_phase(struct qres_committee *member, unsigned phase) {
+    uint64_t time_us = qres_committee_time(member, phase);
+
+    if (member->now_us > time_us) {
+        member->step.start_us += member->now_us - time_us;
+    }
+}
+
 int qres_committee_is_due(struct qres_committee *member, uint64_t time_us) {
     if (time_us > member->now_us && time_us < member->due_us) {
         member->due_us = time_us;
@@ -117,10 +128,10 @@ int qres_committee_try(struct qres_committee *member,
 
 /* Returns the step with these low bits that is nearest to the current one. */
 static uint32_t expand_step(const struct qres_committee *member, uint16_t low) {
-    uint32_t index = member->step.index;
-    uint32_t first = index < 0x8000 ? 0 : index - 0x8000;
+    uint32_t period = committee_period(member);
+    uint32_t first = period < 0x8000 ? 0 : period - 0x8000;
 
-    return first + (uint16_t)(low - first);
+    return first + (uint16_t)(low - first) + (member->step.index - period);
 }
 
 static uint64_t clock_step_start(const struct qres_committee *member) {
@@ -130,11 +141,49 @@ static uint64_t clock_step_start(const struct qres_committee *member) {
            qres_committee_clock_step(member) * policy->period_us;
 }
 
+static uint64_t period_start(const struct qres_committee *member) {
+    return committee_has_early_steps(member)
+               ? committee_schedule_view(member)->period_start_us
+               : member->step.start_us;
+}
+
+/*
+ * An early step starts at PHASE_SEND. Until the clock's step ends, a member that
+ * has restarted cannot know in which of them it has signed or voted.
+ */
+static void clear_step(struct qres_committee *member, uint32_t index) {
+    struct committee_step *step = &member->step;
+    uint8_t may_have_signed = step->may_have_signed;
+    uint8_t is_partial = step->is_partial;
+
+    memset(step, 0, sizeof *step);
+    step->index = index;
+    step->start_us = clock_step_start(member);
+    if (committee_has_early_steps(member)) {
+        committee_schedule(member)->period_start_us = step->start_us;
+        committee_schedule(member)->lead = member->depth;
+    }
+    if (committee_is_early(member)) {
+        qres_committee_set_phase(member, PHASE_SEND);
+        step->may_have_signed = may_have_signed;
+        step->is_partial = is_partial;
+        if (is_partial && !committee_has_voted(member) &&
+            member->next_vote <= index) {
+            member->next_vote = index + 1;
+        }
+    }
+}
+
 static void enter_step(struct qres_committee *member, uint32_t index) {
     const struct qres_swarm_policy *policy = &member->config.policy;
     struct committee_peer *peers = committee_area(member, AREA_PEERS);
     struct committee_step *step = &member->step;
 
+    if (committee_has_early_steps(member)) {
+        committee_schedule(member)->is_early =
+            member->depth != 0 &&
+            period_start(member) == clock_step_start(member);
+    }
     qres_committee_age_routes(member);
     qres_committee_age_candidate(member, index);
     for (uint32_t i = 0; i < member->peer_count; i++) {
@@ -152,9 +201,7 @@ static void enter_step(struct qres_committee *member, uint32_t index) {
     }
     member->is_looking_up = 0;
     member->backlog = (uint8_t)(member->backlog * 7 / 8);
-    memset(step, 0, sizeof *step);
-    step->index = index;
-    step->start_us = clock_step_start(member);
+    clear_step(member, index);
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
         *committee_rank_at(member, i) = (struct committee_rank){
             .seat = (uint16_t)qres_committee_seat(policy, index, i)};
@@ -199,18 +246,31 @@ void qres_committee_renew(struct qres_committee *member,
     (void)qres_committee_admit(member, certificate);
 }
 
-static void start_event(struct qres_committee *member, uint64_t now_us) {
-    uint32_t index;
+static void update_step(struct qres_committee *member) {
+    uint32_t index = qres_committee_current_step(member);
 
-    qres_committee_time_trainer(member, now_us);
-    member->now_us = now_us;
-    member->events = 0;
-    index = qres_committee_step_after(member, member->height);
     if (index != member->step.index ||
-        clock_step_start(member) != member->step.start_us) {
+        clock_step_start(member) != period_start(member)) {
         enter_step(member, index);
         qres_committee_revise_lost_vote(member);
     }
+}
+
+/* Starts an early step if a result has been adopted, and then returns 1. */
+static int follow_result(struct qres_committee *member) {
+    if (!committee_has_early_steps(member) ||
+        committee_schedule(member)->lead == member->depth) {
+        return 0;
+    }
+    enter_step(member, qres_committee_current_step(member));
+    return 1;
+}
+
+static void start_event(struct qres_committee *member, uint64_t now_us) {
+    qres_committee_time_trainer(member, now_us);
+    member->now_us = now_us;
+    member->events = 0;
+    update_step(member);
 }
 
 void qres_committee_resume(struct qres_committee *member, uint64_t now_us) {
@@ -222,15 +282,19 @@ void qres_committee_resume(struct qres_committee *member, uint64_t now_us) {
 
 static unsigned finish_event(struct qres_committee *member) {
     member->due_us = UINT64_MAX;
-    (void)qres_committee_is_due(member, member->step.start_us +
+    (void)qres_committee_is_due(member, period_start(member) +
                                             member->config.policy.period_us);
     qres_committee_run_fetch(member);
+    (void)follow_result(member);
     qres_committee_run_pace(member);
     qres_committee_run_update(member);
     if (committee_is_trusting(member)) {
         qres_committee_run_majority(member);
     } else {
         qres_committee_run_vote(member);
+    }
+    if (follow_result(member)) {
+        member->due_us = 0;
     }
     qres_committee_run_queries(member);
     return member->events;
@@ -268,19 +332,27 @@ unsigned qres_committee_receive(struct qres_committee *member, uint64_t now_us,
         return finish_event(member);
     }
     member->has_peer = 1;
-    member->peer_step = expand_step(member, qres_load16(bytes + 1));
     message.depth = qres_load16(bytes + 3);
-    message.is_same_step = member->peer_step == member->step.index &&
-                           !qres_committee_is_replaced(member, message.peer);
-    message.peer->step.has_other_clock =
-        member->peer_step - member->step.index + 1 > 2;
     message.height = qres_load32(bytes + 5);
     message.body = bytes + header_size;
     message.size = size - header_size;
     if (committee_is_chained(member)) {
         message.depth |= (uint32_t)qres_load16(bytes + 9) << 16;
+        message.pace = bytes[11];
         qres_committee_learn(member, message.height);
-        qres_committee_on_pace(member, &message, bytes[11]);
+        (void)follow_result(member);
+        message.peer->step.is_pinned = 1;
+    }
+    member->peer_step = expand_step(member, qres_load16(bytes + 1));
+    message.is_same_period = member->peer_step == member->step.index &&
+                             !qres_committee_is_replaced(member, message.peer);
+    message.is_same_step =
+        message.is_same_period && committee_lead(member, message.depth) ==
+                                      committee_lead(member, member->depth);
+    message.peer->step.has_other_clock =
+        member->peer_step - member->step.index + 1 > 2;
+    if (committee_is_chained(member)) {
+        qres_committee_on_pace(member, &message);
     }
     message.peer->is_ahead =
         (uint8_t)committee_is_newer(member, message.depth, message.height);
@@ -295,4 +367,13 @@ unsigned qres_committee_receive(struct qres_committee *member, uint64_t now_us,
 void qres_committee_stored(struct qres_committee *member, uint32_t next_vote) {
     member->stored_vote = next_vote;
     member->due_us = 0;
+}
+
+void qres_committee_set_over_budget(struct qres_committee *member,
+                                    int is_over_budget) {
+    if (committee_is_extended(member) &&
+        committee_is_over_budget(member) != (is_over_budget != 0)) {
+        committee_schedule(member)->is_over_budget = is_over_budget != 0;
+        member->due_us = 0;
+    }
 }

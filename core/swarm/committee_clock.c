@@ -29,8 +29,17 @@ static int is_far_ahead(uint32_t height, uint32_t step) {
     return height > (uint64_t)step + 1 + FUTURE_STEPS_MAX;
 }
 
-uint32_t qres_committee_step_after(const struct qres_committee *member,
-                                   uint32_t height) {
+/* Returns the height that a result would have without early steps. */
+static uint32_t clock_height(const struct qres_committee *member,
+                             uint32_t height, uint32_t depth) {
+    uint32_t lead = depth == 0 ? 0 : committee_lead(member, depth - 1);
+
+    return lead < height ? height - lead : 0;
+}
+
+/* Returns the step, without its lead, of a member with such a result. */
+static uint32_t period_after(const struct qres_committee *member,
+                             uint32_t height) {
     uint32_t clock = qres_committee_clock_step(member);
     uint32_t lead = height - 1 - clock;
     uint64_t step = (uint64_t)height - 1 - FUTURE_STEPS_MAX;
@@ -42,6 +51,14 @@ uint32_t qres_committee_step_after(const struct qres_committee *member,
     }
     step += (clock - step) % STEP_CYCLE;
     return step < UINT32_MAX ? (uint32_t)step : clock;
+}
+
+uint32_t qres_committee_current_step(const struct qres_committee *member) {
+    uint64_t step = (uint64_t)committee_lead(member, member->depth) +
+                    period_after(member, clock_height(member, member->height,
+                                                      member->depth));
+
+    return step < UINT32_MAX ? (uint32_t)step : UINT32_MAX - 1;
 }
 
 static int has_honest_skip_offer(const struct qres_committee *member) {
@@ -57,17 +74,17 @@ static int has_honest_skip_offer(const struct qres_committee *member) {
 /* Groups with different clocks would otherwise skip past each other forever. */
 int qres_committee_may_follow(struct qres_committee *member,
                               const struct committee_message *message) {
-    uint32_t height = message->height;
-    int is_future = is_far_ahead(height, member->step.index);
+    uint32_t height = clock_height(member, message->height, message->depth);
+    int is_future = is_far_ahead(height, committee_period(member));
 
     message->peer->offers_skip =
-        is_future && message->is_same_step &&
-        !is_far_ahead(height, qres_committee_step_after(member, height));
+        is_future && message->is_same_period &&
+        !is_far_ahead(height, period_after(member, height));
     if (!is_future) {
         return height != 0;
     }
     return message->peer->offers_skip &&
-           (member->step.index == qres_committee_clock_step(member) ||
+           (committee_period(member) == qres_committee_clock_step(member) ||
             has_honest_skip_offer(member));
 }
 
@@ -83,7 +100,7 @@ int qres_committee_defers_skip(const struct qres_committee *member) {
         return 0;
     }
     for (uint32_t i = 1; i < member->peer_count; i++) {
-        if (qres_committee_lists(result, peers[i].number) &&
+        if (qres_committee_lists(member, result, peers[i].number) &&
             qres_committee_update(member, &peers[i]) == NULL &&
             !qres_committee_is_revoked(member, peers[i].number)) {
             return 1;

@@ -29,7 +29,8 @@ size_t qres_committee_carry_over(struct qres_committee *member) {
                        : qres_committee_layout_of(member, result).coefficients;
 
     qres_committee_restart_download(member);
-    if (held <= start || previous.parent != 0) {
+    if (held <= start || previous.parent != 0 ||
+        committee_is_exact(&member->config.training)) {
         return 0;
     }
     member->carry =
@@ -43,13 +44,17 @@ size_t qres_committee_carry_over(struct qres_committee *member) {
 
 /* Returns how far the object certainly extends, or is needed for now. */
 static size_t request_end(const struct qres_committee *member) {
-    struct committee_layout least = qres_committee_layout(&member->config, 1);
+    struct committee_layout least =
+        qres_committee_least_layout(&member->config);
 
     if (member->download.size != 0) {
         return member->carry.parent != 0 ? member->carry.offset
                                          : member->download.size;
     }
-    return least.coefficients;
+    return committee_own_kind(member) == QRES_SUBMIT_EVALUATION &&
+                   committee_has_submission(member)
+               ? least.delta
+               : least.coefficients;
 }
 
 void qres_committee_request_pieces(struct qres_committee *member) {
@@ -70,7 +75,8 @@ void qres_committee_request_pieces(struct qres_committee *member) {
 
 /* The list of contributors varies in length, so the coefficients move. */
 static void place_carry(struct qres_committee *member, size_t total) {
-    struct committee_layout least = qres_committee_layout(&member->config, 1);
+    struct committee_layout least =
+        qres_committee_least_layout(&member->config);
     struct committee_carry *carry = &member->carry;
     uint8_t *result = committee_area(member, AREA_DOWNLOAD);
     size_t size = least.end - least.coefficients;
@@ -96,7 +102,10 @@ static void apply_carry(struct qres_committee *member) {
         for (size_t i = 0; i < carry->size / 4; i++) {
             work[i] = qres_int32(qres_load32(result + at.coefficients + 4 * i));
         }
-        qres_change_apply(&member->config.training, result + at.delta, work);
+        if (!qres_committee_is_evaluation(member, result)) {
+            qres_change_apply(&member->config.training, result + at.delta,
+                              work);
+        }
         for (size_t i = 0; i < carry->size / 4; i++) {
             qres_store32(result + at.coefficients + 4 * i, (uint32_t)work[i]);
         }
@@ -134,6 +143,10 @@ int qres_committee_on_result(struct qres_committee *member,
                                   &download->window, download_room(member));
     if (carry->parent != 0 && download->window.held >= carry->offset) {
         apply_carry(member);
+    }
+    if (committee_is_extended(member) &&
+        download->window.held == download->size) {
+        download->retry.due_us = 0; /* an evaluation ends before its batch */
     }
     return 1;
 }

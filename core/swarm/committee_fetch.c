@@ -157,12 +157,19 @@ void qres_committee_announce(struct qres_committee *member, int is_proposer) {
     }
 }
 
+/* Returns the step that the certificates of a result's voters must cover. */
+static uint32_t covered_step(const struct qres_committee *member,
+                             const uint8_t *result) {
+    return qres_load32(result) - 1 -
+           committee_lead(member, qres_committee_depth_of(member, result) - 1);
+}
+
 /* Returns the number of voters whose certificate it had to request. */
 static uint16_t request_voters(struct qres_committee *member,
                                const uint8_t *result) {
     const uint8_t *vote =
         result + qres_committee_layout_of(member, result).votes;
-    uint32_t step = qres_load32(result) - 1;
+    uint32_t step = covered_step(member, result);
     uint16_t requests = 0;
 
     for (unsigned i = 0; i < committee_quorum(&member->config.training);
@@ -231,8 +238,8 @@ static int has_quorum(struct qres_committee *member, const uint8_t *result) {
     qres_committee_vote_text(digest, text);
     for (unsigned i = 0; i < committee_quorum(training);
          i++, vote += COMMITTEE_VOTE_SIZE) {
-        const struct committee_peer *voter =
-            qres_committee_find_valid(member, qres_load32(vote), step);
+        const struct committee_peer *voter = qres_committee_find_valid(
+            member, qres_load32(vote), covered_step(member, result));
         unsigned rank = voter == NULL
                             ? RANK_NONE
                             : qres_committee_rank(member, voter, step);
@@ -255,6 +262,7 @@ static int check_download(struct qres_committee *member) {
     struct committee_transfer *download = &member->download;
     uint8_t *result = committee_area(member, AREA_DOWNLOAD);
     struct committee_peer *source;
+    struct committee_layout at;
 
     if (!qres_committee_is_well_formed(member, result, download->size) ||
         qres_load32(result) != member->download_height ||
@@ -266,7 +274,12 @@ static int check_download(struct qres_committee *member) {
     if (download->requests != 0) {
         return 1;
     }
-    if (download->size != qres_committee_layout_of(member, result).end) {
+    at = qres_committee_layout_of(member, result);
+    if (download->size == at.delta) { /* an evaluation repeats that field */
+        memcpy(result + at.delta, qres_committee_own_delta(member),
+               at.coefficients - at.delta);
+    }
+    if (download->size != at.end) {
         qres_committee_derive(member, result);
     }
     if (!has_quorum(member, result)) {
@@ -285,7 +298,7 @@ static int check_download(struct qres_committee *member) {
         member->height == 0 &&
         (member->submitted_height == 0 ||
          member->submitted_height > member->download_height) &&
-        qres_committee_lists(result, self->number);
+        qres_committee_lists(member, result, self->number);
     qres_committee_adopt(member, result);
     qres_committee_announce(member, 0);
     return 1;

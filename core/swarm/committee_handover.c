@@ -76,8 +76,9 @@ static struct roll_call call_roll(const struct qres_committee *member) {
         count.ahead += peer->is_ahead;
         if (peer->was_level && holds_other_vote(member, peer)) {
             count.level++;
-            count.veterans += is_founder(member, peer) ||
-                              qres_committee_lists(result, peer->number);
+            count.veterans +=
+                is_founder(member, peer) ||
+                qres_committee_lists(member, result, peer->number);
         }
     }
     return count;

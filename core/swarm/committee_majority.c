@@ -71,7 +71,7 @@ void qres_committee_age_candidate(struct qres_committee *member,
 
     if (next_step < member->step.index) {
         member->pause = PAUSE_STEPS;
-    } else if (member->pause != 0) {
+    } else if (member->pause != 0 && !committee_is_early(member)) {
         member->pause--;
     }
     /* Most votes are decided within their step, and saved with the result. */

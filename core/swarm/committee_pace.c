@@ -1,7 +1,7 @@
 /*
  * committee_pace.c: makes the steps of a chained swarm wait for its trainers.
  *
- * Module: swarm. Spec: spec/committee.md 7.2.
+ * Module: swarm. Spec: spec/committee.md 7.2, 8.4 and 8.5.
  *
  * Members report their activity to the aggregators, which invite the updates
  * once nobody is awaited. Aggregators rotate, so the waiting members keep the
@@ -15,15 +15,25 @@
 #define PACE_PATIENCE_MAX_US (3600 * PACE_SECOND_US)
 #define PACE_MARGIN_US       (10 * PACE_SECOND_US)
 #define PACE_ESTIMATE_MAX_US (600 * PACE_SECOND_US)
+#define PACE_DEADLINE_MIN_US (30 * PACE_SECOND_US)
+#define PACE_FIRST_CHANGE_US (600 * PACE_SECOND_US)
+#define PACE_HOLD_MIN_US     UINT64_C(30000)
 
 enum {
     PACE_PATIENCE_FACTOR = 8, /* times the member's own training time */
     PACE_ESTIMATE_FACTOR = 3,
-    PACE_INVITE_TRIES = 8
+    PACE_INVITE_TRIES = 8,
+    PACE_HOLD_PHASES = 4
 };
 
 /* The last byte of a chained header. */
-enum { PACE_ACTIVITY_MASK = 7, PACE_INVITING = 8, PACE_AWAITING = 16 };
+enum {
+    PACE_ACTIVITY_MASK = 7,
+    PACE_INVITING = 8,
+    PACE_AWAITING = 16,
+    PACE_LATE = 32,
+    PACE_IMPATIENT = 64
+};
 
 static uint64_t limit_time(uint64_t time_us, uint64_t limit_us) {
     return time_us < limit_us ? time_us : limit_us;
@@ -44,6 +54,50 @@ void qres_committee_expect(struct qres_committee *member, uint64_t now_us,
     member->due_us = 0;
 }
 
+/* Returns the deadline that the policy sets, or 0. */
+static uint64_t fixed_deadline(const struct qres_committee *member) {
+    return qres_policy_get_limits(&member->config.policy).deadline_s *
+           PACE_SECOND_US;
+}
+
+/* Returns how long the member's trainer may take under an extended policy. */
+static uint64_t own_deadline(const struct qres_committee *member) {
+    uint64_t usual_us = committee_schedule_view(member)->usual_us;
+
+    if (fixed_deadline(member) != 0) {
+        return fixed_deadline(member);
+    }
+    return usual_us == 0
+               ? PACE_FIRST_CHANGE_US
+               : PACE_PATIENCE_FACTOR * usual_us + PACE_DEADLINE_MIN_US;
+}
+
+/*
+ * Follows a longer time at once, and a shorter one slowly. A hang counts only up
+ * to its deadline, or it would prolong the wait for the next one.
+ */
+static uint64_t find_usual_time(const struct qres_committee *member) {
+    const struct committee_trainer *trainer = &member->trainer;
+    uint64_t usual_us = committee_schedule_view(member)->usual_us;
+    uint64_t last_us = trainer->submitted_us - trainer->started_us + 1;
+    int has_trained = committee_own_kind(member) == QRES_SUBMIT_CHANGE;
+
+    if (usual_us == 0) {
+        return has_trained ? last_us : 0;
+    }
+    last_us = limit_time(last_us, own_deadline(member));
+    usual_us -= has_trained ? usual_us / 4 : 0;
+    return last_us > usual_us ? last_us : usual_us;
+}
+
+int qres_committee_is_late(const struct qres_committee *member) {
+    const struct committee_trainer *trainer = &member->trainer;
+
+    return committee_is_extended(member) && !committee_has_submission(member) &&
+           trainer->expected_us > member->now_us &&
+           member->now_us > trainer->started_us + own_deadline(member);
+}
+
 void qres_committee_expect_next(struct qres_committee *member) {
     struct committee_trainer *trainer = &member->trainer;
     uint64_t expected_us =
@@ -53,6 +107,9 @@ void qres_committee_expect_next(struct qres_committee *member) {
                        PACE_MARGIN_US,
                    PACE_ESTIMATE_MAX_US);
 
+    if (committee_is_extended(member)) {
+        committee_schedule(member)->usual_us = find_usual_time(member);
+    }
     trainer->started_us = member->now_us;
     if (!trainer->is_requested || expected_us > trainer->expected_us) {
         trainer->is_requested = 0;
@@ -77,27 +134,69 @@ void qres_committee_time_trainer(struct qres_committee *member,
     }
 }
 
+/* Returns how long a member with a submission waits for a trainer. */
+static uint64_t find_patience(const struct qres_committee *member) {
+    const struct committee_trainer *trainer = &member->trainer;
+    uint64_t own_us = trainer->submitted_us - trainer->started_us;
+    uint64_t fixed_us = fixed_deadline(member);
+    uint64_t patience_us;
+
+    if (fixed_us != 0) {
+        return fixed_us - limit_time(own_us, fixed_us);
+    }
+    if (committee_is_extended(member)) {
+        uint64_t usual_us = find_usual_time(member);
+
+        if (usual_us == 0) { /* it has only abstained or evaluated */
+            return PACE_PATIENCE_MAX_US;
+        }
+        own_us = usual_us > own_us ? usual_us : own_us;
+    }
+    patience_us = PACE_PATIENCE_FACTOR * own_us +
+                  (member->height == 0 ? PACE_START_US : PACE_GRACE_US);
+    return committee_is_trusting(member)
+               ? patience_us
+               : limit_time(patience_us, PACE_PATIENCE_MAX_US);
+}
+
 /* Patience is judged at the time of the proposal, so long steps never slip. */
+static int is_impatient(const struct qres_committee *member) {
+    uint64_t time_us = committee_has_early_steps(member)
+                           ? member->now_us
+                           : qres_committee_time(member, PHASE_PROPOSE);
+
+    return time_us > member->trainer.submitted_us + find_patience(member);
+}
+
+/* Whether the member makes an early step wait, as if it were training. */
+static int holds_step(const struct qres_committee *member) {
+    return committee_is_early(member) &&
+           (committee_is_over_budget(member) ||
+            member->now_us < committee_schedule_view(member)->hold_us);
+}
+
 static enum committee_activity
 find_activity(const struct qres_committee *member) {
     const struct committee_trainer *trainer = &member->trainer;
     uint64_t deadline_us = qres_committee_time(member, PHASE_PROPOSE);
-    uint64_t patience_us = limit_time(
-        PACE_PATIENCE_FACTOR * (trainer->submitted_us - trainer->started_us) +
-            (member->height == 0 ? PACE_START_US : PACE_GRACE_US),
-        PACE_PATIENCE_MAX_US);
 
+    if (holds_step(member) && !member->step.has_update) {
+        return ACTIVITY_TRAINING;
+    }
     if (!committee_has_submission(member) || member->step.may_have_signed ||
-        trainer->submitted_us >= qres_committee_time(member, PHASE_CLOSE)) {
-        return trainer->expected_us > member->now_us ? ACTIVITY_TRAINING
-                                                     : ACTIVITY_IDLE;
+        (!committee_has_early_steps(member) &&
+         trainer->submitted_us >= qres_committee_time(member, PHASE_CLOSE))) {
+        return trainer->expected_us > member->now_us ||
+                       (committee_has_early_steps(member) &&
+                        committee_has_submission(member))
+                   ? ACTIVITY_TRAINING
+                   : ACTIVITY_IDLE;
     }
     if (deadline_us <
         trainer->submitted_us + trainer->patience_s * PACE_SECOND_US) {
         return ACTIVITY_READY;
     }
-    if (!committee_is_trusting(member) &&
-        deadline_us > trainer->submitted_us + patience_us) {
+    if (!committee_is_trusting(member) && is_impatient(member)) {
         return ACTIVITY_IMPATIENT;
     }
     return deadline_us > trainer->submitted_us + PACE_GRACE_US &&
@@ -120,28 +219,69 @@ int qres_committee_is_waiting(const struct qres_committee *member) {
 /* ---- headers ------------------------------------------------------------- */
 
 uint8_t qres_committee_pace(const struct qres_committee *member) {
-    return (uint8_t)(find_activity(member) |
+    enum committee_activity activity = find_activity(member);
+    int has_deadline =
+        committee_is_extended(member) && committee_is_trusting(member);
+
+    return (uint8_t)(activity |
                      (member->step.invite.tries != 0 ? PACE_INVITING : 0) |
-                     (member->step.is_awaiting ? PACE_AWAITING : 0));
+                     (member->step.is_awaiting ? PACE_AWAITING : 0) |
+                     (qres_committee_is_late(member) && !holds_step(member)
+                          ? PACE_LATE
+                          : 0) |
+                     (has_deadline && activity >= ACTIVITY_READY &&
+                              is_impatient(member)
+                          ? PACE_IMPATIENT
+                          : 0));
+}
+
+static void note_pace(const struct qres_committee *member,
+                      struct committee_peer *peer, uint8_t pace) {
+    peer->activity = pace & PACE_ACTIVITY_MASK;
+    peer->is_late = committee_is_extended(member) && (pace & PACE_LATE) != 0;
+    peer->is_impatient =
+        committee_is_extended(member) && (pace & PACE_IMPATIENT) != 0;
 }
 
 void qres_committee_on_pace(struct qres_committee *member,
-                            const struct committee_message *message,
-                            uint8_t pace) {
+                            const struct committee_message *message) {
     struct committee_peer *peer = message->peer;
-    unsigned rank = qres_committee_rank(member, peer, member->step.index);
+    unsigned index = qres_committee_rank(member, peer, member->step.index);
+    int was_present = peer->step.is_present;
 
+    if (message->is_same_period) {
+        note_pace(member, peer, message->pace);
+    }
     if (!message->is_same_step) {
         return;
     }
-    peer->activity = pace & PACE_ACTIVITY_MASK;
     peer->step.is_present = message->height == member->height;
-    if (rank != RANK_NONE && peer->step.is_present) {
-        committee_rank_at(member, rank)->is_inviting |=
-            (pace & PACE_INVITING) != 0;
-        if ((pace & PACE_AWAITING) != 0) {
+    if (index != RANK_NONE && peer->step.is_present) {
+        struct committee_rank *rank = committee_rank_at(member, index);
+
+        rank->is_inviting |= (message->pace & PACE_INVITING) != 0;
+        if (!was_present && committee_is_early(member)) {
+            rank->is_reporting = 0; /* a report may have come too soon */
+        }
+        if ((message->pace & PACE_AWAITING) != 0) {
             note_awaited_trainer(member);
         }
+    }
+}
+
+/* Results could otherwise follow each other faster than it can fetch one. */
+void qres_committee_on_fetch(struct qres_committee *member,
+                             const struct committee_message *message) {
+    uint64_t hold_us =
+        member->config.policy.period_us / PHASE_COUNT * PACE_HOLD_PHASES;
+
+    if (committee_has_early_steps(member) &&
+        (message->pace & PACE_ACTIVITY_MASK) != ACTIVITY_IDLE &&
+        (message->pace & PACE_LATE) == 0 && !message->peer->step.is_present &&
+        !qres_committee_lists(member, committee_view(member, AREA_RESULT),
+                              message->peer->number)) {
+        committee_schedule(member)->hold_us =
+            member->now_us + hold_us + PACE_HOLD_MIN_US;
     }
 }
 
@@ -235,10 +375,10 @@ void qres_committee_on_receipt(struct qres_committee *member,
 
 /* Numbers of members. Regulars are the contributors of the parent. */
 struct attendance {
-    uint32_t training;
+    uint32_t training; /* that are awaited */
     uint32_t ready;
     uint32_t overdue;   /* of those that are ready */
-    uint32_t impatient; /* of those that are overdue */
+    uint32_t impatient; /* of those that are ready */
     uint32_t absent;    /* regulars that have not reported */
     uint32_t owing;     /* regulars whose update has yet to arrive */
     uint32_t arriving;  /* any active members whose update has yet to arrive */
@@ -248,11 +388,19 @@ static int is_regular(const struct qres_committee *member,
                       const struct committee_peer *peer) {
     return member->height == 0
                ? qres_committee_seat_of(member, peer) != UINT32_MAX
-               : qres_committee_lists(committee_view(member, AREA_RESULT),
-                                      peer->number);
+               : qres_committee_lists(
+                     member, committee_view(member, AREA_RESULT), peer->number);
 }
 
-static struct attendance take_attendance(const struct qres_committee *member) {
+/* A late member is awaited only once, and not beyond the others' patience. */
+static int is_excused(const struct qres_committee *member,
+                      const struct committee_peer *peer, int is_impatient) {
+    return peer->is_late && peer->activity == ACTIVITY_TRAINING &&
+           (is_impatient || (member->height != 0 && !is_regular(member, peer)));
+}
+
+static struct attendance count_members(const struct qres_committee *member,
+                                       int is_impatient) {
     const struct committee_peer *peers = committee_view(member, AREA_PEERS);
     struct qres_committee_model parent;
     struct attendance count = {.absent =
@@ -262,7 +410,9 @@ static struct attendance take_attendance(const struct qres_committee *member) {
 
     for (uint32_t i = 0; i < member->peer_count; i++) {
         const struct committee_peer *peer = &peers[i];
-        unsigned activity = i == 0 ? find_activity(member) : peer->activity;
+        unsigned activity = is_excused(member, peer, is_impatient)
+                                ? ACTIVITY_IDLE
+                                : peer->activity;
         uint32_t is_owing = activity != ACTIVITY_IDLE &&
                             qres_committee_update(member, peer) == NULL;
 
@@ -274,7 +424,8 @@ static struct attendance take_attendance(const struct qres_committee *member) {
         count.training += is_owing && activity == ACTIVITY_TRAINING;
         count.ready += activity >= ACTIVITY_READY;
         count.overdue += activity >= ACTIVITY_OVERDUE;
-        count.impatient += activity >= ACTIVITY_IMPATIENT;
+        count.impatient += activity >= ACTIVITY_IMPATIENT ||
+                           (activity >= ACTIVITY_READY && peer->is_impatient);
         if (is_regular(member, peer)) {
             count.absent -= count.absent != 0;
             count.owing += is_owing;
@@ -283,9 +434,25 @@ static struct attendance take_attendance(const struct qres_committee *member) {
     return count;
 }
 
-/* Majorities decide, so that f members can neither prolong nor end a wait. */
-static int awaits_trainer(const struct attendance *count) {
-    return count->training != 0 && 2 * count->impatient <= count->ready;
+/*
+ * Majorities decide, so that f members can neither prolong nor end a wait. In a
+ * trusting swarm they decide only about members that are late.
+ */
+static struct attendance take_attendance(struct qres_committee *member) {
+    struct committee_peer *self = committee_area(member, AREA_PEERS);
+    struct attendance count;
+
+    note_pace(member, self, qres_committee_pace(member));
+    count = count_members(member, 0);
+    if (2 * count.impatient > count.ready && count.training != 0) {
+        if (committee_is_trusting(member) && committee_is_extended(member)) {
+            count = count_members(member, 1);
+        } else {
+            count.training = 0;
+        }
+    }
+    note_pace(member, self, ACTIVITY_IDLE);
+    return count;
 }
 
 static int is_grace_over(const struct attendance *count) {
@@ -303,7 +470,7 @@ int qres_committee_may_propose(struct qres_committee *member) {
         return 1;
     }
     count = take_attendance(member);
-    if (awaits_trainer(&count) ||
+    if (count.training != 0 ||
         (count.absent + count.owing != 0 && !is_grace_over(&count))) {
         return 0;
     }
@@ -313,17 +480,20 @@ int qres_committee_may_propose(struct qres_committee *member) {
     if (count.arriving != 0) {
         return is_phase_due(member, PHASE_PROPOSE_LATE);
     }
-    return is_phase_due(member, count.absent == 0 && member->height != 0
-                                    ? PHASE_PROPOSE_EARLY
-                                    : PHASE_CLOSE);
+    if (count.absent != 0 || member->height == 0) {
+        return is_phase_due(member, PHASE_CLOSE);
+    }
+    return committee_has_early_steps(member) ||
+           is_phase_due(member, PHASE_PROPOSE_EARLY);
 }
 
 static int may_invite(struct qres_committee *member,
                       const struct attendance *count) {
-    return needs_invitation(member) && !awaits_trainer(count) &&
+    return needs_invitation(member) && count->training == 0 &&
            count->ready >= qres_training_quorum(&member->config.training,
                                                 &member->config.policy) &&
-           member->now_us < qres_committee_time(member, PHASE_TIMELY) &&
+           (member->now_us < qres_committee_time(member, PHASE_TIMELY) ||
+            committee_has_early_steps(member)) &&
            (!committee_is_trusting(member) ||
             qres_committee_may_extend(member)) &&
            (count->absent == 0 ||
@@ -336,7 +506,7 @@ static void invite_updates(struct qres_committee *member) {
     struct attendance count = take_attendance(member);
 
     step->ready = (uint16_t)count.ready;
-    step->is_awaiting = (uint8_t)awaits_trainer(&count);
+    step->is_awaiting = count.training != 0;
     if (step->is_awaiting) {
         note_awaited_trainer(member);
     }
@@ -344,6 +514,10 @@ static void invite_updates(struct qres_committee *member) {
         step->invite.tries >= PACE_INVITE_TRIES ||
         !qres_committee_try(member, &step->invite, 4)) {
         return;
+    }
+    if (step->invite.tries == 1 && committee_has_early_steps(member)) {
+        qres_committee_set_phase(member,
+                                 PHASE_INVITE); /* time for the uploads */
     }
     committee_rank_at(member, step->rank)->is_inviting = 1;
     for (uint32_t i = 1; i < member->peer_count; i++) {
@@ -367,6 +541,20 @@ static void explain_wait(struct qres_committee *member) {
     }
 }
 
+/* Peers that had the result first may have reported in vain. */
+static void open_early_step(struct qres_committee *member) {
+    struct committee_peer *peers = committee_area(member, AREA_PEERS);
+
+    (void)qres_committee_is_due(member, committee_schedule(member)->hold_us);
+    for (uint32_t i = 1; i < member->peer_count && member->step.rank == 0;
+         i++) {
+        if (peers[i].was_ahead && !peers[i].step.is_present) {
+            qres_committee_send_status(member, &peers[i].address);
+        }
+        peers[i].was_ahead = 0;
+    }
+}
+
 void qres_committee_on_report(struct qres_committee *member,
                               const struct committee_message *message) {
     struct committee_peer *peer = message->peer;
@@ -387,6 +575,9 @@ void qres_committee_run_pace(struct qres_committee *member) {
         return;
     }
     (void)qres_committee_is_due(member, member->trainer.expected_us);
+    if (committee_is_early(member)) {
+        open_early_step(member);
+    }
     report_activity(member, find_activity(member));
     if (member->step.rank != RANK_NONE) {
         invite_updates(member);

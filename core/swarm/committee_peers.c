@@ -109,10 +109,11 @@ struct committee_peer *qres_committee_find_valid(struct qres_committee *member,
 static int has_signed_result(const struct qres_committee *member,
                              uint32_t number) {
     const uint8_t *result = committee_view(member, AREA_RESULT);
-    struct committee_layout at = qres_committee_layout_of(member, result);
+    const uint8_t *votes =
+        result + qres_committee_layout_of(member, result).votes;
 
-    for (; at.votes < at.coefficients; at.votes += COMMITTEE_VOTE_SIZE) {
-        if (qres_load32(result + at.votes) == number) {
+    for (size_t i = 0; i < committee_quorum(&member->config.training); i++) {
+        if (qres_load32(votes + i * COMMITTEE_VOTE_SIZE) == number) {
             return 1;
         }
     }

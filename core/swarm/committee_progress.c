@@ -74,5 +74,8 @@ qres_committee_get_peer_state(struct qres_committee *member, uint32_t number) {
         .has_change =
             peer->activity >= ACTIVITY_READY || peer->step.update.held != 0,
         .is_training = peer->activity == ACTIVITY_TRAINING,
-        .has_newer_result = peer->is_ahead};
+        .has_newer_result = peer->is_ahead,
+        .is_late = (uint8_t)(peer == committee_view(member, AREA_PEERS)
+                                 ? qres_committee_is_late(member)
+                                 : peer->is_late)};
 }

@@ -21,12 +21,19 @@ static void send_push(struct qres_committee *member,
     qres_committee_send(member, to, COMMITTEE_PUSH, field + count);
 }
 
+/* Whether a piece that has been sent is missing. */
+static int would_repeat(const struct committee_rank *rank) {
+    return rank->batch.count != 0 &&
+           rank->acknowledged.held <= rank->batch.last;
+}
+
 void qres_committee_push(struct qres_committee *member, const uint8_t *update,
                          unsigned index) {
     struct committee_rank *rank = committee_rank_at(member, index);
     struct committee_route *route = committee_route(member, index);
     size_t room = qres_committee_piece_size(member, COMMITTEE_PUSH, SIZE_MAX);
     size_t size = committee_update_size(&member->config);
+    size_t start = committee_update_start(member, update);
     size_t offset = rank->acknowledged.held;
     /* The batches of a long update have to share the time. */
     unsigned gap = offset != 0            ? 1 + rank->push.tries / 2
@@ -36,12 +43,18 @@ void qres_committee_push(struct qres_committee *member, const uint8_t *update,
     uint64_t pieces;
 
     if (offset == size ||
+        (committee_is_over_budget(member) && size > COMMITTEE_SMALL_SIZE &&
+         would_repeat(rank)) ||
         rank->push.tries >= qres_committee_tries_max(member, index) ||
         !qres_committee_try(member, &rank->push,
                             gap + rank->batch.first / 2u + member->backlog)) {
         return;
     }
     to = qres_committee_use(member, route);
+    if (start != 0) {
+        send_push(member, to, update, start);
+        return;
+    }
     pieces = qres_committee_next_batch(
         member, &rank->batch, &rank->acknowledged, room,
         route->silent_steps != 0 ? offset + 1 : size);

@@ -1,100 +1,175 @@
 /*
- * committee_result.c: computes, reads and adopts the result of a step.
+ * committee_result.c: reads and adopts the result of a step.
  *
  * Module: swarm. Spec: spec/committee.md 3.
  */
 #include "committee_state.h"
-#include "contribution.h"
-#include "merge.h"
+#include "exact.h"
 
 #define VOTE_CONTEXT "qres/1/committee-result"
 
-enum { RESULT_AT_ERROR = 8, RESULT_AT_RUNS = 10, RESULT_AT_DEPTH = 12 };
-
-/* In a chained swarm, the depth's high half and the loss precede the delta. */
-enum { EXTENSION_AT_LOSS = 2, EXTENSION_SIZE = 6 };
-
 /* ---- layout -------------------------------------------------------------- */
 
-struct committee_layout
-qres_committee_layout(const struct qres_committee_config *config, size_t runs) {
+static struct committee_layout
+place_fields(const struct qres_committee_config *config, size_t runs,
+             size_t entries) {
     const struct qres_training *training = &config->training;
+    size_t votes = (size_t)committee_quorum(training) * COMMITTEE_VOTE_SIZE;
+    size_t start = RESULT_HEADER_SIZE + runs * RESULT_RUN_SIZE;
     struct committee_layout at;
 
-    at.delta = RESULT_HEADER_SIZE + runs * RESULT_RUN_SIZE +
-               (qres_policy_is_chained(&config->policy) ? EXTENSION_SIZE : 0);
-    at.votes =
-        at.delta + QRES_CHANGE_SIZE(qres_training_coefficients(training),
-                                    QRES_DELTA_BITS_FOR(training->change_bits));
-    at.coefficients =
-        at.votes + (size_t)committee_quorum(training) * COMMITTEE_VOTE_SIZE;
+    if (qres_policy_is_extended(&config->policy)) {
+        at.votes = start + EXTENSION_SIZE + entries * METRIC_SIZE;
+        at.delta = at.votes + votes;
+        at.coefficients = at.delta + committee_delta_size(training);
+    } else {
+        at.delta = start + (qres_policy_is_chained(&config->policy)
+                                ? EXTENSION_AT_APPLIED
+                                : 0);
+        at.votes = at.delta + committee_delta_size(training);
+        at.coefficients = at.votes + votes;
+    }
     at.end = at.coefficients + (size_t)4 * qres_training_coefficients(training);
     return at;
 }
 
 struct committee_layout
-qres_committee_layout_of(const struct qres_committee *member,
-                         const uint8_t *result) {
-    return qres_committee_layout(&member->config,
-                                 qres_load16(result + RESULT_AT_RUNS));
+qres_committee_layout(const struct qres_committee_config *config, size_t runs) {
+    return place_fields(config, runs, qres_policy_metrics(&config->policy) + 1);
 }
 
-static size_t extension_offset(const uint8_t *result) {
-    return RESULT_HEADER_SIZE +
-           (size_t)qres_load16(result + RESULT_AT_RUNS) * RESULT_RUN_SIZE;
+struct committee_layout
+qres_committee_least_layout(const struct qres_committee_config *config) {
+    return place_fields(config, 1, 0);
+}
+
+static size_t count_entries(const struct qres_committee *member,
+                            const uint8_t *result) {
+    return committee_is_extended(member)
+               ? (size_t)qres_load16(result + RESULT_AT_RUNS) >>
+                     RUNS_ENTRY_SHIFT
+               : 0;
+}
+
+static size_t count_runs(const struct qres_committee *member,
+                         const uint8_t *result) {
+    return qres_load16(result + RESULT_AT_RUNS) -
+           (count_entries(member, result) << RUNS_ENTRY_SHIFT);
+}
+
+struct committee_layout
+qres_committee_layout_of(const struct qres_committee *member,
+                         const uint8_t *result) {
+    return place_fields(&member->config, count_runs(member, result),
+                        count_entries(member, result));
+}
+
+/* Returns the end of the runs. */
+static const uint8_t *extension_of(const struct qres_committee *member,
+                                   const uint8_t *result) {
+    return result + RESULT_HEADER_SIZE +
+           count_runs(member, result) * RESULT_RUN_SIZE;
 }
 
 uint32_t qres_committee_depth_of(const struct qres_committee *member,
                                  const uint8_t *result) {
     uint32_t high = committee_is_chained(member)
-                        ? qres_load16(result + extension_offset(result))
+                        ? qres_load16(extension_of(member, result))
                         : 0;
 
     return high << 16 | qres_load16(result + RESULT_AT_DEPTH);
 }
 
-static uint32_t count_contributors(const uint8_t *result) {
+uint32_t qres_committee_applied_of(const struct qres_committee *member,
+                                   const uint8_t *result) {
+    return committee_is_extended(member)
+               ? qres_load32(extension_of(member, result) +
+                             EXTENSION_AT_APPLIED)
+               : qres_committee_depth_of(member, result);
+}
+
+int qres_committee_is_evaluation(const struct qres_committee *member,
+                                 const uint8_t *result) {
+    return committee_is_extended(member) &&
+           extension_of(member, result)[EXTENSION_AT_KIND] != 0;
+}
+
+static uint32_t count_contributors(const struct qres_committee *member,
+                                   const uint8_t *result) {
+    const uint8_t *end = extension_of(member, result);
     uint32_t count = 0;
 
-    for (size_t i = 0; i < qres_load16(result + RESULT_AT_RUNS); i++) {
-        count += result[RESULT_HEADER_SIZE + i * RESULT_RUN_SIZE + 4] + 1u;
+    for (result += RESULT_HEADER_SIZE; result < end;
+         result += RESULT_RUN_SIZE) {
+        count += result[4] + 1u;
     }
     return count;
 }
 
-int qres_committee_lists(const uint8_t *result, uint32_t contributor) {
-    for (size_t i = 0; i < qres_load16(result + RESULT_AT_RUNS); i++) {
-        const uint8_t *run = result + RESULT_HEADER_SIZE + i * RESULT_RUN_SIZE;
+static uint32_t first_of_run(const struct qres_committee *member,
+                             const uint8_t *run) {
+    return qres_load32(run) &
+           ~(committee_is_extended(member) ? RUN_ABSTAINED : 0);
+}
 
-        if (contributor - qres_load32(run) <= run[4]) {
+int qres_committee_lists(const struct qres_committee *member,
+                         const uint8_t *result, uint32_t contributor) {
+    const uint8_t *end = extension_of(member, result);
+
+    for (result += RESULT_HEADER_SIZE; result < end;
+         result += RESULT_RUN_SIZE) {
+        if (contributor - first_of_run(member, result) <= result[4]) {
             return 1;
         }
     }
     return 0;
 }
 
+size_t qres_committee_needed_size(const struct qres_committee *member,
+                                  const uint8_t *result, uint32_t height) {
+    struct committee_layout at = qres_committee_layout_of(member, result);
+    int has_parent = qres_load32(result + RESULT_AT_PARENT) == height;
+
+    if (has_parent && qres_committee_is_evaluation(member, result)) {
+        return at.delta;
+    }
+    return has_parent || committee_is_exact(&member->config.training)
+               ? at.coefficients
+               : at.end;
+}
+
 int qres_committee_is_well_formed(const struct qres_committee *member,
                                   const uint8_t *result, size_t size) {
     struct committee_layout at;
+    size_t digests;
 
     if (size < RESULT_HEADER_SIZE) {
         return 0;
     }
     at = qres_committee_layout_of(member, result);
-    return (size == at.coefficients || size == at.end) &&
+    if (size < at.delta) {
+        return 0;
+    }
+    digests = (size_t)qres_committee_is_evaluation(member, result);
+    return (size == at.coefficients || size == at.end ||
+            (size == at.delta && digests != 0)) &&
+           count_entries(member, result) >= digests &&
+           count_entries(member, result) - digests <=
+               qres_policy_metrics(&member->config.policy) &&
            qres_load32(result + RESULT_AT_PARENT) < qres_load32(result) &&
-           count_contributors(result) <= QRES_TRAINING_MEMBERS_MAX;
+           count_contributors(member, result) <= QRES_TRAINING_MEMBERS_MAX;
 }
 
 void qres_committee_digest(struct qres_committee *member, const uint8_t *result,
                            uint8_t digest[QRES_BLAKE3_SIZE]) {
     struct committee_layout at = qres_committee_layout_of(member, result);
     struct qres_blake3 *hash = committee_area(member, AREA_WORK);
+    size_t rest = committee_is_extended(member) ? at.delta : at.coefficients;
 
     qres_blake3_init(hash);
     qres_blake3_push(hash, member->config.policy.swarm, QRES_SWARM_ID_SIZE);
     qres_blake3_push(hash, result, at.votes);
-    qres_blake3_push(hash, result + at.coefficients, at.end - at.coefficients);
+    qres_blake3_push(hash, result + rest, at.end - rest);
     qres_blake3_pull(hash, 0, digest, QRES_BLAKE3_SIZE);
 }
 
@@ -104,139 +179,51 @@ void qres_committee_vote_text(const uint8_t digest[QRES_BLAKE3_SIZE],
     memcpy(text + sizeof VOTE_CONTEXT - 1, digest, QRES_BLAKE3_SIZE);
 }
 
-/* ---- computing ----------------------------------------------------------- */
-
 void qres_committee_derive(struct qres_committee *member, uint8_t *result) {
     const struct qres_training *training = &member->config.training;
     struct committee_layout at = qres_committee_layout_of(member, result);
+    size_t count = qres_training_coefficients(training);
     int32_t *work = committee_area(member, AREA_WORK);
 
     memcpy(work, committee_view(member, AREA_COEFFICIENTS),
-           qres_training_coefficients(training) * sizeof *work);
-    qres_change_apply(training, result + at.delta, work);
-    for (size_t i = 0; i < qres_training_coefficients(training); i++) {
+           count * sizeof *work);
+    if (committee_is_exact(training)) {
+        for (size_t i = 0; i < count; i++) {
+            work[i] = qres_exact_to_units(
+                qres_load64(result + at.delta + i * EXACT_SIZE),
+                training->fraction_bits);
+        }
+    } else if (!qres_committee_is_evaluation(member, result)) {
+        qres_change_apply(training, result + at.delta, work);
+    }
+    for (size_t i = 0; i < count; i++) {
         qres_store32(result + at.coefficients + 4 * i, (uint32_t)work[i]);
     }
 }
 
-static const struct committee_peer *
-ordered_peer(const struct qres_committee *member, size_t index) {
-    const struct committee_peer *peers = committee_view(member, AREA_PEERS);
-    const uint16_t *order = committee_view(member, AREA_ORDER);
-
-    return &peers[order[index]];
-}
-
-static const uint8_t *ordered_change(const void *context, size_t index) {
-    return qres_committee_update(context, ordered_peer(context, index)) + 2;
-}
-
-static void write_contributors(struct qres_committee *member, size_t count,
-                               uint8_t *result) {
-    int32_t *errors = committee_area(member, AREA_WORK);
-    uint8_t *end = result + RESULT_HEADER_SIZE;
-    uint16_t runs = 0;
-
-    for (size_t i = 0; i < count; i++) {
-        const struct committee_peer *peer = ordered_peer(member, i);
-
-        errors[i] = qres_load16(qres_committee_update(member, peer));
-        if (i != 0 && ordered_peer(member, i - 1)->number + 1 == peer->number) {
-            end[-1]++;
-        } else {
-            qres_store32(end, peer->number);
-            end[4] = 0;
-            end += RESULT_RUN_SIZE;
-            runs++;
-        }
-    }
-    qres_merge_sort(errors, count);
-    qres_store16(result + RESULT_AT_ERROR, (uint16_t)errors[count / 2]);
-    qres_store16(result + RESULT_AT_RUNS, runs);
-}
-
-static void write_depth(const struct qres_committee *member, uint8_t *result) {
-    uint32_t depth = member->depth + 1;
-
-    if (committee_is_chained(member)) {
-        qres_store16(result + extension_offset(result),
-                     (uint16_t)(depth >> 16));
-    } else if (depth > UINT16_MAX) {
-        depth = UINT16_MAX;
-    }
-    qres_store16(result + RESULT_AT_DEPTH, (uint16_t)depth);
-}
-
-/* Reads the u32 at one offset of each contributor's update. */
-static void gather_field(const struct qres_committee *member, size_t offset,
-                         uint32_t *values, size_t count) {
-    for (size_t i = 0; i < count; i++) {
-        values[i] = qres_load32(
-            qres_committee_update(member, ordered_peer(member, i)) + offset);
-    }
-}
-
-/* Returns the weights, at the end of AREA_WORK, or NULL if there are none. */
-static const uint32_t *weigh_contributors(struct qres_committee *member,
-                                          size_t count) {
-    const struct qres_training *training = &member->config.training;
-    uint32_t *weights = committee_area(member, AREA_WORK);
-
-    if (!committee_is_trusting(member)) {
-        return NULL;
-    }
-    weights += qres_training_coefficients(training) + count;
-    gather_field(member, committee_loss_offset(training) + 4, weights, count);
-    qres_contribution_weigh(weights, count);
-    return weights;
-}
-
-static void write_loss(struct qres_committee *member, const uint32_t *weights,
-                       size_t count, uint8_t *result) {
-    uint32_t *losses = committee_area(member, AREA_WORK);
-
-    gather_field(member, committee_loss_offset(&member->config.training),
-                 losses, count);
-    qres_store32(result + extension_offset(result) + EXTENSION_AT_LOSS,
-                 weights != NULL ? qres_loss_mean(losses, weights, count)
-                                 : qres_loss_median(losses, count));
-}
-
-int qres_committee_compute(struct qres_committee *member, size_t count,
-                           uint8_t digest[QRES_BLAKE3_SIZE]) {
-    const struct qres_changes changes = {.get = ordered_change,
-                                         .context = member,
-                                         .count = count,
-                                         .work =
-                                             committee_area(member, AREA_WORK)};
-    const uint8_t *parent = committee_view(member, AREA_RESULT);
-    const uint8_t *previous =
-        member->height == 0
-            ? NULL
-            : parent + qres_committee_layout_of(member, parent).delta;
-    uint8_t *result = committee_area(member, AREA_CANDIDATE);
-    const uint32_t *weights = weigh_contributors(member, count);
-
-    QRES_ASSERT(count >= 1 && count <= member->config.capacity);
-    qres_store32(result, member->step.index + 1);
-    qres_store32(result + RESULT_AT_PARENT, member->height);
-    write_contributors(member, count, result);
-    write_depth(member, result);
-    if (committee_is_chained(member)) {
-        write_loss(member, weights, count, result);
-    }
-    if (qres_change_aggregate_weighted(
-            &member->config.training, &changes, weights, previous,
-            result + qres_committee_layout_of(member, result).delta) !=
-        QRES_OK) {
-        return 0;
-    }
-    qres_committee_derive(member, result);
-    qres_committee_digest(member, result, digest);
-    return 1;
-}
-
 /* ---- the member's result ------------------------------------------------- */
+
+const uint8_t *qres_committee_own_delta(const struct qres_committee *member) {
+    const uint8_t *result = committee_view(member, AREA_RESULT);
+
+    return result + qres_committee_layout_of(member, result).delta;
+}
+
+const uint8_t *
+qres_committee_model_digest(const struct qres_committee *member) {
+    const uint8_t *result = committee_view(member, AREA_RESULT);
+
+    return qres_committee_is_evaluation(member, result)
+               ? extension_of(member, result) + EXTENSION_SIZE
+               : member->digest;
+}
+
+int qres_committee_keeps_model(const struct qres_committee *member,
+                               const uint8_t *result) {
+    return qres_committee_is_evaluation(member, result) &&
+           memcmp(extension_of(member, result) + EXTENSION_SIZE,
+                  qres_committee_model_digest(member), QRES_BLAKE3_SIZE) == 0;
+}
 
 /* Returns the event, if any, for a newer result that may not descend. */
 static uint8_t classify_descent(const struct qres_committee *member,
@@ -260,6 +247,7 @@ void qres_committee_adopt(struct qres_committee *member,
     struct committee_layout at = qres_committee_layout_of(member, result);
     struct committee_retry *examination = &member->step.proposal.retry;
     int32_t *coefficients = committee_area(member, AREA_COEFFICIENTS);
+    size_t count = qres_training_coefficients(&member->config.training);
     uint32_t depth = qres_committee_depth_of(member, result);
 
     if (!committee_is_newer(member, depth, qres_load32(result))) {
@@ -269,8 +257,7 @@ void qres_committee_adopt(struct qres_committee *member,
         classify_descent(member, qres_load32(result + RESULT_AT_PARENT), depth);
     qres_committee_resolve(member, result);
     memcpy(committee_area(member, AREA_RESULT), result, at.end);
-    for (size_t i = 0; i < qres_training_coefficients(&member->config.training);
-         i++) {
+    for (size_t i = 0; i < count; i++) {
         coefficients[i] =
             qres_int32(qres_load32(result + at.coefficients + 4 * i));
     }
@@ -285,6 +272,7 @@ void qres_committee_adopt(struct qres_committee *member,
     memset(examination, 0, sizeof *examination); /* it may await its parent */
     member->events |= QRES_COMMITTEE_MODEL | QRES_COMMITTEE_UNSAVED;
     for (uint32_t i = 0; i < member->peer_count; i++) {
+        peers[i].was_ahead = peers[i].is_ahead;
         peers[i].is_ahead = 0;
     }
     if (!committee_is_certified(member) && !member->config.training.is_masked) {
@@ -304,7 +292,7 @@ int qres_committee_get_model(const struct qres_committee *member,
     }
     memcpy(model->digest, member->digest, sizeof model->digest);
     model->step = member->height - 1;
-    model->contributors = count_contributors(result);
+    model->contributors = count_contributors(member, result);
     model->error = qres_load16(result + RESULT_AT_ERROR);
     return 1;
 }
@@ -313,22 +301,58 @@ void qres_committee_get_lineage(const struct qres_committee *member,
                                 struct qres_committee_lineage *lineage) {
     const uint8_t *result = committee_view(member, AREA_RESULT);
 
-    lineage->depth = member->depth;
+    lineage->depth = qres_committee_applied_of(member, result);
     lineage->parent_height = qres_load32(result + RESULT_AT_PARENT);
     lineage->loss =
         member->height != 0 && committee_is_chained(member)
-            ? qres_load32(result + extension_offset(result) + EXTENSION_AT_LOSS)
+            ? qres_load32(extension_of(member, result) + EXTENSION_AT_LOSS)
             : QRES_LOSS_UNKNOWN;
+}
+
+void qres_committee_get_summary(const struct qres_committee *member,
+                                struct qres_committee_summary *summary) {
+    const uint8_t *result = committee_view(member, AREA_RESULT);
+    const uint8_t *entries = extension_of(member, result) + EXTENSION_SIZE;
+
+    *summary = (struct qres_committee_summary){
+        .coefficients = committee_is_exact(&member->config.training)
+                            ? qres_committee_own_delta(member)
+                            : NULL,
+        .results = member->depth,
+        .is_evaluation = (uint8_t)qres_committee_is_evaluation(member, result)};
+    memcpy(summary->digest, qres_committee_model_digest(member),
+           sizeof summary->digest);
+    for (size_t i = summary->is_evaluation; i < count_entries(member, result);
+         i++) {
+        summary->metric_count += (uint32_t)qres_committee_load_metric(
+            entries + i * METRIC_SIZE,
+            &summary->metrics[summary->metric_count]);
+    }
+}
+
+/* Returns the run of a contributor, and makes `index` relative to it. */
+static const uint8_t *find_run(const struct qres_committee *member,
+                               uint32_t *index) {
+    const uint8_t *result = committee_view(member, AREA_RESULT);
+    const uint8_t *run = result + RESULT_HEADER_SIZE;
+
+    QRES_ASSERT(*index < count_contributors(member, result));
+    for (; *index > run[4]; run += RESULT_RUN_SIZE) {
+        *index -= run[4] + 1u;
+    }
+    return run;
 }
 
 uint32_t qres_committee_contributor(const struct qres_committee *member,
                                     uint32_t index) {
-    const uint8_t *result = committee_view(member, AREA_RESULT);
-    const uint8_t *run = result + RESULT_HEADER_SIZE;
+    const uint8_t *run = find_run(member, &index);
 
-    QRES_ASSERT(index < count_contributors(result));
-    for (; index > run[4]; run += RESULT_RUN_SIZE) {
-        index -= run[4] + 1u;
-    }
-    return qres_load32(run) + index;
+    return first_of_run(member, run) + index;
+}
+
+int qres_committee_has_abstained(const struct qres_committee *member,
+                                 uint32_t index) {
+    const uint8_t *run = find_run(member, &index);
+
+    return first_of_run(member, run) != qres_load32(run);
 }

@@ -62,9 +62,13 @@ enum {
     COMMITTEE_HEADER_SIZE = 9,
     CHAINED_HEADER_SIZE = 12,
     MAJORITY_VOTE_SIZE = 8,
+    COMMITTEE_SMALL_SIZE = 448, /* an object that is repeated at any cost */
     COMMITTEE_VOTE_SIZE = 4 + QRES_SIGNATURE_SIZE,
     COMMITTEE_SIGNED_SIZE = 23 + QRES_BLAKE3_SIZE,
     RESULT_AT_PARENT = 4,
+    RESULT_AT_ERROR = 8,
+    RESULT_AT_RUNS = 10,
+    RESULT_AT_DEPTH = 12,
     RESULT_HEADER_SIZE = 14,
     RESULT_RUN_SIZE = 5,
     PROPOSAL_HEADER_SIZE = QRES_BLAKE3_SIZE + 4,
@@ -73,6 +77,18 @@ enum {
     RANKS_MAX = 3 * QRES_TRAINING_FAULTS_MAX + 1,
     RANK_NONE = UINT8_MAX
 };
+
+/* After the runs of a chained result, and then those of an extended one. */
+enum {
+    EXTENSION_AT_LOSS = 2,
+    EXTENSION_AT_APPLIED = 6,
+    EXTENSION_AT_KIND = 10,
+    EXTENSION_SIZE = 11,
+    RUNS_ENTRY_SHIFT = 12, /* the number of runs shares its field */
+    METRIC_SIZE = QRES_METRIC_NAME_SIZE + 8
+};
+
+#define RUN_ABSTAINED UINT32_C(0x80000000) /* in a run's first number */
 
 /* The pieces of an object that have arrived. */
 struct committee_window {
@@ -120,6 +136,9 @@ struct committee_peer {
     bool was_level : 1;    /* any of its datagrams showed no newer result */
     bool offers_skip : 1;  /* its newer result would make the member skip */
     bool cannot_serve : 1; /* its last candidate did not begin to arrive */
+    bool was_ahead : 1;    /* just before the last adoption */
+    bool is_late : 1;      /* it is training beyond its deadline */
+    bool is_impatient : 1; /* it waits for no late trainer */
     uint32_t number;
     uint32_t heard; /* step of its last datagram, plus 1 */
     struct {
@@ -236,6 +255,16 @@ struct committee_trainer {
     uint8_t is_requested;  /* expected_us is from the host, not an estimate */
 };
 
+/* Only under an extended policy. It ends AREA_REPORTS. */
+struct committee_schedule {
+    uint64_t period_start_us; /* of the clock's step */
+    uint64_t usual_us;        /* training time; 0 before the first change */
+    uint64_t hold_us;         /* early steps wait until then for a download */
+    uint32_t lead;            /* with which the current step began */
+    uint8_t is_early;         /* a result has started the current step */
+    uint8_t is_over_budget;
+};
+
 /* The arrays that follow struct qres_committee in its memory. */
 enum committee_area {
     AREA_PEERS,
@@ -245,7 +274,7 @@ enum committee_area {
     AREA_UPDATES, /* one per peer; only the first without a seat */
     AREA_SUBMISSION,
     AREA_PROPOSAL,
-    AREA_ORDER, /* uint16_t: the peers in the proposal */
+    AREA_ORDER, /* uint16_t: the peers in the proposal, then the counted ones */
     AREA_RESULT,
     AREA_CANDIDATE,
     AREA_COEFFICIENTS,
@@ -320,7 +349,9 @@ struct committee_message {
     size_t size;
     uint32_t height;
     uint32_t depth;
+    int is_same_period; /* of the clock; the step can differ by early ones */
     int is_same_step;
+    uint8_t pace; /* the last byte of a chained header */
 };
 
 /* The body of a PIECE; or of a PUSH or GET, as far as they have the fields. */
@@ -371,6 +402,56 @@ static inline int committee_is_trusting(const struct qres_committee *member) {
     return member->config.training.faults == 0;
 }
 
+static inline int committee_is_extended(const struct qres_committee *member) {
+    return qres_policy_is_extended(&member->config.policy);
+}
+
+static inline int
+committee_has_early_steps(const struct qres_committee *member) {
+    return qres_policy_has_early_steps(&member->config.policy);
+}
+
+static inline int committee_is_exact(const struct qres_training *training) {
+    return training->change_bits == QRES_EXACT_BITS;
+}
+
+/* Requires an extended policy. */
+static inline struct committee_schedule *
+committee_schedule(struct qres_committee *member) {
+    return (struct committee_schedule *)committee_area(member, AREA_ROUTES) - 1;
+}
+
+static inline const struct committee_schedule *
+committee_schedule_view(const struct qres_committee *member) {
+    return (const struct committee_schedule *)committee_view(member,
+                                                             AREA_ROUTES) -
+           1;
+}
+
+static inline int committee_is_early(const struct qres_committee *member) {
+    return committee_has_early_steps(member) &&
+           committee_schedule_view(member)->is_early;
+}
+
+static inline int
+committee_is_over_budget(const struct qres_committee *member) {
+    return committee_is_extended(member) &&
+           committee_schedule_view(member)->is_over_budget;
+}
+
+/* The steps by which a result of this depth puts a member ahead of its clock. */
+static inline uint32_t committee_lead(const struct qres_committee *member,
+                                      uint32_t depth) {
+    return committee_has_early_steps(member) ? depth : 0;
+}
+
+/* The member's step without that lead. */
+static inline uint32_t committee_period(const struct qres_committee *member) {
+    return member->step.index - (committee_has_early_steps(member)
+                                     ? committee_schedule_view(member)->lead
+                                     : 0);
+}
+
 static inline size_t
 committee_header_size(const struct qres_committee_config *config) {
     return qres_policy_is_chained(&config->policy) ? CHAINED_HEADER_SIZE
@@ -383,20 +464,66 @@ committee_offset_size(const struct qres_committee *member) {
     return committee_is_chained(member) ? 4 : 2;
 }
 
-/* The offset in an update of the loss, which the examples follow. */
+static inline size_t committee_vector_size(const struct qres_training *training,
+                                           unsigned bits) {
+    size_t count = qres_training_coefficients(training);
+
+    return committee_is_exact(training) ? 8 * count
+                                        : QRES_CHANGE_SIZE(count, bits);
+}
+
+static inline size_t
+committee_delta_size(const struct qres_training *training) {
+    return committee_vector_size(training,
+                                 QRES_DELTA_BITS_FOR(training->change_bits));
+}
+
+/*
+ * The offset in an update of the loss, which the examples follow. An update
+ * without a change begins there.
+ */
 static inline size_t
 committee_loss_offset(const struct qres_training *training) {
-    return 2 + QRES_CHANGE_SIZE(qres_training_coefficients(training),
-                                training->change_bits);
+    return 2 + committee_vector_size(training, training->change_bits);
+}
+
+/* The offset of an extended update's kind, which the metrics follow. */
+static inline size_t
+committee_kind_offset(const struct qres_committee_config *config) {
+    size_t loss = qres_policy_is_chained(&config->policy) ? 4 : 0;
+    size_t examples = config->training.faults == 0 ? 4 : 0;
+
+    return committee_loss_offset(&config->training) + loss + examples;
 }
 
 static inline size_t
 committee_update_size(const struct qres_committee_config *config) {
-    size_t loss = qres_policy_is_chained(&config->policy) ? 4 : 0;
-    size_t examples = config->training.faults == 0 ? 4 : 0;
+    size_t extension =
+        qres_policy_is_extended(&config->policy)
+            ? 1 + qres_policy_metrics(&config->policy) * (size_t)METRIC_SIZE
+            : 0;
 
-    return committee_loss_offset(&config->training) + loss + examples +
-           QRES_SIGNATURE_SIZE;
+    return committee_kind_offset(config) + extension + QRES_SIGNATURE_SIZE;
+}
+
+/* Returns an enum qres_submission_kind. */
+static inline unsigned committee_kind_of(const struct qres_committee *member,
+                                         const uint8_t *update) {
+    return committee_is_extended(member)
+               ? update[committee_kind_offset(&member->config)]
+               : QRES_SUBMIT_CHANGE;
+}
+
+static inline unsigned committee_own_kind(const struct qres_committee *member) {
+    return committee_kind_of(member, committee_view(member, AREA_SUBMISSION));
+}
+
+/* Returns the offset of the first byte of an update that is signed and sent. */
+static inline size_t committee_update_start(const struct qres_committee *member,
+                                            const uint8_t *update) {
+    return committee_kind_of(member, update) == QRES_SUBMIT_CHANGE
+               ? 0
+               : committee_loss_offset(&member->config.training);
 }
 
 static inline int
@@ -449,6 +576,8 @@ committee_route(struct qres_committee *member, unsigned rank) {
 /* Returns the time of a phase of the current step. */
 uint64_t qres_committee_time(const struct qres_committee *member,
                              unsigned phase);
+/* Postpones the remaining phases, if this one has passed, so that it is now. */
+void qres_committee_set_phase(struct qres_committee *member, unsigned phase);
 /* Returns 1 if the time has come, and otherwise requests a tick for it. */
 int qres_committee_is_due(struct qres_committee *member, uint64_t time_us);
 /* Returns 1 if a try is due. It is counted, and the next is `gap` later. */
@@ -458,9 +587,8 @@ int qres_committee_try(struct qres_committee *member,
 /* ---- committee_clock.c --------------------------------------------------- */
 
 uint32_t qres_committee_clock_step(const struct qres_committee *member);
-/* Returns the current step for a member whose result has this height (2.4). */
-uint32_t qres_committee_step_after(const struct qres_committee *member,
-                                   uint32_t height);
+/* Returns the step that the clock and the member's result give (2.4, 8.5). */
+uint32_t qres_committee_current_step(const struct qres_committee *member);
 /* Returns 0 if the sender's result is too far in the future to be fetched. */
 int qres_committee_may_follow(struct qres_committee *member,
                               const struct committee_message *message);
@@ -576,8 +704,12 @@ void qres_committee_expect_next(struct qres_committee *member);
 /* Returns the last byte of a chained header. */
 uint8_t qres_committee_pace(const struct qres_committee *member);
 void qres_committee_on_pace(struct qres_committee *member,
-                            const struct committee_message *message,
-                            uint8_t pace);
+                            const struct committee_message *message);
+/* Whether the member's trainer has exceeded its deadline (8.4). */
+int qres_committee_is_late(const struct qres_committee *member);
+/* Delays early steps if the peer that fetches a result is about to take part. */
+void qres_committee_on_fetch(struct qres_committee *member,
+                             const struct committee_message *message);
 /* Whether the member's submission can enter this step now. */
 int qres_committee_is_open(const struct qres_committee *member);
 int qres_committee_may_push(const struct qres_committee *member, unsigned rank);
@@ -704,9 +836,19 @@ void qres_committee_on_proposal(struct qres_committee *member,
 void qres_committee_on_vote(struct qres_committee *member,
                             const struct committee_message *message);
 
+/* ---- committee_compute.c ------------------------------------------------- */
+
+/* Returns 0 if the bytes are no valid metric. */
+int qres_committee_load_metric(const uint8_t *in, struct qres_metric *metric);
+void qres_committee_store_metric(uint8_t *out,
+                                 const struct qres_metric *metric);
+/* Computes the candidate from `count` peers in AREA_ORDER, or returns 0. */
+int qres_committee_compute(struct qres_committee *member, size_t count,
+                           uint8_t digest[QRES_BLAKE3_SIZE]);
+
 /* ---- committee_result.c -------------------------------------------------- */
 
-/* Offsets in a result. */
+/* Offsets in a result. Under an extended policy, the votes precede the delta. */
 struct committee_layout {
     size_t delta;
     size_t votes;
@@ -714,14 +856,31 @@ struct committee_layout {
     size_t end;
 };
 
+/* The layouts of the largest result with these runs, and of the smallest. */
 struct committee_layout
 qres_committee_layout(const struct qres_committee_config *config, size_t runs);
+struct committee_layout
+qres_committee_least_layout(const struct qres_committee_config *config);
 struct committee_layout
 qres_committee_layout_of(const struct qres_committee *member,
                          const uint8_t *result);
 uint32_t qres_committee_depth_of(const struct qres_committee *member,
                                  const uint8_t *result);
-int qres_committee_lists(const uint8_t *result, uint32_t contributor);
+uint32_t qres_committee_applied_of(const struct qres_committee *member,
+                                   const uint8_t *result);
+int qres_committee_is_evaluation(const struct qres_committee *member,
+                                 const uint8_t *result);
+int qres_committee_lists(const struct qres_committee *member,
+                         const uint8_t *result, uint32_t contributor);
+/* Of the member's result; the digest is that of its last applied step. */
+const uint8_t *qres_committee_own_delta(const struct qres_committee *member);
+const uint8_t *qres_committee_model_digest(const struct qres_committee *member);
+/* Whether a result is an evaluation of the member's model. */
+int qres_committee_keeps_model(const struct qres_committee *member,
+                               const uint8_t *result);
+/* Returns the bytes of a result that a member of this height requires. */
+size_t qres_committee_needed_size(const struct qres_committee *member,
+                                  const uint8_t *result, uint32_t height);
 /* Checks the header and the runs of a result, which may lack coefficients. */
 int qres_committee_is_well_formed(const struct qres_committee *member,
                                   const uint8_t *result, size_t size);
@@ -731,9 +890,6 @@ void qres_committee_digest(struct qres_committee *member, const uint8_t *result,
                            uint8_t digest[QRES_BLAKE3_SIZE]);
 void qres_committee_vote_text(const uint8_t digest[QRES_BLAKE3_SIZE],
                               uint8_t text[COMMITTEE_SIGNED_SIZE]);
-/* Computes the candidate from `count` peers in AREA_ORDER, or returns 0. */
-int qres_committee_compute(struct qres_committee *member, size_t count,
-                           uint8_t digest[QRES_BLAKE3_SIZE]);
 /* Makes a certified result the member's own, if it is newer. */
 void qres_committee_adopt(struct qres_committee *member, const uint8_t *result);
 

@@ -8,18 +8,93 @@
  * for which it was signed, so no model includes a change twice.
  */
 #include "committee_state.h"
+#include "exact.h"
 
-int qres_committee_offer(struct qres_committee *member,
-                         const struct qres_committee_submission *submission) {
+static int
+is_valid_extension(const struct qres_committee *member,
+                   const struct qres_committee_extension *extension) {
+    const struct qres_metric *metrics = extension->metrics;
+
+    if (extension->kind > (committee_is_extended(member)
+                               ? QRES_SUBMIT_EVALUATION
+                               : QRES_SUBMIT_CHANGE) ||
+        extension->metric_count > qres_policy_metrics(&member->config.policy) ||
+        (extension->change != NULL &&
+         !committee_is_exact(&member->config.training))) {
+        return 0;
+    }
+    for (size_t i = 0; i < extension->metric_count; i++) {
+        if (!qres_metric_has_valid_name(&metrics[i]) ||
+            !exact_is_finite(metrics[i].value)) {
+            return 0;
+        }
+        for (size_t k = 0; k < i; k++) {
+            if (memcmp(metrics[k].name, metrics[i].name,
+                       QRES_METRIC_NAME_SIZE) == 0) {
+                return 0;
+            }
+        }
+    }
+    return 1;
+}
+
+static int encode_exact(const struct qres_training *training,
+                        const int32_t *units, const uint64_t *numbers,
+                        uint8_t *out) {
+    size_t count = qres_training_coefficients(training);
+
+    for (size_t i = 0; numbers != NULL && i < count; i++) {
+        if (!exact_is_finite(numbers[i])) {
+            return QRES_E_RANGE;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        qres_store64(out + i * EXACT_SIZE,
+                     numbers != NULL ? numbers[i]
+                                     : qres_exact_from_units(
+                                           units[i], training->fraction_bits));
+    }
+    return QRES_OK;
+}
+
+static void store_extension(const struct qres_committee_config *config,
+                            const struct qres_committee_extension *extension,
+                            uint8_t *update) {
+    uint8_t *out = update + committee_kind_offset(config);
+
+    *out++ = extension->kind;
+    memset(out, 0, qres_policy_metrics(&config->policy) * (size_t)METRIC_SIZE);
+    for (size_t i = 0; i < extension->metric_count; i++) {
+        qres_committee_store_metric(out + i * METRIC_SIZE,
+                                    &extension->metrics[i]);
+    }
+}
+
+int qres_committee_offer_extended(
+    struct qres_committee *member,
+    const struct qres_committee_submission *submission,
+    const struct qres_committee_extension *extension) {
     const struct qres_training *training = &member->config.training;
     uint8_t *update = committee_area(member, AREA_SUBMISSION);
     uint8_t *loss = update + committee_loss_offset(training);
     struct qres_rng rng = member->rng;
-    int result = qres_change_encode(training, submission->change,
-                                    qres_rng_u64(&rng), update + 2);
 
-    if (result != QRES_OK) {
-        return result;
+    if (!is_valid_extension(member, extension)) {
+        return QRES_E_ARG;
+    }
+    if (extension->kind == QRES_SUBMIT_CHANGE) {
+        int result = committee_is_exact(training)
+                         ? encode_exact(training, submission->change,
+                                        extension->change, update + 2)
+                         : qres_change_encode(training, submission->change,
+                                              qres_rng_u64(&rng), update + 2);
+
+        if (result != QRES_OK) {
+            return result;
+        }
+    }
+    if (committee_is_extended(member)) {
+        store_extension(&member->config, extension, update);
     }
     qres_store16(update, submission->error);
     if (committee_is_chained(member)) {
@@ -39,6 +114,12 @@ int qres_committee_offer(struct qres_committee *member,
     member->trainer.patience_s = submission->patience_s;
     member->due_us = 0;
     return QRES_OK;
+}
+
+int qres_committee_offer(struct qres_committee *member,
+                         const struct qres_committee_submission *submission) {
+    return qres_committee_offer_extended(member, submission,
+                                         &(struct qres_committee_extension){0});
 }
 
 int qres_committee_submit(struct qres_committee *member, const int32_t *change,
@@ -80,14 +161,21 @@ static void end_submission(struct qres_committee *member,
  * A result of equal depth also counts, because a depth can be saturated.
  * Firmware for release 0.5 may wake up and submit before it has caught up.
  */
-static void age_submission(struct qres_committee *member, uint32_t depth) {
+static void age_submission(struct qres_committee *member,
+                           const uint8_t *result) {
+    uint32_t depth = qres_committee_applied_of(member, result);
+    uint32_t own =
+        qres_committee_applied_of(member, committee_view(member, AREA_RESULT));
     int is_waking = !committee_is_chained(member) &&
                     member->now_us - member->trainer.submitted_us <
                         member->config.policy.period_us;
-    uint32_t steps =
-        depth == member->depth || is_waking ? 1 : depth - member->depth;
+    uint32_t steps = depth <= own || is_waking ? 1 : depth - own;
 
-    if ((uint64_t)member->age + steps >= QRES_SUBMISSION_AGE_MAX) {
+    if (qres_committee_keeps_model(member, result)) {
+        return;
+    }
+    if ((uint64_t)member->age + steps >= QRES_SUBMISSION_AGE_MAX ||
+        committee_own_kind(member) == QRES_SUBMIT_EVALUATION) {
         end_submission(member, QRES_OUTCOME_EXPIRED);
     } else {
         member->age = (uint8_t)(member->age + steps);
@@ -115,7 +203,10 @@ void qres_committee_resolve(struct qres_committee *member,
         member->step.is_partial && member->height == 0 &&
         (committee_is_chained(member) || member->has_lost_state);
     if (is_sent && qres_load32(result) >= member->submitted_height &&
-        qres_committee_lists(result, self->number)) {
+        qres_committee_lists(member, result, self->number) &&
+        (committee_own_kind(member) == QRES_SUBMIT_EVALUATION
+             ? qres_committee_keeps_model(member, result)
+             : !qres_committee_is_evaluation(member, result))) {
         end_submission(member, may_list_another(member, result)
                                    ? QRES_OUTCOME_UNKNOWN
                                    : QRES_OUTCOME_INCLUDED);
@@ -129,6 +220,6 @@ void qres_committee_resolve(struct qres_committee *member,
         parent >= member->submitted_height) {
         end_submission(member, QRES_OUTCOME_UNKNOWN);
     } else {
-        age_submission(member, qres_committee_depth_of(member, result));
+        age_submission(member, result);
     }
 }

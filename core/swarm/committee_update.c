@@ -4,6 +4,7 @@
  * Module: swarm. Spec: spec/committee.md 2.1.
  */
 #include "committee_state.h"
+#include "exact.h"
 
 #define UPDATE_CONTEXT "qres/1/committee-change"
 
@@ -52,6 +53,7 @@ static void make_update_text(struct qres_committee *member, uint32_t author,
                              const uint8_t *update,
                              uint8_t text[COMMITTEE_SIGNED_SIZE]) {
     struct qres_blake3 *hash = committee_area(member, AREA_WORK);
+    size_t start = committee_update_start(member, update);
     uint8_t numbers[8];
 
     qres_store32(numbers, member->step.index);
@@ -62,7 +64,8 @@ static void make_update_text(struct qres_committee *member, uint32_t author,
     if (committee_is_chained(member)) {
         qres_blake3_push(hash, member->digest, sizeof member->digest);
     }
-    qres_blake3_push(hash, update, unsigned_update_size(member));
+    qres_blake3_push(hash, update + start,
+                     unsigned_update_size(member) - start);
     memcpy(text, UPDATE_CONTEXT, sizeof UPDATE_CONTEXT - 1);
     qres_blake3_pull(hash, 0, text + sizeof UPDATE_CONTEXT - 1,
                      QRES_BLAKE3_SIZE);
@@ -155,6 +158,25 @@ void qres_committee_run_update(struct qres_committee *member) {
 
 /* ---- as an aggregator ---------------------------------------------------- */
 
+static int has_valid_change(const struct qres_committee *member,
+                            const uint8_t *update) {
+    const struct qres_training *training = &member->config.training;
+    unsigned kind = committee_kind_of(member, update);
+    size_t end = committee_loss_offset(training);
+    int is_finite = 1;
+
+    if (kind != QRES_SUBMIT_CHANGE) {
+        return kind <= QRES_SUBMIT_EVALUATION;
+    }
+    if (!committee_is_exact(training)) {
+        return qres_change_is_valid(training, update + 2);
+    }
+    for (size_t at = 2; at < end; at += EXACT_SIZE) {
+        is_finite &= exact_is_finite(qres_load64(update + at));
+    }
+    return is_finite;
+}
+
 static int is_valid_update(struct qres_committee *member,
                            const struct committee_peer *peer,
                            const uint8_t *update) {
@@ -165,9 +187,22 @@ static int is_valid_update(struct qres_committee *member,
     return (peer->certificate.roles & QRES_ROLE_MEMBER) != 0 &&
            qres_committee_find_valid(member, peer->number,
                                      member->step.index) != NULL &&
-           qres_change_is_valid(&member->config.training, update + 2) &&
+           (peer->number < RUN_ABSTAINED || !committee_is_extended(member)) &&
+           has_valid_change(member, update) &&
            signer->verify(signer->context, peer->certificate.key, text,
                           sizeof text, update + unsigned_update_size(member));
+}
+
+/* Whether a piece is a whole update without a change. */
+static int is_short_update(const struct qres_committee *member,
+                           const struct committee_piece *piece) {
+    const struct qres_committee_config *config = &member->config;
+
+    return committee_is_extended(member) &&
+           piece->offset == committee_loss_offset(&config->training) &&
+           piece->offset + piece->count == committee_update_size(config) &&
+           piece->bytes[committee_kind_offset(config) - piece->offset] !=
+               QRES_SUBMIT_CHANGE;
 }
 
 int qres_committee_collect(struct qres_committee *member,
@@ -179,9 +214,12 @@ int qres_committee_collect(struct qres_committee *member,
         peer->step.is_wanted ? COMMITTEE_PIECE : COMMITTEE_PUSH;
     size_t room = qres_committee_piece_size(member, type, SIZE_MAX);
 
-    if (piece->count !=
-            qres_committee_piece_size(member, type, size - piece->offset) ||
-        !qres_committee_mark(&peer->step.update, piece->offset, room, size)) {
+    if (peer->step.update.held != size && is_short_update(member, piece)) {
+        peer->step.update = (struct committee_window){.held = (uint32_t)size};
+    } else if (piece->count != qres_committee_piece_size(
+                                   member, type, size - piece->offset) ||
+               !qres_committee_mark(&peer->step.update, piece->offset, room,
+                                    size)) {
         return 0;
     }
     update += update_offset(member, peer);

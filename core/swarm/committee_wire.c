@@ -56,7 +56,7 @@ void qres_committee_send(struct qres_committee *member,
 
     QRES_ASSERT(size <= member->config.policy.datagram);
     datagram[0] = (uint8_t)type;
-    qres_store16(datagram + 1, (uint16_t)member->step.index);
+    qres_store16(datagram + 1, (uint16_t)committee_period(member));
     qres_store16(datagram + 3, (uint16_t)member->depth);
     qres_store32(datagram + 5, member->height);
     if (committee_is_chained(member)) {
@@ -141,17 +141,20 @@ static void find_object(struct qres_committee *member,
         const uint8_t *result = committee_view(
             member,
             piece->subject == member->height ? AREA_RESULT : AREA_CANDIDATE);
-        struct committee_layout at = qres_committee_layout_of(member, result);
-        int has_parent = qres_load32(result + 4) == message->height;
 
         piece->bytes = result;
-        piece->total = has_parent ? at.coefficients : at.end;
+        piece->total =
+            qres_committee_needed_size(member, result, message->height);
+        qres_committee_on_fetch(member, message);
     } else if (piece->object == OBJECT_PROPOSAL && may_examine) {
         piece->bytes = committee_view(member, AREA_PROPOSAL);
         piece->total = member->step.proposal.size;
     } else if (piece->object == OBJECT_UPDATE && may_examine && peer != NULL) {
         piece->bytes = qres_committee_update(member, peer);
         piece->total = committee_update_size(&member->config);
+        if (piece->bytes != NULL && piece->offset == 0) {
+            piece->offset = committee_update_start(member, piece->bytes);
+        }
     } else if (piece->object == OBJECT_CERTIFICATE && peer != NULL) {
         qres_committee_pack_peer(member, peer, member->packed);
         piece->bytes = member->packed;
@@ -161,12 +164,19 @@ static void find_object(struct qres_committee *member,
 
 /* Bounds what small requests can make a member send over a metered link. */
 static size_t served_max(const struct qres_committee *member,
+                         const struct committee_message *message,
+                         const struct committee_piece *piece,
                          int is_aggregator) {
     const struct qres_training *training = &member->config.training;
     size_t size =
         qres_committee_layout(&member->config, QRES_TRAINING_MEMBERS_MAX).end +
         (size_t)committee_quorum(training) * QRES_CERTIFICATE_SIZE;
 
+    if (committee_is_over_budget(member) && piece->object == OBJECT_RESULT &&
+        piece->total > COMMITTEE_SMALL_SIZE &&
+        qres_load32(piece->bytes + RESULT_AT_PARENT) == message->height) {
+        return piece->total;
+    }
     if (is_aggregator) {
         size += member->step.updates * (committee_update_size(&member->config) +
                                         QRES_CERTIFICATE_SIZE);
@@ -185,7 +195,8 @@ static void on_get(struct qres_committee *member,
     find_object(member, message, is_aggregator, &piece);
     if (piece.bytes == NULL || piece.offset >= piece.total) {
         qres_committee_send_status(member, &peer->address);
-    } else if (peer->step.served < served_max(member, is_aggregator)) {
+    } else if (peer->step.served <
+               served_max(member, message, &piece, is_aggregator)) {
         peer->step.served +=
             (uint32_t)qres_committee_send_piece(member, &peer->address, &piece);
     }

@@ -20,22 +20,32 @@ enum {
     LOSS_GUARD_BITS = 14 /* 24 + 14 bits, times 2^16 * 2^8, fit into int64_t */
 };
 
-void qres_contribution_weigh(uint32_t *examples, size_t count) {
+void qres_contribution_fill(uint32_t *examples, size_t count) {
     uint64_t total = 0;
     uint32_t known = 0;
-    uint32_t largest = UINT16_MAX;
-    uint32_t usual;
 
     for (size_t i = 0; i < count; i++) {
         total += examples[i];
         known += examples[i] != 0;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (examples[i] == 0) {
+            examples[i] = known == 0 ? 1 : (uint32_t)(total / known);
+        }
+    }
+}
+
+void qres_contribution_weigh(uint32_t *examples, size_t count) {
+    uint32_t largest = UINT16_MAX;
+
+    qres_contribution_fill(examples, count);
+    for (size_t i = 0; i < count; i++) {
         largest = examples[i] > largest ? examples[i] : largest;
     }
-    usual = known == 0 ? 1 : (uint32_t)(total / known);
     for (size_t i = 0; i < count; i++) {
-        uint64_t own = examples[i] != 0 ? examples[i] : usual;
-
-        examples[i] = (uint32_t)((own * UINT16_MAX + largest - 1) / largest);
+        examples[i] =
+            (uint32_t)(((uint64_t)examples[i] * UINT16_MAX + largest - 1) /
+                       largest);
     }
 }
 

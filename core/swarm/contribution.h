@@ -8,6 +8,8 @@
 
 #include "qres/committee.h"
 
+/* Replaces each unknown number of examples, which is 0, by the usual one. */
+void qres_contribution_fill(uint32_t *examples, size_t count);
 /* Replaces numbers of examples, 0 if unknown, by weights from 1 to 65535. */
 void qres_contribution_weigh(uint32_t *examples, size_t count);
 
