@@ -47,6 +47,18 @@ struct trial_fault {
     int32_t amount;
 };
 
+/* The options of an extended policy. Zeros select the policy without them. */
+struct trial_extension {
+    bool is_on; /* trainers also abstain, evaluate and hang */
+    bool has_early_steps;
+    bool is_exact;
+    uint32_t deadline_s;
+    uint32_t over_budget; /* members, from hang_start to hang_end */
+    uint32_t hanging;     /* members whose trainer does nothing in that time */
+    uint32_t hang_start;
+    uint32_t hang_end;
+};
+
 struct trial_plan {
     uint32_t seed;
     enum trial_policy policy;
@@ -58,6 +70,7 @@ struct trial_plan {
     uint32_t training[TRIAL_MEMBERS_MAX]; /* ticks for one change */
     uint32_t recovery; /* each member must contribute after this time */
     uint32_t end;
+    struct trial_extension extension;
     uint32_t fault_count;
     struct trial_fault faults[TRIAL_FAULTS_MAX];
 };
@@ -67,16 +80,18 @@ enum trial_violation {
     TRIAL_COUNTED_LATE,  /* after its withdrawal or age limit */
     TRIAL_FALSE_RECEIPT, /* a change is reported as included, and is not */
     TRIAL_SILENT_DISCARD,
-    TRIAL_TWO_RESULTS, /* of one step */
-    TRIAL_FORK,        /* in a trusting swarm */
-    TRIAL_FROM_ZERO,   /* training began again beside a trained model */
-    TRIAL_STALL,       /* a member did not contribute after the recovery */
+    TRIAL_TWO_RESULTS,      /* of one step */
+    TRIAL_FORK,             /* in a trusting swarm */
+    TRIAL_FROM_ZERO,        /* training began again beside a trained model */
+    TRIAL_STALL,            /* a member did not contribute after the recovery */
+    TRIAL_WRONG_EVALUATION, /* it changed the model, or is of another one */
     TRIAL_VIOLATION_COUNT
 };
 
 struct trial_outcome {
     uint32_t violations; /* one bit per enum trial_violation */
     uint32_t models;
+    uint32_t evaluations; /* among the models */
     uint32_t discards;
     uint32_t counted[TRIAL_MEMBERS_MAX]; /* changes of each member */
     uint64_t sent_bytes;

@@ -107,6 +107,33 @@ static void check_lineage(struct trial_audit *audit,
     parent->has_child = true;
 }
 
+uint64_t sim_audit_metric(uint32_t depth) {
+    return UINT64_C(0x3ff0000000000000) + depth;
+}
+
+static void check_evaluation(struct trial_audit *audit,
+                             struct audit_model *model,
+                             const struct qres_committee *member) {
+    const int32_t *parent = audit->models.items[model->parent].coefficients;
+    struct qres_committee_lineage lineage;
+    struct qres_committee_summary summary;
+    bool is_right;
+
+    qres_committee_get_lineage(member, &lineage);
+    qres_committee_get_summary(member, &summary);
+    model->depth -= summary.is_evaluation;
+    audit->outcome.evaluations += summary.is_evaluation;
+    is_right = lineage.depth == model->depth &&
+               (summary.metric_count == 0 ||
+                (summary.is_evaluation &&
+                 summary.metrics[0].value == sim_audit_metric(model->depth)));
+    for (size_t i = 0; summary.is_evaluation && i < audit->plan->coefficients;
+         i++) {
+        is_right &= model->coefficients[i] == (parent != NULL ? parent[i] : 0);
+    }
+    sim_audit_require(audit, is_right, TRIAL_WRONG_EVALUATION);
+}
+
 uint32_t sim_audit_model(struct trial_audit *audit,
                          const struct qres_committee *member) {
     size_t size = audit->plan->coefficients * sizeof(int32_t);
@@ -129,6 +156,7 @@ uint32_t sim_audit_model(struct trial_audit *audit,
         memcpy(model->coefficients, adopted.coefficients, size);
         model->step = adopted.step;
         audit->outcome.models++;
+        check_evaluation(audit, model, member);
         check_changes(audit, model);
         check_lineage(audit, model);
     }

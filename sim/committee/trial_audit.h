@@ -60,4 +60,7 @@ uint32_t sim_audit_model(struct trial_audit *audit,
 void sim_audit_adoption(struct trial_audit *audit, uint32_t from, uint32_t to,
                         bool is_discard_reported);
 
+/* Returns the value that members report when they evaluate such a model. */
+uint64_t sim_audit_metric(uint32_t depth);
+
 #endif

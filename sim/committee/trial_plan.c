@@ -90,6 +90,29 @@ static void draw_fault(struct qres_rng *rng, uint32_t keeper,
     }
 }
 
+/* Two thirds of the chained swarms are extended. */
+static void draw_extension(struct qres_rng *rng, struct trial_plan *plan) {
+    struct trial_extension *extension = &plan->extension;
+
+    if (plan->policy == TRIAL_RELEASED || draw_between(rng, 0, 2) == 0) {
+        return;
+    }
+    extension->is_on = true;
+    extension->has_early_steps =
+        plan->policy == TRIAL_TRUSTING && draw_between(rng, 0, 3) != 0;
+    extension->is_exact =
+        !extension->has_early_steps && draw_between(rng, 0, 3) == 0;
+    extension->deadline_s = draw_between(rng, 0, 3) != 0 ? 0 : 60;
+    extension->hanging = 1u << draw_between(rng, 0, 2 * plan->members);
+    extension->over_budget = 1u << draw_between(rng, 0, 2 * plan->members);
+    extension->hang_start = draw_between(rng, 0, FAULTS_END - 1);
+    extension->hang_end = draw_between(rng, extension->hang_start, FAULTS_END);
+    if (extension->has_early_steps) {
+        plan->coefficients = 2048;
+        plan->training[0] += 16;
+    }
+}
+
 void sim_trial_draw(uint32_t seed, struct trial_plan *plan) {
     enum trial_policy policy = (enum trial_policy)(seed % TRIAL_POLICY_COUNT);
     struct qres_rng rng;
@@ -119,6 +142,7 @@ void sim_trial_draw(uint32_t seed, struct trial_plan *plan) {
     for (uint32_t count = draw_between(&rng, 1, 10); count != 0; count--) {
         draw_fault(&rng, keeper, plan);
     }
+    draw_extension(&rng, plan);
 }
 
 void sim_trial_print(const struct trial_plan *plan, FILE *out) {
@@ -126,9 +150,20 @@ void sim_trial_print(const struct trial_plan *plan, FILE *out) {
     static const char *const kinds[] = {"loss", "large loss", "delay",
                                         "rate", "clock",      "crash",
                                         "wipe", "replace"};
+    const struct trial_extension *extension = &plan->extension;
 
     (void)fprintf(out, "seed %u: %s policy, %u members, %u seats\n", plan->seed,
                   policies[plan->policy], plan->members, plan->seats);
+    if (extension->is_on) {
+        (void)fprintf(
+            out,
+            "  extended: early steps %d, exact %d, deadline %u s; "
+            "from step %u to %u, %02x hang and %02x are over budget\n",
+            extension->has_early_steps, extension->is_exact,
+            extension->deadline_s, extension->hang_start / TRIAL_STEP,
+            extension->hang_end / TRIAL_STEP, extension->hanging,
+            extension->over_budget);
+    }
     for (uint32_t i = 0; i < plan->fault_count; i++) {
         const struct trial_fault *fault = &plan->faults[i];
 

@@ -43,6 +43,8 @@ struct trial_host {
     uint32_t storing;  /* a value of next_vote, or 0 */
     uint32_t voted_on; /* its model when it began to store that value */
     bool is_running;
+    bool is_waiting;    /* for an abstention or an evaluation */
+    bool has_evaluated; /* in its last submission */
 };
 
 struct trial {
@@ -207,8 +209,12 @@ static void on_sign(void *context, const uint8_t *message, size_t size,
 
 static void start_training(struct trial_host *host) {
     host->change = NEVER;
+    host->is_waiting = false;
     host->submit_at =
         host->trial->tick + host->trial->plan->training[host->index];
+    if (host->trial->plan->extension.is_on) { /* as a loop over steps() does */
+        qres_committee_expect(host->member, read_clock(host), UINT64_MAX);
+    }
 }
 
 /* Under the policy of 0.5, catching up after a submission does not age it. */
@@ -224,6 +230,39 @@ static uint32_t find_base_depth(const struct trial_host *host) {
         }
     }
     return depth;
+}
+
+/*
+ * Evaluates every third model and a few others, or sometimes abstains. Returns
+ * false if the trainer is to submit a change instead.
+ */
+static bool submit_without_change(struct trial_host *host) {
+    struct trial *trial = host->trial;
+    uint32_t depth = trial->audit.models.items[host->model].depth;
+    uint64_t draw = qres_rng_below(&trial->rng, 16);
+    bool evaluates = draw == 0 || (depth % 3 == 0 && !host->has_evaluated);
+    const struct qres_metric metric = {"depth", sim_audit_metric(depth)};
+    const struct qres_committee_extension extension = {
+        .metrics = &metric,
+        .metric_count = 1,
+        .kind = evaluates ? QRES_SUBMIT_EVALUATION : QRES_SUBMIT_ABSTENTION};
+
+    host->has_evaluated = evaluates;
+    if (!evaluates && draw > 4) {
+        return false;
+    }
+    host->submit_at = NEVER;
+    host->is_waiting = true;
+    sim_audit_require(
+        &trial->audit,
+        qres_committee_offer_extended(
+            host->member,
+            &(struct qres_committee_submission){.loss = QRES_LOSS_UNKNOWN},
+            &extension) == QRES_OK,
+        TRIAL_STALL);
+    trace_event(host, evaluates ? "evaluates model" : "abstains on model",
+                host->model);
+    return true;
 }
 
 static void submit_change(struct trial_host *host) {
@@ -259,9 +298,19 @@ static void abandon_change(struct trial_host *host) {
 
 static void run_trainer(struct trial_host *host) {
     const struct trial *trial = host->trial;
+    const struct trial_extension *extension = &trial->plan->extension;
+    uint32_t own = trial->tick >= extension->hang_start &&
+                           trial->tick < extension->hang_end
+                       ? 1u << host->index
+                       : 0;
 
+    qres_committee_set_over_budget(host->member,
+                                   (extension->over_budget & own) != 0);
     if (trial->tick >= host->submit_at) {
-        submit_change(host);
+        if ((extension->hanging & own) == 0 &&
+            (!extension->is_on || !submit_without_change(host))) {
+            submit_change(host);
+        }
     } else if (host->change != NEVER && trial->tick < trial->plan->recovery &&
                trial->tick >=
                    trial->audit.changes.items[host->change].submitted +
@@ -284,6 +333,10 @@ static void handle_events(struct trial_host *host, unsigned events) {
             audit, previous, host->model,
             (events & (QRES_COMMITTEE_FORKED | QRES_COMMITTEE_SKIPPED)) != 0);
         trace_event(host, "adopts model", host->model);
+    }
+    if ((events & (QRES_COMMITTEE_DROPPED | QRES_COMMITTEE_INCLUDED)) != 0 &&
+        host->is_waiting) {
+        start_training(host);
     }
     if ((events & QRES_COMMITTEE_DROPPED) != 0 && host->change != NEVER) {
         trace_event(host, "drops change", host->change);
@@ -430,6 +483,19 @@ static void deliver_datagrams(struct trial *trial, uint64_t until_us) {
 
 /* ---- the trial ----------------------------------------------------------- */
 
+static void extend_policy(struct qres_committee_config *config,
+                          const struct trial_extension *extension) {
+    config->policy.reserved |=
+        QRES_POLICY_EXTENDED | 2u << QRES_POLICY_METRIC_SHIFT |
+        (extension->has_early_steps ? QRES_POLICY_EARLY_STEPS : 0);
+    qres_policy_set_limits(
+        &config->policy,
+        (struct qres_policy_limits){.deadline_s = extension->deadline_s});
+    if (extension->is_exact) {
+        config->training.change_bits = QRES_EXACT_BITS;
+    }
+}
+
 static void configure_host(struct trial_host *host) {
     const struct trial_plan *plan = host->trial->plan;
     struct qres_committee_config *config = &host->config;
@@ -457,6 +523,9 @@ static void configure_host(struct trial_host *host) {
                  .is_revoked = on_is_revoked,
                  .context = host},
         .capacity = 2 * TRIAL_MEMBERS_MAX};
+    if (plan->extension.is_on) {
+        extend_policy(config, &plan->extension);
+    }
     qres_store32(config->policy.swarm, plan->seed);
     for (uint32_t i = 0; i < 2; i++) {
         if (i != host->index) {

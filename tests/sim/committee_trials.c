@@ -16,7 +16,9 @@ static const char *const violations[TRIAL_VIOLATION_COUNT] = {
     [TRIAL_TWO_RESULTS] = "a step has two results",
     [TRIAL_FORK] = "a trusting swarm forked",
     [TRIAL_FROM_ZERO] = "training began again from the initial model",
-    [TRIAL_STALL] = "a member did not resume training"};
+    [TRIAL_STALL] = "a member did not resume training",
+    [TRIAL_WRONG_EVALUATION] =
+        "an evaluation changed a model or is of another"};
 
 int main(int argc, char **argv) {
     uint32_t seed = argc > 1 ? (uint32_t)strtoul(argv[1], NULL, 10) : 0;
@@ -25,6 +27,7 @@ int main(int argc, char **argv) {
     FILE *trace = argc > 2 ? NULL : stdout;
     uint32_t failures = 0;
     uint32_t models = 0;
+    uint32_t evaluations = 0;
     uint32_t discards = 0;
 
     for (uint32_t i = 0; i < count; i++, seed += stride) {
@@ -46,9 +49,11 @@ int main(int argc, char **argv) {
         }
         failures += outcome.violations != 0;
         models += outcome.models;
+        evaluations += outcome.evaluations;
         discards += outcome.discards;
     }
-    printf("%u of %u trials failed; %u models, %u discards\n", failures, count,
-           models, discards);
+    printf("%u of %u trials failed; %u results, of which %u evaluations; %u "
+           "discards\n",
+           failures, count, models, evaluations, discards);
     return failures != 0 || models == 0;
 }
