@@ -116,6 +116,9 @@ struct options {
     uint32_t always_on;
     bool untrusted;
     bool microcontrollers;
+    bool early_steps;
+    bool no_early_steps;
+    uint32_t deadline;       /* seconds of training; 0: not given */
     uint32_t audit;          /* percent */
     uint32_t releases;       /* of a member; 0: default */
     const char *norm;        /* limit of a vector swarm; NULL: the default */

@@ -117,9 +117,15 @@ static const struct cli_option action_options[] = {
      "with --block-epsilon: clip a member's sums to the norm of N blocks "
      "(default: 50)",
      FIELD(privacy_blocks), ACTION(CREATE), 0, OPTION_COUNT},
+    {"bits", "N", NULL,
+     "bits per weight of a change: 4, 8, 24, or 64 for the exact mean "
+     "(default: 64 up to 2048 weights, 8 up to 8192, otherwise 4; with "
+     "--daily-bytes 4, or 64 up to 64 weights if that fits)",
+     FIELD(bits), ACTION(CREATE), 0, OPTION_COUNT},
     {"range", "X", NULL,
-     "how far training can move a weight, from 1 to 8000000. Weights have a "
-     "resolution of about a billionth of X (default: 1000)",
+     "how far training can move a weight, from 1 to 8000000. Below 64 bits, "
+     "weights have a resolution of about a billionth of X (default: 1000, or "
+     "no limit with 64 bits)",
      FIELD(range), ACTION(CREATE), 0, OPTION_TEXT},
     {"microcontrollers", NULL, NULL,
      "fit members with 64 KB of RAM, by using at most 512 coefficients and "
@@ -153,6 +159,17 @@ static const struct cli_option action_options[] = {
      "length of a step, at least 0.1 (default: from 0.2, or from 10 with "
      "--contacts, depending on the model and the members)",
      FIELD(round_text), ACTION(CREATE), 0, OPTION_TEXT},
+    {"early-steps", NULL, NULL,
+     "begin each step as soon as the previous one is certified, so that only "
+     "the link and the training time limit the traffic (default without "
+     "--untrusted, --contacts, --round and --daily-bytes)",
+     FIELD(early_steps), ACTION(CREATE), 0, OPTION_FLAG},
+    {"no-early-steps", NULL, NULL, "begin steps only by the clock",
+     FIELD(no_early_steps), ACTION(CREATE), 0, OPTION_FLAG},
+    {"deadline", "SECONDS", "86400",
+     "time after a model at which a step stops waiting for members that are "
+     "still training (default: about 8 times the usual training time)",
+     FIELD(deadline), ACTION(CREATE), 0, OPTION_COUNT},
     {"round", "SECONDS", NULL,
      "length of a round, at most 86400. The default is 5, or 3600 with "
      "--forecast or --neighbours; the latter requires whole hours. With "
@@ -233,8 +250,9 @@ static const struct cli_option action_options[] = {
      "or all in a swarm of up to 128 nodes (default: 16)",
      FIELD(publishers), ACTION(INIT), 0, OPTION_TEXT},
     {"daily-bytes", "SIZE", NULL,
-     "limit what a member sends per day, as in 1M, by longer steps and then "
-     "fewer coefficients",
+     "budget for what a member sends per day, as in 1M, met by longer steps "
+     "and then fewer coefficients. A member that reaches it stops repeating "
+     "large datagrams, but still sends each change",
      FIELD(daily_bytes), ACTION(CREATE), 0, OPTION_TEXT},
     {"daily-bytes", "SIZE", NULL,
      "choose the round length and the publishers so that each node sends at "

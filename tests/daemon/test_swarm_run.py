@@ -73,7 +73,7 @@ def weights_of_unequal_size_are_averaged_precisely(trial: Trial) -> None:
 
 
 def weights_outside_the_range_are_reported(trial: Trial) -> None:
-    trial.create(2)
+    trial.create(2, "--bits", "24")
     trial.run(trial.script("""
         swarm = qres.Swarm()
         model = swarm.join()

@@ -12,14 +12,41 @@
 #include <stdio.h>
 
 #include "model_file.h"
+#include "visible.h"
+
+enum { NAMED_ARRAYS_MAX = 4 };
+
+static void print_integer_arrays(const struct model_file *initial) {
+    const char *name;
+    size_t count = 0;
+
+    fputs("integer and Boolean arrays are not averaged, so each member keeps "
+          "its own:",
+          stdout);
+    for (; (name = model_file_integer_name(initial, count)) != NULL; count++) {
+        if (count < NAMED_ARRAYS_MAX) {
+            visible_print(stdout, "%s '%.80s'", count == 0 ? "" : ",", name);
+        }
+    }
+    if (count > NAMED_ARRAYS_MAX) {
+        printf(" and %zu more", count - NAMED_ARRAYS_MAX);
+    }
+    putchar('\n');
+}
 
 void print_array_roles(const struct model_file *initial) {
     struct model_summary arrays = model_file_summarise(initial);
+    const char *label = "arrays:";
 
     if (arrays.frozen + arrays.local + arrays.averaged != 0) {
-        printf("arrays:   %zu frozen, %zu local, %zu averaged as statistics of "
+        printf("%-10s%zu frozen, %zu local, %zu averaged as statistics of "
                "batch normalisation\n",
-               arrays.frozen, arrays.local, arrays.averaged);
+               label, arrays.frozen, arrays.local, arrays.averaged);
+        label = "";
+    }
+    if (model_file_integer_name(initial, 0) != NULL) {
+        printf("%-10s", label);
+        print_integer_arrays(initial);
     }
 }
 

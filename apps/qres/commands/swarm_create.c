@@ -29,6 +29,9 @@
 #define CREATE_EPSILON_MIN 0.1
 /* Exceeds any clipped sum with its noise, at that epsilon and above. */
 #define CREATE_PRIVATE_RANGE 4000
+/* With fewer members, no robust rule gains reliably under attack. */
+#define CREATE_ROBUST_MEMBERS 8
+#define CREATE_NOTABLE_MEMORY 16e6 /* bytes */
 
 /* ---- options ------------------------------------------------------------ */
 
@@ -136,6 +139,58 @@ static enum exit_code read_block_privacy(struct join_privacy *privacy,
     return EXIT_CODE_DONE;
 }
 
+/* Reads the options that require an extended policy. */
+static enum exit_code read_extensions(struct swarm_facts *facts,
+                                      const struct options *options) {
+    const char *given = options->bits != 0        ? "--bits"
+                        : options->deadline != 0  ? "--deadline"
+                        : options->early_steps    ? "--early-steps"
+                        : options->no_early_steps ? "--no-early-steps"
+                                                  : NULL;
+    unsigned bits = options->bits;
+
+    if (given != NULL && options->block_epsilon != NULL) {
+        return say_usage(
+            "swarm",
+            "%s does not apply to --block-epsilon, whose only step "
+            "waits for every member's noised sums; omit it",
+            given);
+    }
+    if (given != NULL && facts->has_microcontrollers) {
+        return say_usage(
+            "swarm",
+            "%s cannot be combined with --microcontrollers, which "
+            "keeps the smaller messages that firmware accepts; omit "
+            "one of them",
+            given);
+    }
+    if (bits != 0 && bits != 4 && bits != 8 && bits != QRES_PRECISE_BITS &&
+        bits != QRES_EXACT_BITS) {
+        return say_usage("swarm",
+                         "invalid --bits value '%u': expected 4, 8, 24 or 64",
+                         bits);
+    }
+    if (options->early_steps &&
+        (options->no_early_steps || facts->is_untrusted)) {
+        return say_usage(
+            "swarm",
+            "--early-steps cannot be combined with %s; omit one of "
+            "them",
+            options->no_early_steps
+                ? "--no-early-steps"
+                : "--untrusted, because a malicious member could "
+                  "then rush the steps");
+    }
+    facts->bits = bits;
+    facts->deadline_s = options->deadline;
+    facts->has_early_steps =
+        options->early_steps ||
+        (!options->no_early_steps && !facts->is_untrusted &&
+         !facts->has_microcontrollers && facts->is_one_machine &&
+         facts->step_us == 0 && facts->daily_bytes == 0);
+    return EXIT_CODE_DONE;
+}
+
 /* The range also limits the norm of a change. */
 static enum exit_code read_range(struct qres_training *training,
                                  const struct options *options) {
@@ -229,31 +284,139 @@ static void print_trust(const struct swarm_founding *founding) {
                                              : "every member");
 }
 
-static void print_costs(const struct swarm_founding *founding) {
-    const struct qres_training *training = &founding->training;
-    struct step_traffic traffic = swarm_plan_traffic(founding);
-    double rotation_s = (double)founding->step_us / 1e6 * founding->seats;
-    unsigned count = qres_training_coefficients(training);
-    bool has_others = founding->seats < founding->nodes;
+static const char *format_step(const struct swarm_founding *founding,
+                               char out[QUANTITY_SIZE]) {
+    double step_s = (double)founding->step_us / 1e6;
+
+    (void)snprintf(out, QUANTITY_SIZE, "%g s", step_s);
+    return step_s < 600 ? out : format_duration(step_s, out);
+}
+
+/* Compares chosen bits with the default, and the default with an alternative. */
+static void print_bit_costs(const struct swarm_founding *founding,
+                            const struct swarm_facts *facts) {
+    unsigned bits = founding->training.change_bits;
+    struct swarm_founding other = *founding;
+    struct swarm_facts other_facts = *facts;
     char text[2][QUANTITY_SIZE];
+    double memory[2];
+
+    other_facts.bits = 0;
+    (void)!swarm_plan(&other, &other_facts);
+    if (other.training.change_bits == bits) {
+        other_facts.bits = bits == QRES_EXACT_BITS ? 8 : QRES_EXACT_BITS;
+        (void)!swarm_plan(&other, &other_facts); /* it may exceed the budget */
+    }
+    printf(": %s per step, against %s with %s%u%s\n",
+           format_traffic(swarm_plan_traffic(founding).mean, text[0]),
+           format_traffic(swarm_plan_traffic(&other).mean, text[1]),
+           other_facts.bits != 0 ? "--bits " : "the default of ",
+           (unsigned)other.training.change_bits,
+           other_facts.bits == 0 ? " bits" : "");
+    if (other.step_us != founding->step_us && !founding->has_early_steps) {
+        printf("          steps of %s, against %s\n",
+               format_step(founding, text[0]), format_step(&other, text[1]));
+    }
+    memory[0] = (double)swarm_plan_memory(founding);
+    memory[1] = (double)swarm_plan_memory(&other);
+    if (fmax(memory[0], memory[1]) > CREATE_NOTABLE_MEMORY) {
+        printf("          %s of memory to combine the changes, against %s\n",
+               format_traffic(memory[0], text[0]),
+               format_traffic(memory[1], text[1]));
+    }
+}
+
+static void print_model(const struct swarm_founding *founding,
+                        const struct swarm_facts *facts) {
+    const struct qres_training *training = &founding->training;
+    unsigned count = qres_training_coefficients(training);
 
     printf("model:    %u weight%s", (unsigned)training->weights,
            training->weights == 1 ? "" : "s");
     if (count < training->weights) {
         printf(" in %u coefficients, which costs accuracy", count);
     }
-    printf("\ntraffic:  %s sends about %s per step, at most %s per day",
+    printf("\nbits:     %u per %s, %s", (unsigned)training->change_bits,
+           count < training->weights ? "coefficient" : "weight",
+           training->change_bits != QRES_EXACT_BITS ? "so changes are rounded"
+           : count < training->weights              ? "which are not rounded"
+                                                    : "so the mean is exact");
+    if (founding->metrics == 0) {
+        putchar('\n');
+        return;
+    }
+    print_bit_costs(founding, facts);
+    if (founding->metrics < QRES_METRICS_MAX) {
+        printf("metrics:  at most %u per step instead of %d, to save traffic\n",
+               (unsigned)founding->metrics, QRES_METRICS_MAX);
+    }
+}
+
+static void print_traffic_limits(const struct swarm_founding *founding) {
+    double budget = (double)founding->limits.daily_bytes;
+    double mean = swarm_plan_traffic(founding).mean;
+    double link = PLAN_LINK_BITS_PER_S / 8.0;
+    char text[2][QUANTITY_SIZE];
+
+    if (founding->has_early_steps && budget == 0) {
+        printf(
+            "          only the link and the training time limit early steps: "
+            "%s per day at one step per second, and %s per day for every %d "
+            "Mbit/s that they fill\n",
+            format_traffic(86400 * mean, text[0]),
+            format_traffic(86400 * link, text[1]),
+            PLAN_LINK_BITS_PER_S / 1000000);
+    } else if (founding->has_early_steps) {
+        printf(
+            "          early steps can use up the budget; a member then falls "
+            "back to the clock, for a total of up to %s per day\n",
+            format_traffic(budget + swarm_plan_daily_bytes(founding), text[0]));
+    }
+    if (budget != 0) {
+        printf(
+            "          packet loss and restarts cost more%s; `qres node "
+            "status` shows the bytes sent\n",
+            founding->metrics != 0
+                ? ". At the limit, a member stops repeating large datagrams, "
+                  "but still sends each change"
+                : ", and nothing stops a member at the limit");
+    }
+}
+
+static void print_traffic(const struct swarm_founding *founding) {
+    struct step_traffic traffic = swarm_plan_traffic(founding);
+    double rotation_s = (double)founding->step_us / 1e6 * founding->seats;
+    bool has_others = founding->seats < founding->nodes;
+    char text[QUANTITY_SIZE];
+
+    printf("traffic:  %s sends about %s per step",
            has_others ? "an always-on member" : "a member",
-           format_traffic(traffic.mean, text[0]),
-           format_traffic(swarm_plan_daily_bytes(founding), text[1]));
-    if (rotation_s > 86400) {
-        printf(" (mean over %s)", format_duration(rotation_s, text[0]));
+           format_traffic(traffic.mean, text));
+    if (!founding->has_early_steps) {
+        printf(", at most %s per day",
+               format_traffic(swarm_plan_daily_bytes(founding), text));
+    }
+    if (!founding->has_early_steps && rotation_s > 86400) {
+        printf(" (mean over %s)", format_duration(rotation_s, text));
     }
     if (has_others) {
         printf("; the others %s per step",
-               format_traffic(traffic.unseated, text[0]));
+               format_traffic(traffic.unseated, text));
     }
     putchar('\n');
+    print_traffic_limits(founding);
+}
+
+static void print_deadline(const struct qres_swarm_policy *policy) {
+    unsigned deadline_s = (unsigned)qres_policy_get_limits(policy).deadline_s;
+
+    if (deadline_s != 0) {
+        printf("deadline: a step waits %u s for members that are training\n",
+               deadline_s);
+    } else if (qres_policy_is_extended(policy)) {
+        puts("deadline: a step waits about 8 times the usual training time; "
+             "--deadline sets it");
+    }
 }
 
 static void warn_of_noise(const struct swarm_founding *founding) {
@@ -315,22 +478,19 @@ static void print_next_steps(const struct swarm_founding *founding,
 static void print_new_swarm(const struct swarm_founding *founding,
                             const struct swarm_facts *facts,
                             const struct qres_swarm_policy *policy) {
-    double step_s = (double)founding->step_us / 1e6;
     char text[QUANTITY_SIZE];
 
-    (void)snprintf(text, sizeof text, "%g s", step_s);
-    printf("created swarm %s: %u members%s, steps of %s\n", founding->name,
+    printf("created swarm %s: %u members%s, steps of %s%s\n", founding->name,
            (unsigned)facts->members,
            facts->is_one_machine ? " on this machine (--contacts for several)"
                                  : "",
-           step_s < 600 ? text : format_duration(step_s, text));
+           format_step(founding, text),
+           founding->has_early_steps ? " that can begin early" : "");
     print_availability(founding, policy);
+    print_deadline(policy);
     print_trust(founding);
-    print_costs(founding);
-    if (facts->daily_bytes != 0) {
-        puts("          packet loss and restarts cost more, and nothing stops "
-             "a member at the limit; `qres node status` shows the bytes sent");
-    }
+    print_model(founding, facts);
+    print_traffic(founding);
 }
 
 /* ---- the command -------------------------------------------------------- */
@@ -356,6 +516,22 @@ static int plan_for_model(struct swarm_founding *founding,
     return swarm_plan(founding, facts);
 }
 
+/* A larger budget can buy more coefficients, for which --bits costs more. */
+static enum exit_code refuse_budget(struct swarm_founding *founding,
+                                    struct swarm_facts facts,
+                                    struct model_file *model,
+                                    const struct options *options) {
+    do {
+        facts.daily_bytes = (uint64_t)swarm_plan_daily_bytes(founding);
+    } while (plan_for_model(founding, &facts, model) != QRES_OK);
+    return say_usage("swarm",
+                     "invalid --daily-bytes value '%s': too small for this "
+                     "swarm; use %.0f or more%s%s",
+                     options->daily_bytes, (double)facts.daily_bytes,
+                     facts.bits > 4 ? ", or fewer --bits" : "",
+                     facts.step_us != 0 ? ", or omit --round" : "");
+}
+
 static enum exit_code plan_and_write(struct swarm_founding *founding,
                                      const struct swarm_facts *facts,
                                      struct model_file *model,
@@ -374,11 +550,11 @@ static enum exit_code plan_and_write(struct swarm_founding *founding,
             options->model, CHANGE_LANES_MAX);
     }
     if (plan_for_model(founding, facts, model) != QRES_OK) {
-        return say_usage("swarm",
-                         "invalid --daily-bytes value '%s': too small for this "
-                         "swarm; use %.0f or more%s",
-                         options->daily_bytes, swarm_plan_daily_bytes(founding),
-                         facts->step_us != 0 ? ", or omit --round" : "");
+        return refuse_budget(founding, *facts, model, options);
+    }
+    if (founding->training.change_bits == QRES_EXACT_BITS &&
+        options->range == NULL) {
+        founding->training.norm = INT32_MAX; /* no limit */
     }
     if (model_file_match(model, model, &fault) !=
         QRES_OK) { /* the statistics */
@@ -391,6 +567,11 @@ static enum exit_code plan_and_write(struct swarm_founding *founding,
     warn_of_untrained_export(model);
     if (founding->privacy.blocks != 0) {
         warn_of_noise(founding);
+    } else if (facts->is_untrusted && facts->members < CREATE_ROBUST_MEMBERS) {
+        say("warning: with fewer than about %d members and unequal data, one "
+            "malicious member can cancel the gain of training together; add "
+            "members, or compare the model with one trained alone",
+            CREATE_ROBUST_MEMBERS);
     }
     needed_us = swarm_plan_step_us(founding, facts);
     if (founding->step_us < needed_us) {
@@ -432,6 +613,7 @@ enum exit_code run_swarm_create(const struct options *options) {
     if (read_facts(&facts, options) != EXIT_CODE_DONE ||
         read_block_privacy(&founding.privacy, &facts, options) !=
             EXIT_CODE_DONE ||
+        read_extensions(&facts, options) != EXIT_CODE_DONE ||
         read_range(&founding.training, options) != EXIT_CODE_DONE ||
         read_first_contacts(&founding.contacts, options) != EXIT_CODE_DONE) {
         return EXIT_CODE_USAGE;

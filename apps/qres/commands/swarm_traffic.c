@@ -292,16 +292,22 @@ void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members,
             .rotation;
     double grown = traffic_per_step(policy, training, &masks, members).rotation;
     double reserve = qres_policy_is_chained(policy) ? PLAN_TRAFFIC_RESERVE : 1;
-    char daily[QUANTITY_SIZE];
+    bool is_early = qres_policy_has_early_steps(policy);
+    double daily = reserve * grown * steps_per_day(policy);
+    uint64_t budget = qres_policy_get_limits(policy).daily_bytes;
+    char text[QUANTITY_SIZE];
 
     if (grown > planned) {
         say("warning: %" PRIu32 " seat holders now aggregate for %" PRIu32
-            " nodes, so each sends up to %s per day, %.0f %% more than "
-            "%s. Only a new swarm can have more seats or longer steps",
+            " nodes, so each sends up to %s per %s, %.0f %% more than "
+            "%s%s. Only a new swarm can have more seats or longer steps",
             policy->fleet, members,
-            format_traffic(reserve * grown * steps_per_day(policy), daily),
-            ceil(100 * (grown / planned - 1)),
-            is_relative ? "before" : "planned");
+            format_traffic(is_early ? grown : daily, text),
+            is_early ? "step" : "day", ceil(100 * (grown / planned - 1)),
+            is_relative ? "before" : "planned",
+            budget != 0 && daily > (double)budget
+                ? ", which can exceed --daily-bytes"
+                : "");
     }
 }
 

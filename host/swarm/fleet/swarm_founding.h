@@ -125,6 +125,10 @@ struct swarm_founding {
      */
     uint32_t seats;
     uint64_t step_us;
+    /* With metrics, it is also extended, and the next two fields apply. */
+    uint32_t metrics; /* per update, up to QRES_METRICS_MAX */
+    bool has_early_steps;
+    struct qres_policy_limits limits;
     const uint8_t *model; /* the contents of SWARM_MODEL_NAME, or NULL */
     size_t model_size;
 };

@@ -7,11 +7,16 @@
 
 #include <math.h>
 
+#include "qres/change.h"
+#include "qres/committee.h"
 #include "swarm_fleet_private.h"
 
 enum {
     PLAN_FAULTS_MAX = 3,
-    PLAN_PRECISE_WEIGHTS_MAX = 2048,
+    PLAN_EXACT_WEIGHTS_MAX = 2048,
+    PLAN_FRUGAL_EXACT_WEIGHTS_MAX = 64,
+    PLAN_FRUGAL_METRICS = 2, /* beside a change of less than the next size */
+    PLAN_SMALL_CHANGE_SIZE = 4096,
     PLAN_COEFFICIENTS_MIN = 512, /* also the most for a microcontroller */
     PLAN_DEVICE_STEP_S = 30      /* bench/results/firmware-footprint.md */
 };
@@ -28,10 +33,6 @@ static void plan_learning(struct qres_training *training, uint32_t limit,
     training->coefficients = (uint16_t)(is_small ? training->weights : limit);
     ratio = (double)training->weights / qres_training_coefficients(training);
     training->change_bits = is_small && !is_frugal ? 8 : 4;
-    /* With unscaled features, a block's smallest weight can matter most. */
-    if (!is_frugal && training->weights <= PLAN_PRECISE_WEIGHTS_MAX) {
-        training->change_bits = QRES_PRECISE_BITS;
-    }
     /* The unbiased gain, `ratio`, amplifies the noise of Adam and momentum. */
     training->gain = (uint32_t)lround(256 * pow(ratio, 0.75));
     training->momentum = ratio > 1 ? 128 : 0;
@@ -45,6 +46,16 @@ struct step_traffic swarm_plan_traffic(const struct swarm_founding *founding) {
                             founding->nodes);
 }
 
+size_t swarm_plan_memory(const struct swarm_founding *founding) {
+    struct qres_committee_config config = {.training = founding->training,
+                                           .certificate.roles =
+                                               QRES_ROLE_AGGREGATOR,
+                                           .capacity = founding->nodes};
+
+    (void)!swarm_founding_policy(founding, &config.policy);
+    return qres_committee_size(&config);
+}
+
 double swarm_plan_daily_bytes(const struct swarm_founding *founding) {
     double rotations = 86400e6 / (double)founding->step_us / founding->seats;
 
@@ -56,7 +67,9 @@ double swarm_plan_daily_bytes(const struct swarm_founding *founding) {
 uint64_t swarm_plan_step_us(const struct swarm_founding *founding,
                             const struct swarm_facts *facts) {
     const struct qres_training *training = &founding->training;
-    double update_s = 0.01 + 1e-6 * qres_training_coefficients(training);
+    /* Above 16 bits, transfers take longer than the arithmetic. */
+    double update_s = 0.01 + 1e-6 * qres_training_coefficients(training) *
+                                 fmax(1, training->change_bits / 16.0);
     /* On one machine, all aggregators of a step share the processors. */
     double sharing = facts->is_one_machine ? 1 + 1.5 * training->faults : 1;
     double step_s = 0.15 + sharing * facts->members * update_s;
@@ -107,29 +120,79 @@ static void plan_members(struct swarm_founding *founding,
         facts->is_untrusted ? QRES_RULE_CLIPPED : QRES_RULE_MEAN;
 }
 
+static bool is_extended(const struct swarm_founding *founding,
+                        const struct swarm_facts *facts) {
+    return !facts->has_microcontrollers && founding->privacy.blocks == 0;
+}
+
+/* Returns true if the traffic fits with these bits, in steps to `longest_s`. */
+static bool plan_bits(struct swarm_founding *founding,
+                      const struct swarm_facts *facts, uint32_t bits,
+                      uint32_t longest_s) {
+    struct qres_training *training = &founding->training;
+    size_t size = QRES_CHANGE_SIZE(qres_training_coefficients(training), bits);
+
+    training->change_bits = (uint8_t)bits;
+    if (bits == QRES_EXACT_BITS) {
+        training->momentum = 0;
+    }
+    if (is_extended(founding, facts)) {
+        founding->metrics =
+            facts->daily_bytes != 0 && size < PLAN_SMALL_CHANGE_SIZE
+                ? PLAN_FRUGAL_METRICS
+                : QRES_METRICS_MAX;
+    }
+    if (facts->step_us == 0) {
+        plan_step(founding, facts, longest_s);
+    }
+    return plan_fits(founding, facts);
+}
+
 /* A budget first lengthens steps to an hour, and only then costs accuracy. */
-int swarm_plan(struct swarm_founding *founding,
-               const struct swarm_facts *facts) {
+static bool plan_default(struct swarm_founding *founding,
+                         const struct swarm_facts *facts) {
+    struct qres_training *training = &founding->training;
+    bool is_frugal = facts->has_microcontrollers || facts->daily_bytes != 0;
+    /* With unscaled features, a block's smallest weight can matter most. */
+    bool prefers_exact =
+        is_extended(founding, facts) &&
+        training->weights <= (is_frugal ? PLAN_FRUGAL_EXACT_WEIGHTS_MAX
+                                        : PLAN_EXACT_WEIGHTS_MAX);
     uint32_t limit = facts->has_microcontrollers ? PLAN_COEFFICIENTS_MIN
                                                  : QRES_COEFFICIENTS_ALL;
 
-    plan_members(founding, facts);
-    founding->step_us = facts->step_us;
+    plan_learning(training, limit, is_frugal);
+    if (prefers_exact &&
+        plan_bits(founding, facts, QRES_EXACT_BITS, SWARM_HOUR_S)) {
+        return true;
+    }
     while (limit >= PLAN_COEFFICIENTS_MIN) {
-        plan_learning(&founding->training, limit,
-                      facts->has_microcontrollers || facts->daily_bytes != 0);
-        if (founding->privacy.blocks != 0) { /* far finer than the noise */
-            founding->training.change_bits = 8;
-        }
-        if (facts->step_us == 0) {
-            plan_step(founding, facts,
+        plan_learning(training, limit, is_frugal);
+        /* For class sums, 8 bits are far finer than the noise. */
+        if (plan_bits(founding, facts,
+                      founding->privacy.blocks != 0 ? 8 : training->change_bits,
                       limit == PLAN_COEFFICIENTS_MIN ? SWARM_STEP_MAX_S
-                                                     : SWARM_HOUR_S);
-        }
-        if (plan_fits(founding, facts)) {
-            return QRES_OK;
+                                                     : SWARM_HOUR_S)) {
+            return true;
         }
         limit = limit == QRES_COEFFICIENTS_ALL ? QRES_LENGTH_MAX : limit / 2;
     }
-    return QRES_E_RANGE;
+    return false;
+}
+
+/* Chosen bits keep the default's coefficients, so they cost only time. */
+int swarm_plan(struct swarm_founding *founding,
+               const struct swarm_facts *facts) {
+    bool fits;
+
+    plan_members(founding, facts);
+    founding->step_us = facts->step_us;
+    founding->has_early_steps = facts->has_early_steps;
+    founding->limits =
+        (struct qres_policy_limits){facts->daily_bytes, facts->deadline_s};
+    fits = plan_default(founding, facts);
+    if (facts->bits != 0 && facts->bits != founding->training.change_bits) {
+        fits = plan_bits(founding, facts, facts->bits, SWARM_STEP_MAX_S);
+    }
+    return fits ? QRES_OK : QRES_E_RANGE;
 }

@@ -18,6 +18,9 @@ struct swarm_facts {
     uint32_t always_on;   /* 1 to `members`; at least 4 if is_untrusted */
     uint64_t daily_bytes; /* that a member may send; 0: no limit */
     uint64_t step_us;     /* 0: derive it */
+    uint32_t deadline_s;  /* for training; 0: it follows the usual time */
+    uint32_t bits;        /* per coefficient: 4, 8, 24 or 64; 0: derive them */
+    bool has_early_steps;
     bool is_untrusted;
     bool has_microcontrollers;
     bool is_one_machine;
@@ -25,8 +28,9 @@ struct swarm_facts {
 
 /*
  * Sets the size, the step and the training parameters of `founding`, whose
- * training.weights must be set. Returns 0, or QRES_E_RANGE if daily_bytes is
- * too small; `founding` is then the plan with the least traffic.
+ * training.weights and privacy must be set. The policy is extended unless it is
+ * for microcontrollers or class sums. Returns 0, or QRES_E_RANGE if daily_bytes
+ * is too small; `founding` is then the last plan that exceeded it.
  */
 QRES_MUST_CHECK int swarm_plan(struct swarm_founding *founding,
                                const struct swarm_facts *facts);
@@ -36,6 +40,9 @@ uint64_t swarm_plan_step_us(const struct swarm_founding *founding,
                             const struct swarm_facts *facts);
 
 struct step_traffic swarm_plan_traffic(const struct swarm_founding *founding);
+
+/* The bytes of memory in which an always-on member combines all changes. */
+size_t swarm_plan_memory(const struct swarm_founding *founding);
 
 #define PLAN_TRAFFIC_RESERVE 1.2
 

@@ -126,6 +126,13 @@ int swarm_founding_policy(const struct swarm_founding *founding,
         policy->fleet = founding->seats;
         policy->period_us = founding->step_us;
     }
+    if (founding->metrics != 0) {
+        policy->reserved |=
+            QRES_POLICY_EXTENDED |
+            (founding->has_early_steps ? QRES_POLICY_EARLY_STEPS : 0) |
+            founding->metrics << QRES_POLICY_METRIC_SHIFT;
+        qres_policy_set_limits(policy, founding->limits);
+    }
     if (founding->training.coefficients != 0) {
         policy->reserved |= QRES_POLICY_COMMITTEE;
         return QRES_OK;

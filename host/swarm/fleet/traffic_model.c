@@ -239,6 +239,7 @@ enum {
     COMMITTEE_HEAD = 9,
     CHAINED_HEAD = 12,
     CONTROL_BYTES = LINK_HEADERS + CHAINED_HEAD + 6, /* on average */
+    METRIC_BYTES = 32,
     PUSH_HEAD = COMMITTEE_HEAD + 2,
     PIECE_HEAD = COMMITTEE_HEAD + 9,
     ACK_BYTES = LINK_HEADERS + COMMITTEE_HEAD + 2,
@@ -304,24 +305,29 @@ count_messages(const struct qres_swarm_policy *policy,
 
 /*
  * The same for a chained policy (7), which also has a report per step. Trusting
- * members have no voters, so they all fetch the result from the proposer.
+ * members have no voters, so they all fetch the result from the proposer. Under
+ * an extended policy (8), an update has room for all metrics, and a result
+ * contains the `reported` ones.
  */
 static struct step_traffic
 count_chained_messages(const struct qres_swarm_policy *policy,
-                       const struct qres_training *training, uint32_t members) {
+                       const struct qres_training *training, uint32_t members,
+                       uint32_t reported) {
     size_t count = qres_training_coefficients(training);
     size_t votes = (2u * training->faults + 1) * (4 + QRES_SIGNATURE_SIZE);
-    struct transfer update =
-        split(policy,
-              10 + QRES_CHANGE_SIZE(count, training->change_bits) +
-                  QRES_SIGNATURE_SIZE,
-              CHAINED_HEAD + 4);
+    bool is_extended = qres_policy_is_extended(policy);
+    size_t change = QRES_CHANGE_SIZE(count, training->change_bits);
+    size_t delta = training->change_bits > QRES_DELTA_BITS
+                       ? change
+                       : QRES_CHANGE_SIZE(count, QRES_DELTA_BITS);
+    struct transfer update = split(
+        policy,
+        (is_extended ? 11 : 10) + change +
+            qres_policy_metrics(policy) * METRIC_BYTES + QRES_SIGNATURE_SIZE,
+        CHAINED_HEAD + 4);
     struct transfer result =
         split(policy,
-              25 +
-                  QRES_CHANGE_SIZE(count,
-                                   QRES_DELTA_BITS_FOR(training->change_bits)) +
-                  votes,
+              (is_extended ? 30 : 25) + delta + reported * METRIC_BYTES + votes,
               CHAINED_HEAD + 13);
     double ranks = 3.0 * training->faults + 1;
     double seats = policy->fleet;
@@ -403,10 +409,16 @@ struct step_traffic traffic_per_step(const struct qres_swarm_policy *policy,
                                      uint32_t members) {
     struct step_traffic traffic =
         qres_policy_is_chained(policy)
-            ? count_chained_messages(policy, training, members)
+            ? count_chained_messages(policy, training, members,
+                                     qres_policy_metrics(policy))
             : count_messages(policy, training, members);
 
     QRES_ASSERT(qres_policy_is_committee(policy) && members >= policy->fleet);
+    if (qres_policy_is_extended(
+            policy)) { /* only the peaks allow for metrics */
+        traffic.mean =
+            count_chained_messages(policy, training, members, 0).mean;
+    }
     add_handshakes(&traffic, policy->fleet, 3.0 * training->faults + 1,
                    members);
     if (training->is_masked) {

@@ -206,3 +206,18 @@ struct model_summary model_file_summarise(const struct model_file *model) {
     }
     return summary;
 }
+
+const char *model_file_integer_name(const struct model_file *model,
+                                    size_t index) {
+    for (int is_scalar = 0; is_scalar <= 1; is_scalar++) {
+        for (size_t i = 0; i < model->arrays.count; i++) {
+            const struct model_array *array = &model->arrays.items[i];
+
+            if (array->is_integer && (array->span.count == 1) == is_scalar &&
+                index-- == 0) {
+                return array->name;
+            }
+        }
+    }
+    return NULL;
+}

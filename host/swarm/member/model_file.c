@@ -148,6 +148,13 @@ static int number_weights(struct model_file *model, struct fault *fault) {
         model_file_assign_roles(model, MODEL_STATISTICS_LOCAL_IF_NAMED);
         weights = model->weights;
     }
+    if (model->arrays.count == 0) {
+        return fault_set(
+            fault, QRES_E_DATA,
+            "found 0 floating-point weights, as from a Flower client "
+            "without get_parameters; save the model's own weights, "
+            "or use `qres swarm create --flower APP`");
+    }
     if (weights == 0 || weights > UINT32_MAX) {
         return fault_set(
             fault, QRES_E_DATA,

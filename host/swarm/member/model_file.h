@@ -87,6 +87,9 @@ void model_file_digest(const struct model_file *model,
 void model_file_assign_roles(struct model_file *model,
                              enum model_statistics statistics);
 struct model_summary model_file_summarise(const struct model_file *model);
+/* Names an integer or Boolean array, scalars last. NULL after the last one. */
+const char *model_file_integer_name(const struct model_file *model,
+                                    size_t index);
 /* Whether the model is a single trained array of zeros. */
 bool model_file_is_blank(const struct model_file *model);
 
