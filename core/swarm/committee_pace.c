@@ -26,15 +26,6 @@ enum {
     PACE_HOLD_PHASES = 4
 };
 
-/* The last byte of a chained header. */
-enum {
-    PACE_ACTIVITY_MASK = 7,
-    PACE_INVITING = 8,
-    PACE_AWAITING = 16,
-    PACE_LATE = 32,
-    PACE_IMPATIENT = 64
-};
-
 static uint64_t limit_time(uint64_t time_us, uint64_t limit_us) {
     return time_us < limit_us ? time_us : limit_us;
 }

@@ -66,16 +66,19 @@ qres_committee_get_seat_state(const struct qres_committee *member,
 struct committee_peer_state
 qres_committee_get_peer_state(struct qres_committee *member, uint32_t number) {
     const struct committee_peer *peer = qres_committee_find(member, number);
+    unsigned activity;
+    int is_self = peer == committee_view(member, AREA_PEERS);
 
     if (peer == NULL) {
         return (struct committee_peer_state){0};
     }
+    activity = is_self && committee_is_chained(member)
+                   ? qres_committee_pace(member) & PACE_ACTIVITY_MASK
+                   : peer->activity;
     return (struct committee_peer_state){
-        .has_change =
-            peer->activity >= ACTIVITY_READY || peer->step.update.held != 0,
-        .is_training = peer->activity == ACTIVITY_TRAINING,
+        .has_change = activity >= ACTIVITY_READY || peer->step.update.held != 0,
+        .is_training = activity == ACTIVITY_TRAINING,
         .has_newer_result = peer->is_ahead,
-        .is_late = (uint8_t)(peer == committee_view(member, AREA_PEERS)
-                                 ? qres_committee_is_late(member)
-                                 : peer->is_late)};
+        .is_late = (uint8_t)(is_self ? qres_committee_is_late(member)
+                                     : peer->is_late)};
 }

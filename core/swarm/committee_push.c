@@ -39,12 +39,12 @@ void qres_committee_push(struct qres_committee *member, const uint8_t *update,
     unsigned gap = offset != 0            ? 1 + rank->push.tries / 2
                    : rank->push.tries < 4 ? 4
                                           : 8;
+    int is_saving =
+        committee_is_over_budget(member) && size > COMMITTEE_SMALL_SIZE;
     const struct qres_address *to;
     uint64_t pieces;
 
-    if (offset == size ||
-        (committee_is_over_budget(member) && size > COMMITTEE_SMALL_SIZE &&
-         would_repeat(rank)) ||
+    if (offset == size || (is_saving && would_repeat(rank)) ||
         rank->push.tries >= qres_committee_tries_max(member, index) ||
         !qres_committee_try(member, &rank->push,
                             gap + rank->batch.first / 2u + member->backlog)) {
@@ -57,7 +57,8 @@ void qres_committee_push(struct qres_committee *member, const uint8_t *update,
     }
     pieces = qres_committee_next_batch(
         member, &rank->batch, &rank->acknowledged, room,
-        route->silent_steps != 0 ? offset + 1 : size);
+        route->silent_steps != 0 || (is_saving && offset == 0) ? offset + 1
+                                                               : size);
     for (; pieces != 0; pieces >>= 1, offset += room) {
         if ((pieces & 1) != 0) {
             send_push(member, to, update, offset);

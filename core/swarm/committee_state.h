@@ -51,6 +51,15 @@ enum committee_activity {
     ACTIVITY_IMPATIENT /* it waits for nobody */
 };
 
+/* The last byte of a chained header. */
+enum {
+    PACE_ACTIVITY_MASK = 7,
+    PACE_INVITING = 8,
+    PACE_AWAITING = 16,
+    PACE_LATE = 32,
+    PACE_IMPATIENT = 64
+};
+
 enum committee_object {
     OBJECT_RESULT,
     OBJECT_PROPOSAL,
