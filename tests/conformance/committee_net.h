@@ -171,6 +171,14 @@ static inline void net_open_chained(struct committee_net *net, unsigned count,
     }
 }
 
+/* Extends the chained policy of a node that has not started. */
+static inline void net_extend(struct qres_committee_config *config,
+                              uint32_t options, uint8_t bits) {
+    config->policy.reserved |=
+        QRES_POLICY_EXTENDED | 2u << QRES_POLICY_METRIC_SHIFT | options;
+    config->training.change_bits = bits;
+}
+
 /* Submits a change in which every coefficient is `value`. */
 static inline int net_submit(struct net_node *node, int32_t value) {
     int32_t change[NET_COEFFICIENTS];

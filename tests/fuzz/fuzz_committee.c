@@ -135,6 +135,20 @@ static void run(struct dice *dice) {
     net_run(&net, phases);
 }
 
+/* Only an extended policy accepts these abstentions and evaluations. */
+static void submit_other(uint8_t value) {
+    const struct qres_metric metric = {"a", (uint64_t)value << 54};
+    const struct qres_committee_extension extension = {
+        NULL, &metric, 1, (uint8_t)(QRES_SUBMIT_ABSTENTION + value % 2)};
+
+    (void)net_submit(&net.nodes[0], value);
+    for (unsigned i = 0; i < value / 2u % NODE_COUNT; i++) {
+        (void)!qres_committee_offer_extended(
+            net.nodes[i].member, &(struct qres_committee_submission){0},
+            &extension);
+    }
+}
+
 static void act(struct dice *dice) {
     switch (dice_u8(dice) % ACTION_COUNT) {
     case RUN:
@@ -166,7 +180,7 @@ static void act(struct dice *dice) {
         break;
     default:
         net_submit_all(&net);
-        (void)net_submit(&net.nodes[0], dice_u8(dice));
+        submit_other(dice_u8(dice));
         break;
     }
 }
@@ -189,6 +203,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     net_open(&net, NODE_COUNT);
     run_script(data, size);
     net_open_chained(&net, NODE_COUNT, NET_SEATS, (uint8_t)(size % 2));
+    run_script(data, size);
+    net_open_chained(&net, 0, NET_SEATS, (uint8_t)(size % 2));
+    for (unsigned i = 0; i < NODE_COUNT; i++) {
+        net_extend(&net.nodes[i].config,
+                   size % 2 == 0 ? QRES_POLICY_EARLY_STEPS : 0,
+                   size % 3 == 0 ? QRES_EXACT_BITS : 8);
+        net_start(&net.nodes[i]);
+    }
     run_script(data, size);
     return 0;
 }
