@@ -89,15 +89,15 @@ static inline int32_t load_level(const uint8_t *encoded,
 }
 
 /* The level's bits must be 0 before the call. */
-static void store_level(uint8_t *encoded, struct change_format format,
-                        size_t index, int64_t level) {
+static inline void store_level(uint8_t *encoded, struct change_format format,
+                               size_t index, int64_t level) {
     size_t bit = index * format.bits;
     uint8_t *at = encoded + count_scales(format) + bit / 8;
     uint32_t field = ((uint32_t)level & ((UINT32_C(1) << format.bits) - 1))
                      << bit % 8;
 
-    for (; field != 0; field >>= 8) {
-        *at++ |= (uint8_t)field;
+    for (size_t used = 0; used < bit % 8 + format.bits; used += 8) {
+        *at++ |= (uint8_t)(field >> used);
     }
 }
 
@@ -117,6 +117,31 @@ int32_t qres_change_value(const uint8_t *encoded, size_t count, unsigned bits,
     return decode_level(encoded, format, index);
 }
 
+/* Returns the number of levels. Usual widths avoid the general bit field. */
+static size_t load_block(const uint8_t *encoded, struct change_format format,
+                         size_t block, int32_t levels[CHANGE_BLOCK_COUNT]) {
+    size_t first = block * CHANGE_BLOCK_COUNT;
+    size_t count = change_block_end(format, block) - first;
+    const uint8_t *in =
+        encoded + count_scales(format) + first * format.bits / 8;
+
+    if (count == CHANGE_BLOCK_COUNT && format.bits == 8) {
+        for (size_t i = 0; i < CHANGE_BLOCK_COUNT; i++) {
+            levels[i] = (in[i] ^ 0x80) - 0x80;
+        }
+    } else if (count == CHANGE_BLOCK_COUNT && format.bits == 4) {
+        for (size_t i = 0; i < CHANGE_BLOCK_COUNT / 2; i++) {
+            levels[2 * i] = ((in[i] & 15) ^ 8) - 8;
+            levels[2 * i + 1] = (in[i] >> 4 ^ 8) - 8;
+        }
+    } else {
+        for (size_t i = 0; i < count; i++) {
+            levels[i] = load_level(encoded, format, first + i);
+        }
+    }
+    return count;
+}
+
 static int64_t round_to_level(int32_t value, uint64_t spacing,
                               struct qres_rng *rng) {
     uint64_t size;
@@ -128,6 +153,16 @@ static int64_t round_to_level(int32_t value, uint64_t spacing,
     return value < 0 ? -(int64_t)size : (int64_t)size;
 }
 
+/* Returns the smallest scale that covers a magnitude; 232 at most. */
+static unsigned find_scale(uint64_t largest, unsigned bits) {
+    unsigned scale = 0;
+
+    for (unsigned step = 128; step != 0; step /= 2) {
+        scale += scale_range(scale + step - 1, bits) < largest ? step : 0;
+    }
+    return scale;
+}
+
 /* Rounds stochastically, or to the nearest level if `rng` is NULL. */
 static void quantise_change(struct change_format format, const int32_t *values,
                             struct qres_rng *rng, uint8_t *out) {
@@ -135,17 +170,18 @@ static void quantise_change(struct change_format format, const int32_t *values,
     for (size_t block = 0; block < count_scales(format); block++) {
         size_t first = block * CHANGE_BLOCK_COUNT;
         size_t end = change_block_end(format, block);
-        unsigned scale = 0; /* 232 covers 2^31 with 2 bits */
+        uint64_t largest = 0;
+        uint64_t spacing;
 
         for (size_t i = first; i < end; i++) {
-            while (scale_range(scale, format.bits) < qres_abs64(values[i])) {
-                scale++;
-            }
+            largest = qres_abs64(values[i]) > largest ? qres_abs64(values[i])
+                                                      : largest;
         }
-        out[block] = (uint8_t)scale;
-        for (size_t i = first; i < end && scale != 0; i++) {
+        out[block] = (uint8_t)find_scale(largest, format.bits);
+        spacing = scale_spacing(out[block]);
+        for (size_t i = first; i < end && spacing != 0; i++) {
             store_level(out, format, i,
-                        round_to_level(values[i], scale_spacing(scale), rng));
+                        round_to_level(values[i], spacing, rng));
         }
     }
 }
@@ -178,22 +214,24 @@ int qres_change_encode(const struct qres_training *training,
 /* Deducts a lower bound on the squared norm of a block before rounding. */
 static int deduct_block(uint64_t *rest, const uint8_t *encoded,
                         struct change_format format, size_t block) {
-    size_t end = change_block_end(format, block);
+    int32_t levels[CHANGE_BLOCK_COUNT];
+    size_t count = load_block(encoded, format, block, levels);
     unsigned scale = encoded[block];
+    uint64_t spacing = scale_spacing(scale);
     uint64_t peak = scale == 0 ? 0 : scale_range(scale - 1, format.bits) + 1;
     uint64_t largest = 0; /* held back until the end */
+    int fits = 1;
 
-    for (size_t i = block * CHANGE_BLOCK_COUNT; i < end; i++) {
-        uint64_t level = qres_abs64(load_level(encoded, format, i));
-        uint64_t size = level == 0 ? 0 : (level - 1) * scale_spacing(scale) + 1;
+    for (size_t i = 0; i < count; i++) {
+        uint64_t level = qres_abs64(levels[i]);
+        uint64_t size = (level - (level != 0)) * spacing + (level != 0);
 
-        if (!deduct_square(rest, size < largest ? size : largest)) {
-            return 0;
-        }
+        fits &= deduct_square(rest, size < largest ? size : largest);
         largest = size > largest ? size : largest;
     }
-    return scale == 0 ? largest == 0
-                      : deduct_square(rest, largest > peak ? largest : peak);
+    return fits &&
+           (scale == 0 ? largest == 0
+                       : deduct_square(rest, largest > peak ? largest : peak));
 }
 
 int qres_change_is_valid(const struct qres_training *training,
@@ -220,20 +258,17 @@ struct change_source {
         *cached[CHANGE_CACHED_MAX]; /* get() is slower than decoding */
 };
 
-static int32_t read_change(const void *context, size_t member, size_t index) {
-    const struct change_source *source = context;
-    const struct qres_changes *changes = source->changes;
-    const uint8_t *encoded = member < CHANGE_CACHED_MAX
-                                 ? source->cached[member]
-                                 : changes->get(changes->context, member);
-
-    return decode_level(encoded, source->format, index);
+static const uint8_t *find_change(const struct change_source *source,
+                                  size_t member) {
+    return member < CHANGE_CACHED_MAX
+               ? source->cached[member]
+               : source->changes->get(source->changes->context, member);
 }
 
-static uint16_t weigh_change(const void *context, size_t member) {
+static int32_t read_change(const void *context, size_t member, size_t index) {
     const struct change_source *source = context;
 
-    return (uint16_t)source->weights[member];
+    return decode_level(find_change(source, member), source->format, index);
 }
 
 /* Marks the changes that occur over `faults` times; 0 if there are none. */
@@ -259,9 +294,43 @@ static int confirm_changes(const struct change_source *source, size_t faults,
 /* Adds a Q8.8 multiple of a delta, rounded towards zero. */
 static void add_scaled_delta(struct change_format format, const uint8_t *delta,
                              int64_t factor, int32_t *values) {
-    for (size_t i = 0; i < format.count; i++) {
-        values[i] = saturate_change(values[i] + decode_level(delta, format, i) *
-                                                    factor / 256);
+    for (size_t block = 0; block < count_scales(format); block++) {
+        int32_t levels[CHANGE_BLOCK_COUNT];
+        size_t count = load_block(delta, format, block, levels);
+        int64_t spacing = (int64_t)scale_spacing(delta[block]);
+
+        for (size_t i = 0; i < count; i++, values++) {
+            *values = saturate_change(
+                *values + saturate_change(levels[i] * spacing) * factor / 256);
+        }
+    }
+}
+
+/* Equals qres_merge_updates() with QRES_RULE_MEAN, but decodes whole blocks. */
+static void average_changes(const struct change_source *source,
+                            int32_t *values) {
+    const struct qres_changes *changes = source->changes;
+
+    for (size_t block = 0; block < count_scales(source->format); block++) {
+        int64_t sums[CHANGE_BLOCK_COUNT] = {0}; /* 2^31 * 2^16 * 2^8 at most */
+        uint64_t total = 0;
+        size_t count = 0;
+
+        for (size_t k = 0; k < changes->count; k++) {
+            const uint8_t *encoded = find_change(source, k);
+            int64_t weight = source->weights != NULL ? source->weights[k] : 1;
+            int64_t spacing = (int64_t)scale_spacing(encoded[block]);
+            int32_t levels[CHANGE_BLOCK_COUNT];
+
+            count = load_block(encoded, source->format, block, levels);
+            for (size_t i = 0; i < count; i++) {
+                sums[i] += saturate_change(levels[i] * spacing) * weight;
+            }
+            total += (uint64_t)weight;
+        }
+        for (size_t i = 0; i < count; i++) {
+            *values++ = (int32_t)qres_merge_divide(sums[i], total);
+        }
     }
 }
 
@@ -290,9 +359,12 @@ int qres_change_aggregate_weighted(const struct qres_training *training,
         source.weights = scratch;
         rule = QRES_RULE_MEAN;
     }
-    updates.weight = source.weights != NULL ? weigh_change : NULL;
-    qres_merge_updates(&updates, rule, scratch,
-                       (uint8_t *)(scratch + changes->count), values);
+    if (rule == QRES_RULE_MEAN) {
+        average_changes(&source, values);
+    } else {
+        qres_merge_updates(&updates, rule, scratch,
+                           (uint8_t *)(scratch + changes->count), values);
+    }
     if (previous != NULL) {
         add_scaled_delta(format, previous, training->momentum, values);
     }

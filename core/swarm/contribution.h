@@ -19,8 +19,8 @@ uint32_t qres_loss_mean(const uint32_t *losses, const uint32_t *weights,
                         size_t count);
 
 /*
- * qres_change_aggregate() with a weight per change, or NULL. Under
- * QRES_RULE_MEAN, the weights may lie in changes->work after the first K words.
+ * qres_change_aggregate() with a weight per change, or NULL. Weights require
+ * QRES_RULE_MEAN, and may lie in changes->work after the first K words.
  */
 int qres_change_aggregate_weighted(const struct qres_training *training,
                                    const struct qres_changes *changes,
