@@ -175,7 +175,9 @@ static size_t served_max(const struct qres_committee *member,
     if (committee_is_over_budget(member) && piece->object == OBJECT_RESULT &&
         piece->total > COMMITTEE_SMALL_SIZE &&
         qres_load32(piece->bytes + RESULT_AT_PARENT) == message->height) {
-        return piece->total;
+        return piece->subject == member->height || member->step.rank == 0
+                   ? piece->total
+                   : 0;
     }
     if (is_aggregator) {
         size += member->step.updates * (committee_update_size(&member->config) +
