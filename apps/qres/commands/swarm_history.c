@@ -48,6 +48,7 @@ static int write_chosen_model(const struct model_client *client,
     struct model_choice choice = {(uint32_t)client->applied_steps,
                                   client->options->digest};
     char digest[2 * sizeof newest->digest + 1] = "";
+    struct history_entry entry = {0};
 
     if (newest == NULL) {
         return fault_set(fault, QRES_E_FOUND,
@@ -57,7 +58,11 @@ static int write_chosen_model(const struct model_client *client,
         choice.digest =
             scalar_put_hex(newest->digest, sizeof newest->digest, digest);
     }
-    return model_history_write_model(history, choice, json, fault);
+    if (model_history_read(history, choice, &entry, fault) == QRES_OK) {
+        swarm_model_write(&entry.model, json);
+    }
+    free(entry.coefficients);
+    return fault->result;
 }
 
 static enum exit_code respond_from(struct model_client *client,

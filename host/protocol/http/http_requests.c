@@ -93,6 +93,7 @@ static void read_headers(struct http_exchange *exchange) {
     request->takes_gzip = http_syntax_lists(syntax, "Accept-Encoding", "gzip");
     request->takes_message_pack =
         http_syntax_lists(syntax, "Accept", "application/x-msgpack");
+    request->takes_model = http_syntax_lists(syntax, "Accept", HTTP_MODEL);
     /* Browsers send Sec-Fetch-Site only over HTTPS and to localhost. */
     request->is_from_browser =
         http_syntax_header(syntax, "Sec-Fetch-Site") != NULL ||

@@ -53,7 +53,8 @@ void tls_server_free(struct tls_server *server);
 /* Bytes of the body of a request that is not a write, after decompression. */
 #define HTTP_READ_BODY_MAX ((size_t)256 << 10)
 
-#define HTTP_JSON "application/json"
+#define HTTP_JSON  "application/json"
+#define HTTP_MODEL "application/vnd.qres.model"
 
 /* Answer HTTP_HEAD like HTTP_GET: the server omits the body. */
 enum http_method { HTTP_GET, HTTP_HEAD, HTTP_POST, HTTP_OTHER };
@@ -107,6 +108,7 @@ struct http_request {
     bool is_upgrade;  /* asks for the events */
     bool takes_gzip;  /* as the coding of an answer */
     bool takes_message_pack;
+    bool takes_model;     /* HTTP_MODEL */
     bool is_from_browser; /* any page can make it send a GET without Origin */
 };
 

@@ -189,29 +189,127 @@ static int read_privacy_unit(struct model_request *request,
                      excerpt_size(token.span), (const char *)token.span.text);
 }
 
-static int refuse_key(struct qres_cell key, struct fault *fault) {
-    return fault_set(fault, QRES_E_DATA,
-                     "unknown or repeated key %.*s: expected \"weights\" or "
-                     "\"change\", and optionally \"loss\", \"examples\", "
-                     "\"error\", \"initial\", \"parent\" and \"privacy_unit\"",
-                     excerpt_size(key), (const char *)key.text);
+/* Reads "abstain" or "evaluation". */
+static int read_kind(struct model_request *request,
+                     const struct json_token_member *member,
+                     enum qres_submission_kind kind, struct fault *fault) {
+    struct qres_cell value = member->value.span;
+
+    if (qres_cell_is(value, "false")) {
+        return QRES_OK;
+    }
+    if (!qres_cell_is(value, "true")) {
+        return fault_set(
+            fault, QRES_E_DATA, "%.*s is %.*s: expected true or false",
+            excerpt_size(member->key), (const char *)member->key.text,
+            excerpt_size(value), (const char *)value.text);
+    }
+    if (request->kind != QRES_SUBMIT_CHANGE) {
+        return fault_set(fault, QRES_E_DATA,
+                         "expected only one of \"abstain\" and \"evaluation\"; "
+                         "an evaluation without values only takes part");
+    }
+    request->kind = kind;
+    return QRES_OK;
 }
 
-int model_request_parse(struct model_request *request, const void *body,
-                        size_t size, struct fault *fault) {
-    struct json_scanner scanner = {
-        .input = qres_line_unmarked((struct qres_cell){body, size})};
+static bool read_metric_name(struct qres_cell key, struct qres_metric *metric) {
+    uint8_t name[JSON_QUOTE_BOUND(QRES_METRIC_NAME_SIZE)];
+    size_t size;
+
+    if (key.size > sizeof name) {
+        return false;
+    }
+    size = json_token_unescape((struct qres_cell){key.text + 1, key.size - 2},
+                               name);
+    if (size > sizeof metric->name || memchr(name, 0, size) != NULL) {
+        return false;
+    }
+    memcpy(metric->name, name, size);
+    return qres_metric_has_valid_name(metric);
+}
+
+static int read_metric(struct model_request *request,
+                       const struct json_token_member *member,
+                       struct fault *fault) {
+    const char *key = (const char *)member->key.text;
+    struct qres_metric metric = {{0}, 0};
+    double value;
+
+    if (!read_metric_name(member->key, &metric)) {
+        return fault_set(fault, QRES_E_DATA,
+                         "invalid metric name %.*s: expected 1 to 24 printable "
+                         "ASCII characters",
+                         excerpt_size(member->key), key);
+    }
+    if (!read_number(member->value, &value)) {
+        return fault_set(fault, QRES_E_DATA,
+                         "metric %.*s is %.*s: expected a finite number; omit "
+                         "it if it is unknown",
+                         (int)member->key.size, key,
+                         excerpt_size(member->value.span),
+                         (const char *)member->value.span.text);
+    }
+    for (uint32_t i = 0; i < request->metric_count && i < QRES_METRICS_MAX;
+         i++) {
+        if (memcmp(request->metrics[i].name, metric.name, sizeof metric.name) ==
+            0) {
+            return fault_set(fault, QRES_E_DATA,
+                             "metric %.*s is repeated; give it once",
+                             (int)member->key.size, key);
+        }
+    }
+    memcpy(&metric.value, &value, sizeof value);
+    if (request->metric_count < QRES_METRICS_MAX) {
+        request->metrics[request->metric_count] = metric;
+    }
+    request->metric_count++;
+    return QRES_OK;
+}
+
+static int read_metrics(struct model_request *request, struct json_token token,
+                        struct fault *fault) {
+    struct json_scanner scanner = {.input = token.span};
+    struct json_token_member member;
+
+    if (qres_cell_is(token.span, "null")) {
+        return QRES_OK;
+    }
+    while (json_token_member(&scanner, &member)) {
+        RETURN_IF_ERROR(read_metric(request, &member, fault));
+    }
+    if (scanner.at == 0) {
+        (void)json_token_next(&scanner); /* the brace of an empty object */
+    }
+    if (token.kind == JSON_TOKEN_OBJECT &&
+        json_token_next(&scanner).kind == JSON_TOKEN_OBJECT_END) {
+        return QRES_OK;
+    }
+    return fault_set(
+        fault, QRES_E_DATA,
+        "metrics is %.*s: expected an object such as {\"accuracy\":0.9}",
+        excerpt_size(token.span), (const char *)token.span.text);
+}
+
+static int refuse_key(struct qres_cell key, struct fault *fault) {
+    return fault_set(
+        fault, QRES_E_DATA,
+        "unknown or repeated key %.*s: expected \"weights\" or "
+        "\"change\", and optionally \"loss\", \"examples\", \"metrics\", "
+        "\"error\", \"initial\", \"parent\" and \"privacy_unit\"",
+        excerpt_size(key), (const char *)key.text);
+}
+
+/* `has_values` reports whether the object has weights or a change. */
+static int read_object(struct model_request *request, struct qres_cell text,
+                       bool *has_values, struct fault *fault) {
+    struct json_scanner scanner = {.input = qres_line_unmarked(text)};
     struct json_token_member member;
     bool has_weights = false;
     bool has_error = false;
     bool has_loss = false;
     bool has_examples = false;
 
-    *request = (struct model_request){.weights = request->weights,
-                                      .capacity = request->capacity,
-                                      .fraction_bits = request->fraction_bits,
-                                      .error = NAN,
-                                      .loss = NAN};
     while (json_token_member(&scanner, &member)) {
         bool is_change = qres_cell_is(member.key, "\"change\"");
         int result;
@@ -248,6 +346,13 @@ int model_request_parse(struct model_request *request, const void *body,
         } else if (!request->is_block_sum &&
                    qres_cell_is(member.key, "\"privacy_unit\"")) {
             result = read_privacy_unit(request, member.value, fault);
+        } else if (qres_cell_is(member.key, "\"abstain\"")) {
+            result = read_kind(request, &member, QRES_SUBMIT_ABSTENTION, fault);
+        } else if (qres_cell_is(member.key, "\"evaluation\"")) {
+            result = read_kind(request, &member, QRES_SUBMIT_EVALUATION, fault);
+        } else if (request->metric_count == 0 &&
+                   qres_cell_is(member.key, "\"metrics\"")) {
+            result = read_metrics(request, member.value, fault);
         } else {
             result = refuse_key(member.key, fault);
         }
@@ -255,11 +360,106 @@ int model_request_parse(struct model_request *request, const void *body,
             return result;
         }
     }
-    if (!has_weights ||
+    if (scanner.at == 0 && request->is_binary && json_begins(text, "{}")) {
+        (void)json_token_next(&scanner);
+    }
+    if ((!has_weights && !request->is_binary &&
+         request->kind == QRES_SUBMIT_CHANGE) ||
         json_token_next(&scanner).kind != JSON_TOKEN_OBJECT_END ||
         json_token_next(&scanner).span.size != 0 ||
         scanner.at != scanner.input.size) {
         return refuse_syntax(scanner.at, fault);
+    }
+    *has_values = has_weights;
+    return QRES_OK;
+}
+
+static int read_binary_values(struct model_request *request,
+                              struct qres_cell values, struct fault *fault) {
+    const double unit = ldexp(1, -request->fraction_bits);
+    const size_t width = request->is_exact ? 8 : 4;
+    const size_t count = values.size / width < request->capacity
+                             ? values.size / width
+                             : request->capacity;
+    double *weights = request->weights;
+
+    if (values.size % width != 0) {
+        return fault_set(fault, QRES_E_DATA,
+                         "%zu bytes follow the JSON object: expected %zu "
+                         "little-endian %s",
+                         values.size, request->capacity,
+                         request->is_exact ? "binary64 numbers"
+                                           : "32-bit integers");
+    }
+    request->count = values.size / width;
+    for (size_t i = 0; !request->is_exact && i < count; i++) {
+        weights[i] = unit * qres_int32(qres_load32(values.text + 4 * i));
+    }
+    for (size_t i = 0; request->is_exact && i < count; i++) {
+        uint64_t bits = qres_load64(values.text + 8 * i);
+
+        memcpy(&weights[i], &bits, sizeof bits);
+        if (!isfinite(weights[i])) {
+            return fault_set(fault, QRES_E_DATA,
+                             "change[%zu] is not finite; check whether "
+                             "training has diverged",
+                             i);
+        }
+    }
+    return QRES_OK;
+}
+
+static int read_binary(struct model_request *request, const uint8_t *body,
+                       size_t size, struct fault *fault) {
+    size_t length = size < 4 ? 0 : qres_load32(body);
+    bool has_values = false;
+
+    if (length == 0 || length > size - 4) {
+        return fault_set(fault, QRES_E_DATA,
+                         "invalid binary body: expected the 32-bit length of a "
+                         "JSON object, that object, and then the values");
+    }
+    RETURN_IF_ERROR(read_object(request, (struct qres_cell){body + 4, length},
+                                &has_values, fault));
+    if (has_values) {
+        return fault_set(fault, QRES_E_DATA,
+                         "in a binary body, the values follow the JSON object; "
+                         "remove them from the object");
+    }
+    request->is_change = true;
+    return read_binary_values(
+        request, (struct qres_cell){body + 4 + length, size - 4 - length},
+        fault);
+}
+
+int model_request_parse(struct model_request *request, const void *body,
+                        size_t size, struct fault *fault) {
+    bool has_values = false;
+
+    *request = (struct model_request){.weights = request->weights,
+                                      .capacity = request->capacity,
+                                      .fraction_bits = request->fraction_bits,
+                                      .is_binary = request->is_binary,
+                                      .is_exact = request->is_exact,
+                                      .error = NAN,
+                                      .loss = NAN};
+    RETURN_IF_ERROR(request->is_binary
+                        ? read_binary(request, body, size, fault)
+                        : read_object(request, (struct qres_cell){body, size},
+                                      &has_values, fault));
+    if (request->kind == QRES_SUBMIT_CHANGE) {
+        return QRES_OK;
+    }
+    request->is_change = true;
+    if (has_values || request->count != 0 || request->is_block_sum) {
+        return fault_set(fault, QRES_E_DATA,
+                         "an abstention or evaluation has no change; omit the "
+                         "values and \"privacy_unit\"");
+    }
+    if (request->kind == QRES_SUBMIT_ABSTENTION && request->metric_count != 0) {
+        return fault_set(fault, QRES_E_DATA,
+                         "an abstention has no metrics; omit them, or send "
+                         "\"evaluation\": true instead");
     }
     return QRES_OK;
 }

@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_RECORDER_DAEMON_PRIVATE_H
 #define QRES_HOST_RECORDER_DAEMON_PRIVATE_H
 
+#include "qres/committee.h"
 #include "base_json.h"
 #include "protocol_http.h"
 #include "recorder_daemon.h"
@@ -66,17 +67,22 @@ struct model_request {
     uint32_t examples;   /* 0: absent or null */
     uint8_t initial[32]; /* digest of the initial weights */
     uint8_t parent[32];  /* digest of the model from which training started */
+    enum qres_submission_kind kind;
+    struct qres_metric metrics[QRES_METRICS_MAX];
+    uint32_t metric_count; /* in the body; only the first ones are stored */
+    bool is_binary; /* set by the caller: the body has the type HTTP_MODEL */
+    bool is_exact;  /* the same: its values are binary64 instead of units */
     bool has_initial;
     bool has_parent;
-    bool is_change;    /* `weights` holds a change */
+    bool is_change;    /* `weights` holds a change, or nothing */
     bool is_packed;    /* it came from "packed_change" */
     bool is_block_sum; /* "privacy_unit" is "block" */
 };
 
 /*
  * Parses {"weights":[...],"error":NUMBER}, where "change" or "packed_change"
- * may replace "weights" and "loss", "examples", "initial" and "parent" may be
- * added. All returned numbers are finite.
+ * may replace "weights" and the other fields of `Submission` in
+ * docs/openapi.json may be added. All returned numbers are finite.
  * Returns 0, or QRES_E_DATA with the reason in `fault`.
  */
 int model_request_parse(struct model_request *request, const void *body,
@@ -356,6 +362,7 @@ struct model_text {
     struct json json;
     char *text; /* NULL if memory ran out */
     size_t size;
+    bool is_binary; /* it has the type HTTP_MODEL instead */
 };
 
 web_page web_get_model;
@@ -363,11 +370,11 @@ web_page web_get_model_policy;
 web_page web_get_model_history;
 bool web_open_model_text(struct model_text *out);
 void web_close_model_text(struct model_text *out);
-/* Returns allocated JSON, or NULL if memory runs out. */
-char *web_format_model(const struct swarm_model *model, const char *notice,
-                       size_t *size);
-void web_answer_model(struct http_exchange *exchange, const char *text,
-                      size_t size);
+/* Adds a model and closes the text. Only a certified model can be binary. */
+void web_close_with_model(struct model_text *out,
+                          const struct swarm_model *model, bool is_binary);
+void web_answer_model(struct http_exchange *exchange,
+                      const struct model_text *out);
 /* Returns false if the request was refused. */
 bool web_find_swarm(struct web *web, struct http_exchange *exchange,
                     struct swarm_info *info);

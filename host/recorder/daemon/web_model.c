@@ -33,28 +33,49 @@ void web_close_model_text(struct model_text *out) {
     }
 }
 
-char *web_format_model(const struct swarm_model *model, const char *notice,
-                       size_t *size) {
+void web_close_with_model(struct model_text *out,
+                          const struct swarm_model *model, bool is_binary) {
+    uint8_t *bytes;
+    size_t size;
+
+    if (!is_binary || !model->is_certified) {
+        swarm_model_write(model, &out->json);
+        web_close_model_text(out);
+        return;
+    }
+    swarm_model_write_head(model, &out->json);
+    web_close_model_text(out);
+    size = 4 + out->size + swarm_model_values_size(model);
+    bytes = out->text == NULL ? NULL : malloc(size);
+    if (bytes != NULL) {
+        qres_store32(bytes, (uint32_t)out->size);
+        memcpy(bytes + 4, out->text, out->size);
+        swarm_model_store_values(model, bytes + 4 + out->size);
+    }
+    free(out->text);
+    *out = (struct model_text){
+        .text = (char *)bytes, .size = size, .is_binary = true};
+}
+
+void web_answer_model(struct http_exchange *exchange,
+                      const struct model_text *out) {
+    if (out->text == NULL) {
+        http_refuse(exchange, 503, "memory", "out of memory");
+    } else {
+        http_answer(exchange, 200, out->is_binary ? HTTP_MODEL : HTTP_JSON,
+                    out->text, out->size);
+    }
+}
+
+static void answer_with_model(const struct web_call *call,
+                              const struct swarm_model *model) {
     struct model_text out;
 
     if (web_open_model_text(&out)) {
-        if (notice != NULL) {
-            json_text(&out.json, "notice", notice);
-        }
-        swarm_model_write(model, &out.json);
-        web_close_model_text(&out);
+        web_close_with_model(&out, model, call->request->takes_model);
     }
-    *size = out.size;
-    return out.text;
-}
-
-void web_answer_model(struct http_exchange *exchange, const char *text,
-                      size_t size) {
-    if (text == NULL) {
-        http_refuse(exchange, 503, "memory", "out of memory");
-    } else {
-        http_answer(exchange, 200, HTTP_JSON, text, size);
-    }
+    web_answer_model(call->exchange, &out);
+    free(out.text);
 }
 
 bool web_find_swarm(struct web *web, struct http_exchange *exchange,
@@ -131,7 +152,7 @@ void web_get_model_history(const struct web_call *call) {
         model_history_write(history, (size_t)limit, &out.json);
         web_close_model_text(&out);
     }
-    web_answer_model(call->exchange, out.text, out.size);
+    web_answer_model(call->exchange, &out);
     free(out.text);
 }
 
@@ -139,32 +160,26 @@ static void answer_past_model(const struct web_call *call,
                               struct model_choice choice) {
     const struct model_history *history = find_history(call);
     struct fault fault = {0};
-    struct model_text out;
+    struct history_entry entry = {0};
 
     if (history == NULL) {
         return;
     }
-    if (web_open_model_text(&out)) {
-        (void)model_history_write_model(history, choice, &out.json, &fault);
-        web_close_model_text(&out);
-    }
-    if (fault.result == QRES_OK) {
-        web_answer_model(call->exchange, out.text, out.size);
+    if (model_history_read(history, choice, &entry, &fault) == QRES_OK) {
+        answer_with_model(call, &entry.model);
     } else if (fault.result == QRES_E_FOUND) {
         http_refuse(call->exchange, 404, "step", fault.reason);
     } else {
         http_refuse(call->exchange, 500, "damaged", fault.reason);
     }
-    free(out.text);
+    free(entry.coefficients);
 }
 
 void web_get_model(const struct web_call *call) {
     enum swarm_view view = SWARM_VIEW_GLOBAL;
     struct swarm_info info;
     struct swarm_model model;
-    size_t size = 0;
     int64_t step;
-    char *text;
 
     if (read_sole_number(call->request, "applied_steps=", &step)) {
         answer_past_model(
@@ -202,9 +217,7 @@ void web_get_model(const struct web_call *call) {
         refuse_missing_model(call->exchange, &info);
         return;
     }
-    text = web_format_model(&model, NULL, &size);
-    web_answer_model(call->exchange, text, size);
-    free(text);
+    answer_with_model(call, &model);
 }
 
 /* ---- the policy --------------------------------------------------------- */
@@ -253,6 +266,25 @@ static void write_policy(const struct swarm_info *info, struct json *json) {
     json_count(json, "sent_bytes", info->sent_bytes);
 }
 
+static void write_extension(struct web *web, const struct swarm_info *info,
+                            struct json *json) {
+    uint64_t deadline_s = qres_policy_get_limits(info->policy).deadline_s;
+    bool is_extended = qres_policy_is_extended(info->policy);
+    struct swarm_model model = {0};
+
+    if (info->training != NULL) {
+        (void)membership_model(web->config.status->membership,
+                               SWARM_VIEW_GLOBAL, &model);
+    }
+    json_bool(json, "extended", is_extended);
+    json_bool(json, "early_steps", qres_policy_has_early_steps(info->policy));
+    json_count(json, "metrics_max",
+               is_extended ? qres_policy_metrics(info->policy) : 0);
+    json_count_or_null(json, "deadline_seconds", deadline_s != 0, deadline_s);
+    json_count(json, "applied_steps", model.applied_steps);
+    json_bool(json, "binary", info->training != NULL);
+}
+
 void web_refuse_built_in(struct http_exchange *exchange) {
     http_refuse(exchange, 409, "swarm",
                 "this swarm shares the built-in model and accepts no weights; "
@@ -273,6 +305,7 @@ void web_get_model_policy(const struct web_call *call) {
     }
     json_open_compact(&json, NULL, '{');
     write_policy(&info, &json);
+    write_extension(call->web, &info, &json);
     json_close(&json, '}');
     http_answer(call->exchange, 200, HTTP_JSON, text, json.size);
 }

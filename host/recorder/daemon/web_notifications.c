@@ -35,7 +35,7 @@ static void on_targets_checked(const struct target_check *check) {
         write_test_results(check, &out.json);
         web_close_model_text(&out);
     }
-    web_answer_model(check->context, out.text, out.size);
+    web_answer_model(check->context, &out);
     free(out.text);
 }
 

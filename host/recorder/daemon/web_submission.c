@@ -47,6 +47,8 @@ struct client_lease {
     uint64_t end_ms;
 };
 
+ARRAY_STRUCT(submitted_values, double);
+
 struct web_submission {
     struct model_watcher watcher;
     struct waiter *waiters;
@@ -54,17 +56,15 @@ struct web_submission {
     struct client_lease leases[LEASES_MAX];
     bool has_ended; /* training has, until the recorder restarts */
     bool is_open;   /* its result has not been delivered */
-    bool is_change; /* `weights` holds a change */
-    bool is_packed; /* so is its result */
-    bool is_block_sum;
-    char *result; /* the first model that included it, as JSON; or NULL */
-    size_t result_size;
-    const char *failure_code; /* instead of a result; or NULL */
+    bool is_binary; /* its client accepts a binary result */
+    struct model_request request; /* whose values are in `weights` */
+    struct model_text result;     /* the first model that included it, if any */
+    const char *failure_code;     /* instead of a result; or NULL */
     const char *failure;
     const char *notice; /* about fields that the swarm ignores; or NULL */
     const char *logged_notice;
-    ARRAY(double) weights;
-    ARRAY(double) parsed; /* the same, for the request in hand */
+    struct submitted_values weights;
+    struct submitted_values parsed; /* the same, for the request in hand */
 };
 
 /* ---- waiters ------------------------------------------------------------ */
@@ -152,8 +152,8 @@ static void add_waiter(struct web *web, struct http_exchange *exchange,
 /* ---- submissions -------------------------------------------------------- */
 
 static void close_submission(struct web_submission *submission) {
-    free(submission->result);
-    submission->result = NULL;
+    free(submission->result.text);
+    submission->result.text = NULL;
     submission->failure_code = NULL;
     submission->is_open = false;
 }
@@ -187,14 +187,13 @@ static void answer_failure(const struct web *web,
                     submission->failure);
         return;
     }
-    model.is_packed = submission->is_packed;
+    model.is_packed = submission->request.is_packed;
     if (web_open_model_text(&out)) {
         json_bool(&out.json, "consumed", true);
         json_text(&out.json, "notice", submission->failure);
-        swarm_model_write(&model, &out.json);
-        web_close_model_text(&out);
+        web_close_with_model(&out, &model, submission->is_binary);
     }
-    web_answer_model(exchange, out.text, out.size);
+    web_answer_model(exchange, &out);
     free(out.text);
 }
 
@@ -234,10 +233,61 @@ static void end_submission(const struct web *web) {
     close_submission(web->submission);
 }
 
+/* Sets submission->result. Returns false if the node has no such model. */
+static bool format_result(const struct web *web) {
+    struct web_submission *submission = web->submission;
+    struct membership *membership = web->config.status->membership;
+    bool is_evaluation = submission->request.kind == QRES_SUBMIT_EVALUATION;
+    struct model_text *out = &submission->result;
+    struct swarm_model model;
+
+    if (is_evaluation
+            ? !membership_evaluated(membership, &model)
+            : !membership_model(membership, SWARM_VIEW_GLOBAL, &model)) {
+        return false;
+    }
+    free(out->text);
+    if (!web_open_model_text(out)) {
+        return true;
+    }
+    if (submission->notice != NULL) {
+        json_text(&out->json, "notice", submission->notice);
+    }
+    if (is_evaluation) {
+        json_count(&out->json, "applied_steps", model.applied_steps);
+        json_hex(&out->json, "digest", model.digest, sizeof model.digest);
+        swarm_model_write_evaluation(&model, &out->json);
+        web_close_model_text(out);
+    } else {
+        model.is_packed = submission->request.is_packed;
+        web_close_with_model(out, &model, submission->is_binary);
+    }
+    return true;
+}
+
+static void deliver_result(struct web *web) {
+    struct web_submission *submission = web->submission;
+    bool is_awaited = submission->waiters != NULL;
+
+    if (!format_result(web)) {
+        on_failure(web, "consumed",
+                   "this submission has counted, but the recorder no longer "
+                   "has its result; continue from the current model");
+        return;
+    }
+    while (submission->waiters != NULL) {
+        web_answer_model(release(submission->waiters), &submission->result);
+    }
+    if (submission->result.text == NULL) {
+        close_submission(submission);
+    } else if (is_awaited) {
+        finish_submission(web);
+    }
+}
+
 static void on_model(void *context, unsigned events) {
     struct web *web = context;
     struct web_submission *submission = web->submission;
-    struct swarm_model model;
 
     if (events == 0) {
         while (submission->waiters != NULL) {
@@ -246,23 +296,8 @@ static void on_model(void *context, unsigned events) {
                         "swarm; submit the weights again when it is back");
         }
         close_submission(submission);
-    } else if ((events & QRES_AVERAGER_INCLUDED) != 0 && submission->is_open &&
-               membership_model(web->config.status->membership,
-                                SWARM_VIEW_GLOBAL, &model)) {
-        bool is_awaited = submission->waiters != NULL;
-
-        model.is_packed = submission->is_packed;
-        submission->result = web_format_model(&model, submission->notice,
-                                              &submission->result_size);
-        while (submission->waiters != NULL) {
-            web_answer_model(release(submission->waiters), submission->result,
-                             submission->result_size);
-        }
-        if (submission->result == NULL) {
-            close_submission(submission);
-        } else if (is_awaited) {
-            finish_submission(web);
-        }
+    } else if ((events & QRES_AVERAGER_INCLUDED) != 0 && submission->is_open) {
+        deliver_result(web);
     } else if (submission->waiters != NULL &&
                has_training_ended(web, &submission->waiters->limits)) {
         end_submission(web);
@@ -323,6 +358,32 @@ static bool read_wait_limits(const struct http_request *request,
     return limits->timeout_s >= 0 && limits->timeout_s <= TIMEOUT_MAX_S;
 }
 
+/* Returns false, and refuses the request, if the policy lacks a feature. */
+static bool check_extension(const struct model_request *body,
+                            const struct swarm_info *info,
+                            struct http_exchange *exchange) {
+    bool is_extended = qres_policy_is_extended(info->policy);
+    char message[160];
+
+    if (!is_extended && body->kind != QRES_SUBMIT_CHANGE) {
+        http_refuse(exchange, 400, "body",
+                    "the members of this swarm cannot abstain or evaluate; "
+                    "create a new swarm with `qres swarm create`, without "
+                    "--microcontrollers and --block-epsilon");
+        return false;
+    }
+    if (is_extended && body->metric_count > qres_policy_metrics(info->policy)) {
+        (void)snprintf(message, sizeof message,
+                       "too many metrics: expected at most %u, got %u; omit "
+                       "some, or report them in several evaluations",
+                       (unsigned)qres_policy_metrics(info->policy),
+                       (unsigned)body->metric_count);
+        http_refuse(exchange, 400, "body", message);
+        return false;
+    }
+    return true;
+}
+
 /* Returns false, and refuses the request, unless it is for this model. */
 static bool check_model(const struct model_request *body,
                         const struct swarm_info *info,
@@ -367,6 +428,7 @@ static bool check_model(const struct model_request *body,
 
 /* Returns false, and refuses the request, if the node does not accept it. */
 static bool pass_to_node(struct web *web, const struct model_request *body,
+                         const struct swarm_info *info,
                          struct http_exchange *exchange) {
     const struct model_submission submission = {
         .values = body->weights,
@@ -376,13 +438,19 @@ static bool pass_to_node(struct web *web, const struct model_request *body,
         .is_block_sum = body->is_block_sum,
         .parent = body->has_parent ? body->parent : NULL,
         .loss = isnan(body->loss) ? body->error : body->loss,
-        .examples = body->examples};
+        .examples = body->examples,
+        .kind = body->kind,
+        .metrics = body->metrics,
+        .metric_count =
+            qres_policy_is_extended(info->policy) ? body->metric_count : 0};
     struct fault fault = {0};
     int result =
         membership_submit(web->config.status->membership, &submission, &fault);
 
     if (result == QRES_E_STATE) {
         http_refuse(exchange, 409, "privacy", fault.reason);
+    } else if (result == QRES_E_END) {
+        http_refuse(exchange, 409, "consumed", fault.reason);
     } else if (result != QRES_OK) {
         http_refuse(exchange, 400, result == QRES_E_RANGE ? "norm" : "length",
                     fault.reason);
@@ -393,6 +461,21 @@ static bool pass_to_node(struct web *web, const struct model_request *body,
 /* Returns a warning if the swarm cannot use a field, otherwise NULL. */
 static const char *find_ignored_field(const struct model_request *body,
                                       const struct swarm_info *info) {
+    if (info->is_protected && body->kind == QRES_SUBMIT_ABSTENTION) {
+        return "the abstention is sent as a zero change with noise, and uses "
+               "privacy budget, because this recorder has the setting "
+               "`privacy`";
+    }
+    if (info->is_protected &&
+        (body->metric_count != 0 ||
+         (body->kind == QRES_SUBMIT_EVALUATION && !isnan(body->loss)))) {
+        return "the loss, examples and metrics do not leave this recorder, "
+               "because it protects its data; it takes part without them";
+    }
+    if (body->metric_count != 0 && !qres_policy_is_extended(info->policy)) {
+        return "metrics are ignored; they require a new swarm from `qres swarm "
+               "create`, without --microcontrollers and --block-epsilon";
+    }
     if (!info->carries_loss && (!isnan(body->loss) || body->examples != 0)) {
         return "loss and examples are ignored, and members count equally; both "
                "require a swarm from `qres swarm create`, and a recorder "
@@ -422,54 +505,105 @@ static void set_notice(struct web_submission *submission, const char *notice,
     }
 }
 
-/* Starts or joins a submission. Returns false if the request was refused. */
-static bool submit(struct web *web, const struct http_request *request,
-                   const struct swarm_info *info,
-                   struct http_exchange *exchange) {
-    struct web_submission *submission = web->submission;
-    struct model_request body = {
-        .weights = submission->parsed.items,
-        .capacity = info->length,
-        .fraction_bits =
-            info->training != NULL ? info->training->fraction_bits : 0};
-    size_t length = info->length;
-    size_t size = length * sizeof *body.weights;
-    struct fault fault = {0};
+/* Whether a request repeats the open submission. */
+static bool is_same_request(const struct model_request *open,
+                            const struct model_request *body) {
+    if (body->kind != open->kind || body->count != open->count ||
+        body->is_change != open->is_change ||
+        body->is_block_sum != open->is_block_sum) {
+        return false;
+    }
+    if (body->kind == QRES_SUBMIT_CHANGE) {
+        /* Comparing two sums would reveal whether a block was added. */
+        return body->is_block_sum ||
+               memcmp((const void *)body->weights, (const void *)open->weights,
+                      body->count * sizeof *body->weights) == 0;
+    }
+    return memcmp(body->parent, open->parent, sizeof body->parent) == 0 &&
+           swarm_binary64_bits(body->loss) == swarm_binary64_bits(open->loss) &&
+           body->examples == open->examples &&
+           memcmp(body->metrics, open->metrics, sizeof body->metrics) == 0;
+}
 
-    if (model_request_parse(&body, request->body, request->body_size, &fault) !=
-        QRES_OK) {
-        http_refuse(exchange, 400, "body", fault.reason);
-        return false;
-    }
-    if (!check_model(&body, info, exchange)) {
-        return false;
-    }
-    /* Comparing two sums would reveal whether a block was added. */
-    if (body.count == length && submission->is_open &&
-        body.is_change == submission->is_change &&
-        body.is_block_sum == submission->is_block_sum &&
-        (body.is_block_sum ||
-         memcmp((const void *)body.weights,
-                (const void *)submission->weights.items, size) == 0)) {
+/* Starts or joins a submission. Returns false if the request was refused. */
+static bool submit(const struct web_call *call,
+                   const struct model_request *body,
+                   const struct swarm_info *info) {
+    struct web_submission *submission = call->web->submission;
+    const struct submitted_values spare = submission->weights;
+    const bool is_binary = call->request->takes_model;
+    const bool is_same =
+        submission->is_open && is_same_request(&submission->request, body);
+
+    if (is_same && is_binary == submission->is_binary) {
         return true;
     }
-    if (body.count == length && submission->waiters != NULL) {
-        http_refuse(exchange, 409, "busy",
-                    "another client is waiting with different weights; give "
-                    "each training process its own recorder");
+    if ((body->count == info->length || body->kind != QRES_SUBMIT_CHANGE) &&
+        submission->waiters != NULL) {
+        http_refuse(call->exchange, 409, "busy",
+                    is_same ? "another client is waiting for this submission "
+                              "in another format; send the same Accept header"
+                            : "another client is waiting with different "
+                              "weights; give each training process its own "
+                              "recorder");
         return false;
     }
-    if (!pass_to_node(web, &body, exchange)) {
+    if (is_same) {
+        submission->is_binary = is_binary;
+        if (submission->result.text != NULL) {
+            (void)format_result(call->web);
+        }
+        return true;
+    }
+    if (!pass_to_node(call->web, body, info, call->exchange)) {
         return false;
     }
     close_submission(submission);
-    memcpy(submission->weights.items, body.weights, size);
-    submission->is_change = body.is_change;
-    submission->is_packed = body.is_packed;
-    submission->is_block_sum = body.is_block_sum;
-    set_notice(submission, find_ignored_field(&body, info), info->name);
+    submission->weights = submission->parsed;
+    submission->parsed = spare;
+    submission->request = *body;
+    submission->is_binary = is_binary;
+    set_notice(submission, find_ignored_field(body, info), info->name);
     submission->is_open = true;
     return true;
+}
+
+static void accept_submission(const struct web_call *call,
+                              const struct swarm_info *info,
+                              struct wait_limits *limits) {
+    const struct http_request *request = call->request;
+    const struct qres_training *training = info->training;
+    struct web_submission *submission = call->web->submission;
+    struct model_request body = {
+        .weights = submission->parsed.items,
+        .capacity = info->length,
+        .fraction_bits = training != NULL ? training->fraction_bits : 0,
+        .is_binary = strcmp(request->type, HTTP_MODEL) == 0,
+        .is_exact =
+            training != NULL && training->change_bits == QRES_EXACT_BITS};
+    struct fault fault = {0};
+
+    (void)model_request_parse(&body, request->body, request->body_size, &fault);
+    if (body.kind == QRES_SUBMIT_EVALUATION) {
+        limits->last_step = 0; /* the last model can be evaluated too */
+    }
+    if (has_training_ended(call->web, limits)) {
+        http_refuse(call->exchange, 409, "ended", ENDED_MESSAGE);
+    } else if (fault.result != QRES_OK) {
+        http_refuse(call->exchange, 400, "body", fault.reason);
+    } else if (!check_extension(&body, info, call->exchange) ||
+               !check_model(&body, info, call->exchange) ||
+               !submit(call, &body, info)) {
+        return;
+    } else if (submission->failure_code != NULL) {
+        answer_failure(call->web, call->exchange);
+        finish_submission(call->web);
+    } else if (submission->result.text != NULL) {
+        web_answer_model(call->exchange, &submission->result);
+        finish_submission(call->web);
+    } else {
+        add_waiter(call->web, call->exchange, limits);
+    }
 }
 
 void web_post_model(const struct web_call *call) {
@@ -492,19 +626,8 @@ void web_post_model(const struct web_call *call) {
                     "100000000, or last_step=NUMBER");
     } else if (!prepare_submission(call->web, info.length)) {
         http_refuse(call->exchange, 503, "memory", "out of memory");
-    } else if (has_training_ended(call->web, &limits)) {
-        http_refuse(call->exchange, 409, "ended", ENDED_MESSAGE);
-    } else if (!submit(call->web, call->request, &info, call->exchange)) {
-        return;
-    } else if (call->web->submission->failure_code != NULL) {
-        answer_failure(call->web, call->exchange);
-        finish_submission(call->web);
-    } else if (call->web->submission->result != NULL) {
-        web_answer_model(call->exchange, call->web->submission->result,
-                         call->web->submission->result_size);
-        finish_submission(call->web);
     } else {
-        add_waiter(call->web, call->exchange, &limits);
+        accept_submission(call, &info, &limits);
     }
 }
 

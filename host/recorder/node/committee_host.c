@@ -23,14 +23,16 @@
 #define TRAINER_LEASE_US 10000000 /* that the swarm waits after a start */
 #define DETACHED_US      UINT64_C(3600000000) /* see TRAINER_DETACHED */
 
+#define OVERTAKEN_MESSAGE                                                      \
+    "the swarm has a newer model than the one that was evaluated; continue "   \
+    "from the current model"
+#define OUTDATED_MESSAGE                                                       \
+    "this change was trained from a model that is at least 8 applied steps "   \
+    "old, or that this recorder does not know, so it is not applied; train "   \
+    "again from the current model"
+
 static struct qres_committee *core_of(const struct committee_host *committee) {
     return member_committee(committee->node->member);
-}
-
-/* If so, neither the submission nor its error may leave the node. */
-static bool is_protected(const struct committee_host *committee) {
-    return committee->node->file.training.is_masked ||
-           committee->node->blurring.is_on;
 }
 
 /* If so, a change cannot be made again, so it is never withdrawn. */
@@ -50,59 +52,17 @@ static bool is_pending(const struct committee_host *committee) {
            committee->stage != SUBMISSION_INCLUDED;
 }
 
-/* ---- fixed point -------------------------------------------------------- */
+/* Unlike committee_host_read(), this returns an evaluation as it is. */
+static bool read_result(const struct committee_host *committee,
+                        struct swarm_model *result) {
+    const struct node_host *host = committee->node;
 
-/* Returns the coefficients to subtract from a submission, or NULL. */
-static const int32_t *find_base(const struct committee_host *committee,
-                                bool is_change) {
-    struct qres_committee_model model;
-
-    return !is_change && qres_committee_get_model(core_of(committee), &model)
-               ? model.coefficients
-               : NULL;
-}
-
-/* The limit keeps the norm of any finite values finite. */
-static double to_units(const struct qres_training *training,
-                       const double *values, const int32_t *base,
-                       size_t index) {
-    double units = values[index] * (1 << training->fraction_bits);
-
-    return (fabs(units) < 1e150 ? units : copysign(1e150, units)) -
-           (base == NULL ? 0 : base[index]);
-}
-
-static double measure_norm(const struct qres_training *training,
-                           const double *values, const int32_t *base) {
-    double squares = 0;
-
-    for (size_t i = 0; i < qres_training_coefficients(training); i++) {
-        double units = to_units(training, values, base, i);
-
-        squares += units * units;
+    if (!member_read_model(core_of(committee), &host->policy,
+                           &host->file.training, result)) {
+        return false;
     }
-    return sqrt(squares);
-}
-
-/* Computes committee->change, scaled down to the swarm's norm if necessary. */
-static void convert_submission(struct committee_host *committee) {
-    const struct qres_training *training = &committee->node->file.training;
-    const int32_t *base = find_base(committee, committee->is_change);
-    double norm = measure_norm(training, committee->values, base);
-    double limit = training->norm * (1 - 1e-9);
-    double shrink = norm > limit ? limit / norm : 1;
-    /* Near the limit, only rounding towards 0 cannot exceed it. */
-    bool has_margin = norm + sqrt(qres_training_coefficients(training)) < limit;
-
-    committee->vanished = 0;
-    for (size_t i = 0; i < qres_training_coefficients(training); i++) {
-        double units = to_units(training, committee->values, base, i) * shrink;
-        double rounded = has_margin ? round(units) : trunc(units);
-
-        committee->change[i] = (int32_t)rounded;
-        committee->vanished +=
-            !is_protected(committee) && committee->change[i] == 0 && units != 0;
-    }
+    result->swarm = host->file.name;
+    return true;
 }
 
 /* ---- submissions -------------------------------------------------------- */
@@ -121,6 +81,10 @@ static void fail_submission(struct committee_host *committee, const char *code,
 
 /* The code is the one on which clients of release 0.5 continue to train. */
 static void fail_dropped(struct committee_host *committee) {
+    if (committee->kind == QRES_SUBMIT_EVALUATION) {
+        fail_submission(committee, "consumed", OVERTAKEN_MESSAGE);
+        return;
+    }
     fail_submission(
         committee, "consumed",
         committee->store.record.outcome == OUTCOME_EXPIRED
@@ -138,16 +102,27 @@ static int offer_change(struct committee_host *committee,
                                                    .sent_height =
                                                        committee->sent_height,
                                                    .error = QRES_ERROR_UNKNOWN};
+    struct qres_committee_extension extension = {
+        .change = committee->exact, .kind = (uint8_t)committee->kind};
 
-    if (!is_protected(committee)) {
+    if (!submission_is_protected(committee)) {
         submission.loss = committee->loss;
         submission.examples = committee->examples;
         submission.error = committee->error;
+        extension.metrics = committee->metrics;
+        extension.metric_count = committee->metric_count;
     }
     if (has_single_step(committee)) {
         submission.patience_s = single_release_patience_s(committee->node);
     }
-    return qres_committee_offer(core_of(committee), &submission);
+    if (committee->kind != QRES_SUBMIT_CHANGE ||
+        submission_is_protected(committee)) {
+        extension.change = NULL;
+    }
+    return qres_policy_is_extended(&committee->node->policy)
+               ? qres_committee_offer_extended(core_of(committee), &submission,
+                                               &extension)
+               : qres_committee_offer(core_of(committee), &submission);
 }
 
 /* A group's mean is not this node's to withdraw. */
@@ -161,13 +136,18 @@ static void stop_sending(struct committee_host *committee) {
 
 /* Returns why the node cannot protect a submission now, or NULL. */
 static const char *find_refusal(struct committee_host *committee,
+                                enum qres_submission_kind kind,
                                 bool is_block_sum) {
     struct node_host *host = committee->node;
 
+    if (kind == QRES_SUBMIT_EVALUATION) {
+        return NULL; /* a protected one has no values, and costs no budget */
+    }
     if (host->file.training.is_masked && !host->masked.is_on) {
         return "secure aggregation is not running on this node; see its log";
     }
-    if (is_protected(committee) && !node_validity_can_publish(host)) {
+    if (submission_is_protected(committee) &&
+        !node_validity_can_publish(host)) {
         return "this node is expired or revoked, and keeps its privacy budget; "
                "`qres node status` shows the remedy";
     }
@@ -210,7 +190,9 @@ static void add_noise(struct committee_host *committee) {
 static void route_change(struct committee_host *committee) {
     struct node_host *host = committee->node;
 
-    convert_submission(committee);
+    if (committee->kind == QRES_SUBMIT_CHANGE) {
+        submission_convert(committee);
+    }
     committee->stage = SUBMISSION_PROTECTING;
     if (!committee->has_parent) {
         (void)committee_host_digest(committee, committee->parent);
@@ -218,7 +200,7 @@ static void route_change(struct committee_host *committee) {
     if (host->file.training.is_masked) {
         masked_submit(&host->masked, committee->change, committee->values,
                       committee->expects_noise);
-    } else if (host->blurring.is_on) {
+    } else if (host->blurring.is_on && committee->kind == QRES_SUBMIT_CHANGE) {
         add_noise(committee);
     } else if (offer_change(committee, committee->change) == QRES_OK) {
         committee->stage = SUBMISSION_RELEASED;
@@ -226,109 +208,96 @@ static void route_change(struct committee_host *committee) {
     node_host_schedule(host);
 }
 
+/*
+ * Returns why a submission from `parent` comes too late, or NULL. The mean of a
+ * trusting swarm has no other protection against a script that hung.
+ */
+static const char *find_outdated(const struct committee_host *committee,
+                                 enum qres_submission_kind kind,
+                                 const uint8_t *parent) {
+    static const uint8_t initial[QRES_BLAKE3_SIZE];
+    const struct node_host *host = committee->node;
+    const struct swarm_model *known;
+    struct qres_committee_lineage lineage;
+    uint8_t newest[QRES_BLAKE3_SIZE];
+    bool is_current = committee_host_digest(committee, newest);
+
+    if (parent == NULL || !qres_policy_is_extended(&host->policy) ||
+        memcmp(parent, newest, sizeof newest) == 0) {
+        return NULL;
+    }
+    known = model_history_find(&host->history.models, parent);
+    if (known == NULL && !is_current &&
+        memcmp(parent, initial, sizeof initial) != 0) {
+        return NULL; /* the node may be about to fetch it */
+    }
+    qres_committee_get_lineage(core_of(committee), &lineage);
+    if (kind == QRES_SUBMIT_EVALUATION) {
+        return is_current || known == NULL ||
+                       known->applied_steps < lineage.depth
+                   ? OVERTAKEN_MESSAGE
+                   : NULL;
+    }
+    return kind == QRES_SUBMIT_CHANGE && host->file.training.faults == 0 &&
+                   lineage.depth >= (known == NULL ? 0 : known->applied_steps) +
+                                        (uint64_t)QRES_SUBMISSION_AGE_MAX
+               ? OUTDATED_MESSAGE
+               : NULL;
+}
+
+/* Ends the pending submission, and returns true, if it is outdated. */
+static bool drop_outdated(struct committee_host *committee) {
+    const char *reason =
+        is_pending(committee) && committee->has_parent
+            ? find_outdated(committee, committee->kind, committee->parent)
+            : NULL;
+
+    if (reason != NULL) {
+        stop_sending(committee);
+        committee->store.record.outcome = OUTCOME_EXPIRED;
+        submission_store_save(&committee->store);
+        fail_submission(committee, "consumed", reason);
+    }
+    return reason != NULL;
+}
+
+/* The core would attribute an evaluation to whichever model the node holds. */
+static bool can_route_early(const struct committee_host *committee) {
+    uint8_t newest[QRES_BLAKE3_SIZE];
+
+    (void)committee_host_digest(committee, newest);
+    return committee->is_change && !committee->is_retry &&
+           (committee->kind != QRES_SUBMIT_EVALUATION ||
+            memcmp(committee->parent, newest, sizeof newest) == 0);
+}
+
 /* Weights refer to the newest model, and a retry may be included in it. */
 static void route_if_ready(struct committee_host *committee) {
-    const char *refusal = find_refusal(committee, committee->is_block_sum);
+    const char *refusal =
+        find_refusal(committee, committee->kind, committee->is_block_sum);
     struct qres_committee_status status;
 
     qres_committee_get_status(core_of(committee), &status);
     if (refusal != NULL) {
         fail_submission(committee, "privacy", refusal);
-    } else if (status.is_current ||
-               (committee->is_change && !committee->is_retry)) {
+    } else if ((status.is_current || can_route_early(committee)) &&
+               !drop_outdated(committee)) {
         committee->routed_step = status.step;
         route_change(committee);
     }
 }
 
-static int check_submission(const struct committee_host *committee,
-                            const struct model_submission *submission,
-                            struct fault *fault) {
-    const struct qres_training *training = &committee->node->file.training;
-    double norm;
-
-    if (submission->count != qres_training_coefficients(training)) {
-        return fault_set(
-            fault, QRES_E_ARG,
-            "wrong number of %s: expected %u (the swarm's %s), got %zu",
-            submission->is_change ? "values in the change" : "weights",
-            qres_training_coefficients(training),
-            training->projection == QRES_PROJECTION_NONE ? "--vector"
-                                                         : "--coefficients",
-            submission->count);
-    }
-    norm = measure_norm(training, submission->values,
-                        find_base(committee, submission->is_change));
-    /* A refusal would reveal something about a protected change. */
-    if (!is_protected(committee) && norm > training->norm * (1 + 1e-6)) {
-        return fault_set(
-            fault, QRES_E_RANGE,
-            "the Euclidean norm of the change is %.9g, above the swarm's limit "
-            "of %.9g; lower the learning rate, or create the swarm with a "
-            "larger %s",
-            ldexp(norm, -training->fraction_bits),
-            ldexp(training->norm, -training->fraction_bits),
-            qres_policy_is_chained(&committee->node->policy) ? "--range"
-                                                             : "--norm");
-    }
-    return QRES_OK;
-}
-
-/* Coefficients saturate, which would silently stop a weight from learning. */
-static int check_range(const struct committee_host *committee,
-                       const struct model_submission *submission,
-                       struct fault *fault) {
-    const struct qres_training *training = &committee->node->file.training;
-    const int32_t *model = find_base(committee, false);
-
-    if (model == NULL || !submission->is_change || is_protected(committee) ||
-        !qres_policy_is_chained(&committee->node->policy)) {
-        return QRES_OK;
-    }
-    for (size_t i = 0; i < submission->count; i++) {
-        if (fabs(model[i] + to_units(training, submission->values, NULL, i)) >
-            0x1p31) {
-            return fault_set(fault, QRES_E_RANGE,
-                             "a weight has moved by more than %.0f in total, "
-                             "the swarm's limit; unless training has diverged, "
-                             "create the swarm with a larger --range",
-                             ldexp(0x1p31, -training->fraction_bits));
-        }
-    }
-    return QRES_OK;
-}
-
-/* In a masked swarm, the command's retry can name another parent. */
-static void hash_request(const struct committee_host *committee,
-                         const struct model_submission *submission,
-                         uint8_t fingerprint[QRES_BLAKE3_SIZE]) {
-    const uint8_t is_change = submission->is_change;
-    struct qres_blake3 hash;
-
-    qres_blake3_init(&hash);
-    /* Whether two sums are equal depends on single blocks. */
-    if (!submission->is_block_sum) {
-        qres_blake3_push(&hash, submission->values,
-                         submission->count * sizeof *submission->values);
-    }
-    qres_blake3_push(&hash, &is_change, 1);
-    if (submission->parent != NULL &&
-        !committee->node->file.training.is_masked) {
-        qres_blake3_push(&hash, submission->parent, QRES_BLAKE3_SIZE);
-    }
-    qres_blake3_pull(&hash, 0, fingerprint, QRES_BLAKE3_SIZE);
-}
-
 static void begin_record(struct committee_host *committee,
                          const uint8_t fingerprint[QRES_BLAKE3_SIZE]) {
-    struct submission_record record = {.outcome = OUTCOME_OPEN};
+    struct submission_record record = {.outcome = OUTCOME_OPEN,
+                                       .kind = committee->kind};
     struct qres_committee_status status;
     struct swarm_model model;
 
     qres_committee_get_status(core_of(committee), &status);
     record.first_step = status.step;
     memcpy(record.fingerprint, fingerprint, sizeof record.fingerprint);
-    if (committee_host_read(committee, &model)) {
+    if (read_result(committee, &model)) {
         submission_record_settle(&record, &model, OUTCOME_OPEN);
     }
     submission_store_begin(&committee->store, &record);
@@ -341,11 +310,12 @@ static void begin_record(struct committee_host *committee,
 static void replace_lost_record(struct committee_host *committee,
                                 const uint8_t fingerprint[QRES_BLAKE3_SIZE],
                                 const uint8_t *parent) {
-    struct submission_record record = {.outcome = OUTCOME_OPEN};
+    struct submission_record record = {.outcome = OUTCOME_OPEN,
+                                       .kind = committee->kind};
     struct swarm_model model;
 
     memcpy(record.fingerprint, fingerprint, sizeof record.fingerprint);
-    if (committee_host_read(committee, &model)) {
+    if (read_result(committee, &model)) {
         bool is_parent = parent != NULL && !model.training->is_masked &&
                          memcmp(parent, model.digest, sizeof model.digest) == 0;
 
@@ -358,6 +328,8 @@ static void replace_lost_record(struct committee_host *committee,
 
 static void hold_submission(struct committee_host *committee,
                             const struct model_submission *submission) {
+    size_t size = qres_training_coefficients(&committee->node->file.training) *
+                  sizeof *committee->values;
     float loss = (float)submission->loss;
 
     committee->loss = QRES_LOSS_UNKNOWN;
@@ -365,13 +337,26 @@ static void hold_submission(struct committee_host *committee,
         memcpy(&committee->loss, &loss, sizeof loss);
     }
     committee->examples = submission->examples;
-    memcpy(committee->values, submission->values,
-           submission->count * sizeof *submission->values);
+    committee->kind = submission->kind;
+    committee->metric_count = submission->metric_count;
+    for (uint32_t i = 0; i < submission->metric_count; i++) {
+        committee->metrics[i] = submission->metrics[i];
+    }
+    if (submission->kind == QRES_SUBMIT_CHANGE) {
+        memcpy(committee->values, submission->values, size);
+    } else if (submission->kind == QRES_SUBMIT_ABSTENTION &&
+               submission_is_protected(committee)) {
+        /* Whether the node has data is secret, so it sends noise as usual. */
+        memset(committee->values, 0, size);
+        committee->kind = QRES_SUBMIT_CHANGE;
+    }
     committee->is_change = submission->is_change;
     committee->is_block_sum = submission->is_block_sum;
     committee->has_parent = submission->parent != NULL;
     if (committee->has_parent) {
         memcpy(committee->parent, submission->parent, sizeof committee->parent);
+    } else if (submission->kind == QRES_SUBMIT_EVALUATION) {
+        (void)committee_host_digest(committee, committee->parent);
     }
     committee->error = member_encode_error(submission->error);
     committee->expects_noise =
@@ -384,31 +369,39 @@ int committee_host_submit(struct committee_host *committee,
                           const struct model_submission *submission,
                           struct fault *fault) {
     const struct submission_record *record = &committee->store.record;
-    const char *refusal = find_refusal(committee, submission->is_block_sum);
+    const char *refusal =
+        find_refusal(committee, submission->kind, submission->is_block_sum);
     uint8_t fingerprint[QRES_BLAKE3_SIZE];
+    const char *outdated =
+        find_outdated(committee, submission->kind, submission->parent);
+    double norm = 0;
     bool is_retry;
 
-    RETURN_IF_ERROR(check_submission(committee, submission, fault));
+    RETURN_IF_ERROR(submission_check(committee, submission, &norm, fault));
     if (has_single_step(committee) && is_pending(committee) &&
         submission->is_block_sum) {
         return QRES_OK; /* the client waits for the first sums */
     }
-    hash_request(committee, submission, fingerprint);
+    submission_hash(committee, submission, fingerprint);
     is_retry =
         record->outcome != OUTCOME_NONE &&
         memcmp(record->fingerprint, fingerprint, sizeof fingerprint) == 0;
     if (refusal != NULL && !is_retry) {
         return fault_set(fault, QRES_E_STATE, "%s", refusal);
     }
-    if (!is_retry) {
-        RETURN_IF_ERROR(check_range(committee, submission, fault));
+    if (outdated != NULL && !is_retry) {
+        return fault_set(fault, QRES_E_END, "%s", outdated);
     }
+    if (!is_retry) {
+        RETURN_IF_ERROR(submission_check_range(committee, submission, fault));
+    }
+    hold_submission(committee, submission);
+    committee->norm = norm;
     if (committee->store.is_doubtful && !is_retry) {
         replace_lost_record(committee, fingerprint, submission->parent);
         is_retry = true;
     }
     committee->store.is_doubtful = false;
-    hold_submission(committee, submission);
     committee->is_retry = is_retry;
     committee->sent_height = is_retry ? record->first_step + 1 : 0;
     if (is_retry) {
@@ -524,7 +517,7 @@ static void advance_retry(struct committee_host *committee) {
     struct submission_record *record = &committee->store.record;
     struct qres_committee_status status;
     struct swarm_model model;
-    bool is_behind = committee_host_read(committee, &model)
+    bool is_behind = read_result(committee, &model)
                          ? submission_record_is_ahead(record, &model)
                          : record->checked_height != 0;
 
@@ -692,25 +685,57 @@ static void update_record(struct committee_host *committee,
 bool committee_host_digest(const struct committee_host *committee,
                            uint8_t digest[QRES_BLAKE3_SIZE]) {
     struct qres_committee_status status;
-    struct qres_committee_model model;
+    struct qres_committee_summary summary;
 
-    memset(digest, 0, QRES_BLAKE3_SIZE);
-    if (qres_committee_get_model(core_of(committee), &model)) {
-        memcpy(digest, model.digest, QRES_BLAKE3_SIZE);
-    }
+    qres_committee_get_summary(core_of(committee), &summary);
+    memcpy(digest, summary.digest, QRES_BLAKE3_SIZE);
     qres_committee_get_status(core_of(committee), &status);
     return status.is_current;
 }
 
+/* Replaces an evaluation by its model, as far as the history knows that. */
+static void resolve_evaluation(const struct committee_host *committee,
+                               struct swarm_model *model) {
+    const struct swarm_model result = *model;
+    const struct swarm_model *known =
+        model_history_find(&committee->node->history.models, result.digest);
+
+    *model = known != NULL ? *known : swarm_model_infer(&result);
+    model->swarm = result.swarm;
+    model->training = result.training;
+    model->coefficients = result.coefficients;
+}
+
 bool committee_host_read(const struct committee_host *committee,
                          struct swarm_model *model) {
-    const struct join_file *file = &committee->node->file;
+    struct swarm_model result;
 
-    if (!member_read_model(core_of(committee), &file->training, model)) {
+    if (!read_result(committee, &result) ||
+        (result.is_evaluation && result.applied_steps == 0)) {
         return false;
     }
-    model->swarm = file->name;
+    *model = result;
+    if (model->is_evaluation) {
+        resolve_evaluation(committee, model);
+    }
     return true;
+}
+
+bool committee_host_read_evaluated(const struct committee_host *committee,
+                                   struct swarm_model *model) {
+    const struct swarm_model *known =
+        model_history_find(&committee->node->history.models, committee->parent);
+
+    if (known != NULL) {
+        *model = *known;
+    } else if (read_result(committee, model) && model->is_evaluation &&
+               memcmp(model->digest, committee->parent, sizeof model->digest) ==
+                   0) {
+        resolve_evaluation(committee, model);
+    } else {
+        return false;
+    }
+    return model->evaluation.height != 0;
 }
 
 static void take_model(struct committee_host *committee,
@@ -722,15 +747,18 @@ static void take_model(struct committee_host *committee,
     qres_committee_get_status(core_of(committee), &status);
     if (!committee->has_joined) {
         const struct qres_notice joined = {.note = QRES_NOTE_JOINED,
-                                           .value = model->members};
+                                           .value = model->members +
+                                                    model->abstained};
 
         committee->has_joined = true;
         node_host_note(committee->node, &joined);
     }
-    if (model->is_converged && !committee->is_converged) {
-        events |= QRES_AVERAGER_CONVERGED;
+    if (!model->is_evaluation) {
+        if (model->is_converged && !committee->is_converged) {
+            events |= QRES_AVERAGER_CONVERGED;
+        }
+        committee->is_converged = model->is_converged;
     }
-    committee->is_converged = model->is_converged;
     if (outcome == OUTCOME_INCLUDED) {
         committee->stage = SUBMISSION_INCLUDED;
         committee->included = model->step + 1;
@@ -743,7 +771,7 @@ static void take_model(struct committee_host *committee,
     } else if (outcome != OUTCOME_OPEN) {
         fail_dropped(committee);
     } else if (committee->stage == SUBMISSION_RELEASED &&
-               !committee->is_change && !is_protected(committee) &&
+               !committee->is_change && !submission_is_protected(committee) &&
                !status.is_in_flight) {
         if (qres_committee_get_outcome(core_of(committee)) ==
             QRES_OUTCOME_SENT) {
@@ -782,11 +810,14 @@ void committee_host_update(struct committee_host *committee) {
     backdate_record(committee);
     events = member_take_events(committee->node->member);
     if ((events & (QRES_COMMITTEE_MODEL | QRES_COMMITTEE_INCLUDED)) != 0 &&
-        committee_host_read(committee, &model)) {
+        read_result(committee, &model)) {
         update_record(committee, &model, events);
-        take_model(committee, &model, read_outcome(committee, events));
         history_host_add(committee->node, &model,
                          (events & QRES_COMMITTEE_FORKED) != 0);
+        take_model(committee, &model, read_outcome(committee, events));
+        if (!is_retry_unsent(committee)) {
+            (void)drop_outdated(committee);
+        }
     }
     submission_store_tick(&committee->store);
     committee_host_expire_mean(committee);
@@ -835,6 +866,7 @@ bool committee_host_open(struct node_host *host,
                          const struct settings *settings) {
     struct committee_host *committee = &host->committee;
     size_t count = qres_training_coefficients(&host->file.training);
+    bool is_exact = host->file.training.change_bits == QRES_EXACT_BITS;
 
     committee->node = host;
     stall_watch_init(&host->stall.watch, core_of(committee), &host->policy,
@@ -844,7 +876,10 @@ bool committee_host_open(struct node_host *host,
     submission_store_open(&committee->store, host->folder);
     committee->values = calloc(count, sizeof *committee->values);
     committee->change = calloc(count, sizeof *committee->change);
-    if (committee->values == NULL || committee->change == NULL) {
+    committee->exact =
+        is_exact ? calloc(count, sizeof *committee->exact) : NULL;
+    if (committee->values == NULL || committee->change == NULL ||
+        (is_exact && committee->exact == NULL)) {
         news("out of memory");
         return false;
     }
@@ -875,7 +910,7 @@ static void resume_single_step(struct committee_host *committee) {
 void committee_host_start(struct committee_host *committee) {
     struct swarm_model model;
 
-    if (committee->node != NULL && committee_host_read(committee, &model)) {
+    if (committee->node != NULL && read_result(committee, &model)) {
         update_record(committee, &model, 0);
         history_host_add(committee->node, &model, false);
     }
@@ -897,6 +932,7 @@ void committee_host_free(struct committee_host *committee) {
     }
     free(committee->values);
     free(committee->change);
+    free(committee->exact);
 }
 
 #endif

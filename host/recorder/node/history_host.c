@@ -59,6 +59,13 @@ static enum model_fate find_fate(const struct swarm_model *previous,
     if (previous == NULL || model->parent_height == previous->step + 1) {
         return MODEL_CONTINUED;
     }
+    if (previous->evaluation.height != 0) {
+        if (model->parent_height == previous->evaluation.height) {
+            return MODEL_CONTINUED;
+        }
+        /* The fork may have discarded only the evaluation. */
+        has_forked = model->applied_steps == previous->applied_steps;
+    }
     return has_forked || model->parent_height <= previous->step ||
                    model->applied_steps < previous->applied_steps
                ? MODEL_DISCARDED
@@ -111,13 +118,11 @@ void history_host_add(struct node_host *host, const struct swarm_model *model,
     struct model_history *models = &host->history.models;
     const struct swarm_model *previous = model_history_newest(models);
     enum model_fate fate = find_fate(previous, model, has_forked);
+    bool is_new = model_history_find(models, model->digest) == NULL;
 
-    if (model_history_contains(models, model)) {
-        return;
-    }
-    if (fate != MODEL_CONTINUED) {
+    if (is_new && fate != MODEL_CONTINUED) {
         report_fate(host, previous, model, fate);
-    } else { /* only a node that keeps missing models logs less */
+    } else if (is_new) { /* only a node that keeps missing models logs less */
         host->history.untraced_logged_s = 0;
     }
     if (model_history_add(models, model, wall_clock_s(), fate) != QRES_OK) {

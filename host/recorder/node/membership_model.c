@@ -45,6 +45,8 @@ void model_host_describe(struct node_host *host, struct swarm_info *info) {
     node_host_look(host, &status);
     *info = (struct swarm_info){
         .name = host->file.name,
+        .policy = &host->policy,
+        .is_protected = host->blurring.is_on || host->file.training.is_masked,
         .norm = host->policy.norm / 65536.0,
         .sent_bytes = host->link.sent_bytes,
         .is_current = status.trouble == MEMBER_WELL,
@@ -285,6 +287,14 @@ bool membership_model(struct membership *membership, enum swarm_view view,
     return host != NULL && model_host_read(host, view, model);
 }
 
+bool membership_evaluated(struct membership *membership,
+                          struct swarm_model *model) {
+    struct node_host *host = membership_swarm_node(membership);
+
+    return host != NULL && host->committee.node != NULL &&
+           committee_host_read_evaluated(&host->committee, model);
+}
+
 /* ---- watchers ----------------------------------------------------------- */
 
 void membership_watch(struct membership *membership,
@@ -403,6 +413,13 @@ bool membership_model(struct membership *membership, enum swarm_view view,
                       struct swarm_model *model) {
     (void)membership;
     (void)view;
+    (void)model;
+    return false;
+}
+
+bool membership_evaluated(struct membership *membership,
+                          struct swarm_model *model) {
+    (void)membership;
     (void)model;
     return false;
 }

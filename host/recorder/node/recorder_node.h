@@ -153,7 +153,8 @@ void membership_free(struct membership *membership);
 struct swarm_info {
     const char *name;
     const struct qres_training *training; /* NULL: a gossip swarm */
-    const struct privacy_terms *privacy;  /* if the join file sets them */
+    const struct qres_swarm_policy *policy;
+    const struct privacy_terms *privacy; /* if the join file sets them */
     double norm;          /* of a gossip swarm: the limit for weights */
     uint64_t sent_bytes;  /* with IP, UDP and link headers */
     bool is_current;      /* it has peers, and knows of no newer model */
@@ -161,6 +162,7 @@ struct swarm_info {
     unsigned quorum;      /* members whose updates a model requires */
     bool binds_parent;    /* a change must start from the newest model */
     bool carries_loss;    /* its models have the mean of the members' losses */
+    bool is_protected;    /* by `privacy` or secure aggregation */
     bool is_paced;        /* steps wait for members that are training */
     bool is_waiting;      /* they do so now, or the trainer is supervised */
     bool is_weighted;     /* by the members' numbers of examples */
@@ -189,6 +191,10 @@ struct model_submission {
     const uint8_t *parent; /* [32] digest of the starting model; or NULL */
     double loss;           /* NAN if unknown; only in a committee swarm */
     uint32_t examples;     /* 0 if unknown */
+    /* Only under an extended policy. Other kinds than a change have no values. */
+    enum qres_submission_kind kind;
+    const struct qres_metric *metrics; /* valid, with distinct names */
+    uint32_t metric_count;             /* up to qres_policy_metrics() */
 };
 
 /*
@@ -196,8 +202,8 @@ struct model_submission {
  * published in each step until a global model includes them.
  *
  * Returns 0, QRES_E_STATE outside a vector swarm or if privacy forbids it,
- * QRES_E_ARG for a wrong length or a value that is not finite, or QRES_E_RANGE
- * for an excessive norm.
+ * QRES_E_ARG for a wrong length or a value that is not finite, QRES_E_RANGE
+ * for an excessive norm, or QRES_E_END if its parent is outdated.
  */
 int membership_submit(struct membership *membership,
                       const struct model_submission *submission,
@@ -234,6 +240,13 @@ enum swarm_view {
  */
 bool membership_model(struct membership *membership, enum swarm_view view,
                       struct swarm_model *model);
+
+/*
+ * Reads the model that the last submission evaluated, without its values. It
+ * may be the initial one. Returns false if the node no longer knows it.
+ */
+bool membership_evaluated(struct membership *membership,
+                          struct swarm_model *model);
 
 /* Returns the past models, or NULL outside a committee swarm. */
 const struct model_history *membership_history(struct membership *membership);

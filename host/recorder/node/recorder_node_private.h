@@ -151,7 +151,7 @@ struct history_host {
 };
 
 void history_host_open(struct node_host *host, const struct settings *settings);
-/* Adds the node's newest model, unless the history contains it. */
+/* Adds the node's newest result, unless the history contains it. */
 void history_host_add(struct node_host *host, const struct swarm_model *model,
                       bool has_forked);
 /* Call it when the worker has saved `batch`. */
@@ -233,8 +233,13 @@ struct committee_host {
     struct node_host *node; /* NULL: this is not a committee swarm */
     double *values;         /* [K] the submission, as the client sent it */
     int32_t *change;        /* [K] the same as a change, in units */
-    uint64_t submissions;   /* accepted since the start */
-    uint64_t included;      /* the last step that included one, plus 1 */
+    uint64_t *exact;        /* [K] instead, in binary64; NULL: units are sent */
+    double norm;            /* of `values` in units, if they are a change */
+    enum qres_submission_kind kind;
+    struct qres_metric metrics[QRES_METRICS_MAX];
+    uint32_t metric_count;
+    uint64_t submissions; /* accepted since the start */
+    uint64_t included;    /* the last step that included one, plus 1 */
     enum submission_stage stage;
     struct submission_store store;
     uint64_t abandoned_us; /* when the last client left; 0: one is waiting */
@@ -307,6 +312,29 @@ bool committee_host_digest(const struct committee_host *committee,
 /* Reads the newest certified model. Returns false if there is none. */
 bool committee_host_read(const struct committee_host *committee,
                          struct swarm_model *model);
+
+/* membership_evaluated() for this node. */
+bool committee_host_read_evaluated(const struct committee_host *committee,
+                                   struct swarm_model *model);
+
+/* ---- submission_values.c ------------------------------------------------ */
+
+/* If so, neither the submission nor its error may leave the node. */
+bool submission_is_protected(const struct committee_host *committee);
+/* Checks the length and the norm, which it returns in units. */
+int submission_check(const struct committee_host *committee,
+                     const struct model_submission *submission, double *norm,
+                     struct fault *fault);
+/* Checks that the change cannot saturate a coefficient. */
+int submission_check_range(const struct committee_host *committee,
+                           const struct model_submission *submission,
+                           struct fault *fault);
+/* Computes the fingerprint: spec/model_history.md 3. */
+void submission_hash(const struct committee_host *committee,
+                     const struct model_submission *submission,
+                     uint8_t fingerprint[QRES_BLAKE3_SIZE]);
+/* Computes committee->exact or committee->change from committee->values. */
+void submission_convert(struct committee_host *committee);
 
 /* ---- committee_status.c ------------------------------------------------- */
 

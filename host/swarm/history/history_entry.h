@@ -19,15 +19,15 @@ enum model_fate {
 
 struct history_entry {
     struct swarm_model model; /* without its pointers */
-    int32_t *coefficients;    /* allocated; NULL if they are only on disk */
+    void *coefficients;       /* allocated; NULL if they are only on disk */
     int64_t time_s;           /* when the node adopted it */
     uint64_t number;          /* in the order of adoption; names its file */
     enum model_fate fate;
     bool is_unsaved;
 };
 
-/* Returns the size of a file with that many contributors and coefficients. */
-size_t history_entry_size(size_t members, size_t length);
+/* Returns the size of the file of such a model with the most contributors. */
+size_t history_entry_bound(const struct swarm_model *model);
 
 /* Fills an empty buffer with the file. Returns 0 or QRES_E_MEMORY. */
 int history_entry_encode(const struct history_entry *entry,

@@ -153,27 +153,64 @@ static void thin_history(struct model_history *history, size_t limit) {
 }
 
 static size_t find_entry_limit(const struct history_config *config,
-                               size_t length) {
-    uint64_t fitting = config->size_max /
-                       history_entry_size(QRES_TRAINING_MEMBERS_MAX, length);
+                               const struct swarm_model *model) {
+    uint64_t fitting = config->size_max / history_entry_bound(model);
     size_t limit =
         fitting < config->models_max ? (size_t)fitting : config->models_max;
 
     return limit < HISTORY_MODELS_MIN ? HISTORY_MODELS_MIN : limit;
 }
 
+static struct history_entry *find_entry(const struct model_history *history,
+                                        const uint8_t *digest) {
+    for (size_t i = history->entries.count; i-- > 0;) {
+        if (memcmp(history->entries.items[i].model.digest, digest,
+                   QRES_BLAKE3_SIZE) == 0) {
+            return &history->entries.items[i];
+        }
+    }
+    return NULL;
+}
+
+static void *copy_model_values(const struct swarm_model *model) {
+    size_t size = swarm_model_values_size(model);
+    void *copy = malloc(size);
+
+    return copy == NULL ? NULL : memcpy(copy, model->coefficients, size);
+}
+
+static int evaluate_entry(struct history_entry *entry,
+                          const struct swarm_model *evaluation) {
+    if (!swarm_model_evaluate(&entry->model, evaluation)) {
+        return QRES_OK;
+    }
+    if (entry->coefficients == NULL) {
+        entry->coefficients = copy_model_values(evaluation);
+    }
+    entry->is_unsaved = entry->coefficients != NULL;
+    return entry->is_unsaved ? QRES_OK : QRES_E_MEMORY;
+}
+
 int model_history_add(struct model_history *history,
                       const struct swarm_model *model, int64_t time_s,
                       enum model_fate previous) {
-    size_t size = model->length * sizeof *model->coefficients;
+    struct history_entry *known = find_entry(history, model->digest);
     size_t count = history->entries.count;
-    struct history_entry entry = {.model = *model,
-                                  .coefficients = malloc(size),
-                                  .time_s = time_s,
-                                  .number = history->next_number++,
-                                  .is_unsaved = true};
+    struct history_entry entry;
 
     QRES_ASSERT(model->is_certified);
+    if (known != NULL) {
+        return model->is_evaluation ? evaluate_entry(known, model) : QRES_OK;
+    }
+    if (model->is_evaluation && model->applied_steps == 0) {
+        return QRES_OK; /* the initial model has no entry */
+    }
+    entry = (struct history_entry){
+        .model = model->is_evaluation ? swarm_model_infer(model) : *model,
+        .coefficients = copy_model_values(model),
+        .time_s = time_s,
+        .number = history->next_number++,
+        .is_unsaved = true};
     if (count != 0 && previous != MODEL_CONTINUED) {
         history->entries.items[count - 1].fate = previous;
         history->entries.items[count - 1].is_unsaved = true;
@@ -183,8 +220,7 @@ int model_history_add(struct model_history *history,
         free(entry.coefficients);
         return QRES_E_MEMORY;
     }
-    memcpy(entry.coefficients, model->coefficients, size);
-    thin_history(history, find_entry_limit(&history->config, model->length));
+    thin_history(history, find_entry_limit(&history->config, model));
     return QRES_OK;
 }
 
@@ -197,15 +233,12 @@ model_history_newest(const struct model_history *history) {
     return count == 0 ? NULL : &history->entries.items[count - 1].model;
 }
 
-bool model_history_contains(const struct model_history *history,
-                            const struct swarm_model *model) {
-    for (size_t i = 0; i < history->entries.count; i++) {
-        if (memcmp(history->entries.items[i].model.digest, model->digest,
-                   sizeof model->digest) == 0) {
-            return true;
-        }
-    }
-    return false;
+const struct swarm_model *
+model_history_find(const struct model_history *history,
+                   const uint8_t digest[QRES_BLAKE3_SIZE]) {
+    const struct history_entry *entry = find_entry(history, digest);
+
+    return entry == NULL ? NULL : &entry->model;
 }
 
 void model_history_write(const struct model_history *history, size_t limit,
@@ -230,31 +263,26 @@ void model_history_write(const struct model_history *history, size_t limit,
     json_close(json, ']');
 }
 
-static void write_loaded(const struct model_history *history,
-                         const struct history_entry *entry, struct json *json) {
-    struct swarm_model model = entry->model;
-
-    model.swarm = history->config.swarm;
-    model.training = history->config.training;
-    model.coefficients = entry->coefficients;
-    swarm_model_write(&model, json);
-}
-
-static int write_stored(const struct model_history *history,
-                        const struct history_entry *entry, struct json *json,
-                        struct fault *fault) {
-    struct history_entry stored = {0};
-    int result = read_entry(history, entry->number, &stored, fault);
+static int read_chosen(const struct model_history *history,
+                       const struct history_entry *chosen,
+                       struct history_entry *entry, struct fault *fault) {
+    int result = chosen->coefficients != NULL
+                     ? QRES_OK
+                     : read_entry(history, chosen->number, entry, fault);
 
     if (result == QRES_E_DATA || result == QRES_E_FOUND) {
         return fault_set(fault, QRES_E_DATA,
                          "the file of this model is damaged or missing; export "
                          "it from another member");
     }
-    if (result == QRES_OK) {
-        write_loaded(history, &stored, json);
+    if (chosen->coefficients != NULL) {
+        entry->model = chosen->model;
     }
-    free(stored.coefficients);
+    entry->model.swarm = history->config.swarm;
+    entry->model.training = history->config.training;
+    entry->model.coefficients = chosen->coefficients != NULL
+                                    ? chosen->coefficients
+                                    : entry->coefficients;
     return result;
 }
 
@@ -271,9 +299,9 @@ static bool is_chosen_entry(const struct history_entry *entry,
     return strncmp(digest, choice.digest, strlen(choice.digest)) == 0;
 }
 
-int model_history_write_model(const struct model_history *history,
-                              struct model_choice choice, struct json *json,
-                              struct fault *fault) {
+int model_history_read(const struct model_history *history,
+                       struct model_choice choice, struct history_entry *entry,
+                       struct fault *fault) {
     const struct history_entry *chosen = NULL;
 
     for (size_t i = 0; i < history->entries.count; i++) {
@@ -293,11 +321,7 @@ int model_history_write_model(const struct model_history *history,
             "this recorder has no such model; `qres swarm history` lists its "
             "models, and a discarded one requires its digest");
     }
-    if (chosen->coefficients == NULL) {
-        return write_stored(history, chosen, json, fault);
-    }
-    write_loaded(history, chosen, json);
-    return QRES_OK;
+    return read_chosen(history, chosen, entry, fault);
 }
 
 /* ---- saving ------------------------------------------------------------- */
@@ -307,7 +331,10 @@ static void take_unsaved(const struct model_history *history,
     for (size_t i = history->entries.count;
          i-- > 0 && batch->count < HISTORY_BATCH_MAX;) {
         const struct history_entry *entry = &history->entries.items[i];
-        struct history_file file = {.number = entry->number, .fate = fate};
+        struct history_file file = {.number = entry->number,
+                                    .fate = fate,
+                                    .evaluated_height =
+                                        entry->model.evaluation.height};
 
         if (entry->is_unsaved && entry->fate == fate &&
             history_entry_encode(entry, &file.bytes) == QRES_OK) {
@@ -358,7 +385,8 @@ static void mark_saved(struct model_history *history,
     for (size_t i = 0; i < history->entries.count; i++) {
         struct history_entry *entry = &history->entries.items[i];
 
-        if (entry->number == file->number && entry->fate == file->fate) {
+        if (entry->number == file->number && entry->fate == file->fate &&
+            entry->model.evaluation.height == file->evaluated_height) {
             entry->is_unsaved = false;
         }
     }

@@ -43,12 +43,15 @@ void model_history_close(struct model_history *history);
 /* Returns the model that was added last, without its values, or NULL. */
 const struct swarm_model *
 model_history_newest(const struct model_history *history);
-bool model_history_contains(const struct model_history *history,
-                            const struct swarm_model *model);
+/* Returns the model with this digest, without its values, or NULL. */
+const struct swarm_model *
+model_history_find(const struct model_history *history,
+                   const uint8_t digest[QRES_BLAKE3_SIZE]);
 
 /*
  * Copies a certified model, and removes entries beyond the limits. `previous`
- * is the fate of the newest entry so far. Returns 0 or QRES_E_MEMORY.
+ * is the fate of the newest entry so far. If the history has the model, only an
+ * evaluation changes it. Returns 0 or QRES_E_MEMORY.
  */
 int model_history_add(struct model_history *history,
                       const struct swarm_model *model, int64_t time_s,
@@ -64,12 +67,15 @@ struct model_choice {
 };
 
 /*
- * Adds the fields of `Model`. Returns 0, QRES_E_FOUND unless exactly one model
- * matches, QRES_E_DATA if its file is damaged, QRES_E_IO or QRES_E_MEMORY.
+ * Reads a model into `entry->model`, which is valid until the history changes.
+ * The caller frees `entry->coefficients`, which starts as NULL.
+ *
+ * Returns 0, QRES_E_FOUND unless exactly one model matches, QRES_E_DATA if its
+ * file is damaged, QRES_E_IO or QRES_E_MEMORY.
  */
-int model_history_write_model(const struct model_history *history,
-                              struct model_choice choice, struct json *json,
-                              struct fault *fault);
+int model_history_read(const struct model_history *history,
+                       struct model_choice choice, struct history_entry *entry,
+                       struct fault *fault);
 
 /* ---- saving ------------------------------------------------------------- */
 
@@ -82,6 +88,7 @@ struct history_batch {
         struct qres_buffer bytes;
         uint64_t number;
         enum model_fate fate;
+        uint32_t evaluated_height;
     } files[HISTORY_BATCH_MAX];
     size_t count;
     size_t saved;

@@ -21,8 +21,9 @@ enum submission_outcome {
 struct submission_record {
     uint8_t fingerprint[QRES_BLAKE3_SIZE];
     uint32_t first_step;      /* in which it could be sent */
-    uint32_t checked_height;  /* of the last model that was examined */
-    uint32_t checked_applied; /* the applied steps of that model */
+    uint32_t checked_height;  /* of the last result that was examined */
+    uint32_t checked_results; /* its applied steps plus evaluations */
+    enum qres_submission_kind kind;
     enum submission_outcome outcome;
 };
 

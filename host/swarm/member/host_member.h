@@ -232,10 +232,11 @@ struct qres_committee *member_committee(const struct member *member);
 /* Returns the set of enum qres_committee_event since the last call. */
 unsigned member_take_events(struct member *member);
 /*
- * Reads the newest certified model, except for the name of its swarm. Returns
- * false if there is none. Its coefficients are valid until `core` changes.
+ * Reads the newest result, which may be an evaluation, except for the name of
+ * its swarm. Returns false if there is none. Its coefficients are valid until `core` changes.
  */
 bool member_read_model(const struct qres_committee *core,
+                       const struct qres_swarm_policy *policy,
                        const struct qres_training *training,
                        struct swarm_model *model);
 

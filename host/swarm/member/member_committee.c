@@ -108,8 +108,14 @@ bool member_committee_open(struct member *member,
 }
 
 static void read_model(struct member_committee *committee) {
+    struct qres_committee_summary summary;
+
     if (!qres_committee_get_model(committee->core, &committee->model)) {
         committee->model.contributors = 0;
+    }
+    qres_committee_get_summary(committee->core, &summary);
+    if (summary.is_evaluation) {
+        memcpy(committee->model.digest, summary.digest, sizeof summary.digest);
     }
 }
 
@@ -183,7 +189,41 @@ struct qres_committee *member_committee(const struct member *member) {
     return member->committee == NULL ? NULL : member->committee->core;
 }
 
+/* Adds what only a result under an extended policy has. */
+static void read_extension(const struct qres_committee *core,
+                           struct swarm_model *model) {
+    const uint32_t listed = model->members;
+    struct qres_committee_summary summary;
+
+    qres_committee_get_summary(core, &summary);
+    model->is_extended = true;
+    model->is_evaluation = summary.is_evaluation;
+    model->results = summary.results;
+    memcpy(model->digest, summary.digest, sizeof model->digest);
+    if (summary.coefficients != NULL) {
+        model->is_exact = true;
+        model->coefficients = summary.coefficients;
+    }
+    model->metrics.count = summary.metric_count;
+    memcpy(model->metrics.items, summary.metrics,
+           summary.metric_count * sizeof *summary.metrics);
+    model->members = 0;
+    for (uint32_t i = 0; i < listed; i++) {
+        if (!qres_committee_has_abstained(core, i)) {
+            model->contributors[model->members++] =
+                qres_committee_contributor(core, i);
+        }
+    }
+    for (uint32_t i = 0; i < listed; i++) {
+        if (qres_committee_has_abstained(core, i)) {
+            model->contributors[model->members + model->abstained++] =
+                qres_committee_contributor(core, i);
+        }
+    }
+}
+
 bool member_read_model(const struct qres_committee *core,
+                       const struct qres_swarm_policy *policy,
                        const struct qres_training *training,
                        struct swarm_model *model) {
     struct qres_committee_model certified;
@@ -205,12 +245,16 @@ bool member_read_model(const struct qres_committee *core,
                              .training = training,
                              .coefficients = certified.coefficients,
                              .applied_steps = lineage.depth,
+                             .results = lineage.depth,
                              .parent_height = lineage.parent_height,
                              .loss = (double)loss};
     model->is_converged = model->error < CONVERGED_ERROR;
     memcpy(model->digest, certified.digest, sizeof model->digest);
     for (uint32_t i = 0; i < model->members; i++) {
         model->contributors[i] = qres_committee_contributor(core, i);
+    }
+    if (qres_policy_is_extended(policy)) {
+        read_extension(core, model);
     }
     return true;
 }

@@ -177,8 +177,8 @@ static int add_restored(struct stored_models *models, const uint8_t *saved,
     member = qres_committee_init(memory, &config, 0);
     if (qres_committee_restore(member, saved, size) != QRES_OK) {
         models->history.damaged++;
-    } else if (member_read_model(member, &models->training, &model) &&
-               !model_history_contains(&models->history, &model)) {
+    } else if (member_read_model(member, &models->policy, &models->training,
+                                 &model)) {
         result = model_history_add(&models->history, &model, time_s,
                                    MODEL_CONTINUED);
     }
