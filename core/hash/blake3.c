@@ -7,7 +7,12 @@
 
 #include <string.h>
 
+#ifndef QRES_SMALL
+#include "qres/simd.h"
+#endif
+
 enum { BLOCK_SIZE = 64, BLOCKS_PER_CHUNK = 16, ROUNDS = 7 };
+enum { CHUNK_SIZE = BLOCKS_PER_CHUNK * BLOCK_SIZE };
 
 /* Domain flags of the BLAKE3 specification, 2.2. */
 enum {
@@ -26,6 +31,10 @@ static const uint32_t start_words[8] = {0x6a09e667, 0xbb67ae85, 0x3c6ef372,
 
 static const uint8_t permutation[16] = {2, 6,  3,  10, 7, 0,  4,  13,
                                         1, 11, 12, 5,  9, 14, 15, 8};
+
+#if defined(QRES_SIMD) && !defined(QRES_SMALL)
+#include "blake3_simd.h"
+#endif
 
 /* What one call of the compression function takes. */
 struct node {
@@ -190,10 +199,8 @@ void qres_blake3_init_derive(struct qres_blake3 *hash, const void *context,
  * subtree of the same size: as many as the chunk count has zeros at its
  * end. The stack then holds one subtree for each 1 of the count.
  */
-static void push_chunk(struct qres_blake3 *hash, struct node *node) {
-    uint32_t chain[8];
-
-    compress_chain(node, chain);
+static void push_chain(struct qres_blake3 *hash, uint32_t chain[8],
+                       struct node *node) {
     hash->chunks++;
     for (uint64_t count = hash->chunks; (count & 1) == 0; count >>= 1) {
         QRES_ASSERT(hash->depth > 0);
@@ -215,7 +222,8 @@ static void push_block(struct qres_blake3 *hash) {
     QRES_ASSERT(hash->block_size == BLOCK_SIZE);
     if (hash->blocks == BLOCKS_PER_CHUNK - 1) {
         make_block(hash, CHUNK_END, &node);
-        push_chunk(hash, &node);
+        compress_chain(&node, hash->chain);
+        push_chain(hash, hash->chain, &node);
         start_chunk(hash);
     } else {
         make_block(hash, 0, &node);
@@ -224,6 +232,29 @@ static void push_block(struct qres_blake3 *hash) {
     }
     clear_block(hash);
 }
+
+#ifdef QRES_BLAKE3_SIMD_H
+/* Takes in groups of whole chunks that more input follows. Returns the bytes. */
+static size_t push_chunks(struct qres_blake3 *hash, const uint8_t *data,
+                          size_t size) {
+    const size_t group = (size_t)SIMD_LANES * CHUNK_SIZE;
+    uint32_t chains[SIMD_LANES][8];
+    struct node node;
+    size_t at = 0;
+
+    if (size <= group || hash->blocks != 0 || hash->block_size != 0 ||
+        !simd_is_available()) {
+        return 0;
+    }
+    for (; size - at > group; at += group) {
+        compress_chunks(hash, data + at, chains);
+        for (unsigned lane = 0; lane < SIMD_LANES; lane++) {
+            push_chain(hash, chains[lane], &node);
+        }
+    }
+    return at;
+}
+#endif
 
 void qres_blake3_push(struct qres_blake3 *hash, const void *data, size_t size) {
     const uint8_t *p = data;
@@ -236,6 +267,12 @@ void qres_blake3_push(struct qres_blake3 *hash, const void *data, size_t size) {
             push_block(hash);
             continue;
         }
+#ifdef QRES_BLAKE3_SIMD_H
+        size_t taken = push_chunks(hash, p, size);
+
+        p += taken;
+        size -= taken;
+#endif
         part = size < part ? size : part;
         for (size_t i = 0; i < part; i++) {
             hash->block[hash->block_size + i] = p[i];

@@ -237,6 +237,33 @@ static void pieces_make_the_same_hash(void **state) {
     }
 }
 
+/* Only a push of more than four chunks can use vectors. */
+static void vectors_agree_with_scalar_code(void **state) {
+    uint64_t seed = 105;
+
+    (void)state;
+    for (size_t trial = 0; trial < 60; trial++) {
+        size_t head =
+            trial % 2 == 0 ? 1024 * (trial % 5) : random_u64(&seed) % 3000;
+        size_t size = trial < 30 ? 4096 * (1 + trial / 3) + trial % 3 - 1
+                                 : random_u64(&seed) % 60000;
+        struct qres_blake3 hashes[2];
+        uint8_t out[2][QRES_BLAKE3_SIZE];
+
+        qres_blake3_init_keyed(&hashes[0], (const uint8_t *)KEY);
+        qres_blake3_push(&hashes[0], input, head);
+        hashes[1] = hashes[0];
+        qres_blake3_push(&hashes[0], input + trial, size);
+        for (size_t at = 0; at < size; at += 1000) {
+            qres_blake3_push(&hashes[1], input + trial + at,
+                             size - at < 1000 ? size - at : 1000);
+        }
+        qres_blake3_pull(&hashes[0], 0, out[0], sizeof out[0]);
+        qres_blake3_pull(&hashes[1], 0, out[1], sizeof out[1]);
+        assert_memory_equal(out[0], out[1], sizeof out[0]);
+    }
+}
+
 /* Every size of one chunk, in two parts and none. */
 static void short_messages_have_the_same_hash(void **state) {
     static uint8_t data[QRES_BLAKE3_SHORT_MAX];
@@ -286,6 +313,7 @@ int main(void) {
         rows_add(&rows, vectors[i].name, gives_vector, &vectors[i]);
     }
     ROWS_TEST(&rows, pieces_make_the_same_hash);
+    ROWS_TEST(&rows, vectors_agree_with_scalar_code);
     ROWS_TEST(&rows, short_messages_have_the_same_hash);
     ROWS_TEST(&rows, output_reaches_far_offsets);
     return count < 10 ? 1 : rows_run("hash", &rows);
