@@ -10,6 +10,7 @@
 
 #include "base_cli.h"
 #include "qres-files.h"
+#include "qres/training.h"
 #include "say.h"
 
 #define OPTIONS_WHERE_MAX  16
@@ -132,6 +133,9 @@ struct options {
     const char *momentum;
     uint32_t coefficients;
     uint32_t examples;
+    const char *metrics[QRES_METRICS_MAX]; /* NAME=VALUE */
+    size_t metric_count;
+    bool abstain;
     uint32_t bits;   /* per coefficient of a change */
     uint32_t faults; /* faulty aggregators to tolerate */
     bool masked;

@@ -3,6 +3,8 @@
  *
  * Program: qres. tests/cli/test_help.py runs the examples.
  */
+#include <stdio.h>
+
 #include "option_table.h"
 
 #define ALL_ACTIONS ((1u << ACTION_COUNT) - 1)
@@ -300,6 +302,14 @@ static const struct cli_option action_options[] = {
      "your number of training examples, which is your weight if the members "
      "trust each other",
      FIELD(examples), ACTION(AVERAGE), 0, OPTION_COUNT},
+    {"metric", "NAME=VALUE", NULL,
+     "a number that the swarm combines like the loss, such as accuracy=0.93; "
+     "may be repeated",
+     FIELD(metrics), ACTION(AVERAGE), 0, OPTION_CUSTOM},
+    {"abstain", NULL, NULL,
+     "submit no weights: count for the quorum but not for the mean, and wait "
+     "for the global model",
+     FIELD(abstain), ACTION(AVERAGE), 0, OPTION_FLAG},
     {"applied-steps", "N", NULL,
      "select the model after N training steps, as run and history count them "
      "(default: the newest)",
@@ -377,7 +387,22 @@ static const struct cli_option action_options[] = {
      OPTION_FLAG},
 };
 
+static bool store_metric(void *target, const struct cli_option *option,
+                         const char *value, char message[CLI_MESSAGE_SIZE]) {
+    struct options *options = target;
+
+    if (options->metric_count == QRES_METRICS_MAX) {
+        (void)snprintf(message, CLI_MESSAGE_SIZE,
+                       "too many --%s options; use at most %d", option->name,
+                       QRES_METRICS_MAX);
+        return false;
+    }
+    options->metrics[options->metric_count++] = value;
+    return true;
+}
+
 const struct cli_program swarm_program = {
+    .store = store_metric,
     .name = "qres swarm",
     .commands = action_table,
     .command_count = ACTION_COUNT,

@@ -15,6 +15,7 @@
 #include "base_collections.h"
 #include "base_json.h"
 #include "swarm_crypto.h"
+#include "swarm_model.h"
 #include "wall_clock.h"
 
 #define URL_DEFAULT   "http://localhost:7380"
@@ -105,6 +106,40 @@ static enum exit_code read_selection(struct model_client *client) {
     return EXIT_CODE_DONE;
 }
 
+/* Splits NAME=VALUE. The recorder checks the characters of the name. */
+static bool split_metric(const char *text, char name[QRES_METRIC_NAME_SIZE + 1],
+                         double *value) {
+    const char *equals = strrchr(text, '=');
+    int size = equals == NULL ? 0 : (int)(equals - text);
+
+    (void)snprintf(name, QRES_METRIC_NAME_SIZE + 1, "%.*s", size, text);
+    return size >= 1 && size <= QRES_METRIC_NAME_SIZE &&
+           scalar_parse_real(equals + 1, -DBL_MAX, DBL_MAX, value);
+}
+
+static enum exit_code check_metrics(const struct options *options) {
+    char name[QRES_METRIC_NAME_SIZE + 1];
+    double value;
+
+    if (options->abstain &&
+        (options->operand_count > 1 || options->metric_count != 0 ||
+         options->loss != NULL || options->error != NULL ||
+         options->examples != 0)) {
+        return say_usage("swarm", "--abstain submits nothing; omit FILE, "
+                                  "--loss, --error, --examples and --metric");
+    }
+    for (size_t i = 0; i < options->metric_count; i++) {
+        if (!split_metric(options->metrics[i], name, &value)) {
+            return say_usage(
+                "swarm",
+                "invalid --metric value '%s': expected a name of 1 "
+                "to 24 characters and a finite number, as in accuracy=0.93",
+                options->metrics[i]);
+        }
+    }
+    return EXIT_CODE_DONE;
+}
+
 static const char *default_url(void) {
     const char *url = getenv("QRES_SWARM_URL");
 
@@ -155,6 +190,9 @@ enum exit_code model_client_open(struct model_client *client,
                          options->loss);
     }
     code = read_selection(client);
+    if (code == EXIT_CODE_DONE) {
+        code = check_metrics(options);
+    }
     return code == EXIT_CODE_DONE && options->token_file != NULL
                ? read_token(client, options->token_file)
                : code;
@@ -222,6 +260,24 @@ void model_client_pause(void) {
     (void)nanosleep(&pause, NULL);
 }
 
+/* Moves the JSON over its length, which makes room to terminate it. */
+static bool split_binary_model(struct model_client *client) {
+    struct http_response *response = &client->response;
+    size_t at =
+        (size_t)((const uint8_t *)response->body - response->bytes.data);
+    uint8_t *body = response->bytes.data + at;
+    size_t size = response->bytes.size - at;
+    size_t length = size < 4 ? 0 : qres_load32(body);
+
+    if (length == 0 || length > size - 4) {
+        return false;
+    }
+    memmove(body, body + 4, length);
+    body[length] = '\0';
+    client->values = (struct qres_cell){body + 4 + length, size - 4 - length};
+    return true;
+}
+
 /* Repeats a submission while the recorder is restarting or busy. */
 static enum exit_code request(struct model_client *client, const char *suffix) {
     struct http_response *response = &client->response;
@@ -256,6 +312,10 @@ static enum exit_code request(struct model_client *client, const char *suffix) {
             model_client_pause();
             continue;
         }
+        if (result == QRES_OK && response->is_model &&
+            !split_binary_model(client)) {
+            return model_client_unexpected(client, response->status);
+        }
         if (result == QRES_OK) {
             return report(client, response);
         }
@@ -265,8 +325,52 @@ static enum exit_code request(struct model_client *client, const char *suffix) {
     }
 }
 
-/* Returns allocated JSON, or NULL if memory runs out. */
-static char *format_submission(const struct model_client *client,
+static void write_submitted_values(const double *values, size_t count,
+                                   const char *key, struct json *json) {
+    json_open(json, key, '[');
+    for (size_t i = 0; i < count; i++) {
+        if (count > QRES_LENGTH_MAX) {
+            json_real(json, NULL, values[i], UNIT_DECIMALS);
+        } else {
+            json_exact(json, NULL, values[i]);
+        }
+    }
+    json_close(json, ']');
+}
+
+static void write_submitted_metrics(const struct options *options,
+                                    struct json *json) {
+    char name[QRES_METRIC_NAME_SIZE + 1];
+    double value = 0;
+
+    json_open(json, "metrics", '{');
+    for (size_t i = 0; i < options->metric_count; i++) {
+        (void)split_metric(options->metrics[i], name, &value);
+        json_exact(json, name, value);
+    }
+    json_close(json, '}');
+}
+
+/* Frees the JSON, and returns the binary form or NULL. */
+static char *append_binary64(char *text, size_t *size, const double *values,
+                             size_t count) {
+    uint8_t *bytes = malloc(4 + *size + 8 * count);
+
+    if (bytes != NULL) {
+        qres_store32(bytes, (uint32_t)*size);
+        memcpy(bytes + 4, text, *size);
+        for (size_t i = 0; i < count; i++) {
+            qres_store64(bytes + 4 + *size + 8 * i,
+                         swarm_binary64_bits(values[i]));
+        }
+    }
+    *size += 4 + 8 * count;
+    free(text);
+    return (char *)bytes;
+}
+
+/* Returns an allocated body, or NULL if memory runs out. */
+static char *format_submission(struct model_client *client,
                                const double *values, size_t count,
                                const char *initial) {
     char *text = NULL;
@@ -283,15 +387,15 @@ static char *format_submission(const struct model_client *client,
     if (client->parent[0] != '\0') {
         json_text(&json, "parent", client->parent);
     }
-    json_open(&json, initial != NULL ? "change" : "weights", '[');
-    for (size_t i = 0; i < count; i++) {
-        if (count > QRES_LENGTH_MAX) {
-            json_real(&json, NULL, values[i], UNIT_DECIMALS);
-        } else {
-            json_exact(&json, NULL, values[i]);
-        }
+    if (client->options->abstain) {
+        json_bool(&json, "abstain", true);
+    } else if (!client->is_exact) {
+        write_submitted_values(values, count,
+                               initial != NULL ? "change" : "weights", &json);
     }
-    json_close(&json, ']');
+    if (client->options->metric_count != 0) {
+        write_submitted_metrics(client->options, &json);
+    }
     if (!isnan(client->error)) {
         json_exact(&json, "error", client->error);
     }
@@ -305,6 +409,10 @@ static char *format_submission(const struct model_client *client,
     if (fclose(json.to) != 0) {
         free(text);
         return NULL;
+    }
+    if (client->is_exact) {
+        text = append_binary64(text, &size, values, count);
+        client->call.model_size = size;
     }
     return text;
 }
@@ -381,16 +489,32 @@ enum exit_code model_client_get_chosen(struct model_client *client) {
     return model_client_get(client, query);
 }
 
+void model_client_print_metrics(const char *object, const char *before,
+                                FILE *out) {
+    const char *metrics = json_member(object, "metrics");
+    struct json_scanner scanner = {
+        .input = {(const uint8_t *)metrics, SIZE_MAX}};
+    struct json_token_member member;
+
+    while (metrics != NULL && json_token_member(&scanner, &member)) {
+        (void)fputs(before, out);
+        json_print((const char *)member.key.text, out);
+        (void)fprintf(out, " %.4g",
+                      strtod((const char *)member.value.span.text, NULL));
+    }
+}
+
 static void print_training_progress(const char *model) {
     const char *loss = json_member(model, "loss");
 
     if (json_member(model, "applied_steps") != NULL) {
-        (void)fprintf(stderr, "applied steps %lld, ",
+        (void)fprintf(stderr, ", applied steps %lld",
                       json_number(model, "applied_steps"));
     }
     if (loss != NULL && !json_is(loss, "null")) {
-        (void)fprintf(stderr, "loss %.4g, ", strtod(loss, NULL));
+        (void)fprintf(stderr, ", loss %.4g", strtod(loss, NULL));
     }
+    model_client_print_metrics(model, ", ", stderr);
 }
 
 void model_client_describe(const struct model_client *client) {
@@ -405,13 +529,13 @@ void model_client_describe(const struct model_client *client) {
                       "%lld, from node %lld\n",
                       json_number(model, "step"), json_number(model, "peer"));
     } else if (!client->options->quiet) {
-        (void)fprintf(stderr, "%s of step %lld from %lld members, ",
+        (void)fprintf(stderr, "%s of step %lld from %lld members",
                       client->options->local ? "local view of the global model"
                                              : "global model",
                       json_number(model, "step"),
                       json_number(model, "members"));
         print_training_progress(model);
-        (void)fputs("digest ", stderr);
+        (void)fputs(", digest ", stderr);
         json_print(json_member(model, "digest"), stderr);
         (void)fputc('\n', stderr);
     }

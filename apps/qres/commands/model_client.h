@@ -6,6 +6,8 @@
 #ifndef QRES_APP_MODEL_CLIENT_H
 #define QRES_APP_MODEL_CLIENT_H
 
+#include <stdio.h>
+
 #include "options.h"
 #include "protocol_http.h"
 
@@ -21,6 +23,9 @@ struct model_client {
     double loss;                   /* the same */
     int64_t applied_steps;         /* of the model to export; 0: not given */
     bool accepts_no_model; /* status 404 for a missing model is a success */
+    bool is_exact;         /* values are submitted as binary64 */
+    struct qres_cell
+        values; /* of a binary response, whose `body` is its JSON */
     char token[MODEL_TOKEN_MAX + 1];
     char target[96];
     char parent[65]; /* digest to send with a submission; or empty */
@@ -43,6 +48,7 @@ enum exit_code model_client_get_chosen(struct model_client *client);
 /*
  * Submits weights and waits for the global model. With `initial`, the digest of
  * the initial weights in hexadecimal, the values are a projected change.
+ * An abstention has no values.
  * If the change has expired or may have counted, it gets the newest model.
  */
 enum exit_code model_client_submit(struct model_client *client,
@@ -51,6 +57,10 @@ enum exit_code model_client_submit(struct model_client *client,
 
 /* Prints the status line for the model in the response, or all of its JSON. */
 void model_client_describe(const struct model_client *client);
+
+/* Prints the "metrics" of a JSON object, each after `before`. */
+void model_client_print_metrics(const char *object, const char *before,
+                                FILE *out);
 
 /* Reports a response that no recorder sends. */
 enum exit_code model_client_unexpected(const struct model_client *client,

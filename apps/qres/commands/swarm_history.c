@@ -138,10 +138,10 @@ static void print_prefix(const char *model, const char *key, int width) {
 }
 
 /* Prints runs of numbers, as in 1-3,5. */
-static void print_contributors(const char *list) {
+static void print_contributors(const char *list, const char *separator) {
     const char *item = json_next(list, NULL);
 
-    for (const char *separator = "  "; item != NULL; separator = ",") {
+    for (; item != NULL; separator = ",") {
         unsigned long first = strtoul(item, NULL, 10);
         unsigned long last = first;
 
@@ -154,6 +154,29 @@ static void print_contributors(const char *list) {
             printf("-%lu", last);
         }
     }
+}
+
+/* These lines appear only where there is something to report. */
+static void print_history_details(const char *model) {
+    const char *evaluation = json_member(model, "evaluation");
+    const char *metrics = json_member(model, "metrics");
+    const char *loss = json_member(evaluation, "loss");
+
+    if (metrics != NULL && strncmp(metrics, "{}", 2) != 0) {
+        printf("%15straining:  ", "");
+        model_client_print_metrics(model, "  ", stdout);
+        printf("\n");
+    }
+    if (json_number(evaluation, "members") == 0) {
+        return;
+    }
+    printf("%15sevaluation:", "");
+    if (loss != NULL && !json_is(loss, "null")) {
+        printf("  loss %.4g", strtod(loss, NULL));
+    }
+    model_client_print_metrics(evaluation, "  ", stdout);
+    print_contributors(json_member(evaluation, "contributors"), "  by ");
+    printf("\n");
 }
 
 static void print_history_row(const char *model) {
@@ -171,8 +194,10 @@ static void print_history_row(const char *model) {
     printf("  %-9s", json_is(discarded, "true")    ? "yes"
                      : json_is(discarded, "false") ? "no"
                                                    : "unknown");
-    print_contributors(json_member(model, "contributors"));
+    print_contributors(json_member(model, "contributors"), "  ");
+    print_contributors(json_member(model, "abstained"), "  abstained: ");
     printf("\n");
+    print_history_details(model);
 }
 
 static enum exit_code print_history(const struct model_client *client) {

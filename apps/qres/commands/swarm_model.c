@@ -19,7 +19,9 @@ static int number_size(const char *text) {
 /* Prints the recorder's own digits, which parse to the exact weights. */
 static enum exit_code print_model(const struct model_client *client) {
     const char *model = client->response.body;
-    const char *coefficients = json_member(model, "coefficients");
+    const char *exact = json_member(model, "exact_coefficients");
+    const char *coefficients =
+        exact != NULL ? exact : json_member(model, "coefficients");
     const char *weights =
         coefficients != NULL ? coefficients : json_member(model, "weights");
     const char *first = json_next(weights, NULL);
@@ -52,6 +54,9 @@ static enum exit_code submit_list(struct model_client *client,
     struct fault fault = {0};
     size_t count;
 
+    if (client->options->abstain) {
+        return model_client_submit(client, NULL, 0, NULL);
+    }
     if (number_list_read(path, true, weights, QRES_LENGTH_MAX, &count,
                          &fault) == QRES_OK) {
         return model_client_submit(client, weights, count, NULL);

@@ -22,23 +22,37 @@
 #include "interrupt.h"
 #include "model_file.h"
 #include "model_notes.h"
+#include "swarm_model.h"
 
 #define CATCH_UP_S 60.0 /* without --timeout */
+
+/* More exact coefficients than this may not fit into a JSON response. */
+#define JSON_EXACT_MAX 400000
 
 struct exchange {
     struct model_client *client;
     const struct options *options;
-    const char *trained_path; /* NULL: submit nothing */
+    const char *trained_path; /* NULL: submit no change */
     struct model_file initial;
     struct model_file base;
     struct model_file trained;
     struct qres_training training; /* only the fields of the projection */
     char digest[2 * MODEL_DIGEST_SIZE + 1];
     ARRAY(int32_t) units; /* of the change, then of the global model */
-    ARRAY(double) change;
+    ARRAY(double)
+    change; /* in weights; with 64 bits, used instead of `units` */
     struct output out;
     struct fault fault;
 };
+
+static bool is_exact(const struct exchange *job) {
+    return job->training.change_bits == QRES_EXACT_BITS;
+}
+
+/* Returns the coefficients in the type that model_file.h requires. */
+static void *coefficients_of(const struct exchange *job) {
+    return is_exact(job) ? (void *)job->change.items : (void *)job->units.items;
+}
 
 static bool is_same_file(const char *left, const char *right) {
     struct stat a;
@@ -125,6 +139,7 @@ static bool parse_policy(struct qres_training *training, const char *policy) {
     training->coefficients =
         count > QRES_LENGTH_MAX ? QRES_COEFFICIENTS_ALL : (uint16_t)count;
     training->fraction_bits = (uint8_t)bits;
+    training->change_bits = (uint8_t)json_number(policy, "bits");
     training->gain = (uint32_t)gain;
     (void)scalar_read_hex(initial + 1, training->initial, MODEL_DIGEST_SIZE);
     return qres_training_coefficients(training) == count &&
@@ -169,6 +184,11 @@ static enum exit_code read_policy(struct exchange *job) {
     if (!parse_policy(&job->training, policy)) {
         return model_client_unexpected(job->client, 200);
     }
+    job->client->is_exact = is_exact(job);
+    job->client->call.takes_model =
+        is_exact(job) &&
+        (!job->options->json ||
+         qres_training_coefficients(&job->training) > JSON_EXACT_MAX);
     return identify_initial(job);
 }
 
@@ -214,26 +234,47 @@ static enum exit_code fetch_model(struct exchange *job) {
     return model_client_get(client, "");
 }
 
-static bool parse_coefficients(const char *model, int32_t *out, size_t count) {
-    const char *list = json_member(model, "coefficients");
+static bool load_binary_coefficients(struct exchange *job) {
+    const struct qres_cell values = job->client->values;
+    bool is_valid = is_exact(job) && values.size == 8 * job->change.count;
+
+    for (size_t k = 0; is_valid && k < job->change.count; k++) {
+        job->change.items[k] = swarm_binary64(qres_load64(values.text + 8 * k));
+        is_valid = isfinite(job->change.items[k]);
+    }
+    return is_valid;
+}
+
+static bool parse_coefficients(struct exchange *job) {
+    const char *model = job->client->response.body;
+    const char *list = json_member(model, is_exact(job) ? "exact_coefficients"
+                                                        : "coefficients");
     const char *item = json_next(list, NULL);
     size_t found = 0;
 
-    for (; item != NULL && found < count; item = json_next(list, item)) {
+    if (json_member(model, "digest") == NULL) {
+        return false;
+    }
+    if (job->client->response.is_model) {
+        return load_binary_coefficients(job);
+    }
+    for (; item != NULL && found < job->units.count;
+         item = json_next(list, item)) {
         char *end;
         double value = strtod(item, &end);
+        bool is_unit =
+            value == floor(value) && value >= INT32_MIN && value <= INT32_MAX;
 
-        if (end == item || value != floor(value) || value < INT32_MIN ||
-            value > INT32_MAX) {
+        if (end == item || !(is_exact(job) ? isfinite(value) : is_unit)) {
             return false;
         }
-        out[found++] = (int32_t)value;
+        job->change.items[found] = value;
+        job->units.items[found++] = is_unit ? (int32_t)value : 0;
     }
-    return item == NULL && found == count &&
-           json_member(model, "digest") != NULL;
+    return item == NULL && found == job->units.count;
 }
 
-/* Sizes job->units and job->change for the policy, and zeroes the units. */
+/* Sizes job->units and job->change for the policy, and zeroes them. */
 static enum exit_code prepare_values(struct exchange *job) {
     size_t count = qres_training_coefficients(&job->training);
 
@@ -244,6 +285,7 @@ static enum exit_code prepare_values(struct exchange *job) {
         return EXIT_CODE_INTERNAL;
     }
     memset(job->units.items, 0, count * sizeof *job->units.items);
+    memset(job->change.items, 0, count * sizeof *job->change.items);
     return EXIT_CODE_DONE;
 }
 
@@ -256,13 +298,11 @@ static enum exit_code rebuild_model(struct exchange *job,
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    if (response->status == 200 &&
-        !parse_coefficients(response->body, job->units.items,
-                            job->units.count)) {
+    if (response->status == 200 && !parse_coefficients(job)) {
         return model_client_unexpected(job->client, 200);
     }
     return model_file_rebuild(model, &job->initial, &job->training,
-                              job->units.items, &job->fault) == QRES_OK
+                              coefficients_of(job), &job->fault) == QRES_OK
                ? EXIT_CODE_DONE
                : fault_say(&job->fault, job->options->output);
 }
@@ -303,7 +343,7 @@ static enum exit_code identify_parent(struct exchange *job) {
 }
 
 /* Matches the files again, now that the roles of their arrays are known. */
-static enum exit_code project_change(struct exchange *job, int32_t *units) {
+static enum exit_code project_change(struct exchange *job) {
     const struct model_change change = {&job->initial, &job->base,
                                         &job->trained};
 
@@ -312,8 +352,8 @@ static enum exit_code project_change(struct exchange *job, int32_t *units) {
     }
     if (model_file_match(&job->trained, &job->initial, &job->fault) !=
             QRES_OK ||
-        model_file_project(&change, &job->training, units, &job->fault) !=
-            QRES_OK) {
+        model_file_project(&change, &job->training, coefficients_of(job),
+                           &job->fault) != QRES_OK) {
         return say_input_fault(job, job->trained_path);
     }
     if (qres_training_coefficients(&job->training) < job->training.weights) {
@@ -330,12 +370,12 @@ static enum exit_code submit_change(struct exchange *job) {
         code = prepare_values(job);
     }
     if (code == EXIT_CODE_DONE) {
-        code = project_change(job, job->units.items);
+        code = project_change(job);
     }
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    for (size_t k = 0; k < job->change.count; k++) {
+    for (size_t k = 0; !is_exact(job) && k < job->change.count; k++) {
         job->change.items[k] =
             ldexp(job->units.items[k], -training->fraction_bits);
     }
@@ -356,12 +396,26 @@ static enum exit_code submit_change(struct exchange *job) {
     return code;
 }
 
+static enum exit_code submit_abstention(struct exchange *job) {
+    enum exit_code code = read_policy(job);
+
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
+    if (job->options->base != NULL &&
+        model_file_match(&job->base, &job->initial, &job->fault) != QRES_OK) {
+        return say_input_fault(job, job->options->base);
+    }
+    return model_client_submit(job->client, NULL, 0, job->digest);
+}
+
 static enum exit_code write_model(struct exchange *job) {
     const struct http_response *response = &job->client->response;
     const bool has_model = response->status == 200;
     /* The local arrays of this model stay as they are. */
-    struct model_file *model =
-        job->trained_path != NULL ? &job->trained : &job->initial;
+    struct model_file *model = job->trained_path != NULL    ? &job->trained
+                               : job->options->base != NULL ? &job->base
+                                                            : &job->initial;
     enum exit_code code = rebuild_model(job, model);
 
     if (code != EXIT_CODE_DONE) {
@@ -372,7 +426,7 @@ static enum exit_code write_model(struct exchange *job) {
         return fault_say(&job->fault, job->options->output);
     }
     warn_of_trained_variance(&job->initial);
-    if (has_model && job->trained_path == NULL) {
+    if (has_model && model == &job->initial) {
         warn_of_untrained_export(&job->initial);
     }
     if (has_model) {
@@ -386,7 +440,8 @@ static enum exit_code write_model(struct exchange *job) {
 }
 
 enum exit_code exchange_model_files(struct model_client *client,
-                                    const char *trained) {
+                                    const char *path) {
+    const char *trained = client->options->abstain ? NULL : path;
     struct exchange job = {.client = client,
                            .options = client->options,
                            .trained_path = trained,
@@ -397,6 +452,7 @@ enum exit_code exchange_model_files(struct model_client *client,
 
     if (code == EXIT_CODE_DONE) {
         code = trained != NULL              ? submit_change(&job)
+               : job.options->abstain       ? submit_abstention(&job)
                : job.options->state != NULL ? load_model(&job)
                                             : fetch_model(&job);
     }

@@ -113,9 +113,8 @@ static int connect_address(const struct net_address *address,
     return -1;
 }
 
-static bool send_text(int fd, const char *text, double deadline_s) {
-    size_t size = strlen(text);
-
+static bool send_text(int fd, const char *text, size_t size,
+                      double deadline_s) {
     while (size != 0 && wait_for(fd, POLLOUT, deadline_s)) {
         ssize_t sent = send(fd, text, size, MSG_NOSIGNAL);
 
@@ -149,28 +148,37 @@ static int send_request(int fd, const struct http_call *call,
     if (call->token != NULL) {
         (void)fprintf(out, "Authorization: Bearer %s\r\n", call->token);
     }
-    if (call->body != NULL) {
-        (void)fprintf(
-            out, "Content-Type: application/json\r\nContent-Length: %zu\r\n",
-            strlen(call->body));
+    if (call->takes_model) {
+        (void)fputs("Accept: " HTTP_MODEL "\r\n", out);
     }
-    (void)fprintf(out, "\r\n%s", call->body != NULL ? call->body : "");
+    if (call->body != NULL) {
+        size_t length =
+            call->model_size != 0 ? call->model_size : strlen(call->body);
+
+        (void)fprintf(out, "Content-Type: %s\r\nContent-Length: %zu\r\n\r\n",
+                      call->model_size != 0 ? HTTP_MODEL : "application/json",
+                      length);
+        (void)fwrite(call->body, 1, length, out);
+    } else {
+        (void)fputs("\r\n", out);
+    }
     if (fclose(out) != 0) {
         free(text);
         return QRES_E_MEMORY;
     }
-    (void)send_text(fd, text, deadline_s);
+    (void)send_text(fd, text, size, deadline_s);
     free(text);
     return QRES_OK;
 }
 
-/* Returns the value of Content-Length in the headers before `end`, or NULL. */
-static const char *find_length(const char *text, const char *end) {
-    static const char name[] = "\r\nContent-Length:";
+/* Returns the value after `name` in the headers before `end`, or NULL. */
+static const char *find_header_value(const char *text, const char *end,
+                                     const char *name) {
+    const size_t size = strlen(name);
 
     for (; text < end; text++) {
-        if (strncasecmp(text, name, sizeof name - 1) == 0) {
-            text += sizeof name - 1;
+        if (strncasecmp(text, name, size) == 0) {
+            text += size;
             return text + strspn(text, " \t");
         }
     }
@@ -201,7 +209,9 @@ int http_response_parse(struct http_response *response, bool is_closed) {
         strspn(text + 9, "0123456789") != 3) {
         return QRES_E_DATA;
     }
-    length = find_length(text, body);
+    length = find_header_value(text, body, "\r\nContent-Length:");
+    response->is_model =
+        find_header_value(text, body, "\r\nContent-Type: " HTTP_MODEL) != NULL;
     body += 4;
     body_size = size - (size_t)(body - text);
     if (length != NULL) {

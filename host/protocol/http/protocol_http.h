@@ -255,7 +255,9 @@ struct http_call {
     const char *target; /* path and query */
     const char *token;  /* or NULL */
     const char *body;   /* JSON to POST; NULL: GET */
+    size_t model_size;  /* of a body of the type HTTP_MODEL instead; or 0 */
     double wait_s;      /* for the response; may be INFINITY */
+    bool takes_model;   /* the response may have that type */
 };
 
 struct http_response {
@@ -263,6 +265,7 @@ struct http_response {
     bool was_connected;
     unsigned status;
     const char *body; /* in `bytes`, terminated */
+    bool is_model;    /* it has the type HTTP_MODEL */
 };
 
 /* Accepts [http://]HOST[:PORT][/]. The default port is 80. */

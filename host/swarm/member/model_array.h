@@ -72,6 +72,29 @@ void array_roles_write(struct model_array *array);
 /* Recognises statistics among the sorted arrays of a list. */
 int array_roles_find_unnamed(struct model_file *model);
 
+/* ==== Exact projection (exact_projection.c) =============================== */
+
+/* The bucket and sign of every weight, for a swarm with QRES_EXACT_BITS. */
+struct exact_projection {
+    const struct qres_training *training;
+    int32_t *labels; /* [K] 1 to K */
+};
+
+/* Returns 0 or QRES_E_MEMORY. The caller frees `labels`. */
+int exact_projection_open(struct exact_projection *projection,
+                          const struct qres_training *training);
+/* Adds the change of an array to sums[K]. `arrays`: initial, base, trained. */
+int exact_projection_add(const struct exact_projection *projection,
+                         const struct model_array *const arrays[3],
+                         double *sums);
+/* Turns the sums into a change. Returns 0, or QRES_E_RANGE on overflow. */
+int exact_projection_finish(const struct exact_projection *projection,
+                            double *sums);
+int exact_projection_rebuild(const struct exact_projection *projection,
+                             const struct model_array *initial,
+                             const double *coefficients,
+                             struct model_array *array);
+
 /* ==== Statistics (batch_statistics.c) ===================================== */
 
 /* Returns the global value, whose weight in the projection is `offset`. */

@@ -463,9 +463,9 @@ static int sum_changes(const struct model_change *change,
     return QRES_OK;
 }
 
-int model_file_project(const struct model_change *change,
-                       const struct qres_training *training,
-                       int32_t *coefficients, struct fault *fault) {
+static int project_to_units(const struct model_change *change,
+                            const struct qres_training *training,
+                            int32_t *coefficients) {
     int64_t *sums = calloc(qres_training_coefficients(training), sizeof *sums);
     int result =
         sums != NULL ? sum_changes(change, training, sums) : QRES_E_MEMORY;
@@ -474,12 +474,46 @@ int model_file_project(const struct model_change *change,
         result = qres_projection_finish(training, sums, coefficients);
     }
     free(sums);
+    return result;
+}
+
+static int project_exactly(const struct model_change *change,
+                           const struct qres_training *training, double *sums) {
+    struct exact_projection exact;
+    int result = exact_projection_open(&exact, training);
+
+    memset(sums, 0, qres_training_coefficients(training) * sizeof *sums);
+    for (size_t i = 0; result == QRES_OK && i < change->initial->arrays.count;
+         i++) {
+        const struct model_array *array = &change->initial->arrays.items[i];
+        const struct model_array *const arrays[] = {
+            array, find_array(change->base, array),
+            find_array(change->trained, array)};
+
+        if (array->role == ARRAY_TRAINED || model_array_is_averaged(array)) {
+            result = exact_projection_add(&exact, arrays, sums);
+        }
+    }
+    if (result == QRES_OK) {
+        result = exact_projection_finish(&exact, sums);
+    }
+    free(exact.labels);
+    return result;
+}
+
+int model_file_project(const struct model_change *change,
+                       const struct qres_training *training, void *coefficients,
+                       struct fault *fault) {
+    int result = training->change_bits == QRES_EXACT_BITS
+                     ? project_exactly(change, training, coefficients)
+                     : project_to_units(change, training, coefficients);
+
     return result != QRES_E_RANGE
                ? fault_code(fault, result)
                : fault_set(fault, QRES_E_DATA,
                            "the change of the weights is too large; check "
                            "whether training has diverged, or give `qres swarm "
-                           "create` a larger --range");
+                           "create` --bits 64 or a larger --range");
 }
 
 static int rebuild_statistics(struct model_array *array,
@@ -523,18 +557,26 @@ static int rebuild_array(struct model_array *array,
 int model_file_rebuild(struct model_file *model,
                        const struct model_file *initial,
                        const struct qres_training *training,
-                       const int32_t *coefficients, struct fault *fault) {
+                       const void *coefficients, struct fault *fault) {
+    struct exact_projection exact = {0};
+    int result = training->change_bits == QRES_EXACT_BITS
+                     ? exact_projection_open(&exact, training)
+                     : QRES_OK;
+
     QRES_ASSERT(model->weights == initial->weights);
-    for (size_t i = 0; i < model->arrays.count; i++) {
+    for (size_t i = 0; result == QRES_OK && i < model->arrays.count; i++) {
         struct model_array *array = &model->arrays.items[i];
+        const struct model_array *start = find_array(initial, array);
 
         array_roles_write(array);
-        if (array->role != ARRAY_LOCAL) {
-            int result = rebuild_array(array, find_array(initial, array),
-                                       training, coefficients);
-
-            RETURN_IF_ERROR(fault_code(fault, result));
+        if (array->role == ARRAY_LOCAL) {
+            continue;
         }
+        result =
+            exact.labels != NULL && array->role != ARRAY_FROZEN
+                ? exact_projection_rebuild(&exact, start, coefficients, array)
+                : rebuild_array(array, start, training, coefficients);
     }
-    return QRES_OK;
+    free(exact.labels);
+    return fault_code(fault, result);
 }

@@ -111,16 +111,19 @@ int model_file_match(struct model_file *model, const struct model_file *initial,
 /* Names an array that the swarm has moved but training has not, or is NULL. */
 const char *model_file_find_drift(const struct model_change *change);
 
-/* Computes the K coefficients of a change. */
+/*
+ * Computes the K coefficients of a change. Here and below, they are doubles in
+ * weights with QRES_EXACT_BITS, and otherwise int32_t units.
+ */
 int model_file_project(const struct model_change *change,
-                       const struct qres_training *training,
-                       int32_t *coefficients, struct fault *fault);
+                       const struct qres_training *training, void *coefficients,
+                       struct fault *fault);
 
 /* Sets the shared arrays to the global model. `model` may be `initial`. */
 int model_file_rebuild(struct model_file *model,
                        const struct model_file *initial,
                        const struct qres_training *training,
-                       const int32_t *coefficients, struct fault *fault);
+                       const void *coefficients, struct fault *fault);
 
 /* Writes all arrays in the order and layout in which they were read. */
 int model_file_write(const struct model_file *model, struct output *out,
