@@ -68,6 +68,15 @@ def recorder(*words: str) -> Iterator[HttpRecorder]:
 
 def check(schema: dict[str, Any], value: Any, where: str) -> None:
     """Exactly what it says: no key more, and none less."""
+    if "oneOf" in schema:
+        failures = []
+        for choice in schema["oneOf"]:
+            try:
+                check(choice, value, where)
+            except AssertionError as failure:
+                failures.append(failure)
+        assert len(failures) == len(schema["oneOf"]) - 1, failures
+        return
     if "$ref" in schema:
         schema = API["components"]["schemas"][schema["$ref"].rsplit("/", 1)[1]]
     kinds = schema["type"] if isinstance(schema["type"], list) else [schema["type"]]
@@ -77,7 +86,10 @@ def check(schema: dict[str, Any], value: Any, where: str) -> None:
                (kind == "boolean") == isinstance(value, bool)
                for kind in kinds), f"{where}: {value!r} is no {kinds}"
     assert value in schema.get("enum", [value]), f"{where}: {value!r}"
-    if isinstance(value, dict):
+    if isinstance(value, dict) and "properties" not in schema:
+        for key, inner in value.items():
+            check(schema["additionalProperties"], inner, f"{where}.{key}")
+    elif isinstance(value, dict):
         allowed = set(schema["properties"])
         assert set(schema["required"]) <= set(value) <= allowed, \
             f"{where}: {set(value) ^ allowed}"

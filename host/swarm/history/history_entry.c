@@ -55,12 +55,8 @@ static size_t entry_size(const struct swarm_model *model) {
            swarm_model_values_size(model) + 4;
 }
 
-size_t history_entry_bound(const struct swarm_model *model) {
-    size_t list = 4 * (size_t)QRES_TRAINING_MEMBERS_MAX;
-    size_t metrics = 2 * (size_t)SWARM_METRICS_MAX * ENTRY_METRIC_SIZE;
-
-    return entry_header_size(model) + list +
-           (model->is_extended ? list + metrics : 0) +
+size_t history_entry_estimate(const struct swarm_model *model) {
+    return entry_header_size(model) + 4 * (size_t)QRES_TRAINING_MEMBERS_MAX +
            swarm_model_values_size(model) + 4;
 }
 

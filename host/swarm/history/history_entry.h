@@ -26,8 +26,8 @@ struct history_entry {
     bool is_unsaved;
 };
 
-/* Returns the size of the file of such a model with the most contributors. */
-size_t history_entry_bound(const struct swarm_model *model);
+/* Returns the size of a file with the most contributors, and no metrics. */
+size_t history_entry_estimate(const struct swarm_model *model);
 
 /* Fills an empty buffer with the file. Returns 0 or QRES_E_MEMORY. */
 int history_entry_encode(const struct history_entry *entry,

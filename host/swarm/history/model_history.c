@@ -154,7 +154,7 @@ static void thin_history(struct model_history *history, size_t limit) {
 
 static size_t find_entry_limit(const struct history_config *config,
                                const struct swarm_model *model) {
-    uint64_t fitting = config->size_max / history_entry_bound(model);
+    uint64_t fitting = config->size_max / history_entry_estimate(model);
     size_t limit =
         fitting < config->models_max ? (size_t)fitting : config->models_max;
 
