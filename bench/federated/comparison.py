@@ -6,9 +6,9 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -38,6 +38,29 @@ def run_command(*words: object) -> None:
         raise RuntimeError(f"{' '.join(done.args)} failed:\n{done.stdout}")
 
 
+def run_clients(qres: Path, system: str, clients: Sequence[Any], directory: Path,
+                counts_bytes: bool = True) -> tuple[list[Any], float, float]:
+    """Returns each client's record, the bytes that all sent, and the seconds."""
+    members, initial, rounds = len(clients), clients[0].initial, clients[0].rounds
+    for member, client in enumerate(clients):
+        (directory / str(member)).write_bytes(pickle.dumps(client))
+    np.savez(directory / "initial.npz", initial)
+    flwr = with_flower.load() if system == "flower" else None
+    started, sent = time.monotonic(), 0.0
+    if system == "flower":
+        starters = [functools.partial(run_command, *CLIENT, directory, member)
+                    for member in range(members)]
+        sent = with_flower.run_server(flwr, starters, initial, rounds,
+                                      is_relayed=counts_bytes)[-1][1].sum()
+    else:
+        run_command(qres, "swarm", "create", directory / "swarm", "--members", members,
+                    "--model", directory / "initial.npz", *SWARMS[system])
+        run_command(qres, "swarm", "run", directory / "swarm", "--", *CLIENT, directory)
+    total_s = time.monotonic() - started
+    records = [np.load(directory / f"{member}.npz") for member in range(members)]
+    return records, sent + sum(int(record["sent"]) for record in records), total_s
+
+
 def average_in_process(clients: list[Client]) -> Iterable[Floats]:
     """Returns the final models of FedAvg. A single client trains alone."""
     weights = clients[0].initial
@@ -63,24 +86,8 @@ class Comparison:
 
     def run_processes(self, system: str, clients: list[Client], test: Examples,
                       directory: Path) -> Measurement:
-        members, initial, rounds = len(clients), clients[0].initial, clients[0].rounds
-        for member, client in enumerate(clients):
-            (directory / str(member)).write_bytes(pickle.dumps(client))
-        np.savez(directory / "initial.npz", initial)
-        flwr = with_flower.load() if system == "flower" else None
-        started, sent = time.monotonic(), 0.0
-        if system == "flower":
-            starters = [functools.partial(run_command, *CLIENT, directory, member)
-                        for member in range(members)]
-            sent = with_flower.run_server(flwr, starters, initial, rounds)[-1][1].sum()
-        else:
-            run_command(self.qres, "swarm", "create", directory / "swarm", "--members",
-                        members, "--model", directory / "initial.npz", *SWARMS[system])
-            run_command(self.qres, "swarm", "run", directory / "swarm", "--", *CLIENT,
-                        directory)
-        total_s = time.monotonic() - started
-        records = [np.load(directory / f"{member}.npz") for member in range(members)]
-        sent += sum(int(record["sent"]) for record in records)
+        members, rounds = len(clients), clients[0].rounds
+        records, sent, total_s = run_clients(self.qres, system, clients, directory)
         times = records[0]["times"]
         return Measurement(
             self.score(records[0]["models"], test), sent / members / rounds,

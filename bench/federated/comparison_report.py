@@ -1,14 +1,16 @@
 """comparison_report.py: writes the page on the defaults of `qres swarm create`."""
+from pathlib import Path
+
 import figures
 import numpy as np
 
-from . import with_flower
+from . import cpu_time, with_flower
 from .comparison import TIMED_STEPS, Comparison, Measurement
 from .local_training import FINAL_MODELS
 from .report import section, table
 
 ACCEPTED_LOSS = 2  # points
-LOSS_TARGET, BYTES_TARGET, TIME_TARGET = 1, 0.2, 2
+LOSS_TARGET, BYTES_TARGET, TIME_TARGET, CPU_TARGET = 1, 0.2, 1.25, 2
 COLUMNS = {"flower": "Flower", "swarm": "QRES", "untrusted": "`--untrusted`"}
 
 INTRODUCTION = """# Default swarms beside Flower
@@ -74,13 +76,28 @@ Seconds for the {TIMED_STEPS} steps after the first, and in brackets for the who
 with the start of the clients and recorders. All processes share {figures.cores()}.
 The clients of Flower {with_flower.load().__version__}
 connect to `start_server` through a relay on loopback that counts their bytes.
-A swarm waits for its clock, so short local training
-takes a whole step. Steps with `--untrusted` are several times longer.""") + table(
+The swarms use early steps. With `--untrusted`, steps follow the clock, and are several
+times longer.""") + table(
         ["Task", "Flower", "QRES", "QRES / Flower"],
         ([row.name, row.seconds("flower"), row.seconds("swarm"),
           figures.checked(f"the time ratio of {row.name}",
                           row.swarm.timed_s / row.flower.timed_s, TIME_TARGET)]
          for row in rows))
+
+
+def write_cpu_time(qres: Path) -> str:
+    def cells(weights: int) -> list[str]:
+        flower, swarm = (cpu_time.measure(qres, system, weights)
+                         for system in ("flower", "swarm"))
+        return [f"{weights:,}", f"{1000 * flower:.1f}", f"{1000 * swarm:.1f}",
+                figures.checked(f"the CPU ratio of {weights} weights", swarm / flower,
+                                CPU_TARGET)]
+
+    return section("CPU time", f"""\
+Milliseconds per member and step, with {cpu_time.MEMBERS} members whose changes are
+random and take no training. It is the time of the whole, otherwise idle machine, so it
+includes the recorders, the kernel and Flower's server. There is no relay.""") + table(
+        ["Weights", "Flower", "QRES", "QRES / Flower"], map(cells, cpu_time.STEPS))
 
 
 def write_tasks(rows: list[Row]) -> str:
@@ -99,7 +116,7 @@ of FedAvg. The task `text` had no part in choosing the defaults.""") + table(
 def write(tasks: list[Comparison], seeds: int) -> str:
     rows = [Row(task, seeds) for task in tasks]
     return (INTRODUCTION.format(seeds=seeds) + write_accuracy(rows) +
-            write_costs(rows) + write_tasks(rows))
+            write_costs(rows) + write_cpu_time(tasks[0].qres) + write_tasks(rows))
 
 
 def check(task: Comparison) -> bool:

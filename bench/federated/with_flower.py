@@ -118,10 +118,11 @@ def serve(flwr: Any, update: Update, examples: list[int], initial: Any, count: i
 
 
 def run_server(flwr: Any, members: Sequence[Callable[[str], object]], initial: Any,
-               count: int, momentum: float = 0) -> list[Mark]:
+               count: int, momentum: float = 0, is_relayed: bool = True) -> list[Mark]:
     """Returns a mark for each of the steps 0 to `count`. Call from the main thread.
 
-    Each of `members` is called in its own thread, with the server's address.
+    Each of `members` is called in its own thread, with the server's address. Only
+    the relay counts bytes.
     """
     with socket.create_server(("127.0.0.1", 0)) as probe:
         port = probe.getsockname()[1]
@@ -141,8 +142,9 @@ def run_server(flwr: Any, members: Sequence[Callable[[str], object]], initial: A
         fraction_evaluate=0, evaluate_fn=note, accept_failures=False,
         initial_parameters=flwr.common.ndarrays_to_parameters(
             [initial.astype(np.float32)]))
-    clients = [threading.Thread(target=member, daemon=True, args=(relay.address(i),))
-               for i, member in enumerate(members)]
+    clients = [threading.Thread(target=member, daemon=True, args=(
+        relay.address(i) if is_relayed else f"127.0.0.1:{port}",))
+        for i, member in enumerate(members)]
     handlers = {number: signal.getsignal(number)
                 for number in (signal.SIGINT, signal.SIGTERM, signal.SIGQUIT)}
     # numpy.load() uses Python's parser, which in 3.11 fails if a garbage
