@@ -113,7 +113,7 @@ static int combine_metric(const struct tally *tally,
         return 1;
     }
     metric->value = qres_exact_median(values, known);
-    return 2 * known > tally->listed;
+    return known >= committee_quorum(&member->config.training);
 }
 
 /* Returns the number of metrics that it has written. */
@@ -241,13 +241,14 @@ static uint32_t combine_losses(const struct tally *tally) {
     uint32_t *losses = committee_area(tally->member, AREA_WORK);
     const uint32_t *weights = weigh_contributors(tally);
 
-    for (size_t i = 0; i < tally->listed; i++) {
-        losses[i] = i < tally->count
-                        ? qres_load32(counted_update(tally, i) + offset)
-                        : QRES_LOSS_UNKNOWN;
+    if (tally->count < committee_quorum(&tally->member->config.training)) {
+        return QRES_LOSS_UNKNOWN;
+    }
+    for (size_t i = 0; i < tally->count; i++) {
+        losses[i] = qres_load32(counted_update(tally, i) + offset);
     }
     return weights != NULL ? qres_loss_mean(losses, weights, tally->count)
-                           : qres_loss_median(losses, tally->listed);
+                           : qres_loss_median(losses, tally->count);
 }
 
 /* Returns the number of entries. */

@@ -73,8 +73,8 @@ static uint64_t find_usual_time(const struct qres_committee *member) {
     uint64_t last_us = trainer->submitted_us - trainer->started_us + 1;
     int has_trained = committee_own_kind(member) == QRES_SUBMIT_CHANGE;
 
-    if (usual_us == 0) {
-        return has_trained ? last_us : 0;
+    if (usual_us == 0 && !has_trained) {
+        return 0;
     }
     last_us = limit_time(last_us, own_deadline(member));
     usual_us -= has_trained ? usual_us / 4 : 0;
@@ -139,7 +139,8 @@ static uint64_t find_patience(const struct qres_committee *member) {
         uint64_t usual_us = find_usual_time(member);
 
         if (usual_us == 0) { /* it has only abstained or evaluated */
-            return PACE_PATIENCE_MAX_US;
+            return committee_is_trusting(member) ? PACE_PATIENCE_MAX_US
+                                                 : PACE_FIRST_CHANGE_US;
         }
         own_us = usual_us > own_us ? usual_us : own_us;
     }

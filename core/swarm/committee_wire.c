@@ -152,8 +152,11 @@ static void find_object(struct qres_committee *member,
     } else if (piece->object == OBJECT_UPDATE && may_examine && peer != NULL) {
         piece->bytes = qres_committee_update(member, peer);
         piece->total = committee_update_size(&member->config);
-        if (piece->bytes != NULL && piece->offset == 0) {
-            piece->offset = committee_update_start(member, piece->bytes);
+        if (piece->bytes != NULL &&
+            committee_update_start(member, piece->bytes) != 0) {
+            piece->offset = piece->offset == 0
+                                ? committee_update_start(member, piece->bytes)
+                                : piece->total;
         }
     } else if (piece->object == OBJECT_CERTIFICATE && peer != NULL) {
         qres_committee_pack_peer(member, peer, member->packed);
@@ -176,7 +179,7 @@ static size_t served_max(const struct qres_committee *member,
         piece->total > COMMITTEE_SMALL_SIZE &&
         qres_load32(piece->bytes + RESULT_AT_PARENT) == message->height) {
         return piece->subject == member->height || member->step.rank == 0
-                   ? piece->total
+                   ? piece->total + QRES_CERTIFICATE_SIZE
                    : 0;
     }
     if (is_aggregator) {

@@ -65,7 +65,10 @@ struct qres_committee_config {
     uint64_t seed;      /* random, for rounding and for choosing peers */
 };
 
-/* Functions that advance the member return a set of these. */
+/*
+ * Functions that advance the member return a set of these. With early steps,
+ * the saved state must not fall more than eight results behind.
+ */
 enum qres_committee_event {
     QRES_COMMITTEE_MODEL = 1,    /* there is a newer certified model */
     QRES_COMMITTEE_INCLUDED = 2, /* that model includes the submission */
@@ -222,7 +225,8 @@ struct qres_committee_extension {
 /*
  * Like qres_committee_offer(). An evaluation is included in a result that
  * applies no step, and expires if a step is applied first. One without a loss
- * and metrics counts only for the quorum.
+ * and metrics counts only for the quorum. It must describe the member's current
+ * model, so compare the digests of qres_committee_get_summary() first.
  *
  * Returns 0; QRES_E_ARG if the policy does not permit the extension, or a
  * metric is invalid or repeated; or QRES_E_RANGE if the change exceeds the

@@ -338,6 +338,12 @@ static void one_untrusted_evaluator_has_no_effect(void **state) {
     net_run(&net, NET_STEP);
     assert_true(summary_of(0).is_evaluation);
     assert_int_equal(summary_of(0).metrics[0].value, bits_of(5));
+    offer_all(QRES_SUBMIT_ABSTENTION, 0);
+    offer(2, QRES_SUBMIT_EVALUATION, 5, 0);
+    offer(3, QRES_SUBMIT_EVALUATION, 999, 0);
+    net_run(&net, NET_STEP);
+    assert_true(summary_of(0).is_evaluation);
+    assert_int_equal(summary_of(0).metric_count, 0);
 }
 
 /* ---- deadlines ----------------------------------------------------------- */
