@@ -91,7 +91,7 @@ size_t member_pack_others(const struct member *member,
                           uint8_t out[MEMBER_OTHERS_MAX]);
 
 /* Writes the global model. Returns its size, or 0 if it has not changed. */
-enum { MEMBER_MODEL_MAX = 12 * QRES_TRAINING_COEFFICIENTS_MAX };
+enum { MEMBER_MODEL_MAX = 21 * QRES_TRAINING_COEFFICIENTS_MAX };
 size_t member_pack_model(struct member *member, uint8_t out[MEMBER_MODEL_MAX]);
 
 /* ==== Event record (event_record.c) ======================================= */
