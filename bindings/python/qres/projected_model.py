@@ -5,7 +5,7 @@ Spec: spec/projection.md.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Optional
+from typing import TYPE_CHECKING, Any, Optional, cast
 
 import numpy as np
 
@@ -20,8 +20,8 @@ from .array_roles import (
 from .batch_statistics import rebuild_statistic, statistic_change
 from .errors import UsageError, notify
 from .projection import EXACT_BITS, Projection
-from .rounding_check import RoundingCheck
-from .weights import Array, SharedArrays, concatenate, marks_of, round_to_bfloat16
+from .rounding_harm import Harm, RoundingMeter
+from .weights import Array, SharedArrays, marks_of, round_to_bfloat16
 
 if TYPE_CHECKING:
     from .swarm_results import SwarmPolicy
@@ -83,8 +83,7 @@ class ProjectedModel:
         # The arrays in bfloat16, as the script received `base` and as it asked since.
         self._in_bfloat16 = self._asked_bfloat16 = shared.in_bfloat16
         self._has_submitted = False
-        self._rounding = RoundingCheck(policy.bits,
-                                       self.projection.locate(np.arange(policy.weights)))
+        self._rounding = RoundingMeter(self.projection, policy.bits)
         self._warn_of_trained_variances(arrays)
         self.reset()
 
@@ -93,6 +92,9 @@ class ProjectedModel:
 
     def continue_from(self, base: GlobalArrays) -> None:
         self.base, self._in_bfloat16 = base, self._asked_bfloat16
+        if harm := self._rounding.judge(cast(list[Array],
+                                             [base[i] for i in self.trained])):
+            self._warn_of_harm(harm)
 
     def rebuild(self, coefficients: Array) -> GlobalArrays:
         if len(coefficients) != self.policy.coefficients:
@@ -130,8 +132,8 @@ class ProjectedModel:
         if not (is_exact or self._has_submitted) and np.abs(change).max() < COARSE_MAX:
             self._warn_of_rounding(base, new)
         self._has_submitted = True
-        if self._rounding.steps_left and len(change) == self.policy.weights:
-            self._warn_of_mixed_scales(base, new, change)
+        self._rounding.note_change([base[i] for i in self.trained],
+                                   [new[i] for i in self.trained], change)
         if self._untouched and change.any():
             self._warn_of_drift(base, new)
         self._asked_bfloat16 = shared.in_bfloat16
@@ -174,19 +176,23 @@ class ProjectedModel:
     def _warn_of_rounding(self, base: dict[int, Array], new: list[Array]) -> None:
         if (all((base[i] == self.initial[i]).all() for i in self.trained)
                 and any((new[i] != base[i]).any() for i in self.trained)):
+            self._rounding.stop()
             notify("the first change is so small that the swarm's resolution of "
                    f"{2.0**-self.policy.fraction_bits:.1g} distorts it; scale the "
-                   "data, or give `qres swarm create` a smaller --range")
+                   "data, or use `qres swarm create --bits 64` or a smaller --range")
 
-    def _warn_of_mixed_scales(self, base: dict[int, Array], new: list[Array],
-                              change: Array) -> None:
-        if self._rounding.finds_harm(concatenate([base[i] for i in self.trained]),
-                                     concatenate([new[i] for i in self.trained]),
-                                     change * 2.0**-self.policy.fraction_bits):
-            notify("neighbouring weights differ so much in scale that rounding changes "
-                   f"to {self.policy.bits} bits destroys the small ones, which can "
-                   "ruin the model; standardise the features, with the same factors on "
-                   "all members, and avoid --daily-bytes if you can")
+    def _warn_of_harm(self, harm: Harm) -> None:
+        policy = self.policy
+        problem = (
+            "training sets some weights to values that the swarm's resolution of "
+            f"{2.0**-policy.fraction_bits:.1g} cannot hold" if harm is Harm.RESOLUTION
+            else "training keeps restoring weights that are far smaller than the "
+            f"rounding of changes to {policy.bits} bits")
+        room = (f", and with one coefficient per weight instead of {policy.coefficients}"
+                f" for {policy.weights}" if policy.coefficients < policy.weights else "")
+        notify(f"rounding may be ruining the model: {problem}. Make a new swarm with "
+               f"`qres swarm create --bits 64`{room}; or standardise the features, with "
+               "the same factors on all members")
 
     def _warn_of_drift(self, base: dict[int, Array], new: list[Array]) -> None:
         self._untouched = [i for i in self._untouched if (new[i] == base[i]).all()]
