@@ -2,10 +2,12 @@
 """projected.py: the order, digest, projection and reconstruction of weights.
 
 Implements spec/projection.md. Usage: projected.py [--check] writes or compares
-tests/golden/1.4/projection.txt.
+projection.txt and projection_exact.txt in tests/golden/1.4. It writes only a missing
+file.
 """
 
 import hashlib
+import math
 import random
 import re
 import struct
@@ -112,6 +114,26 @@ class Projection:
             change.append(-units if total < 0 else units)
         return change
 
+    def rebuild_exactly(self, initial: Sequence[float],
+                        z: Sequence[float]) -> list[float]:
+        """Section 6. Returns the binary64 sums, which narrow() rounds."""
+        places = map(self.locate, range(self.weights))
+        return [value + (sign * z[bucket] if z[bucket] else 0.0)
+                for value, (bucket, sign) in zip(initial, places, strict=True)]
+
+    def project_exactly(self, base: Sequence[float],
+                        trained: Sequence[float]) -> list[float]:
+        sizes, sums = [0] * self.coefficients, [0.0] * self.coefficients
+        for index, (before, after) in enumerate(zip(base, trained, strict=True)):
+            bucket, sign = self.locate(index)
+            sizes[bucket] += 1
+            sums[bucket] += sign * (after - before)
+        change = [total / size * (self.gain / 256)
+                  for total, size in zip(sums, sizes, strict=True)]
+        if not all(map(math.isfinite, change)):
+            raise OverflowError("a coefficient has changed too much")
+        return change
+
 
 def example(projection: Projection, code: str, q: int, first: int) -> Iterator[str]:
     source = random.Random(projection.seed + code.encode())
@@ -154,6 +176,44 @@ def lines() -> Iterator[str]:
             yield from example(Projection(seed, n, k, bits, gain), code, q, first)
 
 
+def exact_example(projection: Projection, code: str) -> Iterator[str]:
+    source = random.Random(projection.seed + code.encode())
+    n, k = projection.weights, projection.coefficients
+
+    def draw() -> float:
+        return (2 * source.random() - 1) * 2.0**(12 - int(50 * source.random()))
+
+    edges = [-0.0, -0.0, 2.0**-24, 5e-324, 65504.0, -1e39]
+    initial = [narrow(x, code) for x in edges + [draw() for _ in range(6, n)]]
+    z = [draw() for _ in range(k)]
+    if k > 3:
+        for index, value in (0, 0.0), (1, -0.0), (7, 1e300):
+            z[projection.locate(index)[0]] = value
+    base = [narrow(x, code) for x in projection.rebuild_exactly(initial, z)]
+    trained = [narrow(x + draw(), code) if i % 7 else x for i, x in enumerate(base)]
+    yield f"\npolicy {projection.seed.hex()} {n} {k} {projection.gain}"
+    yield f"type {code}"
+    yield "initial " + pack(code, initial).hex()
+    yield "coefficients " + pack("d", z).hex()
+    yield "base " + pack(code, base).hex()
+    yield "trained " + pack(code, trained).hex()
+    yield "change " + pack("d", projection.project_exactly(base, trained)).hex()
+
+
+def exact_lines() -> Iterator[str]:
+    yield "# Projection with 64 bits; written by spec/reference/projected.py."
+    yield "# policy: seed, n, K, G. type: struct type code of the weights."
+    yield "# Arrays are little-endian. base is rebuilt from initial and coefficients."
+    for n, k, gain in (33, 33, 256), (40, 9, 1991), (12, 1, 700):
+        seed = hashlib.sha256(b"%d" % n).digest()[:16]
+        for code in "fde":
+            yield from exact_example(Projection(seed, n, k, 20, gain), code)
+
+
 if __name__ == "__main__":
-    path = golden.FOLDER.parent / "1.4/projection.txt"
-    sys.exit(keep(path, "\n".join(lines()) + "\n", sys.argv[1:]))
+    status = 0
+    for name, text in ("projection", lines()), ("projection_exact", exact_lines()):
+        path = golden.FOLDER.parent / f"1.4/{name}.txt"
+        status |= keep(path, "\n".join(text) + "\n",
+                       ["--check"] if path.exists() else sys.argv[1:])
+    sys.exit(status)

@@ -209,6 +209,12 @@ if(sodium AND http_server)
     long_recorder_test(training.${example} training test_training.py ${example} 16)
   endforeach()
   long_recorder_test(training.pytorch training test_pytorch.py)
+  qres_test(long.training.jax LABELS long:training
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
+            ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR}/jax
+            tests/daemon/jax_packages.txt
+            tests/daemon/test_jax.py ${PROJECT_BINARY_DIR})
+  recorder_tests(extended python_steps)
   long_recorder_test(training_guide training test_training_guide.py
     pytorch_network_learns)
   recorder_tests(extended training_guide)

@@ -120,6 +120,40 @@ def projection_matches_the_golden_vectors() -> None:
     assert checked >= 9, checked
 
 
+def exact_projection_matches_its_vectors() -> None:
+    blocks = (ROOT / "tests/golden/1.4/projection_exact.txt").read_text().split("\n\n")
+    for block in blocks[1:]:
+        fields = dict(line.split(" ", 1) for line in block.splitlines())
+        seed, n, k, gain = fields["policy"].split()
+        initial, base, trained = (
+            np.frombuffer(bytes.fromhex(fields[name]), f"<{fields['type']}")
+            for name in ("initial", "base", "trained"))
+        z = np.frombuffer(bytes.fromhex(fields["coefficients"]), "<f8")
+        projection = Projection(bytes.fromhex(seed), int(n), int(k), int(gain) / 256)
+        assert projection.rebuild([initial], z)[0].tobytes() == base.tobytes(), block
+        change = projection.project_exactly([trained], [base])
+        assert change.astype("<f8").tobytes().hex() == fields["change"], block
+    assert len(blocks) == 10
+    huge = np.full(int(n), 1e308)
+    raises(ValueError, "diverged", projection.project_exactly, [huge], [-huge])
+
+
+def rotation_rounds_like_the_reference() -> None:
+    """One coefficient per weight has a shortcut in floating point."""
+    random = np.random.RandomState(2)
+    for bits in 8, 20, 30:
+        halves = np.r_[np.arange(-6, 7), 2**32 - 3, 3 - 2**32] / 2
+        wide = random.uniform(-1, 1, 300) * 2.0**random.randint(-4, 32, 300)
+        near = [halves + step * 2.0**(bits - 33) for step in (-2, -1, 0, 1, 2)]
+        trained = np.concatenate([*near, wide]) * 2.0**-bits
+        n, base = len(trained), np.zeros(len(trained))
+        ours = Projection(SEED, n, n, 1, bits)
+        assert ours.project([trained], [base]).tolist() == reference.Projection(
+            SEED, n, n, bits, 256).project(base.tolist(), trained.tolist())
+        trained[0] = (0.5 - 2**31) * 2.0**-bits
+        raises(ValueError, "--bits 64", ours.project, [trained], [base])
+
+
 def layouts_match_the_reference() -> None:
     random = np.random.RandomState(1)
     model = {"l10.w": random.randn(90, 100).astype(">f4").T, "l2/é": np.array(0.5),
@@ -208,6 +242,45 @@ def only_the_local_change_is_submitted() -> None:
         assert repr(client.model().weights_like(small_model())) == repr(small_model())
         client.average(weights)
         assert server.posts[-1][1]["change"] == [0] * 6
+
+
+def old_swarms_accept_the_new_calls() -> None:
+    w = small_model()["w"]
+    with scripted() as (server, client):
+        raises(ValueError, "start() first", client.evaluate)
+        client.start(w)
+        for arguments, message in (({"metrics": [1]}, "expected a dict"),
+                                   ({"metrics": {1: 1}}, "invalid metric name 1"),
+                                   ({"metrics": {"a": np.nan}}, "metric 'a' of nan"),
+                                   ({"metrics": {"a": [1, 2]}}, "one finite number"),
+                                   ({"examples": -1}, "invalid examples -1")):
+            raises(ValueError, message, client.average, w, **arguments)
+            raises(ValueError, message, client.evaluate, **arguments)
+        raises(ValueError, "shape (3, 2)", client.abstain, w.T)
+        with notice("metrics are ignored"):
+            client.average(w + 1, metrics={"accuracy": 0.5})
+        with notice("no abstentions"):
+            assert (client.average(w * np.nan, loss=np.nan, examples=0) == w + 1).all()
+        with notice("no evaluations"):
+            assert client.evaluate({"accuracy": 0.5}) is None
+        assert [sorted(body) for _, body in server.posts] == [["change", "initial"]] * 2
+        assert server.posts[1][1]["change"] == [0] * 6
+        assert (client.last.metrics, client.last.abstained) == ({}, ())
+    raises(ValueError, "inherits get_parameters", qres.save_weights, WORK / "none", [])
+
+
+def changed_integer_arrays_are_named() -> None:
+    with scripted() as (server, client):
+        weights = client.start({**small_model(), "counts": np.zeros(3, int),
+                                "mask": np.ones(2, bool), "ids": np.arange(4)})
+        with notice("its own: weights['counts'] (int64); to average"):
+            for _ in range(3):
+                weights["counts"] += 1
+                weights["norm"]["count"] += 1
+                weights = client.average(weights)
+        assert weights["counts"].tolist() == [3] * 3
+        with notice("its own: weights['mask'] (bool); to average"):
+            client.average({**weights, "mask": np.array([True, False])})
 
 
 def start_waits_for_peers_but_not_forever() -> None:
@@ -320,6 +393,8 @@ def start_works_with_vector_swarms() -> None:
 
 
 CASES = (projection_matches_the_golden_vectors, layouts_match_the_reference,
+         exact_projection_matches_its_vectors, rotation_rounds_like_the_reference,
+         old_swarms_accept_the_new_calls, changed_integer_arrays_are_named,
          weight_files_restore_the_model, other_models_are_refused,
          only_the_local_change_is_submitted, start_waits_for_peers_but_not_forever,
          start_accepts_release_0_4, long_steps_outlast_proxies,

@@ -22,6 +22,7 @@ import qres  # noqa: E402
 import torch  # noqa: E402
 from qres.weights import SharedArrays, flatten, unflatten  # noqa: E402
 from torch import nn  # noqa: E402
+from trial_runs import temporary_trial  # noqa: E402
 from weather_data import HISTORY, PERIODS, load_station  # noqa: E402
 
 MEMBERS = 6
@@ -128,7 +129,30 @@ def narrow_types_are_exact() -> None:
     assert repr(unflatten(flatten(state), state)) == repr(state)  # as with --vector
 
 
+def bfloat16_neither_drifts_nor_loses_updates() -> None:
+    """Each mean change is a quarter of the spacing of bfloat16 above 1."""
+    with temporary_trial() as trial:
+        qres.save_weights(trial.directory / "initial.npz",
+                          {"w": torch.ones(3, dtype=torch.bfloat16)})
+        trial.create(2)
+        trial.run(trial.script("""
+            import torch
+            swarm = qres.Swarm()
+            model = swarm.join({"w": torch.zeros(3, dtype=torch.bfloat16)})
+            for step in swarm.steps(8):
+                model["w"][0] += 2**-7 * member
+                model["w"][1] += 2**-7 * member * (step == 1)
+                model = swarm.average(model, examples=3 - 2 * member)
+            print(model["w"].dtype, ((swarm.last.weights - 1) * 2**9).tolist())
+        """))
+        assert trial.lines == [f"[{i}] torch.bfloat16 [8.0, 1.0, 0.0]" for i in (0, 1)]
+        export = qres.load_weights(trial.directory / "trial" / "model.npz",
+                                   {"w": torch.zeros(3, dtype=torch.bfloat16)})
+        assert export["w"].tolist() == [1 + 2**-6, 1, 1]
+
+
 CASES = (tied_weights_count_once, narrow_types_are_exact,
+         bfloat16_neither_drifts_nor_loses_updates,
          convolutional_network_learns)
 
 if __name__ == "__main__":

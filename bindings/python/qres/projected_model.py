@@ -188,11 +188,11 @@ class ProjectedModel:
             f"{2.0**-policy.fraction_bits:.1g} cannot hold" if harm is Harm.RESOLUTION
             else "training keeps restoring weights that are far smaller than the "
             f"rounding of changes to {policy.bits} bits")
-        room = (f", and with one coefficient per weight instead of {policy.coefficients}"
-                f" for {policy.weights}" if policy.coefficients < policy.weights else "")
+        room = ("" if policy.coefficients == policy.weights else ", and with one "
+                f"coefficient per weight, not {policy.coefficients} in all")
         notify(f"rounding may be ruining the model: {problem}. Make a new swarm with "
-               f"`qres swarm create --bits 64`{room}; or standardise the features, with "
-               "the same factors on all members")
+               f"`qres swarm create --bits 64`{room}; or standardise the features, "
+               "with the same factors on all members")
 
     def _warn_of_drift(self, base: dict[int, Array], new: list[Array]) -> None:
         self._untouched = [i for i in self._untouched if (new[i] == base[i]).all()]

@@ -112,16 +112,16 @@ class ScaleTest:
             is_tiny = ratios > ratio
             self._displaced[i] += np.count_nonzero(is_tiny & is_displaced)
             self._restored[i] += np.count_nonzero(is_tiny & is_restored)
-            bound = allowed / ratio
+            bound, displaced = allowed / ratio, self._displaced[i]
             if np.count_nonzero(is_tiny) > bound + 4 * bound**0.5 and (
-                    self._restored[i] > 0.6 * self._displaced[i]
-                    if self._displaced[i] >= DISPLACED_MIN else ignores_base(last, step)):
+                    ignores_base(last, step) if displaced < DISPLACED_MIN
+                    else self._restored[i] > 0.6 * displaced):
                 return True
         return False
 
 
 def ignores_base(last: Step, step: Step) -> bool:
-    """Whether training ends at the same weights wherever it starts, as a solver does."""
+    """Whether training ends at the same weights from any start, as a solver does."""
     moves = np.abs(step.base - last.base)
     return bool(2 * np.count_nonzero(np.abs(step.trained - last.trained) < moves / 10)
                 > np.count_nonzero(moves))
@@ -151,8 +151,8 @@ class ResolutionTest:
         # The rounding errors of binary32 can be as large, but they do not repeat.
         is_lost &= (self._is_binary64 if last is None
                     else np.abs(trained - last) < sizes / 4)
-        others = np.count_nonzero(sizes > self._noise) - np.count_nonzero(is_lost)
-        return bool(np.count_nonzero(is_lost) >= max(1, others))
+        lost = int(np.count_nonzero(is_lost))
+        return lost >= max(1, int(np.count_nonzero(sizes > self._noise)) - lost)
 
 
 class RoundingMeter:

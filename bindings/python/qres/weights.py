@@ -58,8 +58,8 @@ def is_bfloat16(value: Any) -> bool:
 
 def round_to_bfloat16(array: Array) -> Array:
     """Returns the nearest finite bfloat16 values, ties to even, as float32."""
-    bits = np.clip(np.atleast_1d(array).astype(np.float32), -BFLOAT16_MAX,
-                   BFLOAT16_MAX).view(np.uint32)
+    clamped = np.clip(np.atleast_1d(array), -BFLOAT16_MAX, BFLOAT16_MAX)
+    bits = clamped.astype(np.float32, copy=False).view(np.uint32)
     bits += (bits >> 16 & 1) + 0x7FFF
     bits &= 0xFFFF0000
     return bits.view(np.float32).reshape(array.shape)

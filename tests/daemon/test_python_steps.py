@@ -1,0 +1,185 @@
+#!/usr/bin/env python3
+"""test_python_steps.py: scripts abstain, evaluate and outlast outages.
+
+Usage: test_python_steps.py BUILD [CASE...]. Prints TAP.
+"""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from contextlib import ExitStack
+
+from harness import HANG_LIMIT_S, NAMES, free_ports, tap, wait_until
+from trial_runs import Trial, temporary_trial
+
+SAMPLING = """
+    swarm = qres.Swarm()
+    model = swarm.join()
+    assert swarm.evaluate({"w": model["w"][0]}).metrics == {"w": 0}
+    for step in swarm.steps(4):
+        if step == 4:
+            model = swarm.abstain(model)
+            assert (swarm.last.members, swarm.last.abstained) == (0, (1, 2, 3))
+            continue
+        examples = 0 if member == step - 1 else 1 + member
+        model = swarm.average({"w": model["w"] + 60 * member}, examples=examples,
+                              loss=member, metrics={"size": 1e-30 * member})
+        assert swarm.last.abstained == (step,) and swarm.last.members == 2
+        if step == 1:
+            assert swarm.last.contributors == (2, 3), swarm.last
+            assert np.isclose(swarm.last.metrics["size"], 1.6e-30, 1e-15, 0)
+            time.sleep(1.5 * (member == 2))
+            result = swarm.evaluate(loss=member, examples=2 * member)
+            assert result == swarm.last.evaluation and result.contributors == (2, 3)
+    time.sleep(1.5 * (member == 2))
+    result = swarm.evaluate({"accuracy": member / 4}, examples=1 + member // 2)
+    history = swarm.history()
+    assert history[-1].evaluation == result and history[0].abstained == (1,)
+    assert [each.applied_steps for each in history] == [1, 2, 3, 4]
+    print(model["w"][0], result.members, result.metrics)
+"""
+SAMPLED = f"{96 + 90 + 40}.0 3 {{'accuracy': 0.3125}}"
+
+
+class Machines(ExitStack):
+    """Recorders and scripts that no `qres swarm run` supervises."""
+
+    def __init__(self, trial: Trial, count: int) -> None:
+        super().__init__()
+        self.trial = trial
+        self.addresses = [f"127.0.0.1:{port}" for port in free_ports(count)]
+        trial.create(count, "--contacts", ",".join(self.addresses), "--round", "0.25")
+        self.recorders = [self.start_recorder(member) for member in range(count)]
+
+    def start(self, member: int, name: str, command: list[str]) -> subprocess.Popen:
+        with open(self.trial.directory / f"{name}-{member}", "w") as log:
+            process = self.enter_context(subprocess.Popen(
+                command, cwd=self.trial.directory, stdout=log, stderr=log, env={
+                    **self.trial.environment, "QRES_MEMBER": str(member),
+                    "QRES_SWARM_URL": self.addresses[member],
+                    "QRES_INITIAL": "trial/initial.npz"}))
+        self.callback(process.kill)
+        return process
+
+    def start_recorder(self, member: int) -> subprocess.Popen:
+        address = self.addresses[member]
+        return self.start(member, "recorder", [
+            "qresd", "--join", f"trial/node-0{member + 1}.join", "--state",
+            f"state-{member}", "--listen", address, "--http", address])
+
+    def start_scripts(self, text: str) -> None:
+        command = self.trial.script(text)
+        self.scripts = [self.start(member, "script", command)
+                        for member in range(len(self.addresses))]
+
+    def output(self, member: int) -> str:
+        return (self.trial.directory / f"script-{member}").read_text()
+
+    def await_output(self, member: int, text: str) -> None:
+        wait_until(lambda: text in self.output(member)
+                   or self.scripts[member].poll() is not None, text)
+        assert text in self.output(member), self.output(member)
+
+    def finish(self) -> list[str]:
+        """Returns the last line of each script."""
+        for member, script in enumerate(self.scripts):
+            assert script.wait(HANG_LIMIT_S) == 0, self.output(member)
+        return [self.output(i).splitlines()[-1] for i in range(len(self.scripts))]
+
+
+def members_abstain_and_evaluate_under_swarm_run(trial: Trial) -> None:
+    trial.create(3)
+    trial.run(trial.script(SAMPLING))
+    assert trial.lines == [f"[{i}] {SAMPLED}" for i in range(3)]
+    assert "Notice" not in trial.errors
+
+
+def members_abstain_and_evaluate_by_themselves(trial: Trial) -> None:
+    with Machines(trial, 3) as machines:
+        machines.start_scripts(SAMPLING)
+        assert machines.finish() == [SAMPLED] * 3
+
+
+LONE_EVALUATOR = """
+    qres.swarm_client.RESTART_S = 0  # shortens the default timeout
+    swarm = qres.Swarm()
+    model = swarm.join()
+    results = []
+    for step in swarm.steps(2):
+        model = swarm.average({"w": model["w"] + 1})
+        if member == 0:
+            results.append(swarm.evaluate(loss=step))
+    print(model["w"][0], [each and each.loss for each in results])
+"""
+
+
+def lone_evaluator_ends_with_the_others(trial: Trial) -> None:
+    with Machines(trial, 3) as machines:
+        machines.start_scripts(LONE_EVALUATOR)
+        assert machines.finish() == ["2.0 [1.0, None]", "2.0 []", "2.0 []"]
+        assert "call evaluate() on every member" in machines.output(0)
+
+
+def lone_evaluator_ends_under_swarm_run(trial: Trial) -> None:
+    trial.create(2)
+    trial.run(trial.script(LONE_EVALUATOR))
+    assert trial.lines == ["[0] 2.0 [1.0, None]", "[1] 2.0 []"]
+
+
+def loop_outlasts_a_killed_recorder(trial: Trial) -> None:
+    """Two members both have to run, so the other one waits as well."""
+    with Machines(trial, 2) as machines:
+        machines.start_scripts("""
+            qres.swarm_client.RESTART_S = 0
+            swarm = qres.Swarm()
+            model = swarm.join()
+            for step in swarm.steps(3):
+                if step == 2:
+                    print("pausing", flush=True)
+                    await_file("killed")
+                    try:
+                        swarm.average({"w": model["w"] + 1}, timeout=0.1)
+                    except qres.SwarmTimeoutError:
+                        print("timed out", flush=True)
+                model = swarm.average({"w": model["w"] + 1})
+            print(model["w"][0])
+        """)
+        for member in 0, 1:
+            machines.await_output(member, "pausing")
+        machines.recorders[1].kill()
+        machines.recorders[1].wait()
+        (trial.directory / "killed").touch()
+        machines.await_output(1, "the recorder is unavailable: Connection refused")
+        machines.await_output(0, "node 2 is unreachable")
+        machines.start_recorder(1)
+        assert machines.finish() == ["3.0"] * 2
+        for member in 0, 1:
+            assert "timed out" in machines.output(member)
+            assert machines.output(member).count("Notice: training resumes") == 1
+        assert machines.output(1).count("recorder is unavailable") == 1
+
+
+def few_changes_among_strangers_are_reported(trial: Trial) -> None:
+    trial.create(4, "--untrusted")
+    trial.run(trial.script("""
+        swarm = qres.Swarm()
+        model = swarm.join()
+        for step in swarm.steps(3):
+            if member == step or (step == 1 and member > 0):
+                model = swarm.average({"w": model["w"] + 1})
+            else:
+                model = swarm.abstain(model)
+        print(model["w"][0])
+    """))
+    assert trial.lines == [f"[{i}] 3.0" for i in range(4)]
+    assert trial.errors.count("fewer than 3 changes") == 4
+
+
+CASES = (members_abstain_and_evaluate_under_swarm_run,
+         members_abstain_and_evaluate_by_themselves, lone_evaluator_ends_with_the_others,
+         lone_evaluator_ends_under_swarm_run, loop_outlasts_a_killed_recorder,
+         few_changes_among_strangers_are_reported)
+
+if __name__ == "__main__":
+    sys.exit(tap.run(CASES, NAMES, fixture=temporary_trial, parallel=2))
