@@ -13,9 +13,15 @@ from contextlib import ExitStack
 from harness import HANG_LIMIT_S, NAMES, free_ports, tap, wait_until
 from trial_runs import Trial, temporary_trial
 
-SAMPLING = """
+# Without `qres swarm run`, steps do not wait for a script that has not joined.
+JOIN = """
     swarm = qres.Swarm()
     model = swarm.join()
+    open(f"joined-{member}", "w").close()
+    for other in range(int(os.environ["QRES_MEMBERS"])):
+        await_file(f"joined-{other}")
+"""
+SAMPLING = JOIN + """
     assert swarm.evaluate({"w": model["w"][0]}).metrics == {"w": 0}
     for step in swarm.steps(4):
         if step == 4:
@@ -57,6 +63,7 @@ class Machines(ExitStack):
             process = self.enter_context(subprocess.Popen(
                 command, cwd=self.trial.directory, stdout=log, stderr=log, env={
                     **self.trial.environment, "QRES_MEMBER": str(member),
+                    "QRES_MEMBERS": str(len(self.addresses)),
                     "QRES_SWARM_URL": self.addresses[member],
                     "QRES_INITIAL": "trial/initial.npz"}))
         self.callback(process.kill)
@@ -101,10 +108,8 @@ def members_abstain_and_evaluate_by_themselves(trial: Trial) -> None:
         assert machines.finish() == [SAMPLED] * 3
 
 
-LONE_EVALUATOR = """
+LONE_EVALUATOR = JOIN + """
     qres.swarm_client.RESTART_S = 0  # shortens the default timeout
-    swarm = qres.Swarm()
-    model = swarm.join()
     results = []
     for step in swarm.steps(2):
         model = swarm.average({"w": model["w"] + 1})
@@ -177,9 +182,9 @@ def few_changes_among_strangers_are_reported(trial: Trial) -> None:
 
 
 CASES = (members_abstain_and_evaluate_under_swarm_run,
-         members_abstain_and_evaluate_by_themselves, lone_evaluator_ends_with_the_others,
-         lone_evaluator_ends_under_swarm_run, loop_outlasts_a_killed_recorder,
-         few_changes_among_strangers_are_reported)
+         members_abstain_and_evaluate_by_themselves,
+         lone_evaluator_ends_with_the_others, lone_evaluator_ends_under_swarm_run,
+         loop_outlasts_a_killed_recorder, few_changes_among_strangers_are_reported)
 
 if __name__ == "__main__":
     sys.exit(tap.run(CASES, NAMES, fixture=temporary_trial, parallel=2))

@@ -90,9 +90,11 @@ def read_metrics(fields: Fields) -> dict[str, float]:
 
 
 def read_evaluation(fields: Fields | None) -> SwarmEvaluation | None:
-    return None if fields is None else SwarmEvaluation(
-        fields["members"], tuple(fields["contributors"]), fields["loss"],
-        read_metrics(fields))
+    if fields is None:
+        return None
+    loss = None if fields["loss"] is None else float(fields["loss"])
+    return SwarmEvaluation(fields["members"], tuple(fields["contributors"]), loss,
+                           read_metrics(fields))
 
 
 def read_outcome(fields: Fields) -> Fields:

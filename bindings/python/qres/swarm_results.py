@@ -48,6 +48,8 @@ class SwarmPolicy:
         applied_steps: The applied steps of the recorder's model. None with a recorder
             of QRES 0.6 or earlier.
         binary: Whether the recorder accepts and sends values in binary form.
+        faults: The number of faulty members that the swarm tolerates. It is 0 if they
+            trust each other, and with a recorder of QRES 0.6 or earlier.
     """
 
     swarm: str
@@ -76,6 +78,7 @@ class SwarmPolicy:
     deadline_seconds: float | None = field(default=None, compare=False)
     applied_steps: int | None = field(default=None, compare=False)
     binary: bool = field(default=False, compare=False)
+    faults: int = field(default=0, compare=False)
 
 
 @dataclass(frozen=True)

@@ -62,7 +62,7 @@ def round_to_bfloat16(array: Array) -> Array:
     bits = clamped.astype(np.float32, copy=False).view(np.uint32)
     bits += (bits >> 16 & 1) + 0x7FFF
     bits &= 0xFFFF0000
-    return bits.view(np.float32).reshape(array.shape)
+    return np.asarray(bits.view(np.float32).reshape(array.shape))
 
 
 def is_integer_array(value: Any) -> bool:
