@@ -14,6 +14,7 @@ import dataclasses
 import os
 import re
 import shutil
+import signal
 import sys
 import warnings
 from unittest import TestCase
@@ -426,6 +427,24 @@ def run_does_not_wait_for_a_revoked_member(trial):
     assert done.returncode == 1 and "would wait 3 days" in done.stderr, done
 
 
+def wrong_blocks_can_be_interrupted_before_the_release(trial):
+    qres.save_weights(trial.directory / "initial.npz", np.zeros((2, 2)), replace=True)
+    trial.create(4, "--block-epsilon", "1", "--privacy-blocks", "20")
+    trial.start(trial.script("""
+        qres.block_sums.RELEASE_PAUSE_S = 3600
+        times = 1.79e12 + 86400 * np.arange(300)
+        qres.Swarm().average(qres.class_sums(np.ones((300, 2)), [0] * 300, times, times,
+                                             86400, classes=2))
+    """), "-q")
+    for member in range(4):
+        trial.await_message(f"[{member}] qres: releasing in")
+    for part in "300 blocks of length", "only 86.4 s", "the 20 of --privacy-blocks":
+        assert trial.errors.count(part) == 4, part
+    trial.process.send_signal(signal.SIGINT)
+    trial.finish(-signal.SIGINT)
+    assert not list(trial.directory.glob("trial/**/*release"))
+
+
 def replacement_keeps_the_data_of_the_others(trial):
     qres.save_weights(trial.directory / "initial.npz", np.zeros((2, 2)), replace=True)
     trial.create(4, "--block-epsilon", "8")
@@ -527,6 +546,7 @@ CASES = [step_waits_for_everyone_across_restarts, late_member_gets_the_model_for
          leftovers_of_an_older_swarm_refuse_nothing,
          copy_serves_only_its_own_member, status_names_the_missing_sums,
          replacement_keeps_the_data_of_the_others,
+         wrong_blocks_can_be_interrupted_before_the_release,
          run_does_not_wait_for_a_revoked_member]
 MONTHS = [month, lossy_month, slow_month]
 

@@ -18,7 +18,7 @@ from urllib.parse import quote
 
 import numpy as np
 
-from .block_sums import ClassSums
+from .block_sums import ClassSums, announce_release
 from .errors import SwarmTimeoutError, UsageError, notify
 from .local_arrays import LocalArrays
 from .model_api import ChangeConsumed, ModelApi, TrainingEnded
@@ -464,6 +464,8 @@ class Swarm:
                 notify("nothing was submitted: waiting for the model with this "
                        "member's earlier sums. If you have changed the features or "
                        "classes since, create a new swarm")
+            else:
+                announce_release(sums, policy.privacy_blocks if policy else 0, timeout)
             try:
                 model = self._submit(
                     {**body, "parent": "0" * 64, "privacy_unit": "block"}, timeout)

@@ -50,6 +50,7 @@ class SwarmPolicy:
         binary: Whether the recorder accepts and sends values in binary form.
         faults: The number of faulty members that the swarm tolerates. It is 0 if they
             trust each other, and with a recorder of QRES 0.6 or earlier.
+        privacy_blocks: The declared number of blocks of a budget per block, or 0.
     """
 
     swarm: str
@@ -79,6 +80,7 @@ class SwarmPolicy:
     applied_steps: int | None = field(default=None, compare=False)
     binary: bool = field(default=False, compare=False)
     faults: int = field(default=0, compare=False)
+    privacy_blocks: int = field(default=0, compare=False)
 
 
 @dataclass(frozen=True)

@@ -257,6 +257,9 @@ static void write_policy(const struct swarm_info *info, struct json *json) {
     json_exact(json, "step_seconds", (double)info->step_us / 1e6);
     json_bool(json, "paced", info->is_paced);
     json_bool(json, "waiting", info->is_waiting);
+    if (info->blocks != 0) {
+        json_count(json, "privacy_blocks", info->blocks);
+    }
     if (info->privacy != NULL) {
         json_bool(json, "has_sums",
                   info->submission == QRES_SUBMISSION_PENDING ||

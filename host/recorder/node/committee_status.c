@@ -38,6 +38,8 @@ void committee_host_describe(const struct committee_host *committee,
 
     info->training = &host->file.training;
     info->privacy = host->file.privacy.blocks != 0 ? &host->blurring.own : NULL;
+    info->blocks =
+        host->blurring.is_on ? host->blurring.budget.terms.blocks : 0;
     info->honest = host->blurring.budget.honest;
     info->length = qres_training_coefficients(info->training);
     info->step_us = host->policy.period_us;

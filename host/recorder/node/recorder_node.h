@@ -173,6 +173,7 @@ struct swarm_info {
     uint64_t submissions; /* accepted in this membership */
     enum qres_submission submission; /* state of the last one */
     unsigned scale;                  /* it was multiplied by 2^scale */
+    uint32_t blocks;                 /* N of its privacy budget, or 0 */
     uint32_t honest;                 /* h of its privacy budget, or 0 */
     uint32_t vanished;               /* its weights that were rounded to 0 */
 };
