@@ -62,6 +62,31 @@ def later_runs_continue_and_keep_earlier_results(trial: Trial) -> None:
     assert (saved(trial), saved(trial, "own.npz"), trial.errors) == (8, 4, "")
 
 
+def progress_has_metrics_and_the_last_figures_of_quick_steps(trial: Trial) -> None:
+    trial.create(2)
+    trial.run(trial.script("""
+        swarm = qres.Swarm()
+        model = swarm.join()
+        for step in range(1, 151):
+            if step == 2 and member == 1:
+                model = swarm.abstain(model)
+            else:
+                model = swarm.average({"w": model["w"] + 1}, loss=step,
+                                      metrics={'top "1"': step / 4 + member})
+            if step in (1, 100):
+                swarm.evaluate({"accuracy": step * (1 + member)}, loss=0.5)
+    """))
+    lines = [line[6:] for line in trial.errors.splitlines() if " of 2 members" in line]
+    assert lines[:3] == [
+        'step 1: 2 of 2 members, loss 1, top "1" 0.75',
+        "evaluation after step 1: 2 of 2 members, loss 0.5, accuracy 1.5",
+        'step 2: 1 of 2 members, 1 abstained, loss 2, top "1" 0.5']
+    assert "evaluation after step 100: 2 of 2 members, loss 0.5, accuracy 150" in lines
+    assert lines[-1] == 'step 150: 2 of 2 members, loss 150, top "1" 38'
+    steps = [int(line.split(":")[0].split()[-1]) for line in lines]
+    assert steps == sorted(steps) and len(set(lines)) == len(lines)
+
+
 def weights_of_unequal_size_are_averaged_precisely(trial: Trial) -> None:
     trial.create(2, "--range", "1e6")
     trial.run(trial.script("""
@@ -230,6 +255,7 @@ def recorder_is_found_beside_qres_or_on_the_path(trial: Trial) -> None:
 
 
 CASES = (later_runs_continue_and_keep_earlier_results,
+         progress_has_metrics_and_the_last_figures_of_quick_steps,
          weights_of_unequal_size_are_averaged_precisely,
          weights_outside_the_range_are_reported,
          late_member_and_unequal_loops_end_with_one_model,

@@ -47,6 +47,42 @@ test("the loss, the participation and a stall of real recorders", async (t) => {
   );
 });
 
+test("metrics, evaluations and abstentions are shown", () => {
+  const models = Array.from({ length: 12 }, (_, i) => ({
+    step: 10 + i,
+    applied_steps: i + 1,
+    time: "2026-01-31T12:00:00Z",
+    digest: "ab".repeat(32),
+    discarded: false,
+    contributors: i % 3 ? [1, 2] : [1],
+    abstained: i % 3 ? [] : [2],
+    loss: 1 / (i + 1),
+    metrics: { accuracy: i / 16 },
+    evaluation: i % 5 ? null : { members: 2, contributors: [1, 2], loss: 2 / (i + 1), metrics: { accuracy: i / 20, "<b>f1": 2e-7 } },
+  }));
+  const others = answering(swarm(2, 0));
+  const answer = (address) => {
+    const body = address.includes("model/history") ? { models } : others(address);
+    if (body.node) body.node.committee = { weights: 3, applied_steps: 12 };
+    return body;
+  };
+  return open(
+    "hive",
+    async (page) => {
+      const metrics = region(page, "Metrics");
+      await shows(metrics, /loss\s*0.08333 step 12\s*0.1818 step 11\s*accuracy\s*0.6875 step 12\s*0.5 step 11\s*<b>f1\s*–\s*2e-7 step 11/);
+      await shows(rows(page), /Node 2\s+8 of 12, abstained in 4/);
+      await metrics.getByRole("radio", { name: "accuracy" }).check();
+      await shows(region(page, "Loss curve"), "Evaluation accuracy");
+      const plotted = await page.locator(".chart").evaluate(({ plot }) => [1, 4].map((i) => plot.data[i].filter((y) => y != null)));
+      assert.deepEqual(plotted, [models.map(({ metrics }) => metrics.accuracy), [0, 0.25, 0.5]]);
+      await isAccessible(page);
+      await fits(page, true);
+    },
+    { route: served(answer) },
+  );
+});
+
 test("discarded models are reported, and count neither for the loss nor for participation", () => {
   const model = (step, applied_steps, loss, contributors, discarded = false) =>
     ({ step, applied_steps, loss, contributors, discarded, time: "2026-01-31T12:00:00Z", digest: "ab".repeat(32) });

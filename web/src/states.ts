@@ -45,6 +45,8 @@ export const LOOKS = {
   "broker-lost": FAILING,
   "forward-failed": FAILING,
   stalled: FAILING,
+  "left-out": FAILING,
+  "over-budget": FAILING,
   distrusted: solid("Distrusted", "fault", WEDGE),
   missing: OFFLINE,
   silent: OFFLINE,

@@ -39,6 +39,13 @@ struct trial_member {
     struct script_stream streams[2];
 };
 
+/* The newest step or evaluation, whose line may have to wait for its turn. */
+struct progress_line {
+    long long steps;
+    bool is_pending;
+    char text[1024];
+};
+
 struct trial {
     const struct options *options;
     const char *directory;
@@ -52,6 +59,10 @@ struct trial {
     struct http_response response; /* to the last request */
     long long start_steps;         /* applied in earlier runs */
     long long shown_steps;
+    bool has_early_steps;
+    struct progress_line step_line;
+    struct progress_line evaluation_line;
+    double printed_s;  /* when either was last printed */
     double progress_s; /* when training last advanced */
     double patience_s; /* how much later the wait is explained */
 };
@@ -92,7 +103,10 @@ void trial_relay_output(struct trial *trial, int timeout_ms);
 /* ==== Progress (swarm_run_progress.c) ===================================== */
 
 void trial_show_start(struct trial *trial);
-/* Prints the steps that `member` has applied since the last call. */
+/*
+ * Prints the steps and evaluations that are new to `member`. Early steps can be
+ * too quick to read, so some are omitted, but never the last of either kind.
+ */
 void trial_show_steps(struct trial *trial, const struct trial_member *member);
 /* Explains a long wait for the next step, at growing intervals. */
 void trial_show_wait(struct trial *trial);

@@ -8,12 +8,17 @@
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base_json.h"
+#include "model_client.h"
 #include "wall_clock.h"
 
 #define PATIENCE_MIN_S 5.0
 #define SLOW_STEP_S    10.0
+/* After this many early steps, lines are printed at most once per interval. */
+#define UNTHINNED_STEPS 20
+#define LINE_INTERVAL_S 1.0
 
 /* A wait is worth a line when it lasts twice as long as the previous one. */
 static void note_progress(struct trial *trial, double waited_s) {
@@ -22,9 +27,14 @@ static void note_progress(struct trial *trial, double waited_s) {
 }
 
 void trial_show_start(struct trial *trial) {
+    const char *policy =
+        trial_request(trial, &trial->members[0], "/api/v1/model/policy", NULL);
+
+    trial->has_early_steps =
+        json_is(json_member(policy, "early_steps"), "true");
     trial->shown_steps = trial->start_steps;
     note_progress(trial, trial->step_s);
-    if (trial->step_s > SLOW_STEP_S) {
+    if (trial->step_s > SLOW_STEP_S && !trial->has_early_steps) {
         say("warning: each step of this swarm lasts %g s; for a quick trial, "
             "use `qres swarm create` with only --members and --model",
             trial->step_s);
@@ -32,8 +42,13 @@ void trial_show_start(struct trial *trial) {
     if (trial->options->quiet) {
         return;
     }
-    say("running %u members with steps of %g s; dashboard: %s",
-        trial->member_count, trial->step_s, trial->members[0].url);
+    if (trial->has_early_steps) {
+        say("running %u members; dashboard: %s", trial->member_count,
+            trial->members[0].url);
+    } else {
+        say("running %u members with steps of %g s; dashboard: %s",
+            trial->member_count, trial->step_s, trial->members[0].url);
+    }
     if (trial->privacy.blocks != 0) {
         say("%s %s; " PRIVACY_BLOCK_CAVEAT,
             trial->start_steps != 0 ? "the model is final, and has cost"
@@ -45,35 +60,91 @@ void trial_show_start(struct trial *trial) {
     }
 }
 
-static void show_step(const struct trial *trial, const char *model) {
-    const char *loss = json_member(model, "loss");
-    char suffix[32] = "";
+/* Describes a history entry, or the evaluation in it. */
+static struct progress_line format_line(const struct trial *trial,
+                                        const char *label, long long steps,
+                                        const char *result) {
+    const char *abstained = json_member(result, "abstained");
+    const char *loss = json_member(result, "loss");
+    struct progress_line line = {.steps = steps, .is_pending = true};
+    FILE *out = fmemopen(line.text, sizeof line.text - 1, "w");
+    unsigned count = 0;
 
-    if (loss != NULL && !json_is(loss, "null")) {
-        (void)snprintf(suffix, sizeof suffix, ", loss %.4g",
-                       strtod(loss, NULL));
+    if (out == NULL) {
+        return (struct progress_line){.steps = steps};
     }
-    say("step %lld: %lld of %u members%s", json_number(model, "applied_steps"),
-        json_number(model, "members"), trial->member_count, suffix);
+    (void)fprintf(out, "%s %lld: %lld of %u members", label, steps,
+                  json_number(result, "members"), trial->member_count);
+    for (const char *node = json_next(abstained, NULL); node != NULL;
+         node = json_next(abstained, node)) {
+        count++;
+    }
+    if (count != 0) {
+        (void)fprintf(out, ", %u abstained", count);
+    }
+    if (loss != NULL && !json_is(loss, "null")) {
+        (void)fprintf(out, ", loss %.4g", strtod(loss, NULL));
+    }
+    model_client_print_metrics(result, ", ", out);
+    (void)fclose(out);
+    return line;
+}
+
+static void print_pending_lines(struct trial *trial) {
+    struct progress_line *lines[] = {&trial->step_line,
+                                     &trial->evaluation_line};
+    size_t first = lines[1]->steps < lines[0]->steps;
+
+    for (size_t i = first; i < first + 2; i++) {
+        if (lines[i % 2]->is_pending && !trial->options->quiet) {
+            say("%s", lines[i % 2]->text);
+            trial->printed_s = monotonic_s();
+        }
+        lines[i % 2]->is_pending = false;
+    }
+}
+
+/* A later evaluation of the same model changes its entry. */
+static void read_entry(struct trial *trial, const char *model) {
+    const char *evaluation = json_member(model, "evaluation");
+    long long steps = json_number(model, "applied_steps");
+
+    if (steps > trial->shown_steps) {
+        trial->shown_steps = steps;
+        trial->step_line = format_line(trial, "step", steps, model);
+        note_progress(trial, monotonic_s() - trial->progress_s);
+    }
+    if (json_member(evaluation, "members") != NULL &&
+        steps >= trial->start_steps && steps >= trial->evaluation_line.steps &&
+        !json_is(json_member(model, "discarded"), "true")) {
+        struct progress_line line =
+            format_line(trial, "evaluation after step", steps, evaluation);
+
+        if (strcmp(line.text, trial->evaluation_line.text) != 0) {
+            trial->evaluation_line = line;
+            trial->progress_s = monotonic_s();
+        }
+    }
+    if (!trial->has_early_steps ||
+        steps <= trial->start_steps + UNTHINNED_STEPS) {
+        print_pending_lines(trial);
+    }
 }
 
 void trial_show_steps(struct trial *trial, const struct trial_member *member) {
-    const char *models = json_member(
-        trial_request(trial, member, "/api/v1/model/history?limit=8", NULL),
-        "models");
+    const char *target = trial->has_early_steps
+                             ? "/api/v1/model/history?limit=128"
+                             : "/api/v1/model/history?limit=8";
+    const char *models =
+        json_member(trial_request(trial, member, target, NULL), "models");
 
     for (const char *model = json_next(models, NULL); model != NULL;
          model = json_next(models, model)) {
-        long long steps = json_number(model, "applied_steps");
-
-        if (steps <= trial->shown_steps) {
-            continue;
-        }
-        trial->shown_steps = steps;
-        note_progress(trial, monotonic_s() - trial->progress_s);
-        if (!trial->options->quiet) {
-            show_step(trial, model);
-        }
+        read_entry(trial, model);
+    }
+    if (monotonic_s() - trial->printed_s >= LINE_INTERVAL_S ||
+        trial_count_scripts(trial) == 0) {
+        print_pending_lines(trial);
     }
 }
 

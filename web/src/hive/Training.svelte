@@ -1,4 +1,4 @@
-<!-- Training.svelte: the stall, loss, participation and discarded models of a training swarm. -->
+<!-- Training.svelte: the stall, loss, metrics, participation and discarded models of a training swarm. -->
 <script lang="ts">
   import Charts from "../explore/Charts.svelte";
   import { readView } from "../explore/view";
@@ -7,7 +7,7 @@
   import type { Node } from "../recorder";
   import { count, some } from "../words";
   import { timestamp, withZone } from "../zone.svelte";
-  import { loadHistory, lossCurve, participation, type Model } from "./history";
+  import { curveOf, figuresOf, KINDS, loadHistory, participation, type Model } from "./history";
 
   let { node, members, isLive }: { node: Node; members: number[]; isLive: boolean } = $props();
 
@@ -17,10 +17,14 @@
   const stall = $derived(node.committee?.stall);
   const kept = $derived(history.value?.filter((one) => !one.discarded) ?? []);
   const discarded = $derived(history.value?.filter((one) => one.discarded) ?? []);
-  const curve = $derived(lossCurve(kept));
+  let chosen = $state<string>();
+  const figures = $derived(figuresOf(kept));
+  const figure = $derived(figures.find(({ name }) => name === chosen) ?? figures[0]);
+  const curve = $derived(figure && curveOf(figure));
+  const hasTable = $derived(figures.length > 1 || figures.some(({ buckets }) => buckets[1].length > 0));
   const recent = $derived(kept.slice(-RECENT_COUNT));
   const rows = $derived(participation(recent, [...members, ...(stall?.members ?? [])]));
-  const cells = (positions: number[]): string => positions.map((i) => `M${i} 0h0.85v1h-0.85z`).join("");
+  const cells = (positions: number[], top = 0): string => positions.map((i) => `M${i} ${top}h0.85V1h-0.85z`).join("");
 
   $effect(() => (isLive ? history.start(loadHistory, PERIOD_MS) : undefined));
 </script>
@@ -42,23 +46,47 @@
   <div>
     <section class="panel" aria-label="Loss curve">
       {#if curve}
-        <Charts data={curve} view={readView("", [], curve.source.axis)} onchange={() => {}} />
+        <Charts data={curve} view={{ ...readView("", [], curve.source.axis), units: true }} onchange={() => {}} />
       {:else}
         <h2>Loss</h2>
         <p>These models have no loss. In a swarm from <code>qres swarm create</code>, pass <code>loss=</code> to <code>average()</code>.</p>
       {/if}
     </section>
+    {#if hasTable}
+      <section class="panel" aria-label="Metrics">
+        <h2>Latest metrics</h2>
+        <table>
+          <thead>
+            <tr><th>Metric</th>{#each KINDS as kind (kind)}<th>{kind}</th>{/each}</tr>
+          </thead>
+          <tbody>
+            {#each figures as { name, buckets } (name)}
+              <tr>
+                <th scope="row">
+                  <label><input type="radio" name="figure" checked={name === figure?.name} onchange={() => (chosen = name)} />{name}</label>
+                </th>
+                {#each buckets as own, kind (kind)}
+                  {@const last = own.at(-1)}
+                  <td>{#if last}{Number(last[1].toPrecision(4))} <small>step {count(last[0])}</small>{:else}–{/if}</td>
+                {/each}
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+      </section>
+    {/if}
     <section class="panel" aria-label="Participation">
       <h2>Participation in the last {some(recent.length, "model")}</h2>
       <ul>
-        {#each rows as { member, listed } (member)}
+        {#each rows as { member, listed, abstained } (member)}
           <li>
             <a href="#hive?mark=node+{member}">Node {member}</a>
             <svg viewBox="0 0 {recent.length} 1" preserveAspectRatio="none" aria-hidden="true">
               <path fill="var(--band)" d={cells([...recent.keys()])} />
               <path fill="var(--adapting)" d={cells(listed)} />
+              <path fill="var(--adapting)" d={cells(abstained, 0.7)} />
             </svg>
-            {count(listed.length)} of {count(recent.length)}
+            {count(listed.length)} of {count(recent.length)}{#if abstained.length > 0}, abstained in {count(abstained.length)}{/if}
           </li>
         {/each}
       </ul>
@@ -77,13 +105,36 @@
     flex-direction: column;
     gap: 8px;
   }
+  table {
+    border-collapse: collapse;
+    text-align: left;
+  }
+  tbody th {
+    font-weight: inherit;
+    overflow-wrap: anywhere;
+  }
+  tbody tr {
+    border-top: 1px solid var(--line);
+  }
+  label {
+    display: flex;
+    align-items: center;
+    gap: 6px;
+    min-height: 28px;
+  }
+  small {
+    color: var(--ink2);
+  }
   ul {
+    display: grid;
+    grid-template-columns: 64px 1fr auto;
     max-height: 192px;
     overflow: auto;
   }
   li {
     display: grid;
-    grid-template-columns: 64px 1fr 60px;
+    grid-column: 1 / -1;
+    grid-template-columns: subgrid;
     align-items: center;
     gap: 8px;
     height: 24px;

@@ -1,0 +1,1 @@
+import{Bn as e}from"./index--bCKxk0k.js";e();

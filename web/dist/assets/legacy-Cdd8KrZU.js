@@ -1,1 +1,0 @@
-import{Bn as e}from"./index-Do98fO3B.js";e();
