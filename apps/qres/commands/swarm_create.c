@@ -269,6 +269,11 @@ static void print_trust(const struct swarm_founding *founding) {
                "model, but not control it\n",
                faults, faults == 1 ? "" : "s");
     }
+    if (faults != 0 && founding->metrics != 0) {
+        printf("          that requires %u changes in each step; abstentions "
+               "do not count\n",
+               2 * faults + 1);
+    }
     if (founding->privacy.blocks != 0) {
         struct privacy_terms terms = join_privacy_terms(&founding->privacy);
 
@@ -339,8 +344,9 @@ static void print_model(const struct swarm_founding *founding,
     printf("\nbits:     %u per %s, %s", (unsigned)training->change_bits,
            count < training->weights ? "coefficient" : "weight",
            training->change_bits != QRES_EXACT_BITS ? "so changes are rounded"
-           : count < training->weights              ? "which are not rounded"
-                                                    : "so the mean is exact");
+           : count < training->weights || training->faults != 0
+               ? "so changes are not rounded"
+               : "so the mean is exact");
     if (founding->metrics == 0) {
         putchar('\n');
         return;
