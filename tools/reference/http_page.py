@@ -78,6 +78,8 @@ def type_name(schema: Json) -> str:
     if "$ref" in schema:
         name = schema["$ref"].rsplit("/", 1)[1]
         return f"[{name}](#{name.lower()})"
+    if "oneOf" in schema:
+        return " or ".join(map(type_name, schema["oneOf"]))
     if "enum" in schema:
         return ", ".join(
             "null" if value is None else f"`{value}`" for value in schema["enum"]
