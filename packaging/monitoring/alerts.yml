@@ -145,6 +145,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: training in swarm {{ $labels.swarm }} is stalled: {{ $labels.cause }}{{ with $labels.members }} (nodes {{ . }}){{ end }}"
           description: "`qres node status --check` on it gives the remedy."
+      - alert: QresMemberLeftOut
+        expr: max by (swarm, member, cause) (qres_training_left_out_info)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The models of swarm {{ $labels.swarm }} leave out node {{ $labels.member }}: {{ $labels.cause }}"
+          description: "`qres node status` on an always-on member gives the remedy."
+      - alert: QresOverBudget
+        expr: qres_training_over_budget == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the node of swarm {{ $labels.swarm }} has reached its traffic budget"
+          description: "Check its link for loss, or create the swarm with a larger --daily-bytes."
       - alert: QresNodeRevoked
         expr: qres_node_revoked == 1
         labels: {severity: warning}

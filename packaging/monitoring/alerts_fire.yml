@@ -183,6 +183,19 @@ tests:
         eval_time: 91m
   - interval: 1m
     input_series:
+      - {series: 'qres_training_left_out_info{instance="hut", swarm="hill", cause="left_out", member="4"}', values: '1x29'}
+      - {series: 'qres_training_left_out_info{instance="barn", swarm="hill", cause="left_out", member="4"}', values: '1x29'}
+      - {series: 'qres_training_over_budget{instance="mast", swarm="hill"}', values: '1x29 0x19'}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertstate="firing"}) by (alertname, member)'
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="QresMemberLeftOut", member="4"}', value: 1}
+          - {labels: '{alertname="QresOverBudget"}', value: 1}
+      - expr: 'count(ALERTS{alertstate="firing"})'
+        eval_time: 40m
+  - interval: 1m
+    input_series:
       - {series: 'qres_notifications_failing{instance="hut", target="exec"}', values: '1x20'}
       - {series: 'qres_notifications_dropped_total{instance="hut", target="exec"}', values: '0x14 1x5'}
     promql_expr_test:

@@ -192,6 +192,8 @@ if(sodium AND http_server)
             ${PROJECT_BINARY_DIR} activity 32 16)
   long_recorder_test(traffic.committees traffic test_traffic.py committees)
   recorder_tests(extended committee_stalls committee_seats swarm_create contacts)
+  recorder_test(left_out GROUP extended)
+  long_recorder_test(unattended training test_unattended.py)
   long_recorder_test(swarm_create traffic test_swarm_create.py long)
   recorder_test(firmware_member GROUP firmware
     NEEDS firmware_member device_crypto)

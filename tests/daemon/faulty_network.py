@@ -57,6 +57,7 @@ class FaultyNetwork(threading.Thread):
         self.nonces: dict[tuple[int, int, int, bytes], int] = {}
         self.reused = 0  # nonces
         self.carried = 0
+        self.size_max: dict[int, int] = {}  # of a node's datagrams, with headers
         self.is_over = threading.Event()
         self.start()
 
@@ -91,7 +92,8 @@ class FaultyNetwork(threading.Thread):
             if sender is not None:
                 self.sent[sender] += len(datagram) + HEADERS
                 self.check_nonce(sender, receiver, datagram)
-                self.carry(sender, receiver, datagram)
+                if len(datagram) + HEADERS <= self.size_max.get(sender, 65535):
+                    self.carry(sender, receiver, datagram)
 
     def check_nonce(self, sender: int, receiver: int, datagram: bytes) -> None:
         """Counts sealed datagrams that differ but have one key and count. The key follows

@@ -8,6 +8,7 @@
 
 #include "committee_fixture.h"
 #include "stall_watch.h"
+#include "traffic_budget.h"
 
 enum policy_kind { RELEASED, UNTRUSTING, TRUSTING, KIND_COUNT };
 
@@ -19,6 +20,9 @@ static struct {
     struct stall_watch watch;
     int64_t ahead_us;
     bool is_masking;
+    bool abstains;
+    unsigned phases;  /* that its training takes */
+    unsigned trained; /* of those */
     unsigned included;
     unsigned causes; /* one bit for each that was reported */
 } hosts[NET_SEATS];
@@ -71,6 +75,15 @@ static void open_kind(unsigned kind, unsigned count) {
     }
 }
 
+static int abstain(struct net_node *node) {
+    const struct qres_committee_submission submission = {.loss =
+                                                             QRES_LOSS_UNKNOWN};
+    const struct qres_committee_extension extension = {
+        .kind = QRES_SUBMIT_ABSTENTION};
+
+    return qres_committee_offer_extended(node->member, &submission, &extension);
+}
+
 static void tick_node(unsigned node) {
     struct net_node *own = select_clock(node);
     bool has_change;
@@ -85,8 +98,11 @@ static void tick_node(unsigned node) {
     hosts[node].included += (own->events & QRES_COMMITTEE_INCLUDED) != 0;
     hosts[node].causes |= (1u << hosts[node].watch.stall.cause) & ~1u;
     own->events = 0;
-    if (!has_change && (trainers >> node & 1) != 0) {
-        assert_int_equal(net_submit(own, 12), 0);
+    if (!has_change && (trainers >> node & 1) != 0 &&
+        hosts[node].trained++ >= hosts[node].phases) {
+        hosts[node].trained = 0;
+        assert_int_equal(
+            hosts[node].abstains ? abstain(own) : net_submit(own, 12), 0);
     }
 }
 
@@ -286,6 +302,288 @@ static void training_resumes_after_all_uploads_failed(void **state) {
     expect_stall(0, "large UDP datagrams");
     drop(0, 0, 0);
     expect_training();
+}
+
+/* ---- members that are left out ------------------------------------------- */
+
+static unsigned named[NET_SEATS]; /* one bit per peer that a node ever named */
+static struct qres_rng loss_rng;
+
+static const struct stall_peer *peer_of(unsigned node, unsigned other) {
+    static const struct stall_peer unknown;
+    const struct stall_watch *watch = &hosts[node].watch;
+
+    for (uint32_t i = 0; i < watch->peer_count; i++) {
+        if (watch->peers[i].number == other + 1) {
+            return &watch->peers[i];
+        }
+    }
+    return &unknown;
+}
+
+static void watch_steps(unsigned steps) {
+    while (steps-- > 0) {
+        run_steps(1);
+        for (unsigned i = 0; i < NET_SEATS * NET_SEATS; i++) {
+            if (peer_of(i / NET_SEATS, i % NET_SEATS)->omission.cause !=
+                STALL_NONE) {
+                named[i / NET_SEATS] |= 1u << i % NET_SEATS;
+            }
+        }
+    }
+}
+
+/* Like a recorder, each watch knows its own number. */
+static void open_watched(unsigned kind) {
+    open_kind(kind, NET_SEATS);
+    memset(named, 0, sizeof named);
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        hosts[i].watch.number = i + 1;
+    }
+    watch_steps(8);
+}
+
+/* The others name node 4 for this reason, and have never named anyone else. */
+static void expect_named(enum stall_cause cause, const char *part) {
+    char text[STALL_TEXT_SIZE];
+
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(peer_of(i, 3)->omission.cause, cause);
+        assert_int_equal(named[i], 0x8);
+        stall_describe_peer(peer_of(i, 3), text);
+        assert_true(cause == STALL_NONE || strstr(text, part) != NULL);
+    }
+    assert_int_equal(named[3], 0);
+    expect_no_report(0x7);
+}
+
+static void expect_silence(void) {
+    expect_no_report(ALL);
+    assert_int_equal(named[0] | named[1] | named[2] | named[3], 0);
+}
+
+static int drop_large_uploads(void *context, struct net_datagram *datagram) {
+    (void)context;
+    return datagram->from != 3 || datagram->size < NET_DATAGRAM_SIZE - 8;
+}
+
+static void bad_uplink_is_named_everywhere(void **state) {
+    (void)state;
+    for (unsigned kind = 0; kind < KIND_COUNT; kind++) {
+        open_watched(kind);
+        net.filter = drop_large_uploads;
+        watch_steps(36);
+        for (unsigned i = 0; i < 20; i++) { /* across two expiries */
+            watch_steps(1);
+            assert_int_equal(hosts[3].watch.stall.cause, STALL_LEFT_OUT);
+        }
+        expect_stall(3, "the models leave out this node: its changes do not");
+        if (kind != RELEASED) { /* whose members do not report their activity */
+            expect_named(STALL_LEFT_OUT, "node 4: its changes do not reach");
+        }
+        net.filter = apply_fault;
+        watch_steps(2);
+        assert_int_equal(hosts[3].watch.stall.cause, STALL_LEFT_OUT);
+        expect_training();
+        assert_int_equal(peer_of(0, 3)->omission.cause, STALL_NONE);
+    }
+}
+
+static void member_that_gives_up_is_named_no_longer(void **state) {
+    (void)state;
+    open_watched(TRUSTING);
+    net.filter = drop_large_uploads;
+    watch_steps(40);
+    expect_named(STALL_LEFT_OUT, "(MTU)");
+    trainers = 0x7;
+    watch_steps(80);
+    expect_named(STALL_NONE, "");
+    assert_int_equal(hosts[3].watch.stall.cause, STALL_NONE);
+}
+
+/* Node 4 holds no seat, and trainers need half a step. */
+static void open_extended(uint32_t options) {
+    open_kind(TRUSTING, 0);
+    memset(named, 0, sizeof named);
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        net_extend(&nodes[i].config, options, 8);
+        nodes[i].config.policy.fleet = 3;
+        nodes[i].config.certificate.roles =
+            i < 3 ? QRES_ROLE_MEMBER | QRES_ROLE_AGGREGATOR : QRES_ROLE_MEMBER;
+        net_certify(&nodes[i]);
+        start_node(i);
+        hosts[i].watch.number = i + 1;
+        hosts[i].phases = NET_STEP / 2;
+    }
+    watch_steps(8);
+}
+
+static void hang_trainer(unsigned node) {
+    trainers &= ~(1u << node);
+    qres_committee_expect(nodes[node].member, true_us, UINT64_MAX);
+}
+
+static void trainer_that_others_pass_is_named(void **state) {
+    (void)state;
+    open_watched(UNTRUSTING);
+    hang_trainer(3);
+    watch_steps(100);
+    expect_named(STALL_LATE, "node 4: it is still training");
+    expect_stall(3, "this node: it is still training");
+    expect_training();
+    expect_named(STALL_NONE, "");
+}
+
+static void trainer_that_stops_the_swarm_is_named_soon(void **state) {
+    (void)state;
+    open_watched(TRUSTING);
+    hang_trainer(3);
+    watch_steps(44);
+    expect_silence();
+    watch_steps(12);
+    expect_stall(0, "node 4 is still training");
+    expect_stall(3, "other members wait for this node");
+    expect_training();
+
+    /* A pause of this length is now usual. */
+    for (unsigned i = 0; i < NET_SEATS; i++) {
+        hosts[i].causes = 0;
+    }
+    hang_trainer(3);
+    watch_steps(120);
+    expect_silence();
+}
+
+static void trainer_beyond_its_deadline_is_named(void **state) {
+    (void)state;
+    for (unsigned is_early = 0; is_early < 2; is_early++) {
+        open_extended(is_early ? QRES_POLICY_EARLY_STEPS : 0);
+        hang_trainer(3);
+        watch_steps(24);
+        expect_silence();
+        watch_steps(48);
+        expect_named(STALL_LATE, "restart its script");
+        expect_stall(3, "restart its script");
+        trainers = ALL;
+        watch_steps(12);
+        expect_named(STALL_NONE, "");
+        assert_int_equal(hosts[3].watch.stall.cause, STALL_NONE);
+    }
+}
+
+/* Under early steps, the absent member also falls behind by many steps. */
+static void abstaining_and_absent_members_are_not_named(void **state) {
+    (void)state;
+    for (unsigned is_early = 0; is_early < 2; is_early++) {
+        open_extended(is_early ? QRES_POLICY_EARLY_STEPS : 0);
+        hosts[1].abstains = true;
+        for (unsigned steps = 4; steps <= 64; steps *= 4) {
+            struct qres_committee *member = nodes[3].member;
+
+            nodes[3].member = NULL;
+            watch_steps(steps);
+            nodes[3].member = member;
+            hosts[3].included = 0;
+            watch_steps(8);
+            assert_true(hosts[3].included >= 4);
+        }
+        expect_silence();
+        assert_int_equal(stall_watch_skipped(&hosts[3].watch), 0);
+    }
+}
+
+static void unreachable_seat_is_named_while_training_continues(void **state) {
+    (void)state;
+    for (unsigned kind = UNTRUSTING; kind < KIND_COUNT; kind++) {
+        struct qres_committee *member;
+
+        open_watched(kind);
+        member = nodes[3].member;
+        nodes[3].member = NULL;
+        watch_steps(40);
+        expect_silence();
+        watch_steps(12);
+        expect_named(STALL_UNREACHABLE, "node 4: it is always on but");
+        nodes[3].member = member;
+        restart_node(3);
+        watch_steps(8);
+        expect_named(STALL_NONE, "");
+    }
+}
+
+static void member_without_a_script_is_not_named(void **state) {
+    (void)state;
+    for (unsigned kind = 0; kind < KIND_COUNT; kind++) {
+        open_watched(kind);
+        for (unsigned turn = 0; turn < 4; turn++) {
+            trainers = turn % 2 == 0 ? 0x7 : ALL;
+            watch_steps(turn % 2 == 0 ? 50 : 2);
+        }
+        expect_silence();
+    }
+}
+
+static int lose_a_third(void *context, struct net_datagram *datagram) {
+    (void)context;
+    (void)datagram;
+    return qres_rng_u64(&loss_rng) % 10 >= 3;
+}
+
+static void loss_leaves_nobody_out(void **state) {
+    (void)state;
+    for (unsigned kind = 0; kind < KIND_COUNT; kind++) {
+        open_watched(kind);
+        qres_rng_init(&loss_rng, kind, 0);
+        net.filter = lose_a_third;
+        watch_steps(150);
+        assert_true(hosts[3].included > 75);
+        expect_silence();
+    }
+}
+
+/* ---- the traffic budget -------------------------------------------------- */
+
+/* A seat sends `share` of the budget of a turn at once, when it leads. */
+static const struct budget_case {
+    const char *name;
+    uint64_t period_s;
+    uint64_t daily_bytes;
+    double share;
+    double most; /* of the budget that it may send in 96 turns or a day */
+} budget_cases[] = {
+    {"planned traffic stays within the budget", 10, 100000000, 0.99, 1},
+    {"a step may send the budget of several days", 86400, 100000, 0.99, 1},
+    {"twice the budget is limited", 10, 100000000, 2, 1.01},
+    {"ten times the budget of long steps is limited", 900, 1000000, 10, 1.03},
+};
+
+/* While it is limited, the member sends half of its budget. */
+static void check_budget(void **state) {
+    const struct budget_case *row = *state;
+    const struct qres_swarm_policy policy = {
+        .fleet = 4, .period_us = row->period_s * 1000000};
+    const struct qres_training training = {.weights = 512, .coefficients = 512};
+    uint64_t turn_us = 4 * policy.period_us;
+    double turn_bytes = (double)row->daily_bytes * (double)turn_us / 86400e6;
+    uint64_t sent = 3 * (5 * 512 + 2000); /* to members that join */
+    struct traffic_budget budget;
+    uint64_t turn = 0;
+
+    traffic_budget_init(&budget, row->daily_bytes, &policy, &training);
+    for (; turn < 96 || turn * turn_us < 24 * HOUR_US; turn++) {
+        for (unsigned part = 0; part < 16; part++) {
+            sent += (uint64_t)(turn_bytes / 16 *
+                               (budget.is_limiting ? 0.5 : row->share));
+            traffic_budget_update(&budget, turn * turn_us, sent);
+        }
+        assert_true(row->share > 1 || !budget.is_reached);
+    }
+    assert_true((double)sent <= row->most * turn_bytes * (double)turn);
+    assert_int_equal(budget.is_reached, row->share > 1);
+    for (uint64_t end = turn + 100; turn < end; turn++) {
+        traffic_budget_update(&budget, turn * turn_us, sent);
+    }
+    assert_false(budget.is_reached);
 }
 
 /* ---- clocks -------------------------------------------------------------- */
@@ -512,6 +810,16 @@ int main(void) {
     ROWS_TEST(&rows, failing_download_is_named);
     ROWS_TEST(&rows, member_that_cannot_upload_blocks_nobody);
     ROWS_TEST(&rows, training_resumes_after_all_uploads_failed);
+    ROWS_TEST(&rows, bad_uplink_is_named_everywhere);
+    ROWS_TEST(&rows, member_that_gives_up_is_named_no_longer);
+    ROWS_TEST(&rows, trainer_that_others_pass_is_named);
+    ROWS_TEST(&rows, trainer_that_stops_the_swarm_is_named_soon);
+    ROWS_TEST(&rows, trainer_beyond_its_deadline_is_named);
+    ROWS_TEST(&rows, abstaining_and_absent_members_are_not_named);
+    ROWS_TEST(&rows, unreachable_seat_is_named_while_training_continues);
+    ROWS_TEST(&rows, member_without_a_script_is_not_named);
+    ROWS_TEST(&rows, loss_leaves_nobody_out);
+    ROWS_TABLE(&rows, check_budget, budget_cases);
     ROWS_TABLE(&rows, check_skew, skew_cases);
     ROWS_TEST(&rows, clock_before_the_creation_is_named);
     ROWS_TEST(&rows, late_start_in_the_future_blocks_no_later_vote);

@@ -89,9 +89,17 @@ EVENTS = {
         "duplicate": "A peer in a swarm with aggregators keeps alternating between "
         "two addresses, usually because two machines share its join file.",
         "stalled": "Training makes no progress on this node. The text names the "
-        "missing members, the wrong clock or the failing download. Raised again if "
-        "the cause changes.",
+        "missing members, the wrong clock, the failing download, or why the models "
+        "leave this node out. Raised again if the cause changes.",
         "resumed": "The stall has ended.",
+        "left-out": "The models keep leaving out another member, because its changes "
+        "do not arrive, it trains for too long, or it is always on but unreachable. "
+        "Raised again if the cause changes.",
+        "left-out-ended": "That member takes part again, or has stopped training.",
+        "over-budget": "The node has reached the swarm's `--daily-bytes`, and no "
+        "longer repeats large datagrams.",
+        "within-budget": "The node has regained a reserve of bytes, and has not had "
+        "to save traffic for at least ten minutes.",
         "expiring": "The node's certificate expires within four weeks. Repeats weekly, "
         "and daily in the last week.",
         "expired": "The node's certificate has expired. Recording continues.",
@@ -241,6 +249,7 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
         ],
         "qres_damage_reports": [label("kind", ["damaged", "missing", "lost"])],
         "qres_training_stall_info": ["`swarm`", "`cause`", "`members`"],
+        "qres_training_left_out_info": ["`swarm`", "`cause`", "`member`"],
         "qres_slot_delivery_seconds": ["`swarm`"],
         "qres_mqtt_skipped_total": [label("reason", mqtt_skip_reasons(root))],
     }

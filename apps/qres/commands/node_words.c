@@ -241,6 +241,25 @@ static void print_trouble(const char *node, const char *title) {
     }
 }
 
+/* Peers that are left out, and the traffic budget. The node stays healthy. */
+static void print_warnings(const char *node) {
+    const char *committee = json_member(node, "committee");
+    const char *peers = json_member(committee, "left_out");
+    const char *budget = json_member(json_member(committee, "budget"), "text");
+
+    for (const char *peer = json_next(peers, NULL); peer != NULL;
+         peer = json_next(peers, peer)) {
+        (void)printf("  warning: ");
+        json_print(json_member(peer, "text"), stdout);
+        (void)putchar('\n');
+    }
+    if (budget != NULL && !json_is(budget, "null")) {
+        (void)printf("  warning: ");
+        json_print(budget, stdout);
+        (void)putchar('\n');
+    }
+}
+
 static void print_expiry(const char *node) {
     const char *expires =
         json_member(json_member(node, "certificate"), "expires");
@@ -537,6 +556,7 @@ static void print_node(const char *node) {
                         : vector != NULL               ? "isolated"
                         : json_is(model, "null")       ? "no global model"
                                                        : "warning");
+    print_warnings(node);
     print_expiry(node);
     print_excluded(node);
     print_privacy(node);
@@ -647,6 +667,7 @@ static bool check_node(const char *node, bool is_printed) {
         json_print(trouble, stdout);
     }
     (void)putchar('\n');
+    print_warnings(node);
     return is_healthy;
 }
 

@@ -46,6 +46,8 @@ enum alert_kind {
     ALERT_BROKER_LOST,
     ALERT_FORWARD_FAILED, /* its series is the URL */
     ALERT_STALLED,
+    ALERT_LEFT_OUT, /* its node is a peer */
+    ALERT_OVER_BUDGET,
     ALERT_KIND_COUNT
 };
 
@@ -104,7 +106,7 @@ const char *alert_kind_name(enum alert_kind kind);
 /* Whether it is a failure of the recorder itself. */
 static inline bool alert_is_failure(enum alert_kind kind) {
     return kind == ALERT_UNWRITTEN ||
-           (kind >= ALERT_BROKER_LOST && kind <= ALERT_STALLED);
+           (kind >= ALERT_BROKER_LOST && kind <= ALERT_OVER_BUDGET);
 }
 static inline bool alert_is_fault(enum alert_kind kind) {
     return kind < ALERT_STORM || alert_is_failure(kind);

@@ -16,6 +16,8 @@ const struct event_pair *event_pair_find(const char *kind) {
         {"forward-failed", "forward-resumed", NOTIFY_FAILURE},
         {"forward-dropped", NULL, NOTIFY_FAILURE},
         {"stalled", "resumed", NOTIFY_FAILURE},
+        {"left-out", "left-out-ended", NOTIFY_FAILURE},
+        {"over-budget", "within-budget", NOTIFY_FAILURE},
         {"overflow", NULL, NOTIFY_FAILURE},
         {"incident", "resolved", NOTIFY_INCIDENT},
         {"expiring", "renewed", NOTIFY_NOTICE},

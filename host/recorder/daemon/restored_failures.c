@@ -33,6 +33,10 @@ static void describe_end(const struct recorder *recorder,
     } else if (kind == ALERT_STALLED && recorder->settings.join_count == 0) {
         event->title = "The stalled swarm was removed";
         event->text = "the stalled swarm is no longer in the settings";
+    } else if ((kind == ALERT_LEFT_OUT || kind == ALERT_OVER_BUDGET) &&
+               recorder->settings.join_count == 0) {
+        event->title = "The swarm was removed";
+        event->text = "the swarm is no longer in the settings";
     } else if (kind == ALERT_FORWARD_FAILED &&
                !forwarders_own_alert(&recorder->forwarders, &event->key)) {
         event->title = "A forwarding target was removed";

@@ -78,6 +78,12 @@ static const struct swarm_metric {
     {"qres_training_clock_offset_seconds", "gauge",
      "During a stall, how far the wrong clock, model or vote is ahead.",
      .offset = SWARM_VALUE(stall_ahead_s)},
+    {"qres_training_budget_bytes", "gauge",
+     "Bytes that this node may send per day in a swarm with a stored budget.",
+     .offset = SWARM_VALUE(daily_bytes)},
+    {"qres_training_over_budget", "gauge",
+     "1 if this node has recently had to save traffic to keep that budget.",
+     .offset = SWARM_VALUE(is_over_budget)},
     {"qres_model_contributors", "gauge",
      "Members whose updates are in the newest global model.",
      .offset = SWARM_VALUE(model_members)},
@@ -194,6 +200,29 @@ static void write_stalls(struct membership *membership,
     }
 }
 
+static void write_left_out(struct membership *membership,
+                           const struct unique_names *swarms, FILE *out) {
+    struct membership_counts counts;
+
+    metric_begin(out, "qres_training_left_out_info", "gauge",
+                 "1 for each other member that the models keep leaving out, "
+                 "with the cause.");
+    for (size_t k = 0; membership_count(membership, k, &counts); k++) {
+        for (uint32_t i = 0; i < counts.left_out_count; i++) {
+            const struct left_out_member *member = &counts.left_out[i];
+            char number[sizeof "4294967295"];
+            int size =
+                snprintf(number, sizeof number, "%u", (unsigned)member->number);
+            struct metric_label labels[] = {
+                label_of("swarm", swarms, k),
+                {"cause", member->cause, strlen(member->cause)},
+                {"member", number, (size_t)size}};
+
+            metric_put(out, "qres_training_left_out_info", labels, 3, 1);
+        }
+    }
+}
+
 /* A swarm has one node here, and a neighbourhood has no such counts. */
 static void write_fleet(struct membership *membership,
                         const struct unique_names *swarms, bool asks,
@@ -267,6 +296,7 @@ static void write_membership(struct membership *membership, bool asks,
     if (has_names && unique_names_finish(&swarms)) {
         write_swarms(membership, &swarms, out);
         write_stalls(membership, &swarms, out);
+        write_left_out(membership, &swarms, out);
         write_fleet(membership, &swarms, asks, out);
         write_delivery(membership, &swarms, out);
     }

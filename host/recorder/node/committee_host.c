@@ -869,9 +869,7 @@ bool committee_host_open(struct node_host *host,
     bool is_exact = host->file.training.change_bits == QRES_EXACT_BITS;
 
     committee->node = host;
-    stall_watch_init(&host->stall.watch, core_of(committee), &host->policy,
-                     &host->file.training);
-    host->stall.watch.has_single_step = has_single_step(committee);
+    stall_report_open(host);
     committee->expiry_steps = settings->submission_expiry;
     submission_store_open(&committee->store, host->folder);
     committee->values = calloc(count, sizeof *committee->values);

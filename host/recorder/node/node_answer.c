@@ -265,7 +265,7 @@ void node_host_write(struct node_host *host, uint64_t stamp,
         committee_host_write(&host->committee, json);
     }
     if (model_host_length(host) != 0) {
-        write_vector(host, report->round + stall_report_skipped(host), json);
+        write_vector(host, report->round + stall_report_lead(host), json);
     }
     if (host->neighbours != NULL) {
         write_places(host, json);

@@ -72,6 +72,12 @@ enum membership_list {
 void membership_write_list(struct membership *membership,
                            enum membership_list list, struct json *json);
 
+/* A peer that the models keep leaving out. */
+struct left_out_member {
+    uint32_t number;
+    const char *cause; /* a result of stall_cause_name() */
+};
+
 /* Numbers of the node, or of its neighbourhood. */
 struct membership_counts {
     const char *swarm; /* its name */
@@ -109,6 +115,10 @@ struct membership_counts {
     const char *stall_cause;
     const uint32_t *stall_members;
     uint32_t stall_member_count;
+    const struct left_out_member *left_out;
+    uint32_t left_out_count;
+    double daily_bytes;    /* also NAN without a budget */
+    double is_over_budget; /* the same */
     /* What members said and the node heard, by seconds since its round began:
      * up to each bound, but not to the one before, and above all. */
     const double *bounds;

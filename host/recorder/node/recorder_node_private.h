@@ -25,6 +25,7 @@
 #include "recorder_node.h"
 #include "submission_record.h"
 #include "stall_watch.h"
+#include "traffic_budget.h"
 #include "swarm_crypto.h"
 #include "swarm_proof.h"
 
@@ -761,11 +762,18 @@ void node_validity_write(const struct node_host *host, struct json *json);
 /* Zeroed outside a committee swarm. */
 struct stall_report {
     struct stall_watch watch;
+    struct traffic_budget budget;
+    struct left_out_member left_out[STALL_PEERS_MAX]; /* that were reported */
+    uint32_t left_out_count;
+    uint64_t warned_us;      /* the watch's judged_us at the last warnings */
+    bool has_ended_restored; /* warnings of an earlier run */
     char expiry[MEMBERSHIP_REASON_SIZE];
     unsigned raised;  /* one bit per cause that had an event in this stall */
     bool is_skipping; /* steps; that was logged */
 };
 
+/* Starts to watch the member of a committee swarm. */
+void stall_report_open(struct node_host *host);
 /* Observes a datagram that the member has received. */
 void stall_report_receive(struct node_host *host,
                           const struct qres_link_effect *effect);
@@ -774,8 +782,8 @@ void stall_report_update(struct node_host *host, unsigned events);
 /* Sets status->trouble during a stall, unless it names a deeper problem. */
 void stall_report_amend(const struct node_host *host,
                         struct member_status *status);
-/* Returns the current step minus that of the clock (spec/committee.md 2.4). */
-uint32_t stall_report_skipped(const struct node_host *host);
+/* Returns the current step minus that of the clock. */
+uint32_t stall_report_lead(const struct node_host *host);
 /* Returns the message for an expired change, which the next call replaces. */
 const char *stall_report_explain_expiry(struct node_host *host);
 /* Adds "stall" and "skipped_steps" to the open JSON object. */
@@ -786,6 +794,15 @@ void stall_report_count(const struct node_host *host,
 void node_host_explain(const struct node_host *host,
                        const struct member_status *status,
                        char reason[MEMBERSHIP_REASON_SIZE]);
+
+/* ==== Warnings (warning_report.c) ========================================= */
+
+/* Applies the traffic budget, and raises events. Follows the stall watch. */
+void warning_report_update(struct node_host *host);
+/* Adds "left_out" and "budget" to the open JSON object. */
+void warning_report_write(const struct node_host *host, struct json *json);
+void warning_report_count(const struct node_host *host,
+                          struct membership_counts *counts);
 
 /* ==== Node host (node_host.c) ============================================= */
 

@@ -31,7 +31,7 @@ static double ahead_s(const struct stall_diagnosis *stall) {
     return stall->ahead_us != 0 ? (double)stall->ahead_us / 1e6 : NAN;
 }
 
-uint32_t stall_report_skipped(const struct node_host *host) {
+uint32_t stall_report_lead(const struct node_host *host) {
     const struct stall_watch *watch = &host->stall.watch;
     struct qres_committee_status status;
 
@@ -40,6 +40,18 @@ uint32_t stall_report_skipped(const struct node_host *host) {
     }
     qres_committee_get_status(watch->member, &status);
     return status.step - qres_committee_get_progress(watch->member).clock_step;
+}
+
+void stall_report_open(struct node_host *host) {
+    struct stall_report *report = &host->stall;
+
+    stall_watch_init(&report->watch, member_committee(host->member),
+                     &host->policy, &host->file.training);
+    report->watch.number = (uint32_t)host->number;
+    report->watch.has_single_step = host->file.privacy.blocks != 0;
+    traffic_budget_init(&report->budget,
+                        qres_policy_get_limits(&host->policy).daily_bytes,
+                        &host->policy, &host->file.training);
 }
 
 /* ---- events ------------------------------------------------------------- */
@@ -97,7 +109,7 @@ static void raise_stall_events(struct node_host *host, bool is_included) {
 }
 
 static void log_skipped_steps(struct node_host *host) {
-    uint32_t skipped = stall_report_skipped(host);
+    uint32_t skipped = stall_watch_skipped(&host->stall.watch);
 
     if (skipped != 0 && !host->stall.is_skipping) {
         news("%s: the model is from a future step, so the swarm's clocks were "
@@ -136,6 +148,7 @@ void stall_report_update(struct node_host *host, unsigned events) {
     stall_watch_update(&host->stall.watch, events, locate_change(host));
     raise_stall_events(host, (events & QRES_COMMITTEE_INCLUDED) != 0);
     log_skipped_steps(host);
+    warning_report_update(host);
 }
 
 /* ---- status and metrics ------------------------------------------------- */
@@ -200,7 +213,8 @@ void stall_report_write(const struct node_host *host, struct json *json) {
     const struct stall_diagnosis *stall = &watch->stall;
     char text[STALL_TEXT_SIZE];
 
-    json_count(json, "skipped_steps", stall_report_skipped(host));
+    json_count(json, "skipped_steps", stall_watch_skipped(watch));
+    warning_report_write(host, json);
     if (stall->cause == STALL_NONE) {
         json_null(json, "stall");
         return;
@@ -221,6 +235,7 @@ void stall_report_count(const struct node_host *host,
     const struct stall_diagnosis *stall = &host->stall.watch.stall;
 
     counts->is_stalled = stall->cause != STALL_NONE;
+    warning_report_count(host, counts);
     if (stall->cause != STALL_NONE) {
         counts->stall_cause = stall_cause_name(stall->cause);
         counts->stall_ahead_s = ahead_s(stall);

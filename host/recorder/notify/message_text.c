@@ -390,6 +390,10 @@ static void word_title(struct message_draft *draft) {
         {"forward-dropped", "Some readings cannot be forwarded"},
         {"stalled", "Training is stalled"},
         {"resumed", "Training is no longer stalled"},
+        {"left-out", "A member is left out of training"},
+        {"left-out-ended", "A member is no longer left out"},
+        {"over-budget", "Training has reached its traffic budget"},
+        {"within-budget", "Training is within its traffic budget"},
         {"overflow", "Some notifications were dropped"},
         {"test", "Test notification from QRES"}};
 

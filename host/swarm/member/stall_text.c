@@ -30,7 +30,9 @@ const char *stall_cause_name(enum stall_cause cause) {
                                         [STALL_NOT_SUBMITTING] =
                                             "not_submitting",
                                         [STALL_HANDOVER] = "handover",
-                                        [STALL_NO_RESULT] = "no_result"};
+                                        [STALL_NO_RESULT] = "no_result",
+                                        [STALL_LEFT_OUT] = "left_out",
+                                        [STALL_LATE] = "late"};
 
     return names[cause];
 }
@@ -181,6 +183,12 @@ static void describe_wait(const struct stall_watch *watch,
         add_node_state(text, &diagnosis->members, "yet to submit");
         remedy = "submit there, or wait three days and at least three steps "
                  "for a model without them";
+    } else if (diagnosis->is_late) {
+        add_phrase(text, "a step requires the changes of %" PRIu32 " members",
+                   quorum);
+        add_node_state(text, &diagnosis->members,
+                       "still training after the deadline");
+        remedy = "restart a script that hangs, or submit on more members";
     } else if (diagnosis->cause == STALL_TRAINING) {
         add_phrase(text, "the step waits for the changes of other members");
         add_node_state(text, &diagnosis->members, "still training");
@@ -219,6 +227,28 @@ static void describe_wait(const struct stall_watch *watch,
     add_phrase(text, "; %s", remedy);
 }
 
+static void describe_omission(enum stall_cause cause, char *text) {
+    if (cause == STALL_UNREACHABLE) {
+        add_phrase(text, "it is always on but unreachable; start qresd there, "
+                         "and check its network, or replace it");
+    } else if (cause == STALL_LATE) {
+        add_phrase(text, "it is still training when the steps end; restart its "
+                         "script if that hangs, or give it less work per step");
+    } else {
+        add_phrase(text,
+                   "its changes do not reach the aggregators in time; "
+                   "check its clock, and that its uplink carries large UDP "
+                   "datagrams (MTU) and a change within half a step");
+    }
+}
+
+void stall_describe_peer(const struct stall_peer *peer,
+                         char text[STALL_TEXT_SIZE]) {
+    text[0] = '\0';
+    add_phrase(text, "the models leave out node %" PRIu32 ": ", peer->number);
+    describe_omission(peer->omission.cause, text);
+}
+
 void stall_describe(const struct stall_watch *watch,
                     const struct stall_diagnosis *diagnosis,
                     char text[STALL_TEXT_SIZE]) {
@@ -231,6 +261,13 @@ void stall_describe(const struct stall_watch *watch,
         describe_future(watch, diagnosis, text);
     } else if (cause == STALL_DOWNLOAD) {
         describe_download(&diagnosis->download, text);
+    } else if (diagnosis->is_blocking && cause == STALL_LATE) {
+        add_phrase(text, "other members wait for this node, which has been "
+                         "training for much longer than expected; restart its "
+                         "script if that hangs");
+    } else if (cause >= STALL_LEFT_OUT) {
+        add_phrase(text, "the models leave out this node: ");
+        describe_omission(cause, text);
     } else if (cause != STALL_NONE) {
         describe_wait(watch, diagnosis, text);
     }

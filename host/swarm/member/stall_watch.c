@@ -18,8 +18,10 @@ enum {
     PATIENCE_S = 60,
     PATIENCE_FIRST_S = 300,     /* while that duration is unknown */
     PATIENCE_TRAINING_S = 3600, /* for members that report their training */
+    HANG_FACTOR = 8,            /* times the longest recent cycle */
+    HANG_CYCLES = 3,            /* that must have been seen for that */
+    CYCLE_DECAY = 32,           /* the longest loses this part in each cycle */
     CYCLE_MAX_S = 6 * 3600,     /* a longer pause is not local training */
-    MEMORY_STEPS = 10,          /* in addition to one rotation of the seats */
     NEAR_STEPS = 256,           /* unlikely by chance, modulo 65536 */
     DELAY_US = 200000,          /* of a datagram on a busy machine */
     DELAY_MAX_S = 60,
@@ -34,8 +36,8 @@ static uint64_t longer_of(uint64_t a_us, uint64_t b_us) {
 }
 
 /* Steps last from milliseconds to days, so every limit has both units. */
-static uint64_t span_of(const struct stall_watch *watch, uint64_t steps,
-                        uint64_t seconds) {
+uint64_t stall_watch_span(const struct stall_watch *watch, uint64_t steps,
+                          uint64_t seconds) {
     return longer_of(steps * watch->policy->period_us, seconds * 1000000);
 }
 
@@ -46,7 +48,8 @@ static uint64_t age_of(const struct stall_watch *watch, uint64_t time_us) {
 static bool is_remembered(const struct stall_watch *watch, uint64_t time_us) {
     return time_us != 0 &&
            age_of(watch, time_us) <=
-               span_of(watch, MEMORY_STEPS + watch->policy->fleet, 5);
+               stall_watch_span(watch,
+                                STALL_MEMORY_STEPS + watch->policy->fleet, 5);
 }
 
 /* A trusting swarm skips the steps of absent seats, up to half in a row. */
@@ -54,16 +57,39 @@ static uint64_t grace_of(const struct stall_watch *watch) {
     uint32_t skipped =
         watch->training->faults == 0 ? watch->policy->fleet / 2 : 0;
 
-    return span_of(watch, GRACE_STEPS + skipped, GRACE_S);
+    return stall_watch_span(watch, GRACE_STEPS + skipped, GRACE_S);
+}
+
+/* Under early steps, every result advances the step number. */
+static uint32_t count_early_steps(const struct stall_watch *watch) {
+    struct qres_committee_summary summary;
+
+    if (!qres_policy_has_early_steps(watch->policy)) {
+        return 0;
+    }
+    qres_committee_get_summary(watch->member, &summary);
+    return summary.results;
+}
+
+uint32_t stall_watch_skipped(const struct stall_watch *watch) {
+    struct qres_committee_status status;
+
+    qres_committee_get_status(watch->member, &status);
+    return status.step - count_early_steps(watch) -
+           qres_committee_get_progress(watch->member).clock_step;
 }
 
 static void advance_watch(struct stall_watch *watch) {
     uint64_t now_us = qres_committee_get_progress(watch->member).now_us;
 
-    if (now_us - watch->now_us <= span_of(watch, 2, 5)) {
+    if (now_us - watch->now_us <= stall_watch_span(watch, 2, 5)) {
         watch->elapsed_us += now_us - watch->now_us;
     } else { /* the clock was set, or the process was suspended */
-        watch->peer_count = 0;
+        for (uint32_t i = 0; i < watch->peer_count; i++) {
+            watch->peers[i] =
+                (struct stall_peer){.number = watch->peers[i].number,
+                                    .omission = watch->peers[i].omission};
+        }
         if (watch->stall.cause < STALL_DOWNLOAD) {
             watch->stall.cause = STALL_NONE;
         }
@@ -148,8 +174,15 @@ static void narrow_clock(const struct stall_watch *watch,
 static bool is_skewed(const struct stall_watch *watch,
                       const struct stall_clock *clock) {
     return is_remembered(watch, clock->last_us) &&
-           (clock->last_us - clock->first_us >= span_of(watch, 2, 3) ||
-            differs_by(clock, span_of(watch, 1, DELAY_MAX_S)));
+           (clock->last_us - clock->first_us >= stall_watch_span(watch, 2, 3) ||
+            differs_by(clock, stall_watch_span(watch, 1, DELAY_MAX_S)));
+}
+
+static enum stall_work classify_work(struct committee_peer_state state) {
+    return state.has_change    ? WORK_SUBMITTED
+           : state.is_late     ? WORK_LATE
+           : state.is_training ? WORK_TRAINING
+                               : WORK_IDLE;
 }
 
 void stall_watch_receive(struct stall_watch *watch, uint32_t sender,
@@ -174,10 +207,11 @@ void stall_watch_receive(struct stall_watch *watch, uint32_t sender,
         peer->work = WORK_SUBMITTED;
         peer->submitted_us = watch->elapsed_us;
     } else if (qres_policy_is_chained(watch->policy) ||
-               (status.is_aggregator &&
-                age_of(watch, peer->submitted_us) > span_of(watch, 2, 0))) {
-        peer->work = state.is_training ? WORK_TRAINING : WORK_IDLE;
+               (status.is_aggregator && age_of(watch, peer->submitted_us) >
+                                            stall_watch_span(watch, 2, 0))) {
+        peer->work = classify_work(state);
     }
+    stall_omission_observe(watch, &peer->omission, classify_work(state));
 }
 
 const struct stall_peer *stall_watch_locate(struct stall_watch *watch,
@@ -285,15 +319,18 @@ static void report_clocks(const struct peer_survey *survey, int sign,
     diagnosis->is_ambiguous = median->is_ambiguous;
 }
 
-static enum stall_cause find_own_fault(const struct stall_watch *watch,
-                                       const struct peer_survey *survey,
-                                       uint32_t step,
-                                       struct stall_diagnosis *diagnosis) {
+static enum stall_cause
+find_own_fault(const struct stall_watch *watch,
+               const struct peer_survey *survey,
+               const struct qres_committee_status *status,
+               struct stall_diagnosis *diagnosis) {
     struct committee_progress own = qres_committee_get_progress(watch->member);
     int64_t period_us = (int64_t)watch->policy->period_us;
     uint32_t skewed = survey->skewed.count;
+    uint32_t step = status->step;
 
-    if (watch->now_us + span_of(watch, 1, 1) < watch->policy->start_us) {
+    if (watch->now_us + stall_watch_span(watch, 1, 1) <
+        watch->policy->start_us) {
         diagnosis->ahead_us =
             -(int64_t)(watch->policy->start_us - watch->now_us);
         return STALL_EARLY_CLOCK;
@@ -307,7 +344,9 @@ static enum stall_cause find_own_fault(const struct stall_watch *watch,
         diagnosis->ahead_us = (own.height - 1 - step) * period_us;
         return STALL_FUTURE_MODEL;
     }
-    if (own.next_vote > (uint64_t)step + MEMORY_STEPS) {
+    /* Under early steps, a member that lacks results is in an earlier step. */
+    if (own.next_vote > (uint64_t)step + STALL_MEMORY_STEPS &&
+        (status->is_current || !qres_policy_has_early_steps(watch->policy))) {
         diagnosis->ahead_us = (own.next_vote - 1 - step) * period_us;
         return STALL_FUTURE_VOTE;
     }
@@ -346,6 +385,12 @@ static enum stall_cause find_wait(const struct stall_watch *watch,
         report_clocks(survey, 1, diagnosis);
         return STALL_PEER_CLOCK;
     }
+    if (survey->by_work[WORK_LATE].count != 0 &&
+        changes + survey->by_work[WORK_TRAINING].count < quorum) {
+        diagnosis->members = survey->by_work[WORK_LATE];
+        diagnosis->is_late = true;
+        return STALL_TRAINING;
+    }
     if (qres_committee_is_waiting(watch->member)) {
         diagnosis->members = survey->by_work[WORK_TRAINING];
         return STALL_TRAINING;
@@ -371,7 +416,7 @@ void stall_watch_diagnose(const struct stall_watch *watch,
     qres_committee_get_status(watch->member, &status);
     survey_seats(watch, &voters, &diagnosis->silent);
     survey_peers(watch, &diagnosis->silent, &survey);
-    diagnosis->cause = find_own_fault(watch, &survey, status.step, diagnosis);
+    diagnosis->cause = find_own_fault(watch, &survey, &status, diagnosis);
     if (diagnosis->cause == STALL_NONE) {
         diagnosis->cause =
             find_wait(watch, &survey, &voters, status.updates, diagnosis);
@@ -386,18 +431,39 @@ static bool is_ordinary(enum stall_cause cause) {
            cause == STALL_MASKING;
 }
 
+/*
+ * Without a deadline, one trainer that hangs stops the swarm. The cycles seen
+ * so far include the slowest member's training, so they show what is usual.
+ */
+static uint64_t patience_for_trainer(const struct stall_watch *watch) {
+    if (watch->cycles < HANG_CYCLES || qres_policy_is_extended(watch->policy)) {
+        return stall_watch_span(watch, GRACE_STEPS, PATIENCE_TRAINING_S);
+    }
+    return longer_of(stall_watch_span(watch, GRACE_STEPS, PATIENCE_S),
+                     HANG_FACTOR * watch->longest_us);
+}
+
 static uint64_t patience_for(const struct stall_watch *watch,
                              enum stall_cause cause) {
     uint64_t usual_us =
         longer_of(watch->cycle_us, watch->wait_first_us - watch->included_us);
-    uint64_t limit_us = span_of(watch, GRACE_STEPS, CYCLE_MAX_S);
-    unsigned least_s = cause == STALL_TRAINING   ? PATIENCE_TRAINING_S
-                       : watch->included_us == 0 ? PATIENCE_FIRST_S
-                                                 : PATIENCE_S;
+    uint64_t limit_us = stall_watch_span(watch, GRACE_STEPS, CYCLE_MAX_S);
+    unsigned least_s = watch->included_us == 0 ? PATIENCE_FIRST_S : PATIENCE_S;
 
-    return longer_of(span_of(watch, GRACE_STEPS, least_s),
+    if (cause == STALL_LATE) { /* no change of this member waits */
+        usual_us = watch->cycle_us;
+    }
+    return longer_of(cause == STALL_TRAINING || cause == STALL_LATE
+                         ? patience_for_trainer(watch)
+                         : stall_watch_span(watch, GRACE_STEPS, least_s),
                      PATIENCE_FACTOR *
                          (usual_us < limit_us ? usual_us : limit_us));
+}
+
+/* A deadline that is always missed causes one stall, and not one per step. */
+static uint64_t patience_after_deadline(const struct stall_watch *watch) {
+    return longer_of(grace_of(watch),
+                     watch->cycles == 0 ? 0 : 2 * watch->cycle_us);
 }
 
 static bool is_stall(const struct stall_watch *watch,
@@ -407,7 +473,7 @@ static bool is_stall(const struct stall_watch *watch,
         watch->wait_first_us == 0 ? 0 : age_of(watch, watch->wait_first_us);
 
     if (cause == STALL_OWN_CLOCK) { /* a fraction of a step may do no harm */
-        uint64_t least_us = span_of(watch, GRACE_STEPS, 0);
+        uint64_t least_us = stall_watch_span(watch, GRACE_STEPS, 0);
 
         return waited_us >= least_us ||
                ((uint64_t)llabs(diagnosis->ahead_us) >=
@@ -423,6 +489,9 @@ static bool is_stall(const struct stall_watch *watch,
     }
     if (waited_us < grace_of(watch)) {
         return false;
+    }
+    if (diagnosis->is_late) {
+        return waited_us >= patience_after_deadline(watch);
     }
     if (watch->stall.cause != STALL_NONE && cause != STALL_TRAINING) {
         return true; /* it has only changed its cause */
@@ -441,30 +510,140 @@ static bool is_abandoned(const struct stall_watch *watch,
     unsigned pause_s = watch->missed >= GRACE_STEPS ? PATIENCE_S : 5;
 
     return cause != STALL_UNREACHABLE && cause != STALL_PEER_CLOCK &&
-           age_of(watch, watch->wait_last_us) > span_of(watch, 2, pause_s);
+           age_of(watch, watch->wait_last_us) >
+               stall_watch_span(watch, 2, pause_s);
+}
+
+/* Whether this member has trained for too long since a peer submitted. */
+static bool is_overdue(struct stall_watch *watch) {
+    enum stall_work own = watch->omission.work;
+
+    if ((own != WORK_TRAINING && own != WORK_LATE) || watch->has_single_step) {
+        return false;
+    }
+    for (uint32_t i = 0; i < watch->peer_count; i++) {
+        if (watch->awaited_us == 0 && watch->peers[i].work == WORK_SUBMITTED &&
+            is_remembered(watch, watch->peers[i].heard_us)) {
+            watch->awaited_us = watch->elapsed_us;
+        }
+    }
+    return watch->awaited_us != 0 &&
+           age_of(watch, watch->awaited_us) >=
+               (own == WORK_LATE ? patience_after_deadline(watch)
+                                 : patience_for(watch, STALL_LATE));
+}
+
+/*
+ * Models that others certify interrupt every wait, and an expired change ends
+ * it, so these causes do not depend on its length.
+ */
+static bool find_omission(struct stall_watch *watch,
+                          struct stall_diagnosis *diagnosis) {
+    enum stall_cause cause = watch->omission.cause;
+
+    if (!is_overdue(watch) && cause == STALL_NONE) {
+        return false;
+    }
+    diagnosis->is_blocking = watch->omission.score == 0;
+    diagnosis->cause = cause == STALL_NONE ? STALL_LATE : cause;
+    diagnosis->members.count = 0;
+    insert_node(&diagnosis->members, watch->number);
+    return true;
+}
+
+/* A member that takes no part may have an outdated view of the seats. */
+static void review_omissions(struct stall_watch *watch,
+                             const struct stall_nodes *silent) {
+    bool knows_seats = qres_policy_is_chained(watch->policy) &&
+                       (watch->training->faults == 0 ||
+                        is_remembered(watch, watch->included_us));
+
+    stall_omission_review(watch, &watch->omission, false);
+    for (uint32_t i = 0; knows_seats && i < silent->count; i++) {
+        (void)track_peer(watch, silent->numbers[i]);
+    }
+    for (uint32_t i = 0; i < watch->peer_count; i++) {
+        struct stall_peer *peer = &watch->peers[i];
+
+        if (peer->omission.cause == STALL_UNREACHABLE &&
+            peer->number !=
+                qres_committee_get_seat_state(
+                    watch->member, (peer->number - 1) % watch->policy->fleet)
+                    .holder) {
+            peer->omission = (struct stall_omission){0}; /* it was replaced */
+        }
+        stall_omission_review(watch, &peer->omission,
+                              knows_seats && lists_node(silent, peer->number));
+    }
 }
 
 static void judge_wait(struct stall_watch *watch) {
     struct stall_diagnosis diagnosis;
+    bool is_stalled;
 
     stall_watch_diagnose(watch, &diagnosis);
+    review_omissions(watch, &diagnosis.silent);
     if (is_ordinary(diagnosis.cause) || diagnosis.cause == STALL_DOWNLOAD) {
         watch->ordinary_us = watch->elapsed_us;
     }
     if (is_abandoned(watch, diagnosis.cause)) {
         watch->wait_first_us = 0;
     }
-    if (is_stall(watch, &diagnosis)) {
+    is_stalled = is_stall(watch, &diagnosis);
+    if (!is_stalled || diagnosis.cause >= STALL_TRAINING) {
+        is_stalled |= find_omission(watch, &diagnosis);
+    }
+    if (is_stalled) {
         if (watch->stall.cause == STALL_NONE) {
             watch->stall_first_us = watch->elapsed_us;
         } else if (diagnosis.cause != watch->stall.cause &&
-                   age_of(watch, watch->stall_last_us) < span_of(watch, 3, 3)) {
+                   age_of(watch, watch->stall_last_us) <
+                       stall_watch_span(watch, 3, 3)) {
             return; /* a recovery passes through other causes */
         }
         watch->stall = diagnosis;
         watch->stall_last_us = watch->elapsed_us;
-    } else if (age_of(watch, watch->stall_last_us) >= span_of(watch, 2, 1)) {
+    } else if (age_of(watch, watch->stall_last_us) >=
+               stall_watch_span(watch, 2, 1)) {
         watch->stall.cause = STALL_NONE;
+    }
+}
+
+static bool lists_contributor(const struct stall_watch *watch, uint32_t count,
+                              uint32_t number) {
+    uint32_t low = 0;
+
+    while (low < count) {
+        uint32_t middle = (low + count) / 2;
+        uint32_t found = qres_committee_contributor(watch->member, middle);
+
+        if (found == number) {
+            return true;
+        }
+        if (found < number) {
+            low = middle + 1;
+        } else {
+            count = middle;
+        }
+    }
+    return false;
+}
+
+/* The contributors of a masked swarm submit for whole groups. */
+static void count_omissions(struct stall_watch *watch) {
+    struct qres_committee_model model;
+
+    if (watch->training->is_masked ||
+        !qres_committee_get_model(watch->member, &model)) {
+        return;
+    }
+    stall_omission_count(
+        watch, &watch->omission,
+        lists_contributor(watch, model.contributors, watch->number));
+    for (uint32_t i = 0; i < watch->peer_count; i++) {
+        stall_omission_count(watch, &watch->peers[i].omission,
+                             lists_contributor(watch, model.contributors,
+                                               watch->peers[i].number));
     }
 }
 
@@ -474,6 +653,7 @@ static void track_models(struct stall_watch *watch) {
     if (own.height != watch->height) {
         watch->height = own.height;
         watch->missed += watch->change != CHANGE_NONE;
+        count_omissions(watch);
         watch->download.height = 0;
         for (uint32_t i = 0; i < watch->peer_count; i++) {
             watch->peers[i].work = WORK_UNKNOWN;
@@ -496,17 +676,48 @@ static void track_models(struct stall_watch *watch) {
     watch->download.source = own.download.source;
 }
 
+/* A slow trainer that was taken for a hung one is expected from then on. */
+static void time_cycle(struct stall_watch *watch) {
+    enum stall_cause cause = watch->stall.cause;
+    uint64_t cycle_us = age_of(watch, watch->included_us);
+    uint64_t limit_us = PATIENCE_TRAINING_S * UINT64_C(1000000) / HANG_FACTOR;
+
+    if (cause != STALL_NONE && cause != STALL_TRAINING && cause != STALL_LATE) {
+        return;
+    }
+    watch->cycle_us = cycle_us;
+    if (watch->included_us != 0) {
+        watch->longest_us =
+            longer_of(watch->longest_us - watch->longest_us / CYCLE_DECAY,
+                      cycle_us < limit_us ? cycle_us : limit_us);
+        watch->cycles += watch->cycles < HANG_CYCLES;
+    }
+}
+
+static void observe_self(struct stall_watch *watch, enum stall_change change) {
+    struct committee_peer_state state;
+
+    if (watch->number != 0) {
+        state = qres_committee_get_peer_state(watch->member, watch->number);
+        state.has_change = change != CHANGE_NONE;
+        if (state.has_change || !state.is_training) {
+            watch->awaited_us = 0;
+        }
+        stall_omission_observe(watch, &watch->omission, classify_work(state));
+    }
+}
+
 void stall_watch_update(struct stall_watch *watch, unsigned events,
                         enum stall_change change) {
     advance_watch(watch);
     track_models(watch);
+    observe_self(watch, change);
     if ((events & QRES_COMMITTEE_INCLUDED) != 0) {
-        if (watch->stall.cause == STALL_NONE) {
-            watch->cycle_us = age_of(watch, watch->included_us);
-        }
+        time_cycle(watch);
         watch->included_us = watch->elapsed_us;
         watch->wait_first_us = 0;
-        if (watch->stall.cause != STALL_FUTURE_VOTE) {
+        if (watch->stall.cause != STALL_FUTURE_VOTE &&
+            watch->omission.cause == STALL_NONE) {
             watch->stall.cause = STALL_NONE;
         }
     }

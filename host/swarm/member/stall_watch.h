@@ -14,7 +14,11 @@
 
 #include "internal/committee_progress.h"
 
-enum { STALL_TEXT_SIZE = 320, STALL_PEERS_MAX = QRES_TRAINING_MEMBERS_MAX };
+enum {
+    STALL_TEXT_SIZE = 320,
+    STALL_PEERS_MAX = QRES_TRAINING_MEMBERS_MAX,
+    STALL_MEMORY_STEPS = 10 /* in addition to one rotation of the seats */
+};
 
 /* The first one that applies is reported. */
 enum stall_cause {
@@ -32,7 +36,10 @@ enum stall_cause {
     STALL_TRAINING,
     STALL_NOT_SUBMITTING,
     STALL_HANDOVER,
-    STALL_NO_RESULT
+    STALL_NO_RESULT,
+    /* Reasons why the swarm lacks this member's changes. */
+    STALL_LEFT_OUT, /* they do not arrive */
+    STALL_LATE      /* its trainer hangs, or is too slow */
 };
 
 /* Node numbers, ascending. */
@@ -50,6 +57,8 @@ struct stall_diagnosis {
     uint32_t present;  /* aggregators or changes, of the quorum */
     int64_t ahead_us;  /* of the wrong clock, the model or the vote */
     bool is_ambiguous; /* ahead_us is known modulo 65536 steps */
+    bool is_late;      /* `members` are training beyond their deadline */
+    bool is_blocking;  /* other members wait for this one's trainer */
 };
 
 /* Bounds on a peer's clock minus the member's. */
@@ -61,10 +70,29 @@ struct stall_clock {
     bool is_ambiguous;
 };
 
-enum stall_work { WORK_UNKNOWN, WORK_IDLE, WORK_TRAINING, WORK_SUBMITTED };
+enum stall_work {
+    WORK_UNKNOWN,
+    WORK_IDLE,
+    WORK_TRAINING,
+    WORK_LATE, /* training beyond its deadline */
+    WORK_SUBMITTED
+};
+
+/* Whether the models keep leaving a member out. */
+struct stall_omission {
+    uint64_t first_us; /* when the score left 0 */
+    uint64_t seen_us;
+    uint64_t working_us;
+    uint32_t unjudged; /* models without it since it was seen */
+    int score;
+    int lateness; /* points for training, minus those for a waiting change */
+    enum stall_work work;
+    enum stall_cause cause; /* NONE, LEFT_OUT, LATE or UNREACHABLE */
+};
 
 struct stall_peer {
     struct stall_clock clock;
+    struct stall_omission omission;
     uint64_t heard_us;
     uint64_t submitted_us;
     uint64_t returned_us;             /* to its previous address */
@@ -84,6 +112,8 @@ struct stall_watch {
     const struct qres_swarm_policy *policy;
     const struct qres_training *training;
     struct stall_peer peers[STALL_PEERS_MAX];
+    struct stall_omission omission; /* of this member */
+    uint32_t number; /* of this member; with 0, it is not checked for that */
     uint32_t peer_count;
     uint32_t height;
     uint32_t missed; /* models that were certified during the wait */
@@ -92,6 +122,9 @@ struct stall_watch {
     uint64_t judged_us;
     uint64_t included_us;   /* 0: no change of this member has counted yet */
     uint64_t cycle_us;      /* between the last two that counted */
+    uint64_t longest_us;    /* of the recent cycles */
+    uint32_t cycles;        /* that it covers */
+    uint64_t awaited_us;    /* since when a peer waits for the trainer; or 0 */
     uint64_t wait_first_us; /* 0: no change has waited since then */
     uint64_t wait_last_us;
     uint64_t ordinary_us;    /* when the wait last had an ordinary reason */
@@ -130,6 +163,28 @@ void stall_watch_update(struct stall_watch *watch, unsigned events,
 void stall_watch_diagnose(const struct stall_watch *watch,
                           struct stall_diagnosis *diagnosis);
 
+/* Returns the longer of two durations, in microseconds. */
+uint64_t stall_watch_span(const struct stall_watch *watch, uint64_t steps,
+                          uint64_t seconds);
+
+/* Returns the steps that the member has skipped (spec/committee.md 2.4). */
+uint32_t stall_watch_skipped(const struct stall_watch *watch);
+
+/* ---- stall_omission.c ---------------------------------------------------- */
+
+/* Notes what a member is doing now. */
+void stall_omission_observe(const struct stall_watch *watch,
+                            struct stall_omission *omission,
+                            enum stall_work work);
+
+/* Notes a new model, which lists the member or not. */
+void stall_omission_count(const struct stall_watch *watch,
+                          struct stall_omission *omission, bool is_listed);
+
+/* Lets time pass. `is_missed`: it holds a seat, and does not respond. */
+void stall_omission_review(const struct stall_watch *watch,
+                           struct stall_omission *omission, bool is_missed);
+
 /* ---- stall_text.c -------------------------------------------------------- */
 
 /* Returns the stable name of a cause, such as "unreachable". */
@@ -139,5 +194,9 @@ const char *stall_cause_name(enum stall_cause cause);
 void stall_describe(const struct stall_watch *watch,
                     const struct stall_diagnosis *diagnosis,
                     char text[STALL_TEXT_SIZE]);
+
+/* The same for a peer whose `omission` has a cause. */
+void stall_describe_peer(const struct stall_peer *peer,
+                         char text[STALL_TEXT_SIZE]);
 
 #endif

@@ -1,0 +1,215 @@
+/*
+ * warning_report.c: reports peers that are left out, and the traffic budget.
+ *
+ * Module: recorder/node. Spec: spec/notification-targets.md 6.
+ *
+ * Unlike a stall, neither keeps this node from training, so it stays healthy.
+ */
+#include "base_json.h"
+#include "hook.h"
+#include "recorder_node.h"
+#include "wall_clock.h"
+
+#ifdef QRES_HAVE_SODIUM
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "recorder_node_private.h"
+
+/* A cause that persists after a restart is usually found again by then. */
+enum { RESTORED_STEPS = 64, RESTORED_S = 900 };
+
+static struct alert_key key_of(const struct node_host *host,
+                               enum alert_kind kind, uint64_t node) {
+    return (struct alert_key){kind, host->file.name, "", node};
+}
+
+static void raise_warning(struct node_host *host, struct alert_key key,
+                          const char *text) {
+    alert_store_raise(&host->hook->alerts, key, wall_clock_s(), text);
+    hook_alert(host->hook, alert_kind_name(key.kind), key, "%s", text);
+}
+
+static void end_warning(struct node_host *host, struct alert_key key) {
+    if (key.kind == ALERT_LEFT_OUT) {
+        hook_alert(host->hook, "left-out-ended", key,
+                   "node %" PRIu64 " is no longer left out: it takes part "
+                   "again, or has stopped training",
+                   key.node);
+    } else {
+        hook_alert(host->hook, "within-budget", key,
+                   "node %" PRIu64 " is within its traffic budget again",
+                   key.node);
+    }
+    alert_store_end(&host->hook->alerts, key, wall_clock_s());
+}
+
+/* ---- peers that are left out -------------------------------------------- */
+
+static struct left_out_member *find_reported(struct stall_report *report,
+                                             uint64_t number) {
+    for (uint32_t i = 0; i < report->left_out_count; i++) {
+        if (report->left_out[i].number == number) {
+            return &report->left_out[i];
+        }
+    }
+    return NULL;
+}
+
+static bool is_left_out(const struct stall_watch *watch, uint32_t number) {
+    for (uint32_t i = 0; i < watch->peer_count; i++) {
+        if (watch->peers[i].number == number) {
+            return watch->peers[i].omission.cause != STALL_NONE;
+        }
+    }
+    return false;
+}
+
+static void report_peers(struct node_host *host) {
+    struct stall_report *report = &host->stall;
+    const struct stall_watch *watch = &report->watch;
+    char text[STALL_TEXT_SIZE];
+
+    for (uint32_t i = report->left_out_count; i-- > 0;) {
+        uint32_t number = report->left_out[i].number;
+
+        if (!is_left_out(watch, number)) {
+            report->left_out[i] = report->left_out[--report->left_out_count];
+            end_warning(host, key_of(host, ALERT_LEFT_OUT, number));
+        }
+    }
+    for (uint32_t i = 0; i < watch->peer_count; i++) {
+        const struct stall_peer *peer = &watch->peers[i];
+        const char *cause = stall_cause_name(peer->omission.cause);
+        struct left_out_member *entry = find_reported(report, peer->number);
+
+        if (peer->omission.cause == STALL_NONE ||
+            (entry != NULL && strcmp(entry->cause, cause) == 0)) {
+            continue;
+        }
+        if (entry == NULL) {
+            entry = &report->left_out[report->left_out_count++];
+        }
+        *entry = (struct left_out_member){peer->number, cause};
+        stall_describe_peer(peer, text);
+        raise_warning(host, key_of(host, ALERT_LEFT_OUT, peer->number), text);
+    }
+}
+
+/* ---- the traffic budget ------------------------------------------------- */
+
+static void describe_budget(const struct node_host *host,
+                            char text[STALL_TEXT_SIZE]) {
+    (void)snprintf(
+        text, STALL_TEXT_SIZE,
+        "node %" PRIu64
+        " has reached its traffic budget of %.4g MB per day, so "
+        "it repeats no large datagrams%s; check its link for loss, or create "
+        "the swarm with a larger --daily-bytes",
+        host->number, (double)host->stall.budget.daily_bytes / 1e6,
+        qres_policy_has_early_steps(&host->policy) ? " and skips early steps"
+                                                   : "");
+}
+
+static void apply_budget(struct node_host *host) {
+    struct stall_report *report = &host->stall;
+    struct traffic_budget *budget = &report->budget;
+    struct alert_key key = key_of(host, ALERT_OVER_BUDGET, host->number);
+    bool was_limiting = budget->is_limiting;
+    bool was_reached = budget->is_reached;
+    char text[STALL_TEXT_SIZE];
+
+    traffic_budget_update(budget, report->watch.elapsed_us,
+                          host->link.sent_bytes);
+    if (budget->is_limiting != was_limiting) {
+        qres_committee_set_over_budget(report->watch.member,
+                                       budget->is_limiting);
+    }
+    if (budget->is_reached && !was_reached) {
+        describe_budget(host, text);
+        raise_warning(host, key, text);
+    } else if (was_reached && !budget->is_reached) {
+        end_warning(host, key);
+    }
+}
+
+/* ---- both --------------------------------------------------------------- */
+
+static void end_restored_warning(void *context, struct alert *alert) {
+    struct node_host *host = context;
+    struct alert_key key = key_of(host, alert->key.kind, alert->key.node);
+    bool is_over = key.kind == ALERT_LEFT_OUT
+                       ? find_reported(&host->stall, key.node) == NULL
+                       : key.kind == ALERT_OVER_BUDGET &&
+                             key.node == host->number &&
+                             !host->stall.budget.is_reached;
+
+    if (is_over && strcmp(alert->key.stream, key.stream) == 0) {
+        end_warning(host, key);
+    }
+}
+
+void warning_report_update(struct node_host *host) {
+    struct stall_report *report = &host->stall;
+    const struct stall_watch *watch = &report->watch;
+
+    apply_budget(host);
+    if (report->warned_us == watch->judged_us) {
+        return;
+    }
+    report->warned_us = watch->judged_us;
+    report_peers(host);
+    if (!report->has_ended_restored &&
+        watch->elapsed_us >=
+            stall_watch_span(watch, RESTORED_STEPS, RESTORED_S)) {
+        report->has_ended_restored = true;
+        alert_list_visit_active(&host->hook->alerts.list, end_restored_warning,
+                                host);
+    }
+}
+
+void warning_report_write(const struct node_host *host, struct json *json) {
+    const struct stall_watch *watch = &host->stall.watch;
+    const struct traffic_budget *budget = &host->stall.budget;
+    char text[STALL_TEXT_SIZE];
+
+    json_open(json, "left_out", '[');
+    for (uint32_t i = 0; i < watch->peer_count; i++) {
+        const struct stall_peer *peer = &watch->peers[i];
+
+        if (peer->omission.cause != STALL_NONE) {
+            stall_describe_peer(peer, text);
+            json_open(json, NULL, '{');
+            json_count(json, "member", peer->number);
+            json_text(json, "cause", stall_cause_name(peer->omission.cause));
+            json_text(json, "text", text);
+            json_close(json, '}');
+        }
+    }
+    json_close(json, ']');
+    if (budget->daily_bytes == 0) {
+        json_null(json, "budget");
+        return;
+    }
+    describe_budget(host, text);
+    json_open(json, "budget", '{');
+    json_count(json, "daily_bytes", budget->daily_bytes);
+    json_integer(json, "credit_bytes", (int64_t)budget->credit);
+    json_text(json, "text", budget->is_reached ? text : NULL);
+    json_close(json, '}');
+}
+
+void warning_report_count(const struct node_host *host,
+                          struct membership_counts *counts) {
+    const struct stall_report *report = &host->stall;
+
+    counts->left_out = report->left_out;
+    counts->left_out_count = report->left_out_count;
+    if (report->budget.daily_bytes != 0) {
+        counts->daily_bytes = (double)report->budget.daily_bytes;
+        counts->is_over_budget = report->budget.is_reached;
+    }
+}
+
+#endif
