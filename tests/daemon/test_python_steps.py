@@ -165,6 +165,19 @@ def loop_outlasts_a_killed_recorder(trial: Trial) -> None:
         assert machines.output(1).count("recorder is unavailable") == 1
 
 
+def slow_member_is_named_once(trial: Trial) -> None:
+    trial.create(2)
+    trial.run(trial.script("""
+        qres.swarm_client.RESTART_S, qres.swarm_client.TIMEOUT_STEPS = 0, 2
+        swarm = qres.Swarm()
+        model = swarm.join()
+        for step in swarm.steps(3):
+            time.sleep(1.5 * member)
+            model = swarm.average(model)
+    """))
+    assert trial.errors.count("node 2 is still training") == 1
+
+
 def few_changes_among_strangers_are_reported(trial: Trial) -> None:
     trial.create(4, "--untrusted")
     trial.run(trial.script("""
@@ -184,7 +197,8 @@ def few_changes_among_strangers_are_reported(trial: Trial) -> None:
 CASES = (members_abstain_and_evaluate_under_swarm_run,
          members_abstain_and_evaluate_by_themselves,
          lone_evaluator_ends_with_the_others, lone_evaluator_ends_under_swarm_run,
-         loop_outlasts_a_killed_recorder, few_changes_among_strangers_are_reported)
+         loop_outlasts_a_killed_recorder, slow_member_is_named_once,
+         few_changes_among_strangers_are_reported)
 
 if __name__ == "__main__":
     sys.exit(tap.run(CASES, NAMES, fixture=temporary_trial, parallel=2))

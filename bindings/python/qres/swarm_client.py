@@ -100,6 +100,7 @@ class Swarm:
         self._http = RecorderHttp(url, token)
         self._api = ModelApi(self._http)
         self._local_arrays = LocalArrays()
+        self._slow_trainers: set[str] = set()  # the waits for them that were reported
         self._lease_s = FIRST_LEASE_S  # outside steps()
         self._lease = TrainerLease(self._http)
         weakref.finalize(self, self._lease.release)
@@ -212,8 +213,9 @@ class Swarm:
         completed steps. So does a second `qres swarm run`. Under that command, the loop
         also ends when another member's script exits.
 
-        In the loop, calls without a timeout outlast any outage, also of the recorder.
-        They issue a `Notice` with its cause, and another when training resumes.
+        In the loop, `average`, `abstain` and `evaluate` outlast any outage, also of the
+        recorder, unless they have a timeout. They issue a `Notice` with its cause, and
+        another when training resumes.
 
         Raises:
             UsageError: One of those calls is missing, or the swarm does not count
@@ -582,8 +584,11 @@ class Swarm:
                     found = CAUSE.search(str(failure))
                     cause = found[1] if found else str(failure)
                 # A count of seconds or bytes does not make it another cause.
-                if (kind := re.sub(r"(?<!node )\b[0-9.]+", "", cause)) not in causes:
+                kind = re.sub(r"(?<!node )\b[0-9.]+", "", cause)
+                if kind not in causes and kind not in self._slow_trainers:
                     causes.add(kind)
+                    if AWAITED.search(cause):  # this may be normal in every step
+                        self._slow_trainers.add(kind)
                     notify(f"still waiting after {time.monotonic() - started:.0f} s, "
                            f"with {step} applied steps: {cause}. Training continues "
                            "by itself when this is resolved")
