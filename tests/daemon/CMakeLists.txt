@@ -162,7 +162,7 @@ if(sodium AND http_server)
   recorder_tests(extended behaviour quiet_house uplink_bounds)
   recorder_tests(extended alerts display_names first_estimate forecast model_api monitor silence
     array_roles operations python_models swarm_clients traffic)
-  recorder_tests(extended model_history model_submissions)
+  recorder_tests(extended model_extended model_history model_submissions)
   recorder_test(model_files GROUP extended)
   recorder_test(swarm_accuracy GROUP extended)
   long_recorder_test(swarm_accuracy training test_swarm_accuracy.py long)
