@@ -20,7 +20,7 @@ struct fault;
 /* A store of core/store as two files of a folder. Spec: spec/store.md 3. */
 
 #define STORE_FOLDER_DEFAULT  "swarms_memory"
-#define STORE_FOLDER_SLOT_MAX (16u << 20)
+#define STORE_FOLDER_SLOT_MAX (32u << 20)
 #define STORE_FOLDER_CLOSED                                                    \
     {                                                                          \
         .slots = { -1, -1 }                                                    \
