@@ -57,6 +57,7 @@ nav:
       - guides/firmware.md
   - Federated learning:
       - guides/train-your-own-model.md
+      - guides/run-a-flower-app.md
       - guides/run-a-swarm.md
       - guides/swarm-privacy.md
       - guides/predictors-and-genes.md

@@ -129,6 +129,12 @@ struct options {
     const char *daily_bytes; /* traffic budget of a node; NULL: none */
     const char *model;       /* .npz file with the initial weights */
     const char *base;        /* .npz file from which training started */
+    const char *flower;      /* directory of a Flower app */
+    const char *run_config;
+    const char *node_config;
+    const char *listen; /* of the recorder of one member; NULL: the default */
+    uint32_t http_port;
+    uint32_t replaces; /* node whose place that member takes */
     const char *gain;
     const char *momentum;
     uint32_t coefficients;

@@ -16,11 +16,15 @@ static const struct cli_command action_table[ACTION_COUNT] = {
          "directory DIR, and prints the swarm's guarantees and traffic.",
          1, 1, "qres swarm create trial --members 4 --model initial.npz\n"},
     [ACTION_RUN] =
-        {"run", "DIR -- COMMAND...", "train a swarm on this machine",
+        {"run", "DIR|JOIN_FILE [-- COMMAND...]",
+         "train a swarm, or one of its members, on this machine",
          "Starts a recorder and a copy of COMMAND for each member of the swarm "
          "in DIR, with QRES_MEMBER (from 0), QRES_MEMBERS, QRES_SWARM_URL and "
          "QRES_INITIAL (the initial weights) set. Training ends when the first "
-         "copy exits.\n"
+         "copy exits. Without COMMAND, each member runs the swarm's Flower "
+         "app, with $QRES_PYTHON or python3.\n"
+         "With a join file, runs only that member of a swarm on several "
+         "machines, and DIR is the file's directory.\n"
          "Saves DIR/model.npz, also after Ctrl-C, and renames an earlier one. "
          "The next run continues, unless you delete DIR/run. Exits with status "
          "1 if a copy fails or nothing is trained.",
@@ -91,8 +95,39 @@ static const struct cli_command action_table[ACTION_COUNT] = {
 static const struct cli_option action_options[] = {
     {"members", "N", NULL, "number of members, from 2 to 256 (required)",
      FIELD(members), ACTION(CREATE), 0, OPTION_COUNT},
-    {"model", "FILE", NULL, "the .npz file with the initial weights (required)",
+    {"members", "N", NULL,
+     "with a join file: number of members in the swarm (required)",
+     FIELD(members), ACTION(RUN), 0, OPTION_COUNT},
+    {"model", "FILE", NULL,
+     "the .npz file with the initial weights (required without --flower)",
      FIELD(model), ACTION(CREATE), 0, OPTION_TEXT},
+    {"flower", "APP", NULL,
+     "train the Flower app in the directory APP, which supplies the initial "
+     "weights. Its strategy must be FedAvg or FedProx",
+     FIELD(flower), ACTION(CREATE), 0, OPTION_TEXT},
+    {"flower", "APP", NULL,
+     "run the Flower app in the directory APP (default: the one given to "
+     "create)",
+     FIELD(flower), ACTION(RUN), 0, OPTION_TEXT},
+    {"run-config", "TEXT", NULL,
+     "override the Flower app's configuration, as in 'lr=0.1 name=\"a\"', or "
+     "with a .toml file. Values given to create also apply to run",
+     FIELD(run_config), ACTION(CREATE) | ACTION(RUN), 0, OPTION_TEXT},
+    {"node-config", "TEXT", NULL,
+     "add to the Flower app's node configuration, in the same form (default: "
+     "partition-id is the member, from 0, and num-partitions their number)",
+     FIELD(node_config), ACTION(RUN), 0, OPTION_TEXT},
+    {"listen", "PORT", NULL,
+     "with a join file: the recorder's UDP PORT or ADDRESS:PORT (default: "
+     "7300)",
+     FIELD(listen), ACTION(RUN), 0, OPTION_TEXT},
+    {"http", "PORT", "65535",
+     "with a join file: the recorder's HTTP port on 127.0.0.1 (default: 7380)",
+     FIELD(http_port), ACTION(RUN), 0, OPTION_COUNT},
+    {"replaces", "NODE", NULL,
+     "with a join file from replace: the original node, from 1, whose member "
+     "number it takes",
+     FIELD(replaces), ACTION(RUN), 0, OPTION_COUNT},
     {"model", "FILE", NULL,
      "the .npz file with the initial weights (default: DIR/initial.npz)",
      FIELD(model), ACTION(RUN), 0, OPTION_TEXT},

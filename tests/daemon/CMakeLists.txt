@@ -228,6 +228,13 @@ if(sodium AND http_server)
               ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR}/flower
               tests/daemon/flower_packages.txt
               tests/daemon/test_flower_training.py ${PROJECT_BINARY_DIR})
+    qres_test(daemon.flower_training.app GROUP peers
+      COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
+              ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR}/flower
+              tests/daemon/flower_packages.txt
+              tests/daemon/test_flower_app.py ${PROJECT_BINARY_DIR})
+    set_property(TEST daemon.flower_training.flwr daemon.flower_training.app
+                 APPEND PROPERTY RESOURCE_LOCK flower_environment)
   endif()
 endif()
 

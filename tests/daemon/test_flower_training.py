@@ -89,6 +89,27 @@ def client_needs_only_fit(trial: Trial) -> None:
     assert "fit returned 0 examples" in trial.errors
 
 
+def idle_clients_abstain_and_evaluations_are_shared(trial: Trial) -> None:
+    import numpy as np
+
+    np.savez(trial.directory / "initial.npz", np.zeros(2))
+    trial.create(4, "--untrusted")
+    trial.run(trial.script("""
+        class Client:
+            def fit(self, parameters, config):
+                return [parameters[0] + 1], 100 * (config["turn"] == member), {}
+
+            def evaluate(self, parameters, config):
+                return 0.25, 10, {"sum": parameters[0].sum(), "split": "test"}
+
+        result = qres.train_flower(Client(), 2, config=lambda step: {"turn": step})
+        last = result.history[-1]
+        print(result.parameters[0], last.members, last.evaluation.loss,
+              last.evaluation.metrics)
+    """))
+    assert trial.lines == [f"[{i}] [2. 2.] 1 0.25 {{'sum': 4.0}}" for i in range(4)]
+
+
 def mistakes_are_explained(trial: Trial) -> None:
     import qres
     from qres.flower_training import FlowerClient
@@ -98,6 +119,8 @@ def mistakes_are_explained(trial: Trial) -> None:
     raises(ValueError, "expected a NumPyClient", qres.train_flower, print, 1)
     raises(ValueError, "its arrays have names", qres.train_flower, client, 1,
            initial=trial.directory / "trial/initial.npz")
+    raises(OSError, "has no get_parameters", qres.train_flower, client, 1,
+           initial=trial.directory / "missing.npz")
     raises(ValueError, "invalid result of fit", FlowerClient(client).fit, [], None, 1)
 
 
@@ -113,6 +136,7 @@ def missing_initial_file_is_an_error(trial: Trial) -> None:
 
 
 CASES = (complete_client_matches_fedavg, client_needs_only_fit, mistakes_are_explained,
+         idle_clients_abstain_and_evaluations_are_shared,
          missing_initial_file_is_an_error)
 
 if __name__ == "__main__":

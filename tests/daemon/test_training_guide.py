@@ -17,15 +17,16 @@ from swarm_package import ROOT, find_python
 from trial_runs import Trial, temporary_trial
 
 GUIDE = (ROOT / "docs/guides/train-your-own-model.md").read_text()
+FLOWER_GUIDE = (ROOT / "docs/guides/run-a-flower-app.md").read_text()
 FLOWER_CLIENT = """
 import numpy as np
+
+def initial_weights():
+    return [np.zeros(3)]
 
 class MyClient:
     def __init__(self, member):
         self.member = member
-
-    def get_parameters(self, config):
-        return [np.zeros(3)]
 
     def fit(self, parameters, config):
         return [parameters[0] + config["epochs"] * self.member], 10, {}
@@ -35,8 +36,8 @@ class MyClient:
 """
 
 
-def read_section(title: str) -> str:
-    return GUIDE.split(f"# {title}\n")[1].split("\n## ")[0]
+def read_section(title: str, guide: str = GUIDE) -> str:
+    return guide.split(f"# {title}\n")[1].split("\n## ")[0]
 
 
 def follow(trial: Trial, section: str, python: str = sys.executable) -> str:
@@ -72,8 +73,8 @@ def first_model_is_trained_and_exported(trial: Trial) -> None:
 
 def flower_client_is_averaged(trial: Trial) -> None:
     (trial.directory / "my_client.py").write_text(FLOWER_CLIENT)
-    output = follow(trial, read_section("Use a Flower client"))
-    assert output.count("{'mean': 30}") == 4, output
+    output = follow(trial, read_section("Use a Flower client", FLOWER_GUIDE))
+    assert output.count("{'mean': 30.0}") == 4, output
 
 
 def pytorch_network_learns(trial: Trial) -> None:

@@ -17,6 +17,7 @@
 #include "model_file.h"
 #include "model_notes.h"
 #include "swarm_contacts.h"
+#include "swarm_flower.h"
 #include "swarm_plan.h"
 #include "swarm_traffic.h"
 #include "swarm_training.h"
@@ -80,7 +81,8 @@ static enum exit_code read_facts(struct swarm_facts *facts,
         .is_untrusted = options->untrusted,
         .has_microcontrollers = options->microcontrollers,
         .is_one_machine = options->contacts == NULL};
-    if (options->members == 0 || options->model == NULL) {
+    if (options->members == 0 ||
+        (options->model == NULL && options->flower == NULL)) {
         return say_usage("swarm",
                          "create requires --members N and --model FILE, an "
                          ".npz file with the initial weights");
@@ -440,7 +442,8 @@ static void warn_of_noise(const struct swarm_founding *founding) {
 }
 
 static void print_next_steps(const struct swarm_founding *founding,
-                             const struct swarm_facts *facts) {
+                             const struct swarm_facts *facts,
+                             const struct options *options) {
     const char *directory = founding->name;
     const char *quote =
         strpbrk(directory, " \t\"$&()*;<>?[\\`|") != NULL ? "'" : "";
@@ -455,8 +458,8 @@ static void print_next_steps(const struct swarm_founding *founding,
                (unsigned)facts->members);
     }
     if (facts->is_one_machine) {
-        printf("next:     qres swarm run %s%s%s -- python train.py\n", quote,
-               directory, quote);
+        printf("next:     qres swarm run %s%s%s%s\n", quote, directory, quote,
+               options->flower != NULL ? "" : " -- python train.py");
         return;
     }
     net_address_format(&founding->contacts.items[0], contact);
@@ -471,6 +474,10 @@ static void print_next_steps(const struct swarm_founding *founding,
     } else if (founding->seats > 2) {
         puts("start:    the first model can wait 10 minutes (at least 16 "
              "steps) for an absent always-on member");
+    }
+    if (options->flower != NULL) {
+        flower_print_next_steps(options, founding);
+        return;
     }
     printf(
         "next:     copy " SWARM_MODEL_NAME
@@ -538,6 +545,22 @@ static enum exit_code refuse_budget(struct swarm_founding *founding,
                      facts.step_us != 0 ? ", or omit --round" : "");
 }
 
+static const char *model_source(const struct options *options) {
+    return options->flower != NULL ? options->flower : options->model;
+}
+
+static enum exit_code read_initial_model(const struct options *options,
+                                         uint8_t **model, size_t *size) {
+    struct fault fault = {0};
+
+    if (options->flower != NULL) {
+        return flower_read_model(options, model, size);
+    }
+    return input_read_all(options->model, model, size, &fault) == QRES_OK
+               ? EXIT_CODE_DONE
+               : fault_say(&fault, options->model);
+}
+
 static enum exit_code plan_and_write(struct swarm_founding *founding,
                                      const struct swarm_facts *facts,
                                      struct model_file *model,
@@ -564,9 +587,12 @@ static enum exit_code plan_and_write(struct swarm_founding *founding,
     }
     if (model_file_match(model, model, &fault) !=
         QRES_OK) { /* the statistics */
-        return fault_say(&fault, options->model);
+        return fault_say(&fault, model_source(options));
     }
     code = write_swarm(founding, &policy);
+    if (code == EXIT_CODE_DONE && options->flower != NULL) {
+        code = flower_finish_swarm(options, founding);
+    }
     if (code != EXIT_CODE_DONE) {
         return code;
     }
@@ -588,7 +614,7 @@ static enum exit_code plan_and_write(struct swarm_founding *founding,
     if (!options->quiet) {
         print_new_swarm(founding, facts, &policy);
         print_array_roles(model);
-        print_next_steps(founding, facts);
+        print_next_steps(founding, facts, options);
     }
     return EXIT_CODE_DONE;
 }
@@ -616,7 +642,8 @@ enum exit_code run_swarm_create(const struct options *options) {
     }
     memcpy(directory, path, length);
     directory[length] = '\0';
-    if (read_facts(&facts, options) != EXIT_CODE_DONE ||
+    if (flower_check_options(options) != EXIT_CODE_DONE ||
+        read_facts(&facts, options) != EXIT_CODE_DONE ||
         read_block_privacy(&founding.privacy, &facts, options) !=
             EXIT_CODE_DONE ||
         read_extensions(&facts, options) != EXIT_CODE_DONE ||
@@ -624,15 +651,15 @@ enum exit_code run_swarm_create(const struct options *options) {
         read_first_contacts(&founding.contacts, options) != EXIT_CODE_DONE) {
         return EXIT_CODE_USAGE;
     }
-    if (input_read_all(options->model, &model, &founding.model_size, &fault) ==
-            QRES_OK &&
+    code = read_initial_model(options, &model, &founding.model_size);
+    if (code == EXIT_CODE_DONE &&
         model_file_parse(&parsed, model, founding.model_size, &fault) ==
             QRES_OK) {
         founding.model = model;
         code = plan_and_write(&founding, &facts, &parsed, options);
         model_file_free(&parsed);
-    } else {
-        code = fault_say(&fault, options->model);
+    } else if (code == EXIT_CODE_DONE) {
+        code = fault_say(&fault, model_source(options));
     }
     free(model);
     return code;

@@ -1,5 +1,6 @@
 /*
- * swarm_run.c: qres swarm run: trains with all members on this machine.
+ * swarm_run.c: qres swarm run: trains with all members, or one, on this
+ * machine.
  *
  * Program: qres.
  *
@@ -12,11 +13,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <math.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base_platform.h"
+#include "certificate_file.h"
 #include "directories.h"
 #include "link_udp.h"
 #include "swarm_growth.h"
@@ -25,6 +30,10 @@
 
 #define PROGRESS_INTERVAL_MS 200
 #define AGREEMENT_S          10.0 /* allowed for the last model to spread */
+/* A single member's recorder outlives its script, to serve the last model. */
+#define LINGER_STEPS 2
+#define LINGER_MIN_S 1.0
+#define LINGER_MAX_S 60.0
 
 static volatile sig_atomic_t trial_signal;
 
@@ -74,25 +83,36 @@ static bool has_released_sums(const struct issuer *issuer) {
     return false;
 }
 
-static enum exit_code read_trial_swarm(struct trial *trial,
-                                       const struct issuer *issuer) {
-    if (issuer->join.training.projection == QRES_PROJECTION_NONE) {
+static enum exit_code
+read_trial_policy(struct trial *trial, const struct join_file *join,
+                  const struct qres_swarm_policy *policy) {
+    trial->privacy = join_privacy_terms(&join->privacy);
+    trial->step_s = (double)policy->period_us / 1e6 / wall_clock_speed();
+    memcpy(&trial->port_seed, policy->swarm, sizeof trial->port_seed);
+    if (join->training.projection == QRES_PROJECTION_NONE) {
         return say_usage("swarm",
                          "%s: this swarm has no model file to train; create "
                          "one with `qres swarm create`",
-                         trial->directory);
+                         trial->options->operands[1]);
+    }
+    return EXIT_CODE_DONE;
+}
+
+static enum exit_code read_trial_swarm(struct trial *trial,
+                                       const struct issuer *issuer) {
+    if (read_trial_policy(trial, &issuer->join, &issuer->policy) !=
+        EXIT_CODE_DONE) {
+        return EXIT_CODE_USAGE;
     }
     /* A second holder of a member's key could sign a conflicting model. */
     if (has_remote_contact(&issuer->join)) {
         return say_usage("swarm",
                          "%s: this swarm is for several machines, and a trial "
                          "must not use their keys; create another swarm "
-                         "without --contacts",
+                         "without --contacts, or give each machine's run its "
+                         "join file",
                          trial->directory);
     }
-    trial->privacy = join_privacy_terms(&issuer->join.privacy);
-    trial->step_s = (double)issuer->policy.period_us / 1e6 / wall_clock_speed();
-    memcpy(&trial->port_seed, issuer->policy.swarm, sizeof trial->port_seed);
     for (size_t i = 0;
          i < issuer->issued.count && trial->member_count < TRIAL_MEMBERS_MAX;
          i++) {
@@ -113,6 +133,7 @@ static enum exit_code read_trial_swarm(struct trial *trial,
             return EXIT_CODE_IO;
         }
     }
+    trial->swarm_size = trial->member_count;
     if (trial->member_count <
         qres_training_quorum(&issuer->join.training, &issuer->policy)) {
         say("%s: too many members are revoked; create a new swarm",
@@ -133,6 +154,95 @@ static enum exit_code read_trial_swarm(struct trial *trial,
             trial->directory);
     }
     return EXIT_CODE_DONE;
+}
+
+static enum exit_code open_all_members(struct trial *trial) {
+    const struct options *options = trial->options;
+    struct issuer issuer = {0};
+    struct fault fault = {0};
+    enum exit_code code;
+
+    if (options->members != 0 || options->listen != NULL ||
+        options->http_port != 0 || options->replaces != 0) {
+        return say_usage("swarm",
+                         "--members, --listen, --http and --replaces require a "
+                         "join file in place of the directory %s",
+                         trial->directory);
+    }
+    code = issuer_open(&issuer, trial->directory, &fault) == QRES_OK
+               ? read_trial_swarm(trial, &issuer)
+               : fault_say(&fault, trial->directory);
+    issuer_close(&issuer);
+    return code;
+}
+
+/* A join file has neither the number of members nor a node's predecessor. */
+static enum exit_code place_single_member(struct trial *trial, uint32_t node,
+                                          uint32_t seats) {
+    const struct options *options = trial->options;
+    uint32_t place = options->replaces != 0 ? options->replaces : node;
+
+    if (options->members < seats || options->members > TRIAL_MEMBERS_MAX) {
+        return say_usage("swarm",
+                         "%s: a join file requires --members N, from %u to %d, "
+                         "with the same number on every machine",
+                         trial->join, (unsigned)seats, TRIAL_MEMBERS_MAX);
+    }
+    if (place > options->members) {
+        return say_usage("swarm",
+                         "%s: node %u is not among %u members; name the node "
+                         "that it replaces with --replaces, or raise --members "
+                         "on every machine",
+                         trial->join, (unsigned)place,
+                         (unsigned)options->members);
+    }
+    trial->swarm_size = options->members;
+    trial->member_count = 1;
+    trial->members[0].index = place - 1;
+    trial->members[0].node = node;
+    (void)snprintf(trial->members[0].join, TRIAL_PATH_SIZE, "%s", trial->join);
+    return EXIT_CODE_DONE;
+}
+
+static enum exit_code open_single_member(struct trial *trial) {
+    struct qres_swarm_policy policy;
+    struct join_file join;
+    int result = join_file_read(&join, &policy, trial->join);
+    enum exit_code code;
+
+    if (result != QRES_OK) {
+        say("%s: %s", trial->join, join_file_problem(result));
+        return EXIT_CODE_IO;
+    }
+    sodium_memzero(join.secret, sizeof join.secret);
+    code = read_trial_policy(trial, &join, &policy);
+    return code != EXIT_CODE_DONE
+               ? code
+               : place_single_member(
+                     trial, (uint32_t)node_number(join.certificate.serial),
+                     policy.fleet);
+}
+
+static enum exit_code find_command(struct trial *trial) {
+    const struct options *options = trial->options;
+    enum exit_code code;
+
+    if (options->operand_count > 2) {
+        return options->flower == NULL && options->run_config == NULL &&
+                       options->node_config == NULL
+                   ? EXIT_CODE_DONE
+                   : say_usage("swarm", "--flower, --run-config and "
+                                        "--node-config do not apply to a "
+                                        "command; omit them or the command");
+    }
+    code = flower_find_command(&trial->flower, options, trial->directory,
+                               trial->work, trial->join != NULL);
+    if (code == EXIT_CODE_DONE && trial->flower.count == 0) {
+        return say_usage("swarm",
+                         "run requires a command, as in `qres swarm "
+                         "run DIR -- python train.py`, or --flower APP");
+    }
+    return code;
 }
 
 static enum exit_code find_initial_weights(struct trial *trial) {
@@ -156,8 +266,12 @@ static enum exit_code lock_trial(struct trial *trial) {
     char path[TRIAL_PATH_SIZE];
     int lock = -1;
 
-    (void)snprintf(trial->work, sizeof trial->work, "%s/run", trial->directory);
-    (void)snprintf(path, sizeof path, "%s/lock", trial->work);
+    if (trial->join == NULL) {
+        (void)snprintf(path, sizeof path, "%s/lock", trial->work);
+    } else {
+        (void)snprintf(path, sizeof path, "%s/node-%02u.lock", trial->work,
+                       (unsigned)trial->members[0].node);
+    }
     if (folder_make(trial->work, 0700) == 0) {
         lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     }
@@ -175,19 +289,29 @@ static enum exit_code lock_trial(struct trial *trial) {
 }
 
 static enum exit_code open_trial(struct trial *trial) {
-    struct issuer issuer = {0};
-    struct fault fault = {0};
+    const char *path = trial->directory;
+    const int length = (int)(platform_base_name(path) - path);
+    struct stat status;
     enum exit_code code;
 
-    if (!platform_exists(trial->directory)) {
-        say("%s: no such directory; create the swarm with `qres swarm create`",
-            trial->directory);
+    if (stat(path, &status) != 0) {
+        say("%s: no such directory or join file; create the swarm with `qres "
+            "swarm create`",
+            path);
         return EXIT_CODE_IO;
     }
-    code = issuer_open(&issuer, trial->directory, &fault) == QRES_OK
-               ? read_trial_swarm(trial, &issuer)
-               : fault_say(&fault, trial->directory);
-    issuer_close(&issuer);
+    if (S_ISREG(status.st_mode) && strlen(path) < sizeof trial->parent) {
+        (void)snprintf(trial->parent, sizeof trial->parent, "%.*s",
+                       length > 1 ? length - 1 : length, path);
+        trial->join = path;
+        trial->directory = length != 0 ? trial->parent : ".";
+    }
+    (void)snprintf(trial->work, sizeof trial->work, "%s/run", trial->directory);
+    code = trial->join != NULL ? open_single_member(trial)
+                               : open_all_members(trial);
+    if (code == EXIT_CODE_DONE) {
+        code = find_command(trial);
+    }
     if (code == EXIT_CODE_DONE) {
         code = find_initial_weights(trial);
     }
@@ -237,12 +361,16 @@ static enum exit_code set_trainer_states(struct trial *trial,
         const struct trial_member *member = &trial->members[i];
 
         if (trial_request(trial, member, target, "{}") == NULL) {
-            say("the recorder of member %u did not accept POST %s; see %s", i,
-                target, member->log);
+            say("the recorder of member %u did not accept POST %s; see %s",
+                member->index, target, member->log);
             return EXIT_CODE_IO;
         }
     }
     return EXIT_CODE_DONE;
+}
+
+static const char *name_local_members(const struct trial *trial) {
+    return trial->join != NULL ? "this member" : "all members";
 }
 
 static enum exit_code check_scripts(struct trial *trial) {
@@ -256,12 +384,12 @@ static enum exit_code check_scripts(struct trial *trial) {
         trial_relay_output(trial, 0);
         if (number > 0 && number <= SIGTERM) {
             say("the script of member %u ended with signal %d (%s); stopping "
-                "all members",
-                i, number, strsignal(number));
+                "%s",
+                trial->members[i].index, number, strsignal(number),
+                name_local_members(trial));
         } else {
-            say("the script of member %u exited with status %d; stopping all "
-                "members",
-                i, status);
+            say("the script of member %u exited with status %d; stopping %s",
+                trial->members[i].index, status, name_local_members(trial));
         }
         return EXIT_CODE_NO;
     }
@@ -289,7 +417,7 @@ static enum exit_code supervise_until(struct trial *trial, unsigned left) {
         }
         trial_relay_output(trial, PROGRESS_INTERVAL_MS / 4);
     }
-    say("stopping all members: %s", strsignal(trial_signal));
+    say("stopping %s: %s", name_local_members(trial), strsignal(trial_signal));
     return EXIT_CODE_NO;
 }
 
@@ -304,8 +432,27 @@ static enum exit_code end_training(struct trial *trial) {
     return set_trainer_states(trial, "/api/v1/model/trainer?state=ended");
 }
 
-static bool is_model_final(const struct trial *trial) {
-    return trial->privacy.blocks != 0 && trial->start_steps != 0;
+/* Whether a run that finds its work done succeeds, and saves the model. */
+static bool may_be_complete(const struct trial *trial) {
+    return trial->start_steps != 0 &&
+           (trial->privacy.blocks != 0 || trial->join != NULL ||
+            trial->flower.count != 0);
+}
+
+static void serve_last_model(struct trial *trial) {
+    const double wait_s =
+        fmin(fmax(LINGER_STEPS * trial->step_s, LINGER_MIN_S), LINGER_MAX_S);
+    const double deadline_s = monotonic_s() + wait_s;
+
+    trial_relay_output(trial, 0);
+    trial_show_steps(trial, &trial->members[0]);
+    if (!trial->options->quiet) {
+        say("finished; serving the model to the other members for %g s",
+            wait_s);
+    }
+    while (trial_signal == 0 && monotonic_s() < deadline_s) {
+        trial_relay_output(trial, PROGRESS_INTERVAL_MS);
+    }
 }
 
 static enum exit_code run_scripts(struct trial *trial) {
@@ -325,10 +472,13 @@ static enum exit_code run_scripts(struct trial *trial) {
     if (code == EXIT_CODE_DONE) {
         code = supervise_until(trial, 0);
     }
+    if (code == EXIT_CODE_DONE && trial->join != NULL) {
+        serve_last_model(trial);
+    }
     if (code == EXIT_CODE_DONE &&
         trial_compare_models(trial).steps == trial->start_steps) {
         trial_relay_output(trial, 0);
-        if (is_model_final(trial)) {
+        if (may_be_complete(trial)) {
             return EXIT_CODE_DONE;
         }
         if (trial->start_steps != 0) {
@@ -341,7 +491,7 @@ static enum exit_code run_scripts(struct trial *trial) {
             "first step; every script must submit its weights with "
             "qres.Swarm().average(), qres.train_flower() or `qres swarm "
             "average`",
-            first);
+            trial->members[first].index);
         return EXIT_CODE_NO;
     }
     return code;
@@ -351,6 +501,7 @@ static enum exit_code train_and_save(struct trial *trial) {
     enum exit_code code =
         set_trainer_states(trial, "/api/v1/model/trainer?state=supervised");
     enum exit_code saved = EXIT_CODE_DONE;
+    bool is_complete;
     struct trial_models models;
 
     if (code != EXIT_CODE_DONE) {
@@ -366,7 +517,9 @@ static enum exit_code train_and_save(struct trial *trial) {
     if (models.newest != NULL) {
         trial_show_steps(trial, models.newest);
     }
-    if (is_model_final(trial) || models.steps > trial->start_steps ||
+    is_complete = may_be_complete(trial) &&
+                  (code == EXIT_CODE_DONE || trial->privacy.blocks != 0);
+    if (is_complete || models.steps > trial->start_steps ||
         trial->shown_steps > trial->start_steps) {
         saved = trial_save_model(trial, &models);
     }
@@ -378,10 +531,6 @@ enum exit_code run_swarm_trial(const struct options *options) {
                           .directory = options->operands[1]};
     enum exit_code code;
 
-    if (options->operand_count < 3) {
-        return say_usage("swarm", "run requires a command, as in `qres swarm "
-                                  "run DIR -- python train.py`");
-    }
     trial.members = calloc(TRIAL_MEMBERS_MAX, sizeof *trial.members);
     if (trial.members == NULL) {
         say("swarm: out of memory");
@@ -399,6 +548,7 @@ enum exit_code run_swarm_trial(const struct options *options) {
     qres_buffer_free(&trial.response.bytes);
     free(trial.members);
     free(trial.initial);
+    flower_command_free(&trial.flower);
     if (trial_signal != 0) { /* so that a calling shell stops too */
         (void)signal(trial_signal, SIG_DFL);
         (void)raise(trial_signal);

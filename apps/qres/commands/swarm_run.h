@@ -12,10 +12,12 @@
 #include "process_tree.h"
 #include "protocol_http.h"
 #include "qres/training.h"
+#include "swarm_flower.h"
 #include "swarm_privacy.h"
 
 #define TRIAL_MEMBERS_MAX QRES_TRAINING_MEMBERS_MAX
 #define TRIAL_PATH_SIZE   1024 /* issuer_open() limits the directory to less */
+#define SWARM_UDP_PORT    "7300" /* the default of qresd */
 #define TRIAL_LINE_SIZE   16384
 #define TRIAL_POLL_MS     5 /* during short waits for the recorders */
 
@@ -55,9 +57,13 @@ struct trial {
     struct privacy_terms privacy; /* with blocks, the swarm has one step */
     uint32_t port_seed;
     struct trial_member *members;
-    unsigned member_count;
-    struct http_response response; /* to the last request */
-    long long start_steps;         /* applied in earlier runs */
+    unsigned member_count; /* on this machine */
+    unsigned swarm_size;
+    const char *join; /* of the only member here; NULL: all members are here */
+    char parent[TRIAL_PATH_SIZE / 2]; /* the directory of that file */
+    struct flower_command flower;     /* empty: the operands are the command */
+    struct http_response response;    /* to the last request */
+    long long start_steps;            /* applied in earlier runs */
     long long shown_steps;
     bool has_early_steps;
     struct progress_line step_line;
@@ -68,6 +74,10 @@ struct trial {
 };
 
 /* ==== Recorders (swarm_run_recorders.c) =================================== */
+
+/* Returns a path to free, or NULL unless access() with `mode` succeeds. */
+char *find_beside_program(const struct options *options, const char *name,
+                          int mode);
 
 /* Returns when all accept requests. Stop them even after an error. */
 enum exit_code trial_start_recorders(struct trial *trial);

@@ -34,7 +34,8 @@ void trial_show_start(struct trial *trial) {
         json_is(json_member(policy, "early_steps"), "true");
     trial->shown_steps = trial->start_steps;
     note_progress(trial, trial->step_s);
-    if (trial->step_s > SLOW_STEP_S && !trial->has_early_steps) {
+    if (trial->step_s > SLOW_STEP_S && !trial->has_early_steps &&
+        trial->join == NULL) {
         say("warning: each step of this swarm lasts %g s; for a quick trial, "
             "use `qres swarm create` with only --members and --model",
             trial->step_s);
@@ -42,7 +43,11 @@ void trial_show_start(struct trial *trial) {
     if (trial->options->quiet) {
         return;
     }
-    if (trial->has_early_steps) {
+    if (trial->join != NULL) {
+        say("running member %u of %u (node %u); dashboard: %s",
+            trial->members[0].index, trial->swarm_size,
+            (unsigned)trial->members[0].node, trial->members[0].url);
+    } else if (trial->has_early_steps) {
         say("running %u members; dashboard: %s", trial->member_count,
             trial->members[0].url);
     } else {
@@ -55,8 +60,9 @@ void trial_show_start(struct trial *trial) {
                                     : "the only step costs",
             privacy_describe(&trial->privacy, 1).text);
     } else if (trial->start_steps != 0) {
-        say("continuing the model after step %lld; to start afresh, delete %s",
-            trial->start_steps, trial->work);
+        say("continuing the model after step %lld%s%s", trial->start_steps,
+            trial->join == NULL ? "; to start afresh, delete " : "",
+            trial->join == NULL ? trial->work : "");
     }
 }
 
@@ -74,7 +80,7 @@ static struct progress_line format_line(const struct trial *trial,
         return (struct progress_line){.steps = steps};
     }
     (void)fprintf(out, "%s %lld: %lld of %u members", label, steps,
-                  json_number(result, "members"), trial->member_count);
+                  json_number(result, "members"), trial->swarm_size);
     for (const char *node = json_next(abstained, NULL); node != NULL;
          node = json_next(abstained, node)) {
         count++;
@@ -82,7 +88,8 @@ static struct progress_line format_line(const struct trial *trial,
     if (count != 0) {
         (void)fprintf(out, ", %u abstained", count);
     }
-    if (loss != NULL && !json_is(loss, "null")) {
+    if (loss != NULL && !json_is(loss, "null") &&
+        json_member(json_member(result, "metrics"), "loss") == NULL) {
         (void)fprintf(out, ", loss %.4g", strtod(loss, NULL));
     }
     model_client_print_metrics(result, ", ", out);
@@ -173,7 +180,8 @@ void trial_show_wait(struct trial *trial) {
         reason = ask_why_waiting(trial, i);
         if (reason == NULL && trial->members[i].script.guard != 0) {
             size += (size_t)snprintf(busy + size, sizeof busy - size, "%s%u",
-                                     count++ == 0 ? "" : ", ", i);
+                                     count++ == 0 ? "" : ", ",
+                                     trial->members[i].index);
         }
     }
     if (count == trial->member_count &&

@@ -14,12 +14,14 @@
 
 #include "base_json.h"
 #include "base_platform.h"
+#include "directories.h"
 #include "qres/credentials.h"
 #include "wall_clock.h"
 
 /* Below the ports that systems assign to outgoing connections. */
 #define TRIAL_PORT_MIN   10000
 #define TRIAL_PORT_COUNT 10000
+#define TRIAL_HTTP_PORT  7380 /* where the other commands look by default */
 #define TRIAL_RESPONSE_S 20.0
 #define TRIAL_STARTUP_S  60.0
 
@@ -81,8 +83,15 @@ static bool is_port_free(int type, unsigned port) {
     return is_free;
 }
 
+static void set_port(struct trial_member *member, unsigned port) {
+    (void)snprintf(member->address, sizeof member->address, "127.0.0.1:%u",
+                   port);
+    (void)snprintf(member->url, sizeof member->url, "http://127.0.0.1:%u",
+                   port);
+}
+
 /* Recorders remember their peers, so each run prefers the same ports. */
-static bool assign_ports(struct trial *trial) {
+static bool assign_loopback_ports(struct trial *trial) {
     unsigned count = 0;
 
     for (unsigned i = 0; i < TRIAL_PORT_COUNT && count < trial->member_count;
@@ -91,32 +100,54 @@ static bool assign_ports(struct trial *trial) {
             TRIAL_PORT_MIN + (trial->port_seed + i) % TRIAL_PORT_COUNT;
 
         if (is_port_free(SOCK_DGRAM, port) && is_port_free(SOCK_STREAM, port)) {
-            struct trial_member *member = &trial->members[count++];
-
-            (void)snprintf(member->address, sizeof member->address,
-                           "127.0.0.1:%u", port);
-            (void)snprintf(member->url, sizeof member->url,
-                           "http://127.0.0.1:%u", port);
+            set_port(&trial->members[count++], port);
         }
     }
     return count == trial->member_count;
 }
 
-/* Prefers the qresd of this installation to one on the PATH. */
-static const char *find_qresd(const struct options *options, char *path,
-                              size_t size) {
+static enum exit_code assign_ports(struct trial *trial) {
+    const unsigned port = trial->options->http_port != 0
+                              ? trial->options->http_port
+                              : TRIAL_HTTP_PORT;
+
+    if (trial->join == NULL) {
+        if (assign_loopback_ports(trial)) {
+            return EXIT_CODE_DONE;
+        }
+        say("cannot listen on 127.0.0.1: %s", strerror(errno));
+        return EXIT_CODE_IO;
+    }
+    /* Otherwise another recorder would answer in place of this one. */
+    if (!is_port_free(SOCK_STREAM, port)) {
+        say("cannot listen on 127.0.0.1:%u: %s; choose another port with "
+            "--http",
+            port, strerror(errno));
+        return EXIT_CODE_IO;
+    }
+    set_port(&trial->members[0], port);
+    return EXIT_CODE_DONE;
+}
+
+char *find_beside_program(const struct options *options, const char *name,
+                          int mode) {
     char *self = platform_real_path("/proc/self/exe");
+    char *path;
 
     if (self == NULL && strchr(options->program, '/') != NULL) {
         self = platform_real_path(options->program);
     }
     if (self == NULL) {
-        return "qresd";
+        return NULL;
     }
-    (void)snprintf(path, size, "%.*sqresd",
-                   (int)(platform_base_name(self) - self), self);
+    *strrchr(self, '/') = '\0';
+    path = path_join(*self != '\0' ? self : "/", name);
     free(self);
-    return access(path, X_OK) == 0 ? path : "qresd";
+    if (path != NULL && access(path, mode) != 0) {
+        free(path);
+        return NULL;
+    }
+    return path;
 }
 
 static enum exit_code start_recorder(const struct trial *trial,
@@ -124,10 +155,18 @@ static enum exit_code start_recorder(const struct trial *trial,
                                      const char *program,
                                      const char *contacts) {
     char state[TRIAL_PATH_SIZE];
-    const char *const words[] = {program,   "--join",        member->join,
-                                 "--state", state,           "--contacts",
-                                 contacts,  "--listen",      member->address,
-                                 "--http",  member->address, NULL};
+    const char *listen = trial->join == NULL ? member->address
+                         : trial->options->listen != NULL
+                             ? trial->options->listen
+                             : SWARM_UDP_PORT;
+    /* A single member keeps the contacts of its join file. */
+    const char *const words[] = {
+        program,         "--join",
+        member->join,    "--state",
+        state,           "--listen",
+        listen,          "--http",
+        member->address, trial->join == NULL ? "--contacts" : NULL,
+        contacts,        NULL};
     int log;
     int error;
 
@@ -188,16 +227,13 @@ static enum exit_code await_recorder(struct trial *trial,
 }
 
 enum exit_code trial_start_recorders(struct trial *trial) {
-    char path[4096];
-    const char *program = find_qresd(trial->options, path, sizeof path);
+    /* The qresd of this installation is preferred to one on the PATH. */
+    char *own = find_beside_program(trial->options, "qresd", X_OK);
+    const char *program = own != NULL ? own : "qresd";
     char contacts[QRES_JOIN_CONTACTS_MAX * sizeof trial->members->address];
-    enum exit_code code = EXIT_CODE_DONE;
+    enum exit_code code = assign_ports(trial);
     size_t size = 0;
 
-    if (!assign_ports(trial)) {
-        say("cannot listen on 127.0.0.1: %s", strerror(errno));
-        return EXIT_CODE_IO;
-    }
     /* One by one, so that no first handshake is lost and has to be repeated. */
     for (unsigned i = 0; i < trial->member_count && code == EXIT_CODE_DONE;
          i++) {
@@ -213,6 +249,7 @@ enum exit_code trial_start_recorders(struct trial *trial) {
             code = await_recorder(trial, member);
         }
     }
+    free(own);
     return code;
 }
 

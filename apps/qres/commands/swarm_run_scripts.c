@@ -73,7 +73,9 @@ void trial_relay_output(struct trial *trial, int timeout_ms) {
     (void)poll(pipes, count, timeout_ms);
     for (unsigned i = 0; i < count; i++) {
         if (pipes[i].revents != 0) {
-            relay_stream(&trial->members[i / 2].streams[i % 2], i / 2);
+            struct trial_member *member = &trial->members[i / 2];
+
+            relay_stream(&member->streams[i % 2], member->index);
         }
     }
 }
@@ -118,7 +120,7 @@ static void share_processors(unsigned members) {
 }
 
 static void export_common_variables(const struct trial *trial) {
-    export_number("QRES_MEMBERS", trial->member_count);
+    export_number("QRES_MEMBERS", trial->swarm_size);
     (void)setenv("QRES_INITIAL", trial->initial, 1);
     (void)setenv("PYTHONUNBUFFERED", "1", 0);
     share_processors(trial->member_count);
@@ -145,8 +147,11 @@ static int start_script(struct trial_member *member, const char *const *words) {
 }
 
 enum exit_code trial_start_scripts(struct trial *trial) {
-    const char *const *command = trial->options->operands + 2;
-    const size_t count = trial->options->operand_count - 2;
+    const struct flower_command *flower = &trial->flower;
+    const char *const *command =
+        flower->count != 0 ? flower->words : trial->options->operands + 2;
+    const size_t count =
+        flower->count != 0 ? flower->count : trial->options->operand_count - 2;
     const char **words = calloc(count + 1, sizeof *words);
     int error = 0;
 
@@ -160,6 +165,9 @@ enum exit_code trial_start_scripts(struct trial *trial) {
         error = start_script(&trial->members[i], words);
     }
     free(words);
+    if (error != 0 && flower->count != 0) {
+        return flower_report_start(flower, error);
+    }
     if (error != 0) {
         say("%s: cannot run: %s%s", command[0], strerror(error),
             error == ENOENT || error == EACCES

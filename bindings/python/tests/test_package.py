@@ -317,7 +317,7 @@ def test_document(folder):
                             re.M | re.S)
         if not blocks:
             continue
-        if page.stem == "train-your-own-model":
+        if page.stem in ("train-your-own-model", "run-a-flower-app"):
             # These are separate scripts for a swarm; test_training_guide.py runs them.
             compile("\n".join(blocks), str(page), "exec")
             continue

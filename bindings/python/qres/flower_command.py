@@ -1,0 +1,74 @@
+"""flower_command.py: the process that `qres swarm create` and `run` start for an app.
+
+Its arguments, from apps/qres/commands/swarm_flower.c, are ACTION APP [NAME VALUE]...
+The action `create` writes the initial arrays to standard output. `trial` runs one of
+several members on this machine, and `member` the only one.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import sys
+import warnings
+from pathlib import Path
+from typing import Any
+
+from .errors import Notice, QresError, visible
+
+EXIT_USAGE, EXIT_IO = 2, 3  # as for the qres command
+
+
+def say(text: object) -> None:
+    print(visible(f"qres: {text}"), file=sys.stderr, flush=True)
+
+
+def print_notices() -> None:
+    """Shows each Notice once, whatever filters the app has set when imported."""
+    said: set[str] = set()
+    show_other = warnings.showwarning
+
+    def show(message: Any, category: type[Warning], *rest: Any, **more: Any) -> None:
+        if not issubclass(category, Notice):
+            show_other(message, category, *rest, **more)
+        elif str(message) not in said:
+            said.add(str(message))
+            say(f"warning: {message}")
+
+    warnings.showwarning = show
+    warnings.simplefilter("always", Notice)
+
+
+def main() -> int:
+    action, directory, *words = sys.argv[1:]
+    del sys.argv[1:]  # the app may parse them
+
+    def values(name: str) -> list[str]:
+        return [value for key, value in zip(words[::2], words[1::2]) if key == name]
+
+    if action == "create":
+        model = os.fdopen(os.dup(1), "wb")
+        os.dup2(2, 1)
+        # The temporary directory is then removed.
+        signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    try:
+        from .flower_grid import Refusal
+        from .flower_server import FlowerApp, run_member, write_initial_arrays
+    except ImportError as missing:
+        say(f"{sys.executable}: {missing}; install Flower there with `pip install "
+            "'flwr>=1.29'`, or name another Python in $QRES_PYTHON")
+        return EXIT_IO
+    print_notices()
+    try:
+        app = FlowerApp(directory, values("run-config"))
+        warnings.simplefilter("always", Notice)
+        if action == "create":
+            with model:
+                write_initial_arrays(app, int(os.environ["QRES_MEMBERS"]), model)
+        else:
+            run_member(app, values("node-config"), Path(values("work")[0]),
+                       action == "trial" and os.environ["QRES_MEMBER"] != "0")
+    except (Refusal, QresError) as problem:
+        say(problem)
+        return EXIT_IO if isinstance(problem, OSError) else EXIT_USAGE
+    return 0
