@@ -71,15 +71,15 @@ def names_a_bad_uplink(directory):
         assert other.returncode == 0 and f"  warning: {text}" in other.stdout, other
         assert own.returncode == 1 and "leave out this node" in own.stdout, own
         assert text in swarm.qres("node", "status", "--state", "state1")
-        assert ('qres_training_left_out_info{swarm="fleet",cause="left_out",member="3"} 1'
-                in swarm.get(1, "/metrics"))
+        labels = 'swarm="fleet",cause="left_out",member="3"'
+        assert f"qres_training_left_out_info{{{labels}}} 1" in swarm.get(1, "/metrics")
         assert 'cause="left_out",members="3"} 1' in swarm.get(3, "/metrics")
         assert alerts(swarm, 1, "left-out") == [(3, False)]
 
         swarm.network.size_max.clear()
-        train_until(lambda: "left-out-ended fleet" in events() and "resumed fleet"
-                    in events() and alerts(swarm, 1, "left-out") == [(3, True)], "the end")
-        assert "left-out fleet" in events()
+        train_until(lambda: alerts(swarm, 1, "left-out") == [(3, True)], "the end")
+        for kind in "left-out", "left-out-ended", "resumed":
+            train_until(lambda kind=kind: f"{kind} fleet" in events(), kind)
         assert not alerts(swarm, 3, "left-out")
 
 

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """test_unattended.py: a fleet trains for 1,000 steps through faults, and names them.
 
-Usage: test_unattended.py BUILD. Prints TAP. It runs in real time, for about a quarter
-of an hour, and requires the right to create network namespaces.
+Usage: test_unattended.py BUILD. Prints TAP. It runs in real time, for about 20
+minutes, and requires the right to create network namespaces.
 
-Each member has a namespace, with a recorder and the loop of the training guide. The test
-causes faults and restarts a killed recorder, as a service manager would. It never
-touches a script, and the one that hangs does so to the end.
+Each member has a namespace, with a recorder and the loop of the training guide. The
+test causes faults and restarts a killed recorder, as a service manager would. It never
+restarts a script, and the one that hangs does so to the end.
 """
 
 from __future__ import annotations
@@ -71,11 +71,12 @@ class Fleet:
         (directory / "train.py").write_text(SCRIPT)
         (directory / "hook").write_text('file=$1; shift; echo "$@" >>"$file"\n')
         python = swarm_package.find_python()
-        run(python, "-c", "import numpy; numpy.savez('initial.npz', w=numpy.zeros(200))",
+        run(python, "-c", "import numpy as np; np.savez('initial', w=np.zeros(200))",
             cwd=directory)
         run(BUILD / "qres", "swarm", "create", "fleet", "--members", len(NODES),
             "--always-on", ALWAYS_ON, "--model", "initial.npz", "--round", 1,
-            "--early-steps", "--contacts", "192.0.2.1:7300,192.0.2.2:7300", cwd=directory)
+            "--early-steps", "--contacts", "192.0.2.1:7300,192.0.2.2:7300",
+            cwd=directory)
         for node in NODES:
             (directory / f"events{node}").touch()
             self.start_recorder(node)
@@ -168,10 +169,10 @@ class Fleet:
         assert self.check(node).returncode == 1
 
     def expect_recovered(self, node):
+        first_step = self.status(1)["vector"]["model"]["step"]
         self.wait(lambda: self.check(node).returncode == 0 and not any(
             f"leave out node {node}" in self.check(n).stdout for n in (1, 2))
-            and self.status(node)["spoken"] is not None
-            and self.status(node)["spoken"] + 20 > self.status(1)["vector"]["model"]["step"],
+            and (self.status(node)["spoken"] or 0) > first_step,
             f"node {node} contributes again")
 
 
