@@ -299,7 +299,7 @@ static const char *format_step(const struct swarm_founding *founding,
     return step_s < 600 ? out : format_duration(step_s, out);
 }
 
-/* Compares chosen bits with the default, and the default with an alternative. */
+/* Compares chosen bits with the default, and the default with other bits. */
 static void print_bit_costs(const struct swarm_founding *founding,
                             const struct swarm_facts *facts) {
     unsigned bits = founding->training.change_bits;
