@@ -99,8 +99,9 @@ int submission_check(const struct committee_host *committee,
             "larger %s",
             ldexp(*norm, -training->fraction_bits),
             ldexp(training->norm, -training->fraction_bits),
-            qres_policy_is_chained(&committee->node->policy) ? "--range"
-                                                             : "--norm");
+            qres_policy_is_chained(&committee->node->policy)
+                ? "--range, or with --bits 64 and no --range"
+                : "--norm");
     }
     return QRES_OK;
 }
@@ -123,7 +124,8 @@ int submission_check_range(const struct committee_host *committee,
             return fault_set(fault, QRES_E_RANGE,
                              "a weight has moved by more than %.0f in total, "
                              "the swarm's limit; unless training has diverged, "
-                             "create the swarm with a larger --range",
+                             "create the swarm with a larger --range, or with "
+                             "--bits 64",
                              ldexp(0x1p31, -training->fraction_bits));
         }
     }
