@@ -530,17 +530,39 @@ static int plan_for_model(struct swarm_founding *founding,
 }
 
 /* A larger budget can buy more coefficients, for which --bits costs more. */
-static enum exit_code refuse_budget(struct swarm_founding *founding,
-                                    struct swarm_facts facts,
-                                    struct model_file *model,
-                                    const struct options *options) {
+static double find_least_budget(struct swarm_founding founding,
+                                struct swarm_facts facts,
+                                struct model_file *model) {
     do {
-        facts.daily_bytes = (uint64_t)swarm_plan_daily_bytes(founding);
-    } while (plan_for_model(founding, &facts, model) != QRES_OK);
+        facts.daily_bytes = (uint64_t)swarm_plan_daily_bytes(&founding);
+    } while (plan_for_model(&founding, &facts, model) != QRES_OK);
+    return (double)facts.daily_bytes;
+}
+
+/* A budget that sufficed in release 0.6 still gets its policy. */
+static enum exit_code plan_within_budget(struct swarm_founding *founding,
+                                         struct swarm_facts facts,
+                                         struct model_file *model,
+                                         const struct options *options) {
+    double least;
+
+    if (plan_for_model(founding, &facts, model) == QRES_OK) {
+        return EXIT_CODE_DONE;
+    }
+    least = find_least_budget(*founding, facts, model);
+    facts.is_unextended = facts.bits == 0 && facts.deadline_s == 0 &&
+                          !facts.has_early_steps && options->flower == NULL;
+    if (plan_for_model(founding, &facts, model) == QRES_OK) {
+        say("warning: this budget leaves no room for abstentions, metrics and "
+            "deadlines, and members will not enforce it; for those, use "
+            "--daily-bytes %.0f or more",
+            least);
+        return EXIT_CODE_DONE;
+    }
     return say_usage("swarm",
                      "invalid --daily-bytes value '%s': too small for this "
                      "swarm; use %.0f or more%s%s",
-                     options->daily_bytes, (double)facts.daily_bytes,
+                     options->daily_bytes, least,
                      facts.bits > 4 ? ", or fewer --bits" : "",
                      facts.step_us != 0 ? ", or omit --round" : "");
 }
@@ -578,8 +600,9 @@ static enum exit_code plan_and_write(struct swarm_founding *founding,
             "at most %d zeros, with a row per class and a column per feature",
             options->model, CHANGE_LANES_MAX);
     }
-    if (plan_for_model(founding, facts, model) != QRES_OK) {
-        return refuse_budget(founding, *facts, model, options);
+    if (plan_within_budget(founding, *facts, model, options) !=
+        EXIT_CODE_DONE) {
+        return EXIT_CODE_USAGE;
     }
     if (founding->training.change_bits == QRES_EXACT_BITS &&
         options->range == NULL) {

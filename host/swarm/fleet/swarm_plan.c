@@ -122,7 +122,8 @@ static void plan_members(struct swarm_founding *founding,
 
 static bool is_extended(const struct swarm_founding *founding,
                         const struct swarm_facts *facts) {
-    return !facts->has_microcontrollers && founding->privacy.blocks == 0;
+    return !facts->has_microcontrollers && founding->privacy.blocks == 0 &&
+           !facts->is_unextended;
 }
 
 /* Returns true if the traffic fits with these bits, in steps to `longest_s`. */
@@ -187,6 +188,7 @@ int swarm_plan(struct swarm_founding *founding,
 
     plan_members(founding, facts);
     founding->step_us = facts->step_us;
+    founding->metrics = 0;
     founding->has_early_steps = facts->has_early_steps;
     founding->limits =
         (struct qres_policy_limits){facts->daily_bytes, facts->deadline_s};
