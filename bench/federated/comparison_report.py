@@ -4,7 +4,7 @@ from pathlib import Path
 import figures
 import numpy as np
 
-from . import cpu_time, with_flower
+from . import step_cost, with_flower
 from .comparison import TIMED_STEPS, Comparison, Measurement
 from .local_training import FINAL_MODELS
 from .report import section, table
@@ -87,17 +87,17 @@ times longer.""") + table(
 
 def write_cpu_time(qres: Path) -> str:
     def cells(weights: int) -> list[str]:
-        flower, swarm = (cpu_time.measure(qres, system, weights)
+        flower, swarm = (step_cost.measure(qres, system, weights)
                          for system in ("flower", "swarm"))
         return [f"{weights:,}", f"{1000 * flower:.1f}", f"{1000 * swarm:.1f}",
                 figures.checked(f"the CPU ratio of {weights} weights", swarm / flower,
                                 CPU_TARGET)]
 
     return section("CPU time", f"""\
-Milliseconds per member and step, with {cpu_time.MEMBERS} members whose changes are
+Milliseconds per member and step, with {step_cost.MEMBERS} members whose changes are
 random and take no training. It is the time of the whole, otherwise idle machine, so it
 includes the recorders, the kernel and Flower's server. There is no relay.""") + table(
-        ["Weights", "Flower", "QRES", "QRES / Flower"], map(cells, cpu_time.STEPS))
+        ["Weights", "Flower", "QRES", "QRES / Flower"], map(cells, step_cost.STEPS))
 
 
 def write_tasks(rows: list[Row]) -> str:

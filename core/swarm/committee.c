@@ -148,8 +148,8 @@ static uint64_t period_start(const struct qres_committee *member) {
 }
 
 /*
- * An early step starts at PHASE_SEND. Until the clock's step ends, a member that
- * has restarted cannot know in which of them it has signed or voted.
+ * An early step starts at PHASE_SEND. Until the clock's step ends, a restarted
+ * member cannot know in which early steps it has signed or voted.
  */
 static void clear_step(struct qres_committee *member, uint32_t index) {
     struct committee_step *step = &member->step;

@@ -64,8 +64,8 @@ static uint64_t own_deadline(const struct qres_committee *member) {
 }
 
 /*
- * Follows a longer time at once, and a shorter one slowly. A hang counts only up
- * to its deadline, or it would prolong the wait for the next one.
+ * Follows a longer time at once, and a shorter one slowly. A hang counts only
+ * until its deadline, or it would prolong the wait for the next one.
  */
 static uint64_t find_usual_time(const struct qres_committee *member) {
     const struct committee_trainer *trainer = &member->trainer;

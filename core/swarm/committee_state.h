@@ -448,7 +448,7 @@ committee_is_over_budget(const struct qres_committee *member) {
            committee_schedule_view(member)->is_over_budget;
 }
 
-/* The steps by which a result of this depth puts a member ahead of its clock. */
+/* The steps by which a result of this depth puts a member ahead. */
 static inline uint32_t committee_lead(const struct qres_committee *member,
                                       uint32_t depth) {
     return committee_has_early_steps(member) ? depth : 0;
@@ -716,7 +716,7 @@ void qres_committee_on_pace(struct qres_committee *member,
                             const struct committee_message *message);
 /* Whether the member's trainer has exceeded its deadline (8.4). */
 int qres_committee_is_late(const struct qres_committee *member);
-/* Delays early steps if the peer that fetches a result is about to take part. */
+/* Holds early steps if the peer that fetches a result will take part. */
 void qres_committee_on_fetch(struct qres_committee *member,
                              const struct committee_message *message);
 /* Whether the member's submission can enter this step now. */
@@ -857,7 +857,7 @@ int qres_committee_compute(struct qres_committee *member, size_t count,
 
 /* ---- committee_result.c -------------------------------------------------- */
 
-/* Offsets in a result. Under an extended policy, the votes precede the delta. */
+/* Offsets in a result. In an extended one, the votes precede the delta. */
 struct committee_layout {
     size_t delta;
     size_t votes;

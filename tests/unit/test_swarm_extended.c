@@ -1,6 +1,6 @@
 /*
- * test_swarm_extended.c: exact means, abstentions, evaluations, deadlines, early
- * steps and budgets in committees.
+ * test_swarm_extended.c: exact means, abstentions, evaluations, deadlines,
+ * early steps and budgets in committees.
  *
  * Tests: module swarm. Spec: spec/committee.md 8, spec/change.md 6. A step of
  * the clock lasts 1.28 s.

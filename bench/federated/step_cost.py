@@ -1,4 +1,4 @@
-"""cpu_time.py: the CPU time of a step without training, in a swarm and with Flower."""
+"""step_cost.py: the CPU time of a step without training, in a swarm and with Flower."""
 import os
 import tempfile
 from pathlib import Path
