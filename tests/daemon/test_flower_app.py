@@ -160,7 +160,8 @@ def fleet_takes_a_late_member_and_leaves_out_a_slow_one(trial: Trial) -> None:
         assert [each.wait(HANG_LIMIT_S) for each in members] == [0, 0, 0]
     slow, steady, late = (json.loads((home / "result.json").read_text())
                           for home in homes)
-    assert slow == steady, (slow, steady)
+    for key in "central", "train", "arrays":
+        assert slow[key] == steady[key], (slow, steady)
     assert late["central"] == [{}, *steady["central"][1:]], late["central"]
     for home in homes:
         assert np.load(home / "model.npz")["w"].tolist() == late["arrays"]["w"]

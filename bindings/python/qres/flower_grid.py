@@ -33,7 +33,7 @@ from .flower_client import (
 )
 from .flower_rounds import Arrays, Metrics, Reply, SwarmRounds, unpack_metrics
 from .swarm_client import Swarm, initial_path
-from .swarm_results import SwarmModel
+from .swarm_results import SwarmEvaluation, SwarmModel
 from .weights import load_weights
 
 Position = tuple[int, bool]  # of a message: its round, and whether it evaluates
@@ -142,6 +142,7 @@ class SwarmGrid(ListingGrid):
         self._weight_key = ""
         self._changed_integers: set[str] = set()
         self._held: Arrays = {}  # the model that the strategy has, in the app's order
+        self._past_evaluation: SwarmEvaluation | None = None  # of a repeated round
         self.round = 0  # counted over all calls of start()
         self.lacks_model = False  # of that round, so that `_held` is a later one
         self.has_contributions = False
@@ -226,6 +227,7 @@ class SwarmGrid(ListingGrid):
                    "evaluation of such rounds, and continues with the model of round "
                    f"{self.applied_steps}")
         self.lacks_model = model is None
+        self._past_evaluation = model.evaluation if model else None
         arrays = (self._newest if model is None or model is self._swarm.last
                   else model.weights_like(self._newest))
         self._held = {name: arrays[name] for name in self._held}
@@ -254,7 +256,7 @@ class SwarmGrid(ListingGrid):
         if self.round == self.applied_steps:
             evaluation = self._rounds.evaluate(self._ask(message, None))
         else:
-            evaluation = self._rounds.find_evaluation(self.round)
+            evaluation = self._past_evaluation
         if evaluation is None or evaluation.members == 0:
             return None
         return unpack_metrics(evaluation.metrics)

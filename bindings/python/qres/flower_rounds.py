@@ -23,6 +23,7 @@ Metrics = dict[str, Any]
 
 METRIC_NAME = re.compile("[ -~]{1,24}")  # see qres_metric_has_valid_name()
 LIST_ITEM = re.compile(r"(.+)\[([0-9]+)\]")
+RECENT_MAX = 4  # models, among which a late member looks for its evaluation
 LOSS_MAX = 3.4e38  # the loss travels as binary32
 TRAINING_LOSSES = ("loss", "train_loss", "training_loss")
 EVALUATION_LOSSES = ("loss", "eval_loss", "test_loss", "val_loss")
@@ -100,20 +101,21 @@ class SwarmRounds:
         self._evaluated_step = self.applied_steps
         try:
             # Asking again would cost a late member the step that the others train.
-            if is_first and (known := self.find_evaluation(self.applied_steps)):
+            if is_first and (known := self._find_evaluation()):
                 return known
-            return self.swarm.evaluate(
+            evaluation = self.swarm.evaluate(
                 self._pack(reply.metrics) if reply.examples else None,
                 loss=find_loss(reply.loss), examples=max(reply.examples, 0))
+            return evaluation or self._find_evaluation()
         except (SwarmTimeoutError, SwarmConnectionError) as failure:
             notify(f"the model of step {self.applied_steps} was not evaluated: "
                    f"{failure}")
             return None
 
-    def find_evaluation(self, applied_steps: int) -> SwarmEvaluation | None:
-        return next((entry.evaluation for entry in reversed(self.swarm.history())
-                     if entry.applied_steps == applied_steps and not entry.discarded),
-                    None)
+    def _find_evaluation(self) -> SwarmEvaluation | None:
+        digest = self.swarm.last.digest if self.swarm.last else None
+        return next((entry.evaluation for entry in self.swarm.history(limit=RECENT_MAX)
+                     if entry.digest == digest), None)
 
     def _pack(self, metrics: Metrics) -> dict[str, float]:
         """Returns the numeric metrics that fit, with single numbers before lists."""

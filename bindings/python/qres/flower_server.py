@@ -57,7 +57,10 @@ def parse_settings(option: str, texts: Sequence[str]) -> dict[str, Any]:
         try:
             parsed = parse_config_args([text])
         except Exception as problem:  # its type depends on Flower's version
-            parsed, text = {}, f"{text} ({problem})" if text.endswith(".toml") else text
+            if text.endswith(".toml"):
+                raise UsageError(f"{text}: cannot read --{option}: "
+                                 f"{getattr(problem, 'strerror', problem)}") from None
+            parsed = {}
         if not parsed:
             raise UsageError(f"invalid --{option} value '{text}': expected a .toml "
                              "file, or pairs such as 'lr=0.1 name=\"a\"'")

@@ -129,8 +129,8 @@ class ModelApi:
         with self._reading():
             return SwarmPolicy(**known_fields(SwarmPolicy, fields))
 
-    def get_history(self, timeout: float | None) -> list[SwarmHistoryEntry]:
-        response = self._http.request("/history", None, timeout)
+    def get_history(self, query: str, timeout: float | None) -> list[SwarmHistoryEntry]:
+        response = self._http.request(f"/history{query}", None, timeout)
         if response[0] == 404:
             raise UsageError(f"{self._http.url}: the recorder keeps no history; "
                              "upgrade it")

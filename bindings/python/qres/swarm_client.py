@@ -424,16 +424,20 @@ class Swarm:
             query = f"?applied_steps={check_integer('applied_steps', applied_steps, 1)}"
         return self._api.get_model(query, self.timeout)
 
-    def history(self) -> list[SwarmHistoryEntry]:
+    def history(self, *, limit: int | None = None) -> list[SwarmHistoryEntry]:
         """Lists the global models that the recorder keeps, oldest first.
 
         These are the recent ones, a selection of older ones, and discarded ones; see
         the setting `model-history`. The call does not require `start`.
 
+        Args:
+            limit: Lists only this many of the newest models.
+
         Raises:
             UsageError: The recorder is in a gossip swarm, or runs QRES 0.5 or earlier.
         """
-        return self._api.get_history(self.timeout)
+        query = "" if limit is None else f"?limit={check_integer('limit', limit, 1)}"
+        return self._api.get_history(query, self.timeout)
 
     def local_view(self) -> SwarmModel | None:
         """Returns this node's reputation-weighted view, or None if there is no model.
