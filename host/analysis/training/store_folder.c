@@ -95,8 +95,10 @@ static int sync_slot(void *context, unsigned slot) {
     struct store_folder *folder = context;
     int error = sync_file(folder->slots[slot]);
 
-    if (error == QRES_OK && platform_sync_directory(folder->path) != 0) {
-        error = QRES_E_IO;
+    if (error == QRES_OK &&
+        !(folder->syncs_names_once && folder->has_synced_names)) {
+        folder->has_synced_names = platform_sync_directory(folder->path) == 0;
+        error = folder->has_synced_names ? QRES_OK : QRES_E_IO;
     }
     if (error != QRES_OK && folder->has_unsynced[slot]) {
         drop_unsynced(folder, slot);

@@ -31,6 +31,9 @@ struct store_folder {
     int slots[QRES_STORE_SLOTS];
     bool has_unsynced[QRES_STORE_SLOTS];
     uint32_t unsynced_from[QRES_STORE_SLOTS]; /* lowest such offset */
+    /* Set after opening: only the first sync includes the directory. */
+    bool syncs_names_once;
+    bool has_synced_names;
 };
 
 /*

@@ -160,7 +160,8 @@ int directory_owner_adopt(char *state, struct fault *fault);
 /* Threads share one heap; else each keeps the most that it ever took. */
 void heap_share(void);
 /*
- * For a short-lived process: freed memory is reused, which saves page faults.
+ * For a process that is short-lived, or calls heap_release() regularly: freed
+ * memory is reused, which saves page faults.
  */
 void heap_retain(void);
 /*

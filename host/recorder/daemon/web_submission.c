@@ -10,6 +10,7 @@
 
 #include "base_collections.h"
 #include "base_json.h"
+#include "base_os.h"
 #include "hook.h"
 #include "protocol_http.h"
 #include "recorder_node.h"
@@ -20,6 +21,7 @@
 #define TIMEOUT_STEPS     8  /* the default, but at least: */
 #define TIMEOUT_DEFAULT_S 60.0
 #define TIMEOUT_MAX_S     1e8
+#define LARGE_LENGTH      4096 /* from which each copy would be mapped and cleared */
 #define LEASES_MAX        8
 #define LEASE_MS          10000 /* that the node grants for state=working */
 
@@ -319,6 +321,9 @@ static bool prepare_submission(struct web *web, size_t length) {
                                    .on_withdrawal = on_withdrawal,
                                    .context = web};
         web->submission = submission;
+        if (length >= LARGE_LENGTH) {
+            heap_retain();
+        }
     }
     membership_watch(web->config.status->membership, &submission->watcher);
     return ARRAY_RESIZE(&submission->weights, length) == QRES_OK &&

@@ -54,14 +54,16 @@ static double measure_norm(const struct qres_training *training,
                            const double *values, const int32_t *base) {
     const size_t count = qres_training_coefficients(training);
     const double scale = 1 << training->fraction_bits;
-    double squares = 0;
+    double squares[2] = {0, 0}; /* alternating, so that additions overlap */
 
     for (size_t i = 0; i < count; i++) {
         double units = to_units(scale, values, base, i);
+        double sum = squares[0] + units * units;
 
-        squares += units * units;
+        squares[0] = squares[1];
+        squares[1] = sum;
     }
-    return sqrt(squares);
+    return sqrt(squares[0] + squares[1]);
 }
 
 /* ---- checks ------------------------------------------------------------- */

@@ -88,6 +88,9 @@ int member_disk_open_model(struct member_disk *disk, const char *folder,
                            struct fault *fault) {
     int result = open_store(&disk->model_files, &disk->model, folder, "model");
 
+    /* Each step waits for these two, and their names never change. */
+    disk->model_files.syncs_names_once = true;
+    disk->spoken_files.syncs_names_once = true;
     disk->has_model_store = result == QRES_OK;
     if (result == QRES_E_IO) {
         (void)fault_system(fault, "cannot open the saved global model");
