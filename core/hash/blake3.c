@@ -234,7 +234,7 @@ static void push_block(struct qres_blake3 *hash) {
 }
 
 #ifdef QRES_BLAKE3_SIMD_H
-/* Takes in groups of whole chunks that more input follows. Returns the bytes. */
+/* Hashes groups of chunks that more input follows. Returns their bytes. */
 static size_t push_chunks(struct qres_blake3 *hash, const uint8_t *data,
                           size_t size) {
     const size_t group = (size_t)SIMD_LANES * CHUNK_SIZE;

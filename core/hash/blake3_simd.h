@@ -34,12 +34,12 @@ SIMD_INLINE simd_u32 rotate_lanes(simd_u32 x, unsigned n) {
 }
 
 SIMD_INLINE void mix_lanes(simd_u32 v[16], unsigned a, unsigned b, unsigned c,
-                           unsigned d, simd_u32 x, simd_u32 y) {
-    v[a] += v[b] + x;
+                           unsigned d, const simd_u32 m[2]) {
+    v[a] += v[b] + m[0];
     v[d] = rotate_lanes(v[d] ^ v[a], 16);
     v[c] += v[d];
     v[b] = rotate_lanes(v[b] ^ v[c], 12);
-    v[a] += v[b] + y;
+    v[a] += v[b] + m[1];
     v[d] = rotate_lanes(v[d] ^ v[a], 8);
     v[c] += v[d];
     v[b] = rotate_lanes(v[b] ^ v[c], 7);
@@ -60,17 +60,22 @@ QRES_SIMD static void compress_lanes(simd_u32 chain[8], const simd_u32 m[16],
     v[13] = counter[1];
     v[14] = simd_splat(BLOCK_SIZE);
     v[15] = simd_splat(flags);
+    SIMD_UNROLL
     for (unsigned round = 0; round < ROUNDS; round++) {
-        const uint8_t *at = schedule[round];
+        simd_u32 now[16];
 
-        mix_lanes(v, 0, 4, 8, 12, m[at[0]], m[at[1]]);
-        mix_lanes(v, 1, 5, 9, 13, m[at[2]], m[at[3]]);
-        mix_lanes(v, 2, 6, 10, 14, m[at[4]], m[at[5]]);
-        mix_lanes(v, 3, 7, 11, 15, m[at[6]], m[at[7]]);
-        mix_lanes(v, 0, 5, 10, 15, m[at[8]], m[at[9]]);
-        mix_lanes(v, 1, 6, 11, 12, m[at[10]], m[at[11]]);
-        mix_lanes(v, 2, 7, 8, 13, m[at[12]], m[at[13]]);
-        mix_lanes(v, 3, 4, 9, 14, m[at[14]], m[at[15]]);
+        SIMD_UNROLL
+        for (unsigned i = 0; i < 16; i++) {
+            now[i] = m[schedule[round][i]];
+        }
+        mix_lanes(v, 0, 4, 8, 12, now);
+        mix_lanes(v, 1, 5, 9, 13, now + 2);
+        mix_lanes(v, 2, 6, 10, 14, now + 4);
+        mix_lanes(v, 3, 7, 11, 15, now + 6);
+        mix_lanes(v, 0, 5, 10, 15, now + 8);
+        mix_lanes(v, 1, 6, 11, 12, now + 10);
+        mix_lanes(v, 2, 7, 8, 13, now + 12);
+        mix_lanes(v, 3, 4, 9, 14, now + 14);
     }
     SIMD_UNROLL
     for (unsigned i = 0; i < 8; i++) {
@@ -78,7 +83,7 @@ QRES_SIMD static void compress_lanes(simd_u32 chain[8], const simd_u32 m[16],
     }
 }
 
-/* Computes the chains of the next SIMD_LANES chunks, which need no alignment. */
+/* Computes the chains of the next SIMD_LANES chunks, at any alignment. */
 QRES_SIMD static void compress_chunks(const struct qres_blake3 *hash,
                                       const uint8_t *data,
                                       uint32_t chains[SIMD_LANES][8]) {

@@ -22,6 +22,7 @@ static void try_entry(const uint8_t *file, size_t size) {
         FUZZ_REQUIRE(again.size == size);
         /* Some processors alter a signalling NaN. */
         FUZZ_REQUIRE(isnan(entry.model.error) || isnan(entry.model.loss) ||
+                     isnan(entry.model.evaluation.loss) ||
                      memcmp(again.data, file, size) == 0);
     }
     free(entry.coefficients);

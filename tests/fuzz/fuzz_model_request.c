@@ -51,11 +51,14 @@ static void require_round_trip(const struct model_request *request) {
                      : again.error == request->error && again.error >= 0);
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+static void try_body(const uint8_t *data, size_t size, bool is_binary,
+                     bool is_exact) {
     uint8_t *body = fuzz_copy(data, size);
     struct model_request request = {.weights =
                                         fuzz_memory(CAPACITY * sizeof(double)),
-                                    .capacity = CAPACITY};
+                                    .capacity = CAPACITY,
+                                    .is_binary = is_binary,
+                                    .is_exact = is_exact};
     struct fault fault = {0};
 
     if (model_request_parse(&request, body, size, &fault) == QRES_OK) {
@@ -65,5 +68,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     }
     free(request.weights);
     free(body);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    try_body(data, size, false, false);
+    try_body(data, size, true, false);
+    try_body(data, size, true, true);
     return 0;
 }

@@ -471,6 +471,8 @@ def seed_model_requests():
         "change": b'{"change":[0.5,-1],"initial":"' + b"0aF9" * 16 + b'"}',
         "parent": b'{"change":[0.5,-1],"parent":"' + b"0aF9" * 16 + b'"}',
         "report": b'{"change":[1],"loss":-2.5,"examples":600}',
+        "evaluation": b'{"evaluation":true,"abstain":false,"metrics":{"f1":0.5}}',
+        "binary": struct.pack("<I2s2d", 2, b"{}", 0.5, -1),
         "long": b'{"weights":[1,2,3,4,5,6,7,8,9]}',
         "not-finite": b'{"weights":[1e999,NaN,-Infinity]}',
         "nested": b'{"weights":[[1,2],{"a":"]"}],"loss":true}',
@@ -482,6 +484,9 @@ def seed_model_requests():
 def seed_model_history():
     header = struct.pack("<4sBBH4Iq2d32x", b"QRH1", 1, 0, 2, 3, 9, 8, 5, 10**9, 0.5, 2)
     put("model_history", "entry", header + struct.pack("<5i4x", 1, 2, -7, 0, 7))
+    extension = struct.pack("<HBBHHIId4I24sd24sd3d4x", 1, 1, 1, 1, 1, 6, 11, 0.25,
+                            1, 2, 3, 1, b"f1", 0.5, b"top", 1, -7, 0, 7)
+    put("model_history", "extended", b"QRH2" + header[4:] + extension)
     put("model_history", "submission", struct.pack("<4s4I36x", b"QRO1", 1, 9, 8, 5))
 
 

@@ -300,6 +300,21 @@ static int refuse_key(struct qres_cell key, struct fault *fault) {
         excerpt_size(key), (const char *)key.text);
 }
 
+static int read_extended_member(struct model_request *request,
+                                const struct json_token_member *member,
+                                struct fault *fault) {
+    if (qres_cell_is(member->key, "\"abstain\"")) {
+        return read_kind(request, member, QRES_SUBMIT_ABSTENTION, fault);
+    }
+    if (qres_cell_is(member->key, "\"evaluation\"")) {
+        return read_kind(request, member, QRES_SUBMIT_EVALUATION, fault);
+    }
+    return request->metric_count == 0 &&
+                   qres_cell_is(member->key, "\"metrics\"")
+               ? read_metrics(request, member->value, fault)
+               : refuse_key(member->key, fault);
+}
+
 /* `has_values` reports whether the object has weights or a change. */
 static int read_object(struct model_request *request, struct qres_cell text,
                        bool *has_values, struct fault *fault) {
@@ -346,15 +361,8 @@ static int read_object(struct model_request *request, struct qres_cell text,
         } else if (!request->is_block_sum &&
                    qres_cell_is(member.key, "\"privacy_unit\"")) {
             result = read_privacy_unit(request, member.value, fault);
-        } else if (qres_cell_is(member.key, "\"abstain\"")) {
-            result = read_kind(request, &member, QRES_SUBMIT_ABSTENTION, fault);
-        } else if (qres_cell_is(member.key, "\"evaluation\"")) {
-            result = read_kind(request, &member, QRES_SUBMIT_EVALUATION, fault);
-        } else if (request->metric_count == 0 &&
-                   qres_cell_is(member.key, "\"metrics\"")) {
-            result = read_metrics(request, member.value, fault);
         } else {
-            result = refuse_key(member.key, fault);
+            result = read_extended_member(request, &member, fault);
         }
         if (result != QRES_OK) {
             return result;

@@ -21,7 +21,7 @@
 #define TIMEOUT_STEPS     8  /* the default, but at least: */
 #define TIMEOUT_DEFAULT_S 60.0
 #define TIMEOUT_MAX_S     1e8
-#define LARGE_LENGTH      4096 /* from which each copy would be mapped and cleared */
+#define LARGE_LENGTH      4096 /* copies would be mapped and cleared */
 #define LEASES_MAX        8
 #define LEASE_MS          10000 /* that the node grants for state=working */
 

@@ -202,7 +202,7 @@ struct model_submission {
     const uint8_t *parent; /* [32] digest of the starting model; or NULL */
     double loss;           /* NAN if unknown; only in a committee swarm */
     uint32_t examples;     /* 0 if unknown */
-    /* Only under an extended policy. Other kinds than a change have no values. */
+    /* Only under an extended policy. Only a change has values. */
     enum qres_submission_kind kind;
     const struct qres_metric *metrics; /* valid, with distinct names */
     uint32_t metric_count;             /* up to qres_policy_metrics() */

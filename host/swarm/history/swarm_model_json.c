@@ -1,5 +1,5 @@
 /*
- * swarm_model_json.c: writes a global model as JSON.
+ * swarm_model_json.c: writes a global model as JSON, and its values as binary.
  *
  * Module: swarm/history.
  */
@@ -138,4 +138,17 @@ void swarm_model_write_head(const struct swarm_model *model,
 void swarm_model_write(const struct swarm_model *model, struct json *json) {
     swarm_model_write_head(model, json);
     write_model_values(model, json);
+}
+
+void swarm_model_store_values(const struct swarm_model *model, uint8_t *out) {
+    const int32_t *units = model->coefficients;
+    const uint32_t one = 1;
+
+    if (model->is_exact || *(const uint8_t *)&one == 1) {
+        memcpy(out, model->coefficients, swarm_model_values_size(model));
+        return;
+    }
+    for (size_t i = 0; i < model->length; i++) {
+        qres_store32(out + 4 * i, (uint32_t)units[i]);
+    }
 }

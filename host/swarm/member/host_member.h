@@ -233,7 +233,8 @@ struct qres_committee *member_committee(const struct member *member);
 unsigned member_take_events(struct member *member);
 /*
  * Reads the newest result, which may be an evaluation, except for the name of
- * its swarm. Returns false if there is none. Its coefficients are valid until `core` changes.
+ * its swarm. Returns false if there is none. Its coefficients are valid until
+ * `core` changes.
  */
 bool member_read_model(const struct qres_committee *core,
                        const struct qres_swarm_policy *policy,

@@ -153,6 +153,11 @@ void member_committee_tick(struct member *member, uint64_t now_us) {
     note_events(member, qres_committee_tick(member->committee->core, now_us));
 }
 
+/* Unlike step numbers, it measures time even with early steps. */
+static uint32_t read_clock_step(const struct member_committee *committee) {
+    return qres_committee_get_progress(committee->core).clock_step;
+}
+
 void member_committee_link(struct member *member, uint64_t now_us,
                            const struct qres_link_effect *effect) {
     struct member_committee *committee = member->committee;
@@ -172,7 +177,8 @@ void member_committee_link(struct member *member, uint64_t now_us,
     if (peer != NULL) {
         qres_committee_get_status(committee->core, &status);
         committee->activity[peer - committee->peers] =
-            (struct peer_activity){peer->serial, status.step, status.peer_step};
+            (struct peer_activity){peer->serial, read_clock_step(committee),
+                                   (int64_t)status.peer_step - status.step};
     }
 }
 
@@ -270,22 +276,21 @@ static uint64_t recent_steps(const struct qres_committee_config *config) {
 size_t member_committee_links(struct member *member,
                               struct qres_link_report *links, size_t limit) {
     struct member_committee *committee = member->committee;
-    struct qres_committee_status status;
+    const uint32_t step = read_clock_step(committee);
     size_t count = 0;
 
-    qres_committee_get_status(committee->core, &status);
     for (size_t i = 0; i < COMMITTEE_PEERS && count < limit; i++) {
         const struct peer_activity *last = &committee->activity[i];
         struct qres_link_peer *peer = &committee->peers[i];
 
         if (peer->is_used && peer->serial == last->serial &&
-            status.step - last->step <= recent_steps(&committee->config)) {
-            links[count++] = (struct qres_link_report){
-                .serial = peer->serial,
-                .peer = peer->address,
-                .is_open = 1,
-                .loss_in = qres_link_peer_loss(peer),
-                .ahead = (int64_t)last->peer_step - last->step};
+            step - last->step <= recent_steps(&committee->config)) {
+            links[count++] =
+                (struct qres_link_report){.serial = peer->serial,
+                                          .peer = peer->address,
+                                          .is_open = 1,
+                                          .loss_in = qres_link_peer_loss(peer),
+                                          .ahead = last->ahead};
         }
     }
     return count;
@@ -298,11 +303,9 @@ void member_committee_report(struct member *member,
     unsigned loss = 0;
 
     qres_committee_get_status(member->committee->core, &status);
-    *report = (struct qres_report){
-        .round =
-            qres_committee_get_progress(member->committee->core).clock_step,
-        .refused = status.rejected,
-        .authors = (uint16_t)model->contributors};
+    *report = (struct qres_report){.round = read_clock_step(member->committee),
+                                   .refused = status.rejected,
+                                   .authors = (uint16_t)model->contributors};
     memcpy(report->digest, model->digest, sizeof report->digest);
     report->link_count =
         (uint8_t)member_committee_links(member, report->links, QRES_ACTIVE_MAX);

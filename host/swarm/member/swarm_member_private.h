@@ -257,9 +257,9 @@ enum { COMMITTEE_PEERS = QRES_TRAINING_MEMBERS_MAX + 16 };
 
 /* The last datagram of the committee protocol from a peer. */
 struct peer_activity {
-    uint64_t serial;    /* the entry of the link may have changed hands since */
-    uint32_t step;      /* by this member's clock */
-    uint32_t peer_step; /* by that of the peer */
+    uint64_t serial; /* the entry of the link may have changed hands since */
+    uint32_t step;   /* by this member's clock */
+    int64_t ahead;   /* steps by which the peer's number was higher */
 };
 
 struct member_committee {

@@ -1,24 +1,11 @@
 /*
- * swarm_model.c: joins evaluations to a model, and serialises its values.
+ * model_evaluation.c: joins evaluations to their model.
  *
  * Module: swarm/history. Spec: spec/model_history.md 1.
  */
 #include "swarm_model.h"
 
 #include <math.h>
-
-void swarm_model_store_values(const struct swarm_model *model, uint8_t *out) {
-    const int32_t *units = model->coefficients;
-    const uint32_t one = 1;
-
-    if (model->is_exact || *(const uint8_t *)&one == 1) {
-        memcpy(out, model->coefficients, swarm_model_values_size(model));
-        return;
-    }
-    for (size_t i = 0; i < model->length; i++) {
-        qres_store32(out + 4 * i, (uint32_t)units[i]);
-    }
-}
 
 /* If the list is full, the metric that was added first gives way. */
 static void put_metric(struct swarm_metrics *metrics,
