@@ -182,7 +182,7 @@ def train_flower(client: Any, steps: int, *, config: Config = None,
                  initial: str | os.PathLike[str] | None = None,
                  run_config: RunConfig = None,
                  node_config: Mapping[str, Any] | None = None,
-                 share_evaluation: bool = True) -> FlowerResult:
+                 share_evaluation: bool | None = None) -> FlowerResult:
     """Trains an unmodified Flower `NumPyClient` or `ClientApp` as a swarm's member.
 
         client = MyClient(partition=int(os.environ.get("QRES_MEMBER", 0)))
@@ -214,7 +214,8 @@ def train_flower(client: Any, steps: int, *, config: Config = None,
         node_config: For a `ClientApp`: a dict that overrides "partition-id" and
             "num-partitions", which are `$QRES_MEMBER` and `$QRES_MEMBERS`.
         share_evaluation: Whether the results of `evaluate` become the swarm's
-            evaluation, which takes a step of its own without early steps.
+            evaluation. That takes a step of its own, so the default is true only
+            with early steps, or for a `ClientApp`.
 
     Raises:
         MissingFileError: The initial file does not exist.
@@ -234,6 +235,9 @@ def train_flower(client: Any, steps: int, *, config: Config = None,
     model = swarm.start(weights)
     rounds = SwarmRounds(swarm)
     history: list[FlowerStep] = []
+    if share_evaluation is None:
+        share_evaluation = (not isinstance(member, FlowerClient)
+                            or getattr(swarm.policy(), "early_steps", False))
 
     def settings(given: Config, step: int) -> Mapping[str, Any]:
         return given(step) if callable(given) else given or {}
