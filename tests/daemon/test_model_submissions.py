@@ -260,8 +260,9 @@ def invalid_reports_are_refused(directory):
             for value in values:
                 status, answer = swarm.submit(1, 0, **{name: value})
                 assert status == 400 and name in answer["message"], answer
-                raises(ValueError, name, client.average, {"w": np.ones(3)},
-                       **{name: value})
+                if (name, value) != ("examples", 0):  # Python then abstains
+                    raises(ValueError, name, client.average, {"w": np.ones(3)},
+                           **{name: value})
                 assert run_average(swarm, 1, f"--{name}={value}").returncode == 2
 
 
