@@ -7,8 +7,12 @@
 
 #include <string.h>
 
-#ifndef QRES_SMALL
+#include "qres/kernels.h"
+
+/* Firmware and WebAssembly keep the smaller scalar code. */
+#if !defined(QRES_SMALL) && (defined(QRES_AVX2) || defined(QRES_NEON))
 #include "qres/simd.h"
+#define BLAKE3_VECTORS
 #endif
 
 enum { BLOCK_SIZE = 64, BLOCKS_PER_CHUNK = 16, ROUNDS = 7 };
@@ -32,7 +36,7 @@ static const uint32_t start_words[8] = {0x6a09e667, 0xbb67ae85, 0x3c6ef372,
 static const uint8_t permutation[16] = {2, 6,  3,  10, 7, 0,  4,  13,
                                         1, 11, 12, 5,  9, 14, 15, 8};
 
-#if defined(QRES_SIMD) && !defined(QRES_SMALL)
+#ifdef BLAKE3_VECTORS
 #include "blake3_simd.h"
 #endif
 
@@ -233,7 +237,7 @@ static void push_block(struct qres_blake3 *hash) {
     clear_block(hash);
 }
 
-#ifdef QRES_BLAKE3_SIMD_H
+#ifdef BLAKE3_VECTORS
 /* Hashes groups of chunks that more input follows. Returns their bytes. */
 static size_t push_chunks(struct qres_blake3 *hash, const uint8_t *data,
                           size_t size) {
@@ -267,7 +271,7 @@ void qres_blake3_push(struct qres_blake3 *hash, const void *data, size_t size) {
             push_block(hash);
             continue;
         }
-#ifdef QRES_BLAKE3_SIMD_H
+#ifdef BLAKE3_VECTORS
         size_t taken = push_chunks(hash, p, size);
 
         p += taken;

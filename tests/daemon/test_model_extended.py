@@ -14,8 +14,15 @@ import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import swarm_package
-from harness import (BUILD, HANG_LIMIT_S, NAMES, read_response, swarm_directory, tap,
-                     wait_until)
+from harness import (
+    BUILD,
+    HANG_LIMIT_S,
+    NAMES,
+    read_response,
+    swarm_directory,
+    tap,
+    wait_until,
+)
 
 swarm_package.prepare_import()
 
@@ -74,7 +81,7 @@ def results_are_exact_and_stored(directory):
     with TrainingSwarm(BUILD, directory, 3, *EXACT) as swarm:
         swarm.connect(swarm.numbers)
         policy = swarm.ask(1, "/policy")[1]
-        assert (policy["bits"], policy["extended"], policy["binary"]) == (64, True, True)
+        assert policy["bits"] == 64 and policy["extended"] and policy["binary"]
         first = finish(swarm, dict.fromkeys(swarm.numbers, {
             "evaluation": True, "parent": ZEROS, "metrics": {"start": 3}}))[1]
         assert (first["applied_steps"], first["digest"]) == (0, ZEROS)

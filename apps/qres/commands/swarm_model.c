@@ -82,7 +82,7 @@ static enum exit_code exchange(struct model_client *client, const char *path) {
     enum exit_code code;
 
     if (options->model != NULL) {
-        return exchange_model_files(client, path);
+        return exchange_model_files(client, options->abstain ? NULL : path);
     }
     if (unused != NULL) {
         return say_usage("swarm",

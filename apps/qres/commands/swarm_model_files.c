@@ -440,8 +440,7 @@ static enum exit_code write_model(struct exchange *job) {
 }
 
 enum exit_code exchange_model_files(struct model_client *client,
-                                    const char *path) {
-    const char *trained = client->options->abstain ? NULL : path;
+                                    const char *trained) {
     struct exchange job = {.client = client,
                            .options = client->options,
                            .trained_path = trained,
