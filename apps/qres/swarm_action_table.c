@@ -338,7 +338,7 @@ static const struct cli_option action_options[] = {
      "trust each other",
      FIELD(examples), ACTION(AVERAGE), 0, OPTION_COUNT},
     {"metric", "NAME=VALUE", NULL,
-     "a number that the swarm combines like the loss, such as accuracy=0.93; "
+     "named number to combine like the loss, such as accuracy=0.93; "
      "may be repeated",
      FIELD(metrics), ACTION(AVERAGE), 0, OPTION_CUSTOM},
     {"abstain", NULL, NULL,
