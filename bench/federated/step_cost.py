@@ -1,4 +1,4 @@
-"""step_cost.py: the CPU time of a step without training, in a swarm and with Flower."""
+"""step_cost.py: the CPU time of a step without training, beside Flower."""
 import os
 import tempfile
 from pathlib import Path
@@ -25,7 +25,7 @@ class RandomClient:
 
     def __init__(self, weights: int, member: int) -> None:
         self.initial = np.zeros(weights, np.float32)
-        self.change = np.random.default_rng(member).normal(0, 0.01, weights).astype("f4")
+        self.change = np.random.default_rng(member).standard_normal(weights, "f4") / 100
         self.rounds = STEPS[weights] + 2
         self.times: list[float] = []
         self.models: list[Floats] = []
@@ -40,5 +40,6 @@ def measure(qres: Path, system: str, weights: int) -> float:
     """Returns the seconds per member and step, without the first step."""
     clients = [RandomClient(weights, member) for member in range(MEMBERS)]
     with tempfile.TemporaryDirectory() as directory:
-        times = run_clients(qres, system, clients, Path(directory), False)[0][0]["times"]
+        records, _, _ = run_clients(qres, system, clients, Path(directory), False)
+        times = records[0]["times"]
     return float(times[-1] - times[1]) / STEPS[weights] / MEMBERS
