@@ -240,12 +240,15 @@ static uint32_t combine_losses(const struct tally *tally) {
     size_t offset = committee_loss_offset(&tally->member->config.training);
     uint32_t *losses = committee_area(tally->member, AREA_WORK);
     const uint32_t *weights = weigh_contributors(tally);
+    size_t known = 0;
 
-    if (tally->count < committee_quorum(&tally->member->config.training)) {
-        return QRES_LOSS_UNKNOWN;
-    }
     for (size_t i = 0; i < tally->count; i++) {
         losses[i] = qres_load32(counted_update(tally, i) + offset);
+        known += (size_t)qres_loss_is_finite(losses[i]);
+    }
+    if (committee_is_extended(tally->member) &&
+        known < committee_quorum(&tally->member->config.training)) {
+        return QRES_LOSS_UNKNOWN;
     }
     return weights != NULL ? qres_loss_mean(losses, weights, tally->count)
                            : qres_loss_median(losses, tally->count);

@@ -53,7 +53,7 @@ static unsigned loss_exponent(uint32_t loss) {
     return loss >> LOSS_FRACTION_BITS & 0xff;
 }
 
-static int is_finite_loss(uint32_t loss) {
+int qres_loss_is_finite(uint32_t loss) {
     return loss_exponent(loss) != 0xff;
 }
 
@@ -66,7 +66,7 @@ uint32_t qres_loss_median(uint32_t *losses, size_t count) {
     size_t known = 0;
 
     for (size_t i = 0; i < count; i++) {
-        if (is_finite_loss(losses[i])) {
+        if (qres_loss_is_finite(losses[i])) {
             losses[known++] = flip_loss(losses[i]);
         }
     }
@@ -111,12 +111,13 @@ uint32_t qres_loss_mean(const uint32_t *losses, const uint32_t *weights,
     int64_t sum = 0;
 
     for (size_t i = 0; i < count; i++) {
-        if (is_finite_loss(losses[i]) && loss_exponent(losses[i]) > exponent) {
+        if (qres_loss_is_finite(losses[i]) &&
+            loss_exponent(losses[i]) > exponent) {
             exponent = loss_exponent(losses[i]);
         }
     }
     for (size_t i = 0; i < count; i++) {
-        if (is_finite_loss(losses[i])) {
+        if (qres_loss_is_finite(losses[i])) {
             sum += align_loss(losses[i], exponent) * weights[i];
             total += weights[i];
         }

@@ -13,6 +13,7 @@ void qres_contribution_fill(uint32_t *examples, size_t count);
 /* Replaces numbers of examples, 0 if unknown, by weights from 1 to 65535. */
 void qres_contribution_weigh(uint32_t *examples, size_t count);
 
+int qres_loss_is_finite(uint32_t loss);
 /* These ignore losses that are not finite. The median overwrites its input. */
 uint32_t qres_loss_median(uint32_t *losses, size_t count);
 uint32_t qres_loss_mean(const uint32_t *losses, const uint32_t *weights,
