@@ -7,6 +7,8 @@ Usage: test_model_extended.py BUILD [CASE...]. Prints TAP.
 from __future__ import annotations
 
 import json
+import resource
+import shutil
 import struct
 import subprocess
 import sys
@@ -327,7 +329,79 @@ def the_command_equals_python(directory):
     check_outputs(policy, initial, trained, files / "shared.npz")
 
 
+def equal_requests_can_be_new_submissions(directory):
+    with TrainingSwarm(BUILD, directory, 2, *EXACT) as swarm:
+        swarm.connect(swarm.numbers)
+        change = {"change": [1] * 3, "parent": ZEROS}
+        post(swarm, 1, **change)  # whose result is never collected
+        parent = finish(swarm, {2: change})[2]["digest"]
+        swarm.pass_steps(1)
+        model = train(swarm, parent)
+        assert model["applied_steps"] == 2 and model["members"] == 2, model
+        silent = {"evaluation": True, "parent": model["digest"]}
+        for name in "ab":
+            answer = finish(swarm, {1: {**silent, "metrics": {name: 1}}, 2: silent})[2]
+        assert answer["evaluation"]["metrics"] == {"a": 1, "b": 1}, answer
+
+
+def an_untrusted_loss_requires_a_quorum(directory):
+    with TrainingSwarm(BUILD, directory, 4, "create", "--untrusted") as swarm:
+        swarm.connect(swarm.numbers)
+        change = {"change": [1] * 3}
+        model = finish(swarm, {1: {**change, "loss": 1e30}, 2: {**change, "loss": 1},
+                               3: change, 4: {"abstain": True}})[2]
+        assert model["loss"] is None and "notice" not in model, model
+
+
+def an_evaluation_that_discards_a_model_is_reported(directory):
+    with TrainingSwarm(BUILD, directory, 4, "create", "--untrusted") as swarm:
+        swarm.connect(swarm.numbers)
+        first = train(swarm, ZEROS)["digest"]
+        swarm.pass_steps(2)
+        for n in 1, 2, 3:
+            shutil.copytree(directory / f"state{n}", directory / f"backup{n}",
+                            ignore=shutil.ignore_patterns("run"))
+        lost = train(swarm, first, 2)["digest"]
+        swarm.pass_steps(2)
+        for n in swarm.numbers:
+            swarm.kill(n)
+        for n in 1, 2, 3:
+            shutil.rmtree(directory / f"state{n}")
+            (directory / f"backup{n}").rename(directory / f"state{n}")
+        swarm.connect([1, 2, 3])
+        swarm.pass_steps(4)
+        for loss in 1, 2, 3:
+            finish(swarm, dict.fromkeys(
+                (1, 2, 3), {"evaluation": True, "parent": first, "loss": loss}))
+        swarm.connect([4])
+        swarm.pass_steps(6)
+        second = train(swarm, first, 3)["digest"]
+        swarm.terminate(4)
+        assert swarm.log(4).count("discarded the model") == 1, swarm.log(4)
+        swarm.connect([4])
+        assert [(each["digest"], each["discarded"]) for each in swarm.history(4)] == [
+            (lost, True), (first, False), (second, False)]
+
+
+def early_votes_require_a_saved_model(directory):
+    with TrainingSwarm(BUILD, directory, 2, *EXACT, "--early-steps") as swarm:
+        swarm.connect(swarm.numbers)
+        train(swarm, ZEROS)
+        swarm.pass_steps(1)
+        for member in swarm.members.values():  # room for a vote, but not for a model
+            resource.prlimit(member.pid, resource.RLIMIT_FSIZE, (450, 450))
+        for value in range(5):
+            for number in swarm.numbers:
+                post(swarm, number, change=[value] * 3)
+            swarm.pass_steps(1)
+        assert swarm.ask(1, "")[1]["applied_steps"] <= 2
+
+
 CASES = [
+    equal_requests_can_be_new_submissions,
+    an_untrusted_loss_requires_a_quorum,
+    an_evaluation_that_discards_a_model_is_reported,
+    early_votes_require_a_saved_model,
     results_are_exact_and_stored,
     retries_respect_the_kind,
     an_outdated_change_is_refused,

@@ -191,7 +191,7 @@ def few_changes_among_strangers_are_reported(trial: Trial) -> None:
         print(model["w"][0])
     """))
     assert trial.lines == [f"[{i}] 3.0" for i in range(4)]
-    assert trial.errors.count("fewer than 3 changes") == 4
+    assert trial.errors.count("too few changes") == 4
 
 
 CASES = (members_abstain_and_evaluate_under_swarm_run,

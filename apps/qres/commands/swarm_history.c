@@ -50,7 +50,8 @@ static int write_chosen_model(const struct model_client *client,
     char digest[2 * sizeof newest->digest + 1] = "";
     struct history_entry entry = {0};
 
-    if (newest == NULL) {
+    if (history->entries.count == 0 ||
+        (newest == NULL && !model_client_wants_past(client))) {
         return fault_set(fault, QRES_E_FOUND,
                          "this recorder has stored no global model");
     }

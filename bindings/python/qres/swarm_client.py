@@ -525,12 +525,6 @@ class Swarm:
         if model is None or ("weights" in body
                              and len(model.weights) != len(body["weights"])):
             raise self._api.unexpected(200)
-        faults = self._policy.faults if self._policy else 0
-        if model.abstained and 0 < model.members <= 2 * faults:
-            self._api.notify_once(
-                f"abstentions left a step with fewer than {2 * faults + 1} changes, so "
-                "a faulty member could have decided its result; to keep the protection "
-                "of --untrusted, let that many members train in each step")
         result = model.weights_like(weights)
         self._continue_from(model)
         return result

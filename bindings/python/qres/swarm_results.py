@@ -48,8 +48,6 @@ class SwarmPolicy:
         applied_steps: The applied steps of the recorder's model. None with a recorder
             of QRES 0.6 or earlier.
         binary: Whether the recorder accepts and sends values in binary form.
-        faults: The number of faulty members that the swarm tolerates. It is 0 if they
-            trust each other, and with a recorder of QRES 0.6 or earlier.
         privacy_blocks: The declared number of blocks of a budget per block, or 0.
     """
 
@@ -79,7 +77,6 @@ class SwarmPolicy:
     deadline_seconds: float | None = field(default=None, compare=False)
     applied_steps: int | None = field(default=None, compare=False)
     binary: bool = field(default=False, compare=False)
-    faults: int = field(default=0, compare=False)
     privacy_blocks: int = field(default=0, compare=False)
 
 

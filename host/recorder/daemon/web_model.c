@@ -281,8 +281,6 @@ static void write_extension(struct web *web, const struct swarm_info *info,
     }
     json_bool(json, "extended", is_extended);
     json_bool(json, "early_steps", qres_policy_has_early_steps(info->policy));
-    json_count(json, "faults",
-               info->training != NULL ? info->training->faults : 0);
     json_count(json, "metrics_max",
                is_extended ? qres_policy_metrics(info->policy) : 0);
     json_count_or_null(json, "deadline_seconds", deadline_s != 0, deadline_s);

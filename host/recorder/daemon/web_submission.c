@@ -25,6 +25,9 @@
 #define LEASES_MAX        8
 #define LEASE_MS          10000 /* that the node grants for state=working */
 
+#define UNPROTECTED_NOTICE                                                     \
+    "abstentions left a step with too few changes to outvote a malicious "     \
+    "member; --untrusted requires 3, 5 or 7 to tolerate 1, 2 or 3"
 #define ENDED_MESSAGE "training has ended, so no further change is accepted"
 
 /* The query of a POST. */
@@ -235,6 +238,15 @@ static void end_submission(const struct web *web) {
     close_submission(web->submission);
 }
 
+static void set_notice(struct web_submission *submission, const char *notice,
+                       const char *swarm) {
+    submission->notice = notice;
+    if (notice != NULL && notice != submission->logged_notice) {
+        submission->logged_notice = notice;
+        news("swarm %s: in a submission, %s", swarm, notice);
+    }
+}
+
 /* Sets submission->result. Returns false if the node has no such model. */
 static bool format_result(const struct web *web) {
     struct web_submission *submission = web->submission;
@@ -247,6 +259,10 @@ static bool format_result(const struct web *web) {
             ? !membership_evaluated(membership, &model)
             : !membership_model(membership, SWARM_VIEW_GLOBAL, &model)) {
         return false;
+    }
+    if (!is_evaluation && model.abstained != 0 && model.members != 0 &&
+        model.members <= 2u * model.training->faults) {
+        set_notice(submission, UNPROTECTED_NOTICE, model.swarm);
     }
     free(out->text);
     if (!web_open_model_text(out)) {
@@ -501,21 +517,19 @@ static const char *find_ignored_field(const struct model_request *body,
     return NULL;
 }
 
-static void set_notice(struct web_submission *submission, const char *notice,
-                       const char *swarm) {
-    submission->notice = notice;
-    if (notice != NULL && notice != submission->logged_notice) {
-        submission->logged_notice = notice;
-        news("swarm %s: in a submission, %s", swarm, notice);
-    }
-}
-
 /* Whether a request repeats the open submission. */
 static bool is_same_request(const struct model_request *open,
-                            const struct model_request *body) {
+                            const struct model_request *body,
+                            const struct swarm_info *info) {
+    bool compares_parents = info->training != NULL &&
+                            !info->training->is_masked && body->has_parent &&
+                            open->has_parent;
+
     if (body->kind != open->kind || body->count != open->count ||
         body->is_change != open->is_change ||
-        body->is_block_sum != open->is_block_sum) {
+        body->is_block_sum != open->is_block_sum ||
+        (compares_parents &&
+         memcmp(body->parent, open->parent, sizeof body->parent) != 0)) {
         return false;
     }
     if (body->kind == QRES_SUBMIT_CHANGE) {
@@ -524,10 +538,12 @@ static bool is_same_request(const struct model_request *open,
                memcmp((const void *)body->weights, (const void *)open->weights,
                       body->count * sizeof *body->weights) == 0;
     }
-    return memcmp(body->parent, open->parent, sizeof body->parent) == 0 &&
-           swarm_binary64_bits(body->loss) == swarm_binary64_bits(open->loss) &&
-           body->examples == open->examples &&
-           memcmp(body->metrics, open->metrics, sizeof body->metrics) == 0;
+    /* A private recorder must not act on the values that it keeps to itself. */
+    return !info->carries_loss ||
+           (swarm_binary64_bits(body->loss) ==
+                swarm_binary64_bits(open->loss) &&
+            body->examples == open->examples &&
+            memcmp(body->metrics, open->metrics, sizeof body->metrics) == 0);
 }
 
 /* Starts or joins a submission. Returns false if the request was refused. */
@@ -537,8 +553,8 @@ static bool submit(const struct web_call *call,
     struct web_submission *submission = call->web->submission;
     const struct submitted_values spare = submission->weights;
     const bool is_binary = call->request->takes_model;
-    const bool is_same =
-        submission->is_open && is_same_request(&submission->request, body);
+    const bool is_same = submission->is_open &&
+                         is_same_request(&submission->request, body, info);
 
     if (is_same && is_binary == submission->is_binary) {
         return true;

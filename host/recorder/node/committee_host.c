@@ -599,8 +599,9 @@ void committee_host_note_trainer(struct committee_host *committee,
         committee->abandoned_us = link_udp_now();
         break;
     case TRAINER_ANSWERED:
-        /* With the same parent, equal values show that the answer was lost. */
+        /* With the same parent, an equal change shows that the answer was lost. */
         if (!committee->has_parent ||
+            committee->store.record.kind == QRES_SUBMIT_EVALUATION ||
             committee->store.record.outcome != OUTCOME_INCLUDED) {
             submission_store_forget(&committee->store);
         }

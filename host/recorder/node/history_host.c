@@ -66,8 +66,10 @@ static enum model_fate find_fate(const struct swarm_model *previous,
         /* The fork may have discarded only the evaluation. */
         has_forked = model->applied_steps == previous->applied_steps;
     }
+    /* Under the policy of release 0.5, the count saturates. */
     return has_forked || model->parent_height <= previous->step ||
-                   model->applied_steps < previous->applied_steps
+                   (model->applied_steps <= previous->applied_steps &&
+                    model->applied_steps != UINT16_MAX)
                ? MODEL_DISCARDED
                : MODEL_UNTRACED;
 }
@@ -120,7 +122,16 @@ void history_host_add(struct node_host *host, const struct swarm_model *model,
     enum model_fate fate = find_fate(previous, model, has_forked);
     bool is_new = model_history_find(models, model->digest) == NULL;
 
-    if (is_new && fate != MODEL_CONTINUED) {
+    /* An evaluation can lead back to an earlier model, or the initial one. */
+    if (model->is_evaluation && previous != NULL &&
+        model->applied_steps < previous->applied_steps) {
+        if (!has_forked && model->step < previous->step) {
+            return; /* the saved state was behind the history */
+        }
+        report_fate(host, previous, model, MODEL_DISCARDED);
+        model_history_return_to(models, model->digest);
+        fate = MODEL_CONTINUED;
+    } else if (is_new && fate != MODEL_CONTINUED) {
         report_fate(host, previous, model, fate);
     } else if (is_new) { /* only a node that keeps missing models logs less */
         host->history.untraced_logged_s = 0;

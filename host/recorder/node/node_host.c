@@ -85,10 +85,16 @@ static void write_all(uv_work_t *work) {
     history_batch_save(&host->history.batch);
     host->save_result =
         host->is_saving ? save_all(host) : member_disk_save_model(&host->disk);
-    /* A vote follows the state that holds its candidate. */
+    /*
+     * A vote follows the state that holds its candidate. With early steps, it
+     * requires that state, from which a restart derives the step.
+     */
     if (host->slot != NULL) {
         host->slot_result =
-            member_disk_speak(&host->disk, host->slot, host->slot_size);
+            qres_policy_has_early_steps(&host->policy) &&
+                    host->disk.model_size != 0
+                ? host->save_result
+                : member_disk_speak(&host->disk, host->slot, host->slot_size);
     }
     if (host->syncs_submission &&
         folder_sync_file(host->committee.store.file) != 0) {

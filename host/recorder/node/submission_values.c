@@ -170,7 +170,9 @@ void submission_hash(const struct committee_host *committee,
 
     qres_blake3_init(&hash);
     if (submission->kind == QRES_SUBMIT_EVALUATION) {
-        hash_evaluation(&hash, submission);
+        if (!submission_is_protected(committee)) { /* a retry would show them */
+            hash_evaluation(&hash, submission);
+        }
     } else if (qres_policy_is_extended(&committee->node->policy)) {
         hash_segments(&hash, (const uint8_t *)submission->values, size);
     } else {

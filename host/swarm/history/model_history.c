@@ -191,6 +191,26 @@ static int evaluate_entry(struct history_entry *entry,
     return entry->is_unsaved ? QRES_OK : QRES_E_MEMORY;
 }
 
+void model_history_return_to(struct model_history *history,
+                             const uint8_t digest[QRES_BLAKE3_SIZE]) {
+    struct history_entry *known = find_entry(history, digest);
+    struct history_entry *last =
+        &history->entries.items[history->entries.count - 1];
+
+    last->fate = MODEL_DISCARDED;
+    last->is_unsaved = true;
+    if (known != NULL) {
+        struct history_entry moved = *known;
+
+        (void)ARRAY_PUSH(&history->removed, moved.number);
+        moved.number = history->next_number++;
+        moved.fate = MODEL_CONTINUED;
+        moved.model.evaluation = (struct swarm_evaluation){.loss = NAN};
+        memmove(known, known + 1, (size_t)(last - known) * sizeof *known);
+        *last = moved;
+    }
+}
+
 int model_history_add(struct model_history *history,
                       const struct swarm_model *model, int64_t time_s,
                       enum model_fate previous) {
@@ -230,7 +250,10 @@ const struct swarm_model *
 model_history_newest(const struct model_history *history) {
     size_t count = history->entries.count;
 
-    return count == 0 ? NULL : &history->entries.items[count - 1].model;
+    return count == 0 ||
+                   history->entries.items[count - 1].fate == MODEL_DISCARDED
+               ? NULL
+               : &history->entries.items[count - 1].model;
 }
 
 const struct swarm_model *

@@ -40,7 +40,7 @@ int model_history_open(struct model_history *history,
                        struct fault *fault);
 void model_history_close(struct model_history *history);
 
-/* Returns the model that was added last, without its values, or NULL. */
+/* Returns the model that was added last, unless it is discarded, or NULL. */
 const struct swarm_model *
 model_history_newest(const struct model_history *history);
 /* Returns the model with this digest, without its values, or NULL. */
@@ -56,6 +56,13 @@ model_history_find(const struct model_history *history,
 int model_history_add(struct model_history *history,
                       const struct swarm_model *model, int64_t time_s,
                       enum model_fate previous);
+
+/*
+ * Discards the newest entry, and makes the earlier one with this digest the
+ * newest, if it exists. Add the evaluation that has led there next.
+ */
+void model_history_return_to(struct model_history *history,
+                             const uint8_t digest[QRES_BLAKE3_SIZE]);
 
 /* Adds the fields of `ModelHistory` for the newest `limit` entries. */
 void model_history_write(const struct model_history *history, size_t limit,
