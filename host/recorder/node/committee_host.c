@@ -599,7 +599,7 @@ void committee_host_note_trainer(struct committee_host *committee,
         committee->abandoned_us = link_udp_now();
         break;
     case TRAINER_ANSWERED:
-        /* With the same parent, an equal change shows that the answer was lost. */
+        /* With the same parent, an equal change means a lost answer. */
         if (!committee->has_parent ||
             committee->store.record.kind == QRES_SUBMIT_EVALUATION ||
             committee->store.record.outcome != OUTCOME_INCLUDED) {
