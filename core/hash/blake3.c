@@ -7,38 +7,17 @@
 
 #include <string.h>
 
+#include "blake3_constants.h"
 #include "qres/kernels.h"
 
 /* Firmware and WebAssembly keep the smaller scalar code. */
 #if !defined(QRES_SMALL) && (defined(QRES_AVX2) || defined(QRES_NEON))
-#include "qres/simd.h"
+#include "blake3_simd.h"
 #define BLAKE3_VECTORS
 #endif
 
-enum { BLOCK_SIZE = 64, BLOCKS_PER_CHUNK = 16, ROUNDS = 7 };
-enum { CHUNK_SIZE = BLOCKS_PER_CHUNK * BLOCK_SIZE };
-
-/* Domain flags of the BLAKE3 specification, 2.2. */
-enum {
-    CHUNK_START = 1,
-    CHUNK_END = 2,
-    PARENT = 4,
-    ROOT = 8,
-    KEYED_HASH = 16,
-    DERIVE_CONTEXT = 32,
-    DERIVE_MATERIAL = 64
-};
-
-static const uint32_t start_words[8] = {0x6a09e667, 0xbb67ae85, 0x3c6ef372,
-                                        0xa54ff53a, 0x510e527f, 0x9b05688c,
-                                        0x1f83d9ab, 0x5be0cd19};
-
 static const uint8_t permutation[16] = {2, 6,  3,  10, 7, 0,  4,  13,
                                         1, 11, 12, 5,  9, 14, 15, 8};
-
-#ifdef BLAKE3_VECTORS
-#include "blake3_simd.h"
-#endif
 
 /* What one call of the compression function takes. */
 struct node {

@@ -3,11 +3,13 @@
  *
  * Module: hash. Spec: spec/arithmetic.md 3.2.
  *
- * Each lane holds one chunk. blake3.c includes this file after
- * its constants, and its scalar code is the reference.
+ * Each lane holds one chunk. The scalar code in blake3.c is the reference.
  */
 #ifndef QRES_BLAKE3_SIMD_H
 #define QRES_BLAKE3_SIMD_H
+
+#include "blake3_constants.h"
+#include "qres/simd.h"
 
 /* The message words of each round: `permutation`, applied repeatedly. */
 static const uint8_t schedule[ROUNDS][16] = {

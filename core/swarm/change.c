@@ -14,7 +14,8 @@
 #include <string.h>
 
 #define CHANGE_BLOCK_COUNT 32 /* values that share a scale */
-#define CHANGE_CACHED_MAX  16 /* addresses that fit a small stack frame */
+#define CHANGE_SUM_COUNT   8  /* sums that fit a small stack frame */
+#define CHANGE_CACHED_MAX  16 /* addresses that do */
 
 _Static_assert(QRES_TRAINING_MEMBERS_MAX <= MERGE_COUNT_MAX,
                "all members can contribute");
@@ -306,30 +307,49 @@ static void add_scaled_delta(struct change_format format, const uint8_t *delta,
     }
 }
 
-/* Equals qres_merge_updates() with QRES_RULE_MEAN, but decodes whole blocks. */
+/* Adds a weighted change to the sums of the values from `first` on. */
+static void add_change(struct change_format format, const uint8_t *encoded,
+                       size_t first, int64_t weight,
+                       int64_t sums[CHANGE_SUM_COUNT]) {
+    int64_t spacing =
+        (int64_t)scale_spacing(encoded[first / CHANGE_BLOCK_COUNT]);
+
+    if (format.bits == 4 && first + CHANGE_SUM_COUNT <= format.count) {
+        uint32_t levels =
+            qres_load32(encoded + count_scales(format) + first / 2);
+
+        for (size_t i = 0; i < CHANGE_SUM_COUNT; i++, levels >>= 4) {
+            sums[i] +=
+                saturate_change(((int64_t)((levels & 15) ^ 8) - 8) * spacing) *
+                weight;
+        }
+        return;
+    }
+    for (size_t i = 0; i < CHANGE_SUM_COUNT && first + i < format.count; i++) {
+        sums[i] +=
+            saturate_change(load_level(encoded, format, first + i) * spacing) *
+            weight;
+    }
+}
+
+/* Equals qres_merge_updates() with QRES_RULE_MEAN, but decodes in groups. */
 static void average_changes(const struct change_source *source,
                             int32_t *values) {
-    const struct qres_changes *changes = source->changes;
+    size_t count = source->format.count;
 
-    for (size_t block = 0; block < count_scales(source->format); block++) {
-        int64_t sums[CHANGE_BLOCK_COUNT] = {0}; /* 2^31 * 2^16 * 2^8 at most */
+    for (size_t first = 0; first < count; first += CHANGE_SUM_COUNT) {
+        int64_t sums[CHANGE_SUM_COUNT] = {0}; /* 2^31 * 2^16 * 2^8 at most */
         uint64_t total = 0;
-        size_t count = 0;
 
-        for (size_t k = 0; k < changes->count; k++) {
-            const uint8_t *encoded = find_change(source, k);
-            int64_t weight = source->weights != NULL ? source->weights[k] : 1;
-            int64_t spacing = (int64_t)scale_spacing(encoded[block]);
-            int32_t levels[CHANGE_BLOCK_COUNT];
+        for (size_t k = 0; k < source->changes->count; k++) {
+            uint32_t weight = source->weights != NULL ? source->weights[k] : 1;
 
-            count = load_block(encoded, source->format, block, levels);
-            for (size_t i = 0; i < count; i++) {
-                sums[i] += saturate_change(levels[i] * spacing) * weight;
-            }
-            total += (uint64_t)weight;
+            add_change(source->format, find_change(source, k), first, weight,
+                       sums);
+            total += weight;
         }
-        for (size_t i = 0; i < count; i++) {
-            *values++ = (int32_t)qres_merge_divide(sums[i], total);
+        for (size_t i = 0; i < CHANGE_SUM_COUNT && first + i < count; i++) {
+            values[first + i] = (int32_t)qres_merge_divide(sums[i], total);
         }
     }
 }
@@ -343,10 +363,6 @@ int qres_change_aggregate_weighted(const struct qres_training *training,
     uint32_t *scratch = (uint32_t *)values + format.count;
     struct change_source source = {
         changes, change_format_of(training), weights, {NULL}};
-    struct qres_updates updates = {.value = read_change,
-                                   .context = &source,
-                                   .count = changes->count,
-                                   .length = format.count};
     enum qres_rule rule = (enum qres_rule)training->rule;
 
     for (size_t i = 0; i < changes->count && i < CHANGE_CACHED_MAX; i++) {
@@ -362,6 +378,11 @@ int qres_change_aggregate_weighted(const struct qres_training *training,
     if (rule == QRES_RULE_MEAN) {
         average_changes(&source, values);
     } else {
+        const struct qres_updates updates = {.value = read_change,
+                                             .context = &source,
+                                             .count = changes->count,
+                                             .length = format.count};
+
         qres_merge_updates(&updates, rule, scratch,
                            (uint8_t *)(scratch + changes->count), values);
     }

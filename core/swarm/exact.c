@@ -104,12 +104,12 @@ struct exact_terms {
 
 static void exact_accumulate(int64_t limbs[3], uint64_t number, uint64_t weight,
                              int exponent) {
-    int64_t size = weight == 0 ? 0 : (int64_t)exact_align(number, exponent);
+    uint64_t size = weight == 0 ? 0 : exact_align(number, exponent);
     int64_t factor = number >= EXACT_SIGN ? -(int64_t)weight : (int64_t)weight;
 
-    limbs[0] += (size & (EXACT_LIMB - 1)) * factor;
-    limbs[1] += (size >> EXACT_LIMB_BITS & (EXACT_LIMB - 1)) * factor;
-    limbs[2] += (size >> 2 * EXACT_LIMB_BITS) * factor;
+    limbs[0] += (int64_t)(size & (EXACT_LIMB - 1)) * factor;
+    limbs[1] += (int64_t)(size >> EXACT_LIMB_BITS & (EXACT_LIMB - 1)) * factor;
+    limbs[2] += (int64_t)(size >> 2 * EXACT_LIMB_BITS) * factor;
 }
 
 /* Leaves the sign in the highest limb. */

@@ -102,7 +102,8 @@ def idle_clients_abstain_and_evaluations_are_shared(trial: Trial) -> None:
             def evaluate(self, parameters, config):
                 return 0.25, 10, {"sum": parameters[0].sum(), "split": "test"}
 
-        result = qres.train_flower(Client(), 2, config=lambda step: {"turn": step})
+        result = qres.train_flower(Client(), 2, config=lambda step: {"turn": step},
+                                   share_evaluation=True)
         last = result.history[-1]
         print(result.parameters[0], last.members, last.evaluation.loss,
               last.evaluation.metrics)

@@ -20,9 +20,10 @@ static void print_integer_arrays(const struct model_file *initial) {
     const char *name;
     size_t count = 0;
 
-    fputs("integer and Boolean arrays are not averaged, so each member keeps "
-          "its own:",
-          stdout);
+    (void)fputs(
+        "integer and Boolean arrays are not averaged, so each member keeps "
+        "its own:",
+        stdout);
     for (; (name = model_file_integer_name(initial, count)) != NULL; count++) {
         if (count < NAMED_ARRAYS_MAX) {
             visible_print(stdout, "%s '%.80s'", count == 0 ? "" : ",", name);
