@@ -381,7 +381,12 @@ static enum exit_code submit_change(struct exchange *job) {
     }
     if (json_is(json_member(job->client->response.body, "transition_proofs"),
                 "true")) {
+        const struct exchange kept = *job; /* the lookup overwrites `change` */
+
+        memset(&job->change, 0, sizeof job->change);
         code = identify_parent(job);
+        ARRAY_FREE(&job->change);
+        job->change = kept.change;
     }
     if (code != EXIT_CODE_DONE) {
         return code;

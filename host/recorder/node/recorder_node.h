@@ -199,6 +199,7 @@ struct model_submission {
     double error;          /* the model's error, 0 or more; NAN if unknown */
     bool is_change;        /* instead of weights; only in a committee swarm */
     bool is_block_sum;     /* one block moves `values` by at most 1 */
+    bool is_packed;        /* they came as 32-bit integers */
     const uint8_t *parent; /* [32] digest of the starting model; or NULL */
     double loss;           /* NAN if unknown; only in a committee swarm */
     uint32_t examples;     /* 0 if unknown */

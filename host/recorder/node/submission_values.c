@@ -72,6 +72,7 @@ int submission_check(const struct committee_host *committee,
                      const struct model_submission *submission, double *norm,
                      struct fault *fault) {
     const struct qres_training *training = &committee->node->file.training;
+    double limit = training->norm;
 
     if (submission->kind != QRES_SUBMIT_CHANGE) {
         return QRES_OK;
@@ -87,20 +88,22 @@ int submission_check(const struct committee_host *committee,
             submission->count);
     }
     if (sends_binary64(committee) && training->norm == INT32_MAX) {
-        return QRES_OK; /* the swarm has no limit */
+        if (!submission->is_packed) {
+            return QRES_OK; /* the swarm has no limit */
+        }
+        limit /= 2; /* such integers may have saturated */
     }
     *norm = measure_norm(training, submission->values,
                          find_base(committee, submission->is_change));
     /* A refusal would reveal something about a protected change. */
-    if (!submission_is_protected(committee) &&
-        *norm > training->norm * (1 + 1e-6)) {
+    if (!submission_is_protected(committee) && *norm > limit * (1 + 1e-6)) {
         return fault_set(
             fault, QRES_E_RANGE,
             "the Euclidean norm of the change is %.9g, above the swarm's limit "
             "of %.9g; lower the learning rate, or create the swarm with a "
             "larger %s",
             ldexp(*norm, -training->fraction_bits),
-            ldexp(training->norm, -training->fraction_bits),
+            ldexp(limit, -training->fraction_bits),
             qres_policy_is_chained(&committee->node->policy)
                 ? "--range, or with --bits 64 and no --range"
                 : "--norm");
