@@ -174,6 +174,27 @@ static void clear_step(struct qres_committee *member, uint32_t index) {
     }
 }
 
+/*
+ * A silent leader would hold up early steps until the clock moves on, so the
+ * turn passes to a founder that has contributed. After one rotation without a
+ * result, every seat leads again.
+ */
+static uint32_t find_leader_offset(const struct qres_committee *member,
+                                   uint32_t index) {
+    const struct qres_swarm_policy *policy = &member->config.policy;
+
+    for (uint32_t i = 0;
+         committee_has_early_steps(member) &&
+         index - member->height < policy->fleet && i < policy->fleet;
+         i++) {
+        if (qres_committee_lists(member, committee_view(member, AREA_RESULT),
+                                 qres_committee_seat(policy, index, i) + 1)) {
+            return i;
+        }
+    }
+    return 0;
+}
+
 static void enter_step(struct qres_committee *member, uint32_t index) {
     const struct qres_swarm_policy *policy = &member->config.policy;
     struct committee_peer *peers = committee_area(member, AREA_PEERS);
@@ -204,7 +225,8 @@ static void enter_step(struct qres_committee *member, uint32_t index) {
     clear_step(member, index);
     for (unsigned i = 0; i < committee_ranks(&member->config.training); i++) {
         *committee_rank_at(member, i) = (struct committee_rank){
-            .seat = (uint16_t)qres_committee_seat(policy, index, i)};
+            .seat = (uint16_t)qres_committee_seat(
+                policy, index, i + find_leader_offset(member, index))};
     }
     step->rank = (uint8_t)qres_committee_rank(member, &peers[0], index);
 }
@@ -339,7 +361,10 @@ unsigned qres_committee_receive(struct qres_committee *member, uint64_t now_us,
     if (committee_is_chained(member)) {
         message.depth |= (uint32_t)qres_load16(bytes + 9) << 16;
         message.pace = bytes[11];
-        qres_committee_learn(member, message.height);
+        if (!committee_has_early_steps(member) ||
+            message.depth == member->depth + 1) {
+            qres_committee_learn(member, message.height);
+        }
         (void)follow_result(member);
         message.peer->step.is_pinned = 1;
     }

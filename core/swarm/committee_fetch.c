@@ -244,6 +244,12 @@ static int has_quorum(struct qres_committee *member, const uint8_t *result) {
                             ? RANK_NONE
                             : qres_committee_rank(member, voter, step);
 
+        /* The leader of an early step depends on its parent. */
+        if (voter != NULL && committee_has_early_steps(member)) {
+            rank = qres_committee_seat_of(member, voter) != UINT32_MAX
+                       ? 0
+                       : RANK_NONE;
+        }
         if (rank == RANK_NONE || (ranks >> rank & 1) != 0 ||
             !signer->verify(signer->context, voter->certificate.key, text,
                             sizeof text, vote + 4)) {

@@ -108,6 +108,17 @@ void qres_committee_expect_next(struct qres_committee *member) {
     }
 }
 
+void qres_committee_skip_submission(struct qres_committee *member,
+                                    uint64_t now_us) {
+    if (!committee_has_submission(member) && now_us >= member->now_us) {
+        member->now_us = now_us;
+        member->trainer.submitted_us = now_us;
+        qres_committee_time_trainer(member, now_us);
+        qres_committee_expect_next(member);
+        member->due_us = 0;
+    }
+}
+
 void qres_committee_time_trainer(struct qres_committee *member,
                                  uint64_t now_us) {
     struct committee_trainer *trainer = &member->trainer;

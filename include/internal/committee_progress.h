@@ -59,4 +59,11 @@ qres_committee_get_seat_state(const struct qres_committee *member,
 struct committee_peer_state
 qres_committee_get_peer_state(struct qres_committee *member, uint32_t number);
 
+/*
+ * Ends the training time like a submission, although the host has refused that.
+ * A late member is thus awaited again, and its deadline adapts (8.4).
+ */
+void qres_committee_skip_submission(struct qres_committee *member,
+                                    uint64_t now_us);
+
 #endif

@@ -178,6 +178,22 @@ def an_outdated_change_is_refused(directory):
         assert train(swarm, digests[2], 2)["exact_coefficients"] == [11] * 3
 
 
+def a_late_change_is_dropped_and_its_member_awaited_again(directory):
+    with TrainingSwarm(BUILD, directory, 3, *EXACT, "--deadline", "100") as swarm:
+        swarm.connect(swarm.numbers)
+        swarm.ask(3, "/trainer?state=supervised", "{}")
+        first = finish(swarm, dict.fromkeys((1, 2), {"change": [1] * 3}))[1]
+        swarm.pass_steps(1)
+        status, answer = post(swarm, 3, change=[100] * 3, parent=ZEROS)
+        assert status == 409 and "missed the deadline" in answer["message"], answer
+        change = {"change": [2] * 3, "parent": first["digest"]}
+        for number in 1, 2:
+            post(swarm, number, **change)
+        swarm.pass_steps(3)
+        model = finish(swarm, {3: change})[3]
+        assert (model["members"], model["exact_coefficients"]) == (3, [3] * 3), model
+
+
 def a_private_recorder_reports_no_values(directory):
     with TrainingSwarm(BUILD, directory, 2, *EXACT) as swarm:
         swarm.start(1, "--privacy", "10")
@@ -405,6 +421,7 @@ CASES = [
     results_are_exact_and_stored,
     retries_respect_the_kind,
     an_outdated_change_is_refused,
+    a_late_change_is_dropped_and_its_member_awaited_again,
     a_private_recorder_reports_no_values,
     invalid_requests_name_the_remedy,
     a_released_swarm_has_the_binary_form,

@@ -429,6 +429,21 @@ static void early_steps_do_not_wait_for_the_clock(void **state) {
     assert_true(scene.included[4] > 10);
 }
 
+static void early_steps_pass_over_an_offline_leader(void **state) {
+    static const unsigned phases[NET_NODES_MAX] = {4, 4, 4};
+    uint32_t applied;
+
+    (void)state;
+    open_extended(
+        (struct swarm_case){3, 3, TRUSTING, 8, QRES_POLICY_EARLY_STEPS, 0});
+    train(phases, NET_STEP);
+    nodes[2].member = NULL;
+    train(phases, 5 * NET_STEP);
+    applied = applied_of(0);
+    train(phases, 5 * NET_STEP);
+    assert_true(applied_of(0) > applied + 60);
+}
+
 static void member_at_its_budget_returns_to_the_clock(void **state) {
     static const unsigned phases[NET_NODES_MAX] = {1, 1, 1};
 
@@ -485,6 +500,7 @@ int main(void) {
         cmocka_unit_test(hung_member_is_awaited_once),
         cmocka_unit_test(slow_member_and_common_pause_leave_nobody_out),
         cmocka_unit_test(early_steps_do_not_wait_for_the_clock),
+        cmocka_unit_test(early_steps_pass_over_an_offline_leader),
         cmocka_unit_test(member_at_its_budget_returns_to_the_clock),
         cmocka_unit_test(member_at_its_budget_repeats_no_large_datagram),
         cmocka_unit_test(limits_keep_eleven_bits)};

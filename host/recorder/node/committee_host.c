@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "host_member.h"
+#include "internal/committee_progress.h"
 #include "link_udp.h"
 #include "qres/committee.h"
 #include "recorder_node_private.h"
@@ -27,9 +28,9 @@
     "the swarm has a newer model than the one that was evaluated; continue "   \
     "from the current model"
 #define OUTDATED_MESSAGE                                                       \
-    "this change was trained from a model that is at least 8 applied steps "   \
-    "old, or that this recorder does not know, so it is not applied; train "   \
-    "again from the current model"
+    "this change missed the deadline, or was trained from a model that is at " \
+    "least 8 applied steps old or that this recorder does not know, so it is " \
+    "not applied; train again from the current model"
 
 static struct qres_committee *core_of(const struct committee_host *committee) {
     return member_committee(committee->node->member);
@@ -221,6 +222,7 @@ static const char *find_outdated(const struct committee_host *committee,
     struct qres_committee_lineage lineage;
     uint8_t newest[QRES_BLAKE3_SIZE];
     bool is_current = committee_host_digest(committee, newest);
+    uint64_t age_max = QRES_SUBMISSION_AGE_MAX;
 
     if (parent == NULL || !qres_policy_is_extended(&host->policy) ||
         memcmp(parent, newest, sizeof newest) == 0) {
@@ -238,9 +240,14 @@ static const char *find_outdated(const struct committee_host *committee,
                    ? OVERTAKEN_MESSAGE
                    : NULL;
     }
+    if (qres_committee_get_peer_state(core_of(committee),
+                                      (uint32_t)host->number)
+            .is_late) {
+        age_max = 1;
+    }
     return kind == QRES_SUBMIT_CHANGE && host->file.training.faults == 0 &&
-                   lineage.depth >= (known == NULL ? 0 : known->applied_steps) +
-                                        (uint64_t)QRES_SUBMISSION_AGE_MAX
+                   lineage.depth >=
+                       (known == NULL ? 0 : known->applied_steps) + age_max
                ? OUTDATED_MESSAGE
                : NULL;
 }
@@ -390,6 +397,8 @@ int committee_host_submit(struct committee_host *committee,
         return fault_set(fault, QRES_E_STATE, "%s", refusal);
     }
     if (outdated != NULL && !is_retry) {
+        qres_committee_skip_submission(core_of(committee), link_udp_now());
+        node_host_schedule(committee->node);
         return fault_set(fault, QRES_E_END, "%s", outdated);
     }
     if (!is_retry) {
