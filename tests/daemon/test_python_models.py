@@ -251,7 +251,6 @@ def old_swarms_accept_the_new_calls() -> None:
         client.start(w)
         for arguments, message in (({"metrics": [1]}, "expected a dict"),
                                    ({"metrics": {1: 1}}, "invalid metric name 1"),
-                                   ({"metrics": {"a": np.nan}}, "metric 'a' of nan"),
                                    ({"metrics": {"a": [1, 2]}}, "one finite number"),
                                    ({"examples": -1}, "invalid examples -1")):
             raises(ValueError, message, client.average, w, **arguments)

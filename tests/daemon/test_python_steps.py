@@ -88,11 +88,20 @@ class Machines(ExitStack):
                    or self.scripts[member].poll() is not None, text)
         assert text in self.output(member), self.output(member)
 
+    def finish_one(self, member: int) -> str:
+        """Returns the last line of a script."""
+        assert self.scripts[member].wait(HANG_LIMIT_S) == 0, self.output(member)
+        return self.output(member).splitlines()[-1]
+
     def finish(self) -> list[str]:
-        """Returns the last line of each script."""
-        for member, script in enumerate(self.scripts):
-            assert script.wait(HANG_LIMIT_S) == 0, self.output(member)
-        return [self.output(i).splitlines()[-1] for i in range(len(self.scripts))]
+        return [self.finish_one(member) for member in range(len(self.scripts))]
+
+    def has_failed(self, member: int) -> bool:
+        check = subprocess.run(
+            ["qres", "node", "status", "--check", "--state", f"state-{member}"],
+            cwd=self.trial.directory, env=self.trial.environment, text=True,
+            capture_output=True, check=False)
+        return check.returncode == 1 and "script has died" in check.stdout
 
 
 def members_abstain_and_evaluate_under_swarm_run(trial: Trial) -> None:
@@ -130,6 +139,92 @@ def lone_evaluator_ends_under_swarm_run(trial: Trial) -> None:
     trial.create(2)
     trial.run(trial.script(LONE_EVALUATOR))
     assert trial.lines == ["[0] 2.0 [1.0, None]", "[1] 2.0 []"]
+
+
+def lone_evaluator_outlasts_the_other_recorders(trial: Trial) -> None:
+    with Machines(trial, 2) as machines:
+        machines.start_scripts(JOIN + """
+    qres.swarm_client.RESTART_S = 0
+    for step in swarm.steps(1):
+        model = swarm.average({"w": model["w"] + 1})
+    if member == 0:
+        await_file("stopped")
+        print(swarm.evaluate(loss=1))
+""")
+        assert machines.scripts[1].wait(HANG_LIMIT_S) == 0, machines.output(1)
+        machines.recorders[1].kill()
+        machines.recorders[1].wait()
+        (trial.directory / "stopped").touch()
+        machines.await_output(0, "the model of step 1 was not evaluated")
+        assert machines.finish_one(0) == "None"
+
+
+def values_that_are_not_finite_are_omitted(trial: Trial) -> None:
+    trial.create(2)
+    trial.run(trial.script("""
+        swarm = qres.Swarm()
+        model = swarm.join()
+        for step in swarm.steps(2):
+            metrics = {"a": [np.nan, 3][member], "b": member}
+            model = swarm.average(model, metrics=metrics)
+        result = swarm.evaluate({"a": [np.inf, 5][member]}, loss=[np.nan, 7][member])
+        print(dict(sorted(swarm.last.metrics.items())), result.metrics, result.loss)
+    """))
+    assert trial.lines == [f"[{i}] {{'a': 3.0, 'b': 0.5}} {{'a': 5.0}} 7.0"
+                           for i in range(2)], trial.lines
+    assert trial.errors.count("metric 'a' is NaN or infinite") == 1
+    assert trial.errors.count("the loss of an evaluation is NaN") == 1
+
+
+def steps_wait_for_training_that_holds_the_gil(trial: Trial) -> None:
+    with Machines(trial, 3) as machines:
+        machines.start_scripts(JOIN + """
+    import ctypes
+    for step in swarm.steps(1):
+        ctypes.PyDLL(None).sleep(15 * (member == 2))
+        model = swarm.average(model)
+    print(swarm.last.members)
+""")
+        assert machines.finish() == ["3"] * 3
+
+
+def failed_scripts_are_named(trial: Trial) -> None:
+    with Machines(trial, 4) as machines:
+        machines.start_scripts(JOIN + """
+    for step in swarm.steps(9):
+        if step == 1:
+            model = swarm.average(model)
+        elif member == 0:
+            break
+        elif member == 1:
+            raise KeyboardInterrupt
+        elif member == 2:
+            raise RuntimeError
+        elif os.fork() == 0:  # like a data loader
+            await_file("named")
+            os._exit(0)
+        else:
+            os.kill(os.getpid(), 9)
+""")
+        try:
+            for script in machines.scripts:
+                script.wait(HANG_LIMIT_S)
+            for member in 2, 3:
+                wait_until(lambda member=member: machines.has_failed(member), "a stall")
+        finally:
+            (trial.directory / "named").touch()
+        assert not machines.has_failed(0) and not machines.has_failed(1)
+        machines.start_scripts(JOIN + """
+    for step in swarm.steps(swarm.last.applied_steps + 2):
+        if member < 2 and step == 2:
+            swarm._report_failure()
+        is_mute = member == 0 or (member == 1 and step == 2)
+        model = swarm.abstain(model) if is_mute else swarm.average(model)
+    print("done")
+""")
+        machines.finish()
+        wait_until(lambda: [machines.has_failed(member) for member in range(4)]
+                   == [True, False, False, False], "the end of the other stalls")
 
 
 def loop_outlasts_a_killed_recorder(trial: Trial) -> None:
@@ -194,7 +289,10 @@ def few_changes_among_strangers_are_reported(trial: Trial) -> None:
     assert trial.errors.count("too few changes") == 4
 
 
-CASES = (members_abstain_and_evaluate_under_swarm_run,
+CASES = (steps_wait_for_training_that_holds_the_gil, failed_scripts_are_named,
+         lone_evaluator_outlasts_the_other_recorders,
+         values_that_are_not_finite_are_omitted,
+         members_abstain_and_evaluate_under_swarm_run,
          members_abstain_and_evaluate_by_themselves,
          lone_evaluator_ends_with_the_others, lone_evaluator_ends_under_swarm_run,
          loop_outlasts_a_killed_recorder, slow_member_is_named_once,

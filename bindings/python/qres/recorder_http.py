@@ -11,7 +11,7 @@ import socket
 import ssl
 import time
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import closing, suppress
 from urllib.parse import urlsplit
 
 from .errors import SwarmConnectionError, SwarmTimeoutError, UsageError
@@ -130,8 +130,9 @@ class RecorderHttp:
                 before_retry(max(retry_until - time.monotonic(), 0))
             interval_s = min(1.1 * interval_s, RETRY_INTERVAL_MAX_S)
 
-    def exchange(self, query: str, body: bytes | None, wait_s: float | None,
-                 binary: bool = False) -> tuple[int, bytes]:
+    def send(self, query: str, body: bytes | None, wait_s: float | None,
+             binary: bool = False) -> http.client.HTTPConnection:
+        """Sends a request. The caller reads the response and closes the connection."""
         headers = {**self._headers, "Content-Type":
                    BINARY_TYPE if body and is_binary(body) else "application/json"}
         if binary:
@@ -147,6 +148,14 @@ class RecorderHttp:
             with suppress(ConnectionError):
                 connection.request("GET" if body is None else "POST",
                                    self._path + query, body, headers)
+        except BaseException:
+            connection.close()
+            raise
+        return connection
+
+    def exchange(self, query: str, body: bytes | None, wait_s: float | None,
+                 binary: bool = False) -> tuple[int, bytes]:
+        with closing(self.send(query, body, wait_s, binary)) as connection:
             try:
                 response = connection.getresponse()
             except ConnectionError:
@@ -157,8 +166,6 @@ class RecorderHttp:
             if response.length and len(content) < RESPONSE_SIZE_MAX:
                 raise http.client.IncompleteRead(content)
             return response.status, content
-        finally:
-            connection.close()
 
 
 def read_refusal(content: bytes) -> tuple[str, str]:

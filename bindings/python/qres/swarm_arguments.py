@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import operator
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from typing import Any
 
@@ -24,11 +24,12 @@ def check_integer(name: str, value: Any, minimum: int) -> int:
                      f"to {2**32 - 1}")
 
 
-def check_number(name: str, value: Any, otherwise: str) -> float:
+def check_number(name: str, value: Any, otherwise: str,
+                 must_be_finite: bool = True) -> float:
     # PyTorch raises RuntimeError.
     with suppress(TypeError, ValueError, OverflowError, RuntimeError):
         number = float(value.item() if hasattr(value, "item") else value)
-        if math.isfinite(number):
+        if math.isfinite(number) or not must_be_finite:
             return number
     raise UsageError(f"invalid {name} {value!r}: expected one finite number{otherwise}")
 
@@ -40,7 +41,7 @@ def check_metrics(metrics: Any) -> dict[str, float]:
     for name in metrics:
         if not isinstance(name, str):
             raise UsageError(f"invalid metric name {name!r}: expected a str")
-    return {name: check_number(f"metric {name!r} of", value, "; leave it out")
+    return {name: check_number(f"metric {name!r} of", value, "; leave it out", False)
             for name, value in metrics.items()}
 
 
@@ -48,15 +49,26 @@ def has_no_examples(examples: Any) -> bool:
     return examples is not None and check_integer("examples", examples, 0) == 0
 
 
-def make_report(loss: Any, examples: Any, metrics: Any) -> dict[str, Any]:
-    """Returns the fields of a submission that describe its training or evaluation."""
+def make_report(loss: Any, examples: Any, metrics: Any,
+                on_omission: Callable[[str], None],
+                may_omit_loss: bool = False) -> dict[str, Any]:
+    """Returns the fields of a submission that describe its training or evaluation.
+
+    `on_omission` gets the name of each value that is omitted because it is not finite.
+    """
     report: dict[str, Any] = {}
     if loss is not None:
-        report["loss"] = check_number("loss", loss, ", or None")
+        report["loss"] = check_number("loss", loss, ", or None", not may_omit_loss)
+        if not math.isfinite(report["loss"]):
+            del report["loss"]
+            on_omission("the loss of an evaluation")
     if examples is not None:
         report["examples"] = check_integer("examples", examples, 1)
-    if metrics is not None and (numbers := check_metrics(metrics)):
-        report["metrics"] = numbers
+    for name, number in ({} if metrics is None else check_metrics(metrics)).items():
+        if math.isfinite(number):
+            report.setdefault("metrics", {})[name] = number
+        else:
+            on_omission(f"metric {name!r}")
     return report
 
 

@@ -62,6 +62,15 @@ UNATTENDED = re.compile("known to have submitted(?!.*unreachable)")
 NEW_SWARM = "a new swarm from `qres swarm create`, without --microcontrollers"
 
 
+class EvaluationAbandoned(Exception):
+    """Nobody is working on the evaluation of the final model."""
+
+
+def find_cause(failure: Exception) -> str:
+    found = CAUSE.search(str(failure))
+    return found[1] if found else str(failure)
+
+
 def initial_path() -> str:
     return os.environ.get("QRES_INITIAL") or "initial.npz"
 
@@ -215,7 +224,8 @@ class Swarm:
 
         In the loop, `average`, `abstain` and `evaluate` outlast any outage, also of the
         recorder, unless they have a timeout. They issue a `Notice` with its cause, and
-        another when training resumes.
+        another when training resumes. If the process dies or raises an uncaught
+        exception before the last step, its recorder reports a stall.
 
         Raises:
             UsageError: One of those calls is missing, or the swarm does not count
@@ -231,6 +241,8 @@ class Swarm:
         submissions = None
         try:
             while self._applied_steps() < last and self._ended_at is None:
+                if submissions is None and self._policy.extended:
+                    self._lease.attach()  # the swarm's deadline limits the wait
                 self._last_step, submissions = last, self._submissions
                 self._hold_lease()
                 yield self._applied_steps() + 1
@@ -239,6 +251,8 @@ class Swarm:
                                      "of steps(), or of abstain() to skip a step")
         finally:
             self._last_step = None
+            self._lease.detach(is_complete=self._applied_steps() >= last
+                               or self._ended_at is not None)
             if self._policy.extended and self._submissions != submissions:
                 # An evaluation may follow. The swarm's deadline limits the wait.
                 self._lease.hold(FIRST_LEASE_S)
@@ -290,7 +304,8 @@ class Swarm:
                 With 0, the call is the same as `abstain`.
             metrics: Named numbers, such as `{"accuracy": 0.9}`, which enter
                 `last.metrics` like the loss. A name has 1 to 24 printable ASCII
-                characters, and `policy().metrics_max` limits their number.
+                characters, and `policy().metrics_max` limits their number. A value
+                that is NaN or infinite is omitted, with a `Notice`.
 
         Returns:
             The global model in the structure, shapes and dtypes of `weights`, which
@@ -361,7 +376,8 @@ class Swarm:
 
         Args:
             metrics: Named numbers, as for `average`.
-            loss: The model's loss on this member's data.
+            loss: The model's loss on this member's data. Like a metric, it is omitted
+                if it is NaN or infinite.
             examples: The number of test examples, as this member's weight.
             timeout: See `average`, also for the exceptions.
 
@@ -369,9 +385,13 @@ class Swarm:
             The evaluation, or None with a `Notice` if a newer model has overtaken it
             or the swarm's policy is not `extended`. If the other members have finished
             without this one, it issues a `Notice` and returns their evaluation, if any.
+            Without a timeout, an evaluation that no step of a `steps` loop follows
+            returns None with a `Notice` after the default time, unless a member is
+            still working on it.
         """
         timeout = self.timeout if timeout is None else check_timeout(timeout)
-        body = {} if has_no_examples(examples) else make_report(loss, examples, metrics)
+        body = {} if has_no_examples(examples) else make_report(
+            loss, examples, metrics, self._note_omission, may_omit_loss=True)
         if self._policy is None:
             raise UsageError("evaluate() requires a call of join() or start() first")
         if not self._policy.extended:
@@ -389,6 +409,11 @@ class Swarm:
         except ChangeConsumed as refusal:
             notify(f"the model of step {self._applied_steps()} was not evaluated with "
                    f"this member's values: {refusal}")
+            return None
+        except EvaluationAbandoned as failure:
+            notify(f"the model of step {self._applied_steps()} was not evaluated: "
+                   f"{failure}. Call evaluate() on every member, or pass a timeout to "
+                   "wait longer")
             return None
         except TrainingEnded:
             notify("the other members have finished, so no evaluation includes this "
@@ -498,6 +523,10 @@ class Swarm:
     def _parent(self) -> str | None:
         return self.last.digest if self.last else "0" * 64
 
+    def _report_failure(self) -> None:
+        """Makes the recorder report a stall until the next `start` or change."""
+        self._lease.report_failure()
+
     def _hold_lease(self) -> None:
         self._training_since = time.monotonic()
         if self._policy is not None and self._policy.paced:
@@ -548,6 +577,9 @@ class Swarm:
                 except SwarmTimeoutError as late:
                     if is_final and UNATTENDED.search(str(late)):
                         raise TrainingEnded(str(late)) from None
+                    if (is_final and self._applied_steps()
+                            and not AWAITED.search(str(late))):
+                        raise EvaluationAbandoned(find_cause(late)) from None
                     if self._last_step:
                         raise
                     policy = self._api.get_policy(0)
@@ -579,8 +611,7 @@ class Swarm:
                     result = request()
                     break
                 except (SwarmTimeoutError, RecorderUnreachable) as failure:
-                    found = CAUSE.search(str(failure))
-                    cause = found[1] if found else str(failure)
+                    cause = find_cause(failure)
                 # A count of seconds or bytes does not make it another cause.
                 kind = re.sub(r"(?<!node )\b[0-9.]+", "", cause)
                 if kind not in causes and kind not in self._slow_trainers:
@@ -618,9 +649,14 @@ class Swarm:
             raise SystemExit(0)
         return final
 
+    def _note_omission(self, name: str) -> None:
+        self._api.notify_once(f"{name} is NaN or infinite; this member omits such "
+                              "values from the swarm's mean")
+
     def _make_report(self, loss: float | None, examples: int | None,
                      metrics: Mapping[str, float] | None) -> dict[str, Any]:
-        report, policy = make_report(loss, examples, metrics), self._policy
+        report = make_report(loss, examples, metrics, self._note_omission)
+        policy = self._policy
         if "metrics" in report and not (policy and policy.extended):
             self._api.notify_once(f"metrics are ignored; they require {NEW_SWARM}")
             del report["metrics"]

@@ -24,6 +24,8 @@
 #define LARGE_LENGTH      4096 /* copies would be mapped and cleared */
 #define LEASES_MAX        8
 #define LEASE_MS          10000 /* that the node grants for state=working */
+#define RENEWAL_MS        2000  /* of the lease of an attached client */
+#define REATTACH_MS       6000  /* allowed after a proxy has cut the request */
 
 #define UNPROTECTED_NOTICE                                                     \
     "abstentions left a step with too few changes to outvote a malicious "     \
@@ -52,6 +54,14 @@ struct client_lease {
     uint64_t end_ms;
 };
 
+/* A request with state=attached. It stays open while its client lives. */
+struct attachment {
+    struct web *web;
+    struct http_exchange *exchange; /* NULL after the connection has closed */
+    uv_timer_t timer;
+    int64_t client;
+};
+
 ARRAY_STRUCT(submitted_values, double);
 
 struct web_submission {
@@ -59,6 +69,7 @@ struct web_submission {
     struct waiter *waiters;
     unsigned waiter_count;
     struct client_lease leases[LEASES_MAX];
+    struct attachment *attachment; /* or NULL */
     bool has_ended; /* training has, until the recorder restarts */
     bool is_open;   /* its result has not been delivered */
     bool is_binary; /* its client accepts a binary result */
@@ -152,6 +163,88 @@ static void add_waiter(struct web *web, struct http_exchange *exchange,
                                               .is_long_poll = true});
     http_extend_timeout(exchange, (unsigned)ceil(limits->timeout_s));
     note_trainer(web, TRAINER_WAITS);
+}
+
+/* ---- leases and the attached client ------------------------------------- */
+
+/* Renews or ends a client's lease. Returns whether another client has one. */
+static bool update_leases(struct web *web, int64_t client, bool is_working) {
+    const uint64_t now_ms = uv_now(web->config.loop);
+    struct client_lease *leases = web->submission->leases;
+    struct client_lease *oldest = leases;
+    bool has_other = false;
+
+    for (size_t i = 0; i < LEASES_MAX; i++) {
+        if (leases[i].client == client) {
+            leases[i].end_ms = 0;
+        }
+        if (leases[i].end_ms < oldest->end_ms) {
+            oldest = &leases[i];
+        }
+        has_other |= leases[i].end_ms > now_ms;
+    }
+    if (is_working) {
+        *oldest = (struct client_lease){client, now_ms + LEASE_MS};
+    }
+    return has_other;
+}
+
+static void end_attachment(struct web_submission *submission) {
+    struct attachment *attachment = submission->attachment;
+
+    if (attachment == NULL) {
+        return;
+    }
+    submission->attachment = NULL;
+    if (attachment->exchange != NULL) {
+        http_wait(attachment->exchange, &(struct http_worker){0});
+        http_answer(attachment->exchange, 200, HTTP_JSON, "{}", 2);
+    }
+    uv_close((uv_handle_t *)&attachment->timer, on_timer_closed);
+}
+
+static void on_attachment_timer(uv_timer_t *timer) {
+    const struct attachment *attachment = timer->data;
+    struct web *web = attachment->web;
+
+    if (attachment->exchange == NULL) {
+        end_attachment(web->submission);
+        note_trainer(web, TRAINER_FAILS);
+        return;
+    }
+    http_extend_timeout(attachment->exchange, LEASE_MS / 1000);
+    (void)update_leases(web, attachment->client, true);
+    note_trainer(web, TRAINER_WORKS);
+}
+
+static void on_attachment_lost(void *context) {
+    struct attachment *attachment = context;
+
+    attachment->exchange = NULL;
+    (void)uv_timer_start(&attachment->timer, on_attachment_timer, REATTACH_MS,
+                         0);
+}
+
+/* A recorder has one trainer, so this replaces an earlier attachment. */
+static void attach_client(const struct web_call *call, int64_t client) {
+    struct attachment *attachment = malloc(sizeof *attachment);
+
+    if (attachment == NULL) {
+        http_refuse(call->exchange, 503, "memory", "out of memory");
+        return;
+    }
+    end_attachment(call->web->submission);
+    call->web->submission->attachment = attachment;
+    *attachment = (struct attachment){
+        .web = call->web, .exchange = call->exchange, .client = client};
+    (void)uv_timer_init(call->web->config.loop, &attachment->timer);
+    attachment->timer.data = attachment;
+    (void)uv_timer_start(&attachment->timer, on_attachment_timer, RENEWAL_MS,
+                         RENEWAL_MS);
+    http_wait(call->exchange, &(struct http_worker){.stop = on_attachment_lost,
+                                                    .context = attachment,
+                                                    .is_long_poll = true});
+    http_extend_timeout(call->exchange, LEASE_MS / 1000);
 }
 
 /* ---- submissions -------------------------------------------------------- */
@@ -313,6 +406,7 @@ static void on_model(void *context, unsigned events) {
                         "the recorder is restarting, stopping or leaving its "
                         "swarm; submit the weights again when it is back");
         }
+        end_attachment(submission);
         close_submission(submission);
     } else if ((events & QRES_AVERAGER_INCLUDED) != 0 && submission->is_open) {
         deliver_result(web);
@@ -587,6 +681,9 @@ static bool submit(const struct web_call *call,
     submission->is_binary = is_binary;
     set_notice(submission, find_ignored_field(body, info), info->name);
     submission->is_open = true;
+    if (body->kind == QRES_SUBMIT_CHANGE) {
+        note_trainer(call->web, TRAINER_CHANGES);
+    }
     return true;
 }
 
@@ -666,6 +763,10 @@ void web_post_model_start(const struct web_call *call) {
         note_trainer(call->web, TRAINER_STARTS);
         if (submission != NULL) {
             close_submission(submission); /* its result may be outdated */
+            if (submission->attachment != NULL &&
+                submission->attachment->exchange == NULL) {
+                end_attachment(submission); /* its script has restarted */
+            }
         }
     }
     http_answer(call->exchange, 200, HTTP_JSON, "{}", 2);
@@ -676,10 +777,11 @@ static bool read_trainer_state(const struct http_request *request,
     static const struct {
         const char *name;
         enum trainer_event event;
-    } states[] = {{"working", TRAINER_WORKS},
-                  {"idle", TRAINER_IDLES},
-                  {"supervised", TRAINER_SUPERVISED},
-                  {"ended", TRAINER_ENDS}};
+    } states[] = {
+        {"working", TRAINER_WORKS},  {"attached", TRAINER_WORKS},
+        {"detached", TRAINER_WORKS}, {"failed", TRAINER_FAILS},
+        {"idle", TRAINER_IDLES},     {"supervised", TRAINER_SUPERVISED},
+        {"ended", TRAINER_ENDS}};
     const char *state = web_influx_parameter(request, "state");
     const char *number = web_influx_parameter(request, "client");
 
@@ -697,29 +799,9 @@ static bool read_trainer_state(const struct http_request *request,
     return false;
 }
 
-/* Renews or ends a client's lease. Returns whether another client has one. */
-static bool update_leases(struct web *web, int64_t client, bool is_working) {
-    const uint64_t now_ms = uv_now(web->config.loop);
-    struct client_lease *leases = web->submission->leases;
-    struct client_lease *oldest = leases;
-    bool has_other = false;
-
-    for (size_t i = 0; i < LEASES_MAX; i++) {
-        if (leases[i].client == client) {
-            leases[i].end_ms = 0;
-        }
-        if (leases[i].end_ms < oldest->end_ms) {
-            oldest = &leases[i];
-        }
-        has_other |= leases[i].end_ms > now_ms;
-    }
-    if (is_working) {
-        *oldest = (struct client_lease){client, now_ms + LEASE_MS};
-    }
-    return has_other;
-}
-
 void web_post_model_trainer(const struct web_call *call) {
+    const char *state = web_influx_parameter(call->request, "state");
+    const struct attachment *attachment;
     struct swarm_info info;
     enum trainer_event event;
     int64_t client = 0;
@@ -736,20 +818,31 @@ void web_post_model_trainer(const struct web_call *call) {
     }
     if (!read_trainer_state(call->request, &event, &client)) {
         http_refuse(call->exchange, 400, "query",
-                    "invalid query: expected state=working, idle, supervised "
-                    "or ended, and optionally client=NUMBER");
+                    "invalid query: expected state=working, idle, attached, "
+                    "detached, failed, supervised or ended, and optionally "
+                    "client=NUMBER");
         return;
     }
     if (!prepare_submission(call->web, info.length)) {
         http_refuse(call->exchange, 503, "memory", "out of memory");
         return;
     }
-    is_other_working = update_leases(call->web, client, event == TRAINER_WORKS);
+    is_other_working = event != TRAINER_FAILS &&
+                       update_leases(call->web, client, event == TRAINER_WORKS);
     if (event == TRAINER_ENDS) {
         call->web->submission->has_ended = true;
         end_submission(call->web);
     } else if (event != TRAINER_IDLES || !is_other_working) {
         note_trainer(call->web, event);
+    }
+    if (strcmp(state, "attached") == 0) {
+        attach_client(call, client);
+        return;
+    }
+    attachment = call->web->submission->attachment;
+    if (attachment != NULL && attachment->client == client &&
+        (event == TRAINER_IDLES || strcmp(state, "detached") == 0)) {
+        end_attachment(call->web->submission);
     }
     http_answer(call->exchange, 200, HTTP_JSON, "{}", 2);
 }

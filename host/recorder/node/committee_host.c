@@ -615,7 +615,13 @@ void committee_host_note_trainer(struct committee_host *committee,
             submission_store_forget(&committee->store);
         }
         break;
+    case TRAINER_FAILS:
+    case TRAINER_CHANGES:
+        stall_watch_set_failed(&committee->node->stall.watch,
+                               event == TRAINER_FAILS);
+        break;
     case TRAINER_STARTS:
+        stall_watch_set_failed(&committee->node->stall.watch, false);
         if (can_withdraw(committee)) {
             news("swarm %s: withdrew the pending change, because the trainer "
                  "has started again",

@@ -229,6 +229,8 @@ enum trainer_event {
     TRAINER_STARTS,   /* from the newest model, withdrawing the submission */
     TRAINER_WORKS,    /* so steps wait for it a little longer */
     TRAINER_IDLES,    /* so steps do not wait for it */
+    TRAINER_FAILS,    /* which is a stall, until it starts or changes */
+    TRAINER_CHANGES,  /* the model: it has submitted a change */
     TRAINER_SUPERVISED, /* steps wait for it until the node stops */
     TRAINER_ENDS        /* without the outcome, withdrawing the submission */
 };

@@ -22,6 +22,7 @@ const char *stall_cause_name(enum stall_cause cause) {
                                         [STALL_OWN_CLOCK] = "clock",
                                         [STALL_FUTURE_MODEL] = "future_model",
                                         [STALL_FUTURE_VOTE] = "future_vote",
+                                        [STALL_SCRIPT_FAILED] = "script_failed",
                                         [STALL_DOWNLOAD] = "download",
                                         [STALL_MASKING] = "secure_aggregation",
                                         [STALL_UNREACHABLE] = "unreachable",
@@ -259,6 +260,10 @@ void stall_describe(const struct stall_watch *watch,
         describe_clock(watch, diagnosis, text);
     } else if (cause == STALL_FUTURE_MODEL || cause == STALL_FUTURE_VOTE) {
         describe_future(watch, diagnosis, text);
+    } else if (cause == STALL_SCRIPT_FAILED) {
+        add_phrase(text, "this node's script has died or keeps failing, so it "
+                         "contributes no changes; check the script's output, "
+                         "correct the cause and start it again");
     } else if (cause == STALL_DOWNLOAD) {
         describe_download(&diagnosis->download, text);
     } else if (diagnosis->is_blocking && cause == STALL_LATE) {

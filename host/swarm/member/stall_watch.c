@@ -350,6 +350,10 @@ find_own_fault(const struct stall_watch *watch,
         diagnosis->ahead_us = (own.next_vote - 1 - step) * period_us;
         return STALL_FUTURE_VOTE;
     }
+    if (watch->has_failed) {
+        insert_node(&diagnosis->members, watch->number);
+        return STALL_SCRIPT_FAILED;
+    }
     /* A faulty peer can announce a model that does not exist. */
     if (watch->download.height != 0 && survey->newer != 0 &&
         (survey->newer > watch->training->faults ||
@@ -717,6 +721,7 @@ void stall_watch_update(struct stall_watch *watch, unsigned events,
         watch->included_us = watch->elapsed_us;
         watch->wait_first_us = 0;
         if (watch->stall.cause != STALL_FUTURE_VOTE &&
+            watch->stall.cause != STALL_SCRIPT_FAILED &&
             watch->omission.cause == STALL_NONE) {
             watch->stall.cause = STALL_NONE;
         }
@@ -732,6 +737,13 @@ void stall_watch_update(struct stall_watch *watch, unsigned events,
     if (age_of(watch, watch->judged_us) >= DELAY_US) {
         watch->judged_us = watch->elapsed_us;
         judge_wait(watch);
+    }
+}
+
+void stall_watch_set_failed(struct stall_watch *watch, bool has_failed) {
+    watch->has_failed = has_failed;
+    if (!has_failed && watch->stall.cause == STALL_SCRIPT_FAILED) {
+        watch->stall.cause = STALL_NONE;
     }
 }
 

@@ -28,6 +28,7 @@ enum stall_cause {
     STALL_OWN_CLOCK,
     STALL_FUTURE_MODEL,
     STALL_FUTURE_VOTE,
+    STALL_SCRIPT_FAILED,
     STALL_DOWNLOAD,
     /* Reasons why a change waits. */
     STALL_MASKING,
@@ -134,6 +135,7 @@ struct stall_watch {
     uint64_t stall_last_us;
     struct committee_download download; /* the furthest attempt */
     bool has_single_step;               /* the swarm averages class sums once */
+    bool has_failed;                    /* the member's script */
     enum stall_change change;
     struct stall_diagnosis stall; /* STALL_NONE unless training is stalled */
 };
@@ -158,6 +160,9 @@ const struct stall_peer *stall_watch_locate(struct stall_watch *watch,
 /* Updates watch->stall after a tick or datagram that returned `events`. */
 void stall_watch_update(struct stall_watch *watch, unsigned events,
                         enum stall_change change);
+
+/* Notes that the member's script has failed, or that one works again. */
+void stall_watch_set_failed(struct stall_watch *watch, bool has_failed);
 
 /* Finds why a change would wait now, however briefly. Never STALL_NONE. */
 void stall_watch_diagnose(const struct stall_watch *watch,
