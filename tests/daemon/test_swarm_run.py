@@ -11,6 +11,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 
 from harness import BUILD, NAMES, tap, wait_until
 from trial_runs import Trial, temporary_trial
@@ -167,6 +168,40 @@ def output_is_labelled_and_idle_scripts_are_reported(trial: Trial) -> None:
     assert not (trial.directory / "trial/model.npz").exists()
 
 
+def steps_without_contributions_are_a_failure(trial: Trial) -> None:
+    trial.create(2)
+    trial.run(trial.script("""
+        swarm = qres.Swarm()
+        model = swarm.join()
+        for _ in swarm.steps(3):
+            model = swarm.abstain(model)
+    """), status=1)
+    assert "nothing was trained: all members abstained" in trial.errors
+    assert not (trial.directory / "trial/model.npz").exists()
+
+
+def hung_script_is_stopped_and_a_busy_one_is_awaited(trial: Trial) -> None:
+    trial.create(3, "--round", "6", "--early-steps", "--deadline", "60")
+    now = int(time.time())
+    trial.environment["QRES_CLOCK"] = f"{now},{now},30"
+    trial.start(trial.script("""
+        swarm = qres.Swarm()
+        model = swarm.join()
+        for step in swarm.steps(2):
+            if member == 2:
+                await_file("never")
+            model = swarm.average({"w": model["w"] + 1})
+        if member == 1:
+            await_file("go")
+            print("finished")
+    """))
+    trial.await_message("stopping the script of member 2")
+    (trial.directory / "go").touch()
+    trial.finish(1)
+    assert "member 2 missed the last step; its script has 2 s" in trial.errors
+    assert trial.lines == ["[1] finished"] and saved(trial) == 2
+
+
 def signals_save_the_model(trial: Trial) -> None:
     trial.create(2)
     for number in signal.SIGINT, signal.SIGTERM:
@@ -261,6 +296,8 @@ CASES = (later_runs_continue_and_keep_earlier_results,
          late_member_and_unequal_loops_end_with_one_model,
          endless_loop_exits_after_the_end, shell_loops_receive_the_final_model,
          output_is_labelled_and_idle_scripts_are_reported, signals_save_the_model,
+         steps_without_contributions_are_a_failure,
+         hung_script_is_stopped_and_a_busy_one_is_awaited,
          killed_command_leaves_no_process, script_that_ignores_sigterm_is_killed,
          closed_pipe_saves_the_model, failing_script_stops_all,
          dying_recorder_stops_all, concurrent_run_is_refused,

@@ -20,6 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base_json.h"
 #include "base_platform.h"
 #include "certificate_file.h"
 #include "directories.h"
@@ -30,6 +31,7 @@
 
 #define PROGRESS_INTERVAL_MS 200
 #define AGREEMENT_S          10.0 /* allowed for the last model to spread */
+#define LATE_GRACE_S         60.0 /* for a script that missed the last step */
 /* A single member's recorder outlives its script, to serve the last model. */
 #define LINGER_STEPS 2
 #define LINGER_MIN_S 1.0
@@ -378,7 +380,7 @@ static enum exit_code check_scripts(struct trial *trial) {
         int status = trial->members[i].script.status;
         int number = status - PROCESS_SIGNAL_STATUS;
 
-        if (status == 0) {
+        if (status == 0 || trial->members[i].is_stopped) {
             continue;
         }
         trial_relay_output(trial, 0);
@@ -396,6 +398,63 @@ static enum exit_code check_scripts(struct trial *trial) {
     return EXIT_CODE_DONE;
 }
 
+static bool is_node_listed(const char *list, uint32_t node) {
+    const char *item = json_next(list, NULL);
+
+    while (item != NULL && strtoul(item, NULL, 10) != node) {
+        item = json_next(list, item);
+    }
+    return item != NULL;
+}
+
+/* Steps await every script, so one that the last step lacks was too late. */
+static void find_late_scripts(struct trial *trial) {
+    const struct trial_models models = trial_compare_models(trial);
+    const double grace_s = LATE_GRACE_S / wall_clock_speed();
+    const char *text;
+
+    if (models.steps <= trial->start_steps) {
+        return;
+    }
+    text = trial_request(trial, models.newest, "/api/v1/model/policy", NULL);
+    if (!json_is(json_member(text, "extended"), "true")) {
+        return;
+    }
+    text = trial_request(trial, models.newest, "/api/v1/model/history?limit=1",
+                         NULL);
+    text = json_next(json_member(text, "models"), NULL);
+    trial->grace_end_s = monotonic_s() + grace_s;
+    for (unsigned i = 0; i < trial->member_count && text != NULL; i++) {
+        struct trial_member *member = &trial->members[i];
+
+        member->is_late =
+            member->script.guard != 0 &&
+            !is_node_listed(json_member(text, "contributors"), member->node) &&
+            !is_node_listed(json_member(text, "abstained"), member->node);
+        if (member->is_late) {
+            say("warning: training has ended, and member %u missed the last "
+                "step; its script has %g s to exit",
+                member->index, grace_s);
+        }
+    }
+}
+
+static void stop_late_scripts(struct trial *trial) {
+    for (unsigned i = 0; i < trial->member_count; i++) {
+        struct trial_member *member = &trial->members[i];
+
+        if (member->is_late && !member->is_stopped &&
+            member->script.guard != 0 && monotonic_s() >= trial->grace_end_s) {
+            say("stopping the script of member %u, which missed the last step "
+                "and has not exited; if it is only slow, create the swarm with "
+                "a longer --deadline",
+                member->index);
+            member->is_stopped = true;
+            process_tree_stop(&member->script);
+        }
+    }
+}
+
 /* Returns after a failure or a signal, or when at most `left` scripts run. */
 static enum exit_code supervise_until(struct trial *trial, unsigned left) {
     uint64_t due_ms = 0;
@@ -410,6 +469,7 @@ static enum exit_code supervise_until(struct trial *trial, unsigned left) {
         if (code != EXIT_CODE_DONE || running <= left) {
             return code;
         }
+        stop_late_scripts(trial);
         if (monotonic_ms() >= due_ms) {
             trial_show_steps(trial, &trial->members[0]);
             trial_show_wait(trial);
@@ -470,7 +530,13 @@ static enum exit_code run_scripts(struct trial *trial) {
     }
     code = end_training(trial);
     if (code == EXIT_CODE_DONE) {
+        find_late_scripts(trial);
         code = supervise_until(trial, 0);
+    }
+    for (unsigned i = 0; i < trial->member_count; i++) {
+        if (code == EXIT_CODE_DONE && trial->members[i].is_stopped) {
+            code = EXIT_CODE_NO;
+        }
     }
     if (code == EXIT_CODE_DONE && trial->join != NULL) {
         serve_last_model(trial);
@@ -519,6 +585,15 @@ static enum exit_code train_and_save(struct trial *trial) {
     }
     is_complete = may_be_complete(trial) &&
                   (code == EXIT_CODE_DONE || trial->privacy.blocks != 0);
+    if (!is_complete && trial->empty_steps != 0 &&
+        trial->empty_steps == models.steps - trial->start_steps) {
+        if (code == EXIT_CODE_DONE) {
+            say("nothing was trained: all members abstained from every step; "
+                "check their data, and delete %s to repeat those steps",
+                trial->work);
+        }
+        return code != EXIT_CODE_DONE ? code : EXIT_CODE_NO;
+    }
     if (is_complete || models.steps > trial->start_steps ||
         trial->shown_steps > trial->start_steps) {
         saved = trial_save_model(trial, &models);

@@ -39,6 +39,8 @@ struct trial_member {
     struct process_tree recorder;
     struct process_tree script;
     struct script_stream streams[2];
+    bool is_late;    /* the last step went ahead without its script */
+    bool is_stopped; /* for that reason */
 };
 
 /* The newest step or evaluation, whose line may have to wait for its turn. */
@@ -65,6 +67,8 @@ struct trial {
     struct http_response response;    /* to the last request */
     long long start_steps;            /* applied in earlier runs */
     long long shown_steps;
+    long long empty_steps; /* of this run, from which all members abstained */
+    double grace_end_s;    /* when late scripts are stopped */
     bool has_early_steps;
     struct progress_line step_line;
     struct progress_line evaluation_line;

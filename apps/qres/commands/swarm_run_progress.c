@@ -118,6 +118,9 @@ static void read_entry(struct trial *trial, const char *model) {
 
     if (steps > trial->shown_steps) {
         trial->shown_steps = steps;
+        trial->empty_steps +=
+            json_number(model, "members") == 0 &&
+            json_next(json_member(model, "abstained"), NULL) != NULL;
         trial->step_line = format_line(trial, "step", steps, model);
         note_progress(trial, monotonic_s() - trial->progress_s);
     }
