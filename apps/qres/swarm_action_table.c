@@ -111,7 +111,8 @@ static const struct cli_option action_options[] = {
      FIELD(flower), ACTION(RUN), 0, OPTION_TEXT},
     {"run-config", "TEXT", NULL,
      "override the Flower app's configuration, as in 'lr=0.1 name=\"a\"', or "
-     "with a .toml file. Values given to create also apply to run",
+     "with a .toml file. Values given to create are saved in initial.npz, and "
+     "apply to every run, on any machine",
      FIELD(run_config), ACTION(CREATE) | ACTION(RUN), 0, OPTION_TEXT},
     {"node-config", "TEXT", NULL,
      "add to the Flower app's node configuration, in the same form (default: "

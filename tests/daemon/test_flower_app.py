@@ -174,6 +174,43 @@ def fleet_takes_a_late_member_and_leaves_out_a_slow_one(trial: Trial) -> None:
     assert "lacks the model of round 1" in log and "step 3: 2 of 3 members" in log, log
 
 
+def later_runs_report_changes_and_unused_rounds(trial: Trial) -> None:
+    create(trial, "rounds=1")
+    source = trial.directory / "app/regression.py"
+    text = source.read_text()
+    source.write_text(text.replace("    w = arrays[", "    w = typo["))
+    trial.run([], "--run-config", "rounds=3", status=1)
+    assert "up to round 1, every ClientApp failed" in trial.errors
+    assert "trial/run (on every machine) to start afresh" in trial.errors
+    assert not find_sample(trial, 2)
+    assert not (trial.directory / "trial/model.npz").exists()
+    source.write_text(text)
+    shutil.rmtree(trial.directory / "trial/run")
+    trial.run([], "--run-config", "failing-round=1")
+    assert "[0] qres: starting from the weights that `create` saved" in trial.errors
+    assert "[2] qres: warning: this member's ClientApp failed in 1 of 1" in trial.errors
+    trial.run([], status=1)
+    assert "failing-round=0 (was 1), but no round remains" in trial.errors
+    trial.run([], "--run-config", "rounds=2")
+    assert "trained: failing-round=0 (was 1); that affects only later" in trial.errors
+    assert "nothing was trained" not in trial.errors
+    trial.run([], "--run-config", "rounds=2")
+    assert "nothing was trained: the app only repeated" in trial.errors
+    check_rounds(read_results(trial), follow_fedavg(trial, [[1], [0, 1, 2]], 0.1))
+
+
+def member_is_compared_with_the_creation(trial: Trial) -> None:
+    """The invalid option then ends the run, which would wait for the others."""
+    create(trial, "rate=0.3 rounds=7")
+    http, listen = free_ports(2)
+    done = trial.call("qres", "swarm", "run", "trial/node-01.join", "--members", "4",
+                      "--listen", f"127.0.0.1:{listen}", "--http", str(http),
+                      "--run-config", "rate=0.5", "--node-config", "invalid")
+    for text in ("--members is 4, but the swarm was created with 3",
+                 "create`: rate=0.5 (was 0.3); "):
+        assert text in done.stderr, done.stderr
+
+
 def repeated_messages_get_their_earlier_state(trial: Trial) -> None:
     from qres.flower_grid import SavedState
 
@@ -233,6 +270,8 @@ def unsuitable_apps_and_swarms_are_refused(trial: Trial) -> None:
     source = trial.directory / "app/regression.py"
     text = source.read_text()
     for change, message in (
+            ("server.main()(lambda *_: np.loadtxt('app/pyproject.toml'))",
+             "not in the current directory, so give it absolute paths"),
             ("server = ServerApp(server_fn=print)", "has a server_fn"),
             ("server.main()(lambda grid, _: grid.send_and_receive([]))",
              "sends its own messages")):
@@ -312,6 +351,8 @@ def train_flower_accepts_client_apps(trial: Trial) -> None:
 CASES = (fedavg_runs_twice_and_survives_failing_clients,
          sampled_fedprox_continues_after_a_kill,
          fleet_takes_a_late_member_and_leaves_out_a_slow_one,
+         later_runs_report_changes_and_unused_rounds,
+         member_is_compared_with_the_creation,
          repeated_messages_get_their_earlier_state,
          other_strategies_are_refused_by_name, unsuitable_apps_and_swarms_are_refused,
          train_flower_accepts_client_apps)

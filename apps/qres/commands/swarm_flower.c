@@ -22,7 +22,7 @@
 #include "swarm_founding.h"
 #include "swarm_run.h"
 
-/* Two lines: the app's directory, and the --run-config of create. */
+/* A line with the app's directory. */
 #define FLOWER_RECORD_NAME "flower.txt"
 
 /* With -c, the current directory could shadow the packages. */
@@ -171,9 +171,8 @@ enum exit_code flower_read_model(const struct options *options, uint8_t **model,
 
 enum exit_code flower_finish_swarm(const struct options *options,
                                    const struct swarm_founding *founding) {
-    const char *config = options->run_config != NULL ? options->run_config : "";
     char *app = platform_real_path(options->flower);
-    char *file = platform_real_path(config); /* Flower accepts a .toml file */
+    const char *line = app != NULL ? app : options->flower;
     struct output output = {.fd = -1};
     struct fault fault = {0};
     char path[TRIAL_PATH_SIZE];
@@ -182,16 +181,13 @@ enum exit_code flower_finish_swarm(const struct options *options,
     (void)snprintf(path, sizeof path, "%s/" FLOWER_RECORD_NAME, founding->name);
     result = output_open(&output, path, false, &fault);
     if (result == QRES_OK) {
-        const char *lines[] = {app != NULL ? app : options->flower, "\n",
-                               file != NULL ? file : config, "\n"};
-
-        for (size_t i = 0; i < 4 && result == QRES_OK; i++) {
-            result = output_write(&output, lines[i], strlen(lines[i]), &fault);
-        }
+        result = output_write(&output, line, strlen(line), &fault);
+    }
+    if (result == QRES_OK) {
+        result = output_write(&output, "\n", 1, &fault);
     }
     result = output_finish(&output, result, &fault);
     free(app);
-    free(file);
     if (result != QRES_OK) {
         swarm_founding_undo(founding);
         return fault_say(&fault, path);
@@ -231,18 +227,13 @@ void flower_print_next_steps(const struct options *options,
         contact, swarm_founding_digits(founding->seats), 1,
         (unsigned)options->members, (unsigned)first->port);
     print_shell_option("flower", options->flower);
-    if (options->run_config != NULL) {
-        print_shell_option("run-config", options->run_config);
-    }
     putchar('\n');
 }
 
 /* ---- run ---------------------------------------------------------------- */
 
-/* Sets `config` to the second line, unless there is no record. */
 static enum exit_code read_saved_app(struct flower_command *command,
-                                     const char *directory,
-                                     const char **config) {
+                                     const char *directory) {
     struct fault fault = {0};
     char path[TRIAL_PATH_SIZE];
     uint8_t *bytes = NULL;
@@ -258,14 +249,13 @@ static enum exit_code read_saved_app(struct flower_command *command,
     }
     command->saved = (char *)bytes;
     end = size != 0 ? memchr(bytes, '\n', size) : NULL;
-    if (end == NULL || bytes[size - 1] != '\n') {
-        say("%s: expected the app's directory and its --run-config on two "
-            "lines; delete the file, and use --flower",
+    if (end == NULL) {
+        say("%s: expected the app's directory on one line; delete the file, "
+            "and use --flower",
             path);
         return EXIT_CODE_IO;
     }
-    *end = command->saved[size - 1] = '\0';
-    *config = end + (end != command->saved + size - 1);
+    *end = '\0';
     return EXIT_CODE_DONE;
 }
 
@@ -273,15 +263,13 @@ enum exit_code flower_find_command(struct flower_command *command,
                                    const struct options *options,
                                    const char *directory, const char *work,
                                    bool is_alone) {
-    const char *config = NULL;
-    enum exit_code code = read_saved_app(command, directory, &config);
+    enum exit_code code = read_saved_app(command, directory);
     const char *app =
         options->flower != NULL ? options->flower : command->saved;
 
     if (code == EXIT_CODE_DONE && app != NULL) {
         begin_command(command, options, is_alone ? "member" : "trial", app);
         add_setting(command, "work", work);
-        add_setting(command, "run-config", config);
         add_setting(command, "run-config", options->run_config);
         add_setting(command, "node-config", options->node_config);
     }

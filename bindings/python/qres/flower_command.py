@@ -14,7 +14,9 @@ import warnings
 from pathlib import Path
 from typing import Any
 
-from .errors import Notice, QresError, visible
+from .errors import Notice, QresError, notify, visible
+from .flower_records import Record, describe_changes, read_creation
+from .swarm_client import initial_path
 
 EXIT_USAGE, EXIT_IO = 2, 3  # as for the qres command
 
@@ -39,6 +41,18 @@ def print_notices() -> None:
     warnings.simplefilter("always", Notice)
 
 
+def compare_with_creation(creation: Record, config: dict[str, Any]) -> None:
+    """A member cannot see the others' settings, but all have those of `create`."""
+    members = int(os.environ["QRES_MEMBERS"])
+    if members != creation["members"]:
+        notify(f"--members is {members}, but the swarm was created with "
+               f"{creation['members']}; unless every machine has the same number, "
+               "their partitions and samples do not match")
+    if changes := describe_changes(creation["config"], config):
+        notify("the run configuration differs from that of `qres swarm create`: "
+               f"{changes}; make sure that every machine has the same values")
+
+
 def main() -> int:
     action, directory, *words = sys.argv[1:]
     del sys.argv[1:]  # the app may parse them
@@ -60,12 +74,15 @@ def main() -> int:
         return EXIT_IO
     print_notices()
     try:
-        app = FlowerApp(directory, values("run-config"))
+        creation = {} if action == "create" else read_creation(initial_path())
+        app = FlowerApp(directory, values("run-config"), creation.get("overrides", {}))
         warnings.simplefilter("always", Notice)
         if action == "create":
             with model:
                 write_initial_arrays(app, int(os.environ["QRES_MEMBERS"]), model)
         else:
+            if action == "member" and creation:
+                compare_with_creation(creation, app.config)
             run_member(app, values("node-config"), Path(values("work")[0]),
                        action == "trial" and os.environ["QRES_MEMBER"] != "0")
     except (Refusal, QresError) as problem:

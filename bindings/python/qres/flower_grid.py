@@ -31,12 +31,16 @@ from .flower_client import (
     read_reply,
     to_record,
 )
+from .flower_command import say
+from .flower_records import TrainingRecord
 from .flower_rounds import Arrays, Metrics, Reply, SwarmRounds, unpack_metrics
 from .swarm_client import Swarm, initial_path
 from .swarm_results import SwarmEvaluation, SwarmModel
 from .weights import load_weights
 
 Position = tuple[int, bool]  # of a message: its round, and whether it evaluates
+
+FAILURES_MAX = 3  # trainings in a row, after which the recorder raises an alert
 
 
 class Refusal(BaseException):
@@ -122,8 +126,11 @@ class ListingGrid:
 class SwarmGrid(ListingGrid):
     """Runs the client in the current directory, and keeps its state in `work`."""
 
-    def __init__(self, members: int, client: AppClient, work: Path) -> None:
+    def __init__(self, members: int, client: AppClient, work: Path,
+                 is_silent: bool) -> None:
         super().__init__(members)
+        self._is_silent = is_silent  # about facts that all members share
+        self._afresh = f"delete {work.parent} (on every machine) to start afresh"
         self._client = client
         self._directory = Path.cwd()
         self._swarm = Swarm()
@@ -137,6 +144,11 @@ class SwarmGrid(ListingGrid):
         self.policy = policy
         self._rounds = SwarmRounds(self._swarm)
         self._state = SavedState(work / f"state-{policy.seed}.pickle")
+        self._record = TrainingRecord(work / f"config-{policy.seed}.json",
+                                      client.context.run_config)
+        self._earlier_steps = self.applied_steps
+        self._failed_rounds: set[int] = set()
+        self._failures = 0  # of training, in a row
         self._steps: Iterator[int] | None = None  # while a strategy runs
         self._last_round = 0
         self._weight_key = ""
@@ -145,7 +157,7 @@ class SwarmGrid(ListingGrid):
         self._past_evaluation: SwarmEvaluation | None = None  # of a repeated round
         self.round = 0  # counted over all calls of start()
         self.lacks_model = False  # of that round, so that `_held` is a later one
-        self.has_contributions = False
+        self._has_contributions = False
 
     @property
     def applied_steps(self) -> int:
@@ -160,6 +172,8 @@ class SwarmGrid(ListingGrid):
         self._check_model(initial, "start() was called again with other arrays than "
                                    "the last result")
         self._weight_key, self._last_round = weight_key, self.round + rounds
+        self._record.rounds.append(rounds)
+        self._check_config()
         self._steps = self._swarm.steps(self._last_round)
         try:
             yield initial
@@ -192,6 +206,41 @@ class SwarmGrid(ListingGrid):
         content["metrics"] = MetricRecord({**metrics, self._weight_key: 1})
         return [Message(content, reply_to=own or messages[0])]
 
+    def finish(self) -> None:
+        """Reports what the app's own output and a status of 0 would conceal."""
+        if self._failed_rounds:
+            notify(f"this member's ClientApp failed in {len(self._failed_rounds)} of "
+                   f"{self.round} rounds")
+        if self.round and not self._has_contributions:
+            self._refuse_untrained()
+        if self._is_silent:
+            return
+        if 0 < self.round <= self._earlier_steps:
+            notify("nothing was trained: the app only repeated the results of "
+                   f"completed rounds; raise the number of rounds, or {self._afresh}")
+        if self.round < self.applied_steps:
+            notify(f"the app ended after round {self.round}, but the swarm's model, "
+                   f"which is saved, has {self.applied_steps} steps")
+
+    def _refuse_untrained(self) -> NoReturn:
+        raise Refusal(f"nothing was trained: up to round {self.round}, every ClientApp "
+                      "failed or had no examples; fix that, and because rounds are not "
+                      f"repeated, {self._afresh}")
+
+    def _check_config(self) -> None:
+        changes = self._record.describe_changes() if self._earlier_steps else ""
+        if not changes:
+            return
+        problem = (f"the run configuration has changed since round "
+                   f"{self._earlier_steps} was trained: {changes}")
+        if self._last_round > self._earlier_steps:
+            if not self._is_silent:
+                notify(f"{problem}; that affects only later rounds, unless you "
+                       f"{self._afresh}")
+        elif not self._record.expects_start:
+            raise Refusal(f"{problem}, but no round remains; {self._afresh}, or raise "
+                          "the number of rounds")
+
     def _adopt_layout(self, own: Arrays) -> None:
         """The app's own initial values differ between members."""
         for name in sorted(own.keys() | self._initial.keys()):
@@ -202,6 +251,11 @@ class SwarmGrid(ListingGrid):
                               f"{initial_path()} has {shapes[1]}; use the app and the "
                               "--run-config with which the swarm was created")
         self._held = {name: self._initial[name] for name in own}
+        if not (self._is_silent or self._earlier_steps or all(
+                np.array_equal(own[name], self._held[name]) for name in own)):
+            say(f"starting from the weights that `create` saved in {initial_path()}; "
+                "the app's now differ, as random ones do; to start from a new "
+                "checkpoint, create a new swarm")
 
     def _check_model(self, record: Any, problem: str) -> None:
         arrays = from_record(record)
@@ -231,7 +285,13 @@ class SwarmGrid(ListingGrid):
         arrays = (self._newest if model is None or model is self._swarm.last
                   else model.weights_like(self._newest))
         self._held = {name: arrays[name] for name in self._held}
-        self.has_contributions |= model is None or model.members != 0
+        self._has_contributions |= model is None or model.members != 0
+        # While members are absent, the sample may consist of them.
+        if model and not self._has_contributions and (
+                len(model.abstained) >= self.members):
+            self._refuse_untrained()
+        if self.round > self._earlier_steps:
+            self._record.save()
         return unpack_metrics(model.metrics) if model else {}
 
     def _is_applied(self, step: int) -> bool:
@@ -276,7 +336,11 @@ class SwarmGrid(ListingGrid):
                 traceback.print_exc()
             notify(f"round {self.round}: this member abstains, because its ClientApp "
                    f"failed to {'evaluate' if model is None else 'train'}: {failure}")
+            self._failed_rounds.add(self.round)
+            self._failures += model is not None
             return Reply()
+        if model is not None:
+            self._failures = 0
         self._state.save(position, context.state)
         reply = read_reply(content, model, self._weight_key)
         if reply.arrays is not None:

@@ -14,7 +14,7 @@ import random
 import sys
 import tempfile
 import zipfile
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from typing import Any, BinaryIO, NoReturn
@@ -26,7 +26,7 @@ from flwr.common.config import get_project_config, parse_config_args
 from flwr.serverapp import Grid, ServerApp
 from flwr.serverapp.strategy import FedAvg, FedProx, Strategy
 
-from .errors import UsageError, notify
+from .errors import QresError, UsageError, notify
 from .flower_client import (
     RUN_ID,
     SERVER_NODE_ID,
@@ -37,6 +37,7 @@ from .flower_client import (
     read_run_config,
 )
 from .flower_grid import ListingGrid, Refusal, SwarmGrid, working_directory
+from .flower_records import write_creation
 from .flower_rounds import Arrays
 from .weights import write_array
 
@@ -71,10 +72,12 @@ def parse_settings(option: str, texts: Sequence[str]) -> dict[str, Any]:
 class FlowerApp:
     """The components and the run configuration of an app's pyproject.toml."""
 
-    def __init__(self, directory: str, run_config: Sequence[str]) -> None:
+    def __init__(self, directory: str, run_config: Sequence[str],
+                 defaults: Mapping[str, Any]) -> None:
         prepare_flower()
         path = Path(directory)
-        self.config = read_run_config(path, parse_settings("run-config", run_config))
+        self.overrides = {**defaults, **parse_settings("run-config", run_config)}
+        self.config = read_run_config(path, self.overrides)
         self._components = get_project_config(path)["tool"]["flwr"]["app"]["components"]
         sys.path.insert(0, str(path.resolve()))
         self.server = self._load("serverapp", ServerApp)
@@ -111,11 +114,13 @@ class FlowerApp:
             with working_directory(directory):
                 self.server(grid, context)
         except FileNotFoundError as missing:
-            name = str(missing.filename)
-            if os.path.isabs(name) or not os.path.exists(name):
+            name = missing.filename  # NumPy, for example, gives only a message
+            if (isinstance(missing, QresError) or directory == Path.cwd()
+                    or (name and (os.path.isabs(name) or not os.path.exists(name)))):
                 raise
-            raise UsageError(f"the ServerApp cannot open {name}, because it runs in "
-                             f"{directory}; give it an absolute path") from None
+            raise UsageError(f"the ServerApp cannot open a file ({missing}); it runs "
+                             f"in {directory}, not in the current directory, so give "
+                             "it absolute paths to its data") from None
 
 
 def intercept_start(hook: StartHook) -> None:
@@ -234,6 +239,8 @@ def write_initial_arrays(app: FlowerApp, members: int, file: BinaryIO) -> None:
         with zipfile.ZipFile(staged, "w") as archive:
             for name, array in arrays.items():
                 write_array(archive, name, array, None)
+            write_creation(archive, {"config": app.config, "members": members,
+                                     "overrides": app.overrides})
         staged.seek(0)
         file.write(staged.read())
 
@@ -245,7 +252,7 @@ def run_member(app: FlowerApp, node_config: Sequence[str], work: Path,
     work = work.resolve() / f"member-{os.environ['QRES_MEMBER']}"
     work.mkdir(exist_ok=True)
     grid = SwarmGrid(int(os.environ["QRES_MEMBERS"]), AppClient(app.client, context),
-                     work)
+                     work, is_secondary)
     starts = 0
 
     @contextmanager
@@ -274,8 +281,4 @@ def run_member(app: FlowerApp, node_config: Sequence[str], work: Path,
     app.serve(grid, on_start, work if is_secondary else Path.cwd())
     if starts == 0:
         raise Refusal(NO_START)
-    if grid.round and not grid.has_contributions:
-        raise Refusal("nothing was trained: every member abstained from every round")
-    if grid.round < grid.applied_steps and not is_secondary:
-        notify(f"the app ended after round {grid.round}, but the swarm's model, which "
-               f"is saved, has {grid.applied_steps} steps")
+    grid.finish()
