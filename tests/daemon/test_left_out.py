@@ -145,8 +145,23 @@ def keeps_and_reports_the_budget(directory):
         sent = swarm.bytes_sent(start_s, swarm.now_s)
         assert 204800 / 5 < max(sent.values()) < 204800 / 4 + 20000, sent
         node = max(sent, key=sent.get)
-        text = f"node {node} has reached its traffic budget of 0.2048 MB per day"
-        assert text in swarm.log(node) and text in check(swarm, node).stdout
+        text = f"node {node} is sending faster than its traffic budget of 0.2048 MB"
+        status = check(swarm, node)
+        assert status.returncode == 0 and f"  note: {text}" in status.stdout, status
+        assert "so steps follow the clock" in swarm.log(node)
+        assert swarm.metric(node, "qres_training_over_budget") == 0
+        assert not alerts(swarm, node, "over-budget"), swarm.log(node)
+
+        def is_alerting():
+            for _ in range(4):  # handshakes are traffic that makes no step
+                swarm.kill(3 - node)
+                swarm.start(3 - node)
+                swarm.advance(swarm.now_s + swarm.round_s / 12)
+            return "check its link for loss" in swarm.log(node)
+
+        swarm.advance_until(is_alerting, "the alert")
+        text = f"warning: node {node} is sending faster than its traffic budget"
+        assert text in check(swarm, node).stdout
         assert swarm.metric(node, "qres_training_over_budget") == 1
         assert alerts(swarm, node, "over-budget") == [(node, False)], swarm.log(node)
         swarm.advance_until(lambda: "within its traffic" in swarm.log(node), "the end")

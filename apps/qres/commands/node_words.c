@@ -246,6 +246,7 @@ static void print_warnings(const char *node) {
     const char *committee = json_member(node, "committee");
     const char *peers = json_member(committee, "left_out");
     const char *budget = json_member(json_member(committee, "budget"), "text");
+    const char *note = json_member(json_member(committee, "budget"), "note");
 
     for (const char *peer = json_next(peers, NULL); peer != NULL;
          peer = json_next(peers, peer)) {
@@ -256,6 +257,11 @@ static void print_warnings(const char *node) {
     if (budget != NULL && !json_is(budget, "null")) {
         (void)printf("  warning: ");
         json_print(budget, stdout);
+        (void)putchar('\n');
+    }
+    if (note != NULL && !json_is(note, "null")) {
+        (void)printf("  note: ");
+        json_print(note, stdout);
         (void)putchar('\n');
     }
 }

@@ -101,15 +101,18 @@ static void report_peers(struct node_host *host) {
 
 static void describe_budget(const struct node_host *host,
                             char text[STALL_TEXT_SIZE]) {
+    const struct traffic_budget *budget = &host->stall.budget;
+
     (void)snprintf(
         text, STALL_TEXT_SIZE,
-        "node %" PRIu64
-        " has reached its traffic budget of %.4g MB per day, so "
-        "it repeats no large datagrams%s; check its link for loss, or create "
-        "the swarm with a larger --daily-bytes",
-        host->number, (double)host->stall.budget.daily_bytes / 1e6,
-        qres_policy_has_early_steps(&host->policy) ? " and skips early steps"
-                                                   : "");
+        "node %" PRIu64 " is sending faster than its traffic budget of %.4g MB "
+                        "per day allows, so %s",
+        host->number, (double)budget->daily_bytes / 1e6,
+        budget->is_reached
+            ? "it repeats no large datagrams; check its link for loss, or "
+              "create the swarm with a larger --daily-bytes"
+            : "steps follow the clock instead of starting early; for faster "
+              "steps, create the swarm with a larger --daily-bytes");
 }
 
 static void apply_budget(struct node_host *host) {
@@ -118,8 +121,15 @@ static void apply_budget(struct node_host *host) {
     struct alert_key key = key_of(host, ALERT_OVER_BUDGET, host->number);
     bool was_limiting = budget->is_limiting;
     bool was_reached = budget->is_reached;
+    bool was_slowed = budget->is_slowed;
+    struct qres_committee_summary summary;
     char text[STALL_TEXT_SIZE];
 
+    if (budget->daily_bytes != 0 &&
+        qres_policy_has_early_steps(&host->policy)) {
+        qres_committee_get_summary(report->watch.member, &summary);
+        traffic_budget_count(budget, summary.results);
+    }
     traffic_budget_update(budget, report->watch.elapsed_us,
                           host->link.sent_bytes);
     if (budget->is_limiting != was_limiting) {
@@ -131,6 +141,9 @@ static void apply_budget(struct node_host *host) {
         raise_warning(host, key, text);
     } else if (was_reached && !budget->is_reached) {
         end_warning(host, key);
+    } else if (budget->is_slowed && !was_slowed) {
+        describe_budget(host, text);
+        news("%s: %s", host->file.name, text);
     }
 }
 
@@ -197,6 +210,8 @@ void warning_report_write(const struct node_host *host, struct json *json) {
     json_count(json, "daily_bytes", budget->daily_bytes);
     json_integer(json, "credit_bytes", (int64_t)budget->credit);
     json_text(json, "text", budget->is_reached ? text : NULL);
+    json_text(json, "note",
+              budget->is_slowed && !budget->is_reached ? text : NULL);
     json_close(json, '}');
 }
 

@@ -30,7 +30,20 @@ void traffic_budget_init(struct traffic_budget *budget, uint64_t daily_bytes,
         .reserve = reserve,
         .capacity = fmax(reserve, rate * SAVINGS_US),
         .credit = reserve,
+        .period_us = policy->period_us,
         .calm_us = (uint64_t)fmax(2 * turn_us, CALM_MIN_US)};
+}
+
+void traffic_budget_count(struct traffic_budget *budget, uint32_t results) {
+    if (budget->daily_bytes != 0 && results > budget->results) {
+        /* The lead lasts while the reserve fills again. */
+        budget->lead_us =
+            fmin(budget->lead_us + (double)(results - budget->results) *
+                                       (double)budget->period_us,
+                 fmax((double)budget->calm_us,
+                      budget->reserve / (double)budget->daily_bytes * DAY_US));
+    }
+    budget->results = results;
 }
 
 void traffic_budget_update(struct traffic_budget *budget, uint64_t elapsed_us,
@@ -44,16 +57,23 @@ void traffic_budget_update(struct traffic_budget *budget, uint64_t elapsed_us,
     budget->credit = fmax(fmin(budget->credit + earned, budget->capacity) -
                               (double)(sent_bytes - budget->sent_bytes),
                           -budget->capacity);
+    budget->lead_us =
+        fmax(budget->lead_us - (double)(elapsed_us - budget->elapsed_us), 0);
     budget->elapsed_us = elapsed_us;
     budget->sent_bytes = sent_bytes;
     /* The margin lets a member that is released complete an upload. */
     budget->is_limiting =
         budget->credit < (budget->is_limiting ? budget->reserve / 4 : 0);
     if (budget->is_limiting) {
-        budget->is_reached = true;
+        budget->is_slowed = true;
+        if (budget->lead_us == 0) {
+            budget->is_reached = true;
+        } else if (budget->lead_us >= (double)budget->calm_us / 2) {
+            budget->is_reached = false;
+        }
         budget->limited_us = elapsed_us;
     } else if (elapsed_us - budget->limited_us >= budget->calm_us &&
                budget->credit >= budget->reserve * 3 / 4) {
-        budget->is_reached = false;
+        budget->is_slowed = budget->is_reached = false;
     }
 }
