@@ -199,6 +199,21 @@ def later_runs_report_changes_and_unused_rounds(trial: Trial) -> None:
     check_rounds(read_results(trial), follow_fedavg(trial, [[1], [0, 1, 2]], 0.1))
 
 
+def client_that_keeps_failing_is_reported(trial: Trial) -> None:
+    create(trial, "gates='0 4 go'")
+    source = trial.directory / "app/regression.py"
+    source.write_text(source.read_text().replace(
+        'number == context.run_config["failing-round"]', "number != 4"))
+    trial.start([])
+    wait_until((trial.directory / "began-0-4").exists, "round 4")
+    wait_until(lambda: "script_failed" in trial.call(
+        "qres", "node", "status", "--json", "--state", "trial/run/node-01").stdout,
+        "the stall")
+    (trial.directory / "go").touch()
+    trial.finish()
+    assert "[0] qres: warning: this member's ClientApp failed in 3 of 4" in trial.errors
+
+
 def member_is_compared_with_the_creation(trial: Trial) -> None:
     """The invalid option then ends the run, which would wait for the others."""
     create(trial, "rate=0.3 rounds=7")
@@ -352,7 +367,7 @@ CASES = (fedavg_runs_twice_and_survives_failing_clients,
          sampled_fedprox_continues_after_a_kill,
          fleet_takes_a_late_member_and_leaves_out_a_slow_one,
          later_runs_report_changes_and_unused_rounds,
-         member_is_compared_with_the_creation,
+         client_that_keeps_failing_is_reported, member_is_compared_with_the_creation,
          repeated_messages_get_their_earlier_state,
          other_strategies_are_refused_by_name, unsuitable_apps_and_swarms_are_refused,
          train_flower_accepts_client_apps)

@@ -338,6 +338,8 @@ class SwarmGrid(ListingGrid):
                    f"failed to {'evaluate' if model is None else 'train'}: {failure}")
             self._failed_rounds.add(self.round)
             self._failures += model is not None
+            if self._failures >= FAILURES_MAX:
+                self._swarm._report_failure()
             return Reply()
         if model is not None:
             self._failures = 0
