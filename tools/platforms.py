@@ -31,7 +31,7 @@ WARNINGS_ONE_FILE = [*(flag for flag in WARNINGS
 # Asserts are on in builds without optimisation and small tables in builds
 # for size; neither may change a bit.
 CHECKED = ["-O0", "-DQRES_CHECKED"]
-SMALL = ["-Os", "-DQRES_SMALL"]
+SMALL = ["-Os", "-DQRES_SMALL", "-DQRES_HAVE_EXTENDED_POLICY=1"]
 
 # The program holds a page of 320 rows and its work: more than 16 KB.
 LARGE_MICROBIT = ["-global", "nrf51-soc.sram-size=4194304",

@@ -421,7 +421,8 @@ committee_has_early_steps(const struct qres_committee *member) {
 }
 
 static inline int committee_is_exact(const struct qres_training *training) {
-    return training->change_bits == QRES_EXACT_BITS;
+    return QRES_HAVE_EXTENDED_POLICY &&
+           training->change_bits == QRES_EXACT_BITS;
 }
 
 /* Requires an extended policy. */

@@ -23,7 +23,8 @@ is_valid_extension(const struct qres_committee *member,
          !committee_is_exact(&member->config.training))) {
         return 0;
     }
-    for (size_t i = 0; i < extension->metric_count; i++) {
+    for (size_t i = 0;
+         committee_is_extended(member) && i < extension->metric_count; i++) {
         if (!qres_metric_has_valid_name(&metrics[i]) ||
             !exact_is_finite(metrics[i].value)) {
             return 0;

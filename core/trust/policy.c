@@ -126,7 +126,8 @@ void qres_policy_set_limits(struct qres_swarm_policy *policy,
 static int has_extended_options(const struct qres_swarm_policy *policy) {
     uint32_t metrics = qres_policy_metrics(policy);
 
-    return (policy->reserved & ~QRES_POLICY_EARLY_STEPS) ==
+    return qres_policy_is_extended(policy) &&
+           (policy->reserved & ~QRES_POLICY_EARLY_STEPS) ==
                (EXTENDED_OPTIONS | metrics << QRES_POLICY_METRIC_SHIFT) &&
            metrics <= QRES_METRICS_MAX;
 }

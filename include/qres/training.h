@@ -36,6 +36,15 @@ extern "C" {
 
 #define QRES_METRICS_MAX 8 /* upper limit of qres_policy_metrics() */
 
+/* With 0, the library is smaller, and an extended policy is unsupported. */
+#ifndef QRES_HAVE_EXTENDED_POLICY
+#ifdef QRES_SMALL
+#define QRES_HAVE_EXTENDED_POLICY 0
+#else
+#define QRES_HAVE_EXTENDED_POLICY 1
+#endif
+#endif
+
 /* How the coefficients relate to the weights: spec/projection.md. */
 enum qres_projection_kind {
     QRES_PROJECTION_NONE, /* they are the weights, which start at 0 */
@@ -91,19 +100,23 @@ qres_policy_is_chained(const struct qres_swarm_policy *policy) {
  */
 static inline int
 qres_policy_is_extended(const struct qres_swarm_policy *policy) {
-    return (policy->reserved & QRES_POLICY_EXTENDED) != 0;
+    return QRES_HAVE_EXTENDED_POLICY &&
+           (policy->reserved & QRES_POLICY_EXTENDED) != 0;
 }
 
 /* Returns 1 if a step begins as soon as the previous one is certified. */
 static inline int
 qres_policy_has_early_steps(const struct qres_swarm_policy *policy) {
-    return (policy->reserved & QRES_POLICY_EARLY_STEPS) != 0;
+    return QRES_HAVE_EXTENDED_POLICY &&
+           (policy->reserved & QRES_POLICY_EARLY_STEPS) != 0;
 }
 
 /* Returns the number of named metrics that an update can carry. */
 static inline uint32_t
 qres_policy_metrics(const struct qres_swarm_policy *policy) {
-    return policy->reserved >> QRES_POLICY_METRIC_SHIFT & 15;
+    return QRES_HAVE_EXTENDED_POLICY
+               ? policy->reserved >> QRES_POLICY_METRIC_SHIFT & 15
+               : 0;
 }
 
 /* The limits of an extended policy. It stores 11 significant bits of each. */
