@@ -89,6 +89,7 @@ void conform_brief(struct conform *c);
 void conform_projection(struct conform *c);
 void conform_training(struct conform *c);
 void conform_committee(struct conform *c);
+void conform_extended(struct conform *c);
 void conform_link(struct conform *c);
 void conform_member(struct conform *c);
 

@@ -121,6 +121,89 @@ static void fold_chained(struct conform *c, struct committee_net *net,
     conform_u32(c, qres_committee_get_outcome(slow));
 }
 
+static uint64_t draw_binary64(struct conform *c) {
+    return (conform_random(c) & UINT64_C(0x803fffffffffffff)) | UINT64_C(0x3fc)
+                                                                    << 52;
+}
+
+static void fold_extended_offer(struct conform *c,
+                                struct qres_committee *member, uint8_t kind,
+                                int is_exact) {
+    static uint64_t numbers[NET_COEFFICIENTS];
+    static const int32_t units[NET_COEFFICIENTS] = {-77, 1000};
+    struct qres_committee_submission submission = {.change = units};
+    struct qres_metric metric = {"score", 0};
+    const struct qres_committee_extension extension = {
+        is_exact ? numbers : NULL, &metric, 1, kind};
+
+    submission.examples = (uint32_t)conform_wild(c);
+    metric.value = draw_binary64(c);
+    for (unsigned k = 0; k < NET_COEFFICIENTS; k++) {
+        numbers[k] = draw_binary64(c);
+    }
+    conform_i32(c,
+                qres_committee_offer_extended(member, &submission, &extension));
+}
+
+static void fold_policy(struct conform *c,
+                        struct qres_committee_config *config) {
+    struct qres_swarm_policy policy;
+    uint8_t bytes[QRES_POLICY_SIZE] = {0};
+
+    qres_policy_init(&policy);
+    policy.fleet = config->policy.fleet;
+    policy.reserved = config->policy.reserved;
+    qres_policy_set_limits(&policy,
+                           (struct qres_policy_limits){conform_wild(c), 3601});
+    conform_u64(c, qres_policy_get_limits(&policy).daily_bytes);
+    conform_i32(c, qres_policy_sign(&policy, &config->signer, bytes));
+    conform_bytes(c, bytes, sizeof bytes);
+}
+
+/* Two applied steps with one abstention each, around an evaluation. */
+static void fold_extended(struct conform *c, struct committee_net *net,
+                          uint8_t faults, uint8_t bits) {
+    struct qres_committee_summary summary;
+
+    net_open_chained(net, 0, NET_SEATS, faults);
+    for (unsigned i = 0; i <= NET_SEATS; i++) {
+        struct qres_committee_config *config = &net->nodes[i].config;
+
+        net_extend(config, faults == 0 ? QRES_POLICY_EARLY_STEPS : 0, bits);
+        config->training.rule =
+            faults == 0 ? QRES_RULE_MEAN : QRES_RULE_CLIPPED;
+        net_start(&net->nodes[i]);
+    }
+    fold_policy(c, &net->nodes[0].config);
+    net_run(net, NET_SEATS * NET_STEP);
+    for (unsigned result = 0; result < 3; result++) {
+        struct qres_committee *last = net->nodes[NET_SEATS].member;
+
+        for (unsigned i = 0; i <= NET_SEATS; i++) {
+            fold_extended_offer(c, net->nodes[i].member,
+                                result == 1 ? QRES_SUBMIT_EVALUATION
+                                            : i == result,
+                                bits == QRES_EXACT_BITS && i != 1);
+        }
+        qres_committee_set_over_budget(last, result == 1);
+        net_run(net, NET_STEP);
+        fold_member(c, last);
+        qres_committee_get_summary(last, &summary);
+        conform_u32(c, summary.results);
+        conform_u64(c, summary.metrics[0].value);
+        conform_i32(c, qres_committee_has_abstained(last, 0));
+        qres_committee_skip_submission(last, net->now_us);
+    }
+}
+
+void conform_extended(struct conform *c) {
+    conform_section(c, "committee.extended");
+    for (uint8_t trial = 0; trial < 4; trial++) {
+        fold_extended(c, (void *)conform_scratch, trial % 2,
+                      trial < 2 ? QRES_EXACT_BITS : 4);
+    }
+}
+
 void conform_committee(struct conform *c) {
     struct committee_net *net = (void *)conform_scratch;
     struct net_node *added = &net->nodes[5];

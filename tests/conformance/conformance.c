@@ -146,6 +146,7 @@ int main(void) {
     conform_link(&c);
     conform_member(&c);
     conform_waveform(&c);
+    conform_extended(&c);
     conform_section(&c, NULL);
     return 0;
 }
