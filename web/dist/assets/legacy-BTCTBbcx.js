@@ -1,1 +1,0 @@
-import{Bn as e}from"./index--bCKxk0k.js";e();
