@@ -106,7 +106,7 @@ static void describe_budget(const struct node_host *host,
     (void)snprintf(
         text, STALL_TEXT_SIZE,
         "node %" PRIu64 " is sending faster than its traffic budget of %.4g MB "
-                        "per day allows, so %s",
+        "per day allows, so %s",
         host->number, (double)budget->daily_bytes / 1e6,
         budget->is_reached
             ? "it repeats no large datagrams; check its link for loss, or "
