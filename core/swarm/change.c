@@ -17,6 +17,13 @@
 #define CHANGE_SUM_COUNT   8  /* sums that fit a small stack frame */
 #define CHANGE_CACHED_MAX  16 /* addresses that do */
 
+/* Whether the usual widths have faster code of their own. */
+#ifdef QRES_SMALL
+#define CHANGE_HAS_FAST_WIDTHS 0
+#else
+#define CHANGE_HAS_FAST_WIDTHS 1
+#endif
+
 _Static_assert(QRES_TRAINING_MEMBERS_MAX <= MERGE_COUNT_MAX,
                "all members can contribute");
 
@@ -126,11 +133,13 @@ static size_t load_block(const uint8_t *encoded, struct change_format format,
     const uint8_t *in =
         encoded + count_scales(format) + first * format.bits / 8;
 
-    if (count == CHANGE_BLOCK_COUNT && format.bits == 8) {
+    if (CHANGE_HAS_FAST_WIDTHS && count == CHANGE_BLOCK_COUNT &&
+        format.bits == 8) {
         for (size_t i = 0; i < CHANGE_BLOCK_COUNT; i++) {
             levels[i] = (in[i] ^ 0x80) - 0x80;
         }
-    } else if (count == CHANGE_BLOCK_COUNT && format.bits == 4) {
+    } else if (CHANGE_HAS_FAST_WIDTHS && count == CHANGE_BLOCK_COUNT &&
+               format.bits == 4) {
         for (size_t i = 0; i < CHANGE_BLOCK_COUNT / 2; i++) {
             levels[2 * i] = ((in[i] & 15) ^ 8) - 8;
             levels[2 * i + 1] = (in[i] >> 4 ^ 8) - 8;
@@ -314,7 +323,8 @@ static void add_change(struct change_format format, const uint8_t *encoded,
     int64_t spacing =
         (int64_t)scale_spacing(encoded[first / CHANGE_BLOCK_COUNT]);
 
-    if (format.bits == 4 && first + CHANGE_SUM_COUNT <= format.count) {
+    if (CHANGE_HAS_FAST_WIDTHS && format.bits == 4 &&
+        first + CHANGE_SUM_COUNT <= format.count) {
         uint32_t levels =
             qres_load32(encoded + count_scales(format) + first / 2);
 

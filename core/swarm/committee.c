@@ -176,16 +176,15 @@ static void clear_step(struct qres_committee *member, uint32_t index) {
 
 /*
  * A silent leader would hold up early steps until the clock moves on, so the
- * turn passes to a founder that has contributed. After one rotation without a
- * result, every seat leads again.
+ * turn passes to a founder that has contributed. The steps that the clock
+ * starts keep the plain rotation, which probes the others.
  */
 static uint32_t find_leader_offset(const struct qres_committee *member,
                                    uint32_t index) {
     const struct qres_swarm_policy *policy = &member->config.policy;
 
-    for (uint32_t i = 0;
-         committee_has_early_steps(member) &&
-         index - member->height < policy->fleet && i < policy->fleet;
+    for (uint32_t i = 0; committee_has_early_steps(member) &&
+                         index == member->height && i < policy->fleet;
          i++) {
         if (qres_committee_lists(member, committee_view(member, AREA_RESULT),
                                  qres_committee_seat(policy, index, i) + 1)) {
@@ -361,8 +360,7 @@ unsigned qres_committee_receive(struct qres_committee *member, uint64_t now_us,
     if (committee_is_chained(member)) {
         message.depth |= (uint32_t)qres_load16(bytes + 9) << 16;
         message.pace = bytes[11];
-        if (!committee_has_early_steps(member) ||
-            message.depth == member->depth + 1) {
+        if (committee_may_show_candidate(member, &message)) {
             qres_committee_learn(member, message.height);
         }
         (void)follow_result(member);

@@ -98,7 +98,8 @@ void qres_committee_on_height(struct qres_committee *member,
                               const struct committee_message *message) {
     const struct committee_peer *peer = message->peer;
 
-    if (message->height == member->download_height) {
+    if (message->height == member->download_height &&
+        committee_may_show_candidate(member, message)) {
         member->is_download_candidate = 0;
     }
     if (!peer->is_ahead && is_trickling(member, peer)) {

@@ -67,11 +67,12 @@ static uint64_t own_deadline(const struct qres_committee *member) {
  * Follows a longer time at once, and a shorter one slowly. A hang counts only
  * until its deadline, or it would prolong the wait for the next one.
  */
-static uint64_t find_usual_time(const struct qres_committee *member) {
+static uint64_t find_usual_time(const struct qres_committee *member,
+                                unsigned kind) {
     const struct committee_trainer *trainer = &member->trainer;
     uint64_t usual_us = committee_schedule_view(member)->usual_us;
     uint64_t last_us = trainer->submitted_us - trainer->started_us + 1;
-    int has_trained = committee_own_kind(member) == QRES_SUBMIT_CHANGE;
+    int has_trained = kind == QRES_SUBMIT_CHANGE;
 
     if (usual_us == 0 && !has_trained) {
         return 0;
@@ -89,7 +90,7 @@ int qres_committee_is_late(const struct qres_committee *member) {
            member->now_us > trainer->started_us + own_deadline(member);
 }
 
-void qres_committee_expect_next(struct qres_committee *member) {
+void qres_committee_expect_next(struct qres_committee *member, unsigned kind) {
     struct committee_trainer *trainer = &member->trainer;
     uint64_t expected_us =
         member->now_us +
@@ -99,7 +100,7 @@ void qres_committee_expect_next(struct qres_committee *member) {
                    PACE_ESTIMATE_MAX_US);
 
     if (committee_is_extended(member)) {
-        committee_schedule(member)->usual_us = find_usual_time(member);
+        committee_schedule(member)->usual_us = find_usual_time(member, kind);
     }
     trainer->started_us = member->now_us;
     if (!trainer->is_requested || expected_us > trainer->expected_us) {
@@ -109,12 +110,13 @@ void qres_committee_expect_next(struct qres_committee *member) {
 }
 
 void qres_committee_skip_submission(struct qres_committee *member,
-                                    uint64_t now_us) {
+                                    uint64_t now_us,
+                                    enum qres_submission_kind kind) {
     if (!committee_has_submission(member) && now_us >= member->now_us) {
         member->now_us = now_us;
         member->trainer.submitted_us = now_us;
         qres_committee_time_trainer(member, now_us);
-        qres_committee_expect_next(member);
+        qres_committee_expect_next(member, kind);
         member->due_us = 0;
     }
 }
@@ -147,7 +149,7 @@ static uint64_t find_patience(const struct qres_committee *member) {
         return fixed_us - limit_time(own_us, fixed_us);
     }
     if (committee_is_extended(member)) {
-        uint64_t usual_us = find_usual_time(member);
+        uint64_t usual_us = find_usual_time(member, committee_own_kind(member));
 
         if (usual_us == 0) { /* it has only abstained or evaluated */
             return committee_is_trusting(member) ? PACE_PATIENCE_MAX_US

@@ -574,6 +574,14 @@ static inline int committee_is_newer(const struct qres_committee *member,
                                   : height > member->height;
 }
 
+/* With early steps, the children of two parents can have the same height. */
+static inline int
+committee_may_show_candidate(const struct qres_committee *member,
+                             const struct committee_message *message) {
+    return !committee_has_early_steps(member) ||
+           message->depth == member->depth + 1;
+}
+
 static inline struct committee_route *
 committee_route(struct qres_committee *member, unsigned rank) {
     struct committee_route *routes = committee_area(member, AREA_ROUTES);
@@ -710,7 +718,7 @@ void qres_committee_resolve(struct qres_committee *member,
 void qres_committee_time_trainer(struct qres_committee *member,
                                  uint64_t now_us);
 /* Assumes that the trainer continues, because its submission has ended. */
-void qres_committee_expect_next(struct qres_committee *member);
+void qres_committee_expect_next(struct qres_committee *member, unsigned kind);
 /* Returns the last byte of a chained header. */
 uint8_t qres_committee_pace(const struct qres_committee *member);
 void qres_committee_on_pace(struct qres_committee *member,

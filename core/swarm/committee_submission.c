@@ -152,7 +152,7 @@ void qres_committee_withdraw(struct qres_committee *member) {
 
 static void end_submission(struct qres_committee *member,
                            enum qres_submission_outcome outcome) {
-    qres_committee_expect_next(member);
+    qres_committee_expect_next(member, committee_own_kind(member));
     member->outcome = (uint8_t)outcome;
     member->events |= outcome == QRES_OUTCOME_INCLUDED ? QRES_COMMITTEE_INCLUDED
                                                        : member->drop_events;

@@ -64,6 +64,7 @@ qres_committee_get_peer_state(struct qres_committee *member, uint32_t number);
  * A late member is thus awaited again, and its deadline adapts (8.4).
  */
 void qres_committee_skip_submission(struct qres_committee *member,
-                                    uint64_t now_us);
+                                    uint64_t now_us,
+                                    enum qres_submission_kind kind);
 
 #endif

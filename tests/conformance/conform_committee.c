@@ -192,7 +192,7 @@ static void fold_extended(struct conform *c, struct committee_net *net,
         conform_u32(c, summary.results);
         conform_u64(c, summary.metrics[0].value);
         conform_i32(c, qres_committee_has_abstained(last, 0));
-        qres_committee_skip_submission(last, net->now_us);
+        qres_committee_skip_submission(last, net->now_us, QRES_SUBMIT_CHANGE);
     }
 }
 

@@ -441,7 +441,7 @@ static void early_steps_pass_over_an_offline_leader(void **state) {
     train(phases, 5 * NET_STEP);
     applied = applied_of(0);
     train(phases, 5 * NET_STEP);
-    assert_true(applied_of(0) > applied + 60);
+    assert_true(applied_of(0) > applied + 40);
 }
 
 static void member_at_its_budget_returns_to_the_clock(void **state) {

@@ -261,6 +261,8 @@ static bool drop_outdated(struct committee_host *committee) {
 
     if (reason != NULL) {
         stop_sending(committee);
+        qres_committee_skip_submission(core_of(committee), link_udp_now(),
+                                       committee->kind);
         committee->store.record.outcome = OUTCOME_EXPIRED;
         submission_store_save(&committee->store);
         fail_submission(committee, "consumed", reason);
@@ -397,7 +399,8 @@ int committee_host_submit(struct committee_host *committee,
         return fault_set(fault, QRES_E_STATE, "%s", refusal);
     }
     if (outdated != NULL && !is_retry) {
-        qres_committee_skip_submission(core_of(committee), link_udp_now());
+        qres_committee_skip_submission(core_of(committee), link_udp_now(),
+                                       submission->kind);
         node_host_schedule(committee->node);
         return fault_set(fault, QRES_E_END, "%s", outdated);
     }
@@ -627,6 +630,12 @@ void committee_host_note_trainer(struct committee_host *committee,
                  "has started again",
                  committee->node->file.name);
             withdraw_submission(committee);
+        }
+        /* A new script has a new deadline. */
+        if (qres_committee_get_peer_state(core_of(committee),
+                                          (uint32_t)committee->node->number)
+                .is_late) {
+            qres_committee_expect(core_of(committee), link_udp_now(), 0);
         }
         expect_trainer(committee, TRAINER_LEASE_US);
         break;
