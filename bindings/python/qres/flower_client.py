@@ -28,7 +28,7 @@ from .flower_rounds import (
     find_loss,
 )
 
-TESTED_VERSIONS = (1, 29), (1, 42)  # the oldest and the newest
+TESTED_VERSIONS = "1.29", "1.42"
 RUN_ID = 1
 SERVER_NODE_ID = 1  # as in Flower
 FIRST_NODE_ID = 1001  # of member 0
@@ -36,11 +36,9 @@ FIRST_NODE_ID = 1001  # of member 0
 
 def prepare_flower() -> None:
     """Warns of an untested version, and lets this process create messages."""
-    oldest, newest = TESTED_VERSIONS
-    version = tuple(map(int, re.findall("[0-9]+", flwr.__version__)[:2]))
-    if not oldest <= version <= newest:
-        notify(f"Flower {flwr.__version__} is untested; if the app fails, install a "
-               f"version from {oldest[0]}.{oldest[1]} to {newest[0]}.{newest[1]}")
+    if ".".join(flwr.__version__.split(".")[:2]) not in TESTED_VERSIONS:
+        notify(f"Flower {flwr.__version__} is untested; if the app fails, install "
+               f"{' or '.join(TESTED_VERSIONS)}")
     with suppress(ImportError):  # older versions require no identity
         identity = importlib.import_module("flwr.supercore.task_identity").TaskIdentity
         identity.task_id, identity.run_id, identity.node_id = 1, RUN_ID, SERVER_NODE_ID
