@@ -38,6 +38,12 @@ void qres_encoder_borrow(struct qres_encoder *encoder, uint32_t column,
     }
 }
 
+void qres_encoder_mark_text(struct qres_encoder *encoder, uint32_t column,
+                            int is_text) {
+    QRES_ASSERT(column < encoder->schema.column_count);
+    encoder->streams[column].is_text = is_text != 0;
+}
+
 uint32_t qres_encoder_rows(const struct qres_encoder *encoder) {
     return encoder->rows;
 }

@@ -27,6 +27,7 @@ struct stream_column {
     uint8_t given;        /* by the caller: it stays */
     uint8_t fresh;        /* in the group that is coded now */
     uint8_t is_source;    /* another column refers to it */
+    uint8_t is_text;      /* see qres_encoder_mark_text */
     /* From the row group that made the plans; zeroed: search afresh. */
     uint16_t steps;    /* of its transformed page, as bits */
     uint16_t share_q8; /* size of that page / size of the ordinary page */

@@ -80,6 +80,7 @@ void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group) {
     uint32_t count = encoder->schema.column_count;
     const int64_t **cells = encoder->benches[0].work;
+    uint8_t *is_text = (uint8_t *)(cells + count);
     struct qres_transform_table table = {encoder->schema.columns,
                                          encoder->plans,
                                          cells,
@@ -97,13 +98,14 @@ void qres_encoder_relate(struct qres_encoder *encoder,
     table.is_thorough = encoder->effort->is_thorough;
     for (uint32_t i = 0; i < count; i++) {
         cells[i] = group->slots[i].cells;
+        is_text[i] = encoder->streams[i].is_text;
         encoder->streams[i].steps = 0;
         encoder->streams[i].size_min = encoder->streams[i].given ? 0 : size_min;
         encoder->plans[i] = (struct qres_transform_plan){
             .signal_count = table.columns[i].reference_count};
     }
     if (may_transform(encoder, group)) {
-        qres_transform_relate_with(&table, encoder->effort,
+        qres_transform_relate_with(&table, encoder->effort, is_text,
                                    encoder->benches[0].transform_work);
     }
 }

@@ -16,7 +16,13 @@
 struct linker {
     struct column_block block;
     struct qres_schema schema;
+    const uint8_t *is_text; /* [schema.column_count], or NULL */
 };
+
+static int is_real(const struct qres_column *column) {
+    return column->type == QRES_TYPE_F32 || column->type == QRES_TYPE_F64 ||
+           column->scale != 0;
+}
 
 /* Returns the number of the operand, or 0 if it cannot be added. */
 static uint8_t add_reference(const struct linker *linker,
@@ -26,7 +32,10 @@ static uint8_t add_reference(const struct linker *linker,
             return i + 1;
         }
     }
-    if (column->reference_count == QRES_REFERENCES_MAX) {
+    if (column->reference_count == QRES_REFERENCES_MAX ||
+        (linker->is_text != NULL &&
+         linker->is_text[column - linker->schema.columns] &&
+         is_real(&linker->schema.columns[source]))) {
         return 0;
     }
     column->references[column->reference_count++] = source;
@@ -211,11 +220,13 @@ static void gather_block(struct linker *linker,
 void qres_transform_relate(const struct qres_transform_table *table,
                            void *work) {
     qres_transform_relate_with(
-        table, effort_from_flags(table->is_thorough, table->is_brief), work);
+        table, effort_from_flags(table->is_thorough, table->is_brief), NULL,
+        work);
 }
 
 void qres_transform_relate_with(const struct qres_transform_table *table,
-                                const struct effort *effort, void *work) {
+                                const struct effort *effort,
+                                const uint8_t *is_text, void *work) {
     struct scratch scratch = {
         work, (uint8_t *)work + QRES_TRANSFORM_ENCODE_SIZE(table->row_count)};
     struct linker *linker = SCRATCH_ARRAY(&scratch, struct linker, 1);
@@ -225,6 +236,7 @@ void qres_transform_relate_with(const struct qres_transform_table *table,
                 table->row_count <= QRES_ROWS_MAX);
     linker->schema.columns = table->columns;
     linker->schema.column_count = table->column_count;
+    linker->is_text = is_text;
     block->scratch = scratch;
     block->effort = effort;
     block->row_count = table->row_count;

@@ -16,4 +16,12 @@
 QRES_API void qres_encoder_borrow(struct qres_encoder *encoder, uint32_t column,
                                   int64_t *cells, uint32_t count);
 
+/*
+ * States whether the cells of a column are indices into a dictionary of text.
+ * Queries select and group by such columns, so the search for relations gives
+ * them no references to float or decimal columns, which decode slowly.
+ */
+QRES_API void qres_encoder_mark_text(struct qres_encoder *encoder,
+                                     uint32_t column, int is_text);
+
 #endif

@@ -9,9 +9,11 @@
 #include "internal/effort.h"
 #include "qres/transform.h"
 
-/* Like qres_transform_relate. */
+/* Like qres_transform_relate. is_text [column_count] marks the columns that may
+ * not refer to float or decimal columns; NULL: none. */
 void qres_transform_relate_with(const struct qres_transform_table *table,
-                                const struct effort *effort, void *work);
+                                const struct effort *effort,
+                                const uint8_t *is_text, void *work);
 
 /* Like qres_transform_encode_priced. */
 QRES_MUST_CHECK int

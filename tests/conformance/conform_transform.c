@@ -207,6 +207,7 @@ static int encodes_table(unsigned shape) {
             qres_int64(steps_operand(shape, 1, i));
     }
     qres_encoder_borrow(encoder, 0, cells, ROWS);
+    qres_encoder_mark_text(encoder, 1, 1);
     if (qres_encoder_commit(encoder, ROWS) != QRES_OK) {
         return 0;
     }

@@ -3,6 +3,7 @@
  *
  * Tests: module file. Spec: spec/transforms.md.
  */
+#include "internal/encoder_borrow.h"
 #include "qres/file.h"
 #include "rows.h"
 
@@ -42,6 +43,7 @@ struct reading {
 static struct qres_rng rng;
 static struct reading readings[COLUMNS];
 static struct qres_encoder *encoder;
+static int has_text; /* in the first two columns */
 
 static int64_t draw(unsigned bound) {
     return (int64_t)qres_rng_below(&rng, bound);
@@ -156,6 +158,8 @@ static struct outcome write_table(struct table table, uint8_t transforms) {
     assert_int_equal(qres_encoder_init(&encoder, &config, memory, size),
                      QRES_OK);
     qres_encoder_check(encoder);
+    qres_encoder_mark_text(encoder, 0, has_text);
+    qres_encoder_mark_text(encoder, 1, has_text);
     for (unsigned group = 0; group < 2; group++) {
         table.fill(qres_encoder_cells(encoder, 0),
                    qres_encoder_cells(encoder, 1), table.rows, table.setting);
@@ -225,6 +229,34 @@ static void small_tables_keep_references_for_transforms(void **state) {
     (void)state;
     assert_int_equal(priced.references, 1);
     assert_in_range(priced.size, 1, unpriced.size);
+}
+
+static void fill_float_walks(int64_t *first, int64_t *second, size_t rows,
+                             unsigned common) {
+    fill_walks(first, second, rows, common);
+    for (size_t i = 0; i < rows; i++) {
+        first[i] =
+            qres_int64(qres_decimal_round64(qres_decimal_at(2), first[i]));
+        second[i] =
+            qres_int64(qres_decimal_round64(qres_decimal_at(2), second[i]));
+    }
+}
+
+/* The encoder takes the marks on trust, so both columns can be candidates. */
+static void text_refers_to_no_floats(void **state) {
+    struct table table = {fill_walks, 400, 1000, QRES_TYPE_I64};
+    struct table floats = {fill_float_walks, 400, 1000, QRES_TYPE_F64};
+    unsigned references[2];
+
+    (void)state;
+    assert_int_equal(write_table(floats, QRES_TRANSFORMS_THOROUGH).references,
+                     1);
+    has_text = 1;
+    references[0] = write_table(table, QRES_TRANSFORMS_THOROUGH).references;
+    references[1] = write_table(floats, QRES_TRANSFORMS_THOROUGH).references;
+    has_text = 0;
+    assert_int_equal(references[0], 1);
+    assert_int_equal(references[1], 0);
 }
 
 /* Noise in which `percent` of the values follow from their predecessor. */
@@ -402,6 +434,7 @@ int main(void) {
 
     ROWS_TEST(&rows, references_must_save_a_share);
     ROWS_TEST(&rows, small_tables_keep_references_for_transforms);
+    ROWS_TEST(&rows, text_refers_to_no_floats);
     ROWS_TEST(&rows, no_saving_justifies_symbols);
     ROWS_TEST(&rows, idle_values_are_set_apart);
     ROWS_TEST(&rows, frequent_codes_are_cheap);

@@ -619,6 +619,8 @@ static int put_column(struct table_packer *table, uint32_t index,
 
     qres_encoder_borrow(table->packer.encoder, index, column->cells,
                         group->rows);
+    qres_encoder_mark_text(table->packer.encoder, index,
+                           column->shape.kind == QRES_SHAPE_WORDS);
     if (column->shape.type == QRES_TYPE_BYTES) {
         return qres_encoder_blob(table->packer.encoder, index,
                                  column->text.data, column->text.size);

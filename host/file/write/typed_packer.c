@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "fault.h"
+#include "internal/encoder_borrow.h"
 #include "native_only.h"
 #include "packer.h"
 #include "quantum.h"
@@ -385,6 +386,8 @@ static int encode_typed_group(struct typed_packer *packer,
         struct typed_slice slice = {&rows->cells[i], rows->first, rows->count};
         int64_t *cells = qres_encoder_cells(encoder, i);
 
+        qres_encoder_mark_text(encoder, i,
+                               packer->storage[i].type.kind == QRES_TEXT);
         result = typed_page_fill(&packer->work, i, &packer->storage[i], &slice,
                                  cells, &packer->side);
         if (result == QRES_OK) {
