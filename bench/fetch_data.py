@@ -86,6 +86,8 @@ def list_addresses(dataset: Dataset, mirror: str | None) -> list[str]:
     if "*" in dataset.files:
         return [f"{prefix}github.com/{source}/archive/{commit}.zip"]
     base = f"raw.githubusercontent.com/{source}/{commit}"
+    if source.startswith("pypi.org/"):
+        base = f"files.pythonhosted.org/packages/{commit}"
     return [f"{prefix}{base}/{quote(path)}" for path in expand(dataset.files)]
 
 

@@ -15,7 +15,7 @@ ROOT = Path(os.environ.get("QRES_DATA") or HERE.parent / "build/datasets").resol
 MANUAL = "docs/concepts/benchmarks.md#datasets"
 HEADLINE_SETS = ("jena_2016h1", "etth1", "household", "beijing_pm25", "airquality_uci",
                  "daphnet_acc", "mitbih_100", "motestrain", "ecg5000")
-ALIASES = {"readme": ("corpus/tables", "corpus/arrays",
+ALIASES = {"readme": ("corpus/tables", "corpus/large", "corpus/arrays",
                       *(f"data/{name}.csv" for name in HEADLINE_SETS))}
 
 

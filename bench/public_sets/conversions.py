@@ -9,6 +9,7 @@ import math
 import re
 import shlex
 import struct
+import tarfile
 import zipfile
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import accumulate, chain
@@ -37,6 +38,13 @@ def pick_columns(rows: Rows, *ranges: str) -> Rows:
 
 def reshape(values: Sequence[int], width: int) -> Rows:
     return [list(map(str, values[i : i + width])) for i in range(0, len(values), width)]
+
+
+def untar(data: bytes, name: str) -> bytes:
+    with tarfile.open(fileobj=io.BytesIO(data)) as archive:
+        member = archive.extractfile(name)
+        assert member, f"{name} is not a file"
+        return member.read()
 
 
 def split(data: bytes, delimiter: str | None = None) -> Rows:
@@ -126,6 +134,7 @@ def write_stations(rows: Rows, interval_s: str, *quantities: str) -> bytes:
 STEPS: dict[str, Callable[..., bytes | Rows]] = {
     # Bytes to bytes
     "gunzip": gzip.decompress,
+    "untar": untar,
     "unzip": lambda data, name: zipfile.ZipFile(io.BytesIO(data)).read(name),
     "lines": lambda data, *ranges: b"".join(pick(data.splitlines(True), *ranges)),
     "replace": lambda data, old, new: re.sub(old.encode(), new.encode(), data),

@@ -13,6 +13,7 @@ import shutil
 import struct
 import subprocess
 import sys
+import tarfile
 import threading
 import zipfile
 from contextlib import contextmanager
@@ -117,6 +118,22 @@ def converts_credits_and_repairs(mirror):
     assert sum(path.is_file() for path in mirror.data.rglob("*")) == 3
 
 
+def unpacks_a_package_from_pypi(mirror):
+    with tarfile.open(fileobj=(packed := io.BytesIO()), mode="w:gz") as archive:
+        member = tarfile.TarInfo("logs/log.gz")
+        member.size = len(LOG)
+        archive.addfile(member, io.BytesIO(LOG))
+    package = packed.getvalue()
+    mirror.files["/files.pythonhosted.org/packages/c0/ff/ee/logs.tar.gz"] = package
+    with (mirror.directory / "public_sets/sources.csv").open("a") as file:
+        file.write("pypi.org/project/logs,c0/ff/ee,CC0,Logs\n")
+    with (mirror.directory / "public_sets/datasets.csv").open("a") as file:
+        file.write("b,pypi.org/project/logs,logs.tar.gz,untar logs/log.gz,"
+                   f"{sha256(package)},{sha256(LOG)}\n")
+    mirror.fetch(0, "b")
+    assert (mirror.data / "b").read_bytes() == LOG
+
+
 def continues_after_failed_downloads(mirror):
     del mirror.files[RAW]
     assert f"{RAW}: HTTP Error 404" in mirror.fetch(1)
@@ -173,16 +190,17 @@ def manifest_pins_and_credits_every_dataset(_):
     assert {row["source"] for row in sources} == {one.source for one in datasets}
     for row in sources:
         assert row["credit"] and row["licence"], row
-        assert len(row["commit"]) == 40, row
+        assert len(row["commit"]) == (66 if "pypi.org/" in row["source"] else 40), row
     for one in datasets:
         assert re.fullmatch("[0-9a-f]{128}", one.source_sha256 + one.sha256), one
         assert {*re.findall(r"(?:^| \| )(\w+)", one.conversion)} <= {*STEPS, *MERGES}
     headline = {one.name.split(".")[0] for one in public_data.select("readme")}
-    assert len(headline) == 14 + 24
+    assert len(headline) == 14 + 3 + 24
 
 
 sys.exit(tap.run(
-    [converts_credits_and_repairs, continues_after_failed_downloads,
-     refuses_changed_downloads, refuses_a_changed_conversion_and_keeps_the_download,
+    [converts_credits_and_repairs, unpacks_a_package_from_pypi,
+     continues_after_failed_downloads, refuses_changed_downloads,
+     refuses_a_changed_conversion_and_keeps_the_download,
      refuses_an_unknown_name, refuses_a_concurrent_run, converts_small_files,
      manifest_pins_and_credits_every_dataset], sys.argv[1:], fixture=start_mirror))
