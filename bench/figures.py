@@ -67,6 +67,17 @@ def mean(ratios):
     return math.exp(sum(map(math.log, ratios)) / len(ratios))
 
 
+def write_readme(script: str, block: str) -> None:
+    """Replaces the part of README.md that is marked with the name of a script."""
+    readme = HERE.parent / "README.md"
+    text, count = re.subn(
+        rf"(?s)(<!-- {re.escape(script)} -->\n).*?(<!-- end -->)",
+        lambda found: f"{found[1]}\n{block}\n{found[2]}", readme.read_text())
+    if count != 1:
+        sys.exit(f"README.md: expected one pair of markers for {script}, found {count}")
+    readme.write_text(text)
+
+
 def results(name):
     (HERE / "results").mkdir(exist_ok=True)
     return HERE / "results" / name

@@ -19,6 +19,7 @@ from importlib.metadata import version
 from itertools import product
 from pathlib import Path
 from statistics import geometric_mean
+from time import perf_counter
 from typing import NamedTuple
 
 import figures
@@ -33,7 +34,6 @@ except ImportError as missing:
     sys.exit(77)
 
 HERE = Path(__file__).resolve().parent
-README_BLOCK = re.compile(r"(?s)(<!-- run_peers.py -->\n).*?(<!-- end -->)")
 PACKAGES = ("pandas", "pyarrow", "pcodec", "zstandard", "lz4", "blosc2", "vortex-data")
 MAIN_LEVELS = ("QRES quick", "QRES default")
 DEVICE_LEVELS = ("QRES edge", "QRES fast")
@@ -48,15 +48,18 @@ class Workload(NamedTuple):
 
 WORKLOADS = {
     "csv": Workload("CSV files", ("zstd -3", "xz -6"), ()),
+    "many": Workload("Directories of 20 CSV files", ("zstd -3",)),
+    "large": Workload(
+        "Large CSV files", ("zstd -3",), ("QRES best", *DEVICE_LEVELS, "xz -6")
+    ),
+    "parallel": Workload("Large CSV files, wall time on two threads", ("zstd -3 -T2",)),
     "frames": Workload("pandas frames", ("Parquet zstd",)),
     "float32": Workload("float32 arrays", ("pco 8", "zstd -3"), ("QRES best",)),
     "float64": Workload("float64 arrays", ("pco 8", "zstd -3")),
     "short": Workload("Columns of 1,000 float32 values", ("pco 8", "zstd -3")),
-    "large": Workload(
-        "Large synthetic CSV file", ("zstd -3",), ("QRES best", *DEVICE_LEVELS, "xz -6")
-    ),
 }
-HEADLINE = ("csv", "frames", "float32")  # in the chart and the README
+HEADLINE = ("csv", "many", "large", "frames", "float32")  # in the README
+CHARTED = ("csv", "frames", "float32")
 # These would crowd the chart.
 UNCHARTED = (*DEVICE_LEVELS, "pco 12", "zstd -1")
 
@@ -108,23 +111,17 @@ def measure(
                 )
                 yield name, dataset, result
         return
-    if workload in ("csv", "large"):
-        commands, path = (
-            timed_codecs.command_codecs(options.qres),
-            scratch / "table.csv",
-        )
-        for dataset, text in (
-            workloads.real_csv(options.tables)
-            if workload == "csv"
-            else workloads.large_csv()
-        ):
-            path.write_bytes(text)
+    if workload in ("csv", "many", "large", "parallel"):
+        commands = timed_codecs.command_codecs(options.qres, workload)
+        clock = perf_counter if workload == "parallel" else timed_codecs.children_time
+        # Three datasets are too few to average out the noise of single runs.
+        runs_min = 1 if workload == "csv" else 5
+        for dataset, path in workloads.csv_inputs(workload, options.tables, scratch):
             for name in chosen(dataset, commands):
-                yield (
-                    name,
-                    dataset,
-                    timed_codecs.measure_file(name, commands[name], path),
+                result = timed_codecs.measure_files(
+                    name, commands[name], path, clock, runs_min
                 )
+                yield name, dataset, result
         return
     codecs = timed_codecs.array_codecs(scratch)
     for dataset, arrays in (
@@ -203,15 +200,17 @@ def processor() -> str:
 def write_page(measured: dict[str, Results]) -> None:
     page = (
         "# QRES and other compressors\n\n"
-        "Written by `bench/readme_figures.sh` on one thread of\n"
+        "Written by `bench/readme_figures.sh` on\n"
         f"{processor()}. All round trips were verified.\n"
+        "Unless stated otherwise, speeds are by CPU time on one thread. CSV speeds\n"
+        "are those of whole commands, including start-up and file access.\n"
         "Figures are geometric means over n datasets. Ratios and speeds of frames\n"
         "refer to the size of their CSV files. `edge` and `fast` are for devices.\n"
         "[Benchmarks](../../docs/concepts/benchmarks.md) describes the method.\n\n"
         f"Versions: {', '.join(f'{name} {version(name)}' for name in PACKAGES)}.\n\n"
         "![Compression ratio against write and read speed](peers.svg)\n"
     ) + summarise(measured)
-    for workload in (*HEADLINE, "float64"):
+    for workload in (*HEADLINE, "float64", "parallel"):
         results = measured[workload]
         names = [*MAIN_LEVELS, *WORKLOADS[workload].rivals]
         page += section(
@@ -232,13 +231,17 @@ def write_headline(measured: dict[str, Results]) -> None:
     """Writes the chart, and the table in the README."""
     charted, rows = {}, []
     for workload in HEADLINE:
-        title = f"{count_datasets(measured[workload])} {WORKLOADS[workload].title}"
+        title = WORKLOADS[workload].title
+        if title.split()[0].istitle():
+            title = title[0].lower() + title[1:]
+        title = f"{count_datasets(measured[workload])} {title}"
         shown = {
             name: mean
             for name, mean in means(measured[workload]).items()
             if name not in UNCHARTED
         }
-        charted[title] = shown
+        if workload in CHARTED:
+            charted[title] = shown
         names = [name for name in shown if name.startswith("QRES")]
         for index, name in enumerate([*names, *WORKLOADS[workload].rivals]):
             rows.append(["" if index else title, name, *cells(shown[name])])
@@ -246,13 +249,7 @@ def write_headline(measured: dict[str, Results]) -> None:
     (HERE / "results/peers.svg").write_text(chart)
     block = table(["Input", "Compressor", *MEASURES], rows, 2)
     block += f"\nGeometric means, by CPU time on one thread of {processor()}.\n"
-    readme = HERE.parent / "README.md"
-    text, count = README_BLOCK.subn(
-        lambda found: f"{found[1]}\n{block}\n{found[2]}", readme.read_text()
-    )
-    if count != 1:
-        sys.exit(f"README.md: expected one pair of table markers, found {count}")
-    readme.write_text(text)
+    figures.write_readme("run_peers.py", block)
 
 
 def main() -> int:

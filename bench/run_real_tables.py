@@ -7,6 +7,7 @@ The exit code is 77 if data or a Python package is missing.
 """
 
 import argparse
+import re
 import shutil
 import sys
 from collections.abc import Iterator
@@ -59,6 +60,12 @@ Sizes are in bytes. Ratios divide a competitor's size by that of QRES, so above 
 favours QRES; **best** is the smallest competitor for each table. Summaries give
 geometric means, with the number of QRES wins in parentheses. Level 1 is
 `--level edge`, and level 2 is `--level best`."""
+README_LEAD = """\
+On [{held_out[0]} tables kept out of tuning](bench/results/real_tables.md), the smallest
+result of OpenZL, Pcodec, Vortex, Parquet and xz is on average {held_out[1]} times as
+large as that of the default level, which wins on {held_out[2]}. On {tuning[0]} tables
+used in tuning, the factor is {tuning[1]}, with {tuning[2]} wins.
+"""
 
 
 def parse_options() -> argparse.Namespace:
@@ -70,7 +77,7 @@ def parse_options() -> argparse.Namespace:
     add("--show-held-out", action="store_true", help="list each held-out table")
     add = parser.add_mutually_exclusive_group().add_argument
     add("--only", choices=SECTIONS, help="measure one section")
-    add("--write", action="store_true", help="write bench/results/real_tables.md")
+    add("--write", action="store_true", help="update real_tables.md and the README")
     options = parser.parse_args()
     for command in filter(None, (options.qres, options.before)):
         if not shutil.which(command):
@@ -107,6 +114,18 @@ def report(options: argparse.Namespace, versions: str) -> Iterator[str]:
             yield from benchmark.tables(wanted, show_sizes)
 
 
+def write_lead(page: str) -> None:
+    """Copies the default level's summaries into the README."""
+    held_out, tuning, *_ = (
+        (count, f"{float(lead):.2f}", wins)
+        for count, lead, wins in re.findall(
+            r"(?s)wins of (\d+).*?\| default \| (\S+) \| (\d+)", page
+        )
+    )
+    block = README_LEAD.format(held_out=held_out, tuning=tuning)
+    figures.write_readme("run_real_tables.py", block)
+
+
 def main() -> int:
     options = parse_options()
     try:
@@ -122,7 +141,9 @@ def main() -> int:
         print(paragraph, end="\n\n", flush=True)
         paragraphs.append(paragraph)
     if options.write:
-        (HERE / "results/real_tables.md").write_text("\n\n".join(paragraphs) + "\n")
+        page = "\n\n".join(paragraphs) + "\n"
+        (HERE / "results/real_tables.md").write_text(page)
+        write_lead(page)
     return 0
 
 

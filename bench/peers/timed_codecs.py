@@ -1,10 +1,12 @@
 """timed_codecs.py: the compared codecs, and their verified, timed round trips."""
 
+import os
 import resource
 import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from statistics import median_low
 from typing import Any, NamedTuple
@@ -32,6 +34,9 @@ MEASURED_S = 0.02
 RUNS_MIN = 3
 SLOW_S = 0.1
 RUN_MIN_S = 0.0002  # reading the clock takes about a microsecond
+
+Clock = Callable[[], float]
+Commands = tuple[list[str], list[str]]  # to compress and to restore
 
 
 class Result(NamedTuple):
@@ -176,29 +181,52 @@ def frame_codecs(path: Path) -> dict[str, Codec]:
     }
 
 
-def command_codecs(program: str) -> dict[str, tuple[list[str], list[str]]]:
-    """Commands that compress and restore the named file to standard output."""
-    options = ["--threads", "1", "-o", "-"]
-    zstd = ["zstd", "-qc", "--single-thread", "--no-asyncio"]
+def qres_commands(program: str, *options: str) -> dict[str, Commands]:
+    return {
+        name: (
+            [program, "compress", "--level", level, *options],
+            [program, "decompress", *options],
+        )
+        for name, level in LEVELS.items()
+    }
+
+
+def command_codecs(program: str, workload: str) -> dict[str, Commands]:
+    """Commands write a file to standard output, or end with an option that
+    names the output directory."""
+    if workload == "parallel":
+        return {
+            **qres_commands(program, "--threads", "2", "-o", "-"),
+            "zstd -3 -T2": (["zstd", "-qc", "-3", "-T2"], ["zstd", "-qcd"]),
+        }
+    zstd = ["zstd", "-q", "--single-thread", "--no-asyncio"]
+    if workload == "many":
+        options = ["-r", "-f", "--output-dir-flat"]
+        return {
+            **qres_commands(program, "--threads", "1", "-q", "-r", "-f", "-o"),
+            "zstd -3": ([*zstd, "-3", *options], [*zstd, "-d", *options]),
+        }
     xz = ["xz", "-c", "--threads=1"]
     return {
-        **{
-            name: (
-                [program, "compress", "--level", level, *options],
-                [program, "decompress", *options],
-            )
-            for name, level in LEVELS.items()
-        },
-        "zstd -3": ([*zstd, "-3"], [*zstd, "-d"]),
+        **qres_commands(program, "--threads", "1", "-o", "-"),
+        "zstd -3": ([*zstd, "-c", "-3"], [*zstd, "-cd"]),
         "xz -6": ([*xz, "-6"], [*xz, "-d"]),
     }
 
 
-def timed(work: Callable[[], Any], clock: Callable[[], float]) -> tuple[float, Any]:
+def timed(
+    work: Callable[[], Any],
+    clock: Clock,
+    runs_min: int = 1,
+    prepare: Callable[[], None] = lambda: None,
+) -> tuple[float, Any]:
     """The median time: on a virtual machine, the shortest one can be zero."""
     times: list[float] = []
     total, repeats = 0.0, 1
-    while total < (SLOW_S if len(times) < RUNS_MIN else MEASURED_S):
+    while len(times) < runs_min or total < (
+        SLOW_S if len(times) < RUNS_MIN else MEASURED_S
+    ):
+        prepare()
         start = clock()
         for _ in range(repeats):
             result = None  # freed before the next run
@@ -241,7 +269,11 @@ def children_time() -> float:
 
 
 def run_command(command: list[str], source: Path, target: Path) -> None:
-    with target.open("wb") as out:
+    output = target
+    if source.is_dir():
+        target.mkdir(exist_ok=True)
+        command, output = [*command, str(target)], Path(os.devnull)
+    with output.open("wb") as out:
         done = subprocess.run(
             [*command, source], stdout=out, stderr=subprocess.PIPE, check=False
         )
@@ -249,15 +281,29 @@ def run_command(command: list[str], source: Path, target: Path) -> None:
         raise SystemExit(done.stderr.decode(errors="replace"))
 
 
-def measure_file(
-    name: str, commands: tuple[list[str], list[str]], path: Path
+def list_files(path: Path) -> list[Path]:
+    return sorted(path.iterdir()) if path.is_dir() else [path]
+
+
+def measure_files(
+    name: str, commands: Commands, path: Path, clock: Clock, runs_min: int
 ) -> Result:
+    """Runs the commands on a file or a directory."""
+
+    def time_command(command: list[str], source: Path, target: Path) -> float:
+        def clear() -> None:  # overwriting would add the file system's time
+            for file in list_files(target):
+                file.unlink(missing_ok=True)
+
+        work = partial(run_command, command, source, target)
+        return timed(work, clock, runs_min, clear)[0]
+
     packed, restored = path.with_suffix(".packed"), path.with_suffix(".restored")
-    write_s, _ = timed(lambda: run_command(commands[0], path, packed), children_time)
-    read_s, _ = timed(lambda: run_command(commands[1], packed, restored), children_time)
-    if restored.read_bytes() != path.read_bytes():
-        raise SystemExit(f"{name}: the restored file differs from the input")
-    size = path.stat().st_size
-    return Result(
-        size / packed.stat().st_size, size / write_s / 1e6, size / read_s / 1e6
-    )
+    write_s = time_command(commands[0], path, packed)
+    read_s = time_command(commands[1], packed, restored)
+    texts = [file.read_bytes() for file in list_files(path)]
+    if [file.read_bytes() for file in list_files(restored)] != texts:
+        raise SystemExit(f"{name}: the restored files differ from the input")
+    size = sum(map(len, texts))
+    packed_size = sum(file.stat().st_size for file in list_files(packed))
+    return Result(size / packed_size, size / write_s / 1e6, size / read_s / 1e6)

@@ -6,6 +6,7 @@ import warnings
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 import numpy as np
@@ -15,7 +16,7 @@ from pyarrow import csv
 from real_tables.corpus_files import Array, list_tables, read_arrays
 
 SHORT_COUNT = 1000
-REPETITIONS = 20
+FILE_COUNT = 20
 
 
 def whole_arrays(bits: int) -> Iterator[tuple[str, list[Array]]]:
@@ -69,23 +70,24 @@ def make_frame(name: str, text: bytes) -> Any:
     return frame
 
 
-def large_csv() -> Iterator[tuple[str, bytes]]:
-    """Repeats the weather rows, with continuing times and noise in the last digit."""
-    path = public_data.require("data/jena_2016h1.csv")
-    header, body = path.read_bytes().split(b"\n", 1)
-    cents = np.rint(100 * np.loadtxt(body.decode().split(), delimiter=",")).astype(int)
-    cents = np.tile(cents, (REPETITIONS, 1))
-    cents += np.random.default_rng(1).integers(-1, 2, cents.shape)
-    cells = [b"%.2f" % (value / 100) for value in range(cents.min(), cents.max() + 1)]
-    rows = np.array(cells, object)[cents - cents.min()].tolist()
-    times = np.datetime64("2016-01-01T00:00:00") + 600 * np.arange(len(rows))
-    yield (
-        "weather",
-        b"time,"
-        + header
-        + b"\n"
-        + b"".join(
-            b",".join([time, *row]) + b"\n"
-            for time, row in zip(times.astype("S19").tolist(), rows)
-        ),
-    )
+def csv_inputs(
+    workload: str, tables: Path | None, scratch: Path
+) -> Iterator[tuple[str, Path]]:
+    """Writes each file or directory that the commands compress into `scratch`."""
+    directory = tables if workload == "csv" else public_data.require("corpus/large")
+    for name, text in real_csv(directory):
+        with TemporaryDirectory(dir=scratch) as place:
+            path = Path(place, "table.csv")
+            if workload == "many":
+                write_short_files(text, path)
+            else:
+                path.write_bytes(text)
+            yield name, path
+
+
+def write_short_files(text: bytes, directory: Path) -> None:
+    header, *rows = text.splitlines(keepends=True)
+    directory.mkdir()
+    for index in range(FILE_COUNT):
+        part = rows[index * SHORT_COUNT : (index + 1) * SHORT_COUNT]
+        (directory / f"{index:02}.csv").write_bytes(header + b"".join(part))
