@@ -370,15 +370,14 @@ static void print_work_summary(const struct work_list *list) {
 }
 
 static void finish_work_item(struct work_list *list, struct work_item *item) {
-    size_t number = (size_t)(item - list->items.items) + 1;
     struct work_totals *totals = &list->totals;
     enum exit_code code;
 
     if (list->options->recursive) {
         (void)snprintf(item->counter, sizeof item->counter, "[%zu/%zu] ",
-                       number, list->items.count);
+                       item->number, list->items.count);
     }
-    item->is_last = number == list->items.count;
+    item->is_last = item->number == list->items.count;
     item->shows_progress = !list->options->quiet;
     code = list->call(list->options, item, &list->json, list->context);
     say_flush();
@@ -507,6 +506,7 @@ static void run_work_items(struct work_list *list) {
     uint32_t thread_count;
 
     for (size_t i = 0; i < list->items.count; i++) {
+        items[i].number = i + 1;
         measure_work_item(list, &items[i]);
         useful += items[i].threads;
         total += items[i].size;

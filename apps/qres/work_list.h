@@ -16,6 +16,7 @@ struct work_item {
     const char *output; /* -o, if it names a file; or NULL */
     char *mirror;       /* `path` in the output directory; or NULL */
     size_t below_size;  /* of the end of both, below their root directories */
+    size_t number;      /* in the list, from 1 */
     char counter[48];   /* such as "[3/40] "; empty without -r */
     bool is_last;
     bool shows_progress;

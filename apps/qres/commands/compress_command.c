@@ -24,6 +24,7 @@
 #include "joining.h"
 #include "open_file.h"
 #include "options.h"
+#include "plan_history.h"
 #include "progress_bar.h"
 #include "say_counts.h"
 #include "thread_option.h"
@@ -57,6 +58,7 @@ struct task {
     int result;                 /* of writing the temporary file */
     struct compress_job job;    /* compress */
     struct pack_counts counts;  /* compress */
+    struct plan_use plan;       /* compress */
     enum qres_form origin;      /* decompress */
     struct qres_prior prior;    /* --prior; or zeroed */
     struct joined *joined;      /* --join: instead of `path`; or NULL */
@@ -247,6 +249,7 @@ struct task_run {
     struct joined *joined;
     struct prior_file prior;
     struct name_table written;
+    struct plan_history *plans; /* compress, with several files; or NULL */
 };
 
 static void start_task(struct task *task, const struct options *options,
@@ -262,7 +265,9 @@ static void start_task(struct task *task, const struct options *options,
                           .joined = run->joined,
                           .written = &run->written,
                           .is_early = is_early};
+    plan_use_begin(&task->plan, run->plans, item);
     task->result = run->write(task, &task->fault);
+    plan_use_end(&task->plan, task->result == QRES_OK);
     task->is_early = false;
 }
 
@@ -277,6 +282,10 @@ static void prepare_task(const struct options *options, struct work_item *item,
     struct task *task = malloc(sizeof *task);
 
     if (task == NULL) {
+        struct plan_use none;
+
+        plan_use_begin(&none, ((struct task_run *)context)->plans, item);
+        plan_use_end(&none, false);
         return;
     }
     item->prepared = task;
@@ -308,6 +317,7 @@ static int claim_output_log(struct task *task, struct fault *fault) {
 static bool confirm_task(struct task *task, enum command_id command) {
     return !was_written(task, task->path) &&
            !was_written(task, task->out_name) &&
+           plan_use_confirm(&task->plan) &&
            (command != COMMAND_COMPRESS ||
             claim_output_log(task, &task->fault) == QRES_OK);
 }
@@ -367,7 +377,12 @@ static enum exit_code for_each(const struct options *options,
         return say_usage(NULL, "-o requires a single input; to combine several "
                                "tables, use `qres compress --join`");
     }
+    if (run->command == COMMAND_COMPRESS &&
+        (options->recursive || options->operand_count > 1)) {
+        run->plans = plan_history_open();
+    }
     worst = work_list_run(options, run->command, prepare_task, run_task, run);
+    plan_history_close(run->plans);
     name_table_free(&run->written);
     return worst;
 }
@@ -683,7 +698,9 @@ static int compress_one(struct task *task, struct fault *fault) {
     if (may_be_current(task)) {
         check_existing_output(task, fault);
     }
-    return result == QRES_OK ? pack_task(task, fault) : result;
+    RETURN_IF_ERROR(result);
+    RETURN_IF_ERROR(fault_code(fault, plan_use_take(&task->plan, job)));
+    return pack_task(task, fault);
 }
 
 static void report_compressed(const struct task *task) {

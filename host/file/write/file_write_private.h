@@ -420,6 +420,7 @@ struct table_check {
     struct qres_dialect dialect;   /* as its bytes tell it */
     struct qres_table_group group; /* as a reader gets it */
     struct qres_table_decoder *decoder;
+    struct qres_buffer packed; /* the dialect; see table_check_open */
     struct qres_buffer note;
     const uint8_t *expected; /* NULL: any text will do */
     size_t left;             /* of it */
@@ -427,7 +428,10 @@ struct table_check {
     bool is_off;             /* bench: table_check_side does not look */
 };
 
-/* QRES_E_STATE if the head does not come back. */
+/*
+ * Puts the dialect into check->packed, unless that already unpacks to it.
+ * QRES_E_STATE if the head does not come back.
+ */
 QRES_MUST_CHECK int table_check_open(struct table_check *check,
                                      const struct qres_dialect *dialect);
 /*

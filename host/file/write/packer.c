@@ -6,6 +6,7 @@
 #include "file_write_private.h"
 
 #include "fault.h"
+#include "internal/encoder_plan.h"
 #include "native_only.h"
 #include "packer.h"
 #include "sample_array.h"
@@ -21,6 +22,31 @@
 
 /* A group's pages must fit a chunk that any reader takes. */
 #define GROUP_BYTES_MAX ((size_t)30 << 20)
+
+/* ---- plans -------------------------------------------------------------- */
+
+int table_plan_copy(struct table_plan *copy, const struct table_plan *plan) {
+    RETURN_IF_ERROR(qres_buffer_put(&copy->dialect, plan->dialect.data,
+                                    plan->dialect.size));
+    return qres_buffer_put(&copy->pages, plan->pages.data, plan->pages.size);
+}
+
+void table_plan_free(struct table_plan *plan) {
+    qres_buffer_free(&plan->dialect);
+    qres_buffer_free(&plan->pages);
+}
+
+/* A table without a search leaves the plan that it received. */
+static int save_plan(const struct packer *packer) {
+    size_t size = qres_encoder_plan_size(packer->encoder);
+
+    if (size != 0) {
+        packer->plan->pages.size = 0;
+        RETURN_IF_ERROR(qres_buffer_put(&packer->plan->pages, NULL, size));
+        qres_encoder_plan_save(packer->encoder, packer->plan->pages.data);
+    }
+    return QRES_OK;
+}
 
 /* ---- what all kinds share ----------------------------------------------- */
 
@@ -127,6 +153,7 @@ int packer_open(struct packer *packer, const struct pack_job *job,
 
     memset(packer, 0, sizeof *packer);
     packer->out = job->out;
+    packer->plan = job->plan;
     if (result != QRES_OK) {
         return result;
     }
@@ -158,6 +185,9 @@ int packer_open(struct packer *packer, const struct pack_job *job,
     }
     if (!job->no_check) {
         qres_encoder_check(packer->encoder);
+    }
+    if (NATIVE_ONLY(job->plan != NULL && job->plan->pages.size != 0)) {
+        qres_encoder_plan_load(packer->encoder, job->plan->pages.data);
     }
     return QRES_OK;
 }
@@ -226,7 +256,9 @@ int packer_finish(struct packer *packer, struct pack_counts *counts,
                  ? write_pulled(packer, pull_last_chunks(packer), fault)
                  : pack_fail(fault, result);
     counts->mended += qres_encoder_mended(packer->encoder);
-    return result;
+    return result == QRES_OK && NATIVE_ONLY(packer->plan != NULL)
+               ? pack_fail(fault, save_plan(packer))
+               : result;
 }
 
 void packer_close(struct packer *packer) {

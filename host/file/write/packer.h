@@ -89,6 +89,21 @@ struct pack_kept {
     struct qres_cell fields_note; /* payload of that META chunk; or empty */
 };
 
+/*
+ * What one table leaves to a similar one, to spare it the search. Zeroed is
+ * empty. Any plan suits any table, and changes only the compressed bytes: the
+ * header row and the formats of cells decide names, types and times, so they
+ * are always detected.
+ */
+struct table_plan {
+    struct qres_buffer dialect; /* packed; reused only if it is the same */
+    struct qres_buffer pages;   /* see internal/encoder_plan.h */
+};
+
+/* `copy` must be empty. Returns 0 or QRES_E_MEMORY. */
+int table_plan_copy(struct table_plan *copy, const struct table_plan *plan);
+void table_plan_free(struct table_plan *plan);
+
 struct pack_job {
     struct input *in;
     const struct input *spooled; /* the pipe that `in` is a copy of; or NULL */
@@ -127,6 +142,7 @@ struct pack_job {
     const struct pack_kept *kept; /* or NULL */
     const double *kept_bounds;    /* [columns] of copied values; or NULL */
     const struct format_entry *imported; /* reads the input; or NULL */
+    struct table_plan *plan; /* applied, and renewed at the end; or NULL */
 };
 
 #define PACK_NO_RECORD UINT64_MAX
@@ -186,6 +202,7 @@ struct packer {
     struct qres_encoder *encoder;
     void *memory;
     struct output *out;
+    struct table_plan *plan;           /* or NULL */
     const struct bound_samples *bound; /* of samples; or NULL */
     struct qres_buffer trailer;        /* chunks to write just before END */
     struct qres_buffer pulled;         /* whole chunks from the encoder */

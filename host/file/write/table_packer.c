@@ -315,6 +315,28 @@ static int remix_text(struct table_packer *table,
                              &table->head, is_mixed);
 }
 
+/* Opens the check, which packs the dialect or accepts that of the plan. */
+static int note_dialect(struct table_packer *table) {
+    const struct pack_job *job = table->job;
+    struct qres_buffer *packed = &table->check.packed;
+
+    table->check.is_off = job->no_check;
+    table->check.crew = job->crew;
+    table->check.trusts_parser =
+        qres_effort_from_level(job->level)->trusts_parser;
+    if (NATIVE_ONLY(job->plan != NULL)) {
+        *packed = job->plan->dialect;
+        job->plan->dialect = (struct qres_buffer){0};
+    }
+    RETURN_IF_ERROR(table_check_open(&table->check, table->dialect));
+    RETURN_IF_ERROR(qres_buffer_put(&table->head, packed->data, packed->size));
+    if (NATIVE_ONLY(job->plan != NULL)) {
+        job->plan->dialect = *packed;
+        *packed = (struct qres_buffer){0};
+    }
+    return QRES_OK;
+}
+
 /* The encoder needs the shapes of the first group; NULL: there is none. */
 static int begin(struct table_packer *table,
                  const struct qres_table_group *group) {
@@ -329,7 +351,7 @@ static int begin(struct table_packer *table,
         result = open_bounds(table, group);
     }
     if (result == QRES_OK) {
-        result = qres_dialect_pack(table->dialect, &table->head);
+        result = note_dialect(table);
     }
     if (result == QRES_OK) {
         result = remix_text(table, group, &is_mixed);
@@ -361,13 +383,6 @@ static int begin(struct table_packer *table,
     raise_format(table, group, &config);
     if (result == QRES_OK) {
         result = packer_open(&table->packer, &job, &config, table->fault);
-    }
-    if (result == QRES_OK) {
-        table->check.is_off = job.no_check;
-        table->check.crew = job.crew;
-        table->check.trusts_parser =
-            qres_effort_from_level(job.level)->trusts_parser;
-        result = table_check_open(&table->check, table->dialect);
     }
     qres_buffer_free(&notes);
     free(abbreviated);
