@@ -41,7 +41,7 @@ struct appending {
 
 static int open_file(struct appending *task, const char *path,
                      struct fault *fault) {
-    int result = fold_left(path, fault);
+    int result = fold_left(path, NULL, fault);
 
     if (result == QRES_OK) {
         result = append_lock(&task->lock, path, fault);

@@ -250,6 +250,7 @@ struct merge_share {
      * for its columns and format; or NULL. */
     const char *new_path;
     const struct merge_periods *periods; /* that are replaced; or NULL */
+    struct table_plan *plan;             /* of the directory; or NULL */
     uint32_t number;                     /* of the target, from 1 */
     uint8_t date_order;                  /* for ambiguous dates */
 };
@@ -317,8 +318,9 @@ struct merge_job {
     bool is_in_place;     /* the target is an input */
     struct output out;
     struct qres_threads *threads;
-    struct pack_job pack;  /* output, level, threads and progress */
-    struct row_queue rows; /* see merge_select_rows */
+    struct pack_job pack;   /* output, level, threads and progress */
+    struct table_plan plan; /* of the last run or part that was encoded */
+    struct row_queue rows;  /* see merge_select_rows */
     struct merge_groups groups;
     struct merge_periods periods; /* of the further inputs */
     struct time_span deleted;

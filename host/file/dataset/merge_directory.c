@@ -325,6 +325,7 @@ static int open_part(struct directory_merge *task, struct merge_share *share,
         .share = share};
 
     share->members = task->members.items;
+    share->plan = &merge->plan;
     share->date_order = task->routes.date_order;
     task->paths.count = task->members.count = 0;
     RETURN_IF_ERROR(merge_open(part, &request, NULL));

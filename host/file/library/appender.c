@@ -4,6 +4,7 @@
  * Module: file/library; door: qres-files.h.
  */
 #include "append_job.h"
+#include "appender_copy.h"
 #include "file_library_private.h"
 #include "file_wal.h"
 #include "files_row_time.h"
@@ -197,6 +198,11 @@ static int check_fit(struct qres_appender *appender, struct fault *fault) {
 }
 
 /* ---- the plan ----------------------------------------------------------- */
+
+void appender_share_plan(struct qres_appender *appender,
+                         struct table_plan *plan) {
+    appender->wish.plan = plan;
+}
 
 static int check_later(const uint64_t *later, size_t count,
                        struct fault *fault) {

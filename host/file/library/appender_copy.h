@@ -10,6 +10,7 @@
 
 struct ArrowArrayStream;
 struct fault;
+struct table_plan;
 
 /*
  * Raises bounds[places[i]] to the largest error bound of each field i of a
@@ -28,6 +29,9 @@ void appender_keep_bound(struct qres_appender *appender, uint32_t column,
                          double bound);
 /* Announces the rows of a new file, so that the last ones need no copy. */
 void appender_expect_rows(struct qres_appender *appender, uint64_t count);
+/* Sets the `plan` of its pack jobs, which must outlive the appender. */
+void appender_share_plan(struct qres_appender *appender,
+                         struct table_plan *plan);
 /* qres_arrow_write of a new file, with such a bound per column; or NULL. */
 int arrow_import_copy(const char *path, struct ArrowArrayStream *stream,
                       const struct qres_plan *plan,

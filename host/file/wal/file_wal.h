@@ -19,6 +19,7 @@ struct batch_schema;
 struct input;
 struct output;
 struct pack_job;
+struct table_plan;
 
 /* ==== Appended chunks (grow.c) ============================================ */
 
@@ -182,7 +183,7 @@ int fold_rows(const char *path, struct row_tail *tail,
 int fold_recover(const char *path, struct row_tail *tail,
                  const struct pack_job *wish, struct fault *fault);
 /* The same for a file that others than a recorder want to make longer. */
-int fold_left(const char *path, struct fault *fault);
+int fold_left(const char *path, struct table_plan *plan, struct fault *fault);
 /*
  * Makes durable the rows that a reader now sees in the file and its tail. The
  * process that wrote them may have ended before its sync or after a failed one.

@@ -255,12 +255,13 @@ int fold_secure(const char *path, struct fault *fault) {
     return fault->result;
 }
 
-int fold_left(const char *path, struct fault *fault) {
+int fold_left(const char *path, struct table_plan *plan, struct fault *fault) {
+    const struct pack_job wish = {.level = default_wish.level, .plan = plan};
     struct row_tail tail;
     int result = row_tail_claim(&tail, path, true, fault);
 
     if (result == QRES_OK) {
-        result = fold_recover(path, &tail, &default_wish, fault);
+        result = fold_recover(path, &tail, &wish, fault);
     }
     row_tail_close(&tail);
     return result;

@@ -15,6 +15,7 @@
 #include "directories.h"
 #include "hour_rollup.h"
 #include "own_program.h"
+#include "packer.h"
 #include "segment_file.h"
 #include "sensor_review.h"
 #include "settings.h"
@@ -198,6 +199,7 @@ void tending_free(struct tending *tending) {
 static void pack_stream(const char *state, const char *stream,
                         const char *last_day) {
     struct archive_list list;
+    struct table_plan plan = {0};
     struct fault fault = {0};
 
     if (archive_list(&list, state, stream, "0000-00-00", last_day, &fault) !=
@@ -208,7 +210,7 @@ static void pack_stream(const char *state, const char *stream,
         struct archive_gain gain = {0, 0};
 
         fault = (struct fault){0};
-        if (archive_pack(list.paths[i], &gain, &fault) != QRES_OK) {
+        if (archive_pack(list.paths[i], &plan, &gain, &fault) != QRES_OK) {
             news("%s: not compacted: %s; its rows are kept, and compaction "
                  "will be retried",
                  list.paths[i], fault.reason);
@@ -219,6 +221,7 @@ static void pack_stream(const char *state, const char *stream,
                          (unsigned long long)gain.after);
         }
     }
+    table_plan_free(&plan);
     archive_list_free(&list);
 }
 
@@ -246,9 +249,11 @@ static void compact_days(const struct upkeep *upkeep, const char *stream) {
 
 static void compact_series(const struct upkeep *upkeep, const char *stream) {
     const struct settings *settings = upkeep->settings;
+    struct table_plan plan = {0};
     struct series_compaction compaction = {.now_s = wall_clock_s(),
                                            .keep_days = settings->keep_days,
-                                           .keep_size = settings->keep_size};
+                                           .keep_size = settings->keep_size,
+                                           .plan = &plan};
     struct fault fault = {0};
 
     /*
@@ -267,6 +272,7 @@ static void compact_series(const struct upkeep *upkeep, const char *stream) {
              "compaction will be retried",
              stream, fault.reason);
     }
+    table_plan_free(&plan);
     if (compaction.after != 0) {
         (void)printf("%s: compacted series from %llu to %llu bytes\n", stream,
                      (unsigned long long)compaction.before,

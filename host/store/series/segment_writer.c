@@ -455,28 +455,38 @@ void segment_writer_close(struct segment_writer *writer) {
     free(writer);
 }
 
-int segment_stage_file(const char *path, const struct series_sources *sources,
-                       const struct segment_summary *outline, uint64_t *size,
-                       char **temporary, struct fault *fault) {
+/* Writes all rows of the sources, and finishes. */
+static void copy_sources(struct segment_writer *writer,
+                         const struct series_sources *sources,
+                         const struct segment_summary *outline, uint64_t *size,
+                         struct fault *fault) {
     const struct series_selection all = {.sources = *sources,
                                          .range = ALL_TIME,
                                          .fields = &outline->fields,
                                          .has_sequences = true};
     struct series_cursor *cursor = NULL;
-    struct segment_writer *writer;
     const struct series_run *run;
 
-    if (segment_writer_open(&writer, path, outline, fault) == QRES_OK &&
-        series_cursor_open(&cursor, &all, fault) == QRES_OK) {
+    if (series_cursor_open(&cursor, &all, fault) == QRES_OK) {
         while ((run = series_cursor_next(cursor)) != NULL) {
             (void)segment_writer_put(writer, run, fault);
         }
         if (fault->result == QRES_OK) {
-            writer->temporary = temporary;
             (void)segment_writer_finish(writer, size, fault);
         }
     }
     series_cursor_close(cursor);
+}
+
+int segment_stage_file(const char *path, const struct series_sources *sources,
+                       const struct segment_summary *outline, uint64_t *size,
+                       char **temporary, struct fault *fault) {
+    struct segment_writer *writer;
+
+    if (segment_writer_open(&writer, path, outline, fault) == QRES_OK) {
+        writer->temporary = temporary;
+        copy_sources(writer, sources, outline, size, fault);
+    }
     segment_writer_close(writer);
     return fault->result;
 }
@@ -489,12 +499,18 @@ int segment_write_file(const char *path, const struct series_sources *sources,
 
 int segment_write(const struct segment_list *list, struct segment *segment,
                   const struct series_sources *sources,
-                  const struct segment_summary *outline, struct fault *fault) {
+                  const struct segment_summary *outline,
+                  struct table_plan *plan, struct fault *fault) {
     char *path = segment_path(list, segment);
-    int result = path == NULL ? fault_memory(fault)
-                              : segment_write_file(path, sources, outline,
-                                                   &segment->size, fault);
+    struct segment_writer *writer = NULL;
 
+    if (path == NULL) {
+        (void)fault_memory(fault);
+    } else if (segment_writer_open(&writer, path, outline, fault) == QRES_OK) {
+        writer->packer.job.plan = plan;
+        copy_sources(writer, sources, outline, &segment->size, fault);
+    }
+    segment_writer_close(writer);
     free(path);
-    return result;
+    return fault->result;
 }
