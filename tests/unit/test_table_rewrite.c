@@ -309,6 +309,99 @@ static void short_cells_join_like_others(void **state) {
     }
 }
 
+static void put_text(struct qres_buffer *out, const char *text) {
+    assert_int_equal(qres_buffer_put(out, text, strlen(text)), QRES_OK);
+}
+
+/* Keys are optional, and some change places, repeat or have other spacing. */
+static void put_object(struct qres_buffer *out, uint64_t *random,
+                       unsigned depth) {
+    static const char *const keys[] = {"\"a\":",
+                                       "\"b\\\"\":",
+                                       "\"first of two long keys\":",
+                                       "\"other of two long keys\":",
+                                       "\"e\":",
+                                       "\"a\": "};
+    static const char *const values[] = {
+        "1",
+        "-2.5",
+        "1e+5",
+        "null",
+        "12:30",
+        "\"\"",
+        "\"a\\\"\"",
+        "\"\\\\\"",
+        "{}",
+        "[1, {\"a\":\"]\"}]",
+        "123456789012345678901234567890123",
+        "\"a string that fills a whole block,}\\\"\"",
+        "\"a\tb\"",
+        "[1,\t2]",
+        "{ }",
+        "\"open",
+        ""};
+    const char *before = "{";
+
+    for (unsigned i = 0; i < 5; i++) {
+        uint64_t dice = random_u64(random) >> 8;
+        size_t key = dice % 16 == 0 ? (size_t)(dice / 16 % 6) : i;
+
+        if (i != 0 && dice % 4 == 1) {
+            continue;
+        }
+        put_text(out, before);
+        put_text(out, keys[key]);
+        before = ",";
+        dice >>= 16;
+        if (key == 1 && depth < 2 && dice % 4 != 0) {
+            put_object(out, random, depth + 1);
+        } else {
+            put_text(out, values[dice / 16 % (dice % 16 == 0 ? 17 : 12)]);
+        }
+    }
+    put_text(out, "}");
+}
+
+/* A new rewriter knows no gaps, so it tokenises the line and restores it. */
+static void known_gaps_cut_like_new_ones(void **state) {
+    (void)state;
+    for (unsigned seed = 1; seed <= 21 / THINNED; seed++) {
+        struct qres_buffer text = {0};
+        struct qres_buffer out[2] = {{0}};
+        struct qres_rewrite how = {0};
+        struct qres_rewriter rewriter = {.how = &how};
+        uint64_t random = seed;
+        bool found;
+
+        for (unsigned i = 0; i < 300; i++) {
+            put_object(&text, &random, seed % 3);
+            put_text(&text, "\n");
+        }
+        assert_int_equal(rewrite_find(&how, qres_buffer_view(&text), &found),
+                         QRES_OK);
+        assert_true(found && how.order_count != 0);
+        for (size_t at = 0; at < text.size;) {
+            struct qres_cell line =
+                qres_text_next_line(qres_buffer_view(&text), &at);
+            struct qres_rewriter fresh = {.how = &how};
+
+            out[0].size = out[1].size = 0;
+            if (qres_rewriter_cut(&rewriter, line, &out[0]) !=
+                    qres_rewriter_cut(&fresh, line, &out[1]) ||
+                !qres_cell_same(qres_buffer_view(&out[0]),
+                                qres_buffer_view(&out[1]))) {
+                fail_msg("seed %u: %.*s", seed, (int)line.size, line.text);
+            }
+            qres_rewriter_free(&fresh);
+        }
+        qres_rewriter_free(&rewriter);
+        qres_rewrite_free(&how);
+        qres_buffer_free(&out[0]);
+        qres_buffer_free(&out[1]);
+        qres_buffer_free(&text);
+    }
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -316,5 +409,6 @@ int main(void) {
     ROWS_TABLE(&rows, long_line_comes_back, long_rows);
     ROWS_TABLE(&rows, note_is_read, note_rows);
     ROWS_TEST(&rows, short_cells_join_like_others);
+    ROWS_TEST(&rows, known_gaps_cut_like_new_ones);
     return rows_run("table rewrite", &rows);
 }

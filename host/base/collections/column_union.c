@@ -167,10 +167,13 @@ void column_union_free(struct column_union *all) {
 
 size_t column_list_find(const struct u32_array *order, uint32_t column,
                         size_t hint) {
+    size_t at = hint < order->count ? hint : 0;
+
     for (size_t i = 0; i < order->count; i++) {
-        if (order->items[(hint + i) % order->count] == column) {
-            return (hint + i) % order->count;
+        if (order->items[at] == column) {
+            return at;
         }
+        at = at + 1 < order->count ? at + 1 : 0;
     }
     return order->count;
 }

@@ -1,5 +1,5 @@
 /*
- * json_layout.c: cuts a JSON line by comparing it with an earlier one.
+ * json_layout.c: cuts a JSON line by comparing it with earlier ones.
  *
  * Module: text/codec. Spec: spec/table.md 8.2.
  */
@@ -8,138 +8,334 @@
 #include <string.h>
 
 #include "base_json.h"
+#include "fault.h"
 #include "json_table.h"
 #include "rewrite.h"
+#include "text_csv.h"
 
-#define OFFERS_PER_ADOPTION 32
+#define EXAMPLES_SIZE_MAX (4u << 20)
+#define SUCCESSORS_MAX    64 /* gaps after one column */
 
-struct layout_leaf {
-    struct qres_span value;
-    uint32_t tabs; /* before its cell */
+/* The text between two values, or before the first or after the last. */
+struct layout_gap {
+    uint32_t from; /* in layout->text */
+    uint32_t size;
+    uint32_t next;    /* 1 + another gap after the same column, or 0 */
+    uint32_t column;  /* of the value that follows, or COLUMN_NONE */
+    uint32_t orders;  /* a bit for each order that has the columns this way */
+    uint32_t example; /* see struct qres_json_member */
 };
 
-static uint32_t skip_tabs(struct qres_cell cells, size_t *at) {
-    size_t from = *at;
+/* ---- learning ------------------------------------------------------------ */
 
-    while (*at < cells.size && cells.text[*at] == '\t') {
-        (*at)++;
+static int find_places(struct qres_json_layout *layout,
+                       const struct qres_rewrite *rewrite) {
+    size_t count = (size_t)rewrite->order_count * rewrite->keys;
+
+    RETURN_IF_ERROR(ARRAY_RESIZE(&layout->places, count));
+    for (size_t i = 0; i < count; i++) {
+        size_t place = i % rewrite->keys;
+
+        layout->places.items[i - place + rewrite->orders.items[i]] =
+            (uint32_t)place;
     }
-    return (uint32_t)(*at - from);
+    return QRES_OK;
 }
 
-bool qres_json_layout_is_due(const struct qres_json_layout *layout) {
-    return layout->misses % OFFERS_PER_ADOPTION == 0;
+static uint32_t find_orders(const struct qres_json_layout *layout,
+                            const struct qres_rewrite *rewrite, uint32_t before,
+                            uint32_t after) {
+    uint32_t orders = before < after;
+
+    if (before == COLUMN_NONE || after == COLUMN_NONE) {
+        return UINT32_MAX;
+    }
+    for (uint32_t i = 0; i < rewrite->order_count; i++) {
+        const uint32_t *places =
+            layout->places.items + (size_t)i * rewrite->keys;
+
+        orders |= (uint32_t)(places[before] < places[after]) << (i + 1);
+    }
+    return orders;
 }
 
-int qres_json_layout_offer(struct qres_json_layout *layout,
+/* Appends a gap to the list of a column, unless it is known. */
+static int add_gap(struct qres_json_layout *layout, uint32_t before,
+                   struct layout_gap gap) {
+    const uint8_t *text = layout->text.data;
+    uint32_t list = before + 1;
+    uint32_t count = 0;
+    uint32_t *link;
+
+    while (layout->firsts.count <= list ||
+           layout->firsts.count <= gap.column + 1) {
+        RETURN_IF_ERROR(ARRAY_PUSH(&layout->firsts, 0));
+    }
+    RETURN_IF_ERROR(ARRAY_RESERVE(&layout->gaps, 1));
+    for (link = &layout->firsts.items[list]; *link != 0;) {
+        struct layout_gap *known = &layout->gaps.items[*link - 1];
+
+        if (++count == SUCCESSORS_MAX ||
+            (known->column == gap.column && known->size == gap.size &&
+             memcmp(text + known->from, text + gap.from, gap.size) == 0)) {
+            return QRES_OK;
+        }
+        link = &known->next;
+    }
+    layout->gaps.items[layout->gaps.count++] = gap;
+    *link = (uint32_t)layout->gaps.count;
+    return QRES_OK;
+}
+
+static int add_gaps(struct qres_json_layout *layout,
+                    const struct qres_rewrite *rewrite, struct qres_span line) {
+    struct qres_json_member last = {.column = COLUMN_NONE};
+    const struct qres_json_member end = {{line.size, 0}, COLUMN_NONE, 0};
+
+    for (size_t i = 0; i <= layout->members.count; i++) {
+        struct qres_json_member member =
+            i < layout->members.count ? layout->members.items[i] : end;
+        uint32_t from = last.value.from + last.value.size;
+
+        RETURN_IF_ERROR(add_gap(
+            layout, last.column,
+            (struct layout_gap){
+                line.from + from, member.value.from - from, 0, member.column,
+                find_orders(layout, rewrite, last.column, member.column),
+                layout->example_gaps + (uint32_t)i}));
+        last = member;
+    }
+    return QRES_OK;
+}
+
+int qres_json_layout_learn(struct qres_json_layout *layout,
                            const struct qres_rewrite *rewrite,
-                           struct qres_cell line, struct qres_cell cells) {
-    struct json_leaves leaves;
-    size_t at = 0;
-    int result;
+                           struct qres_cell line) {
+    struct qres_span span = {(uint32_t)layout->text.size, (uint32_t)line.size};
+    size_t known = layout->gaps.count;
 
-    /* With one order, values and cells come in the same sequence. */
-    if (rewrite->order_count != 0 ||
-        layout->misses++ % OFFERS_PER_ADOPTION != 0) {
+    if (layout->text.size + line.size > EXAMPLES_SIZE_MAX) {
         return QRES_OK;
     }
-    layout->is_nested = rewrite->nested;
-    layout->expands_values = qres_json_mark(rewrite, MARK_INDENT).size != 0;
-    layout->line.size = 0;
-    layout->leaves.count = 0;
-    result = qres_buffer_put(&layout->line, line.text, line.size);
-    qres_json_walk(rewrite, line, &leaves);
-    while (result == QRES_OK && json_leaves_next(&leaves)) {
-        struct qres_cell value = leaves.path[leaves.depth].value.span;
-        struct layout_leaf leaf = {
-            {(uint32_t)(value.text - line.text), (uint32_t)value.size},
-            skip_tabs(cells, &at)};
-
-        while (at < cells.size && cells.text[at] != '\t') {
-            at++;
-        }
-        result = ARRAY_PUSH(&layout->leaves, leaf);
+    if (known == 0) {
+        layout->is_nested = rewrite->nested;
+        layout->expands_values = qres_json_mark(rewrite, MARK_INDENT).size != 0;
+        RETURN_IF_ERROR(find_places(layout, rewrite));
     }
-    layout->last_tabs = skip_tabs(cells, &at);
-    layout->leaves.count = result == QRES_OK ? layout->leaves.count : 0;
-    return result;
+    RETURN_IF_ERROR(qres_json_put_padded(&layout->text, line));
+    RETURN_IF_ERROR(add_gaps(layout, rewrite, span));
+    if (layout->gaps.count == known) {
+        layout->text.size = span.from;
+        return QRES_OK;
+    }
+    layout->example_gaps += (uint32_t)layout->members.count + 1;
+    return ARRAY_PUSH(&layout->examples, span);
 }
 
-/* Copies a value that is its own cell: no escaped quote, no control byte. */
-static bool copy_plain_value(struct qres_cell value, uint8_t *out) {
-    for (size_t i = 0; i < value.size; i++) {
-        if (value.text[i] < ' ' || value.text[i] == '\\') {
+/* ---- matching ------------------------------------------------------------ */
+
+/* Both are padded, and size != 0. Keys differ most at their ends. */
+static inline bool is_same_gap(const uint8_t *a, const uint8_t *b,
+                               size_t size) {
+    for (; size > 8; size -= 8) {
+        if (qres_load64(a + size - 8) != qres_load64(b + size - 8)) {
             return false;
         }
-        out[i] = value.text[i];
     }
-    return true;
+    return (qres_load64(a) ^ qres_load64(b)) << (64 - 8 * size) == 0;
 }
 
-/* Writes the cells up to the last value; returns their end, or NULL. */
-static uint8_t *match_leaves(const struct qres_json_layout *layout,
-                             struct json_scanner *scanner, uint8_t *out) {
-    const struct layout_leaf *leaves = layout->leaves.items;
-    size_t count = layout->leaves.count;
-    struct qres_cell line = scanner->input;
-    size_t from = 0;
+/* The scanners take padded text. They return 0 if there is a control byte. */
+static inline size_t scan_string(const uint8_t *text) {
+    for (size_t at = 1;;) {
+        /* Only a quote and the control bytes are at most 0x20 after ^ 2. */
+        uint64_t stops = byte_mask(text + at, 32, 2, 0x20) |
+                         byte_mask(text + at, 32, '\\', 0);
 
-    for (size_t i = 0; i <= count; i++) {
-        size_t gap =
-            (i < count ? leaves[i].value.from : layout->line.size) - from;
-        const uint8_t *start = line.text + scanner->at;
-        struct json_token value;
-
-        if (gap > line.size - scanner->at ||
-            memcmp(start, layout->line.data + from, gap) != 0) {
-            return NULL;
+        if (stops == 0) {
+            at += 32;
+            continue;
         }
-        scanner->at += gap;
-        if (i == count) {
-            break;
+        at += byte_mask_first(stops);
+        if (text[at] != '\\' || text[at + 1] < ' ') {
+            return text[at] == '"' ? at + 1 : 0;
         }
-        value = json_token_value(scanner);
-        for (uint32_t tab = 0; tab < leaves[i].tabs; tab++) {
-            *out++ = '\t';
-        }
-        if (value.kind == JSON_TOKEN_END ||
-            (value.kind == JSON_TOKEN_OBJECT && layout->is_nested) ||
-            (value.kind >= JSON_TOKEN_OBJECT && layout->expands_values) ||
-            value.span.text != start + gap ||
-            !copy_plain_value(value.span, out)) {
-            return NULL;
-        }
-        out += value.span.size;
-        from = (size_t)leaves[i].value.from + leaves[i].value.size;
+        at += 2;
     }
-    return scanner->at == line.size ? out : NULL;
 }
 
-int qres_json_layout_cut(const struct qres_json_layout *layout,
+/* The bytes from '-' to '9', which are all that most numbers have. */
+static inline size_t scan_digits(const uint8_t *text) {
+    for (size_t at = 0;; at += 8) {
+        uint64_t word = qres_load64(text + at);
+        uint64_t others = ((word - EIGHT_BYTES('-')) |
+                           (word + EIGHT_BYTES(0x7f - '9')) | word) &
+                          EIGHT_BYTES(0x80);
+
+        if (others != 0) {
+            return at + byte_mask_first(others) / 8;
+        }
+    }
+}
+
+/* Also 0 for an object that is not a leaf, or a value that is not restored. */
+static size_t scan_other(const struct qres_json_layout *layout,
+                         const uint8_t *text) {
+    struct json_scanner scanner = {.input = {text, SIZE_MAX}};
+    struct json_token value;
+
+    if (text[0] <= ' ' ||
+        (text[0] == '{' && text[1] != '}' && layout->is_nested)) {
+        return 0;
+    }
+    value = json_token_value(&scanner);
+    if (value.kind == JSON_TOKEN_END ||
+        (value.kind != JSON_TOKEN_LITERAL && layout->expands_values)) {
+        return 0;
+    }
+    for (size_t i = 0; i < value.span.size; i++) {
+        if (text[i] < ' ') {
+            return 0;
+        }
+    }
+    return value.span.size;
+}
+
+static inline size_t scan_value(const struct qres_json_layout *layout,
+                                const uint8_t *text) {
+    size_t size;
+
+    if (text[0] == '"') {
+        return scan_string(text);
+    }
+    size = scan_digits(text);
+    return text[size] == ',' || text[size] == '}' ? size
+                                                  : scan_other(layout, text);
+}
+
+/* Returns the orders that fit the line, and sets the members; or returns 0. */
+static uint32_t follow_gaps(struct qres_json_layout *layout) {
+    const struct layout_gap *gaps = layout->gaps.items;
+    const uint32_t *firsts = layout->firsts.items;
+    const uint8_t *known = layout->text.data;
+    const struct qres_cell line = qres_buffer_view(&layout->line);
+    struct qres_json_member *member = layout->members.items;
+    const struct qres_json_member *end = member + layout->firsts.count;
+    uint32_t orders = UINT32_MAX;
+    size_t at = 0;
+
+    for (uint32_t link = firsts[0]; link != 0 && member != end;) {
+        const struct layout_gap *gap = &gaps[link - 1];
+        size_t from = at + gap->size;
+        size_t size;
+
+        link = gap->next;
+        if (from > line.size ||
+            !is_same_gap(line.text + at, known + gap->from, gap->size)) {
+            continue;
+        }
+        if (gap->column == COLUMN_NONE) {
+            if (from == line.size) {
+                member->example = gap->example;
+                layout->members.count =
+                    (size_t)(member - layout->members.items);
+                return orders;
+            }
+        } else if ((size = scan_value(layout, line.text + from)) != 0) {
+            *member++ = (struct qres_json_member){
+                {(uint32_t)from, (uint32_t)size}, gap->column, gap->example};
+            orders &= gap->orders;
+            at = from + size;
+            link = firsts[gap->column + 1];
+        }
+    }
+    return 0;
+}
+
+int qres_json_layout_match(struct qres_json_layout *layout,
+                           struct qres_cell line) {
+    if (layout->gaps.count == 0) {
+        return QRES_E_RANGE;
+    }
+    layout->line.size = layout->members.count = 0;
+    RETURN_IF_ERROR(qres_json_put_padded(&layout->line, line));
+    RETURN_IF_ERROR(ARRAY_RESERVE(&layout->members, layout->firsts.count));
+    layout->orders = follow_gaps(layout);
+    return layout->members.count != 0 ? QRES_OK : QRES_E_RANGE;
+}
+
+/* ---- cutting ------------------------------------------------------------- */
+
+static inline uint8_t *put_tabs(uint8_t *out, size_t count) {
+    memset(out, '\t', QRES_JSON_PADDING);
+    if (count > QRES_JSON_PADDING) {
+        memset(out, '\t', count);
+    }
+    return out + count;
+}
+
+/* Sorts the members by column. */
+static int sort_members(struct qres_json_layout *layout, uint32_t columns) {
+    struct qres_json_member *members;
+    size_t count = layout->members.count;
+
+    RETURN_IF_ERROR(ARRAY_RESERVE(&layout->members, columns));
+    members = layout->members.items;
+    memset(members + count, 0, columns * sizeof *members);
+    for (size_t i = 0; i < count; i++) {
+        members[count + members[i].column] = members[i];
+    }
+    for (size_t i = 0, from = count; i < count; from++) {
+        members[i] = members[from];
+        i += members[from].value.size != 0;
+    }
+    return QRES_OK;
+}
+
+int qres_json_layout_cut(struct qres_json_layout *layout,
+                         const struct qres_rewrite *rewrite,
                          struct qres_cell line, struct qres_buffer *out) {
-    struct json_scanner scanner = {.input = line};
     size_t start = out->size;
+    const struct qres_json_member *member;
+    uint32_t column = 0;
+    bool has_escapes;
     uint8_t *end;
 
-    if (layout->leaves.count == 0 || line.size == 0) {
+    RETURN_IF_ERROR(qres_json_layout_match(layout, line));
+    if (layout->orders == 0) {
         return QRES_E_RANGE;
     }
-    if (qres_buffer_put(out, NULL, line.size + QRES_TABLE_COLUMNS_MAX) !=
-        QRES_OK) {
-        return QRES_E_MEMORY;
+    if ((layout->orders & 1) == 0) {
+        RETURN_IF_ERROR(sort_members(layout, rewrite->keys));
     }
-    end = match_leaves(layout, &scanner, out->data + start);
-    out->size = start;
-    if (end == NULL) {
-        return QRES_E_RANGE;
+    RETURN_IF_ERROR(qres_buffer_put(
+        out, NULL, line.size + rewrite->columns + QRES_JSON_PADDING));
+    end = out->data + start;
+    has_escapes = qres_cell_has(line, '\\');
+    line.text = layout->line.data;
+    member = layout->members.items;
+    for (size_t left = layout->members.count; left != 0; left--, member++) {
+        struct qres_span value = member->value;
+
+        end = put_tabs(end, member->column - column);
+        column = member->column;
+        qres_json_copy(end, line.text + value.from, value.size);
+        end += has_escapes ? qres_json_to_cell(end, value.size) : value.size;
     }
-    memset(end, '\t', layout->last_tabs);
-    out->size = (size_t)(end - out->data) + layout->last_tabs;
+    end = put_tabs(end, rewrite->columns - 1 - column);
+    if (rewrite->keys != rewrite->columns) {
+        *end++ = (uint8_t)('a' + byte_mask_first(layout->orders));
+    }
+    out->size = (size_t)(end - out->data);
     return QRES_OK;
 }
 
 void qres_json_layout_free(struct qres_json_layout *layout) {
+    qres_buffer_free(&layout->text);
     qres_buffer_free(&layout->line);
-    ARRAY_FREE(&layout->leaves);
-    layout->misses = 0;
+    ARRAY_FREE(&layout->examples);
+    ARRAY_FREE(&layout->gaps);
+    ARRAY_FREE(&layout->firsts);
+    ARRAY_FREE(&layout->places);
+    ARRAY_FREE(&layout->members);
 }

@@ -52,6 +52,10 @@ struct qres_json_keys {
     uint64_t objects;
     bool has_too_many;
     struct qres_json_marks marks;
+    struct qres_json_layout layout;
+    ARRAY(uint64_t) repeats; /* of the layout's gaps, not yet in the marks */
+    struct name_table sequences; /* values of `own` that have been taken */
+    uint32_t sequence;           /* the latest */
 };
 
 /* ---- punctuation and spacing ----------------------------------------- */
@@ -104,15 +108,21 @@ static void take_indent(struct qres_json_marks *marks,
     }
 }
 
-/* Counts the marks of a complete object `weight` times. */
-static void count_marks(struct qres_json_marks *marks,
-                        const struct qres_rewrite *rewrite,
-                        struct qres_cell object, uint64_t weight) {
+/*
+ * Counts the marks of a complete object, and returns the number of its gaps.
+ * `weights` has an entry for each gap; NULL: all are 1.
+ */
+static size_t count_marks(struct qres_json_marks *marks,
+                          const struct qres_rewrite *rewrite,
+                          struct qres_cell object, const uint64_t *weights) {
     const uint8_t *seen = object.text;
     struct json_leaves leaves;
+    size_t gap = 0;
 
     qres_json_walk(rewrite, object, &leaves);
-    while (json_leaves_next(&leaves)) {
+    for (; json_leaves_next(&leaves); gap++) {
+        uint64_t weight = weights != NULL ? weights[gap] : 1;
+
         for (unsigned i = 0; i <= leaves.depth; i++) {
             const struct json_token_member *member = &leaves.path[i];
             uint32_t first = qres_json_first_mark(rewrite, i);
@@ -138,13 +148,16 @@ static void count_marks(struct qres_json_marks *marks,
         seen = leaves.path[leaves.depth].value.span.text;
         take_indent(marks, &leaves.path[leaves.depth], weight);
     }
-    vote_for_mark(marks, MARK_CLOSE, json_leaves_rest(&leaves), weight);
+    vote_for_mark(marks, MARK_CLOSE, json_leaves_rest(&leaves),
+                  weights != NULL ? weights[gap] : 1);
+    return gap + 1;
 }
 
 /* ---- keys ------------------------------------------------------------ */
 
-#define SAMPLE_LINES 200
-#define ODD_LINES    8 /* of the first ones, such as {} */
+#define SAMPLE_LINES       200
+#define SEQUENCES_SIZE_MAX (1u << 18)
+#define ODD_LINES          8 /* of the first ones, such as {} */
 
 /* Appends the leaf's key to keys->own, and to keys->all if it is new. */
 static int list_key(struct qres_json_keys *keys,
@@ -242,17 +255,80 @@ static int collect_keys(struct qres_json_keys *keys, struct qres_cell line) {
         return QRES_E_RANGE;
     }
     keys->objects++;
-    count_marks(&keys->marks, keys->rewrite, line, 1);
-    keys->own.count = 0;
+    (void)count_marks(&keys->marks, keys->rewrite, line, NULL);
+    keys->own.count = keys->layout.members.count = 0;
     column_union_next_table(&keys->all);
     qres_json_walk(keys->rewrite, line, &leaves);
     while (!keys->has_too_many && json_leaves_next(&leaves)) {
+        struct qres_cell value = leaves.path[leaves.depth].value.span;
+
         RETURN_IF_ERROR(list_key(keys, &leaves, &is_repeated));
+        RETURN_IF_ERROR(ARRAY_PUSH(
+            &keys->layout.members,
+            (struct qres_json_member){
+                {(uint32_t)(value.text - line.text), (uint32_t)value.size},
+                keys->own.items[keys->own.count - 1],
+                0}));
     }
     if (keys->own.count > keys->leaves_max) {
         keys->leaves_max = (uint32_t)keys->own.count;
     }
-    return keys->has_too_many || is_repeated ? QRES_OK : take_order(keys);
+    if (keys->has_too_many || is_repeated) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(qres_json_layout_learn(&keys->layout, keys->rewrite, line));
+    while (keys->repeats.count < keys->layout.example_gaps) {
+        RETURN_IF_ERROR(ARRAY_PUSH(&keys->repeats, 0));
+    }
+    return take_order(keys);
+}
+
+static bool has_repeated_key(const struct u32_array *own) {
+    uint32_t seen[QRES_TABLE_COLUMNS_MAX / 32 + 1] = {0};
+
+    for (size_t i = 0; i < own->count; i++) {
+        uint32_t key = own->items[i];
+
+        if ((seen[key / 32] >> key % 32 & 1) != 0) {
+            return true;
+        }
+        seen[key / 32] |= UINT32_C(1) << key % 32;
+    }
+    return false;
+}
+
+/* Like collect_keys, for a line that the layout has just matched. */
+static int collect_known_keys(struct qres_json_keys *keys) {
+    const struct qres_json_member *members = keys->layout.members.items;
+    size_t count = keys->layout.members.count;
+    uint64_t *repeats = keys->repeats.items;
+    struct qres_cell sequence;
+
+    keys->own.count = 0;
+    RETURN_IF_ERROR(ARRAY_RESERVE(&keys->own, count));
+    keys->own.count = count;
+    keys->objects++;
+    for (size_t i = 0; i < count; i++) {
+        keys->own.items[i] = members[i].column;
+        repeats[members[i].example]++;
+    }
+    repeats[members[count].example]++;
+    if (count > keys->leaves_max) {
+        keys->leaves_max = (uint32_t)count;
+    }
+    /* Orders only grow, so a sequence changes them once at most. */
+    sequence = (struct qres_cell){(const uint8_t *)keys->own.items,
+                                  count * sizeof *keys->own.items};
+    keys->sequence =
+        name_table_guess(&keys->sequences, sequence, keys->sequence);
+    if (keys->sequence != NAME_NONE) {
+        return QRES_OK;
+    }
+    if (keys->sequences.text.size < SEQUENCES_SIZE_MAX &&
+        name_table_add(&keys->sequences, sequence) == NAME_NONE) {
+        return QRES_E_MEMORY;
+    }
+    return has_repeated_key(&keys->own) ? QRES_OK : take_order(keys);
 }
 
 /* ---- the rewrite ----------------------------------------------------- */
@@ -307,6 +383,9 @@ static void free_survey_keys(struct qres_json_keys *keys) {
     column_union_free(&keys->all);
     qres_buffer_free(&keys->path);
     ARRAY_FREE(&keys->own);
+    qres_json_layout_free(&keys->layout);
+    ARRAY_FREE(&keys->repeats);
+    name_table_free(&keys->sequences);
     for (uint32_t i = 0; i < QRES_JSON_ARRAY_MARKS; i++) {
         qres_buffer_free(&keys->marks.of[i].text);
     }
@@ -336,9 +415,6 @@ bool qres_json_detect(struct qres_rewrite *rewrite, struct qres_cell text) {
 /* One reading of the objects. */
 struct pass {
     struct qres_json_keys keys;
-    struct qres_json_layout layout;
-    uint64_t repeats; /* of the layout, not yet counted for the marks */
-    struct qres_buffer cells;
     struct qres_json_elements elements;
     struct qres_buffer line;
     bool skips_line; /* the current line is too long to be a row */
@@ -355,37 +431,28 @@ bool qres_json_needs_survey(const struct qres_rewrite *rewrite,
 
 /* ---- objects --------------------------------------------------------- */
 
-static void count_repeats(struct pass *pass) {
-    if (pass->repeats != 0) {
-        struct qres_cell line = {pass->layout.line.data,
-                                 pass->layout.line.size};
+static void count_repeats(struct qres_json_keys *keys) {
+    const struct qres_json_layout *layout = &keys->layout;
 
-        count_marks(&pass->keys.marks, pass->keys.rewrite, line, pass->repeats);
-        pass->keys.objects += pass->repeats;
-        pass->repeats = 0;
+    for (size_t i = 0, gap = 0; i < layout->examples.count; i++) {
+        struct qres_span line = layout->examples.items[i];
+
+        gap += count_marks(
+            &keys->marks, keys->rewrite,
+            (struct qres_cell){layout->text.data + line.from, line.size},
+            keys->repeats.items + gap);
     }
 }
 
 static int take_object(struct pass *pass, struct qres_cell object) {
-    static const struct qres_cell no_cells;
-    int result;
+    int result = qres_json_layout_match(&pass->keys.layout, object);
 
     pass->records++;
-    pass->cells.size = 0;
-    result = qres_json_layout_cut(&pass->layout, object, &pass->cells);
     if (result != QRES_E_RANGE) {
-        pass->repeats++;
-        return result;
+        return result == QRES_OK ? collect_known_keys(&pass->keys) : result;
     }
     result = collect_keys(&pass->keys, object);
-    if (result != QRES_OK) {
-        return result == QRES_E_RANGE ? QRES_OK : result;
-    }
-    if (qres_json_layout_is_due(&pass->layout)) {
-        count_repeats(pass);
-    }
-    return qres_json_layout_offer(&pass->layout, pass->keys.rewrite, object,
-                                  no_cells);
+    return result == QRES_E_RANGE ? QRES_OK : result;
 }
 
 static int take_elements(struct pass *pass, struct qres_cell text) {
@@ -488,14 +555,14 @@ static int read_objects(const struct qres_json_survey *survey,
     if (result == QRES_OK && !pass->keys.has_too_many) {
         result = end_line(pass);
     }
-    count_repeats(pass);
+    if (result == QRES_OK) {
+        count_repeats(&pass->keys);
+    }
     return result;
 }
 
 static void free_pass(struct pass *pass) {
     free_survey_keys(&pass->keys);
-    qres_json_layout_free(&pass->layout);
-    qres_buffer_free(&pass->cells);
     qres_buffer_free(&pass->elements.piece);
     qres_buffer_free(&pass->line);
 }

@@ -11,30 +11,41 @@
 #include <stdint.h>
 
 #include "base_collections.h"
-
-struct qres_dialect;
-struct qres_span;
+#include "text_table.h"
 
 /* ==== JSON layout (json_layout.c) ========================================= */
 
 /*
- * A fast path for JSON lines that differ only in their values. Most lines
- * repeat the keys and spacing of an earlier one. If that line was restored from
- * its cells, such a line will be too, so it needs neither a search for its keys
- * nor a trial restoration.
+ * A fast path for JSON lines whose keys and spacing have occurred before. The
+ * layout lists, for each column, the texts that have followed its value up to
+ * the next one. Such a gap is restored from its two columns alone. So if all
+ * gaps of a line come from lines that were restored, this one will be too, and
+ * it needs neither a search for its keys nor a trial restoration.
  */
 
 struct qres_rewrite;
 
+struct qres_json_member {
+    struct qres_span value; /* in its line */
+    uint32_t column;
+    /* The number of the gap before it among all gaps of the examples. */
+    uint32_t example;
+};
+
 /* Zeroed, it matches no line. */
 struct qres_json_layout {
+    struct qres_buffer text;
+    struct span_array examples; /* the lines in `text`; each had a new gap */
+    uint32_t example_gaps;      /* one more than its values for each */
+    ARRAY(struct layout_gap) gaps;
+    struct u32_array firsts; /* 1 + a gap: of the start, then of each column */
+    struct u32_array places; /* the inverse of the rewrite's orders */
+    bool is_nested;          /* so an object is not a value */
+    bool expands_values;     /* so an array is not restored from a plain copy */
+    /* Of the current line: */
     struct qres_buffer line;
-    ARRAY(struct layout_leaf)
-    leaves;             /* where its values are, and their columns */
-    uint32_t last_tabs; /* after the last value's cell */
-    uint32_t misses;
-    bool is_nested;      /* so an object is not a value */
-    bool expands_values; /* so an array is not restored from a plain copy */
+    ARRAY(struct qres_json_member) members;
+    uint32_t orders; /* a bit for each that it fits */
 };
 
 /* ==== JSON rows (json_rows.c) ============================================= */

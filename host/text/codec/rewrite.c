@@ -476,14 +476,15 @@ static int cut_checked(struct qres_rewriter *rewriter, struct qres_cell line,
         return QRES_E_RANGE;
     }
     return result == QRES_OK && is_json
-               ? qres_json_layout_offer(&rewriter->layout, how, line, cells)
+               ? qres_json_layout_learn(&rewriter->layout, how, line)
                : result;
 }
 
 int qres_rewriter_cut(struct qres_rewriter *rewriter, struct qres_cell line,
                       struct qres_buffer *out) {
     size_t start = out->size;
-    int result = qres_json_layout_cut(&rewriter->layout, line, out);
+    int result =
+        qres_json_layout_cut(&rewriter->layout, rewriter->how, line, out);
 
     if (result == QRES_E_RANGE) {
         result = cut_checked(rewriter, line, out);
@@ -731,6 +732,10 @@ void qres_rewriter_free(struct qres_rewriter *rewriter) {
     ARRAY_FREE(&rewriter->cells);
     qres_buffer_free(&rewriter->rest);
     qres_buffer_free(&rewriter->line);
+    ARRAY_FREE(&rewriter->ends);
+    ARRAY_FREE(&rewriter->keys);
+    qres_buffer_free(&rewriter->gaps);
+    qres_buffer_free(&rewriter->padded);
     qres_json_layout_free(&rewriter->layout);
     qres_dialect_free(&rewriter->names);
     qres_buffer_free(&rewriter->elements.piece);

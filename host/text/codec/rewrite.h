@@ -112,6 +112,11 @@ struct qres_rewriter {
     struct cell_array cells; /* of a JSON line */
     struct qres_json_layout layout;
     struct qres_dialect names; /* one way: for qres_json_row_cut */
+    /* of qres_json_join */
+    struct qres_buffer padded;
+    struct u32_array ends;
+    ARRAY(struct json_key_gaps) keys;
+    struct qres_buffer gaps;
     /* of an array */
     struct qres_json_elements elements;
     uint64_t offset;

@@ -93,6 +93,18 @@ static uint32_t column_at(const struct qres_rewrite *rewrite, uint32_t order,
                       : orders[(size_t)(order - 1) * rewrite->keys + place];
 }
 
+int qres_json_put_padded(struct qres_buffer *out, struct qres_cell text) {
+    size_t start = out->size;
+
+    RETURN_IF_ERROR(qres_buffer_put(out, NULL, text.size + QRES_JSON_PADDING));
+    out->size = start + text.size;
+    memset(out->data + out->size, 0, QRES_JSON_PADDING);
+    if (text.size != 0) {
+        memcpy(out->data + start, text.text, text.size);
+    }
+    return QRES_OK;
+}
+
 /* ---- to lines with tabs ---------------------------------------------- */
 
 static int put_value(struct qres_cell value, struct qres_buffer *out) {
@@ -116,16 +128,20 @@ static bool is_valid_cell(const struct qres_buffer *out, size_t start) {
 }
 
 /* Values by column; QRES_E_RANGE if the keys do not come in this order. */
-static int sort_values(const struct qres_rewrite *rewrite,
-                       struct qres_cell line, uint32_t order,
-                       struct qres_cell *values) {
+static int sort_values(struct qres_rewriter *rewriter, struct qres_cell line,
+                       uint32_t order) {
+    const struct qres_rewrite *rewrite = rewriter->how;
+    struct qres_json_layout *layout = &rewriter->layout;
+    struct qres_cell *values = rewriter->cells.items;
     struct json_leaves leaves;
     uint32_t place = 0;
 
+    layout->members.count = 0;
     memset(values, 0, rewrite->keys * sizeof *values);
     qres_json_walk(rewrite, line, &leaves);
     while (json_leaves_next(&leaves)) {
         struct qres_cell value = leaves.path[leaves.depth].value.span;
+        uint32_t column;
 
         while (place < rewrite->keys &&
                !is_leaf_at(
@@ -136,7 +152,13 @@ static int sort_values(const struct qres_rewrite *rewrite,
         if (place == rewrite->keys) {
             return QRES_E_RANGE;
         }
-        values[column_at(rewrite, order, place++)] = value;
+        column = column_at(rewrite, order, place++);
+        values[column] = value;
+        layout->members.items[layout->members.count++] =
+            (struct qres_json_member){
+                {(uint32_t)(value.text - line.text), (uint32_t)value.size},
+                column,
+                0};
     }
     return place != 0 ? QRES_OK : QRES_E_RANGE;
 }
@@ -170,9 +192,9 @@ int qres_json_cut(struct qres_rewriter *rewriter, struct qres_cell line,
     const struct qres_rewrite *rewrite = rewriter->how;
 
     RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->cells, rewrite->columns));
+    RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->layout.members, rewrite->keys));
     for (uint32_t order = 0; order <= rewrite->order_count; order++) {
-        if (sort_values(rewrite, line, order, rewriter->cells.items) ==
-            QRES_OK) {
+        if (sort_values(rewriter, line, order) == QRES_OK) {
             return put_values(rewrite, rewriter->cells.items, order, out);
         }
     }
@@ -233,8 +255,7 @@ struct object_writer {
     int result;
 };
 
-static inline void write_bytes(struct object_writer *writer,
-                               struct qres_cell text) {
+static void write_bytes(struct object_writer *writer, struct qres_cell text) {
     struct qres_buffer *out = writer->out;
 
     if (text.size < out->capacity - out->size) { /* most pieces are tiny */
@@ -245,8 +266,7 @@ static inline void write_bytes(struct object_writer *writer,
     }
 }
 
-static inline void write_mark(struct object_writer *writer,
-                              enum qres_json_mark mark) {
+static void write_mark(struct object_writer *writer, enum qres_json_mark mark) {
     uint32_t first = qres_json_first_mark(writer->rewrite, writer->depth);
 
     write_bytes(writer, text_of(writer->rewrite, first + (uint32_t)mark));
@@ -317,11 +337,19 @@ static void write_expanded(struct object_writer *writer,
     }
 }
 
-static void write_member(struct object_writer *writer, struct qres_cell path,
-                         struct qres_cell cell) {
-    size_t at = close_objects(writer, path);
+/* Writes what precedes the value of a column, or for `keys` the line's end. */
+static void write_gap(struct object_writer *writer, uint32_t column) {
+    struct qres_cell path;
     const uint8_t *tab;
+    size_t at;
 
+    if (column == writer->rewrite->keys) {
+        (void)close_objects(writer, (struct qres_cell){NULL, 0});
+        write_mark(writer, MARK_CLOSE);
+        return;
+    }
+    path = qres_json_key(writer->rewrite, column);
+    at = close_objects(writer, path);
     write_mark(writer, writer->has_members ? MARK_COMMA : MARK_OPEN);
     writer->has_members = true;
     while (writer->rewrite->nested &&
@@ -337,51 +365,186 @@ static void write_member(struct object_writer *writer, struct qres_cell path,
     writer->open = (struct qres_cell){path.text, at};
     write_bytes(writer, (struct qres_cell){path.text + at, path.size - at});
     write_mark(writer, MARK_COLON);
-    if ((cell.text[0] == '[' || cell.text[0] == '{') &&
-        qres_json_mark(writer->rewrite, MARK_INDENT).size != 0) {
-        write_expanded(writer, cell);
-    } else if (writer->result == QRES_OK) {
-        writer->result = qres_json_value(cell, writer->out);
-    }
 }
 
-/* a is that of the columns; others that there are not are as good. */
-static uint32_t read_order(const struct qres_rewrite *rewrite,
-                           struct qres_cell cell) {
-    uint32_t order = cell.size == 1 ? (uint32_t)cell.text[0] - 'a' : 0;
+/*
+ * The gap before a value depends only on its column and on the objects that are
+ * open. A context names these: it is 1 + a column inside them, or 0 at first.
+ */
+#define GAP_WAYS      4
+#define GAPS_SIZE_MAX (1u << 20)
 
-    return order <= rewrite->order_count ? order : 0;
+struct json_key_gaps {
+    struct cached_gap {
+        size_t from; /* in rewriter->gaps */
+        size_t size;
+        uint32_t tag; /* 1 + its context; 0: unused */
+    } ways[GAP_WAYS];
+    uint32_t context; /* after its value */
+    uint32_t depth;
+};
+
+static int reset_gaps(struct qres_rewriter *rewriter) {
+    const struct qres_rewrite *rewrite = rewriter->how;
+    struct qres_cell last = {NULL, 0};
+    uint32_t context = 1;
+
+    RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->ends,
+                                 rewrite->columns + QRES_JSON_PADDING + 2));
+    RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->keys, rewrite->keys + 1));
+    memset(rewriter->keys.items, 0,
+           rewriter->keys.count * sizeof *rewriter->keys.items);
+    rewriter->gaps.size = 0;
+    for (uint32_t i = 0; i < rewrite->keys; i++) {
+        struct json_key_gaps *key = &rewriter->keys.items[i];
+        struct qres_cell path = qres_json_key(rewrite, i);
+        struct qres_cell parent = {path.text, 0};
+
+        for (size_t at = 0; rewrite->nested && at < path.size; at++) {
+            if (path.text[at] == '\t') {
+                parent.size = at + 1;
+                key->depth++;
+            }
+        }
+        context = qres_cell_same(parent, last) ? context : i + 1;
+        key->context = context;
+        last = parent;
+    }
+    return QRES_OK;
+}
+
+static int cache_gap(struct qres_rewriter *rewriter, uint32_t context,
+                     uint32_t column, struct cached_gap *gap) {
+    struct qres_buffer *gaps = &rewriter->gaps;
+    struct object_writer writer = {.rewrite = rewriter->how, .out = gaps};
+    size_t from;
+
+    if (gaps->size > GAPS_SIZE_MAX) {
+        RETURN_IF_ERROR(reset_gaps(rewriter));
+    }
+    from = gaps->size;
+    if (context != 0) {
+        write_gap(&writer, context - 1); /* opens the objects */
+        gaps->size = from;
+    }
+    write_gap(&writer, column);
+    RETURN_IF_ERROR(writer.result);
+    RETURN_IF_ERROR(qres_json_put_padded(gaps, (struct qres_cell){NULL, 0}));
+    *gap = (struct cached_gap){from, gaps->size - from, context + 1};
+    return QRES_OK;
+}
+
+/* Appends a gap and a padded cell. */
+static inline int put_member(struct qres_rewriter *rewriter, uint32_t context,
+                             uint32_t column, struct qres_cell cell,
+                             struct qres_buffer *out) {
+    struct cached_gap *gap =
+        &rewriter->keys.items[column].ways[context % GAP_WAYS];
+    size_t start = out->size;
+    size_t size;
+    uint8_t *end;
+
+    if (gap->tag != context + 1) {
+        RETURN_IF_ERROR(cache_gap(rewriter, context, column, gap));
+    }
+    size = gap->size;
+    if (size + cell.size + QRES_JSON_PADDING > out->capacity - start) {
+        RETURN_IF_ERROR(
+            qres_buffer_put(out, NULL, size + cell.size + QRES_JSON_PADDING));
+    }
+    end = out->data + start;
+    out->size = start + size + cell.size;
+    qres_json_copy(end, rewriter->gaps.data + gap->from, size);
+    qres_json_copy(end + size, cell.text, cell.size);
+    return QRES_OK;
+}
+
+/* Writes the cell that ends `out` again, as its value. */
+static int restore_value(const struct qres_rewriter *rewriter, uint32_t column,
+                         struct qres_cell cell, size_t start,
+                         struct qres_buffer *out) {
+    struct object_writer writer = {.rewrite = rewriter->how,
+                                   .out = out,
+                                   .depth = rewriter->keys.items[column].depth,
+                                   .start = start};
+
+    out->size -= cell.size;
+    if ((cell.text[0] != '[' && cell.text[0] != '{') ||
+        qres_json_mark(rewriter->how, MARK_INDENT).size == 0) {
+        return qres_json_value(cell, out);
+    }
+    write_expanded(&writer, cell);
+    return writer.result;
+}
+
+/*
+ * Sets ends[i + 1] to the offset after the tab that ends cell i of a padded
+ * line; missing cells are empty. Returns whether two quotes are adjacent.
+ */
+static bool split_cells(struct qres_cell line, uint32_t columns,
+                        uint32_t *ends) {
+    uint32_t count = 0;
+    uint64_t quotes = 0;
+    uint64_t doubled = 0;
+
+    ends[0] = 0;
+    for (uint32_t at = 0; at < line.size && count < columns; at += 32) {
+        uint64_t tabs = byte_mask(line.text + at, 32, '\t', 0);
+
+        quotes = byte_mask(line.text + at, 32, '"', 0) << 1 | quotes >> 32;
+        doubled |= quotes & quotes >> 1;
+        for (; tabs != 0; tabs &= tabs - 1) {
+            ends[++count] = at + byte_mask_first(tabs) + 1;
+        }
+    }
+    for (uint32_t end = (uint32_t)line.size; count < columns;) {
+        ends[++count] = ++end;
+    }
+    return doubled != 0;
 }
 
 int qres_json_join(struct qres_rewriter *rewriter, struct qres_cell line,
                    struct qres_buffer *out) {
     const struct qres_rewrite *rewrite = rewriter->how;
-    struct object_writer writer = {
-        .rewrite = rewrite, .out = out, .start = out->size};
-    uint32_t order = 0;
-    struct qres_cell *cells;
-    size_t at = 0;
+    const uint32_t keys = rewrite->keys;
+    const uint32_t *order = NULL;
+    size_t start = out->size;
+    uint32_t context = 0;
+    uint32_t *ends;
+    bool is_plain;
 
-    RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->cells, rewrite->columns));
-    cells = rewriter->cells.items;
-    for (uint32_t i = 0; i < rewrite->columns; i++) {
-        cells[i] = (struct qres_cell){NULL, 0};
-        (void)qres_rewrite_cell(line, &at, &cells[i]);
+    if (rewriter->keys.count == 0) {
+        RETURN_IF_ERROR(reset_gaps(rewriter));
     }
-    if (rewrite->keys != rewrite->columns) {
-        order = read_order(rewrite, cells[rewrite->keys]);
+    rewriter->padded.size = 0;
+    RETURN_IF_ERROR(qres_json_put_padded(&rewriter->padded, line));
+    line.text = rewriter->padded.data;
+    ends = rewriter->ends.items;
+    is_plain = !split_cells(line, rewrite->columns, ends) &&
+               qres_json_mark(rewrite, MARK_INDENT).size == 0;
+    /* a is the order of the columns, and so is any unknown one. */
+    if (keys != rewrite->columns && ends[keys + 1] - ends[keys] == 2 &&
+        (uint32_t)line.text[ends[keys]] - 'b' < rewrite->order_count) {
+        order = rewrite->orders.items +
+                (size_t)(line.text[ends[keys]] - 'b') * keys;
     }
-    for (uint32_t i = 0; writer.result == QRES_OK && i < rewrite->keys; i++) {
-        uint32_t column = column_at(rewrite, order, i);
+    for (uint32_t i = 0; i < keys; i++) {
+        uint32_t column = order != NULL ? order[i] : i;
+        size_t size = ends[column + 1] - ends[column] - 1;
 
-        if (cells[column].size != 0) {
-            write_member(&writer, qres_json_key(rewrite, column),
-                         cells[column]);
+        if (size != 0) {
+            struct qres_cell cell = {line.text + ends[column], size};
+
+            RETURN_IF_ERROR(put_member(rewriter, context, column, cell, out));
+            if (!is_plain) {
+                RETURN_IF_ERROR(
+                    restore_value(rewriter, column, cell, start, out));
+            }
+            context = rewriter->keys.items[column].context;
         }
     }
-    (void)close_objects(&writer, (struct qres_cell){NULL, 0});
-    write_mark(&writer, MARK_CLOSE);
-    return writer.result;
+    return put_member(rewriter, context, keys, (struct qres_cell){line.text, 0},
+                      out);
 }
 
 /* The path "a", tab, "b" has the name "a.b". */

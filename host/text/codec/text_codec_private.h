@@ -167,22 +167,25 @@ QRES_MUST_CHECK int union_put_cell(const struct qres_union *table,
 
 /* ==== JSON layout (json_layout.c) ========================================= */
 
-/* Whether the next line that is offered replaces the layout. */
-bool qres_json_layout_is_due(const struct qres_json_layout *layout);
-
 /*
- * Offers a line that `rewrite` restores from `cells`. Only some are adopted, so
- * that alternating layouts cost little. QRES_E_MEMORY.
+ * Learns the gaps of an object whose values and distinct columns are in
+ * layout->members. QRES_E_MEMORY.
  */
-QRES_MUST_CHECK int qres_json_layout_offer(struct qres_json_layout *layout,
+QRES_MUST_CHECK int qres_json_layout_learn(struct qres_json_layout *layout,
                                            const struct qres_rewrite *rewrite,
-                                           struct qres_cell line,
-                                           struct qres_cell cells);
+                                           struct qres_cell line);
+/*
+ * Sets layout->members, and the `example` of one more for the last gap. Columns
+ * may repeat. QRES_E_RANGE if a gap is unknown or a value has a control byte.
+ */
+QRES_MUST_CHECK int qres_json_layout_match(struct qres_json_layout *layout,
+                                           struct qres_cell line);
 /*
  * Appends the cells of a line to `out`, as qres_json_cut would. QRES_E_RANGE,
- * with `out` unchanged, if the line has another layout. QRES_E_MEMORY.
+ * with `out` unchanged, if the line does not match or fits no order.
  */
-QRES_MUST_CHECK int qres_json_layout_cut(const struct qres_json_layout *layout,
+QRES_MUST_CHECK int qres_json_layout_cut(struct qres_json_layout *layout,
+                                         const struct qres_rewrite *rewrite,
                                          struct qres_cell line,
                                          struct qres_buffer *out);
 void qres_json_layout_free(struct qres_json_layout *layout);
@@ -250,6 +253,21 @@ int qres_spaces_cut(const struct qres_rewrite *rewrite, struct qres_cell line,
                     struct qres_buffer *out);
 int qres_spaces_join(const struct qres_rewrite *rewrite, struct qres_cell line,
                      struct qres_buffer *out);
+
+#define QRES_JSON_PADDING 32
+
+/* Appends text; QRES_JSON_PADDING zero bytes follow the end of the buffer. */
+QRES_MUST_CHECK int qres_json_put_padded(struct qres_buffer *out,
+                                         struct qres_cell text);
+
+/* Like memcpy, but it may read and write the padding after both. */
+static inline void qres_json_copy(uint8_t *out, const uint8_t *text,
+                                  size_t size) {
+    memcpy(out, text, QRES_JSON_PADDING);
+    if (size > QRES_JSON_PADDING) {
+        memcpy(out, text, size);
+    }
+}
 
 /* Whether most of the first lines are objects; a survey finds their keys. */
 bool qres_json_detect(struct qres_rewrite *rewrite, struct qres_cell text);
