@@ -92,7 +92,7 @@ if(QRES_LAZY_LIBRARIES AND TARGET qres_host_os
   foreach(row "zstd ZSTD libzstd" "lzma XZ liblzma" "lz4 LZ4 liblz4-"
               "brotlienc BROTLI libbrotli" "brotlidec BROTLI libbrotli"
               "bz2 BZIP2 libbz2-" "PCRE2 PCRE2 libpcre2-8-"
-              "SODIUM SODIUM libsodium")
+              "SODIUM SODIUM libsodium" "ZLIB ZLIB libz")
     separate_arguments(row)
     list(POP_FRONT row library header package)
     execute_process(COMMAND ${CMAKE_OBJDUMP} -p "${${library}_LIBRARY}"

@@ -109,6 +109,15 @@ LAZY(BZ2, int, BZ2_bzBuffToBuffDecompress, 6, char *, unsigned *, char *,
      unsigned, int, int)
 #endif
 
+#ifdef QRES_SONAME_ZLIB
+#include <zlib.h>
+LAZY(ZLIB, uLong, crc32, 3, uLong, bytes_in, uInt)
+LAZY(ZLIB, int, inflate, 2, z_streamp, int)
+LAZY(ZLIB, int, inflateEnd, 1, z_streamp)
+LAZY(ZLIB, int, inflateInit2_, 4, z_streamp, int, const char *, int)
+LAZY(ZLIB, int, inflateReset, 1, z_streamp)
+#endif
+
 #ifdef QRES_SONAME_PCRE2
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
