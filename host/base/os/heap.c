@@ -41,7 +41,9 @@ void heap_use_huge_pages(void) {
         return;
     }
     heap_retain();
-    block = malloc(2 * HUGE_PAGE);
+    /* The allocator writes at the block's end, which rules out a huge page
+     * there. A long block leaves the next ones to later hints. */
+    block = malloc(RETAINED / 2 - HUGE_PAGE);
     platform_hint_huge_pages(block, 2 * HUGE_PAGE);
     /* Later allocations begin at the huge page. */
     padding = realloc(block, HUGE_PAGE - (uintptr_t)block % HUGE_PAGE);

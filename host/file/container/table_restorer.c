@@ -14,6 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define HUGE_CELLS_MIN   ((size_t)3 << 19) /* bytes */
+#define HUGE_CELLS_SLACK ((size_t)5 << 19)
+
 static int read_dialect(struct table_restorer *table,
                         const struct file_reader *reader, struct fault *fault) {
     struct source_format source;
@@ -102,6 +105,23 @@ static size_t column_stride(uint32_t rows) {
     return rows + rows / 4096 * 8;
 }
 
+/*
+ * Many cells get huge pages, whose last one also serves the next allocations.
+ * The hint must cover it before the allocator writes there.
+ */
+static int64_t *allocate_filled_cells(size_t size) {
+    size_t hinted = size >= HUGE_CELLS_MIN ? size + HUGE_CELLS_SLACK : size;
+    int64_t *cells = malloc(hinted);
+    int64_t *trimmed;
+
+    if (cells == NULL || hinted == size) {
+        return cells;
+    }
+    platform_hint_huge_pages(cells, hinted);
+    trimmed = realloc(cells, size);
+    return trimmed != NULL ? trimmed : cells;
+}
+
 static int make_room(struct table_restorer *table, uint32_t rows, bool is_whole,
                      struct fault *fault) {
     size_t stride = column_stride(rows);
@@ -112,7 +132,10 @@ static int make_room(struct table_restorer *table, uint32_t rows, bool is_whole,
     }
     table_restorer_drop_cells(table);
     /* The reader is lent room for every column, including the side data. */
-    table->cells = malloc((table->group.columns + 1) * size);
+    table->cells =
+        NATIVE_ONLY(is_whole)
+            ? allocate_filled_cells((table->group.columns + 1) * size)
+            : malloc((table->group.columns + 1) * size);
     if (table->cells == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
