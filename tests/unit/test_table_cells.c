@@ -406,6 +406,7 @@ static void vary_column(uint64_t *state, struct column *column,
     }
     shape->absent = draw(state, 2) == 0;
     shape->nudged = shape->kind == QRES_SHAPE_WIDENED && draw(state, 2) == 0;
+    shape->nudged |= shape->kind == QRES_SHAPE_DECIMAL && draw(state, 4) == 0;
     draw_affix(state, &shape->missing);
     for (size_t i = 0; i < CELLS; i++) {
         column->values[i] = column->values[i % distinct];

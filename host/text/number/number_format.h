@@ -136,6 +136,10 @@ int qres_ulp_text_read(const struct qres_shape *shape,
                        uint64_t *bits, int *nudge);
 size_t qres_ulp_text_write(const struct qres_shape *shape, uint64_t bits,
                            int nudge, uint8_t *out);
+/* That function prints this float64, or null, in the following shape. */
+int64_t qres_ulp_text_float(const struct qres_shape *shape, uint64_t bits,
+                            int nudge);
+struct qres_shape qres_ulp_text_shape(const struct qres_shape *shape);
 /* The nearest float64 of a number, whose text is at hand. */
 double qres_real_value(const struct qres_number *number, struct qres_cell cell);
 /* Days since 1970-01-01 in the proleptic Gregorian calendar. */

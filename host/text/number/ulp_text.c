@@ -56,25 +56,33 @@ static bool nearest_plain(const struct qres_shape *shape, double value,
     return true;
 }
 
-static struct qres_shape spelling(const struct qres_shape *shape) {
+struct qres_shape qres_ulp_text_shape(const struct qres_shape *shape) {
     struct qres_shape shortest = *shape;
 
     shortest.kind = QRES_SHAPE_SHORTEST64;
     shortest.type = QRES_TYPE_F64;
     shortest.scale = 0;
     shortest.least = 0;
+    shortest.nudged = false;
+    shortest.dress.print = QRES_PRINT_NONE;
     return shortest;
+}
+
+int64_t qres_ulp_text_float(const struct qres_shape *shape, uint64_t bits,
+                            int nudge) {
+    double value;
+
+    return plain_value(shape, bits, &value)
+               ? qres_int64(bits_of(rank_of(value) + nudge))
+               : qres_type_missing(QRES_TYPE_F64);
 }
 
 size_t qres_ulp_text_write(const struct qres_shape *shape, uint64_t bits,
                            int nudge, uint8_t *out) {
-    struct qres_shape shortest = spelling(shape);
-    double value;
+    struct qres_shape shortest = qres_ulp_text_shape(shape);
 
-    if (!plain_value(shape, bits, &value)) {
-        return 0;
-    }
-    return qres_real_write(&shortest, bits_of(rank_of(value) + nudge), out);
+    return qres_real_write(
+        &shortest, (uint64_t)qres_ulp_text_float(shape, bits, nudge), out);
 }
 
 int qres_ulp_text_read(const struct qres_shape *shape,

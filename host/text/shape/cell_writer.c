@@ -15,6 +15,7 @@
 
 #include "native_only.h"
 #include "number_format.h"
+#include "qres/simd.h"
 #include "text_csv.h"
 #include "text_time.h"
 
@@ -26,6 +27,8 @@
 #define FLOAT_MOST   1000000000000000 /* 10^15: each is another float64 */
 #define FLOAT_PLACES 8
 #define REAL_DIGITS  17
+#define RUN_MAX      64 /* cells that are converted together */
+#define RUN_DIGITS   14 /* that fit a vector lane with a sign and a mark */
 #define DAY_SECONDS  86400
 
 /* What few cells need, kept out of the way of the others. */
@@ -245,27 +248,33 @@ SPECIALISED struct real_text split_real(const struct qres_shortest *digits) {
 }
 
 /* Returns the end of the text, or NULL if the exponent is unusual. */
-SPECIALISED uint8_t *put_scientific(const struct qres_notation *notation,
-                                    const struct real_text *real, uint8_t mark,
-                                    uint8_t *out) {
-    unsigned exponent = (unsigned)abs(real->exponent);
+SPECIALISED uint8_t *put_exponent_field(const struct qres_notation *notation,
+                                        int power, uint8_t *out) {
+    unsigned exponent = (unsigned)abs(power);
     unsigned size =
-        notation->exponent == 1 && exponent > 9 ? 2 : notation->exponent;
+        notation->exponent + ((notation->exponent == 1) & (exponent > 9));
 
     if (exponent > 99 || size - 1 > 2) {
         return NULL;
     }
+    out[0] = notation->upper ? 'E' : 'e';
+    out[1] = (uint8_t)('+' + ('-' - '+') * (power < 0));
+    out += 1 + ((power < 0) | notation->plus);
+    qres_store32(out,
+                 qres_load32(qres_threes[exponent].part) >> 8 * (3 - size));
+    return out + size;
+}
+
+/* Likewise, with the digits. */
+SPECIALISED uint8_t *put_scientific(const struct qres_notation *notation,
+                                    const struct real_text *real, uint8_t mark,
+                                    uint8_t *out) {
     out[0] = real->first;
     out[1] = mark;
     qres_store64(out + 2, real->words[0]);
     qres_store64(out + 2 + HALF, real->words[1]);
     out += real->count > 1 ? real->count + 1 : notation->point ? 3 : 1;
-    *out++ = notation->upper ? 'E' : 'e';
-    *out = real->exponent < 0 ? '-' : '+';
-    out += (real->exponent < 0) | notation->plus;
-    qres_store32(out,
-                 qres_load32(qres_threes[exponent].part) >> 8 * (3 - size));
-    return out + size;
+    return put_exponent_field(notation, real->exponent, out);
 }
 
 /* Likewise, without an exponent. */
@@ -330,24 +339,26 @@ SPECIALISED size_t put_real_text(const struct qres_cell_writer *writer,
     return at != NULL ? (size_t)(at - out) : 0;
 }
 
-/* A float64 with more decimals than expected. Others will be like it. */
-static size_t put_precise(struct qres_cell_writer *writer, uint64_t bits,
-                          uint8_t *out) {
-    struct qres_shortest name;
-    struct real_text real;
+/* The count is 0 if the float64 needs the general path. */
+static inline void find_name(uint64_t bits, struct qres_shortest *name) {
     double value;
-    int places;
 
     memcpy(&value, &bits, sizeof value);
-    if (!isfinite(value) || !qres_shortest_find(&name, value, false)) {
-        return 0;
+    if (!isfinite(value) || !qres_shortest_find(name, value, false)) {
+        *name = (struct qres_shortest){0};
     }
-    real = split_real(&name);
-    places = (int)real.count - 1 - real.exponent;
+}
+
+/* A float64 with more decimals than expected. Others will be like it. */
+SPECIALISED size_t put_name(struct qres_cell_writer *writer,
+                            struct real_text real, bool is_minus,
+                            uint8_t *out) {
+    int places = (int)real.count - 1 - real.exponent;
+
     if (places <= FLOAT_PLACES && places > writer->digits.places) {
         (void)set_float(writer, (unsigned)places);
     }
-    return put_real_text(writer, real, bits >> 63 != 0, out);
+    return put_real_text(writer, real, is_minus, out);
 }
 
 static uint64_t widen(uint64_t bits) {
@@ -385,30 +396,43 @@ SPECIALISED bool round_float(const struct qres_shape *shape, uint64_t bits,
     return qres_digits_scale(value, places, shape->digits, &digits->mantissa);
 }
 
+/* At most shape->digits digits, unless they are the fewest of a float32. */
+SPECIALISED bool find_real(const struct qres_shape *shape, uint64_t bits,
+                           struct qres_shortest *digits, bool *is_minus) {
+    uint64_t wide = shape->type == QRES_TYPE_F32 ? widen(bits) : bits;
+    uint64_t magnitude = qres_abs64(qres_int64(bits));
+    unsigned excess;
+
+    *digits = (struct qres_shortest){.count = 1};
+    *is_minus = wide >> 63 != 0;
+    if (shape->type != QRES_TYPE_I64) {
+        return wide << 1 == 0 || round_float(shape, wide, digits);
+    }
+    if (bits == 0) {
+        return true;
+    }
+    *digits = (struct qres_shortest){magnitude, -shape->scale,
+                                     qres_figures_length(magnitude)};
+    if (digits->count <= shape->digits) {
+        return true;
+    }
+    excess = digits->count - shape->digits;
+    digits->mantissa /= qres_figures_powers[excess];
+    digits->power += (int)excess;
+    digits->count = shape->digits;
+    return magnitude % qres_figures_powers[excess] == 0;
+}
+
 static size_t put_real(const struct qres_cell_writer *writer, uint64_t bits,
                        uint8_t *out) {
-    const struct qres_shape *shape = writer->shape;
-    uint64_t wide = shape->type == QRES_TYPE_F32 ? widen(bits) : bits;
-    struct qres_shortest digits = {.count = 1};
-    bool is_known = true;
-    size_t size = 0;
+    struct qres_shortest digits;
+    bool is_minus;
+    size_t size =
+        find_real(writer->shape, bits, &digits, &is_minus)
+            ? put_real_text(writer, split_real(&digits), is_minus, out)
+            : 0;
 
-    if (shape->type != QRES_TYPE_I64) {
-        is_known = wide << 1 == 0 || round_float(shape, wide, &digits);
-    } else if (bits != 0) {
-        digits.mantissa = qres_abs64(qres_int64(bits));
-        digits.count = qres_figures_length(digits.mantissa);
-        digits.power = -shape->scale;
-        is_known = digits.count <= REAL_DIGITS;
-    }
-    if (is_known) {
-        struct real_text real = split_real(&digits);
-
-        if (shape->type != QRES_TYPE_I64 || real.count <= shape->digits) {
-            size = put_real_text(writer, real, wide >> 63 != 0, out);
-        }
-    }
-    return size != 0 ? size : qres_shape_write(shape, bits, 0, out);
+    return size != 0 ? size : qres_shape_write(writer->shape, bits, 0, out);
 }
 
 /* ---- times -------------------------------------------------------------- */
@@ -552,8 +576,7 @@ void qres_cell_writer_open(struct qres_cell_writer *writer,
     writer->shape = shape;
     writer->is_affixed = shape->prefix.size + shape->suffix.size != 0;
     writer->way = (uint8_t)choose_way(writer);
-    writer->uses_vectors =
-        writer->way == WAY_DECIMAL && !writer->is_affixed && !shape->plus;
+    writer->uses_vectors = !writer->is_affixed && !shape->plus;
     if (writer->way == WAY_EPOCH || writer->way == WAY_TIME) {
         writer->time.count_max = (uint64_t)INT64_MAX / 2 / shape->unit;
     }
@@ -584,6 +607,7 @@ static size_t put_number(const struct qres_cell_writer *writer, bool is_minus,
 static size_t put_float(struct qres_cell_writer *writer, uint64_t bits,
                         uint8_t *out) {
     uint64_t wide = writer->way == WAY_WIDENED ? widen(bits) : bits;
+    struct qres_shortest name;
     uint64_t magnitude;
     size_t size;
 
@@ -598,7 +622,10 @@ static size_t put_float(struct qres_cell_writer *writer, uint64_t bits,
                                                 out + size) -
                         out);
     }
-    size = put_precise(writer, wide, out);
+    find_name(wide, &name);
+    size = name.count != 0
+               ? put_name(writer, split_real(&name), wide >> 63 != 0, out)
+               : 0;
     return size != 0 ? size : qres_shape_write(writer->shape, bits, 0, out);
 }
 
@@ -651,33 +678,264 @@ SPECIALISED void fill_slots(struct qres_cell_writer *writer,
         uint64_t bits = (uint64_t)cells[i];
         size_t size = cells[i] == missing ? 0
                       : way == WAY_TIME   ? put_time(writer, bits, out)
-                      : way == WAY_REAL   ? put_real(writer, bits, out)
-                      : way == WAY_FLOAT
-                          ? put_float(writer, bits, out)
+                      : way == WAY_REAL
+                          ? put_real(writer, bits, out)
                           : qres_cell_writer_put(writer, bits, out);
 
         slots[i].size = size <= QRES_CELL_SLOT_TEXT_MAX ? (uint8_t)size : 0;
     }
 }
 
+/* ---- runs of cells ------------------------------------------------------ */
+
+/*
+ * Most floats are printed as decimals with a common scale, which have a vector
+ * kernel. Each step is a short loop of its own, whose iterations can overlap.
+ * A cell that is not such a decimal becomes a null, and is printed afterwards.
+ */
+struct decimal_run {
+    struct qres_shape shape;
+    int64_t values[RUN_MAX];
+    int exponents[RUN_MAX]; /* of the first digits */
+};
+
+#ifdef QRES_SIMD
+/* As find_decimal. Returns the number of cells that it converted. */
+QRES_SIMD static size_t
+scale_float_vectors(const struct qres_cell_writer *writer, const int64_t *cells,
+                    size_t count, int64_t *values) {
+    const simd_f64 power = (simd_f64){0} + writer->power;
+    const int64_t from = (int64_t)writer->plain_from;
+    const int64_t end = (int64_t)writer->plain_end;
+    size_t i = 0;
+
+    for (; i + SIMD_SIZE / 8 <= count; i += SIMD_SIZE / 8) {
+        simd_i64 bits = (simd_i64)simd_load(cells + i);
+        simd_f64 value = (simd_f64)(bits & INT64_MAX);
+        simd_i64 scaled = (simd_i64)simd_f64_to_int(value * power);
+        simd_i64 is_exact =
+            (simd_i64)(simd_f64_from_int((simd_u64)scaled) / power == value);
+        simd_i64 sign = bits < 0;
+
+        is_exact = (is_exact & (scaled >= from) & (scaled < end)) | (bits == 0);
+        scaled =
+            (simd_i64)(((simd_u64)scaled ^ (simd_u64)sign) - (simd_u64)sign);
+        simd_store(values + i,
+                   (simd_u32)((scaled & is_exact) | (~is_exact & INT64_MIN)));
+    }
+    return i;
+}
+#endif
+
+static size_t scale_floats(const struct qres_cell_writer *writer,
+                           const int64_t *cells, size_t count,
+                           struct decimal_run *run) {
+    run->shape.scale = writer->digits.places;
+#ifdef QRES_SIMD
+    if (writer->way == WAY_FLOAT && simd_is_available() &&
+        simd_rounds_to_nearest()) {
+        return scale_float_vectors(writer, cells, count, run->values);
+    }
+#endif
+    (void)cells, (void)count;
+    return 0;
+}
+
+static void scale_epochs(const struct qres_cell_writer *writer,
+                         const int64_t *cells, size_t count,
+                         struct decimal_run *run) {
+    for (size_t i = 0; i < count; i++) {
+        if (!time_of_count(writer, (uint64_t)cells[i], &run->values[i])) {
+            run->values[i] = INT64_MIN;
+        }
+    }
+}
+
+/* Gives each value `digit_count` digits. */
+static void round_reals(const struct qres_shape *shape, const int64_t *cells,
+                        size_t count, unsigned digit_count,
+                        struct decimal_run *run) {
+    int64_t missing = qres_type_missing((enum qres_type)shape->type);
+
+    for (size_t i = 0; i < count; i++) {
+        struct qres_shortest digits;
+        bool is_minus;
+
+        run->values[i] = INT64_MIN;
+        run->exponents[i] = 0;
+        if (cells[i] != missing &&
+            find_real(shape, (uint64_t)cells[i], &digits, &is_minus) &&
+            (digits.mantissa != 0 || !is_minus)) {
+            run->values[i] =
+                (int64_t)(digits.mantissa *
+                          qres_figures_powers[digit_count - digits.count]) *
+                (1 - 2 * is_minus);
+            run->exponents[i] = (int)digits.count - 1 + digits.power;
+        }
+    }
+}
+
+/* Chooses the scale that the largest value allows and the smallest needs. */
+static void align_reals(size_t count, int digit_count,
+                        struct decimal_run *run) {
+    const struct qres_notation notation = run->shape.notation;
+    int highest = 0;
+    int lowest = 0;
+    int scale;
+
+    for (size_t i = 0; i < count; i++) {
+        highest = run->exponents[i] > highest ? run->exponents[i] : highest;
+        lowest = run->exponents[i] < lowest ? run->exponents[i] : lowest;
+    }
+    scale = digit_count - 1 - lowest;
+    scale = scale < RUN_DIGITS - 1 - highest ? scale : RUN_DIGITS - 1 - highest;
+    run->shape.scale = (uint8_t)(scale > 0 ? scale : 0);
+    for (size_t i = 0; i < count; i++) {
+        int exponent = run->exponents[i];
+        int zeros = scale - (digit_count - 1 - exponent);
+
+        run->values[i] =
+            run->values[i] != INT64_MIN && (zeros | scale) >= 0 &&
+                    exponent >= notation.low && exponent < notation.high
+                ? run->values[i] * (int64_t)qres_figures_powers[zeros]
+                : INT64_MIN;
+    }
+}
+
+static size_t fill_reals(const struct qres_shape *shape, const int64_t *cells,
+                         size_t count, struct decimal_run *run,
+                         struct qres_cell_slot *restrict slots) {
+    const struct qres_notation notation = shape->notation;
+    unsigned digit_count =
+        shape->kind == QRES_SHAPE_SHORTEST32 ? 9 : shape->digits;
+    bool is_scientific = shape->kind == QRES_SHAPE_SCIENTIFIC;
+
+    if (digit_count > RUN_DIGITS || (notation.keep && !is_scientific)) {
+        return 0;
+    }
+    round_reals(shape, cells, count, digit_count, run);
+    run->shape.width = 1;
+    if (is_scientific) {
+        run->shape.scale = (uint8_t)(digit_count - 1);
+        run->shape.least = notation.keep && digit_count > 1 ? run->shape.scale
+                                                            : notation.point;
+    } else {
+        align_reals(count, (int)digit_count, run);
+    }
+    count = qres_decimal_vector_print(&run->shape, run->values, count, slots);
+    for (size_t i = 0; is_scientific && i < count; i++) {
+        uint8_t *end = put_exponent_field(&notation, run->exponents[i],
+                                          slots[i].text + slots[i].size);
+
+        slots[i].size = end != NULL && run->values[i] != INT64_MIN
+                            ? (uint8_t)(end - slots[i].text)
+                            : 0;
+    }
+    return count;
+}
+
+/* Returns the number of slots that it filled or gave the size 0. */
+static size_t fill_as_decimals(const struct qres_cell_writer *writer,
+                               const int64_t *cells, size_t count,
+                               struct qres_cell_slot *slots) {
+    struct decimal_run run;
+
+    run.shape = *writer->shape;
+    if (writer->way == WAY_REAL) {
+        return fill_reals(writer->shape, cells, count, &run, slots);
+    }
+    if (writer->way == WAY_EPOCH) {
+        scale_epochs(writer, cells, count, &run);
+    } else {
+        count = scale_floats(writer, cells, count, &run);
+    }
+    return count != 0
+               ? qres_decimal_vector_print(&run.shape, run.values, count, slots)
+               : 0;
+}
+
+/* Prints floats, none of them null, by their fewest digits. */
+static void fill_names(struct qres_cell_writer *writer, const int64_t *cells,
+                       size_t count, struct qres_cell_slot *restrict slots) {
+    struct qres_shortest names[RUN_MAX];
+    struct real_text reals[RUN_MAX];
+    bool is_widened = writer->way == WAY_WIDENED;
+
+    for (size_t i = 0; i < count; i++) {
+        find_name(is_widened ? widen((uint64_t)cells[i]) : (uint64_t)cells[i],
+                  &names[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        reals[i] = split_real(&names[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        uint8_t *out = (uint8_t *)slots + i * sizeof *slots;
+        uint64_t bits = (uint64_t)cells[i];
+        size_t size = names[i].count != 0
+                          ? put_name(writer, reals[i],
+                                     bits >> (is_widened ? 31 : 63) & 1, out)
+                          : 0;
+
+        size = size != 0 ? size : put_float(writer, bits, out);
+        slots[i].size = size <= QRES_CELL_SLOT_TEXT_MAX ? (uint8_t)size : 0;
+    }
+}
+
+static void fill_run(struct qres_cell_writer *writer, const int64_t *cells,
+                     size_t count, struct qres_cell_slot *slots) {
+    int64_t missing = qres_type_missing((enum qres_type)writer->shape->type);
+    size_t done = fill_as_decimals(writer, cells, count, slots);
+    struct qres_cell_slot printed[RUN_MAX + QRES_CELL_SLOT_SLACK];
+    int64_t others[RUN_MAX];
+    uint8_t rows[RUN_MAX];
+    size_t other_count = 0;
+
+    for (size_t i = done; i < count; i++) {
+        slots[i].size = 0;
+    }
+    for (size_t i = 0; i < count; i++) {
+        rows[other_count] = (uint8_t)i;
+        others[other_count] = cells[i];
+        other_count += (slots[i].size == 0) & (cells[i] != missing);
+    }
+    if (writer->way == WAY_REAL) {
+        fill_slots(writer, others, other_count, printed, WAY_REAL);
+    } else if (writer->way == WAY_EPOCH ||
+               (done == 0 && writer->way == WAY_FLOAT)) {
+        fill_slots(writer, others, other_count, printed, WAY_DECIMAL);
+    } else {
+        fill_names(writer, others, other_count, printed);
+    }
+    for (size_t i = 0; i < other_count; i++) {
+        slots[rows[i]] = printed[i];
+    }
+}
+
 void qres_cell_writer_fill(struct qres_cell_writer *writer,
                            const int64_t *cells, size_t count,
                            struct qres_cell_slot *slots) {
-    size_t done =
-        writer->uses_vectors
-            ? qres_decimal_vector_print(writer->shape, cells, count, slots)
-            : 0;
+    size_t done = 0;
 
     if (writer->way == WAY_TIME) {
         fill_slots(writer, cells, count, slots, WAY_TIME);
-    } else if (NATIVE_ONLY(writer->way == WAY_WRITTEN)) {
+        return;
+    }
+    if (NATIVE_ONLY(writer->way == WAY_WRITTEN)) {
         qres_written_write_all(writer->shape, cells, count, sizeof *slots,
                                (uint8_t *)slots);
-    } else if (writer->way == WAY_REAL) {
-        fill_slots(writer, cells, count, slots, WAY_REAL);
-    } else if (writer->way == WAY_FLOAT || writer->way == WAY_WIDENED) {
-        fill_slots(writer, cells, count, slots, WAY_FLOAT);
-    } else if (done != count) {
+        return;
+    }
+    if (writer->uses_vectors && writer->way == WAY_DECIMAL) {
+        done = qres_decimal_vector_print(writer->shape, cells, count, slots);
+    } else if (NATIVE_ONLY(writer->uses_vectors &&
+                           writer->way != WAY_GENERAL)) {
+        for (; done < count; done += RUN_MAX) {
+            fill_run(writer, cells + done,
+                     count - done < RUN_MAX ? count - done : RUN_MAX,
+                     slots + done);
+        }
+    }
+    if (done < count) {
         fill_slots(writer, cells + done, count - done, slots + done,
                    WAY_DECIMAL);
     }

@@ -8,6 +8,9 @@
 #include "fault.h"
 #include "qres/bits.h"
 
+#define ULP_RUN_MAX 256
+#define ULP_BASE    256 /* a positive float, whose neighbours have adjacent bits */
+
 int qres_odd_rows_open(struct qres_roll *odd,
                        const struct qres_table_group *group,
                        struct qres_buffer *text) {
@@ -43,6 +46,40 @@ int qres_column_texts_open(struct qres_column_cells *cells,
         page.size - page.position, texts->count, text, &texts->ends);
 }
 
+/* Lowers `end` to the roll's next row, unless that is before `row`. */
+static uint32_t limit_to_roll(const struct qres_roll *roll, uint32_t row,
+                              uint32_t end) {
+    return roll->next < roll->count && roll->rows.items[roll->next] >= row &&
+                   roll->rows.items[roll->next] < end
+               ? roll->rows.items[roll->next]
+               : end;
+}
+
+/* Reads the offsets of rows of which none is odd or escaped. */
+static void read_offset_run(struct qres_column_cells *cells,
+                            struct qres_ulp_offsets *ulp_offsets, uint32_t row,
+                            uint32_t end) {
+    const int64_t *values = cells->column->cells + row;
+    const int64_t missing = cells->missing;
+    uint8_t *offsets = cells->ulp_offsets.data + row;
+    int64_t numbers[ULP_RUN_MAX];
+    int64_t floats[ULP_RUN_MAX];
+    uint8_t rows[ULP_RUN_MAX];
+    size_t count = 0;
+
+    QRES_ASSERT(row < end);
+    for (size_t i = 0; i < end - row; i++) {
+        rows[count] = (uint8_t)i;
+        numbers[count] = values[i];
+        floats[i] = ULP_BASE;
+        count += values[i] != missing;
+    }
+    qres_ulp_offsets_apply(ulp_offsets, numbers, floats, count);
+    for (size_t i = 0; i < count; i++) {
+        offsets[rows[i]] = (uint8_t)(floats[i] - ULP_BASE);
+    }
+}
+
 /*
  * The offsets of all rows at once: the model that tells them takes 32 KB, and
  * every column of a wide table may have one.
@@ -57,17 +94,21 @@ static int read_ulp_offsets(struct qres_column_cells *cells, uint32_t rows,
     if (result == QRES_OK) {
         result = qres_buffer_put(&cells->ulp_offsets, NULL, rows);
     }
-    for (uint32_t row = 0; row < rows && result == QRES_OK; row++) {
+    if (result == QRES_OK && rows != 0) {
+        memset(cells->ulp_offsets.data, 0, rows);
+    }
+    for (uint32_t row = 0; row < rows && result == QRES_OK;) {
+        uint32_t end = rows - row < ULP_RUN_MAX ? rows : row + ULP_RUN_MAX;
         struct qres_cell cell;
-        int offset = 0;
 
-        if (!qres_roll_take(&odd, row, cells->text, &cell) &&
-            !qres_roll_take(&escapes, row, cells->text, &cell) &&
-            column->cells[row] != cells->missing) {
-            offset = qres_ulp_offsets_get(&ulp_offsets,
-                                          (uint64_t)column->cells[row]);
+        end = limit_to_roll(&escapes, row, limit_to_roll(&odd, row, end));
+        if (end != row) {
+            read_offset_run(cells, &ulp_offsets, row, end);
+            row = end;
+        } else if (qres_roll_take(&odd, row, cells->text, &cell) ||
+                   qres_roll_take(&escapes, row, cells->text, &cell)) {
+            row++;
         }
-        cells->ulp_offsets.data[row] = (uint8_t)offset;
     }
     qres_ulp_offsets_free(&ulp_offsets);
     return result;
@@ -84,6 +125,7 @@ int qres_column_cells_open(struct qres_column_cells *cells,
     cells->column = column;
     cells->text = text;
     cells->cache_tag = 0;
+    cells->cache_credit = 0;
     cells->missing = qres_type_missing((enum qres_type)shape->type);
     cells->is_plain = shape->kind < QRES_SHAPE_WORDS && !shape->nudged &&
                       cells->escapes.count == 0;

@@ -11,14 +11,29 @@
 #include "number_format.h"
 #include "text_shape_private.h"
 
-#define SLOT_CACHE_BITS    12
-#define SLOT_CACHE_ROW_MIN 64  /* tiny tables do without the cache */
-#define SLOT_CACHE_CREDIT  256 /* a miss costs 1, and a hit earns 2 */
+#define SLOT_CACHE_BITS     13
+#define SLOT_CACHE_ROW_MIN  64  /* tiny tables do without the cache */
+#define SLOT_CACHE_CREDIT   256 /* a miss costs 1, and a hit earns 2 */
+#define SLOT_CACHE_SHAPES   100
+#define SLOT_CACHE_TEXT_MAX 22
+#define SLOT_RUN_MAX        128
 
+/* A slot with its key in the unused part of the text. */
 struct cached_slot {
-    struct qres_cell_slot slot;
-    int64_t cell;
-    uint64_t tag; /* of the column, plus the byte of the ULP offset */
+    uint8_t text[SLOT_CACHE_TEXT_MAX];
+    uint8_t tag; /* 0: unused */
+    uint8_t cell[8];
+    uint8_t size;
+};
+
+_Static_assert(sizeof(struct cached_slot) == sizeof(struct qres_cell_slot),
+               "an entry is copied as a slot");
+
+/* Columns and row groups that have the same shape share their entries. */
+struct slot_cache_entries {
+    struct cached_slot slots[1u << SLOT_CACHE_BITS];
+    struct qres_shape shapes[SLOT_CACHE_SHAPES];
+    size_t shape_count;
 };
 
 /* ---- strings ------------------------------------------------------------- */
@@ -78,59 +93,128 @@ static void fill_text_slots(struct qres_column_cells *cells, uint32_t count,
 
 /* ---- numbers ------------------------------------------------------------- */
 
-/* The cache is optional, so a failed allocation is not an error. */
-static bool uses_slot_cache(struct qres_column_cells *cells,
-                            struct slot_cache *cache, uint32_t end) {
-    const struct qres_shape *shape = &cells->column->shape;
+/* The tag after the result is for cells with ULP offsets. 0: none is left. */
+static unsigned find_shape_tag(struct slot_cache_entries *entries,
+                               const struct qres_shape *shape) {
+    size_t i = 0;
 
-    if ((!shape->nudged && (shape->kind < QRES_SHAPE_SIGNIFICANT ||
-                            shape->kind > QRES_SHAPE_WIDENED)) ||
-        end < SLOT_CACHE_ROW_MIN) {
-        return false;
+    /* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): only a miss */
+    while (i < entries->shape_count &&
+           memcmp(&entries->shapes[i], shape, sizeof *shape) != 0) {
+        i++;
     }
-    if (cache->entries == NULL) {
-        cache->entries = calloc(1u << SLOT_CACHE_BITS, sizeof *cache->entries);
+    if (i == SLOT_CACHE_SHAPES) {
+        return 0;
     }
-    if (cells->cache_tag == 0) {
-        cells->cache_tag = cache->last_tag += 256;
-        cells->cache_credit = SLOT_CACHE_CREDIT;
-    }
-    return cache->entries != NULL && cells->cache_credit > 0;
+    memcpy(&entries->shapes[i], shape, sizeof *shape);
+    entries->shape_count += i == entries->shape_count;
+    return 2 * (unsigned)i + 1;
 }
 
-/* Floats are slow to print, and most sensors repeat their values. */
-static void fill_cached_slots(struct qres_column_cells *cells,
-                              struct qres_cell_writer *writer,
-                              struct cached_slot *entries, uint32_t row,
-                              uint32_t count, struct qres_cell_slot *slots) {
+/* The cache is optional, so a failed allocation is not an error. */
+static void open_slot_cache(struct qres_column_cells *cells,
+                            const struct qres_shape *shape,
+                            struct slot_cache *cache) {
+    if (cache->entries == NULL) {
+        cache->entries = calloc(1, sizeof *cache->entries);
+    }
+    cells->cache_tag =
+        cache->entries != NULL ? find_shape_tag(cache->entries, shape) : 0;
+    cells->cache_credit = cells->cache_tag != 0 ? SLOT_CACHE_CREDIT : -1;
+}
+
+static inline struct cached_slot *find_entry(struct cached_slot *entries,
+                                             int64_t cell, uint64_t tag) {
+    return &entries[((uint64_t)cell + (tag << 24)) * HASH_MULTIPLIER >>
+                    (64 - SLOT_CACHE_BITS)];
+}
+
+/*
+ * Floats are slow to print, and most sensors repeat their values. No branch
+ * depends on a hit. Returns the number of misses.
+ */
+static size_t fill_cached_slots(struct qres_cell_writer *writer,
+                                struct cached_slot *entries, uint8_t tag,
+                                const int64_t *values, size_t count,
+                                struct qres_cell_slot *restrict slots) {
+    struct qres_cell_slot printed[SLOT_RUN_MAX + QRES_CELL_SLOT_SLACK];
+    int64_t misses[SLOT_RUN_MAX];
+    uint8_t rows[SLOT_RUN_MAX];
+    size_t miss_count = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        const struct cached_slot *entry = find_entry(entries, values[i], tag);
+
+        memcpy(&slots[i], entry, sizeof *slots);
+        rows[miss_count] = (uint8_t)i;
+        miss_count += (qres_load64(entry->cell) != (uint64_t)values[i]) |
+                      (entry->tag != tag);
+    }
+    for (size_t i = 0; i < miss_count; i++) {
+        misses[i] = values[rows[i]];
+    }
+    if (miss_count != 0) {
+        qres_cell_writer_fill(writer, misses, miss_count, printed);
+    }
+    for (size_t i = 0; i < miss_count; i++) {
+        struct cached_slot *entry = find_entry(entries, misses[i], tag);
+
+        slots[rows[i]] = printed[i];
+        memcpy(entry, &printed[i], sizeof *entry);
+        entry->tag = printed[i].size <= SLOT_CACHE_TEXT_MAX ? tag : 0;
+        qres_store64(entry->cell, (uint64_t)misses[i]);
+    }
+    return miss_count;
+}
+
+/* At most SLOT_RUN_MAX cells. */
+static void fill_float_slots(struct qres_column_cells *cells,
+                             struct qres_cell_writer *writer,
+                             struct slot_cache *cache, const int64_t *values,
+                             size_t count, struct qres_cell_slot *slots) {
+    uint64_t tag = cells->cache_tag +
+                   (cells->column->shape.nudged && !writer->shape->nudged);
+
+    if (cells->cache_credit <= 0) {
+        qres_cell_writer_fill(writer, values, count, slots);
+        return;
+    }
+    cells->cache_credit +=
+        2 * (int32_t)count -
+        3 * (int32_t)fill_cached_slots(writer, cache->entries->slots,
+                                       (uint8_t)tag, values, count, slots);
+}
+
+/* Replaces the cells that have a ULP offset with the text of their float64. */
+static void fill_offset_slots(struct qres_column_cells *cells,
+                              const struct qres_shape *shape,
+                              struct slot_cache *cache, uint32_t row,
+                              size_t count, struct qres_cell_slot *slots) {
+    const int8_t *offsets = (const int8_t *)cells->ulp_offsets.data + row;
     const int64_t *values = cells->column->cells + row;
-    const uint8_t *offsets =
-        writer->shape->nudged ? cells->ulp_offsets.data + row : NULL;
-    const uint64_t column_tag = cells->cache_tag;
+    struct qres_cell_slot printed[SLOT_RUN_MAX + QRES_CELL_SLOT_SLACK];
+    struct qres_shape shortest;
+    struct qres_cell_writer writer;
+    int64_t floats[SLOT_RUN_MAX];
+    uint8_t rows[SLOT_RUN_MAX];
+    size_t found = 0;
 
-    cells->cache_credit += 2 * (int32_t)count;
-    for (uint32_t i = 0; i < count; i++) {
-        uint8_t offset = offsets != NULL ? offsets[i] : 0;
-        uint64_t tag = column_tag + offset;
-        uint64_t bits = (uint64_t)values[i];
-        struct cached_slot *entry =
-            &entries[(bits + (tag << 24)) * HASH_MULTIPLIER >>
-                     (64 - SLOT_CACHE_BITS)];
-
-        if (entry->cell != values[i] || entry->tag != tag) {
-            uint8_t *out = (uint8_t *)slots + i * sizeof *slots;
-            size_t size = values[i] == cells->missing ? 0
-                          : offset == 0
-                              ? qres_cell_writer_put(writer, bits, out)
-                              : qres_shape_write(writer->shape, bits,
-                                                 (int8_t)offset, out);
-
-            slots[i].size = size <= QRES_CELL_SLOT_TEXT_MAX ? (uint8_t)size : 0;
-            *entry = (struct cached_slot){slots[i], values[i], tag};
-            cells->cache_credit -= 3;
-        } else {
-            slots[i] = entry->slot;
-        }
+    for (size_t i = 0; i < count; i++) {
+        rows[found] = (uint8_t)i;
+        found += offsets[i] != 0;
+    }
+    if (found == 0) {
+        return;
+    }
+    for (size_t i = 0; i < found; i++) {
+        floats[i] = qres_ulp_text_float(shape, (uint64_t)values[rows[i]],
+                                        offsets[rows[i]]);
+    }
+    shortest = qres_ulp_text_shape(shape);
+    qres_cell_writer_open(&writer, &shortest);
+    fill_float_slots(cells, &writer, cache, floats, found, printed);
+    for (size_t i = 0; i < found; i++) {
+        slots[rows[i]] = printed[i];
     }
 }
 
@@ -138,14 +222,34 @@ static void fill_number_slots(struct qres_column_cells *cells,
                               struct qres_cell_writer *writer,
                               struct slot_cache *cache, uint32_t row,
                               uint32_t count, struct qres_cell_slot *slots) {
-    if (NATIVE_ONLY(uses_slot_cache(cells, cache, row + count))) {
-        fill_cached_slots(cells, writer, cache->entries, row, count, slots);
+    const struct qres_shape *shape = writer->shape;
+    const int64_t *values = cells->column->cells + row;
+    bool is_float = shape->kind >= QRES_SHAPE_SIGNIFICANT &&
+                    shape->kind <= QRES_SHAPE_WIDENED;
+
+    if (!NATIVE_ONLY(is_float)) {
+        qres_cell_writer_fill(writer, values, count, slots);
+    }
+    if (!NATIVE_ONLY(is_float || shape->nudged)) {
+        for (uint32_t i = 0; shape->nudged && i < count; i++) {
+            slots[i].size =
+                cells->ulp_offsets.data[row + i] == 0 ? slots[i].size : 0;
+        }
         return;
     }
-    qres_cell_writer_fill(writer, cells->column->cells + row, count, slots);
-    for (uint32_t i = 0; writer->shape->nudged && i < count; i++) {
-        slots[i].size =
-            cells->ulp_offsets.data[row + i] == 0 ? slots[i].size : 0;
+    if (cells->cache_tag == 0 && cells->cache_credit == 0 &&
+        row + count >= SLOT_CACHE_ROW_MIN) {
+        open_slot_cache(cells, shape, cache);
+    }
+    for (uint32_t i = 0; i < count; i += SLOT_RUN_MAX) {
+        size_t run = count - i < SLOT_RUN_MAX ? count - i : SLOT_RUN_MAX;
+
+        if (is_float) {
+            fill_float_slots(cells, writer, cache, values + i, run, slots + i);
+        }
+        if (shape->nudged) {
+            fill_offset_slots(cells, shape, cache, row + i, run, slots + i);
+        }
     }
 }
 

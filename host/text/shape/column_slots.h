@@ -13,8 +13,7 @@
 
 /* Recently printed floats of all columns. Zero it first; free `entries`. */
 struct slot_cache {
-    struct cached_slot *entries;
-    uint64_t last_tag;
+    struct slot_cache_entries *entries;
 };
 
 /*

@@ -60,7 +60,6 @@ struct lane_format {
     text_u16 tenth; /* 2^16 / 10 */
     text_u16 hundred;
     text_u16 hundredth; /* 2^20 / 100 */
-    bool is_fixed;      /* no trailing zeros are dropped */
 };
 
 /* ---- instructions that C cannot express --------------------------------- */
@@ -102,6 +101,16 @@ TEXT_STEP text_u16 multiply_high(text_u16 a, text_u16 b) {
 TEXT_STEP text_u64 multiply_words(text_u64 words, uint32_t factor) {
     return (text_u64)_mm256_mul_epu32((__m256i)words,
                                       _mm256_set1_epi64x(factor));
+}
+
+TEXT_STEP text_u64 sum_word_bytes(text_i8 bytes) {
+    return (text_u64)_mm256_sad_epu8((__m256i)bytes, _mm256_setzero_si256());
+}
+
+/* The even words of `a` and `b` in turn, or the odd ones. */
+TEXT_STEP text_i8 pair_words(text_i8 a, text_i8 b, bool is_odd) {
+    return (text_i8)(is_odd ? _mm256_unpackhi_epi64((__m256i)a, (__m256i)b)
+                            : _mm256_unpacklo_epi64((__m256i)a, (__m256i)b));
 }
 
 TEXT_STEP bool is_any_set(text_i8 mask) {
@@ -146,6 +155,15 @@ TEXT_STEP text_u16 multiply_high(text_u16 a, text_u16 b) {
 
 TEXT_STEP text_u64 multiply_words(text_u64 words, uint32_t factor) {
     return (text_u64)vmull_n_u32(vmovn_u64((uint64x2_t)words), factor);
+}
+
+TEXT_STEP text_u64 sum_word_bytes(text_i8 bytes) {
+    return (text_u64)vpaddlq_u32(vpaddlq_u16(vpaddlq_u8((uint8x16_t)bytes)));
+}
+
+TEXT_STEP text_i8 pair_words(text_i8 a, text_i8 b, bool is_odd) {
+    return (text_i8)(is_odd ? vzip2q_u64((uint64x2_t)a, (uint64x2_t)b)
+                            : vzip1q_u64((uint64x2_t)a, (uint64x2_t)b));
 }
 
 TEXT_STEP bool is_any_set(text_i8 mask) {
@@ -215,7 +233,6 @@ TEXT_STEP void open_lane_format(struct lane_format *format,
     format->tenth = (text_u16){0} + 6554;
     format->hundred = (text_u16){0} + 100;
     format->hundredth = (text_u16){0} + 10486;
-    format->is_fixed = shape->least >= shape->scale;
     __asm__("" : "+m"(*format)); /* hides the values */
 }
 
@@ -383,92 +400,164 @@ TEXT_STEP text_i8 split_lane_digits(text_u64 eights,
     return (text_i8)(tens | (twos - tens * format->ten) << 8);
 }
 
-/* Computes the text and size of cells from their digits and signs. */
-TEXT_STEP void format_lane_cells(struct lane_cells *cells, text_i8 digits,
-                                 const struct lane_format *format,
-                                 unsigned lane) {
-    text_i8 at = lane_positions(lane);
-    text_i8 counts = digits > 0;
-    text_i8 whole = max_bytes(
-        spread_max(counts & (format->whole_max - at), lane), format->width);
-    text_i8 places =
-        format->is_fixed
-            ? format->least
-            : max_bytes(spread_max(counts & (at + 1 - format->whole_max), lane),
-                        format->least);
-    text_i8 point = whole - cells->is_negative;
-    text_i8 from = at + format->whole_max - point + (at > point);
-    text_i8 is_point = at == point;
-    text_i8 is_filler =
-        (from < 0) | (from > format->whole_max + format->scale - 1) | is_point;
-
-    cells->text =
-        shuffle_bytes(digits, (from + lane_starts(lane)) | is_filler) +
-        format->zero + (is_point & (format->mark - format->zero)) +
-        (cells->is_negative & ((at == 0) & (format->minus - format->zero)));
-    cells->size = point + places - (places > 0);
-}
-
-#define CELL_TWICE(i) in[i], in[i]
-#define CELL_HALVES(i)                                                         \
-    magnitudes[2 * (i)] / EIGHT_DIGITS, magnitudes[2 * (i)] % EIGHT_DIGITS
-
-struct lane_digits {
-    text_i8 digits;
-    text_i8 is_negative;
-    text_i8 is_null;
+/* Cells are first aligned at the decimal mark, with all their zeros. */
+struct lane_layout {
+    text_i8 sources;    /* the digit of each byte */
+    text_i8 characters; /* '0', or the mark */
+    text_i8 lead;       /* set at the last digit that may be a leading zero */
+    text_i8 tail;       /* likewise for trailing zeros, counted from the end */
+    text_i8 mirror;     /* reverses each lane */
+    text_i8 minus;      /* turns the first '0' into '-' */
+    text_i64 most;      /* the largest magnitude */
 };
 
-/* False if a cell has more digits than its lane. */
-TEXT_STEP bool load_lane_digits(struct lane_digits *split, const int64_t *in,
+/* False if no cell of the shape fits a lane. */
+TEXT_STEP bool open_lane_layout(struct lane_layout *layout,
+                                const struct qres_shape *shape,
                                 const struct lane_format *format,
                                 unsigned lane) {
-    text_i64 values = {EACH_WIDE(CELL_TWICE)};
-    text_u64 magnitudes;
-    text_u64 sign;
+    unsigned places = shape->scale > shape->least ? shape->scale : shape->least;
+    unsigned whole = lane - places - (places != 0);
+    text_i8 at = lane_positions(lane);
+    text_i8 point = repeat_byte(whole);
+    text_i8 from = at + format->whole_max - point + (at > point);
 
-    if (lane == NARROW_LANE) {
-        memcpy(&values, in, sizeof values);
+    if (places + (places != 0) + shape->width > lane) {
+        return false;
     }
-    sign = (text_u64)(values < 0);
-    split->is_negative = (text_i8)sign;
-    split->is_null = (text_i8)(values == INT64_MIN);
-    magnitudes = (((text_u64)values ^ sign) - sign) & (text_u64)~split->is_null;
+    layout->sources = (from + lane_starts(lane)) | (at == point) |
+                      (from > repeat_byte(lane - 1));
+    layout->characters =
+        format->zero + ((at == point) & (format->mark - format->zero));
+    layout->mirror = byte_indices() ^ repeat_byte(lane - 1);
+    layout->lead = at == point - format->width;
+    layout->tail = shuffle_bytes(
+        at == point + format->least + (format->least == 0), layout->mirror);
+    layout->minus = (at == 0) & ('0' ^ '-');
+    layout->most =
+        (text_i64){0} + (int64_t)qres_figures_powers[whole + shape->scale] - 1;
+    __asm__("" : "+m"(*layout));
+    return true;
+}
+
+/* The number of clear bytes before the first set one, in the first word. */
+TEXT_STEP text_i8 count_clear_bytes(text_i8 mask,
+                                    const struct lane_format *format,
+                                    unsigned lane) {
+    text_u64 counts =
+        sum_word_bytes((text_i8)((text_u64)mask - 1) & ~mask & format->one);
+
     if (lane == WIDE_LANE) {
-        magnitudes = (text_u64){EACH_WIDE(CELL_HALVES)};
+        counts += (text_u64)swap_words((text_i8)counts) &
+                  (text_u64)((text_u64)mask == 0);
     }
-    split->digits = split_lane_digits(magnitudes, format);
-    return !is_any_set((text_i8)((text_i64)magnitudes > EIGHT_DIGITS - 1));
+    return (text_i8)counts;
+}
+
+/* The digits of a vector of cells: the last eight, and those before them. */
+struct lane_digits {
+    text_i8 low;
+    text_i8 high;
+};
+
+/* False if a cell has too many digits. Nulls become 0. */
+TEXT_STEP bool load_lane_digits(struct lane_digits *split, const int64_t *in,
+                                const struct lane_format *format,
+                                const struct lane_layout *layout,
+                                unsigned lane) {
+    text_i64 values;
+    text_u64 low;
+
+    memcpy(&values, in, sizeof values);
+    low = (text_u64)(values < 0);
+    low = (((text_u64)values ^ low) - low) & INT64_MAX;
+    if (is_any_set((text_i8)((text_i64)low > layout->most))) {
+        return false;
+    }
+    if (lane == WIDE_LANE) {
+        /* With 2^58 / 10^8 as the factor, this is the quotient or one less. */
+        text_u64 high = multiply_words(low >> 22, 2882303761u) >> 36;
+        text_u64 carry;
+
+        low -= multiply_words(high, EIGHT_DIGITS);
+        carry = (text_u64)((text_i64)low > EIGHT_DIGITS - 1);
+        low -= carry & EIGHT_DIGITS;
+        split->high = split_lane_digits(high - carry, format);
+    }
+    split->low = split_lane_digits(low, format);
+    return true;
+}
+
+/*
+ * Every word of a lane of `values` has its cell. Returns a mask that is set
+ * where a lane has no room for the sign.
+ */
+TEXT_STEP text_i8 store_lane_texts(text_i8 digits, text_i64 values,
+                                   const struct lane_format *format,
+                                   const struct lane_layout *layout,
+                                   unsigned lane,
+                                   struct qres_cell_slot *slots) {
+    text_i8 aligned = shuffle_bytes(digits, layout->sources);
+    text_i8 is_figure = aligned > 0;
+    text_i8 is_cell = ~(text_i8)(values == INT64_MIN);
+    text_i8 is_negative = (text_i8)(values < 0) & is_cell;
+    text_i8 first =
+        count_clear_bytes(is_figure | layout->lead, format, lane) + is_negative;
+    text_i8 dropped = count_clear_bytes(
+        shuffle_bytes(is_figure, layout->mirror) | layout->tail, format, lane);
+    text_i8 sizes = (repeat_byte(lane) - first - dropped) & is_cell;
+    text_i8 text;
+
+    first = spread_first(first, lane);
+    text = shuffle_bytes(aligned + layout->characters, first + byte_indices()) ^
+           (is_negative & layout->minus);
+#pragma GCC unroll 4
+    for (size_t i = 0; i < TEXT_VECTOR_SIZE / lane; i++) {
+        struct qres_cell_slot *slot = &slots[i * lane / NARROW_LANE];
+
+        memcpy(slot->text, (const uint8_t *)&text + i * lane, lane);
+        slot->size = (uint8_t)sizes[i * lane];
+    }
+    return first < 0;
 }
 
 /* False if a text is longer than its lane. */
-TEXT_STEP bool store_lane_texts(const struct lane_digits *split,
-                                const struct lane_format *format, unsigned lane,
+TEXT_STEP bool store_lane_cells(const struct lane_digits *split,
+                                const int64_t *in,
+                                const struct lane_format *format,
+                                const struct lane_layout *layout, unsigned lane,
                                 struct qres_cell_slot *slots) {
-    struct lane_cells cells = {.is_negative = split->is_negative};
-    size_t step = TEXT_VECTOR_SIZE / lane;
+    text_i8 is_long = {0};
+    text_i8 values;
 
-    format_lane_cells(&cells, split->digits, format, lane);
-    cells.size &= ~split->is_null;
-#pragma GCC unroll 4
-    for (size_t i = 0; i < step; i++) {
-        memcpy(slots[i].text, (const uint8_t *)&cells.text + i * lane, lane);
-        slots[i].size = (uint8_t)cells.size[i * lane];
+    memcpy(&values, in, sizeof values);
+#pragma GCC unroll 2
+    for (unsigned i = 0; i < lane / NARROW_LANE; i++) {
+        is_long |= store_lane_texts(
+            lane == WIDE_LANE ? pair_words(split->high, split->low, i)
+                              : split->low,
+            (text_i64)(lane == WIDE_LANE ? pair_words(values, values, i)
+                                         : values),
+            format, layout, lane, slots + i);
     }
-    return !is_any_set(cells.size > format->whole_max + format->scale);
+    return !is_any_set(is_long);
 }
 
 /* One loop for both steps would be too long for its iterations to overlap. */
 TEXT_STEP size_t print_lanes(const struct qres_shape *shape, const int64_t *in,
                              size_t count, unsigned lane,
                              struct qres_cell_slot *slots) {
-    size_t step = TEXT_VECTOR_SIZE / lane;
+    const size_t step = TEXT_VECTOR_SIZE / sizeof *in;
     struct lane_digits batch[PRINTED_VECTORS];
     struct lane_format format;
+    struct lane_layout layout;
     size_t done = 0;
     size_t loaded;
 
     open_lane_format(&format, shape, lane);
+    if (!open_lane_layout(&layout, shape, &format, lane)) {
+        return 0;
+    }
     do {
         size_t most = (count - done) / step;
 
@@ -476,11 +565,12 @@ TEXT_STEP size_t print_lanes(const struct qres_shape *shape, const int64_t *in,
         loaded = 0;
         while (loaded < most &&
                load_lane_digits(&batch[loaded], in + done + loaded * step,
-                                &format, lane)) {
+                                &format, &layout, lane)) {
             loaded++;
         }
         for (size_t i = 0; i < loaded; i++, done += step) {
-            if (!store_lane_texts(&batch[i], &format, lane, slots + done)) {
+            if (!store_lane_cells(&batch[i], in + done, &format, &layout, lane,
+                                  slots + done)) {
                 return done;
             }
         }
@@ -493,9 +583,10 @@ TEXT_KERNEL size_t print_vectors(const struct qres_shape *shape,
                                  struct qres_cell_slot *slots) {
     size_t done = print_lanes(shape, cells, count, NARROW_LANE, slots);
 
-    return done == count ? done
-                         : done + print_lanes(shape, cells + done, count - done,
-                                              WIDE_LANE, slots + done);
+    return count - done < TEXT_VECTOR_SIZE / sizeof *cells
+               ? done
+               : done + print_lanes(shape, cells + done, count - done,
+                                    WIDE_LANE, slots + done);
 }
 
 size_t qres_decimal_vector_parse(const struct qres_shape *shape,
