@@ -121,21 +121,36 @@ static bool may_have_unit(struct qres_cell cell) {
            (cell.size >= 2 && (cell.text[cell.size - 2] | 0x20) == 'm');
 }
 
+/* The unit that is spelled like `text`, or 0. */
+static uint8_t match_unit(struct qres_cell text) {
+    char name[UNIT_TEXT_SIZE] = {0};
+
+    /* Only 1/min begins with a digit. */
+    if (is_ascii_digit(text.text[0]) && qres_cell_byte(text, 1) != '/') {
+        return 0;
+    }
+    memcpy(name, text.text, text.size);
+    for (size_t i = 1; i < UNIT_COUNT; i++) {
+        if (memcmp(name, units[i], sizeof name) == 0) {
+            return name[text.size - 1] != '\0' ? (uint8_t)i : 0;
+        }
+    }
+    return 0;
+}
+
 /* The longest unit behind a number, or money before it; taken off. */
 static uint8_t take_unit(struct qres_cell *cell, bool *tight) {
     size_t longest = 0;
     uint8_t found = 0;
 
-    for (uint8_t i = 1; i < UNIT_COUNT && may_have_unit(*cell); i++) {
-        size_t size = strlen(units[i]);
-        size_t rest = cell->size - size;
+    for (size_t size = may_have_unit(*cell) ? UNIT_TEXT_SIZE - 1 : 0;
+         size != 0 && found == 0; size--) {
+        uint8_t before =
+            size < cell->size ? cell->text[cell->size - size - 1] : 0;
 
-        if (size > longest && size < cell->size &&
-            memcmp(cell->text + rest, units[i], size) == 0 &&
-            (is_ascii_digit(cell->text[rest - 1]) ||
-             is_space(cell->text[rest - 1]) || cell->text[rest - 1] == '.')) {
+        if (is_ascii_digit(before) || is_space(before) || before == '.') {
             longest = size;
-            found = i;
+            found = match_unit(qres_cell_after(*cell, cell->size - size));
         }
     }
     if (found != 0) {
@@ -146,7 +161,8 @@ static uint8_t take_unit(struct qres_cell *cell, bool *tight) {
         return found;
     }
     for (uint8_t i = UNIT_COUNT - 4;
-         i < UNIT_COUNT && !is_ascii_digit(cell->text[0]); i++) {
+         i < UNIT_COUNT && (cell->text[0] == '$' || cell->text[0] >= 0x80);
+         i++) {
         size_t size = strlen(units[i]);
 
         if (size < cell->size && memcmp(cell->text, units[i], size) == 0) {
@@ -186,7 +202,9 @@ static size_t mark_size(const struct pen *pen, bool comma) {
                       *pen->at == '\'')) {
         return 1;
     }
-    for (size_t i = 0; i < sizeof longer / sizeof longer[0]; i++) {
+    for (size_t i = 0;
+         left > 2 && *pen->at >= 0x80 && i < sizeof longer / sizeof longer[0];
+         i++) {
         size_t size = strlen(longer[i]);
 
         if (left > size && memcmp(pen->at, longer[i], size) == 0) {
