@@ -288,8 +288,9 @@ static void draw_texts(uint64_t *state, struct column *column) {
         size_t size =
             column->values[i] == qres_type_missing(column->shape.type)
                 ? 0
-                : qres_shape_write(&column->shape, (uint64_t)column->values[i],
-                                   0, text);
+                : qres_shape_write(
+                      &column->shape, (uint64_t)column->values[i],
+                      column->shape.nudged ? (int)draw(state, 3) - 1 : 0, text);
 
         /* The neighbours of a long decimal may round to the same float. */
         if (size != 0 && is_ascii_digit(text[size - 1]) &&
@@ -347,6 +348,33 @@ static unsigned check_accepted_cells(struct column *column) {
     return accepted;
 }
 
+/* Neither the cache nor the shortcut for ULP offsets may change a result. */
+static void check_shortcuts(const struct column *column) {
+    struct qres_cell_column texts = {column->text, column->spans, 1, CELLS};
+    struct qres_cell_run run;
+    int64_t cached[CELLS];
+
+    qres_cell_run_open(&run, &column->shape);
+    qres_cell_run_add_cache(&run, 256);
+    for (int pass = 0; pass < 2; pass++) {
+        (void)qres_cell_run_read(&run, &texts, cached);
+        assert_memory_equal(cached, column->values, sizeof cached);
+    }
+    for (size_t i = 0; i < CELLS && column->shape.nudged; i++) {
+        struct qres_cell cell = text_of(column, i);
+        uint64_t bits[2] = {0, 0};
+        int nudges[2] = {0, 0};
+
+        assert_int_equal(
+            qres_cell_run_read_other(&run, cell, &bits[0], &nudges[0]),
+            qres_shape_read(&column->shape, cell, &bits[1], &nudges[1]) ==
+                QRES_OK);
+        assert_int_equal(bits[0], bits[1]);
+        assert_int_equal(nudges[0], nudges[1]);
+    }
+    free(run.cache);
+}
+
 /* Cells of one class differ only in their mantissas. */
 static void check_classes(const struct column *column) {
     uint8_t mark = column->shape.comma ? ',' : '.';
@@ -384,6 +412,7 @@ static void test_columns(void **context) {
         compare_slots(&column, false);
         draw_texts(&state, &column);
         accepted += check_accepted_cells(&column);
+        check_shortcuts(&column);
         compare_slots(&column, true);
         check_classes(&column);
     }

@@ -392,13 +392,12 @@ static bool may_replace(const struct rounding *rounding, int64_t cell,
 }
 
 /* A cell that cannot be rounded keeps its nudge. */
-static int round_cells(const struct rounding *rounding, int64_t *cells,
-                       uint32_t rows, struct qres_ulp_offsets *old_nudges,
-                       struct qres_ulp_offsets *new_nudges) {
+static void round_cells(const struct rounding *rounding, int64_t *cells,
+                        uint32_t rows, struct qres_ulp_offsets *old_nudges,
+                        int8_t *new_nudges) {
     int64_t missing = qres_type_missing(rounding->quantum->type);
-    int result = QRES_OK;
 
-    for (uint32_t row = 0; result == QRES_OK && row < rows; row++) {
+    for (uint32_t row = 0; row < rows; row++) {
         int64_t cell = cells[row];
         int64_t coded = qres_quantum_round(rounding->quantum, cell);
         int nudge;
@@ -414,11 +413,9 @@ static int round_cells(const struct rounding *rounding, int64_t *cells,
             nudge = 0;
         }
         if (rounding->shape->nudged) {
-            result =
-                qres_ulp_offsets_put(new_nudges, (uint64_t)cells[row], nudge);
+            new_nudges[row] = (int8_t)nudge;
         }
     }
-    return result;
 }
 
 int bound_table_round(struct bound_table *table, uint32_t index,
@@ -431,7 +428,7 @@ int bound_table_round(struct bound_table *table, uint32_t index,
                                       &table->outcomes[index].is_rounded,
                                       cache};
     struct qres_ulp_offsets old_nudges = {0};
-    struct qres_ulp_offsets new_nudges = {0};
+    int8_t *new_nudges = NULL;
     int result = QRES_OK;
 
     if (!rounds(table, index, &column->shape) ||
@@ -440,18 +437,20 @@ int bound_table_round(struct bound_table *table, uint32_t index,
     }
     qres_quantum_look(&table->quanta[index], column->cells, rows);
     if (column->shape.nudged) {
-        result = qres_ulp_offsets_open(&old_nudges, &column->text);
+        new_nudges = calloc((size_t)rows + 1, 1);
+        result = new_nudges != NULL
+                     ? qres_ulp_offsets_open(&old_nudges, &column->text)
+                     : QRES_E_MEMORY;
     }
     if (result == QRES_OK) {
-        result = round_cells(&rounding, column->cells, rows, &old_nudges,
-                             &new_nudges);
+        round_cells(&rounding, column->cells, rows, &old_nudges, new_nudges);
     }
     if (result == QRES_OK && column->shape.nudged) {
         column->text.size = 0;
-        result = qres_ulp_offsets_pack(&new_nudges, &column->text);
+        result = qres_ulp_offsets_pack(column, new_nudges, rows, &column->text);
     }
     qres_ulp_offsets_free(&old_nudges);
-    qres_ulp_offsets_free(&new_nudges);
+    free(new_nudges);
     return result;
 }
 

@@ -20,6 +20,7 @@
 /* The text and spans of a block of rows should fit the first-level cache. */
 #define PARSED_CELLS    1536
 #define PARSED_ROWS_MIN 128
+#define LISTED_ROWS     512 /* for which a list reserves room at a time */
 
 #define SAMPLED_RUNS        16 /* of consecutive rows */
 #define SAMPLED_ESCAPES     16 /* that join the sample for a second attempt */
@@ -150,58 +151,35 @@ static bool is_missing(const struct qres_shape *shape, struct qres_cell cell) {
            qres_affix_matches(&shape->missing, cell.text);
 }
 
-static void set_missing(struct qres_table_column *column, uint32_t row) {
-    column->cells[row] = qres_type_missing(column->shape.type);
-    column->missing_count++;
-}
-
 /* Measurements repeat, and the general parser is slow. */
 struct parsed_cache {
     uint32_t rows[1u << QRES_CELL_CACHE_BITS]; /* counted from 1 */
-    int8_t nudges[1u << QRES_CELL_CACHE_BITS];
+    int8_t *nudges;                            /* [rows] */
 };
 
 /* Parses a cell that the run did not accept. False if it is an escape. */
 static bool parse_general(const struct qres_table_encoder *encoder,
                           uint32_t index, uint32_t row,
-                          struct parsed_cache *cache, int *nudge) {
+                          struct parsed_cache *cache) {
     struct qres_table_column *column = &encoder->group.column[index];
     struct qres_cell cell = qres_group_source_cell(&encoder->group, row, index);
-    size_t at = qres_cell_cache_index(cell);
-    uint32_t seen = cache->rows[at];
+    uint32_t *seen = &cache->rows[qres_cell_cache_index(cell)];
     uint64_t bits = 0;
+    int nudge = 0;
 
-    if (NATIVE_ONLY(seen != 0) &&
+    if (NATIVE_ONLY(*seen != 0) &&
         qres_cell_same_in_text(
-            qres_group_source_cell(&encoder->group, seen - 1, index), cell)) {
-        column->cells[row] = column->cells[seen - 1];
-        *nudge = (int)cache->nudges[at];
-        return true;
-    }
-    if (qres_shape_read(&column->shape, cell, &bits, nudge) != QRES_OK) {
+            qres_group_source_cell(&encoder->group, *seen - 1, index), cell)) {
+        bits = (uint64_t)column->cells[*seen - 1];
+        nudge = (int)cache->nudges[*seen - 1];
+    } else if (!qres_cell_run_read_other(&encoder->parsers[index].run, cell,
+                                         &bits, &nudge)) {
         return false;
     }
     column->cells[row] = qres_int64(bits);
-    cache->rows[at] = row + 1;
-    cache->nudges[at] = (int8_t)*nudge;
+    cache->nudges[row] = (int8_t)nudge;
+    *seen = row + 1;
     return true;
-}
-
-static int fill_number(const struct qres_table_encoder *encoder, uint32_t index,
-                       uint32_t row, struct parsed_cache *cache,
-                       struct qres_escapes *escapes, int *nudge) {
-    struct qres_table_column *column = &encoder->group.column[index];
-    struct qres_cell cell = cell_at(encoder, row, index);
-
-    if (cell.text != NULL && !is_missing(&column->shape, cell)) {
-        RETURN_IF_ERROR(ARRAY_PUSH(&column->general_rows, row));
-        if (parse_general(encoder, index, row, cache, nudge)) {
-            return QRES_OK;
-        }
-        RETURN_IF_ERROR(qres_escapes_add(escapes, row, cell));
-    }
-    set_missing(column, row);
-    return QRES_OK;
 }
 
 /* The usual cells of one column, and qres_type_missing for all others. */
@@ -238,24 +216,65 @@ static void read_numbers(const struct qres_table_encoder *encoder,
     }
 }
 
-static uint32_t find_gap(const int64_t *cells, uint32_t row, uint32_t last,
-                         int64_t missing) {
-    while (row < last && cells[row] != missing) {
-        row++;
+/* Lists the rows that the run left, and makes the malformed ones null. */
+static int list_gaps(const struct qres_table_encoder *encoder,
+                     struct qres_table_column *column) {
+    int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
+    const uint8_t *odd = encoder->rows_in.odd.data;
+    const uint32_t rows = encoder->group.rows;
+    const int64_t *cells = column->cells;
+    uint32_t *gaps;
+    size_t count = 0;
+
+    for (uint32_t row = 0; encoder->group.odd.size > 1 && row < rows; row++) {
+        column->cells[row] = odd[row] != 0 ? missing : cells[row];
     }
-    return row;
+    for (uint32_t from = 0; from < rows; from += LISTED_ROWS) {
+        uint32_t end = rows - from < LISTED_ROWS ? rows : from + LISTED_ROWS;
+
+        RETURN_IF_ERROR(ARRAY_RESERVE(&column->general_rows, end - from));
+        gaps = column->general_rows.items;
+        for (uint32_t row = from; row < end; row++) {
+            gaps[count] = row;
+            count += cells[row] == missing;
+        }
+        column->general_rows.count = count;
+    }
+    return QRES_OK;
 }
 
-/* Goes through the cells that were read, and those that were not. */
+/* Parses the listed rows, and removes the nulls from the list. */
+static int fill_gaps(const struct qres_table_encoder *encoder, uint32_t index,
+                     struct parsed_cache *cache, struct qres_escapes *escapes) {
+    struct qres_table_column *column = &encoder->group.column[index];
+    struct u32_array *gaps = &column->general_rows;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < gaps->count; i++) {
+        uint32_t row = gaps->items[i];
+        struct qres_cell cell = cell_at(encoder, row, index);
+
+        qres_group_prefetch_listed(&encoder->group, index, gaps, i);
+        if (cell.text != NULL && !is_missing(&column->shape, cell)) {
+            gaps->items[kept++] = row;
+            if (parse_general(encoder, index, row, cache)) {
+                continue;
+            }
+            RETURN_IF_ERROR(qres_escapes_add(escapes, row, cell));
+        }
+        column->missing_count++;
+    }
+    gaps->count = kept;
+    return QRES_OK;
+}
+
+/* Completes the cells that the run did not accept. */
 static int fill_numbers(const struct qres_table_encoder *encoder,
                         uint32_t index, struct qres_escapes *escapes) {
-    const struct qres_row_reader *rows_in = &encoder->rows_in;
     struct qres_table_column *column = &encoder->group.column[index];
-    int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
     bool has_odd_rows = encoder->group.odd.size > 1; /* beyond its flags */
-    struct qres_ulp_offsets ulp_offsets = {0};
     struct parsed_cache cache;
-    int result = QRES_OK;
+    int result;
 
     column->text.size = 0;
     column->missing_count = 0;
@@ -264,25 +283,16 @@ static int fill_numbers(const struct qres_table_encoder *encoder,
     }
     encoder->parsers[index].has_gaps = false;
     memset(cache.rows, 0, sizeof cache.rows);
-    for (uint32_t row = 0; row < rows_in->rows && result == QRES_OK; row++) {
-        int nudge = 0;
-
-        if (!has_odd_rows && !column->shape.nudged) {
-            row = find_gap(column->cells, row, rows_in->rows - 1, missing);
-        }
-        if (column->cells[row] == missing || rows_in->odd.data[row] != 0) {
-            result = fill_number(encoder, index, row, &cache, escapes, &nudge);
-        }
-        if (column->shape.nudged && column->cells[row] != missing &&
-            result == QRES_OK) {
-            result = qres_ulp_offsets_put(&ulp_offsets,
-                                          (uint64_t)column->cells[row], nudge);
-        }
-    }
+    cache.nudges = calloc(encoder->group.rows, 1);
+    result = cache.nudges != NULL ? list_gaps(encoder, column) : QRES_E_MEMORY;
     if (result == QRES_OK) {
-        result = qres_ulp_offsets_pack(&ulp_offsets, &column->text);
+        result = fill_gaps(encoder, index, &cache, escapes);
     }
-    qres_ulp_offsets_free(&ulp_offsets);
+    if (result == QRES_OK && column->shape.nudged) {
+        result = qres_ulp_offsets_pack(column, cache.nudges,
+                                       encoder->group.rows, &column->text);
+    }
+    free(cache.nudges);
     return result;
 }
 
@@ -377,7 +387,8 @@ static bool is_inconclusive(const struct qres_shape *shape,
 }
 
 /* The run gets the shape as readers will, since its cells may go unchecked. */
-static int open_run(struct qres_cell_run *run, struct qres_shape shape) {
+static int open_run(struct qres_cell_run *run, struct qres_shape shape,
+                    uint32_t rows) {
     struct qres_buffer note = {0};
     int result = qres_shape_pack(&shape, &note);
 
@@ -385,7 +396,9 @@ static int open_run(struct qres_cell_run *run, struct qres_shape shape) {
         qres_shape_unpack(&shape, note.data, note.size) != QRES_OK) {
         shape.kind = QRES_SHAPE_TEXT; /* accepts no cell */
     }
+    free(run->cache);
     qres_cell_run_open(run, &shape);
+    qres_cell_run_add_cache(run, rows);
     qres_buffer_free(&note);
     return result;
 }
@@ -419,7 +432,7 @@ static int detect_shape(struct qres_table_encoder *encoder, uint32_t index,
         shape->scale = 0;
         shape->digits = 17;
     }
-    return open_run(&encoder->parsers[index].run, *shape);
+    return open_run(&encoder->parsers[index].run, *shape, encoder->group.rows);
 }
 
 /* By the shape that it has. The run has already read a numeric column. */
@@ -942,6 +955,10 @@ int qres_table_encoder_trade(struct qres_table_encoder *encoder,
 void qres_table_encoder_close(struct qres_table_encoder *encoder) {
     if (encoder == NULL) {
         return;
+    }
+    for (uint32_t i = 0;
+         encoder->parsers != NULL && i < encoder->dialect.columns; i++) {
+        free(encoder->parsers[i].run.cache);
     }
     qres_table_group_free(&encoder->group);
     free(encoder->parsers);

@@ -134,6 +134,9 @@ size_t qres_real_write(const struct qres_shape *shape, uint64_t bits,
 int qres_ulp_text_read(const struct qres_shape *shape,
                        const struct qres_number *number, struct qres_cell cell,
                        uint64_t *bits, int *nudge);
+/* The same from the float64 of a text that is known to be its shortest. */
+bool qres_ulp_offset_find(const struct qres_shape *shape, double value,
+                          uint64_t *bits, int *nudge);
 size_t qres_ulp_text_write(const struct qres_shape *shape, uint64_t bits,
                            int nudge, uint8_t *out);
 /* That function prints this float64, or null, in the following shape. */

@@ -236,6 +236,21 @@ static bool digits_are_sure(const struct qres_shape *shape,
     return number->trimmed <= sure && magnitude > -30 && magnitude < 30;
 }
 
+/* True only if the nearest float32 cannot print as this number. */
+static bool is_too_precise(const struct qres_shape *shape,
+                           const struct qres_number *number, double value) {
+    double error = fabs((double)(float)value - value);
+
+    if (shape->kind <= QRES_SHAPE_SCIENTIFIC) {
+        return error *
+                   qres_digits_power(shape->digits < 15 ? shape->digits : 15) >
+               10 * fabs(value);
+    }
+    return shape->kind == QRES_SHAPE_WIDENED
+               ? error != 0
+               : shape->kind == QRES_SHAPE_SHORTEST32 && number->trimmed > 9;
+}
+
 int qres_real_read(const struct qres_shape *shape,
                    const struct qres_number *number, struct qres_cell cell,
                    uint64_t *bits) {
@@ -257,8 +272,8 @@ int qres_real_read(const struct qres_shape *shape,
             (shape->type == QRES_TYPE_F32 && !isfinite(narrow))) {
             return QRES_E_RANGE;
         }
-        /* Its text would be read as another float64 than the cell. */
-        if (shape->kind == QRES_SHAPE_WIDENED && (double)narrow != value) {
+        if (shape->type == QRES_TYPE_F32 &&
+            is_too_precise(shape, number, value)) {
             return QRES_E_RANGE;
         }
         found = qres_float_bits(shape->type, value);

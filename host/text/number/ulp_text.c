@@ -85,28 +85,41 @@ size_t qres_ulp_text_write(const struct qres_shape *shape, uint64_t bits,
         &shortest, (uint64_t)qres_ulp_text_float(shape, bits, nudge), out);
 }
 
-int qres_ulp_text_read(const struct qres_shape *shape,
-                       const struct qres_number *number, struct qres_cell cell,
-                       uint64_t *bits, int *nudge) {
-    uint8_t text[QRES_SHAPE_CELL_MAX];
-    double value = qres_real_value(number, cell);
+bool qres_ulp_offset_find(const struct qres_shape *shape, double value,
+                          uint64_t *bits, int *nudge) {
     uint64_t found = 0;
     int64_t distance;
     double plain;
 
-    if (number->digits < 15 || !isfinite(value) ||
-        !nearest_plain(shape, value, &found) ||
+    if (!isfinite(value) || !nearest_plain(shape, value, &found) ||
         !plain_value(shape, found, &plain)) {
-        return QRES_E_RANGE;
+        return false;
     }
     distance = rank_of(value) - rank_of(plain);
     if (distance == 0 || distance > QRES_NUDGE_MAX ||
-        distance < -QRES_NUDGE_MAX ||
-        qres_ulp_text_write(shape, found, (int)distance, text) != cell.size ||
+        distance < -QRES_NUDGE_MAX) {
+        return false;
+    }
+    *bits = found;
+    *nudge = (int)distance;
+    return true;
+}
+
+int qres_ulp_text_read(const struct qres_shape *shape,
+                       const struct qres_number *number, struct qres_cell cell,
+                       uint64_t *bits, int *nudge) {
+    uint8_t text[QRES_SHAPE_CELL_MAX];
+    uint64_t found = 0;
+    int distance = 0;
+
+    if (number->digits < 15 ||
+        !qres_ulp_offset_find(shape, qres_real_value(number, cell), &found,
+                              &distance) ||
+        qres_ulp_text_write(shape, found, distance, text) != cell.size ||
         memcmp(text, cell.text, cell.size) != 0) {
         return QRES_E_RANGE;
     }
     *bits = found;
-    *nudge = (int)distance;
+    *nudge = distance;
     return QRES_OK;
 }

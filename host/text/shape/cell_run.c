@@ -10,12 +10,14 @@
 #include "text_shape_private.h"
 
 #include <float.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "native_only.h"
 #include "text_time.h"
 #include "number_format.h"
 #include "qres/fix.h"
+#include "real_cache.h"
 #include "text_csv.h"
 
 #define DAY_SECONDS    86400
@@ -235,6 +237,10 @@ static inline bool read_decimal(const struct qres_cell_run *run,
     size_t negative = text[0] == '-';
     uint64_t magnitude = 0;
 
+    /* Most such cells need a ULP offset. Vectors skip them as well. */
+    if (size > DIGITS_MAX && run->shape.nudged) {
+        return false;
+    }
     text += negative;
     size -= negative;
     if ((size - 1 >= WORD_SIZE || !read_few(run, text, size, &magnitude)) &&
@@ -717,6 +723,54 @@ void qres_cell_run_open(struct qres_cell_run *run,
     }
 }
 
+void qres_cell_run_add_cache(struct qres_cell_run *run, size_t rows) {
+    unsigned bits = qres_bit_length64(rows / 8);
+
+    bits = bits < REAL_CACHE_BITS_MAX ? bits : REAL_CACHE_BITS_MAX;
+    if (NATIVE_ONLY(bits >= REAL_CACHE_BITS_MIN) &&
+        (run->kind == QRES_CELL_RUN_REAL ||
+         run->kind == QRES_CELL_RUN_SCIENTIFIC)) {
+        run->cache = calloc(1, sizeof *run->cache +
+                                   (sizeof *run->cache->entries << bits));
+    }
+    if (run->cache != NULL) {
+        run->cache->shift = 64 - bits;
+        run->cache->credit = (ptrdiff_t)1 << (bits - 1);
+    }
+}
+
+SPECIALISED bool read_cached(const struct qres_cell_run *run,
+                             struct qres_cell_column column,
+                             int64_t *restrict cells,
+                             enum qres_cell_run_kind kind) {
+    int64_t missing = qres_type_missing((enum qres_type)run->shape.type);
+    struct qres_real_cache *cache = run->cache;
+    ptrdiff_t misses = 0;
+    bool has_gaps = false;
+
+    for (size_t i = 0; i < column.count; i++) {
+        const uint8_t *text =
+            column.text + column.spans[i * column.stride].from;
+        size_t size = column.spans[i * column.stride].size;
+        struct real_cache_entry spare;
+        struct real_cache_entry *entry = &spare;
+
+        if (size > REAL_CACHE_TEXT_MAX ||
+            !real_cache_find(cache, text, size, &entry)) {
+            misses++;
+            if (!(kind == QRES_CELL_RUN_REAL
+                      ? read_real(run, text, size, &entry->value)
+                      : read_scientific(run, text, size, &entry->value))) {
+                entry->value = missing;
+            }
+        }
+        cells[i] = entry->value;
+        has_gaps |= cells[i] == missing;
+    }
+    real_cache_rate(cache, (ptrdiff_t)column.count - misses, misses);
+    return has_gaps;
+}
+
 /* Parses the cells from `from` on. Returns whether any is not accepted. */
 SPECIALISED bool read_all(const struct qres_cell_run *run,
                           struct qres_cell_column column, size_t from,
@@ -751,6 +805,12 @@ static bool read_bare(const struct qres_cell_run *run,
     bool has_gaps = false;
     size_t done = 0;
 
+    if (NATIVE_ONLY(run->cache != NULL) &&
+        real_cache_pays(run->cache, column->count)) {
+        return run->kind == QRES_CELL_RUN_REAL
+                   ? read_cached(run, *column, cells, QRES_CELL_RUN_REAL)
+                   : read_cached(run, *column, cells, QRES_CELL_RUN_SCIENTIFIC);
+    }
     switch (run->kind) {
     case QRES_CELL_RUN_DECIMAL:
     case QRES_CELL_RUN_EPOCH:
@@ -801,6 +861,11 @@ static inline struct qres_cell strip_padding(const struct qres_shape *shape,
     return cell;
 }
 
+static bool is_affixed(const struct qres_shape *shape) {
+    return shape->prefix.size + shape->suffix.size != 0 ||
+           shape->dress.pad != QRES_PAD_NONE || shape->plus;
+}
+
 static bool read_affixed(const struct qres_cell_run *run,
                          const struct qres_cell_column *column,
                          int64_t *cells) {
@@ -833,9 +898,7 @@ bool qres_cell_run_read(const struct qres_cell_run *run,
                         const struct qres_cell_column *column, int64_t *cells) {
     const struct qres_shape *shape = &run->shape;
     int64_t missing = qres_type_missing((enum qres_type)shape->type);
-    bool has_gaps = shape->prefix.size + shape->suffix.size != 0 ||
-                            shape->dress.pad != QRES_PAD_NONE || shape->plus ||
-                            run->kind == QRES_CELL_RUN_WRITTEN
+    bool has_gaps = is_affixed(shape) || run->kind == QRES_CELL_RUN_WRITTEN
                         ? read_affixed(run, column, cells)
                         : read_bare(run, column, cells);
 
@@ -850,6 +913,43 @@ bool qres_cell_run_read(const struct qres_cell_run *run,
         }
     }
     return has_gaps;
+}
+
+/* The shortest text of a float64 that is a few ULPs from a plainer number. */
+static bool read_nudged(const struct qres_cell_run *run, struct qres_cell cell,
+                        uint64_t *bits, int *nudge) {
+    const struct qres_notation *notation = &run->shape.notation;
+    size_t negative = cell.text[0] == '-';
+    struct qres_shortest digits;
+    struct plain plain;
+    uint64_t wide;
+    int exponent;
+
+    if (run->width != 1 || notation->keep ||
+        !read_plain(run, cell.text + negative, cell.size - negative, &plain) ||
+        plain.decimals <= run->scale || plain.decimals <= run->padded) {
+        return false;
+    }
+    digits = (struct qres_shortest){plain.mantissa, -(int)plain.decimals,
+                                    qres_figures_length(plain.mantissa)};
+    exponent = (int)digits.count - 1 + digits.power;
+    return digits.count - 16 < 2 && exponent >= notation->low &&
+           exponent < notation->high && convert_shortest(&digits, &wide) &&
+           qres_ulp_offset_find(
+               &run->shape,
+               qres_float_value(QRES_TYPE_F64, wide | (uint64_t)negative << 63),
+               bits, nudge);
+}
+
+bool qres_cell_run_read_other(const struct qres_cell_run *run,
+                              struct qres_cell cell, uint64_t *bits,
+                              int *nudge) {
+    return NATIVE_ONLY(run->shape.nudged && cell.size > DIGITS_MAX &&
+                       run->kind != QRES_CELL_RUN_NONE &&
+                       run->kind != QRES_CELL_RUN_EPOCH &&
+                       !is_affixed(&run->shape) &&
+                       read_nudged(run, cell, bits, nudge)) ||
+           qres_shape_read(&run->shape, cell, bits, nudge) == QRES_OK;
 }
 
 void qres_cell_run_read_list(const struct qres_cell_run *run,
@@ -878,9 +978,9 @@ void qres_cell_run_read_list(const struct qres_cell_run *run,
         int nudge = 0;
 
         if (list->cells[i] == missing) {
-            list->is_read[i] = cells[i].text != NULL && cells[i].size != 0 &&
-                               qres_shape_read(&run->shape, cells[i], &bits,
-                                               &nudge) == QRES_OK;
+            list->is_read[i] =
+                cells[i].text != NULL && cells[i].size != 0 &&
+                qres_cell_run_read_other(run, cells[i], &bits, &nudge);
             list->is_nudged[i] = nudge != 0;
             list->cells[i] = qres_int64(bits);
         }

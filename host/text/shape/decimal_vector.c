@@ -257,7 +257,7 @@ struct lane_cells {
 /* False if a cell is longer than its lane. */
 TEXT_STEP bool load_lane_cells(struct lane_cells *cells, const uint8_t *text,
                                const struct qres_span *spans, size_t stride,
-                               unsigned lane) {
+                               unsigned lane, bool skips_long) {
     text_i64 sizes;
 
     if (lane == NARROW_LANE) {
@@ -268,6 +268,9 @@ TEXT_STEP bool load_lane_cells(struct lane_cells *cells, const uint8_t *text,
 
         cells->text = load_wide_lanes(texts);
         sizes = (text_i64){EACH_WIDE(SPAN_SIZES)};
+    }
+    if (skips_long) {
+        sizes &= sizes <= (int64_t)WIDE_LANE;
     }
     cells->size = spread_first((text_i8)sizes, lane);
     return !is_any_set((text_i8)(sizes > (int64_t)lane));
@@ -360,7 +363,7 @@ TEXT_STEP size_t parse_lanes(const struct qres_shape *shape,
     for (; done + step <= column.count; done += step) {
         if (!load_lane_cells(&cells, column.text,
                              column.spans + done * column.stride, column.stride,
-                             lane)) {
+                             lane, shape->nudged)) {
             break;
         }
         locate_points(&cells, &format, lane);

@@ -231,6 +231,20 @@ static struct qres_shape significant_shape(const struct qres_survey *survey) {
     return shape;
 }
 
+/* Whether significant_shape would at best tie with scientific_shape. */
+static bool repeats_scientific(const struct qres_survey *survey) {
+    struct qres_shape first;
+    struct qres_shape second;
+
+    if (survey->exponents != survey->numbers) {
+        return false;
+    }
+    first = scientific_shape(survey, QRES_TYPE_F32);
+    second = significant_shape(survey);
+    return first.digits == second.digits &&
+           first.notation.keep == second.notation.keep;
+}
+
 /* The shape with float32, float64 and integers as numbers, in this order:
  * of equal ones the first is taken. */
 static size_t add_types(const struct qres_survey *survey,
@@ -262,7 +276,10 @@ size_t qres_survey_shapes(const struct qres_survey *survey,
                            shapes + count);
     }
     if (survey->exponents != 0 || digits > 7 || keeps_digits(survey)) {
-        count += add_types(survey, significant_shape(survey), shapes + count);
+        if (!repeats_scientific(survey)) {
+            count +=
+                add_types(survey, significant_shape(survey), shapes + count);
+        }
         shapes[count++] =
             real_shape(survey, QRES_SHAPE_SHORTEST32, QRES_TYPE_F32);
         shapes[count++] =

@@ -13,6 +13,12 @@
 #include "qres/nudge.h"
 #include "text_csv.h"
 
+#if defined(__GNUC__)
+#define QRES_PREFETCH(address) __builtin_prefetch(address)
+#else
+#define QRES_PREFETCH(address) ((void)(address))
+#endif
+
 /* ==== Cell run (cell_run.c) =============================================== */
 
 /*
@@ -47,10 +53,17 @@ struct qres_cell_run {
     unsigned scale;
     unsigned clock_size; /* time: bytes after the hour, without the suffix */
     bool uses_vectors;
+    struct qres_real_cache *cache; /* or NULL */
 };
 
 void qres_cell_run_open(struct qres_cell_run *run,
                         const struct qres_shape *shape);
+/*
+ * Adds a cache if the shape's cells are slow to parse, sized for `rows` cells.
+ * It does not change results, and is omitted if memory is short. The caller
+ * frees run->cache, and only one thread at a time may use the run.
+ */
+void qres_cell_run_add_cache(struct qres_cell_run *run, size_t rows);
 /* One column of some rows. */
 struct qres_cell_column {
     const uint8_t *text; /* QRES_CELL_RUN_SLACK bytes follow it */
@@ -64,6 +77,11 @@ struct qres_cell_column {
  */
 bool qres_cell_run_read(const struct qres_cell_run *run,
                         const struct qres_cell_column *column, int64_t *cells);
+
+/* qres_shape_read for a cell that was not accepted. False if that fails. */
+bool qres_cell_run_read_other(const struct qres_cell_run *run,
+                              struct qres_cell cell, uint64_t *bits,
+                              int *nudge);
 
 /* Affixes are too short for memcmp to pay. */
 static inline bool qres_affix_matches(const struct qres_affix *affix,
@@ -293,6 +311,32 @@ qres_group_source_cell(const struct qres_table_group *group, size_t row,
     return (struct qres_cell){group->text + span.from, span.size};
 }
 
+/*
+ * The cells of a column are a row apart, so each span and each text is in
+ * another cache line. Requests those of later rows.
+ */
+static inline void qres_group_prefetch(const struct qres_table_group *group,
+                                       uint32_t column, size_t row) {
+    if (row + 16 < group->rows) {
+        QRES_PREFETCH(&group->spans[(row + 16) * group->columns + column]);
+        QRES_PREFETCH(qres_group_source_cell(group, row + 8, column).text);
+    }
+}
+
+/* The same for the rows that follow item `at` of a list. */
+static inline void
+qres_group_prefetch_listed(const struct qres_table_group *group,
+                           uint32_t column, const struct u32_array *rows,
+                           size_t at) {
+    if (at + 16 < rows->count) {
+        QRES_PREFETCH(
+            &group->spans[(size_t)rows->items[at + 16] * group->columns +
+                          column]);
+        QRES_PREFETCH(
+            qres_group_source_cell(group, rows->items[at + 8], column).text);
+    }
+}
+
 /* Reads the cells of a column in any order, and without decoding its pages. */
 struct qres_cell_seeker {
     const struct qres_table_group *group;
@@ -368,14 +412,14 @@ struct qres_nudge_model;
 struct qres_ulp_offsets {
     struct qres_nudge_model *model; /* NULL: all are 0 */
     struct qres_range_decoder decoder;
-    ARRAY(struct nudge) list; /* of the encoder */
-    bool any;                 /* encoder: one is not 0 */
 };
 
-int qres_ulp_offsets_put(struct qres_ulp_offsets *ulp_offsets, uint64_t bits,
-                         int nudge);
-/* Appends the coded stream, or nothing if all are 0. */
-int qres_ulp_offsets_pack(struct qres_ulp_offsets *ulp_offsets,
+/*
+ * Appends the coded stream of offsets [rows], or nothing if all are 0. Null
+ * cells must have the offset 0. Returns 0 or QRES_E_MEMORY.
+ */
+int qres_ulp_offsets_pack(const struct qres_table_column *column,
+                          const int8_t *offsets, uint32_t rows,
                           struct qres_buffer *out);
 
 /* Decodes from a packed stream, which must stay where it is. */

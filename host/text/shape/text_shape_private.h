@@ -49,11 +49,7 @@ static inline struct qres_cell qres_cell_strip(const struct qres_shape *shape,
 /* The cells of a column are a row apart, so each is in another cache line. */
 static inline void cell_class_prefetch(const struct qres_cell *cells,
                                        size_t index, size_t count) {
-#if defined(__GNUC__)
-    __builtin_prefetch(cells[index + 16 < count ? index + 16 : index].text);
-#else
-    (void)cells, (void)index, (void)count;
-#endif
+    QRES_PREFETCH(cells[index + 16 < count ? index + 16 : index].text);
 }
 
 /* ==== Cell writer (cell_writer.c) ========================================= */

@@ -13,11 +13,6 @@ struct qres_nudge_model {
     struct qres_nudge_memory memory[1u << QRES_NUDGE_MEMORY_BITS];
 };
 
-struct nudge {
-    uint64_t bits;
-    int nudge;
-};
-
 static struct qres_nudge_model *make_model(void) {
     struct qres_nudge_model *model = malloc(sizeof *model);
 
@@ -45,28 +40,21 @@ void qres_ulp_offsets_apply(struct qres_ulp_offsets *ulp_offsets,
     }
 }
 
-int qres_ulp_offsets_put(struct qres_ulp_offsets *ulp_offsets, uint64_t bits,
-                         int nudge) {
-    struct nudge item;
-
-    memset(&item, 0, sizeof item);
-    item.bits = bits;
-    item.nudge = nudge;
-    ulp_offsets->any = ulp_offsets->any || nudge != 0;
-    return ARRAY_PUSH(&ulp_offsets->list, item);
-}
-
-int qres_ulp_offsets_pack(struct qres_ulp_offsets *ulp_offsets,
+int qres_ulp_offsets_pack(const struct qres_table_column *column,
+                          const int8_t *offsets, uint32_t rows,
                           struct qres_buffer *out) {
-    const struct nudge *items = ulp_offsets->list.items;
-    size_t count = ulp_offsets->list.count;
+    int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
     /* A nudge takes at most 18 bits of at most 12 binary digits each. */
-    size_t room = count * 27 + 16;
+    size_t room = (size_t)rows * 27 + 16;
+    uint32_t zeros = 0;
     struct qres_range_encoder encoder;
     struct qres_nudge_model *model;
     int result;
 
-    if (!ulp_offsets->any) {
+    while (zeros < rows && offsets[zeros] == 0) {
+        zeros++;
+    }
+    if (zeros == rows) {
         return QRES_OK;
     }
     result = qres_buffer_put(out, NULL, room);
@@ -78,8 +66,11 @@ int qres_ulp_offsets_pack(struct qres_ulp_offsets *ulp_offsets,
         return QRES_E_MEMORY;
     }
     qres_range_encoder_init(&encoder, out->data + out->size - room, room);
-    for (size_t i = 0; i < count; i++) {
-        qres_nudge_put(&model->coder, &encoder, items[i].bits, items[i].nudge);
+    for (uint32_t row = 0; row < rows; row++) {
+        if (column->cells[row] != missing) {
+            qres_nudge_put(&model->coder, &encoder,
+                           (uint64_t)column->cells[row], offsets[row]);
+        }
     }
     free(model);
     result = qres_range_encoder_finish(&encoder);
@@ -102,6 +93,5 @@ int qres_ulp_offsets_open(struct qres_ulp_offsets *ulp_offsets,
 
 void qres_ulp_offsets_free(struct qres_ulp_offsets *ulp_offsets) {
     free(ulp_offsets->model);
-    ARRAY_FREE(&ulp_offsets->list);
     memset(ulp_offsets, 0, sizeof *ulp_offsets);
 }
