@@ -155,10 +155,20 @@ static void slips(void **state) {
     read_text(text, 500, "real integer text text");
 }
 
+static int count_shortest_digits(double value) {
+    char text[32];
+    int digits = 14;
+
+    do {
+        (void)snprintf(text, sizeof text, "%.*g", ++digits, value);
+    } while (strtod(text, NULL) != value);
+    return digits;
+}
+
 /* Columns that are counted cell by cell have shortcuts for repeats. */
 static void counts_equal_those_of_cells(void **state) {
-    static char text[1 << 17];
-    size_t size = (size_t)sprintf(text, "a, b 2,c,d\n");
+    static char text[1 << 18];
+    size_t size = (size_t)sprintf(text, "a, b 2,c,d,e,f,g\n");
     struct round round = {.text = (const uint8_t *)text};
     struct qres_table_encoder *encoder;
     const struct qres_table_group *group;
@@ -168,38 +178,47 @@ static void counts_equal_those_of_cells(void **state) {
     (void)state;
     for (unsigned i = 0; i < 2000; i++) {
         double value;
+        double nudged;
 
         random = i % 3 != 0 ? random * 1664525 + 1013904223 : random;
         value = ((double)(random >> 18) - 4000) / 8;
-        size += (size_t)sprintf(text + size, "%g,%11.3e,%9.3f,%u%c\n", value,
-                                value, value, i % 8 != 0 ? i : i / 256,
-                                "0AVqxyz:"[random >> 19 & 7]);
+        nudged = (double)(float)(value / 3) * (i % 5 == 0 ? 1 + 0x1p-52 : 1);
+        size += (size_t)sprintf(
+            text + size, "%g,%11.3e,%9.3f,%u%c,%.4e,%.9g,%.*g\n", value, value,
+            value, i % 8 != 0 ? i : i / 256, "0AVqxyz:"[random >> 19 & 7],
+            value, (double)(float)(value / 3), count_shortest_digits(nudged),
+            nudged);
     }
     round.size = size;
     assert_int_equal(qres_table_encoder_open(&encoder, 0, round_read, &round),
                      QRES_OK);
     assert_int_equal(qres_table_encoder_next(encoder, &group), QRES_OK);
     assert_int_equal(group->column[3].shape.kind, QRES_SHAPE_TEXT);
+    assert_true(group->column[6].shape.nudged);
     for (unsigned i = 0; i < 3; i++) {
         assert_int_equal(
             qres_meanings_open(&all[i], qres_table_encoder_dialect(encoder)),
             QRES_OK);
         memset(all[i].wanted, true, group->columns);
     }
-    for (uint32_t i = 0; i < 4 * group->rows; i++) {
-        qres_meanings_cell(all, i % 4,
-                           qres_group_source_cell(group, i / 4, i % 4));
+    for (uint32_t i = 0; i < 7 * group->rows; i++) {
+        qres_meanings_cell(all, i % 7,
+                           qres_group_source_cell(group, i / 7, i % 7));
     }
     for (unsigned i = 1; i < 3; i++) {
         all[i].is_lossless = i == 2;
         assert_int_equal(qres_meanings_take(&all[i], group), QRES_OK);
-        for (unsigned k = 0; k < 4; k++) {
+        for (unsigned k = 0; k < 6; k++) {
             assert_memory_equal(all[i].counts[k].count, all->counts[k].count,
                                 sizeof all->counts->count);
         }
+    }
+    /* Numbers count without their ULP offsets, unlike the cells. */
+    assert_memory_equal(all[2].counts[6].count, all[1].counts[6].count,
+                        sizeof all->counts->count);
+    for (unsigned i = 0; i < 3; i++) {
         qres_meanings_close(&all[i]);
     }
-    qres_meanings_close(all);
     qres_table_encoder_close(encoder);
 }
 

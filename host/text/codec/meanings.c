@@ -3,6 +3,7 @@
  *
  * Module: text/codec.
  */
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +11,7 @@
 #include "json_table.h"
 #include "meaning.h"
 #include "native_only.h"
+#include "number_format.h"
 #include "number_text.h"
 #include "text_codec_private.h"
 #include "text_csv.h"
@@ -222,9 +224,38 @@ static bool needs_each_number(const struct qres_shape *shape,
            shape->dress.pad == QRES_PAD_BEHIND || shape->dress.quoted;
 }
 
+/*
+ * Coarser than cell_class_key, for numbers without decoration: the positions of
+ * the digits and the mark, and whether the first digit is 0.
+ */
+static inline uint64_t outline_number(struct qres_cell cell) {
+    uint64_t end = (uint64_t)1 << cell.size % 32;
+    uint64_t others = (~byte_mask(cell.text, 32, '0', 9) & (end - 1)) | end;
+    uint64_t marks = byte_mask(cell.text, 32, '.', 0) & (end - 1);
+
+    /* Only its digits show whether a longer integer fits 64 bits. */
+    return cell.size > (marks == 0 ? 18u : 30u)
+               ? 0
+               : marks << 33 | others << 1 | (cell.text[others & 1] == '0');
+}
+
+/* The same from the number of a decimal: its sign, digits and final zeros. */
+static inline uint64_t outline_decimal(int64_t number,
+                                       const struct qres_shape *shape) {
+    uint64_t magnitude = qres_abs64(number);
+    unsigned length = qres_figures_length(magnitude);
+    unsigned zeros = 0;
+
+    for (; shape->least + zeros < shape->scale && magnitude % 10 == 0;
+         magnitude /= 10) {
+        zeros++;
+    }
+    return length > 18 ? 0 : (length + 1) << 6 | zeros << 1 | (number < 0);
+}
+
 /* The class of a printed number; 0 if it must be counted by itself. */
-SPECIALISED uint64_t classify_number(const struct qres_shape *shape,
-                                     struct qres_cell cell, unsigned tails) {
+static uint64_t classify_number(const struct qres_shape *shape,
+                                struct qres_cell cell, unsigned tails) {
     size_t affix_size = (size_t)shape->prefix.size + shape->suffix.size;
     struct qres_cell bare;
 
@@ -244,6 +275,51 @@ SPECIALISED uint64_t classify_number(const struct qres_shape *shape,
     return cell_class_key(bare, shape->comma ? ',' : '.');
 }
 
+/* What shows the class of a column's numbers, from the cheapest on. */
+enum class_source {
+    CLASS_SHARED,  /* all have a decimal point and an exponent */
+    CLASS_DECIMAL, /* the number */
+    CLASS_OUTLINE, /* the source text, which has no affixes */
+    CLASS_WIDENED, /* the same, although it may include a ULP offset */
+    CLASS_TEXT,    /* the source text */
+    CLASS_PRINTED,
+    CLASS_NONE
+};
+
+static enum class_source choose_class_source(const struct qres_shape *shape,
+                                             struct qres_cell name,
+                                             bool has_source) {
+    bool is_plain =
+        NATIVE_ONLY(!shape->comma && qres_dress_is_plain(&shape->dress));
+
+    if (needs_each_number(shape, name)) {
+        return CLASS_NONE;
+    }
+    if (is_plain && shape->kind == QRES_SHAPE_DECIMAL) {
+        return CLASS_DECIMAL;
+    }
+    if (!has_source || !is_plain ||
+        shape->prefix.size + shape->suffix.size != 0) {
+        return has_source && !shape->nudged ? CLASS_TEXT : CLASS_PRINTED;
+    }
+    if (shape->nudged) {
+        return shape->kind == QRES_SHAPE_WIDENED ? CLASS_WIDENED
+                                                 : CLASS_PRINTED;
+    }
+    return shape->kind == QRES_SHAPE_SCIENTIFIC && shape->notation.keep &&
+                   shape->digits > 1
+               ? CLASS_SHARED
+               : CLASS_OUTLINE;
+}
+
+/* Only multiples of 1/8 have few decimals, and many with a ULP offset. */
+static inline bool may_hide_offset(int64_t bits, struct qres_cell cell) {
+    double eighths = 8 * qres_float_value(QRES_TYPE_F32, (uint64_t)bits);
+
+    return cell.size >= 15 &&
+           (!(fabs(eighths) < 0x1p24) || eighths == (int32_t)eighths);
+}
+
 static void note_repeats(struct qres_meaning_counts *counts,
                          const struct qres_table_column *column,
                          const struct cell_class *entry) {
@@ -253,66 +329,91 @@ static void note_repeats(struct qres_meaning_counts *counts,
     }
 }
 
-/*
- * Counts every number of the column, and returns how many cells have none.
- * `has_source`: the group's text has the numbers, so they need no printing.
- */
-static uint64_t note_all_numbers(struct qres_meaning_counts *counts,
-                                 const struct qres_table_group *group,
-                                 uint32_t index, bool has_source) {
+/* Counts the number of a row, or defers that if the entry has its class. */
+SPECIALISED void note_class(struct qres_meaning_counts *counts,
+                            const struct qres_table_column *column,
+                            struct cell_class *entry, uint64_t key,
+                            uint32_t row) {
+    uint64_t numbers;
+
+    if (key != 0 && entry->key == key) {
+        entry->repeats++;
+        return;
+    }
+    numbers = counts->count[COUNT_NUMBER];
+    note_number(counts, &column->shape, (uint64_t)column->cells[row], 1);
+    /* With its affixes, the cell may be a time or a word instead. */
+    key = counts->count[COUNT_NUMBER] != numbers ? key : 0;
+    note_repeats(counts, column, entry);
+    *entry = (struct cell_class){key, row, 0};
+}
+
+/* Counts every number of the column, and returns how many cells have none. */
+SPECIALISED uint64_t note_classes(struct qres_meaning_counts *counts,
+                                  const struct qres_table_group *group,
+                                  uint32_t index, enum class_source source) {
     const struct qres_table_column *column = &group->column[index];
-    uint32_t rows = group->rows;
+    const struct qres_table_group view = *group;
     const struct qres_shape shape = column->shape;
+    const int64_t *cells = column->cells;
     int64_t missing = qres_type_missing(shape.type);
-    bool has_classes = !needs_each_number(&shape, counts->name);
     struct qres_cell_slot slots[PRINTED_COUNT + QRES_CELL_SLOT_SLACK] = {
         {{0}, 0}};
     struct cell_class classes[CELL_CLASS_COUNT] = {{0, 0, 0}};
     struct qres_cell_writer writer;
-    struct cell_class *entry = classes;
-    int64_t last = missing; /* a number of the class of `entry` */
     uint64_t gaps = 0;
 
     qres_cell_writer_open(&writer, &shape);
-    for (uint32_t row = 0; row < rows; row++) {
+    for (uint32_t row = 0; row < view.rows; row++) {
         const struct qres_cell_slot *slot = &slots[row % PRINTED_COUNT];
-        uint64_t numbers = counts->count[COUNT_NUMBER];
+        struct qres_cell cell = {slot->text, 0};
         uint64_t key;
 
-        if (slot == slots && has_classes && !has_source) {
-            qres_cell_writer_fill(
-                &writer, column->cells + row,
-                rows - row < PRINTED_COUNT ? rows - row : PRINTED_COUNT, slots);
+        if (source == CLASS_PRINTED && slot == slots) {
+            qres_cell_writer_fill(&writer, cells + row,
+                                  view.rows - row < PRINTED_COUNT
+                                      ? view.rows - row
+                                      : PRINTED_COUNT,
+                                  slots);
         }
-        if (column->cells[row] == missing) {
+        if (cells[row] == missing) {
             gaps++;
             continue;
         }
-        if (NATIVE_ONLY(column->cells[row] == last && entry->key != 0)) {
-            entry->repeats++;
-            continue;
+        cell.size = slot->size;
+        if (source >= CLASS_OUTLINE && source <= CLASS_TEXT) {
+            qres_group_prefetch(&view, index, row);
+            cell = qres_group_source_cell(&view, row, index);
         }
-        last = column->cells[row];
-        key = classify_number(&shape,
-                              has_classes && has_source
-                                  ? qres_group_source_cell(group, row, index)
-                                  : (struct qres_cell){slot->text, slot->size},
-                              counts->tails);
-        entry = &classes[cell_class_index(key)];
-        if (key != 0 && entry->key == key) {
-            entry->repeats++;
-        } else {
-            note_number(counts, &shape, (uint64_t)column->cells[row], 1);
-            /* With its affixes, the cell may be a time or a word instead. */
-            key = counts->count[COUNT_NUMBER] != numbers ? key : 0;
-            note_repeats(counts, column, entry);
-            *entry = (struct cell_class){key, row, 0};
-        }
+        key = source == CLASS_SHARED    ? 1
+              : source == CLASS_DECIMAL ? outline_decimal(cells[row], &shape)
+              : source == CLASS_WIDENED && may_hide_offset(cells[row], cell) ? 0
+              : source <= CLASS_WIDENED ? outline_number(cell)
+              : source != CLASS_NONE
+                  ? classify_number(&shape, cell, counts->tails)
+                  : 0;
+        note_class(counts, column, &classes[cell_class_index(key)], key, row);
     }
     for (size_t i = 0; i < CELL_CLASS_COUNT; i++) {
         note_repeats(counts, column, &classes[i]);
     }
     return gaps;
+}
+
+/* `has_source`: the group's text has the numbers, so they need no printing. */
+static uint64_t note_all_numbers(struct qres_meaning_counts *counts,
+                                 const struct qres_table_group *group,
+                                 uint32_t index, bool has_source) {
+    enum class_source source = choose_class_source(&group->column[index].shape,
+                                                   counts->name, has_source);
+
+    return source == CLASS_SHARED
+               ? note_classes(counts, group, index, CLASS_SHARED)
+           : source == CLASS_DECIMAL
+               ? note_classes(counts, group, index, CLASS_DECIMAL)
+           : source == CLASS_OUTLINE
+               ? note_classes(counts, group, index, CLASS_OUTLINE)
+               : note_classes(counts, group, index, source);
 }
 
 /* `apart`: cells whose text stands elsewhere. */
@@ -324,8 +425,8 @@ static void note_numbers(struct qres_meanings *meanings,
     struct qres_cell missing = {shape->missing.text, shape->missing.size};
     uint32_t rows = group->rows;
     bool wanted = meanings->wanted[index];
-    bool has_source = NATIVE_ONLY(meanings->is_lossless &&
-                                  group->spans != NULL && !shape->nudged);
+    bool has_source =
+        NATIVE_ONLY(meanings->is_lossless && group->spans != NULL);
     uint64_t gaps =
         wanted ? note_all_numbers(counts, group, index, has_source) : 0;
 
