@@ -169,6 +169,33 @@ static bool fill_strings(struct duck_call call, const struct duck_slice *slice,
     return true;
 }
 
+/*
+ * Neither C interface can make a dictionary vector that DuckDB groups by its
+ * indices. The first rows of the vector, whose capacity is 2,048, convert the
+ * words instead, and all rows share those copies.
+ */
+static bool fill_words(struct duck_call call, const struct duck_slice *slice,
+                       duck_vector vector, struct duck_bytes *out) {
+    const struct batch_column *words = slice->words;
+    const struct qres_cells cells = {words->values.data, NULL,
+                                     words->ends.items};
+    const struct duck_slice all = {.cells = &cells,
+                                   .count = batch_column_rows(words)};
+    const uint32_t *codes =
+        (const uint32_t *)slice->cells->values + slice->first;
+    struct duck_bytes strings[BATCH_WORDS_MAX];
+    size_t count = slice->count;
+
+    if (!fill_strings(call, &all, vector, out)) {
+        return false;
+    }
+    memcpy(strings, out, all.count * sizeof *out);
+    for (size_t i = 0; i < count; i++) {
+        out[i] = strings[codes[i]];
+    }
+    return true;
+}
+
 static bool fill_microseconds(const struct duck_column *column,
                               struct duck_call call,
                               const struct duck_slice *slice, int64_t *out) {
@@ -219,7 +246,8 @@ bool duck_column_fill(const struct duck_column *column, struct duck_call call,
     void *out = call.api->vector_data(call, vector, slice->count);
 
     assert(slice->first % 8 == 0);
-    if (out == NULL) {
+    if (out == NULL ||
+        (slice->words != NULL && !fill_words(call, slice, vector, out))) {
         return false;
     }
     if (cells->present != NULL) {
@@ -233,9 +261,9 @@ bool duck_column_fill(const struct duck_column *column, struct duck_call call,
                (slice->count + 7) / 8);
     }
     if (column->conversion == CONVERT_STRING) {
-        return (column->type == DUCK_TYPE_BLOB ||
-                check_utf8(column, call, slice)) &&
-               fill_strings(call, slice, vector, out);
+        return slice->words != NULL || ((column->type == DUCK_TYPE_BLOB ||
+                                         check_utf8(column, call, slice)) &&
+                                        fill_strings(call, slice, vector, out));
     }
     if (column->conversion == CONVERT_NS_TO_US) {
         return fill_microseconds(column, call, slice, out);

@@ -187,6 +187,7 @@ struct duck_slice {
     const struct qres_cells *cells;
     size_t first; /* a multiple of 8 */
     size_t count;
+    const struct batch_column *words; /* see dataset_scan_words; or NULL */
 };
 
 bool duck_column_fill(const struct duck_column *column, struct duck_call call,

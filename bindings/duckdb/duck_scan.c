@@ -174,6 +174,7 @@ static bool claim_group(struct duck_worker *worker, struct duck_call call,
         qres_scan_open(execution->dataset, &query, scan, &error) != QRES_OK) {
         return duck_fail_library(call, &error);
     }
+    dataset_scan_allow_words(*scan);
     worker->scan = *scan;
     worker->group = group;
     qres_scan_seek(*scan, group, group + 1);
@@ -227,9 +228,10 @@ static size_t fill_aggregates(struct duck_execution *execution,
                                      .stop = table->texts[PARAMETER_STOP]};
     struct batch_column values = {0};
     struct qres_cells cells = {0};
-    const struct duck_slice slice = {table->paths[0], &cells, 0,
-                                     table->aggregate == DATASET_MIN_MAX ? 2
-                                                                         : 1};
+    const struct duck_slice slice = {
+        .path = table->paths[0],
+        .cells = &cells,
+        .count = table->aggregate == DATASET_MIN_MAX ? 2 : 1};
     struct qres_error error;
 
     if (atomic_exchange(&execution->next_group, 1) != 0) {
@@ -286,6 +288,7 @@ size_t duck_worker_fill(struct duck_worker *worker,
             continue;
         }
         slice.cells = &worker->batch.cells[output->cells];
+        slice.words = dataset_scan_words(worker->scan, output->cells);
         if (!duck_column_fill(output->column, call, &slice,
                               call.api->get_vector(chunk, i))) {
             return 0;

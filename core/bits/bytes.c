@@ -84,11 +84,12 @@ uint64_t qres_reader_varint(struct qres_reader *reader) {
     uint64_t value = 0;
 
     for (unsigned shift = 0; shift < 64; shift += 7) {
-        uint8_t byte = qres_reader_u8(reader);
+        uint8_t byte;
 
-        if (reader->error != QRES_OK) {
-            return 0;
+        if (reader->error != QRES_OK || reader->position >= reader->size) {
+            return qres_reader_u8(reader); /* which fails */
         }
+        byte = reader->data[reader->position++];
         if ((byte == 0 && shift != 0) || (shift == 63 && byte > 1)) {
             reader->error = QRES_E_DATA;
             return 0;

@@ -67,6 +67,33 @@ def test_rows_with_another_line_ending(folder):
                 plain.read(columns, **choice).to_pandas())
 
 
+def test_repeated_cells_match_cells_read_by_row(folder):
+    """A row with another line ending makes the reader convert every row."""
+    ids = [f"unit_{i}" for i in range(30)]
+    messages = []
+    for head, tail in (
+            (["north", "Küche", "", "NA", '"a,""b"'], ["x" * 70]), (ids, ["gateway"]),
+            (["1.5", "2.5"] * 9 + ["low", "high"], ["3.5 furlongs"]),
+            (["1.5 kg", "2.5 lb"], ["Total"]), (["low", "high"], ["Total", "low"]),
+            (["low", "high"], ["1.5", "2.5"] * 400), (["on", "off"], ["Total", ""])):
+        cells = [*RNG.choice(head, 400), *tail]
+        lines = ["reading,x", *(f"{cell},{i}.5" for i, cell in enumerate(cells))]
+        results = []
+        for other in None, 200:
+            path = compress(folder, "".join(
+                line + ("\n" if i == other else "\r\n") for i, line in enumerate(lines)))
+            with warnings.catch_warnings(record=True) as caught:
+                warnings.simplefilter("always")
+                values = [qres.open(path, **types).read(rows=rows)["reading"].tolist()
+                          for types in ({}, {"column_types": {"reading": "real"}})
+                          for rows in (None, slice(150, 390))]
+            results.append((values, [str(one.message) for one in caught]))
+        assert results[0] == results[1], (head, results[0][1], results[1][1])
+        messages += results[0][1]
+    for phrase in "read as text", "the last row", "could not be converted":
+        assert any(phrase in one for one in messages), phrase
+
+
 def test_large_numbers_that_are_almost_integers(folder):
     cells = [f"{i * 37 % 999 / 100 * 1e14:.16g}" for i in range(300)]
     path = compress(folder, "n,x\n" + "".join(f"1,{cell}\n" for cell in cells))

@@ -235,6 +235,17 @@ int qres_scan_next(struct qres_scan *scan, const struct qres_batch **batch,
     return QRES_OK;
 }
 
+void dataset_scan_allow_words(struct qres_scan *scan) {
+    scan->groups.plan.allows_words = true;
+}
+
+const struct batch_column *dataset_scan_words(const struct qres_scan *scan,
+                                              size_t column) {
+    const struct batch_column *own = &scan->columns->of[column];
+
+    return own->has_words ? own->words : NULL;
+}
+
 void qres_scan_close(struct qres_scan *scan) {
     if (scan == NULL) {
         return;

@@ -28,6 +28,15 @@ struct joined;
 /* Of a selection, only the members that struct qres_query also has apply. */
 struct scan_source dataset_scan_source(const struct qres_dataset *dataset);
 
+/*
+ * Lets later batches keep dictionaries of strings. For a column of the latest
+ * batch, dataset_scan_words then returns NULL, or the strings to which its
+ * values are uint32_t indices. See batch_column_gather.
+ */
+void dataset_scan_allow_words(struct qres_scan *scan);
+const struct batch_column *dataset_scan_words(const struct qres_scan *scan,
+                                              size_t column);
+
 /* A checksum of the rows in the first bytes of a file. Zeroed: unknown. */
 struct dataset_stamp {
     uint64_t size;

@@ -3,9 +3,10 @@
  *
  * Module: file/library. A column of a text table is taken from its stored
  * numbers where they equal its cells, which is ten times as fast as parsing
- * those.
+ * those. Otherwise each distinct cell is converted once per row group.
  */
 #include <math.h>
+#include <stdlib.h>
 
 #include "file_library_private.h"
 #include "files_rows.h"
@@ -13,6 +14,8 @@
 #include "number_text.h"
 #include "open_file.h"
 #include "table_batch.h"
+
+#define KNOWN_BITS_MAX 12 /* of the cache for a column without a dictionary */
 
 /* ---- single cells ------------------------------------------------------- */
 
@@ -103,9 +106,9 @@ static bool parse_stored_cell(const struct qres_rows *rows, uint32_t index,
     return true;
 }
 
-static int take_stored_cell(struct qres_rows *rows, uint32_t index) {
+static int take_stored_cell(struct qres_rows *rows, uint32_t index,
+                            struct batch_column *column) {
     struct printer *printer = &rows->printer;
-    struct batch_column *column = &rows->columns.of[index];
     struct qres_cell cell = printer_cell(printer, index);
     struct series_value value;
 
@@ -137,10 +140,187 @@ static int take_stored_row(void *context) {
 
     for (uint32_t i = 0; i < printer->chosen_count; i++) {
         if (printer->is_chosen[printer->chosen[i]]) {
-            RETURN_IF_ERROR(take_stored_cell(rows, i));
+            RETURN_IF_ERROR(take_stored_cell(rows, i, &rows->columns.of[i]));
         }
     }
     return QRES_OK;
+}
+
+/* ---- repeated cells ----------------------------------------------------- */
+
+/* A cell that was converted. Zeroed: none. */
+struct known_cell {
+    int64_t cell;
+    uint32_t size;  /* of its text, plus 1 */
+    uint16_t code;  /* its row in rows->stored */
+    uint8_t effect; /* enum cell_effect */
+};
+
+/* Fills rows->stored with distinct values, and rows->codes with the rows. */
+struct column_walk {
+    struct qres_rows *rows;
+    uint32_t index;
+    struct qres_column_cells cells;
+    struct known_cell *known; /* [last + 1] */
+    size_t last;
+    unsigned hash_bits; /* 0: cells are indices of words */
+    size_t room;        /* bytes of text that the row group may still have */
+    uint32_t repeats[CELL_EFFECT_VARIES];
+};
+
+/* A dictionary has an entry for each word, and the last one for null. */
+static inline size_t place_cell(int64_t cell, unsigned hash_bits, size_t last) {
+    if (hash_bits != 0) {
+        return (size_t)((uint64_t)cell * HASH_MULTIPLIER >> (64 - hash_bits));
+    }
+    return (uint64_t)cell < last ? (size_t)cell : last;
+}
+
+static int convert_cell(struct column_walk *walk, uint32_t row,
+                        bool is_escape) {
+    struct qres_rows *rows = walk->rows;
+    struct printer *printer = &rows->printer;
+    const struct qres_dialect *dialect = &printer->table.dialect;
+    int64_t stored = walk->cells.column->cells[row];
+    uint16_t code = (uint16_t)batch_column_rows(&rows->stored);
+    uint8_t text[QRES_SHAPE_CELL_MAX];
+    struct qres_cell cell;
+
+    RETURN_IF_ERROR(qres_column_cells_take(&walk->cells, row, text, &cell));
+    if (printer->mask[row] == 0) {
+        return QRES_OK;
+    }
+    /* Where lines end in LF, the CR of others is in their last cell. */
+    cell.size -= printer->chosen[walk->index] + 1 == dialect->columns &&
+                 !dialect->crlf && qres_cell_byte(cell, cell.size - 1) == '\r';
+    if (cell.size > walk->room) {
+        return QRES_E_LIMIT;
+    }
+    walk->room -= cell.size;
+    rows->unconverted.effect = CELL_EFFECT_NONE;
+    RETURN_IF_ERROR(printer_set_cell(printer, walk->index, cell));
+    RETURN_IF_ERROR(take_stored_cell(rows, walk->index, &rows->stored));
+    if (!is_escape && rows->unconverted.effect != CELL_EFFECT_VARIES) {
+        walk->known[place_cell(stored, walk->hash_bits, walk->last)] =
+            (struct known_cell){stored, (uint32_t)cell.size + 1, code,
+                                rows->unconverted.effect};
+    }
+    return ARRAY_PUSH(&rows->codes, code);
+}
+
+/* Takes rows with known cells, and returns the first that it did not take. */
+static inline size_t take_known(struct column_walk *walk, size_t row,
+                                size_t end, unsigned hash_bits) {
+    const struct known_cell *known = walk->known;
+    const int64_t *cells = walk->cells.column->cells;
+    const uint8_t *mask = walk->rows->printer.mask;
+    struct u32_array *codes = &walk->rows->codes;
+    uint32_t *out = codes->items + codes->count;
+    size_t last = walk->last;
+    size_t room = walk->room;
+
+    for (; row < end; row++) {
+        const struct known_cell *own =
+            &known[place_cell(cells[row], hash_bits, last)];
+        size_t size = own->size - 1u;
+
+        if (mask[row] != 0) {
+            if (own->cell != cells[row] || size > room) {
+                break;
+            }
+            room -= size;
+            walk->repeats[own->effect]++;
+            *out++ = own->code;
+        }
+    }
+    codes->count = (size_t)(out - codes->items);
+    walk->room = room;
+    return row;
+}
+
+static int walk_column(struct column_walk *walk) {
+    const struct qres_roll *escapes = &walk->cells.escapes;
+    struct qres_rows *rows = walk->rows;
+    size_t row_count = rows->printer.group_rows;
+    uint64_t most =
+        unconverted_repeat(&rows->unconverted, walk->index, walk->repeats);
+
+    for (size_t row = 0; row < row_count;) {
+        size_t escape = escapes->next < escapes->count
+                            ? escapes->rows.items[escapes->next]
+                            : row_count;
+        size_t end = escape - row < most ? escape : row + (size_t)most;
+        size_t first = row;
+
+        row = walk->hash_bits == 0
+                  ? take_known(walk, row, end, 0)
+                  : take_known(walk, row, end, walk->hash_bits);
+        if (row == first) {
+            RETURN_IF_ERROR(convert_cell(walk, (uint32_t)row, row == escape));
+            row++;
+        }
+        rows->counts.text_cells += walk->repeats[CELL_EFFECT_LOST];
+        most =
+            unconverted_repeat(&rows->unconverted, walk->index, walk->repeats);
+    }
+    return QRES_OK;
+}
+
+static int gather_column(struct column_walk *walk, struct qres_buffer *texts) {
+    static const struct qres_roll no_rows;
+    struct qres_rows *rows = walk->rows;
+    const struct qres_table_group *group = &rows->printer.table.group;
+    const struct qres_table_column *column =
+        &group->column[rows->printer.chosen[walk->index]];
+    struct batch_column *out = &rows->columns.of[walk->index];
+
+    RETURN_IF_ERROR(qres_column_cells_open(&walk->cells, column, group->rows,
+                                           &no_rows, texts));
+    walk->last = walk->cells.texts.count;
+    if (column->shape.kind != QRES_SHAPE_WORDS) {
+        unsigned bits = qres_bit_length64(group->rows);
+
+        walk->hash_bits = bits < KNOWN_BITS_MAX ? bits : KNOWN_BITS_MAX;
+        walk->last = ((size_t)1 << walk->hash_bits) - 1;
+    }
+    walk->known = calloc(walk->last + 1, sizeof *walk->known);
+    if (walk->known == NULL) {
+        return QRES_E_MEMORY;
+    }
+    rows->codes.count = 0;
+    RETURN_IF_ERROR(ARRAY_RESERVE(&rows->codes, group->rows));
+    RETURN_IF_ERROR(batch_column_reset(&rows->stored, out->kind));
+    RETURN_IF_ERROR(walk_column(walk));
+    return batch_column_gather(out, &rows->stored, rows->codes.items,
+                               rows->codes.count, SIZE_MAX);
+}
+
+/* Whether a stored cell alone determines the value of each selected row. */
+static bool can_repeat_cells(const struct printer *printer, uint32_t column) {
+    const struct qres_table_group *group = &printer->table.group;
+    const struct qres_shape *shape = &group->column[column].shape;
+
+    return shape->kind != QRES_SHAPE_TEXT && !shape->nudged &&
+           !selection_is_combined(printer, column) &&
+           (group->odd.size == 0 ||
+            (printer->skips_odd_rows && printer->split.rows.count == 0));
+}
+
+static int take_repeated(struct qres_rows *rows, uint32_t index, size_t *room) {
+    struct column_walk walk = {.rows = rows, .index = index, .room = *room};
+    struct qres_buffer texts = {0};
+    int result = gather_column(&walk, &texts);
+
+    rows->printer.is_chosen[rows->printer.chosen[index]] = false;
+    *room = walk.room;
+    free(walk.known);
+    qres_column_cells_close(&walk.cells);
+    qres_buffer_free(&texts);
+    return result == QRES_OK
+               ? result
+               : fault_at(&rows->fault, result, rows->printer.chunk.offset,
+                          "cannot restore the text of a row group: %s",
+                          qres_result_text(result));
 }
 
 /* ---- whole columns ------------------------------------------------------ */
@@ -233,6 +413,7 @@ static int take_typed(struct qres_rows *rows, uint32_t index) {
 int files_rows_take_group(struct qres_rows *rows) {
     struct printer *printer = &rows->printer;
     uint64_t before = rows->counts.rows;
+    size_t room = QRES_TABLE_TEXT_MAX;
 
     if (NATIVE_ONLY(true)) {
         printer_skip_odd_rows(printer);
@@ -243,6 +424,11 @@ int files_rows_take_group(struct qres_rows *rows) {
         } else if (rows->columns.of[i].width == sizeof(int64_t) &&
                    !files_rows_needs_texts(rows, i)) {
             RETURN_IF_ERROR(take_column(rows, i));
+        }
+        if (NATIVE_ONLY(printer->source.kind == SOURCE_CSV &&
+                        printer->is_chosen[printer->chosen[i]] &&
+                        can_repeat_cells(printer, printer->chosen[i]))) {
+            RETURN_IF_ERROR(take_repeated(rows, i, &room));
         }
     }
     RETURN_IF_ERROR(printer_rows(printer, take_stored_row, rows));

@@ -87,6 +87,10 @@ int files_rows_decode(struct qres_rows *rows, const struct qres_row_group *part,
     printer->first_row = part->first_row;
     printer->end_row = part->first_row + part->row_count;
     printer->next_place = printer_find_place(printer, part->first_row);
+    for (uint32_t i = 0; printer->next_place < last && i < rows->columns.count;
+         i++) {
+        rows->columns.of[i].allows_words = false; /* row groups are joined */
+    }
     while (result == QRES_OK && printer->next_place <= last) {
         result = gather(rows);
     }
@@ -360,6 +364,7 @@ void qres_rows_close(struct qres_rows *rows) {
     }
     batch_columns_free(&rows->columns);
     batch_column_free(&rows->stored);
+    ARRAY_FREE(&rows->codes);
     unconverted_free(&rows->unconverted);
     free(rows->fields);
     free(rows->types);

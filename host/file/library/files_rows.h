@@ -42,7 +42,8 @@ struct qres_rows {
     struct qres_logical *types;
     const struct qres_meaning **meanings; /* of the cells of a text table */
     struct batch_columns columns; /* rows that were read and not yet dropped */
-    struct batch_column stored;   /* of a typed column before `as` applies */
+    struct batch_column stored;   /* a column before `as`, or a dictionary */
+    struct u32_array codes;       /* of that dictionary */
     uint64_t count;               /* rows gathered */
     uint64_t given;               /* of them in the last batch */
     bool more;                    /* groups may follow */

@@ -71,6 +71,7 @@ struct scan_plan {
     uint32_t column_count;
     struct scan_filter *filters;
     size_t filter_count;
+    bool allows_words;        /* in batches; see batch_column_gather */
     struct batch_schema kept; /* owns the strings; `fields` has the kinds */
 };
 

@@ -392,6 +392,10 @@ static int read_scan_group(struct scan_cursor *cursor,
     int result = batch_columns_reset(&batch->columns, plan->kept.fields,
                                      plan->column_count);
 
+    for (uint32_t i = 0; result == QRES_OK && i < plan->column_count; i++) {
+        batch->columns.of[i].allows_words =
+            plan->allows_words || i >= plan->output_count;
+    }
     if (result != QRES_OK || plan->filter_count != 0) {
         return result == QRES_OK ? read_matching_rows(cursor, group, batch)
                                  : result;

@@ -244,18 +244,24 @@ struct text_doubts {
     char last[TEXT_DOUBTS_QUOTE_SIZE]; /* the last cell, if it is one */
     bool has_several_integers; /* TEXT_CLASS_NUMBER has distinct cells */
     bool has_several_words;    /* so has TEXT_CLASS_OTHER */
-    bool is_open;              /* the following fields are set */
-    bool is_settled;           /* further cells are not classified */
-    bool is_identifier;        /* by its name */
-    bool is_padded;            /* as in struct qres_meaning */
-    bool is_mark_ambiguous;    /* see file_meanings_doubts_mark */
-    bool may_have_rows;        /* no column of the table has values */
+    bool has_role;          /* the next is set; both outlast text_doubts_move */
+    bool has_key_name;      /* that of an identifier or a time */
+    bool is_open;           /* the following fields are set */
+    bool is_settled;        /* further cells are not classified */
+    bool is_identifier;     /* by its name */
+    bool is_padded;         /* as in struct qres_meaning */
+    bool is_mixed;          /* likewise */
+    bool is_mark_ambiguous; /* see file_meanings_doubts_mark */
+    bool may_have_rows;     /* no column of the table has values */
 };
 
-/* Classifies a cell of a column whose logical type is text. */
-void text_doubts_add(struct text_doubts *doubts,
-                     const struct file_meanings *meanings, uint32_t column,
-                     struct qres_cell name, struct qres_cell cell);
+/* Classifies a cell of a column of text, and returns its enum cell_effect. */
+unsigned text_doubts_add(struct text_doubts *doubts,
+                         const struct file_meanings *meanings, uint32_t column,
+                         struct qres_cell name, struct qres_cell cell);
+/* See unconverted_repeat. */
+uint64_t text_doubts_repeat(struct text_doubts *doubts,
+                            const uint32_t *repeats);
 /* Adds the cells of `from`, which follow those of `to`, and removes them. */
 void text_doubts_move(struct text_doubts *to, struct text_doubts *from);
 

@@ -38,6 +38,12 @@ static inline int keep_cell_text(struct printer *printer, struct qres_cell cell,
     return QRES_OK;
 }
 
+int printer_set_cell(struct printer *printer, uint32_t index,
+                     struct qres_cell cell) {
+    printer->texts.size = 0;
+    return keep_cell_text(printer, cell, &printer->texts, &printer->row[index]);
+}
+
 static int take_cell(void *context, uint32_t row, uint32_t column,
                      struct qres_cell cell) {
     struct printer *printer = context;

@@ -193,6 +193,9 @@ static inline struct qres_cell printer_cell(const struct printer *printer,
                ? (struct qres_cell){printer->texts.data + span.from, span.size}
                : qres_cell_of("");
 }
+/* Makes a stored cell the only one of the current row; 0 or QRES_E_MEMORY. */
+int printer_set_cell(struct printer *printer, uint32_t index,
+                     struct qres_cell cell);
 /* The string that the cell stands for. It overwrites the cell. */
 struct qres_cell printer_unquote(struct printer *printer, uint32_t index);
 

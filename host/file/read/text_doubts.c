@@ -15,6 +15,7 @@
 #include "number_text.h"
 #include "text_csv.h"
 #include "text_time.h"
+#include "unconverted.h"
 #include "utf8.h"
 
 #define SETTLED_CELLS 64 /* of ordinary text, after which a column is text */
@@ -137,11 +138,15 @@ static void open_doubts(struct text_doubts *doubts,
 
     qres_meaning_heed(&named, name.text, name.size);
     doubts->is_open = true;
-    doubts->is_identifier = qres_column_is_identifier(name) ||
-                            qres_column_role(name, false) == QRES_ROLE_TIME;
+    if (!doubts->has_role) {
+        doubts->has_role = true;
+        doubts->has_key_name = qres_column_is_identifier(name) ||
+                               qres_column_role(name, false) == QRES_ROLE_TIME;
+    }
     doubts->is_padded =
-        meanings->known.of[column].is_padded && !doubts->is_identifier;
-    doubts->is_identifier |= named.exact;
+        meanings->known.of[column].is_padded && !doubts->has_key_name;
+    doubts->is_mixed = meanings->known.of[column].mixed;
+    doubts->is_identifier = doubts->has_key_name || named.exact;
     doubts->is_settled = file_meanings_has_digit_strings(meanings, column);
     doubts->is_mark_ambiguous = file_meanings_doubts_mark(meanings, column);
     doubts->may_have_rows = !meanings->known.is_json;
@@ -172,11 +177,23 @@ static void note_variety(struct text_doubts *doubts, enum text_class kind,
     doubts->has_several_words |= is_new && kind == TEXT_CLASS_OTHER;
 }
 
-void text_doubts_add(struct text_doubts *doubts,
-                     const struct file_meanings *meanings, uint32_t column,
-                     struct qres_cell name, struct qres_cell cell) {
+static void settle(struct text_doubts *doubts) {
+    uint64_t others = doubts->counts[TEXT_CLASS_OTHER];
+
+    doubts->is_settled |= doubts->has_several_words && !doubts->is_mixed &&
+                          others >= SETTLED_CELLS &&
+                          others * 2 > count_classified(doubts);
+}
+
+/* Whether the cell may be truncated as an example, or equal an altered one. */
+static bool may_differ_as_example(struct qres_cell cell) {
+    return cell.size + 4 >= TEXT_DOUBTS_QUOTE_SIZE || qres_cell_has(cell, '?');
+}
+
+unsigned text_doubts_add(struct text_doubts *doubts,
+                         const struct file_meanings *meanings, uint32_t column,
+                         struct qres_cell name, struct qres_cell cell) {
     const struct qres_meaning *meaning = &meanings->known.of[column];
-    uint64_t others;
     enum text_class found;
 
     if (!doubts->is_open) {
@@ -184,7 +201,7 @@ void text_doubts_add(struct text_doubts *doubts,
     }
     cell = qres_number_text_bare(cell);
     if (cell.size == 0) {
-        return;
+        return CELL_EFFECT_NONE;
     }
     doubts->last[0] = '\0';
     if (column == 0 && !doubts->may_have_rows && is_total(cell)) {
@@ -194,7 +211,7 @@ void text_doubts_add(struct text_doubts *doubts,
     if (doubts->is_settled || qres_meaning_is_null_marker(cell) ||
         (doubts->may_have_rows &&
          (cell.text[0] == '#' || qres_line_marker_size(cell) != 0))) {
-        return;
+        return doubts->last[0] != '\0' ? CELL_EFFECT_VARIES : CELL_EFFECT_TEXT;
     }
     found = is_example(doubts, TEXT_CLASS_OTHER, cell)
                 ? TEXT_CLASS_OTHER
@@ -206,11 +223,40 @@ void text_doubts_add(struct text_doubts *doubts,
          memchr(cell.text, ',', cell.size) != NULL)) {
         text_doubts_quote(cell, doubts->examples[found]);
     }
-    others = doubts->counts[TEXT_CLASS_OTHER];
     note_variety(doubts, found, cell);
-    doubts->is_settled = others >= SETTLED_CELLS && !meaning->mixed &&
-                         doubts->has_several_words &&
-                         others * 2 > count_classified(doubts);
+    settle(doubts);
+    return doubts->last[0] != '\0' ||
+                   (found != TEXT_CLASS_OTHER && may_differ_as_example(cell))
+               ? CELL_EFFECT_VARIES
+               : CELL_EFFECT_CLASS + (unsigned)found;
+}
+
+uint64_t text_doubts_repeat(struct text_doubts *doubts,
+                            const uint32_t *repeats) {
+    uint32_t filled = repeats[CELL_EFFECT_TEXT];
+    int64_t others;
+    int64_t lacking;
+
+    _Static_assert(CELL_EFFECT_CLASS + TEXT_CLASS_COUNT == CELL_EFFECT_VARIES,
+                   "an effect for each class");
+    for (unsigned i = 0; i < TEXT_CLASS_COUNT; i++) {
+        filled += repeats[CELL_EFFECT_CLASS + i];
+        doubts->counts[i] +=
+            doubts->is_settled ? 0 : repeats[CELL_EFFECT_CLASS + i];
+    }
+    if (filled != 0) {
+        doubts->last[0] = '\0';
+    }
+    settle(doubts);
+    if (doubts->is_settled || doubts->is_mixed || !doubts->has_several_words) {
+        return UINT64_MAX;
+    }
+    /* Counting stops at the cell that settles the column. */
+    others = (int64_t)doubts->counts[TEXT_CLASS_OTHER];
+    lacking = (int64_t)count_classified(doubts) - 2 * others + 1;
+    return (uint64_t)(lacking > SETTLED_CELLS - others
+                          ? lacking
+                          : SETTLED_CELLS - others);
 }
 
 void text_doubts_move(struct text_doubts *to, struct text_doubts *from) {
@@ -233,7 +279,8 @@ void text_doubts_move(struct text_doubts *to, struct text_doubts *from) {
         to->is_settled |= from->is_settled;
         to->is_padded |= from->is_padded;
     }
-    memset(from, 0, sizeof *from);
+    *from = (struct text_doubts){.has_role = from->has_role,
+                                 .has_key_name = from->has_key_name};
 }
 
 /* ---- the warning -------------------------------------------------------- */

@@ -217,7 +217,6 @@ int typed_table_group(struct typed_table *table, struct file_reader *reader,
 
 /* ---- columns ------------------------------------------------------------ */
 
-#define STRING_MOVE_SIZE 32 /* bytes that one wide move copies */
 #define STRING_RUN_COUNT 128
 
 /* The strings of one column of a row group. */
@@ -231,7 +230,7 @@ static int read_dictionary(struct typed_table *table, struct qres_cell page,
                            struct typed_strings *strings) {
     struct qres_reader in;
 
-    table->words.size = 0;
+    RETURN_IF_ERROR(batch_column_reset(&table->words, QRES_TEXT));
     table->ends.count = 0;
     if (page.size == 0) {
         return QRES_OK;
@@ -251,8 +250,8 @@ static int read_dictionary(struct typed_table *table, struct qres_cell page,
                    ? QRES_E_DATA
                    : result;
     }
-    return qres_text_unpack(page.text, page.size, strings->count, &table->words,
-                            &table->ends);
+    return qres_text_unpack(page.text, page.size, strings->count,
+                            &table->words.values, &table->ends);
 }
 
 /* `ends` [count] gets the size of `text` after each cell. */
@@ -294,49 +293,37 @@ static int print_strings(const struct qres_shape *shape, const int64_t *cells,
     return QRES_OK;
 }
 
-/* The same for indices into the dictionary. Overwrites the cells. */
-static int copy_words(struct typed_table *table, int64_t *cells, size_t count,
-                      struct qres_buffer *text, int64_t *ends) {
-    const uint32_t *word_ends = table->ends.items;
+/* Appends the rows whose cells are indices into the dictionary. */
+static int gather_words(struct typed_table *table, const int64_t *cells,
+                        size_t count, struct batch_column *out) {
+    static const struct series_value null = {.type = SERIES_NULL};
+    struct batch_column *words = &table->words;
     size_t word_count = table->ends.count;
-    size_t at = text->size;
-    uint64_t end = at;
-    const uint8_t *words;
-    uint8_t *out;
+    struct key_range range;
+    size_t null_count;
+    uint32_t *codes;
 
+    RETURN_IF_ERROR(ARRAY_EXTEND(&words->ends, word_count));
+    RETURN_IF_ERROR(qres_buffer_put(&words->marks, NULL, word_count));
+    memset(words->marks.data, 1, word_count);
+    for (size_t i = 0; i < word_count; i++) {
+        words->ends.items[i + 1] = table->ends.items[i];
+    }
+    kernel_find_range(cells, count, &range);
+    if (range.low < 0 || range.high >= (int64_t)word_count) {
+        return QRES_E_DATA;
+    }
+    kernel_count_equal(cells, count, INT64_MIN, &null_count);
+    if (null_count != 0) {
+        RETURN_IF_ERROR(batch_column_put(words, &null));
+    }
+    RETURN_IF_ERROR(ARRAY_RESERVE(&table->ends, count));
+    codes = table->ends.items;
     for (size_t i = 0; i < count; i++) {
-        int64_t index = cells[i];
-        uint32_t from = 0;
-
-        if ((uint64_t)index < word_count) {
-            from = index != 0 ? word_ends[index - 1] : 0;
-            end += word_ends[index] - from;
-        } else if (index != INT64_MIN) {
-            return QRES_E_DATA;
-        }
-        cells[i] = from;
-        ends[i] = (int64_t)end;
+        codes[i] = (uint32_t)cells[i] |
+                   ((uint32_t)word_count & (uint32_t)qres_asr64(cells[i], 63));
     }
-    if (end - at > TYPED_STRINGS_MAX) {
-        return QRES_E_LIMIT;
-    }
-    RETURN_IF_ERROR(qres_buffer_put(&table->words, NULL, STRING_MOVE_SIZE));
-    RETURN_IF_ERROR(
-        qres_buffer_put(text, NULL, (size_t)(end - at) + STRING_MOVE_SIZE));
-    text->size = (size_t)end;
-    words = table->words.data;
-    out = text->data;
-    for (size_t i = 0; i < count; i++) {
-        size_t size = (size_t)ends[i] - at;
-
-        if (NATIVE_ONLY(size <= STRING_MOVE_SIZE)) {
-            memcpy(out + at, words + cells[i], STRING_MOVE_SIZE);
-        } else {
-            memcpy(out + at, words + cells[i], size);
-        }
-        at += size;
-    }
-    return QRES_OK;
+    return batch_column_gather(out, words, codes, count, TYPED_STRINGS_MAX);
 }
 
 static int expand_strings(struct typed_table *table, struct qres_cell page,
@@ -352,13 +339,14 @@ static int expand_strings(struct typed_table *table, struct qres_cell page,
         cells[count] = cells[row];
         count += mask[row] != 0;
     }
+    if (!strings.has_shape) {
+        return gather_words(table, cells, count, out);
+    }
     RETURN_IF_ERROR(ARRAY_EXTEND(&out->ends, count));
     RETURN_IF_ERROR(qres_buffer_put(&out->marks, NULL, count));
     kernel_mark_present(cells, count, INT64_MIN, out->marks.data + before);
     ends = out->ends.items + before + 1;
-    return strings.has_shape
-               ? print_strings(&strings.shape, cells, count, &out->values, ends)
-               : copy_words(table, cells, count, &out->values, ends);
+    return print_strings(&strings.shape, cells, count, &out->values, ends);
 }
 
 /* Marks the nulls, and gives them the value that batches have for null. */
@@ -502,7 +490,7 @@ void typed_table_close(struct typed_table *table) {
     free(table->storage);
     free(table->parts);
     qres_buffer_free(&table->cells);
-    qres_buffer_free(&table->words);
+    batch_column_free(&table->words);
     ARRAY_FREE(&table->ends);
     batch_column_free(&table->stored);
     memset(table, 0, sizeof *table);

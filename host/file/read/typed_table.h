@@ -80,8 +80,8 @@ struct typed_table {
     struct file_group group;
     uint32_t rows;
     struct qres_buffer cells;   /* int64_t [rows] of the column in work */
-    struct qres_buffer words;   /* its dictionary */
-    struct u32_array ends;      /* [words] */
+    struct batch_column words;  /* its dictionary */
+    struct u32_array ends;      /* [words]; later the codes of the rows */
     struct batch_column stored; /* its values, if they must be widened */
 };
 

@@ -105,6 +105,7 @@ int unconverted_add(struct unconverted *cells, const struct printer *printer,
         return QRES_E_MEMORY;
     }
     column = &cells->columns[index];
+    cells->effect = CELL_EFFECT_LOST;
     if (column->count++ == 0) {
         text_doubts_quote(name_of(printer, index, room), column->name);
         text_doubts_quote(qres_number_text_bare(cell), column->example);
@@ -138,8 +139,25 @@ int unconverted_add_text(struct unconverted *cells,
         name = name_of(printer, index, room);
         text_doubts_quote(name, column->name);
     }
-    text_doubts_add(column->doubts, &printer->meanings, stored, name, cell);
+    cells->effect = (uint8_t)text_doubts_add(column->doubts, &printer->meanings,
+                                             stored, name, cell);
     return QRES_OK;
+}
+
+uint64_t unconverted_repeat(struct unconverted *cells, uint32_t index,
+                            uint32_t repeats[CELL_EFFECT_VARIES]) {
+    uint64_t most = UINT64_MAX;
+
+    if (cells->columns != NULL) {
+        struct unconverted_column *column = &cells->columns[index];
+
+        column->count += repeats[CELL_EFFECT_LOST];
+        if (column->doubts != NULL) {
+            most = text_doubts_repeat(column->doubts, repeats);
+        }
+    }
+    memset(repeats, 0, CELL_EFFECT_VARIES * sizeof *repeats);
+    return most;
 }
 
 static void describe(const struct unconverted_column *column, const char *fate,

@@ -17,10 +17,20 @@
 struct printer;
 struct unconverted_column;
 
+/* What a cell adds to the report each time that it occurs. */
+enum cell_effect {
+    CELL_EFFECT_NONE,
+    CELL_EFFECT_LOST,  /* it counts as unconverted */
+    CELL_EFFECT_TEXT,  /* a total before it is not in the last row */
+    CELL_EFFECT_CLASS, /* plus an enum text_class: it also counts as that */
+    CELL_EFFECT_VARIES = CELL_EFFECT_CLASS + 8 /* it must be added again */
+};
+
 /* Zeroed: no cells. */
 struct unconverted {
     struct unconverted_column *columns; /* [count], as chosen; or NULL */
     uint32_t count;
+    uint8_t effect; /* enum cell_effect of the cell that was added last */
 };
 
 /*
@@ -39,6 +49,13 @@ int unconverted_add(struct unconverted *cells, const struct printer *printer,
 int unconverted_add_text(struct unconverted *cells,
                          const struct printer *printer, uint32_t index,
                          struct qres_cell cell);
+/*
+ * Like adding earlier cells of the column again, but without examining them.
+ * `repeats` has their numbers by effect, and is cleared. Returns how many cells
+ * the next call may have in all, which is at least 1.
+ */
+uint64_t unconverted_repeat(struct unconverted *cells, uint32_t index,
+                            uint32_t repeats[CELL_EFFECT_VARIES]);
 
 /*
  * Moves the cells of column `index` of `from` to column `target` of `to`, which

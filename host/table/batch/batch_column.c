@@ -10,6 +10,10 @@
 #include <string.h>
 
 #include "fault.h"
+#include "native_only.h"
+#include "utf8.h"
+
+#define WIDE_MOVE_SIZE 32 /* bytes */
 
 int batch_column_reset(struct batch_column *column, uint64_t kind) {
     const int64_t zero = 0;
@@ -17,6 +21,7 @@ int batch_column_reset(struct batch_column *column, uint64_t kind) {
 
     column->kind = kind;
     column->width = batch_width(kind);
+    column->has_words = false;
     column->values.size = 0;
     column->ends.count = 0;
     column->marks.size = 0;
@@ -33,11 +38,20 @@ int batch_column_reset(struct batch_column *column, uint64_t kind) {
     return result;
 }
 
-void batch_column_free(struct batch_column *column) {
+static void free_column_buffers(struct batch_column *column) {
     qres_buffer_free(&column->values);
     ARRAY_FREE(&column->ends);
     qres_buffer_free(&column->marks);
     qres_buffer_free(&column->bits);
+}
+
+void batch_column_free(struct batch_column *column) {
+    free_column_buffers(column);
+    if (NATIVE_ONLY(column->words != NULL)) {
+        free_column_buffers(column->words);
+        free(column->words);
+        column->words = NULL;
+    }
 }
 
 /* ---- adding rows -------------------------------------------------------- */
@@ -183,6 +197,135 @@ int batch_column_append(struct batch_column *column,
         column->marks.data[before + i] = batch_is_present(cells, first + i);
     }
     return QRES_OK;
+}
+
+/* ---- dictionaries ------------------------------------------------------- */
+
+static bool can_keep_words(const struct batch_column *words) {
+    const int64_t *ends = words->ends.items;
+    size_t count = batch_column_rows(words);
+    size_t size = count <= BATCH_WORDS_MAX;
+
+    for (size_t i = 0; i < count && size != 0; i++) {
+        for (size_t at = (size_t)ends[i]; at < (size_t)ends[i + 1] && size != 0;
+             at += size) {
+            size = utf8_sequence_size(words->values.data + at,
+                                      (size_t)ends[i + 1] - at);
+        }
+    }
+    return size != 0;
+}
+
+static int keep_words(struct batch_column *column, struct batch_column *words,
+                      const uint32_t *codes, size_t count) {
+    if (column->words == NULL) {
+        column->words = calloc(1, sizeof *words);
+    }
+    if (column->words == NULL) {
+        return QRES_E_MEMORY;
+    }
+    batch_column_swap(column->words, words);
+    column->kind = QRES_U32;
+    column->width = sizeof *codes;
+    column->has_words = true;
+    return qres_buffer_put(&column->values, codes, count * sizeof *codes);
+}
+
+/* Exact unless all words are short and cannot exceed `size_max`. */
+static uint64_t bound_gathered_size(const struct batch_column *words,
+                                    const uint32_t *codes, size_t count,
+                                    size_t size_max) {
+    const int64_t *ends = words->ends.items;
+    int64_t longest = 0;
+    uint64_t size = 0;
+
+    for (size_t i = 0; i < batch_column_rows(words); i++) {
+        longest =
+            ends[i + 1] - ends[i] > longest ? ends[i + 1] - ends[i] : longest;
+    }
+    if (longest <= WIDE_MOVE_SIZE && (uint64_t)longest * count <= size_max) {
+        return (uint64_t)longest * count;
+    }
+    for (size_t i = 0; i < count; i++) {
+        size += (uint64_t)(ends[codes[i] + 1] - ends[codes[i]]);
+    }
+    return size;
+}
+
+static int gather_strings(struct batch_column *column,
+                          struct batch_column *words, const uint32_t *codes,
+                          size_t count, size_t size_bound) {
+    const int64_t *starts = words->ends.items;
+    size_t at = column->values.size;
+    const uint8_t *text;
+    uint8_t *values;
+    int64_t *ends;
+
+    RETURN_IF_ERROR(qres_buffer_put(&words->values, NULL, WIDE_MOVE_SIZE));
+    RETURN_IF_ERROR(
+        qres_buffer_put(&column->values, NULL, size_bound + WIDE_MOVE_SIZE));
+    RETURN_IF_ERROR(ARRAY_EXTEND(&column->ends, count));
+    text = words->values.data;
+    values = column->values.data;
+    ends = column->ends.items + column->ends.count - count;
+    for (size_t i = 0; i < count; i++) {
+        const int64_t *start = starts + codes[i];
+        size_t size = (size_t)(start[1] - start[0]);
+
+        if (NATIVE_ONLY(size <= WIDE_MOVE_SIZE)) {
+            memcpy(values + at, text + *start, WIDE_MOVE_SIZE);
+        } else {
+            memcpy(values + at, text + *start, size);
+        }
+        at += size;
+        ends[i] = (int64_t)at;
+    }
+    column->values.size = at;
+    return QRES_OK;
+}
+
+static int gather_numbers(struct batch_column *column,
+                          const struct batch_column *words,
+                          const uint32_t *codes, size_t count) {
+    const int64_t *numbers = (const void *)words->values.data;
+    size_t before = column->values.size;
+    int64_t *values;
+
+    QRES_ASSERT(column->width == sizeof *values);
+    RETURN_IF_ERROR(
+        qres_buffer_put(&column->values, NULL, count * sizeof *values));
+    values = (void *)(column->values.data + before);
+    for (size_t i = 0; i < count; i++) {
+        values[i] = numbers[codes[i]];
+    }
+    return QRES_OK;
+}
+
+int batch_column_gather(struct batch_column *column, struct batch_column *words,
+                        const uint32_t *codes, size_t count, size_t size_max) {
+    const uint8_t *word_marks = words->marks.data;
+    bool has_nulls = memchr(word_marks, 0, batch_column_rows(words)) != NULL;
+    size_t before = batch_column_rows(column);
+    uint8_t *marks;
+    uint64_t size;
+
+    QRES_ASSERT(column->kind == words->kind);
+    RETURN_IF_ERROR(qres_buffer_put(&column->marks, NULL, count));
+    marks = memset(column->marks.data + before, 1, count);
+    for (size_t i = 0; has_nulls && i < count; i++) {
+        marks[i] = word_marks[codes[i]];
+    }
+    if (NATIVE_ONLY(column->width != 0)) {
+        return gather_numbers(column, words, codes, count);
+    }
+    size = bound_gathered_size(words, codes, count, size_max);
+    if (size > size_max) {
+        return QRES_E_LIMIT;
+    }
+    return NATIVE_ONLY(column->allows_words && before == 0 &&
+                       can_keep_words(words))
+               ? keep_words(column, words, codes, count)
+               : gather_strings(column, words, codes, count, (size_t)size);
 }
 
 /* ---- handing rows out --------------------------------------------------- */

@@ -16,6 +16,8 @@
 
 #define THREE_WAY(left, right) (((left) > (right)) - ((left) < (right)))
 #define FILTER_RUN_COUNT       1024
+#define SHORT_RUN_COUNT        8
+#define SIFTED_COUNT           64 /* rows from the start of a short run */
 
 /* ---- scalars ------------------------------------------------------------ */
 
@@ -304,8 +306,8 @@ static void mark_numbers(const struct qres_filter *filter,
     }
 }
 
-void filter_mark(const struct qres_filter *filter,
-                 const struct batch_column *column, uint8_t *matches) {
+static void mark_values(const struct qres_filter *filter,
+                        const struct batch_column *column, uint8_t *matches) {
     const int64_t *ends = column->ends.items;
     const uint8_t *marks = column->marks.data;
     size_t rows = batch_column_rows(column);
@@ -330,6 +332,22 @@ void filter_mark(const struct qres_filter *filter,
     }
 }
 
+void filter_mark(const struct qres_filter *filter,
+                 const struct batch_column *column, uint8_t *matches) {
+    if (column->has_words) {
+        const uint32_t *codes = (const void *)column->values.data;
+        size_t rows = batch_column_rows(column);
+        uint8_t word_matches[BATCH_WORDS_MAX] = {0};
+
+        mark_values(filter, column->words, word_matches);
+        for (size_t row = 0; row < rows; row++) {
+            matches[row] |= word_matches[codes[row]];
+        }
+    } else {
+        mark_values(filter, column, matches);
+    }
+}
+
 static void move_rows_down(struct batch_column *column, size_t to, size_t from,
                            size_t count) {
     int64_t *ends = column->ends.items;
@@ -350,7 +368,22 @@ static void move_rows_down(struct batch_column *column, size_t to, size_t from,
     }
 }
 
-/* In a time series, matching rows come in runs. */
+/* Moves the matching ones of `count` rows down to `to`; returns their end. */
+static inline size_t sift_rows(struct batch_column *column, size_t width,
+                               size_t to, size_t from, size_t count,
+                               const uint8_t *matches) {
+    uint8_t *values = column->values.data;
+    uint8_t *marks = column->marks.data;
+
+    for (size_t row = from; row < from + count; row++) {
+        memmove(values + to * width, values + row * width, width);
+        marks[to] = marks[row];
+        to += matches[row];
+    }
+    return to;
+}
+
+/* A time range matches long runs, but the rows of several devices alternate. */
 void filter_compact(struct batch_column *column, const uint8_t *matches) {
     const uint8_t *end = matches + batch_column_rows(column);
     const uint8_t *run = matches;
@@ -359,11 +392,22 @@ void filter_compact(struct batch_column *column, const uint8_t *matches) {
     while ((run = memchr(run, 1, (size_t)(end - run))) != NULL) {
         const uint8_t *gap = memchr(run, 0, (size_t)(end - run));
         size_t count = (size_t)((gap != NULL ? gap : end) - run);
+        size_t from = (size_t)(run - matches);
 
-        if (run != matches) {
-            move_rows_down(column, kept, (size_t)(run - matches), count);
+        if (count < SHORT_RUN_COUNT && column->width >= sizeof(int32_t)) {
+            count =
+                end - run < SIFTED_COUNT ? (size_t)(end - run) : SIFTED_COUNT;
+            kept = column->width == sizeof(int64_t)
+                       ? sift_rows(column, sizeof(int64_t), kept, from, count,
+                                   matches)
+                       : sift_rows(column, sizeof(int32_t), kept, from, count,
+                                   matches);
+        } else {
+            if (from != 0) {
+                move_rows_down(column, kept, from, count);
+            }
+            kept += count;
         }
-        kept += count;
         run += count;
     }
     batch_column_keep(column, 0, kept);

@@ -85,6 +85,8 @@ void batch_store(uint64_t kind, const int64_t *cells, size_t count,
 
 /* A growable column of values. */
 
+#define BATCH_WORDS_MAX 512 /* of a dictionary that a column keeps */
+
 /* Zeroed before it is reset. Its functions return 0 or QRES_E_MEMORY. */
 struct batch_column {
     uint64_t kind; /* enum qres_kind */
@@ -93,6 +95,10 @@ struct batch_column {
     ARRAY(int64_t) ends;      /* of strings: [rows + 1] */
     struct qres_buffer marks; /* uint8_t [rows]; 0: null */
     struct qres_buffer bits;  /* `marks` as the bitmap that was lent last */
+    /* See batch_column_gather. */
+    bool allows_words; /* set by the owner; it outlasts a reset */
+    bool has_words;
+    struct batch_column *words;
 };
 
 /* Empties the column and sets its kind; it keeps its memory. */
@@ -126,6 +132,16 @@ uint64_t batch_strings_size(const struct qres_cells *cells, uint64_t first,
 int batch_column_append(struct batch_column *column,
                         const struct qres_cells *cells, uint64_t first,
                         size_t count);
+/*
+ * Appends the rows codes[0..count) of `words`, which has the same kind and is
+ * left in any state. QRES_E_LIMIT: the values exceed `size_max` bytes.
+ *
+ * An empty column with `allows_words` may instead keep a dictionary of at most
+ * BATCH_WORDS_MAX strings of valid UTF-8 in column->words. Until it is reset,
+ * it then `has_words`, holds the codes as QRES_U32, and cannot be appended to.
+ */
+int batch_column_gather(struct batch_column *column, struct batch_column *words,
+                        const uint32_t *codes, size_t count, size_t size_max);
 /* Drops all rows but `count` from `first` on. */
 void batch_column_keep(struct batch_column *column, size_t first, size_t count);
 /* The first `count` rows, valid until the column changes or is lent again. */
