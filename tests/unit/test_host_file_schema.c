@@ -401,6 +401,72 @@ static void test_malformed_record_is_safe(void **state) {
     qres_store32(sum, qres_crc32c(0, start, (size_t)(sum - start)));
 }
 
+#define WIDE_COLUMNS 150
+
+static int read_wide(const struct qres_buffer *file,
+                     struct schema_record *record) {
+    struct input in;
+
+    input_memory(&in, file->data, file->size);
+    return schema_record_read(record, &in, WIDE_COLUMNS);
+}
+
+/* Integers and reals alternate; `last` is the last cell of each row. */
+static struct qres_buffer compress_wide(const char *last) {
+    const struct qres_compression how = {.level = "quick", .replaces = 1};
+    struct qres_buffer wide = {0};
+    struct qres_compressed made;
+
+    for (unsigned i = 1; i <= 200 * WIDE_COLUMNS; i++) {
+        const char *cell = i % WIDE_COLUMNS == 0 ? last
+                           : i % 2 != 0          ? "17,"
+                                                 : "2.5,";
+
+        assert_int_equal(collect(&wide, cell, strlen(cell)), QRES_OK);
+    }
+    assert_int_equal(
+        qres_compress_file(
+            NULL, path, &how,
+            &(struct qres_options){.bytes = wide.data, .size = wide.size},
+            &made, NULL),
+        QRES_OK);
+    qres_buffer_free(&wide);
+    assert_int_equal(verify_file(NULL), QRES_OK);
+    return load_file();
+}
+
+static void test_short_form_stores_repeats_once(void **state) {
+    struct qres_buffer file = compress_wide("3 kW\n");
+    uint8_t *sum = file.data + file.size - QRES_END_SIZE - 4;
+    struct schema_record record;
+    uint8_t *start;
+
+    (void)state;
+    assert_int_equal(read_wide(&file, &record), QRES_OK);
+    start = file.data + record.offset;
+    assert_true(sum - start < 5 * WIDE_COLUMNS);
+    /* Earlier releases ignore revision 0, even in `verify`. */
+    assert_memory_equal(start + 3, "schema\n\0\3", 9);
+    for (unsigned i = 0; i + 1 < WIDE_COLUMNS; i++) {
+        assert_int_equal(record.columns[i].meaning.kind,
+                         i % 2 == 0 ? QRES_MEANING_INTEGER : QRES_MEANING_REAL);
+        assert_memory_equal(record.columns[i].counts.count,
+                            record.columns[i % 2].counts.count,
+                            sizeof record.columns->counts.count);
+    }
+    schema_record_close(&record);
+    for (size_t i = 0; start + i / 4 < sum; i++) {
+        uint8_t before = start[i / 4];
+
+        start[i / 4] = (uint8_t) "\0\1\x7f\xff"[i % 4];
+        qres_store32(sum, qres_crc32c(0, start, (size_t)(sum - start)));
+        (void)read_wide(&file, &record);
+        schema_record_close(&record);
+        start[i / 4] = before;
+    }
+    qres_buffer_free(&file);
+}
+
 int main(void) {
     static struct rows rows;
     int result = make_large();
@@ -416,6 +482,7 @@ int main(void) {
     ROWS_TEST(&rows, test_user_choice_overrides_the_record);
     ROWS_TEST(&rows, test_damaged_record_is_ignored);
     ROWS_TEST(&rows, test_malformed_record_is_safe);
+    ROWS_TEST(&rows, test_short_form_stores_repeats_once);
     result = result == QRES_OK ? rows_run("schema", &rows) : 1;
     qres_buffer_free(&text);
     qres_buffer_free(&large);

@@ -25,6 +25,11 @@
 #define RECORD_REVISION_MIN 2
 /* Part of the revision, so that release 0.6 does not continue such a record. */
 #define RECORD_IGNORES_KEY 0x80
+/* Precedes the revision; earlier releases ignore a record of revision 0. */
+#define RECORD_SHORT_MARK     0
+#define RECORD_SHORT_ROWS_MAX 8192 /* so that their inference is cheap */
+#define RECORD_SAVING_MIN     64
+#define RECORD_DISTANCE_MAX   1024 /* that a writer tries */
 
 int schema_record_open(struct schema_record *record, uint32_t column_count) {
     memset(record, 0, sizeof *record);
@@ -48,6 +53,7 @@ void schema_record_close(struct schema_record *record) {
 struct record_stream {
     struct qres_writer *writer; /* NULL: reading */
     struct qres_reader reader;
+    bool is_short;
     bool is_invalid;
 };
 
@@ -207,6 +213,48 @@ static void transfer_state(struct record_stream *stream,
     }
 }
 
+/* Replaces the distance 0 at `start`, and the part after it, if that repeats. */
+static void shorten_part(struct qres_writer *writer, size_t start) {
+    const uint8_t *part = writer->data + start + 1;
+    size_t size = writer->position - start - 1;
+
+    for (size_t distance = size;
+         distance <= RECORD_DISTANCE_MAX && distance <= start - RECORD_TAG_SIZE;
+         distance++) {
+        const uint8_t *earlier = writer->data + start - distance;
+
+        if (earlier[0] == part[0] && memcmp(earlier, part, size) == 0) {
+            writer->position = start;
+            qres_writer_varint(writer, distance);
+            return;
+        }
+    }
+}
+
+static void transfer_part(struct record_stream *stream,
+                          void (*transfer_fields)(struct record_stream *,
+                                                  struct recorded_column *),
+                          struct recorded_column *column) {
+    struct qres_writer *writer = stream->writer;
+    size_t start = writer != NULL ? writer->position : stream->reader.position;
+    size_t distance = stream->is_short ? (size_t)transfer(stream, 0, start) : 0;
+
+    if (distance != 0) {
+        struct record_stream earlier = {0};
+
+        qres_reader_init(&earlier.reader,
+                         stream->reader.data + start - distance, distance);
+        transfer_fields(&earlier, column);
+        stream->is_invalid |=
+            earlier.is_invalid || earlier.reader.error != QRES_OK;
+        return;
+    }
+    transfer_fields(stream, column);
+    if (stream->is_short && writer != NULL && writer->error == QRES_OK) {
+        shorten_part(writer, start);
+    }
+}
+
 static void transfer_record(struct record_stream *stream,
                             struct schema_record *record) {
     uint32_t count = record->column_count;
@@ -214,6 +262,9 @@ static void transfer_record(struct record_stream *stream,
         (uint8_t)(record->revision |
                   (record->ignores_key ? RECORD_IGNORES_KEY : 0));
 
+    if (stream->is_short) {
+        (void)transfer(stream, RECORD_SHORT_MARK, RECORD_SHORT_MARK);
+    }
     transfer_byte(stream, &revision, UINT8_MAX);
     record->revision = revision & (uint8_t)~RECORD_IGNORES_KEY;
     record->ignores_key = (revision & RECORD_IGNORES_KEY) != 0;
@@ -224,7 +275,7 @@ static void transfer_record(struct record_stream *stream,
     }
     transfer_times(stream, &record->times, count - 1);
     for (uint32_t i = 0; i < count; i++) {
-        transfer_column(stream, &record->columns[i]);
+        transfer_part(stream, transfer_column, &record->columns[i]);
     }
     transfer_flag(stream, &record->has_state);
     if (record->revision > RECORD_REVISION_MIN) {
@@ -237,7 +288,7 @@ static void transfer_record(struct record_stream *stream,
                               (stream->writer != NULL ||
                                stream->reader.position < stream->reader.size));
     for (uint32_t i = 0; record->has_counts && i < count; i++) {
-        transfer_state(stream, &record->columns[i]);
+        transfer_part(stream, transfer_state, &record->columns[i]);
     }
 }
 
@@ -257,11 +308,40 @@ static size_t record_chunk_size(size_t payload_size) {
     return size;
 }
 
+/* Revision 2 counted 1.850e-04 as possible thousands. */
+static bool differs_in_revision_2(const struct recorded_column *column) {
+    const uint64_t *count = column->counts.count;
+
+    return count[COUNT_E] + count[COUNT_BARE_E] != 0 &&
+           count[COUNT_POINT_3] + count[COUNT_COMMA_3] != 0;
+}
+
+/* Whether earlier releases infer from the rows what the record tells them. */
+static bool may_be_ignored(const struct schema_record *record) {
+    for (uint32_t i = 0; i < record->column_count; i++) {
+        if (differs_in_revision_2(&record->columns[i])) {
+            return false;
+        }
+    }
+    return !record->ignores_key;
+}
+
+/* Writes the tag and the fields from the start of the writer's memory. */
+static size_t write_fields(struct record_stream *stream,
+                           struct schema_record *record, bool is_short) {
+    stream->is_short = is_short;
+    stream->writer->position = 0;
+    qres_writer_bytes(stream->writer, RECORD_TAG, RECORD_TAG_SIZE);
+    transfer_record(stream, record);
+    return stream->writer->position;
+}
+
 int schema_record_pack(struct schema_record *record, struct qres_buffer *out) {
     size_t room = record_size_max(record->column_count);
     struct qres_writer writer;
     struct record_stream stream = {.writer = &writer};
     uint8_t size[4];
+    size_t full_size;
     int result = qres_buffer_put(out, NULL, room);
 
     QRES_ASSERT(result != QRES_OK || out->size == room);
@@ -271,8 +351,12 @@ int schema_record_pack(struct schema_record *record, struct qres_buffer *out) {
     out->size = 0;
     qres_writer_init(&writer, out->data + QRES_CHUNK_EXTRA,
                      room - QRES_CHUNK_EXTRA);
-    qres_writer_bytes(&writer, RECORD_TAG, RECORD_TAG_SIZE);
-    transfer_record(&stream, record);
+    full_size = write_fields(&stream, record, false);
+    if (record->is_optional && record->row_count <= RECORD_SHORT_ROWS_MAX &&
+        may_be_ignored(record) &&
+        write_fields(&stream, record, true) + RECORD_SAVING_MIN > full_size) {
+        (void)write_fields(&stream, record, false);
+    }
     qres_store32(size,
                  (uint32_t)record_chunk_size(writer.position + sizeof size));
     qres_writer_bytes(&writer, size, sizeof size);
@@ -281,6 +365,10 @@ int schema_record_pack(struct schema_record *record, struct qres_buffer *out) {
     }
     return qres_chunk_pack(QRES_CHUNK_META, writer.data, writer.position,
                            out->data, room, &out->size);
+}
+
+static bool is_short_record(const struct qres_chunk_view *view) {
+    return view->payload[RECORD_TAG_SIZE] == RECORD_SHORT_MARK;
 }
 
 /* The record's chunk, which the caller frees; or NULL. */
@@ -314,8 +402,8 @@ static uint8_t *find_record(const struct input *in, uint32_t column_count,
     if (bytes != NULL &&
         (view->payload_size < RECORD_TAG_SIZE + 4 ||
          memcmp(view->payload, RECORD_TAG, RECORD_TAG_SIZE) != 0 ||
-         (view->payload[RECORD_TAG_SIZE] & ~RECORD_IGNORES_KEY) <
-             RECORD_REVISION_MIN)) {
+         (view->payload[RECORD_TAG_SIZE + is_short_record(view)] &
+          ~RECORD_IGNORES_KEY) < RECORD_REVISION_MIN)) {
         free(bytes);
         return NULL;
     }
@@ -341,18 +429,16 @@ static bool has_row_count(const struct input *in, uint64_t row_count) {
 }
 
 /*
- * Revision 2 counted 1.850e-04 as possible thousands, and did not flag padded
- * numbers. Returns false unless the counts exclude the former.
+ * Revision 2 did not flag padded numbers. Returns false unless the counts show
+ * that it inferred the same otherwise.
  */
 static bool upgrade_record(struct schema_record *record) {
     for (uint32_t i = 0; record->has_state && i < record->column_count; i++) {
         struct recorded_column *column = &record->columns[i];
-        const uint64_t *count = column->counts.count;
         const struct qres_marks marks = {0};
         struct qres_meaning decided;
 
-        if (count[COUNT_E] + count[COUNT_BARE_E] != 0 &&
-            count[COUNT_POINT_3] + count[COUNT_COMMA_3] != 0) {
+        if (differs_in_revision_2(column)) {
             return false;
         }
         qres_meaning_counts_decide(&column->counts, &marks, &decided);
@@ -379,6 +465,7 @@ int schema_record_read(struct schema_record *record, const struct input *in,
     if (result == QRES_OK) {
         qres_reader_init(&stream.reader, view.payload + RECORD_TAG_SIZE,
                          view.payload_size - RECORD_TAG_SIZE - 4);
+        stream.is_short = is_short_record(&view);
         transfer_record(&stream, record);
         if (stream.is_invalid || stream.reader.error != QRES_OK ||
             !has_row_count(in, record->row_count)) {

@@ -20,7 +20,6 @@
 #define SCHEMA_RECORD_COLUMN_MIN 512
 /* At levels fast and edge, the compressed size counts instead of the text. */
 #define SCHEMA_RECORD_DEVICE_COLUMN_MIN 8192
-
 /*
  * Raise it when inference gives other results or keeps other counts. Records
  * of earlier revisions are ignored, unless their counts show that the change
@@ -49,9 +48,10 @@ struct schema_record {
     uint8_t revision;
     /* The file stores an extended key, which `times` and the formats ignore. */
     bool ignores_key;
-    bool has_types;  /* the file has a chunk of column_types.c */
-    bool has_state;  /* inference can continue with further rows */
-    bool has_counts; /* release 0.5 stored them only with has_state */
+    bool has_types;   /* the file has a chunk of column_types.c */
+    bool has_state;   /* inference can continue with further rows */
+    bool has_counts;  /* release 0.5 stored them only with has_state */
+    bool is_optional; /* so it may be packed in the short form */
 };
 
 /* An empty record of this revision. Returns 0 or QRES_E_MEMORY. */

@@ -233,6 +233,7 @@ void schema_builder_finish(struct schema_builder *builder, bool is_required,
         column->zone = time_span_zone(&column->span);
         column->is_far = column->span.far != 0;
     }
+    record->is_optional = !is_required;
     if (schema_record_pack(record, out) != QRES_OK) {
         out->size = 0;
     }
