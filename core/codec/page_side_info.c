@@ -215,8 +215,9 @@ void qres_page_signal_put(const struct page *page) {
     }
 }
 
-int qres_page_signal(const struct qres_page_input *input, void *work,
-                     int16_t *signal) {
+int qres_page_signal_with(const struct qres_page_input *input,
+                          const struct effort *effort, void *work,
+                          int16_t *signal) {
     struct qres_page_links links = {{NULL}, NULL};
     struct page page;
 
@@ -227,9 +228,18 @@ int qres_page_signal(const struct qres_page_input *input, void *work,
     }
     links.signal = signal;
     page.links = &links;
-    qres_page_prepare(&page, input->cells);
+    qres_page_take(&page, input->cells);
+    if (!effort->links_plainly) {
+        qres_page_segments_find(&page);
+    }
     qres_page_signal_put(&page);
     return QRES_OK;
+}
+
+int qres_page_signal(const struct qres_page_input *input, void *work,
+                     int16_t *signal) {
+    return qres_page_signal_with(input, &qres_efforts[EFFORT_EDGE], work,
+                                 signal);
 }
 
 /* ---- coefficients ------------------------------------------------------ */

@@ -43,8 +43,9 @@ static void measure(void *context, uint32_t index, uint32_t worker) {
     if (stream->column.type == QRES_TYPE_BYTES) {
         memset(slot->signal, 0, input.count * sizeof *slot->signal);
     } else {
-        slot->error = qres_page_signal(&input, encoder->benches[worker].work,
-                                       slot->signal);
+        slot->error =
+            qres_page_signal_with(&input, encoder->effort,
+                                  encoder->benches[worker].work, slot->signal);
     }
 }
 

@@ -10,7 +10,8 @@
 #include <string.h>
 
 #define PROBES      16
-#define DIGIT_LOOKS 16 /* lattices that say the digits */
+#define DIGIT_LOOKS 16  /* lattices that say the digits */
+#define DIGIT_ROWS  256 /* of each that are compared */
 
 /* Rows of rejected lattices, after which a page tries each lattice once. */
 #define RETRIED_ROWS_MAX ((size_t)2 * QRES_ROWS_MAX)
@@ -344,13 +345,16 @@ void qres_finder_number(struct finder *finder, const struct reach *reach) {
 }
 
 /* What each number of digits costs a segment; 0 if none is good. */
-static int weigh_digits(struct finder *finder, struct qres_segment *segment,
+static int weigh_digits(struct finder *finder, struct qres_segment segment,
                         size_t start, uint64_t *bits) {
-    uint64_t limit = 4 * (uint64_t)segment->length;
+    uint64_t limit;
     int good = 0;
 
+    segment.length = segment.length < DIGIT_ROWS ? segment.length : DIGIT_ROWS;
+    limit = 4 * (uint64_t)segment.length;
     for (unsigned digits = 0; digits <= QRES_SEGMENT_DIGITS_MAX; digits++) {
-        uint64_t more = qres_finder_cost(finder, segment, start, digits, limit);
+        uint64_t more =
+            qres_finder_cost(finder, &segment, start, digits, limit);
 
         good |= more < limit;
         bits[digits] += more < limit ? more : limit;
@@ -379,9 +383,9 @@ static void find_digits(struct finder *finder) {
         segment.kind = QRES_SEGMENT_SAMPLE;
         segment.length = (uint32_t)(reach.end - reach.start);
         qres_segment_normalise(&segment, finder->scratch);
-        if (!weigh_digits(finder, &segment, reach.start, bits) &&
+        if (!weigh_digits(finder, segment, reach.start, bits) &&
             find_numbers(finder, &segment, reach.start, 0)) {
-            (void)weigh_digits(finder, &segment, reach.start, bits);
+            (void)weigh_digits(finder, segment, reach.start, bits);
         }
         at = reach.from = reach.end;
         looks++;
@@ -422,16 +426,16 @@ static size_t cut_rows(struct finder *finder, struct qres_segment *segments) {
     struct qres_segment found = {0};
     size_t at = 0;
     size_t used = 0;
-    size_t rejected = 0; /* rows */
+    size_t rejected = 0;            /* rows */
+    size_t retried_max = count / 2; /* until a lattice is accepted */
 
     while (at + LATTICE_WINDOW <= count &&
-           used + 3 <= QRES_SEGMENTS_MAX(count) &&
-           rejected < 3 * RETRIED_ROWS_MAX) {
+           used + 3 <= QRES_SEGMENTS_MAX(count) && rejected < 3 * retried_max) {
         reach.start = reach.end = at;
         if (!try_lattice(finder, at, &found, &reach)) {
             rejected += reach.end - reach.start;
-            at = rejected > RETRIED_ROWS_MAX && reach.end > at + 4 ? reach.end
-                                                                   : at + 4;
+            at = rejected > retried_max && reach.end > at + 4 ? reach.end
+                                                              : at + 4;
             continue;
         }
         if (reach.start > reach.from) {
@@ -441,6 +445,7 @@ static size_t cut_rows(struct finder *finder, struct qres_segment *segments) {
         put_lattice(finder, &found, reach.start);
         segments[used++] = found;
         finder->length = found.length;
+        retried_max = RETRIED_ROWS_MAX;
         at = reach.from = reach.end;
     }
     if (used != 0 && reach.from < count) {

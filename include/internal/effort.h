@@ -32,6 +32,7 @@ struct effort {
     uint8_t quick_share; /* that a slower coder must save; 0: no quick pages */
 
     /* Relations between columns. */
+    uint8_t links_plainly;  /* without a search for segments */
     uint8_t key_share;      /* of the rows that are sampled for keys */
     uint16_t reach_rows;    /* per column of a formula's reach; 0: no limit */
     uint8_t strong_share;   /* saved by one that precedes linear predictors */
@@ -95,5 +96,10 @@ QRES_MUST_CHECK int qres_page_encode_with(const struct qres_page_input *input,
                                           void *work, uint8_t *page,
                                           size_t size,
                                           struct qres_page_summary *summary);
+
+/* Like qres_page_signal, but only for the choice of references. */
+QRES_MUST_CHECK int qres_page_signal_with(const struct qres_page_input *input,
+                                          const struct effort *effort,
+                                          void *work, int16_t *signal);
 
 #endif
