@@ -132,6 +132,11 @@ static unsigned choose_other(struct page *page,
     if (is_swift && !is_open && qres_page_is_swift(page, 0)) {
         return QRES_METHOD_RANGE;
     }
+    /* The short leaves of a brief search gain nothing from coefficients. */
+    if (input->is_brief && input->level == QRES_LEVEL_EDGE && !is_swift) {
+        page->side->has_taps = page->column->reference_count != 0;
+        return QRES_METHOD_SWIFT;
+    }
     size = qres_page_side_choose(page);
     return is_swift && is_open && qres_page_is_swift(page, size)
                ? QRES_METHOD_RANGE

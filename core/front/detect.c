@@ -303,6 +303,16 @@ static void detect_step(const struct windows *windows, const int64_t *cells,
     }
 }
 
+/* Whether the two top bytes of all cells are 0 or 255. */
+static int is_short(const struct windows *windows) {
+    uint64_t any = 0;
+
+    for (size_t i = 0; i < windows->count; i++) {
+        any |= qres_zigzag(windows->cells[i]);
+    }
+    return any >> 49 == 0;
+}
+
 /* Whether the order-0 entropy of the windows' bytes is above the limit. */
 static int looks_random(const struct windows *windows, uint16_t *histogram) {
     size_t width = qres_type_width(windows->type);
@@ -311,6 +321,9 @@ static int looks_random(const struct windows *windows, uint16_t *histogram) {
     size_t total = windows->count * width;
     qres_q16 whole = qres_q16_log2_u64(total);
 
+    if (width == 8 && is_short(windows)) {
+        return 0; /* at most 7.06 bits */
+    }
     memset(histogram, 0, 256 * sizeof histogram[0]);
     for (size_t i = 0; i < windows->count; i++) {
         for (size_t b = 0; b < width; b++) {

@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-#define FIT_ROWS_MAX     96
+#define FIT_ROWS_MAX     48
 #define FIT_PASSES       4
 #define OUTLIER_OCTAVES  3 /* above the median magnitude */
 #define LEVERAGE_OCTAVES 5
@@ -135,8 +135,8 @@ static uint32_t weigh_formula(const struct fit *fit,
     return bits;
 }
 
-static void keep_if_better(const struct fit *fit, struct formula *formula,
-                           uint32_t *least) {
+static int keep_if_better(const struct fit *fit, struct formula *formula,
+                          uint32_t *least) {
     uint32_t limit = *least + *least / 128;
     uint32_t bits = weigh_formula(fit, &fit->trial, limit);
 
@@ -144,18 +144,19 @@ static void keep_if_better(const struct fit *fit, struct formula *formula,
         *least = bits;
         *formula = fit->trial;
     }
+    return bits <= limit;
 }
 
 /* Exact relations have no constant and round coefficients. */
-static uint32_t simplify(struct fit *fit, struct formula *formula) {
-    static const uint8_t precisions[] = {40, 24, 10};
-    uint32_t least = weigh_formula(fit, formula, UINT32_MAX);
+static uint32_t simplify(struct fit *fit, struct formula *formula,
+                         uint32_t least) {
+    static const uint8_t precisions[] = {10, 24, 40};
     struct formula *trial = &fit->trial;
 
     *trial = *formula;
     trial->terms[0] = trial->terms[--trial->term_count];
     solve(fit, trial);
-    keep_if_better(fit, formula, &least);
+    (void)keep_if_better(fit, formula, &least);
     for (unsigned p = 0; p < sizeof precisions; p++) {
         int32_t dropped = SOFT_BITS - precisions[p];
 
@@ -166,7 +167,9 @@ static uint32_t simplify(struct fit *fit, struct formula *formula) {
             *c = soft_make(soft_round((soft_float){c->mantissa, -dropped}),
                            c->exponent + dropped);
         }
-        keep_if_better(fit, formula, &least);
+        if (keep_if_better(fit, formula, &least)) {
+            break;
+        }
     }
     return least;
 }
@@ -176,6 +179,8 @@ int32_t qres_formula_fit(struct scratch scratch, struct formula *formula,
     struct fit *fit = SCRATCH_ARRAY(&scratch, struct fit, 1);
     const int64_t *values = sample->values;
     int32_t bits = 0;
+    uint32_t limit;
+    uint32_t least;
 
     QRES_ASSERT(formula->term_count > 1 && formula->terms[0] == 0);
     fit->sample = sample;
@@ -204,8 +209,11 @@ int32_t qres_formula_fit(struct scratch scratch, struct formula *formula,
          pass++) {
         solve(fit, formula);
     }
-    return (bits - (int32_t)simplify(fit, formula)) * 256 /
-           (int32_t)fit->row_count;
+    limit = (uint32_t)(bits + bits / 16); /* simplifying rarely gains more */
+    least = weigh_formula(fit, formula, limit);
+    return least > limit ? 0
+                         : (bits - (int32_t)simplify(fit, formula, least)) *
+                               256 / (int32_t)fit->row_count;
 }
 
 unsigned qres_formula_store(const struct formula *formula,

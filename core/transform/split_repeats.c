@@ -40,6 +40,16 @@ static uint16_t *add_subset(struct step_search *search,
 
 /* ---- dictionaries -------------------------------------------------------- */
 
+/* Whether a quarter of ascending values are not next to their predecessor. */
+static int has_gaps(const int64_t *sorted, size_t count) {
+    size_t adjacent = 0;
+
+    for (size_t i = 1; i < count; i++) {
+        adjacent += sorted[i] - 1 == sorted[i - 1];
+    }
+    return adjacent < (count - 1) * 3 / 4;
+}
+
 /* Values must recur, and leave gaps between them. */
 int qres_detect_dictionary(struct step_search *search,
                            const struct sequence *sequence,
@@ -47,14 +57,10 @@ int qres_detect_dictionary(struct step_search *search,
     size_t count;
     const int64_t *sorted =
         qres_sample_distinct(&search->frame.scratch, candidate, &count);
-    size_t adjacent = 0;
 
     (void)sequence;
-    for (size_t i = 1; i < count; i++) {
-        adjacent += sorted[i] - 1 == sorted[i - 1];
-    }
     return count < candidate->sample->count - candidate->sample->count / 64 &&
-           adjacent < (count - 1) * 3 / 4;
+           has_gaps(sorted, count);
 }
 
 /*
@@ -150,8 +156,8 @@ static int rank_by_table(struct scratch scratch,
     return 1;
 }
 
-void qres_split_dictionary(struct step_search *search,
-                           const struct sequence *sequence,
+static void add_dictionary(struct step_search *search,
+                           const struct sequence *sequence, int needs_gaps,
                            struct candidate *candidate) {
     struct sequence *entries =
         add_list(search, candidate, sequence, sequence->count * 3 / 4);
@@ -161,14 +167,23 @@ void qres_split_dictionary(struct step_search *search,
     size_t dense =
         qres_scan_dense(scratch, sequence->values, sequence->count, ranks);
 
-    if (dense != 0 ? !rank_by_table(scratch, sequence, dense, entries, ranks)
-                   : !rank_by_hashing(scratch, sequence, entries, ranks)) {
+    if (dense != 0
+            ? (needs_gaps && !has_gaps(ranks, dense)) ||
+                  !rank_by_table(scratch, sequence, dense, entries, ranks)
+            : !rank_by_hashing(scratch, sequence, entries, ranks)) {
         candidate->child_count = 0;
         return;
     }
     entries->format = sequence->format;
     entries->places = sequence->places;
     candidate->step.parameters[0] = entries->count;
+}
+
+/* The other values may fill the gaps of the sample. */
+void qres_split_dictionary(struct step_search *search,
+                           const struct sequence *sequence,
+                           struct candidate *candidate) {
+    add_dictionary(search, sequence, search->effort->prunes, candidate);
 }
 
 /* ---- folded dictionaries ------------------------------------------------- */
@@ -260,7 +275,7 @@ void qres_split_folded(struct step_search *search,
     int64_t *uses;
     size_t count;
 
-    qres_split_dictionary(search, sequence, candidate);
+    add_dictionary(search, sequence, 0, candidate);
     if (candidate->child_count == 0) {
         return;
     }

@@ -14,18 +14,32 @@
 #define PERIOD_PROBES    24  /* values by which periods are compared */
 #define SERIES_COUNT_MIN 256 /* mean length of series that are stored apart */
 
+/* Adds a child with the values at some indexes, which become its rows. */
+static void add_selection(struct step_search *search,
+                          const struct sequence *sequence,
+                          struct candidate *candidate, uint16_t *indexes,
+                          size_t count) {
+    struct sequence *child =
+        qres_child_add(search, candidate, sequence, count, 1);
+
+    child->format = sequence->format;
+    child->places = sequence->places;
+    child->rows = indexes;
+    for (size_t i = 0; i < count; i++) {
+        child->values[i] = sequence->values[indexes[i]];
+        indexes[i] = sequence->rows[indexes[i]];
+    }
+}
+
 /* Adds one child for each key, or one for all of them. */
 static void add_series(struct step_search *search,
                        const struct sequence *sequence,
                        struct candidate *candidate, const int64_t *keys) {
-    struct scratch *scratch = &search->frame.scratch;
-    const uint16_t *order = qres_sequence_sort(scratch, keys, sequence->count);
-    uint16_t *rows = SCRATCH_ARRAY(scratch, uint16_t, sequence->count);
+    uint16_t *order =
+        qres_sequence_sort(&search->frame.scratch, keys, sequence->count);
     int is_joined = candidate->step.parameters[0] != 0;
 
     for (uint32_t start = 0, end = 0; start < sequence->count; start = end) {
-        struct sequence *child;
-
         end = is_joined
                   ? sequence->count
                   : qres_sequence_key_end(keys, order, start, sequence->count);
@@ -33,14 +47,7 @@ static void add_series(struct step_search *search,
             candidate->child_count = 0;
             return;
         }
-        child = qres_child_add(search, candidate, sequence, end - start, 1);
-        child->format = sequence->format;
-        child->places = sequence->places;
-        child->rows = rows + start;
-        for (size_t i = start; i < end; i++) {
-            child->values[i - start] = sequence->values[order[i]];
-            rows[i] = sequence->rows[order[i]];
-        }
+        add_selection(search, sequence, candidate, order + start, end - start);
     }
 }
 
@@ -137,14 +144,38 @@ int qres_detect_idle(struct step_search *search,
 
 /* ---- keys and periods ---------------------------------------------------- */
 
+/* Like add_series for the phases of a period, whose order needs no sort. */
+static void add_phases(struct step_search *search,
+                       const struct sequence *sequence,
+                       struct candidate *candidate) {
+    size_t period = (size_t)candidate->step.parameters[1];
+    size_t count = sequence->count;
+    uint16_t *order = SCRATCH_ARRAY(&search->frame.scratch, uint16_t, count);
+
+    for (size_t phase = 0, start = 0, end = 0; end < count; phase++) {
+        for (size_t i = phase; i < count; i += period) {
+            order[end++] = (uint16_t)i;
+        }
+        if (candidate->step.parameters[0] == 0 || end == count) {
+            add_selection(search, sequence, candidate, order + start,
+                          end - start);
+            start = end;
+        }
+    }
+}
+
 void qres_split_series(struct step_search *search,
                        const struct sequence *sequence,
                        struct candidate *candidate) {
-    int64_t *keys =
-        SCRATCH_ARRAY(&search->frame.scratch, int64_t, sequence->count);
+    if (candidate->step.kind == QRES_TRANSFORM_PERIOD) {
+        add_phases(search, sequence, candidate);
+    } else {
+        int64_t *keys =
+            SCRATCH_ARRAY(&search->frame.scratch, int64_t, sequence->count);
 
-    qres_sequence_keys(sequence, &candidate->step, keys);
-    add_series(search, sequence, candidate, keys);
+        qres_sequence_keys(sequence, &candidate->step, keys);
+        add_series(search, sequence, candidate, keys);
+    }
     if (candidate->child_count > 1 + sequence->count / SERIES_COUNT_MIN) {
         candidate->child_count = 0;
     }
@@ -233,9 +264,10 @@ int qres_detect_period(struct step_search *search,
     uint32_t first_look = weigh_lag(sequence, 1, lag_max, &rough);
     uint32_t least = weigh_lag(sequence, 1, lag_max, &fine);
     int64_t *parameters = candidate->step.parameters;
+    /* Few changes among the probes look periodic by chance. */
+    uint32_t quiet = search->effort->prunes ? PERIOD_PROBES : 0;
 
-    (void)search;
-    for (uint32_t lag = 2; first_look != 0 && lag <= lag_max; lag++) {
+    for (uint32_t lag = 2; first_look > quiet && lag <= lag_max; lag++) {
         if (weigh_lag(sequence, lag, lag_max, &rough) <
             first_look - first_look / 16) {
             uint32_t bits = weigh_lag(sequence, lag, lag_max, &fine);
