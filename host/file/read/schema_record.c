@@ -213,7 +213,7 @@ static void transfer_state(struct record_stream *stream,
     }
 }
 
-/* Replaces the distance 0 at `start`, and the part after it, if that repeats. */
+/* Replaces the distance 0 at `start` and the part after it, if that repeats. */
 static void shorten_part(struct qres_writer *writer, size_t start) {
     const uint8_t *part = writer->data + start + 1;
     size_t size = writer->position - start - 1;
