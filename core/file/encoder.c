@@ -102,6 +102,8 @@ static void gather(struct qres_encoder *encoder, uint32_t row_count) {
         slot->changed = 0;
         slot->settled = 0;
         slot->mended = 0;
+        slot->is_searched = 0;
+        slot->excess = 0;
         if (stream->column.type == QRES_TYPE_BYTES) {
             memset(&slot->front, 0, sizeof slot->front);
             memset(&slot->measured, 0, sizeof slot->measured);

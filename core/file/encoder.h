@@ -28,10 +28,18 @@ struct stream_column {
     uint8_t fresh;        /* in the group that is coded now */
     uint8_t is_source;    /* another column refers to it */
     uint8_t is_text;      /* see qres_encoder_mark_text */
-    /* From the row group that made the plans; zeroed: search afresh. */
-    uint16_t steps;    /* of its transformed page, as bits */
-    uint16_t share_q8; /* size of that page / size of the ordinary page */
-    uint32_t size_min; /* of a page that is worth a search */
+    uint32_t size_min;    /* of a page that is worth a search */
+};
+
+/* How a column is encoded, and the page at which a search found that. */
+struct column_plan {
+    struct step_tree tree;   /* empty: an ordinary page */
+    struct page_choice page; /* of the ordinary page */
+    uint8_t is_valid;        /* 0: the next page is searched */
+    uint32_t rows;           /* 0: there was no such page */
+    uint32_t size;
+    uint32_t rival_size; /* of the ordinary page */
+    uint32_t activity;   /* see encoder_plan.c */
 };
 
 /* A column in one group of the ring. */
@@ -45,10 +53,13 @@ struct slot {
     size_t saving;           /* bytes, by a transformed page */
     struct qres_front front; /* of the page */
     struct qres_index_column measured;
+    struct page_choice choice; /* of the ordinary page */
     uint32_t escapes;
+    uint32_t excess; /* bytes above its estimate that a relation might save */
     int error;
-    uint8_t coded;   /* with the front end in force */
-    uint8_t changed; /* a front end was found here */
+    uint8_t is_searched; /* the column's plan was renewed here */
+    uint8_t coded;       /* with the front end in force */
+    uint8_t changed;     /* a front end was found here */
     uint8_t settled; /* coded, or coded again, while its group was settled */
     uint8_t mended;  /* the decoder gave other cells: it is plain now */
 };
@@ -60,7 +71,7 @@ struct gathered {
     uint8_t schema_due; /* SCHEMA must precede it */
 };
 
-#define PAGE_TRIAL_SIZE 512
+#define PAGE_TRIAL_SIZE 1024
 
 /* What a thread needs to code a page. */
 struct workbench {
@@ -70,11 +81,13 @@ struct workbench {
     int16_t *signal; /* [rows] of a page that is checked */
     uint8_t *transform_work; /* [QRES_TRANSFORM_ENCODE_SIZE] */
     void *page_trial;        /* [PAGE_TRIAL_SIZE] */
+    struct step_tree *tree;  /* of the last transformed page that was kept */
 };
 
 struct qres_encoder {
     struct stream_column *streams;
     struct qres_transform_plan *plans; /* [column_count]; NULL: no transforms */
+    struct column_plan *column_plans;  /* likewise; NULL: pages are searched */
     struct effort *effort;
     struct gathered *ring;
     struct workbench *benches; /* [crew_size] */
@@ -104,11 +117,13 @@ struct qres_encoder {
     uint32_t rows;
     uint32_t row_count; /* pushed of the next group */
     uint32_t group_count;
-    uint16_t page;     /* the column that is pulled */
-    uint16_t gathered; /* groups */
-    uint16_t emitted;  /* of them */
-    uint16_t mended;   /* pages; so many and more */
-    uint16_t format;   /* that the magic tells */
+    uint32_t planned_rows; /* of the row group that made the plan; 0: none */
+    uint32_t slack;        /* bytes by which a page may exceed its estimate */
+    uint16_t page;         /* the column that is pulled */
+    uint16_t gathered;     /* groups */
+    uint16_t emitted;      /* of them */
+    uint16_t mended;       /* pages; so many and more */
+    uint16_t format;       /* that the magic tells */
     uint8_t level;
     uint8_t schema_due; /* columns were changed */
     uint8_t finished;   /* enum encoder_end */
@@ -120,6 +135,7 @@ struct qres_encoder {
     _Bool is_append : 1;
     _Bool magic_due : 1;   /* nothing was written yet */
     _Bool is_relinked : 1; /* the references are new in this row group */
+    _Bool is_loaded : 1;   /* the plan has not met a row group yet */
     _Bool is_swift : 1;    /* there may be swift pages */
 };
 
@@ -149,8 +165,14 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct gathered *group, uint32_t index,
                            const struct qres_page_input *page, size_t saved,
                            const struct workbench *bench);
-/* After the row group that made the plans, drops those that saved little. */
-void qres_encoder_prune(struct qres_encoder *encoder,
+/* Sets a column's page and signal by the tree of its plan. Returns 0 if that
+ * gives no page. */
+int qres_encoder_apply_tree(const struct qres_encoder *encoder,
+                            const struct gathered *group, uint32_t index,
+                            const struct qres_page_input *page,
+                            const struct workbench *bench);
+/* Chooses the settings of the search by the size of a row group. */
+void qres_encoder_adapt(const struct qres_encoder *encoder,
                         const struct gathered *group);
 /* The page of a slot as a reader gets it; plain if that is not its cells. */
 void qres_encoder_check_slot(const struct qres_encoder *encoder,
@@ -161,5 +183,26 @@ void qres_encoder_check_slot(const struct qres_encoder *encoder,
 void qres_encoder_gather(struct qres_encoder *encoder);
 /* Puts the next group, or what ends the file, where it is pulled from. */
 void qres_encoder_emit(struct qres_encoder *encoder);
+
+/* ---- encoder_plan.c: these require column_plans -------------------------- */
+
+/* Whether there is a plan, and it was made for about as many rows. */
+int qres_encoder_plan_suits(const struct qres_encoder *encoder,
+                            const struct gathered *group);
+/* Whether a page of `size` bytes is within its column's estimate. */
+int qres_encoder_plan_holds(const struct qres_encoder *encoder, uint32_t index,
+                            const struct qres_page_input *input, size_t size);
+/* Makes a page that was just searched the plan of its column. */
+void qres_encoder_plan_record(const struct qres_encoder *encoder,
+                              const struct gathered *group, uint32_t index,
+                              const struct qres_page_input *input,
+                              const struct workbench *bench);
+/* Whether searching single columns left the row group far too large. */
+int qres_encoder_plan_is_outgrown(const struct qres_encoder *encoder,
+                                  const struct gathered *group);
+/* Starts the search of all columns and relations, and ends it. */
+void qres_encoder_plan_clear(struct qres_encoder *encoder);
+void qres_encoder_plan_finish(struct qres_encoder *encoder,
+                              const struct gathered *group);
 
 #endif

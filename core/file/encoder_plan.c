@@ -2,22 +2,301 @@
  * encoder_plan.c: records the result of a search, and checks it against pages.
  *
  * Module: file. Spec: spec/transforms.md 7 (informative).
+ *
+ * A page's estimate is the size of the page that was searched, scaled by the
+ * rows and by how much the values move. A page that outgrows it is searched
+ * again. If that does not restore the row group's size, so are the relations.
  */
 #include "encoder.h"
 
 #include "internal/encoder_plan.h"
+#include "qres/hash.h"
+
+#include <string.h>
+
+#define PROBE_COUNT    512 /* differences that measure a page's activity */
+#define ACTIVITY_MIN   128 /* Q8 bits per row that even idle values cost */
+#define GROWTH_SHARE   8   /* by which a page may exceed its estimate */
+#define SLACK_SHARE    8   /* of the mean page, likewise */
+#define SLACK_MIN      24  /* bytes, likewise */
+#define RELATION_SHARE 16  /* of a row group that lost relations may cost */
+#define FORGONE_SHARE  16  /* later row groups may grow by 1/16 for speed */
+#define ROWS_FACTOR    4   /* between row groups that share a plan */
+
+/* The mean bit length of the differences between values, in Q8. */
+static uint32_t measure_activity(const struct qres_page_input *input) {
+    int64_t null = qres_front_missing((enum qres_type)input->column->type,
+                                      &input->column->front);
+    size_t stride = (input->count / PROBE_COUNT) | 1;
+    uint32_t bits = 0;
+    uint32_t count = 1;
+
+    for (size_t i = 1; i < input->count; i += stride, count++) {
+        int64_t value = input->cells[i];
+        int64_t before = input->cells[i - 1];
+
+        bits +=
+            value != null && before != null
+                ? qres_bit_length64(qres_zigzag(qres_sub64_wrap(value, before)))
+                : 0;
+    }
+    return 256 * bits / count + ACTIVITY_MIN;
+}
+
+static uint64_t scale_size(const struct column_plan *plan, uint32_t size,
+                           const struct qres_page_input *input,
+                           uint32_t activity) {
+    return plan->rows == 0 ? 0
+                           : (uint64_t)size * input->count * activity /
+                                 ((uint64_t)plan->rows * plan->activity);
+}
+
+static int is_short(const struct qres_encoder *encoder,
+                    const struct gathered *group) {
+    return group->row_count < encoder->planned_rows / ROWS_FACTOR;
+}
+
+int qres_encoder_plan_holds(const struct qres_encoder *encoder, uint32_t index,
+                            const struct qres_page_input *input, size_t size) {
+    const struct column_plan *plan = &encoder->column_plans[index];
+    uint64_t estimate;
+
+    if (size <= encoder->slack) {
+        return 1;
+    }
+    estimate = scale_size(plan, plan->size, input, measure_activity(input));
+    return size <= estimate + estimate / GROWTH_SHARE + encoder->slack;
+}
+
+void qres_encoder_plan_record(const struct qres_encoder *encoder,
+                              const struct gathered *group, uint32_t index,
+                              const struct qres_page_input *input,
+                              const struct workbench *bench) {
+    struct column_plan *plan = &encoder->column_plans[index];
+    struct slot *slot = &group->slots[index];
+    int is_tree = slot->memory[0] == QRES_METHOD_TRANSFORMED;
+    uint32_t activity;
+    uint64_t estimate;
+
+    if (is_short(encoder, group) || slot->memory[0] == QRES_METHOD_CONSTANT) {
+        return;
+    }
+    activity = measure_activity(input);
+    estimate = scale_size(plan, plan->size, input, activity);
+    /* Only these can have lost a relation, or were never examined for one. */
+    if ((input->column->reference_count != 0 || plan->rows == 0) &&
+        slot->size > estimate) {
+        slot->excess = (uint32_t)(slot->size - estimate);
+    }
+    slot->is_searched = 1;
+    plan->tree = *bench->tree;
+    plan->tree.size = is_tree ? plan->tree.size : 0;
+    plan->page = slot->choice;
+    plan->is_valid = 1;
+    plan->size = (uint32_t)slot->size;
+    plan->rival_size = (uint32_t)(slot->size + (is_tree ? slot->saving : 0));
+    plan->rows = group->row_count;
+    plan->activity = activity;
+}
+
+int qres_encoder_plan_suits(const struct qres_encoder *encoder,
+                            const struct gathered *group) {
+    return group->row_count / ROWS_FACTOR <= encoder->planned_rows &&
+           encoder->planned_rows != 0 &&
+           !(encoder->is_loaded && is_short(encoder, group));
+}
+
+static size_t total_size(const struct qres_encoder *encoder,
+                         const struct gathered *group) {
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        size += group->slots[i].size;
+    }
+    return size;
+}
+
+int qres_encoder_plan_is_outgrown(const struct qres_encoder *encoder,
+                                  const struct gathered *group) {
+    size_t excess = 0;
+
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        excess += group->slots[i].excess;
+    }
+    return !encoder->no_cross && encoder->schema.column_count > 1 &&
+           excess > total_size(encoder, group) / RELATION_SHARE + SLACK_MIN;
+}
+
+void qres_encoder_plan_clear(struct qres_encoder *encoder) {
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        encoder->column_plans[i].is_valid = 0;
+        encoder->column_plans[i].rows = 0;
+        encoder->streams[i].known = encoder->streams[i].given;
+    }
+    encoder->planned_rows = 0;
+    encoder->linked = encoder->no_cross;
+}
+
+/* The sum of the savings of trees that do not exceed `most`. */
+static size_t sum_savings(const struct qres_encoder *encoder, size_t most) {
+    size_t sum = 0;
+
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        const struct column_plan *plan = &encoder->column_plans[i];
+        size_t saving = plan->is_valid ? plan->rival_size - plan->size : 0;
+
+        sum += saving <= most ? saving : 0;
+    }
+    return sum;
+}
+
+/* A transformed page takes several times as long to read. */
+static void drop_weak_trees(struct qres_encoder *encoder, size_t allowance) {
+    size_t most = allowance;
+
+    while (sum_savings(encoder, most) > allowance) {
+        most = most * 3 / 4;
+    }
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        struct column_plan *plan = &encoder->column_plans[i];
+
+        if (plan->is_valid && plan->rival_size - plan->size <= most) {
+            plan->tree.size = 0;
+            plan->size = plan->rival_size;
+        }
+    }
+}
+
+void qres_encoder_plan_finish(struct qres_encoder *encoder,
+                              const struct gathered *group) {
+    size_t size = total_size(encoder, group);
+
+    encoder->planned_rows = group->row_count;
+    encoder->slack =
+        (uint32_t)(size / encoder->schema.column_count / SLACK_SHARE) +
+        SLACK_MIN;
+    if (encoder->is_relinked &&
+        (encoder->effort->screens || group->row_count >= encoder->rows / 4)) {
+        drop_weak_trees(encoder, size / FORGONE_SHARE);
+    }
+}
+
+/* ---- plans outside an encoder -------------------------------------------- */
+
+struct saved_column {
+    struct column_plan plan;
+    struct qres_transform_plan relations;
+    uint32_t name_checksum;
+    uint32_t size_min;
+    uint16_t references[QRES_REFERENCES_MAX];
+    uint8_t reference_count;
+    uint8_t type;
+    uint8_t scale;
+    uint8_t is_text;
+};
+
+struct saved_plan {
+    uint32_t column_count;
+    uint32_t rows;
+    uint32_t slack;
+    uint8_t has_quick_leaves; /* its trees may require format 1.4 */
+    struct saved_column columns[];
+};
+
+static uint32_t name_checksum(const struct qres_column *column) {
+    return qres_crc32c(0, column->name, column->name_size);
+}
 
 size_t qres_encoder_plan_size(const struct qres_encoder *encoder) {
-    (void)encoder;
-    return 0;
+    return encoder->planned_rows == 0
+               ? 0
+               : sizeof(struct saved_plan) +
+                     encoder->schema.column_count * sizeof(struct saved_column);
 }
 
 void qres_encoder_plan_save(const struct qres_encoder *encoder, void *plan) {
-    (void)encoder;
-    (void)plan;
+    struct saved_plan *saved = plan;
+
+    QRES_ASSERT(encoder->planned_rows != 0);
+    saved->column_count = encoder->schema.column_count;
+    saved->rows = encoder->planned_rows;
+    saved->slack = encoder->slack;
+    saved->has_quick_leaves = encoder->effort->quick_share != 0;
+    for (uint32_t i = 0; i < saved->column_count; i++) {
+        const struct stream_column *stream = &encoder->streams[i];
+        struct saved_column *to = &saved->columns[i];
+
+        to->plan = encoder->column_plans[i];
+        if (encoder->plans != NULL) {
+            to->relations = encoder->plans[i];
+        } else {
+            to->relations = (struct qres_transform_plan){
+                .signal_count = stream->column.reference_count};
+            to->plan.is_valid &= to->plan.tree.size == 0;
+        }
+        to->name_checksum = name_checksum(&stream->column);
+        to->size_min = stream->size_min;
+        memcpy(to->references, stream->column.references,
+               sizeof to->references);
+        to->reference_count = stream->column.reference_count;
+        to->type = stream->column.type;
+        to->scale = stream->column.scale;
+        to->is_text = stream->is_text;
+    }
+}
+
+static int is_same_column(const struct qres_encoder *encoder,
+                          const struct saved_plan *saved, uint32_t index) {
+    return index < saved->column_count &&
+           index < encoder->schema.column_count &&
+           saved->columns[index].type == encoder->streams[index].column.type &&
+           saved->columns[index].name_checksum ==
+               name_checksum(&encoder->streams[index].column);
+}
+
+static void load_column(struct qres_encoder *encoder,
+                        const struct saved_plan *saved, uint32_t index) {
+    const struct saved_column *from = &saved->columns[index];
+    struct stream_column *stream = &encoder->streams[index];
+    struct column_plan *plan = &encoder->column_plans[index];
+    int has_references = !encoder->no_cross || from->reference_count == 0;
+
+    for (unsigned i = 0; i < from->reference_count; i++) {
+        has_references &= is_same_column(encoder, saved, from->references[i]);
+    }
+    *plan = from->plan;
+    plan->is_valid &= has_references && from->scale == stream->column.scale;
+    stream->size_min = stream->given ? 0 : from->size_min;
+    if (has_references) {
+        encoder->plans[index] = from->relations;
+        stream->column.reference_count = from->reference_count;
+        memcpy(stream->column.references, from->references,
+               sizeof from->references);
+    }
 }
 
 void qres_encoder_plan_load(struct qres_encoder *encoder, const void *plan) {
-    (void)encoder;
-    (void)plan;
+    const struct saved_plan *saved = plan;
+    uint32_t count = encoder->schema.column_count;
+    uint32_t same = 0;
+
+    QRES_ASSERT(encoder->group_count == 0 && encoder->gathered == 0);
+    for (uint32_t i = 0; i < count; i++) {
+        same += (uint32_t)is_same_column(encoder, saved, i);
+    }
+    if (encoder->column_plans == NULL || encoder->planned_rows != 0 ||
+        2 * same <= count ||
+        (saved->has_quick_leaves && encoder->effort->quick_share == 0)) {
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (is_same_column(encoder, saved, i)) {
+            load_column(encoder, saved, i);
+        }
+    }
+    encoder->planned_rows = saved->rows;
+    encoder->slack = saved->slack;
+    encoder->linked = 1;
+    qres_encoder_gather(encoder);
+    encoder->is_loaded = 1;
 }

@@ -218,11 +218,21 @@ static void place_transforms(struct qres_encoder *encoder,
         uint8_t *memory = carve(
             carver, PAGE_TRIAL_SIZE + QRES_TRANSFORM_ENCODE_SIZE(encoder->rows),
             1);
+        struct step_tree *tree = carve(carver, 1, sizeof *tree);
 
         if (carver->base != NULL) {
             encoder->benches[i].page_trial = memory;
             encoder->benches[i].transform_work = memory + PAGE_TRIAL_SIZE;
+            encoder->benches[i].tree = tree;
         }
+    }
+    if (config->level == QRES_LEVEL_ARCHIVE) {
+        encoder->column_plans =
+            carve(carver, config->column_count, sizeof *encoder->column_plans);
+    }
+    if (config->level == QRES_LEVEL_ARCHIVE && carver->base != NULL) {
+        memset(encoder->column_plans, 0,
+               config->column_count * sizeof *encoder->column_plans);
     }
 }
 
@@ -433,6 +443,31 @@ static size_t changed_size(const struct qres_encoder *encoder,
     return size;
 }
 
+/* With a plan, only the changed column is searched again, and those dependants
+ * whose pages then outgrow their estimates. */
+static void keep_relations(struct qres_encoder *encoder, uint32_t index,
+                           struct qres_column *changed) {
+    const struct stream_column *stream = &encoder->streams[index];
+
+    changed->reference_count = 0;
+    if (encoder->planned_rows == 0 ||
+        (changed->type == QRES_TYPE_BYTES && stream->is_source)) {
+        encoder->planned_rows = 0;
+        encoder->linked = encoder->no_cross;
+        return;
+    }
+    if (changed->type == stream->column.type) {
+        changed->reference_count = stream->column.reference_count;
+        memcpy(changed->references, stream->column.references,
+               sizeof changed->references);
+    } else if (encoder->plans != NULL) {
+        memset(&encoder->plans[index], 0, sizeof *encoder->plans);
+    }
+    encoder->column_plans[index].is_valid &=
+        changed->type == stream->column.type &&
+        changed->scale == stream->column.scale;
+}
+
 int qres_encoder_change(struct qres_encoder *encoder, uint32_t index,
                         const struct qres_column *changed) {
     struct stream_column *stream;
@@ -461,9 +496,8 @@ int qres_encoder_change(struct qres_encoder *encoder, uint32_t index,
             return QRES_E_SPACE;
         }
     }
-    column.reference_count = 0;
     column.prior = encoder->prior.bytes;
-    encoder->linked = encoder->no_cross;
+    keep_relations(encoder, index, &column);
     keep_column(encoder, &column);
     encoder->row_size += qres_type_width((enum qres_type)column.type) -
                          qres_type_width((enum qres_type)stream->column.type);

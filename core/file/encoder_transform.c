@@ -10,7 +10,6 @@
 #define SMALL_ROWS     512
 #define SMALL_CELLS    (1 << 15)
 #define LARGE_CELLS    (1 << 20)
-#define FORGONE_SHARE  16 /* later row groups may grow by 1/16 for speed */
 #define SCREENED_SHARE 5  /* that a page must save after a screening */
 #define SAVING_MIN     12 /* bytes: less is not worth a newer format */
 
@@ -23,6 +22,7 @@ struct page_trial {
     size_t saved;     /* bytes of the schema that only an ordinary page needs */
     size_t best_size; /* of the slot's page, including those bytes */
     const struct qres_encoder *encoder;
+    struct step_tree tree;
 };
 
 _Static_assert(sizeof(struct page_trial) <= PAGE_TRIAL_SIZE, "workbench");
@@ -55,8 +55,8 @@ static uint32_t estimate_page_size(const struct qres_encoder *encoder,
 }
 
 /* A row group of the default length is taken to be followed by more. */
-static void adapt_effort(const struct qres_encoder *encoder,
-                         const struct gathered *group) {
+void qres_encoder_adapt(const struct qres_encoder *encoder,
+                        const struct gathered *group) {
     struct effort *effort = encoder->effort;
     uint8_t quick_share = effort->quick_share; /* depends on the format */
     int is_full =
@@ -94,12 +94,11 @@ void qres_encoder_relate(struct qres_encoder *encoder,
             ? estimate_page_size(encoder, group) / encoder->effort->small_share
             : 0;
 
-    adapt_effort(encoder, group);
+    qres_encoder_adapt(encoder, group);
     table.is_thorough = encoder->effort->is_thorough;
     for (uint32_t i = 0; i < count; i++) {
         cells[i] = group->slots[i].cells;
         is_text[i] = encoder->streams[i].is_text;
-        encoder->streams[i].steps = 0;
         encoder->streams[i].size_min = encoder->streams[i].given ? 0 : size_min;
         encoder->plans[i] = (struct qres_transform_plan){
             .signal_count = table.columns[i].reference_count};
@@ -149,18 +148,24 @@ static size_t size_limit(const struct page_trial *trial) {
     return limit < raw ? limit : raw;
 }
 
-/* Returns 1 if a search finds a better page, which replaces the slot's. */
-static int improve_slot(struct page_trial *trial,
+/* Encodes a page of at most `limit` bytes by trial->tree, or by a search if
+ * that is empty. Returns 1 if it is better, and then replaces the slot's. */
+static int replace_page(struct page_trial *trial, size_t limit,
                         const struct workbench *bench) {
+    const struct qres_encoder *encoder = trial->encoder;
     struct slot *slot = trial->slot;
     size_t rival_size = trial->input.rival_size + trial->saved;
+    struct qres_writer out;
 
-    if (qres_transform_encode_with(&trial->input, trial->encoder->effort, 0,
-                                   bench->trial, size_limit(trial),
-                                   &trial->size) != QRES_OK ||
-        trial->size >= trial->best_size) {
+    qres_writer_init(&out, bench->trial, limit);
+    if (qres_transform_encode_tree(&trial->input, encoder->effort,
+                                   encoder->column_plans != NULL ? &trial->tree
+                                                                 : NULL,
+                                   &out) != QRES_OK ||
+        out.position >= trial->best_size) {
         return 0;
     }
+    trial->size = out.position;
     if (!is_restored(trial, bench)) {
         slot->mended = 1;
         return 0;
@@ -171,6 +176,17 @@ static int improve_slot(struct page_trial *trial,
     slot->saving = rival_size > trial->size ? rival_size - trial->size : 0;
     slot->size = trial->size;
     trial->best_size = trial->size;
+    return 1;
+}
+
+/* Returns 1 if a search finds a better page, which replaces the slot's. */
+static int improve_slot(struct page_trial *trial,
+                        const struct workbench *bench) {
+    trial->tree.size = 0;
+    if (!replace_page(trial, size_limit(trial), bench)) {
+        return 0;
+    }
+    *bench->tree = trial->tree;
     return 1;
 }
 
@@ -201,23 +217,6 @@ static int improve_as_archive(const struct qres_encoder *encoder,
     return 1;
 }
 
-/* Tries the steps of the column's first page, and all if those now gain less.
- */
-static int improve_as_before(const struct stream_column *stream,
-                             struct page_trial *trial,
-                             const struct workbench *bench) {
-    size_t expected = trial->best_size * stream->share_q8 / 256;
-    int is_improved;
-
-    trial->input.skipped_steps = (uint16_t)~stream->steps;
-    is_improved = improve_slot(trial, bench);
-    if (trial->best_size > expected + expected / 8 + stream->size_min) {
-        trial->input.skipped_steps = 0;
-        is_improved |= improve_slot(trial, bench);
-    }
-    return is_improved;
-}
-
 /*
  * Searches again without the steps that decode slowest, and keeps the result if
  * it is only a little larger.
@@ -236,45 +235,35 @@ static void avoid_slow_steps(struct page_trial *trial,
     }
 }
 
-static int search_slot(const struct stream_column *stream,
-                       struct page_trial *trial,
+static int search_slot(struct page_trial *trial,
                        const struct workbench *bench) {
     const struct qres_encoder *encoder = trial->encoder;
-    int is_improved = stream->steps != 0
-                          ? improve_as_before(stream, trial, bench)
-                          : improve_slot(trial, bench);
+    int is_improved = improve_slot(trial, bench);
 
     if (encoder->level == QRES_LEVEL_BEST) {
         is_improved |= improve_as_archive(encoder, trial, bench);
     }
-    if (is_improved && encoder->is_relinked) {
+    if (is_improved) {
         avoid_slow_steps(trial, bench);
     }
     return is_improved;
 }
 
-int qres_encoder_transform(const struct qres_encoder *encoder,
-                           const struct gathered *group, uint32_t index,
-                           const struct qres_page_input *page, size_t saved,
-                           const struct workbench *bench) {
+static struct page_trial *begin_trial(const struct qres_encoder *encoder,
+                                      const struct gathered *group,
+                                      uint32_t index,
+                                      const struct qres_page_input *page,
+                                      const struct workbench *bench) {
     struct page_trial *trial = bench->page_trial;
     struct qres_transform_input *input = &trial->input;
     const struct qres_column *column = page->column;
-    struct slot *slot = &group->slots[index];
-    const struct stream_column *stream = &encoder->streams[index];
 
-    if (!may_transform(encoder, group) || slot->error != QRES_OK) {
-        return 0;
-    }
-    memset(trial, 0, sizeof *trial);
-    trial->slot = slot;
-    trial->saved = saved;
+    memset(trial, 0, offsetof(struct page_trial, tree));
+    trial->slot = &group->slots[index];
     trial->encoder = encoder;
-    trial->best_size = slot->size + saved;
     input->page = *page;
     input->is_thorough = encoder->effort->is_thorough;
     input->plan = encoder->plans[index];
-    input->rival_size = slot->size;
     input->context.page_work = bench->work;
     input->context.work = bench->transform_work;
     for (unsigned i = 0; i < column->reference_count; i++) {
@@ -282,75 +271,43 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
         input->context.types[i] =
             encoder->schema.columns[column->references[i]].type;
     }
-    return trial->best_size > SAVING_MIN + 1 &&
-           trial->best_size >= stream->size_min &&
-           search_slot(stream, trial, bench);
+    return trial;
 }
 
-static size_t saving_of(const struct qres_encoder *encoder,
-                        const struct gathered *group, uint32_t index) {
+int qres_encoder_transform(const struct qres_encoder *encoder,
+                           const struct gathered *group, uint32_t index,
+                           const struct qres_page_input *page, size_t saved,
+                           const struct workbench *bench) {
     const struct slot *slot = &group->slots[index];
+    struct page_trial *trial;
 
-    return encoder->streams[index].column.type != QRES_TYPE_BYTES &&
-                   slot->memory[0] == QRES_METHOD_TRANSFORMED
-               ? slot->saving
-               : 0;
+    if (!may_transform(encoder, group) || slot->error != QRES_OK) {
+        return 0;
+    }
+    trial = begin_trial(encoder, group, index, page, bench);
+    trial->saved = saved;
+    trial->best_size = slot->size + saved;
+    trial->input.rival_size = slot->size;
+    return trial->best_size > SAVING_MIN + 1 &&
+           trial->best_size >= encoder->streams[index].size_min &&
+           search_slot(trial, bench);
 }
 
-/* The sum of the savings that do not exceed `most`. */
-static size_t sum_savings(const struct qres_encoder *encoder,
-                          const struct gathered *group, size_t most) {
-    size_t sum = 0;
+int qres_encoder_apply_tree(const struct qres_encoder *encoder,
+                            const struct gathered *group, uint32_t index,
+                            const struct qres_page_input *page,
+                            const struct workbench *bench) {
+    const struct column_plan *plan = &encoder->column_plans[index];
+    struct page_trial *trial;
 
-    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
-        size_t saving = saving_of(encoder, group, i);
-
-        sum += saving <= most ? saving : 0;
+    if (encoder->plans == NULL || !may_transform(encoder, group)) {
+        return 0;
     }
-    return sum;
-}
-
-/*
- * A transformed page takes several times as long to write and to read. Columns
- * that lose their plan are still screened for large gains.
- */
-void qres_encoder_prune(struct qres_encoder *encoder,
-                        const struct gathered *group) {
-    size_t allowance = 0;
-    size_t most;
-
-    if (encoder->level != QRES_LEVEL_ARCHIVE) {
-        return;
-    }
-    /* A row group that ended early says little about the others. */
-    if (!encoder->effort->screens && group->row_count < encoder->rows / 4) {
-        for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
-            encoder->plans[i].is_promising = 1;
-        }
-        return;
-    }
-    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
-        allowance += group->slots[i].size / FORGONE_SHARE;
-    }
-    most = allowance;
-    while (sum_savings(encoder, group, most) > allowance) {
-        most = most * 3 / 4;
-    }
-    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
-        struct qres_transform_plan *plan = &encoder->plans[i];
-        struct stream_column *stream = &encoder->streams[i];
-        const struct slot *slot = &group->slots[i];
-
-        stream->size_min =
-            (uint32_t)(allowance / 8 / encoder->schema.column_count);
-        if (saving_of(encoder, group, i) > most) {
-            stream->steps =
-                (uint16_t)qres_transform_steps(slot->memory, slot->size);
-            stream->share_q8 =
-                (uint16_t)(256 * slot->size / (slot->size + slot->saving));
-        } else {
-            *plan = (struct qres_transform_plan){.signal_count =
-                                                     plan->signal_count};
-        }
-    }
+    trial = begin_trial(encoder, group, index, page, bench);
+    trial->tree = plan->tree;
+    trial->best_size = SIZE_MAX;
+    trial->input.plan.is_promising = 1;
+    trial->input.rival_size =
+        (size_t)((uint64_t)plan->rival_size * page->count / plan->rows);
+    return replace_page(trial, raw_size(trial), bench);
 }

@@ -19,6 +19,7 @@
 #define FIT_ROWS        LANES_FIT_ROWS
 #define FIT_RUN         256 /* so many neighbours together */
 #define FAVOURITE_SHARE 32  /* a brief search expects them to save 1/32 */
+#define FILTER_ROWS_MIN 512
 #define CUT_STEPS       128 /* by which low bits are cut, about */
 
 /* Limits of a brief search. */
@@ -247,9 +248,8 @@ static uint64_t try_rate(struct lanes *lanes, struct contest *contest,
     return try_plan(lanes, contest);
 }
 
-static void try_adaptive(struct lanes *lanes, const struct qres_lanes_run *run,
-                         const int64_t *values, struct contest *contest) {
-    static const uint8_t rates[] = {0, 5, 4, 6, 7, 8};
+static void fit_adaptive(struct lanes *lanes, const struct qres_lanes_run *run,
+                         const int64_t *values) {
     const struct lanes_fit space = {(void *)lanes->residuals,
                                     lanes->references[0], &lanes->squares,
                                     lanes->is_brief};
@@ -257,6 +257,13 @@ static void try_adaptive(struct lanes *lanes, const struct qres_lanes_run *run,
     lanes->plan.predictor = LANES_ADAPTIVE;
     qres_lanes_fit(&lanes->plan, run, values, &space);
     qres_lanes_arrange_references(lanes, run);
+}
+
+static void try_adaptive(struct lanes *lanes, const struct qres_lanes_run *run,
+                         const int64_t *values, struct contest *contest) {
+    static const uint8_t rates[] = {0, 5, 4, 6, 7, 8};
+
+    fit_adaptive(lanes, run, values);
     if (lanes->is_brief && run->count < RATES_ROWS_MIN) {
         (void)try_rate(lanes, contest, 6);
         return;
@@ -308,8 +315,9 @@ LANES_STAGE void choose_predictor(struct lanes *lanes,
     }
     lanes->plan.predictor = LANES_LINE;
     (void)try_plan(lanes, &contest);
-    if (run->count >= 512 && (!lanes->is_brief || run->reference_count != 0 ||
-                              may_need_filter(lanes, &contest))) {
+    if (run->count >= FILTER_ROWS_MIN &&
+        (!lanes->is_brief || run->reference_count != 0 ||
+         may_need_filter(lanes, &contest))) {
         try_adaptive(lanes, run, values, &contest);
     }
     if (lanes->is_brief &&
@@ -370,6 +378,29 @@ LANES_STAGE uint64_t code_with(struct lanes *lanes,
     return qres_lanes_code(lanes);
 }
 
+/* Encodes by the given predictor, without comparing it with others. */
+LANES_STAGE void code_as_given(struct lanes *lanes,
+                               const struct qres_lanes_run *run,
+                               const int64_t *values) {
+    size_t steps = TRIAL_VALUES / lanes->width;
+
+    lanes->plan.spread = 10;
+    lanes->plan.predictor = lanes->given.predictor;
+    if (lanes->plan.predictor == LANES_CENTER) {
+        lanes->plan.center = find_median(values, run->count);
+    } else if (lanes->plan.predictor == LANES_ADAPTIVE) {
+        fit_adaptive(lanes, run, values);
+        lanes->plan.rate = lanes->given.rate;
+    }
+    qres_lanes_predict(lanes, lanes->steps, lanes->residuals);
+    lanes->favourite_count = 0;
+    if (lanes->given.has_favourites) {
+        (void)qres_lanes_favourites_choose(
+            lanes, steps < lanes->steps ? steps : lanes->steps);
+    }
+    (void)qres_lanes_code(lanes);
+}
+
 void qres_lanes_choose(struct lanes *lanes, const struct qres_lanes_run *run,
                        const int64_t *values) {
     struct lanes_plan best;
@@ -378,6 +409,11 @@ void qres_lanes_choose(struct lanes *lanes, const struct qres_lanes_run *run,
     uint64_t bits;
 
     lanes->plan.mantissa = 2;
+    if (lanes->given.is_known && (lanes->given.predictor != LANES_ADAPTIVE ||
+                                  run->count >= FILTER_ROWS_MIN)) {
+        code_as_given(lanes, run, values);
+        return;
+    }
     last = lanes->plan;
     last.predictor = LANES_LAST;
     choose_predictor(lanes, run, values);

@@ -42,16 +42,24 @@ int qres_trial_begin(const struct step_search *search,
     trial->estimate = out.position;
     trial->step_count = 1;
     trial->operands = 0;
+    trial->tree = best->tree != NULL ? best->tree + best->tree_size : NULL;
+    trial->tree_size = NODE_HEAD_SIZE;
     return out.error == QRES_OK && trial->cost < best->cost;
 }
 
 void qres_trial_keep(struct encoding *best, const struct encoding *trial) {
     uint8_t *bytes = best->bytes;
+    uint8_t *tree = best->tree;
 
     if (trial->cost < best->cost && trial->step_count <= STEP_COUNT_MAX) {
         memmove(bytes, trial->bytes, trial->size);
         *best = *trial;
         best->bytes = bytes;
+        best->tree = tree;
+        if (tree != NULL) {
+            memmove(tree, trial->tree, trial->tree_size);
+            qres_store16(tree, (uint16_t)trial->tree_size);
+        }
     }
 }
 
@@ -64,6 +72,7 @@ struct leaf {
     uint8_t *payload; /* [best->cost] */
     size_t estimate;
     unsigned operands;
+    struct page_choice choice;
 };
 
 static void offer_leaf(struct leaf *leaf, size_t size, size_t price) {
@@ -77,6 +86,9 @@ static void offer_leaf(struct leaf *leaf, size_t size, size_t price) {
         trial.estimate += leaf->estimate;
         trial.cost += size + price;
         trial.operands = leaf->operands;
+        if (leaf->step.kind == QRES_TRANSFORM_PAGE) {
+            qres_tree_put_leaf(&trial, &leaf->choice);
+        }
         qres_trial_keep(leaf->best, &trial);
     }
 }
@@ -95,16 +107,17 @@ static void try_page(struct leaf *leaf, unsigned level) {
         .is_brief = leaf->search->input->page.is_brief,
         .may_be_swift = leaf->search->input->page.may_be_swift};
     struct qres_page_summary summary;
+    struct qres_writer out;
 
+    qres_writer_init(&out, leaf->payload, leaf->best->cost);
     memset(&leaf->step, 0, sizeof leaf->step);
     leaf->step.kind = QRES_TRANSFORM_PAGE;
     leaf->operands = 0;
     leaf->step.parameters[1] = signals;
     qres_frame_leaf(frame, sequence, signals, &input.links);
     qres_sequence_to_cells(sequence);
-    if (qres_page_encode_with(&input, leaf->search->effort, frame->page_work,
-                              leaf->payload, leaf->best->cost,
-                              &summary) == QRES_OK) {
+    if (qres_page_encode_chosen(&input, leaf->search->effort, &leaf->choice,
+                                frame->page_work, &out, &summary) == QRES_OK) {
         /* Readers need not decode the signals that a method ignores. */
         if (leaf->search->effort->prunes &&
             (summary.method <= QRES_METHOD_RICE ||
@@ -116,6 +129,7 @@ static void try_page(struct leaf *leaf, unsigned level) {
                               qres_transform_leaf_cost(
                                   leaf->payload, sequence->count, signals)));
     }
+    memset(&leaf->choice, 0, sizeof leaf->choice);
     qres_sequence_from_cells(sequence);
     frame->scratch = saved;
 }
@@ -289,7 +303,7 @@ static void try_briefly(struct leaf *leaf) {
 
 void qres_leaves_try(struct step_search *search,
                      const struct sequence *sequence, size_t estimate,
-                     struct encoding *best) {
+                     const struct page_choice *given, struct encoding *best) {
     struct leaf *leaf = SCRATCH_ARRAY(&search->frame.scratch, struct leaf, 1);
     unsigned level = search->input->page.level;
     size_t expected =
@@ -305,6 +319,11 @@ void qres_leaves_try(struct step_search *search,
     leaf->best = best;
     leaf->estimate = estimate;
     leaf->payload = scratch_take(&search->frame.scratch, best->cost);
+    if (given != NULL) {
+        leaf->choice = *given;
+        try_page(leaf, given->level);
+        return;
+    }
     if (!search->effort->uses_symbols) {
         /* The values that made the rival page large may have been removed. */
         if (sequence->count < search->frame.root.count * 7 / 8 &&

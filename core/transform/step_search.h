@@ -127,6 +127,8 @@ struct encoding {
     size_t estimate; /* the sum of the estimates of its leaves */
     unsigned step_count;
     unsigned operands;
+    uint8_t *tree; /* its nodes; NULL: they are not recorded */
+    size_t tree_size;
 };
 
 /* Starts a trial with a step's header. Returns 0 if it cannot beat `best`. */
@@ -135,10 +137,41 @@ int qres_trial_begin(const struct step_search *search,
                      struct encoding *trial);
 void qres_trial_keep(struct encoding *best, const struct encoding *trial);
 
-/* Tries the entropy coders. `estimate` is from qres_estimate_size. */
+/* Tries the entropy coders, or only the `given` one if that is not NULL.
+ * `estimate` is from qres_estimate_size. */
 void qres_leaves_try(struct step_search *search,
                      const struct sequence *sequence, size_t estimate,
-                     struct encoding *best);
+                     const struct page_choice *given, struct encoding *best);
+
+/* ---- step_tree.c --------------------------------------------------------- */
+
+/*
+ * A node of a step_tree is its size in two bytes, an entry of the table of
+ * transforms, the candidate's parameters, and the nodes of its children. A leaf
+ * has a page_choice instead. A node that ends after its size is searched again.
+ */
+#define NODE_HEAD_SIZE 2
+#define NODE_LEAF      255 /* in place of an entry */
+/* Each level of a search holds its best tree and a trial. */
+#define TREE_WORK_SIZE ((size_t)2 * (STEP_DEPTH_MAX + 2) * STEP_TREE_SIZE)
+
+/* These append to the empty node of a trial, if that is recorded. */
+void qres_tree_put_step(struct encoding *trial, unsigned entry,
+                        const struct candidate *candidate);
+void qres_tree_put_leaf(struct encoding *trial,
+                        const struct page_choice *choice);
+
+/* Reads a node into a candidate that has its kind. Returns the first child. */
+const uint8_t *qres_tree_get_step(const uint8_t *node,
+                                  struct candidate *candidate);
+
+static inline const uint8_t *node_end(const uint8_t *node) {
+    return node + qres_load16(node);
+}
+
+static inline int is_empty_node(const uint8_t *node) {
+    return node == NULL || qres_load16(node) == NODE_HEAD_SIZE;
+}
 
 /* ---- size_estimate.c ----------------------------------------------------- */
 
