@@ -98,7 +98,7 @@ static void code_slot(const struct qres_encoder *encoder, struct slot *slot,
     encode_slot(encoder, slot, input, bench);
 }
 
-/* Encodes a page by its column's plan. Sets slot->coded if that was possible. */
+/* Encodes a page by the plan. Sets slot->coded if that was possible. */
 static void apply_plan(const struct qres_encoder *encoder,
                        const struct gathered *group, uint32_t index,
                        const struct qres_page_input *input,
@@ -371,6 +371,9 @@ static void finish_slot(const struct coding *coding, uint32_t index) {
         encoder->ring[g].slots[index].coded = 0;
     }
     slot->front = stream->column.front;
+    slot->reference_count = stream->column.reference_count;
+    memcpy(slot->references, stream->column.references,
+           sizeof slot->references);
     qres_index_measure(&stream->column, slot->cells, group->row_count,
                        &slot->measured);
 }

@@ -45,7 +45,7 @@ static void write_magic(struct qres_encoder *encoder) {
     encoder->magic_due = 0;
 }
 
-/* With the front ends of a group, or of none before the first. */
+/* With the front ends and references of a group, or of none before the first. */
 static void write_schema(struct qres_encoder *encoder,
                          const struct gathered *group) {
     uint8_t *payload;
@@ -59,9 +59,14 @@ static void write_schema(struct qres_encoder *encoder,
     }
     payload = encoder->out + encoder->out_end;
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
-        encoder->schema.columns[i] = encoder->streams[i].column;
+        struct qres_column *column = &encoder->schema.columns[i];
+
+        *column = encoder->streams[i].column;
         if (group != NULL) {
-            encoder->schema.columns[i].front = group->slots[i].front;
+            column->front = group->slots[i].front;
+            column->reference_count = group->slots[i].reference_count;
+            memcpy(column->references, group->slots[i].references,
+                   sizeof column->references);
         }
     }
     if (encoder->group_count != 0) {

@@ -21,6 +21,7 @@
 #define SLACK_MIN      24  /* bytes, likewise */
 #define RELATION_SHARE 16  /* of a row group that lost relations may cost */
 #define FORGONE_SHARE  16  /* later row groups may grow by 1/16 for speed */
+#define ACTIVITY_SHARE 2   /* by which it may raise an estimate */
 #define ROWS_FACTOR    4   /* between row groups that share a plan */
 
 /* The mean bit length of the differences between values, in Q8. */
@@ -46,6 +47,10 @@ static uint32_t measure_activity(const struct qres_page_input *input) {
 static uint64_t scale_size(const struct column_plan *plan, uint32_t size,
                            const struct qres_page_input *input,
                            uint32_t activity) {
+    /* Values that move much more may have another structure. */
+    if (activity > plan->activity + plan->activity / ACTIVITY_SHARE) {
+        activity = plan->activity + plan->activity / ACTIVITY_SHARE;
+    }
     return plan->rows == 0 ? 0
                            : (uint64_t)size * input->count * activity /
                                  ((uint64_t)plan->rows * plan->activity);

@@ -198,7 +198,7 @@ static unsigned side_exclusions(const struct step_search *search,
     return node->sequence.derivations >= DERIVATIONS_MAX ? ~0u : excluded;
 }
 
-/* The tree's node for a child, or NULL. Further series take that of the last. */
+/* The tree's node for a child, or NULL. Further series repeat the last one. */
 static const uint8_t *next_given(struct node *node,
                                  const struct sequence *child) {
     const uint8_t *given = node->given;

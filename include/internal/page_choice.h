@@ -20,7 +20,7 @@ struct page_choice {
     struct predictor_choice lanes;
 };
 
-/* Methods differ in their fixed costs, so a choice holds for similar lengths. */
+/* Methods differ in their fixed costs, so a choice suits similar lengths. */
 static inline int page_choice_fits(const struct page_choice *choice,
                                    size_t count) {
     return choice->method > QRES_METHOD_CONSTANT &&

@@ -1,5 +1,5 @@
 /*
- * internal/predictor_choice.h: encodes lanes with the predictor of earlier ones.
+ * internal/predictor_choice.h: encodes lanes by a known predictor.
  *
  * Module: lanes. Spec: spec/transforms.md 7 (informative).
  */
