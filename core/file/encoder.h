@@ -31,15 +31,23 @@ struct stream_column {
     uint32_t size_min;    /* of a page that is worth a search */
 };
 
-/* How a column is encoded, and the page at which a search found that. */
-struct column_plan {
+/* How to encode cells of one type and scale, and the page that showed it. */
+struct page_plan {
     struct step_tree tree;   /* empty: an ordinary page */
     struct page_choice page; /* of the ordinary page */
-    uint8_t is_valid;        /* 0: the next page is searched */
-    uint32_t rows;           /* 0: there was no such page */
+    uint8_t type;
+    uint8_t scale;
+    uint32_t rows; /* 0: there is no plan */
     uint32_t size;
     uint32_t rival_size; /* of the ordinary page */
     uint32_t activity;   /* see encoder_plan.c */
+};
+
+/* A few long numbers change a column's type or scale, so it goes to and fro. */
+#define PAGE_PLAN_COUNT 3
+
+struct column_plan {
+    struct page_plan pages[PAGE_PLAN_COUNT]; /* the newest first */
 };
 
 /* A column in one group of the ring. */
@@ -188,6 +196,9 @@ void qres_encoder_emit(struct qres_encoder *encoder);
 
 /* ---- encoder_plan.c: these require column_plans -------------------------- */
 
+/* The plan for the present type and scale of a column, or NULL. */
+struct page_plan *qres_encoder_plan_find(const struct qres_encoder *encoder,
+                                         uint32_t index);
 /* Whether there is a plan, and it was made for about as many rows. */
 int qres_encoder_plan_suits(const struct qres_encoder *encoder,
                             const struct gathered *group);

@@ -103,16 +103,18 @@ static void apply_plan(const struct qres_encoder *encoder,
                        const struct gathered *group, uint32_t index,
                        const struct qres_page_input *input,
                        const struct workbench *bench) {
-    const struct column_plan *plan = &encoder->column_plans[index];
+    const struct page_plan *plan = qres_encoder_plan_find(encoder, index);
     struct slot *slot = &group->slots[index];
     int is_constant = memcmp(input->cells, input->cells + 1,
                              (input->count - 1) * sizeof *input->cells) == 0;
 
     slot->coded = 0;
-    if (is_constant || (plan->is_valid && plan->tree.size == 0)) {
+    if (is_constant) {
+        code_slot(encoder, slot, input, bench);
+    } else if (plan != NULL && plan->tree.size == 0) {
         slot->choice = plan->page;
         encode_slot(encoder, slot, input, bench);
-    } else if (plan->is_valid &&
+    } else if (plan != NULL &&
                qres_encoder_apply_tree(encoder, group, index, input, bench)) {
         slot->error = QRES_OK;
         slot->escapes = 0;

@@ -19,7 +19,7 @@
 #define GROWTH_SHARE   8   /* by which a page may exceed its estimate */
 #define SLACK_SHARE    8   /* of the mean page, likewise */
 #define SLACK_MIN      24  /* bytes, likewise */
-#define RELATION_SHARE 16  /* of a row group that lost relations may cost */
+#define RELATION_SHARE 8   /* of a row group that lost relations may cost */
 #define FORGONE_SHARE  16  /* later row groups may grow by 1/16 for speed */
 #define ACTIVITY_SHARE 2   /* by which it may raise an estimate */
 #define ROWS_FACTOR    4   /* between row groups that share a plan */
@@ -44,16 +44,30 @@ static uint32_t measure_activity(const struct qres_page_input *input) {
     return 256 * bits / count + ACTIVITY_MIN;
 }
 
-static uint64_t scale_size(const struct column_plan *plan, uint32_t size,
-                           const struct qres_page_input *input,
-                           uint32_t activity) {
+static uint64_t estimate_size(const struct page_plan *plan,
+                              const struct qres_page_input *input,
+                              uint32_t activity) {
     /* Values that move much more may have another structure. */
     if (activity > plan->activity + plan->activity / ACTIVITY_SHARE) {
         activity = plan->activity + plan->activity / ACTIVITY_SHARE;
     }
-    return plan->rows == 0 ? 0
-                           : (uint64_t)size * input->count * activity /
-                                 ((uint64_t)plan->rows * plan->activity);
+    return (uint64_t)plan->size * input->count * activity /
+           ((uint64_t)plan->rows * plan->activity);
+}
+
+struct page_plan *qres_encoder_plan_find(const struct qres_encoder *encoder,
+                                         uint32_t index) {
+    const struct qres_column *column = &encoder->streams[index].column;
+
+    for (unsigned i = 0; i < PAGE_PLAN_COUNT; i++) {
+        struct page_plan *plan = &encoder->column_plans[index].pages[i];
+
+        if (plan->rows != 0 && plan->type == column->type &&
+            plan->scale == column->scale) {
+            return plan;
+        }
+    }
+    return NULL;
 }
 
 static int is_short(const struct qres_encoder *encoder,
@@ -63,13 +77,12 @@ static int is_short(const struct qres_encoder *encoder,
 
 int qres_encoder_plan_holds(const struct qres_encoder *encoder, uint32_t index,
                             const struct qres_page_input *input, size_t size) {
-    const struct column_plan *plan = &encoder->column_plans[index];
-    uint64_t estimate;
+    const struct page_plan *plan = qres_encoder_plan_find(encoder, index);
+    uint64_t estimate =
+        plan != NULL && size > encoder->slack
+            ? estimate_size(plan, input, measure_activity(input))
+            : 0;
 
-    if (size <= encoder->slack) {
-        return 1;
-    }
-    estimate = scale_size(plan, plan->size, input, measure_activity(input));
     return size <= estimate + estimate / GROWTH_SHARE + encoder->slack;
 }
 
@@ -77,7 +90,8 @@ void qres_encoder_plan_record(const struct qres_encoder *encoder,
                               const struct gathered *group, uint32_t index,
                               const struct qres_page_input *input,
                               const struct workbench *bench) {
-    struct column_plan *plan = &encoder->column_plans[index];
+    struct page_plan *plan = encoder->column_plans[index].pages;
+    const struct page_plan *old = qres_encoder_plan_find(encoder, index);
     struct slot *slot = &group->slots[index];
     int is_tree = slot->memory[0] == QRES_METHOD_TRANSFORMED;
     uint32_t activity;
@@ -87,17 +101,21 @@ void qres_encoder_plan_record(const struct qres_encoder *encoder,
         return;
     }
     activity = measure_activity(input);
-    estimate = scale_size(plan, plan->size, input, activity);
+    estimate = old != NULL ? estimate_size(old, input, activity) : 0;
     /* Only these can have lost a relation, or were never examined for one. */
-    if ((input->column->reference_count != 0 || plan->rows == 0) &&
-        slot->size > estimate) {
-        slot->excess = (uint32_t)(slot->size - estimate);
+    if (old != NULL ? input->column->reference_count != 0 : plan->rows == 0) {
+        slot->excess =
+            (uint32_t)(slot->size > estimate ? slot->size - estimate : 0);
     }
+    memmove(plan + 1, plan,
+            (size_t)(old != NULL ? old - plan : PAGE_PLAN_COUNT - 1) *
+                sizeof *plan);
     slot->is_searched = 1;
     plan->tree = *bench->tree;
     plan->tree.size = is_tree ? plan->tree.size : 0;
     plan->page = slot->choice;
-    plan->is_valid = 1;
+    plan->type = input->column->type;
+    plan->scale = input->column->scale;
     plan->size = (uint32_t)slot->size;
     plan->rival_size = (uint32_t)(slot->size + (is_tree ? slot->saving : 0));
     plan->rows = group->row_count;
@@ -134,8 +152,9 @@ int qres_encoder_plan_is_outgrown(const struct qres_encoder *encoder,
 
 void qres_encoder_plan_clear(struct qres_encoder *encoder) {
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
-        encoder->column_plans[i].is_valid = 0;
-        encoder->column_plans[i].rows = 0;
+        for (unsigned j = 0; j < PAGE_PLAN_COUNT; j++) {
+            encoder->column_plans[i].pages[j].rows = 0;
+        }
         encoder->streams[i].known = encoder->streams[i].given;
     }
     encoder->planned_rows = 0;
@@ -147,8 +166,8 @@ static size_t sum_savings(const struct qres_encoder *encoder, size_t most) {
     size_t sum = 0;
 
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
-        const struct column_plan *plan = &encoder->column_plans[i];
-        size_t saving = plan->is_valid ? plan->rival_size - plan->size : 0;
+        const struct page_plan *plan = encoder->column_plans[i].pages;
+        size_t saving = plan->rows != 0 ? plan->rival_size - plan->size : 0;
 
         sum += saving <= most ? saving : 0;
     }
@@ -163,9 +182,9 @@ static void drop_weak_trees(struct qres_encoder *encoder, size_t allowance) {
         most = most * 3 / 4;
     }
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
-        struct column_plan *plan = &encoder->column_plans[i];
+        struct page_plan *plan = encoder->column_plans[i].pages;
 
-        if (plan->is_valid && plan->rival_size - plan->size <= most) {
+        if (plan->rows != 0 && plan->rival_size - plan->size <= most) {
             plan->tree.size = 0;
             plan->size = plan->rival_size;
         }
@@ -195,9 +214,6 @@ struct saved_column {
     uint32_t size_min;
     uint16_t references[QRES_REFERENCES_MAX];
     uint8_t reference_count;
-    uint8_t type;
-    uint8_t scale;
-    uint8_t is_text;
 };
 
 struct saved_plan {
@@ -237,16 +253,12 @@ void qres_encoder_plan_save(const struct qres_encoder *encoder, void *plan) {
         } else {
             to->relations = (struct qres_transform_plan){
                 .signal_count = stream->column.reference_count};
-            to->plan.is_valid &= to->plan.tree.size == 0;
         }
         to->name_checksum = name_checksum(&stream->column);
         to->size_min = stream->size_min;
         memcpy(to->references, stream->column.references,
                sizeof to->references);
         to->reference_count = stream->column.reference_count;
-        to->type = stream->column.type;
-        to->scale = stream->column.scale;
-        to->is_text = stream->is_text;
     }
 }
 
@@ -254,7 +266,7 @@ static int is_same_column(const struct qres_encoder *encoder,
                           const struct saved_plan *saved, uint32_t index) {
     return index < saved->column_count &&
            index < encoder->schema.column_count &&
-           saved->columns[index].type == encoder->streams[index].column.type &&
+           encoder->streams[index].column.type != QRES_TYPE_BYTES &&
            saved->columns[index].name_checksum ==
                name_checksum(&encoder->streams[index].column);
 }
@@ -263,16 +275,14 @@ static void load_column(struct qres_encoder *encoder,
                         const struct saved_plan *saved, uint32_t index) {
     const struct saved_column *from = &saved->columns[index];
     struct stream_column *stream = &encoder->streams[index];
-    struct column_plan *plan = &encoder->column_plans[index];
     int has_references = !encoder->no_cross || from->reference_count == 0;
 
     for (unsigned i = 0; i < from->reference_count; i++) {
         has_references &= is_same_column(encoder, saved, from->references[i]);
     }
-    *plan = from->plan;
-    plan->is_valid &= has_references && from->scale == stream->column.scale;
     stream->size_min = stream->given ? 0 : from->size_min;
     if (has_references) {
+        encoder->column_plans[index] = from->plan;
         encoder->plans[index] = from->relations;
         stream->column.reference_count = from->reference_count;
         memcpy(stream->column.references, from->references,
@@ -290,7 +300,7 @@ void qres_encoder_plan_load(struct qres_encoder *encoder, const void *plan) {
         same += (uint32_t)is_same_column(encoder, saved, i);
     }
     if (encoder->column_plans == NULL || encoder->planned_rows != 0 ||
-        2 * same <= count ||
+        2 * same < count ||
         (saved->has_quick_leaves && encoder->effort->quick_share == 0)) {
         return;
     }

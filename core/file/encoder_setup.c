@@ -451,21 +451,15 @@ static void keep_relations(struct qres_encoder *encoder, uint32_t index,
 
     changed->reference_count = 0;
     if (encoder->planned_rows == 0 ||
-        (changed->type == QRES_TYPE_BYTES && stream->is_source)) {
+        (changed->type == QRES_TYPE_BYTES &&
+         (stream->is_source || stream->column.reference_count != 0))) {
         encoder->planned_rows = 0;
         encoder->linked = encoder->no_cross;
         return;
     }
-    if (changed->type == stream->column.type) {
-        changed->reference_count = stream->column.reference_count;
-        memcpy(changed->references, stream->column.references,
-               sizeof changed->references);
-    } else if (encoder->plans != NULL) {
-        memset(&encoder->plans[index], 0, sizeof *encoder->plans);
-    }
-    encoder->column_plans[index].is_valid &=
-        changed->type == stream->column.type &&
-        changed->scale == stream->column.scale;
+    changed->reference_count = stream->column.reference_count;
+    memcpy(changed->references, stream->column.references,
+           sizeof changed->references);
 }
 
 int qres_encoder_change(struct qres_encoder *encoder, uint32_t index,

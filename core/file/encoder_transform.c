@@ -297,7 +297,7 @@ int qres_encoder_apply_tree(const struct qres_encoder *encoder,
                             const struct gathered *group, uint32_t index,
                             const struct qres_page_input *page,
                             const struct workbench *bench) {
-    const struct column_plan *plan = &encoder->column_plans[index];
+    const struct page_plan *plan = qres_encoder_plan_find(encoder, index);
     struct page_trial *trial;
 
     if (encoder->plans == NULL || !may_transform(encoder, group)) {
