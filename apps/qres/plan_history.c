@@ -13,11 +13,11 @@
 #include <stdlib.h>
 
 #include "base_platform.h"
-#include "qres/bits.h"
 #include "qres/hash.h"
 #include "thread_pool.h"
 
-#define RUN_COUNT 64 /* similar files from one search to the next */
+#define RUN_COUNT   64 /* similar files from one search to the next */
+#define SIZE_FACTOR 3 /* between similar files; plans depend on the row count */
 
 /* A larger file gains too little from a plan to wait for one. */
 #define FILE_SIZE_MAX ((uint64_t)8 << 20)
@@ -30,6 +30,7 @@
 struct plan_record {
     size_t number;
     uint64_t key;
+    uint64_t size;   /* of the file */
     uint64_t serial; /* differs for each plan; 0: there is none */
     bool is_done;
     struct table_plan plan;
@@ -64,8 +65,8 @@ void plan_history_close(struct plan_history *history) {
     free(history);
 }
 
-/* The best plan depends on the row count, so the size is part of the key. */
-static uint64_t key_of(const struct qres_dialect *dialect, uint64_t size) {
+/* Identifies the column names. Never 0. */
+static uint64_t key_of(const struct qres_dialect *dialect) {
     uint32_t sum = dialect->columns;
 
     for (uint32_t i = 0; i < dialect->names.count; i++) {
@@ -74,7 +75,7 @@ static uint64_t key_of(const struct qres_dialect *dialect, uint64_t size) {
 
         sum = qres_crc32c(sum + 1, name, name_size);
     }
-    return (uint64_t)sum << 8 | (qres_bit_length64(size) + 2) / 3;
+    return (uint64_t)sum << 1 | 1;
 }
 
 static const struct plan_record *await_record(struct plan_history *history,
@@ -89,12 +90,17 @@ static const struct plan_record *await_record(struct plan_history *history,
 
 /* Returns NULL if the file starts a run. */
 static const struct plan_record *find_source(struct plan_history *history,
-                                             size_t number, uint64_t key) {
+                                             const struct plan_use *use) {
+    size_t number = use->item->number;
+    uint64_t size = use->item->size;
     size_t run[RUN_COUNT];
     size_t count = 0;
 
     for (size_t i = number - (number - 1) % BLOCK_COUNT; i < number; i++) {
-        if (await_record(history, i, false)->key == key) {
+        const struct plan_record *record = await_record(history, i, false);
+
+        if (record->key == use->key && record->size <= SIZE_FACTOR * size &&
+            size <= SIZE_FACTOR * record->size) {
             run[count] = i;
             count = (count + 1) % RUN_COUNT;
         }
@@ -113,7 +119,8 @@ static void set_record(struct plan_history *history, struct plan_record made) {
 
 static void put_plan(struct plan_use *use) {
     struct plan_history *history = use->history;
-    struct plan_record made = {use->item->number, use->key, 0, true, use->plan};
+    struct plan_record made = {
+        use->item->number, use->key, use->item->size, 0, true, use->plan};
 
     platform_mutex_lock(&history->lock);
     made.serial = made.plan.pages.size != 0 ? ++history->serial : 0;
@@ -142,11 +149,12 @@ int plan_use_take(struct plan_use *use, struct pack_job *job) {
         return QRES_OK;
     }
     job->plan = &use->plan;
-    use->key = key_of(job->start->dialect, use->item->size);
+    use->key = key_of(job->start->dialect);
     platform_mutex_lock(&history->lock);
     set_record(history, (struct plan_record){.number = use->item->number,
-                                             .key = use->key});
-    source = find_source(history, use->item->number, use->key);
+                                             .key = use->key,
+                                             .size = use->item->size});
+    source = find_source(history, use);
     if (source != NULL) {
         use->source = source->serial;
         result = table_plan_copy(&use->plan, &source->plan);
@@ -173,7 +181,7 @@ bool plan_use_confirm(const struct plan_use *use) {
         return true;
     }
     platform_mutex_lock(&use->history->lock);
-    source = find_source(use->history, use->item->number, use->key);
+    source = find_source(use->history, use);
     is_same = use->source == (source != NULL ? source->serial : 0);
     platform_mutex_unlock(&use->history->lock);
     return is_same;

@@ -19,7 +19,7 @@ struct plan_history;
 struct plan_use {
     struct plan_history *history; /* NULL: the file takes no part */
     const struct work_item *item;
-    uint64_t key;    /* equal for similar files; 0: it has taken no plan */
+    uint64_t key;    /* of its column names; 0: it has taken no plan */
     uint64_t source; /* identifies the plan that it received; 0: none */
     struct table_plan plan;
 };
