@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#include "native_only.h"
+
 static const char absent_words[] =
     " na n/a n.a. #n/a nan null none nil nodata missing unknown invalid err "
     "error fail failed inf infinity overflow ol #div/0! #value! #ref! "
@@ -86,6 +88,10 @@ static struct qres_cell strip(struct qres_cell cell) {
 }
 
 struct qres_cell qres_cell_bare(struct qres_cell cell) {
+    if (cell.size != 0 && cell.text[0] > '"' &&
+        cell.text[cell.size - 1] > '"') {
+        return cell;
+    }
     cell = strip(cell);
     if (cell.size >= 2 && cell.text[0] == '"' &&
         cell.text[cell.size - 1] == '"') {
@@ -140,11 +146,27 @@ static size_t digit_space_size(struct qres_cell cell, size_t at) {
                : 0;
 }
 
+/* The usual cell, such as -12.5. */
+static bool is_plain_decimal(struct qres_cell cell) {
+    size_t at = cell.size;
+
+    if (at == 0 || !is_ascii_digit(cell.text[--at])) {
+        return false;
+    }
+    while (at != 0 && (is_ascii_digit(cell.text[at]) || cell.text[at] == '.')) {
+        at--;
+    }
+    return at == 0 && (is_ascii_digit(cell.text[0]) || cell.text[0] == '-');
+}
+
 enum qres_cell_form qres_cell_form_of(struct qres_cell cell) {
     bool digits = false;
     bool letters = false;
     bool joined = false;
 
+    if (NATIVE_ONLY(is_plain_decimal(cell))) {
+        return QRES_CELL_NUMBER;
+    }
     if (cell.size > 3 && memcmp(cell.text, "\xe2\x88\x92", 3) == 0) {
         cell.text += 3; /* U+2212, the minus sign */
         cell.size -= 3;

@@ -350,8 +350,13 @@ static bool continues_as_table(struct qres_cell text,
                                const struct candidate *run) {
     uint32_t lines = 0;
     uint32_t rows = 0;
+    /* With so many rows, the remaining lines cannot change the result. */
+    uint32_t enough = run->shape.cells == 1
+                          ? FOLLOW_LINES
+                          : FOLLOW_LINES / (run->has_header ? 3u : 2u) + 1;
 
-    for (size_t at = run->place.from; at < text.size && lines < FOLLOW_LINES;) {
+    for (size_t at = run->place.from;
+         at < text.size && lines < FOLLOW_LINES && rows < enough;) {
         struct qres_cell line = qres_line_next(text, &at);
         struct line_shape shape = shape_of(NULL, line, run->shape.separator);
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "native_only.h"
 #include "qres/kernels.h"
 #include "text_csv_private.h"
 
@@ -154,6 +155,39 @@ static size_t skip_plain(const struct qres_cut *cut, const uint8_t *text,
     return at;
 }
 
+/*
+ * Cuts the cells that end in a separator before the first quote or line feed.
+ * Returns the start of the next cell.
+ */
+static size_t cut_plain_cells(struct qres_row *row, uint8_t separator,
+                              struct qres_cell text, struct qres_span *spans,
+                              uint32_t room) {
+    size_t size =
+        text.size < QRES_TABLE_LINE_MAX ? text.size : QRES_TABLE_LINE_MAX;
+    uint32_t count = 0;
+    uint64_t stops = 0;
+    size_t from = 0;
+
+    for (size_t at = 0; stops == 0 && size - at >= 32; at += 32) {
+        const uint8_t *block = text.text + at;
+        uint64_t ends = byte_mask(block, 32, separator, 0);
+
+        stops = byte_mask(block, 32, '\n', 0) | byte_mask(block, 32, '"', 0);
+        for (ends &= (stops - 1) & ~stops; ends != 0; ends &= ends - 1) {
+            size_t end = at + byte_mask_first(ends);
+
+            if (count < room) {
+                spans[count] =
+                    (struct qres_span){(uint32_t)from, (uint32_t)(end - from)};
+            }
+            count++;
+            from = end + 1;
+        }
+    }
+    row->cells = count;
+    return from;
+}
+
 bool qres_row_cut(struct qres_row *row, const struct qres_cut *cut,
                   const uint8_t *text, size_t size, struct qres_span *spans,
                   uint32_t room) {
@@ -161,6 +195,10 @@ bool qres_row_cut(struct qres_row *row, const struct qres_cut *cut,
 
     row->irregular = false;
     row->cells = 0;
+    if (NATIVE_ONLY(cut->separator != 0)) {
+        at = cut_plain_cells(row, cut->separator,
+                             (struct qres_cell){text, size}, spans, room);
+    }
     for (;;) {
         size_t from = at;
         size_t end;
