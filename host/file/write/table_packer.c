@@ -337,6 +337,21 @@ static int note_dialect(struct table_packer *table) {
     return QRES_OK;
 }
 
+/*
+ * Sizes the encoder for the only row group; see fit_group in packer.c. The
+ * encoder treats a row group below a quarter of its capacity as short, so that
+ * much stays. Strings and escapes need far less than eight times their text.
+ */
+static void fit_only_text_group(struct pack_job *job,
+                                const struct qres_table_group *group,
+                                struct qres_encoder_config *config) {
+    uint32_t rows = 4 * (group->rows + 1);
+    size_t blob_size = 8 * group->text_size + 1024 * (group->columns + 1u);
+
+    job->group = rows < job->group ? rows : job->group;
+    config->blob_max = blob_size < BLOB_MAX ? blob_size : BLOB_MAX;
+}
+
 /* The encoder needs the shapes of the first group; NULL: there is none. */
 static int begin(struct table_packer *table,
                  const struct qres_table_group *group) {
@@ -380,6 +395,10 @@ static int begin(struct table_packer *table,
         config.needs = QRES_FORMAT(1, 2);
     }
     job.group = group_rows(table);
+    if (NATIVE_ONLY(group != NULL && group->is_last &&
+                    !table->bound.is_chosen)) {
+        fit_only_text_group(&job, group, &config);
+    }
     raise_format(table, group, &config);
     if (result == QRES_OK) {
         result = packer_open(&table->packer, &job, &config, table->fault);

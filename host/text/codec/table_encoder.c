@@ -764,6 +764,9 @@ int qres_table_encoder_next(struct qres_table_encoder *encoder,
     encoder->group.text_size = encoder->rows_in.used;
     encoder->group.spans = encoder->rows_in.spans.items;
     encoder->group.is_open = encoder->rows_in.open;
+    encoder->group.is_last =
+        encoder->rows_in.ended &&
+        encoder->rows_in.used == encoder->rows_in.text.size;
     if (encoder->group.rows == 0) {
         return QRES_OK;
     }

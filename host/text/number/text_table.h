@@ -306,6 +306,7 @@ struct qres_table_group {
     size_t text_size;       /* encoder: their bytes */
     const struct qres_span *spans; /* encoder: [rows][columns] in the text */
     bool is_open;                  /* encoder: the last row has no ending */
+    bool is_last;                  /* encoder: no rows can follow */
     struct qres_text_forms forms;  /* encoder: of the text pages */
     /* encoder: the memory of a group that was taken away */
     struct qres_buffer held_text;
