@@ -165,7 +165,7 @@ int plan_use_take(struct plan_use *use, struct pack_job *job) {
 
 void plan_use_end(struct plan_use *use, bool is_packed) {
     if (!is_packed ||
-        use->plan.pages.size + use->plan.dialect.size > PLAN_SIZE_MAX) {
+        use->plan.pages.size + use->plan.dialect.head.size > PLAN_SIZE_MAX) {
         table_plan_free(&use->plan);
     }
     if (use->history != NULL) {

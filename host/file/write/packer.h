@@ -96,8 +96,9 @@ struct pack_kept {
  * are always detected.
  */
 struct table_plan {
-    struct qres_buffer dialect; /* packed; reused only if it is the same */
-    struct qres_buffer pages;   /* see internal/encoder_plan.h */
+    struct qres_dialect dialect; /* as `packed` has unpacked */
+    struct qres_buffer packed;   /* reused only for the same dialect */
+    struct qres_buffer pages;    /* see internal/encoder_plan.h */
 };
 
 /* `copy` must be empty. Returns 0 or QRES_E_MEMORY. */

@@ -33,11 +33,6 @@ static int expect_end(struct table_check *check) {
     return result == QRES_OK && check->left != 0 ? QRES_E_STATE : result;
 }
 
-static int unpack_dialect(struct table_check *check) {
-    return qres_dialect_unpack(&check->dialect, check->packed.data,
-                               check->packed.size);
-}
-
 /* Compares what qres_dialect_pack stores. */
 static bool is_same_dialect(const struct qres_dialect *a,
                             const struct qres_dialect *b) {
@@ -52,12 +47,12 @@ static bool is_same_dialect(const struct qres_dialect *a,
 int table_check_open(struct table_check *check,
                      const struct qres_dialect *dialect) {
     if (!NATIVE_ONLY(check->packed.size != 0 &&
-                     unpack_dialect(check) == QRES_OK &&
                      is_same_dialect(&check->dialect, dialect))) {
         qres_dialect_free(&check->dialect);
         check->packed.size = 0;
         RETURN_IF_ERROR(qres_dialect_pack(dialect, &check->packed));
-        RETURN_IF_ERROR(unpack_dialect(check));
+        RETURN_IF_ERROR(qres_dialect_unpack(&check->dialect, check->packed.data,
+                                            check->packed.size));
     }
     RETURN_IF_ERROR(qres_table_group_open(&check->group, dialect->columns));
     RETURN_IF_ERROR(qres_table_decoder_open(&check->decoder, &check->dialect,

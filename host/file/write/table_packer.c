@@ -319,19 +319,23 @@ static int remix_text(struct table_packer *table,
 static int note_dialect(struct table_packer *table) {
     const struct pack_job *job = table->job;
     struct qres_buffer *packed = &table->check.packed;
+    struct table_plan *plan = job->plan;
 
     table->check.is_off = job->no_check;
     table->check.crew = job->crew;
     table->check.trusts_parser =
         qres_effort_from_level(job->level)->trusts_parser;
-    if (NATIVE_ONLY(job->plan != NULL)) {
-        *packed = job->plan->dialect;
-        job->plan->dialect = (struct qres_buffer){0};
+    if (NATIVE_ONLY(plan != NULL)) {
+        table->check.dialect = plan->dialect;
+        *packed = plan->packed;
+        *plan = (struct table_plan){.pages = plan->pages};
     }
     RETURN_IF_ERROR(table_check_open(&table->check, table->dialect));
     RETURN_IF_ERROR(qres_buffer_put(&table->head, packed->data, packed->size));
-    if (NATIVE_ONLY(job->plan != NULL)) {
-        job->plan->dialect = *packed;
+    if (NATIVE_ONLY(plan != NULL)) {
+        RETURN_IF_ERROR(
+            qres_dialect_copy(&plan->dialect, &table->check.dialect));
+        plan->packed = *packed;
         *packed = (struct qres_buffer){0};
     }
     return QRES_OK;
