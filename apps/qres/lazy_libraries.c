@@ -63,6 +63,46 @@ typedef unsigned char *bytes_out;
 typedef unsigned long long wide_size;
 
 /* NOLINTBEGIN(readability-function-size): the libraries set the parameters */
+#if defined(__GLIBC__)
+#include <gnu/lib-names.h>
+#include <math.h>
+#define QRES_SONAME_M LIBM_SO
+LAZY(M, double, acos, 1, double)
+LAZY(M, double, asin, 1, double)
+LAZY(M, double, atan, 1, double)
+LAZY(M, double, ceil, 1, double)
+LAZY(M, double, cos, 1, double)
+LAZY(M, double, exp, 1, double)
+LAZY(M, double, exp2, 1, double)
+LAZY(M, double, expm1, 1, double)
+LAZY(M, double, fabs, 1, double)
+LAZY(M, double, floor, 1, double)
+LAZY(M, double, log, 1, double)
+LAZY(M, double, log10, 1, double)
+LAZY(M, double, log2, 1, double)
+LAZY(M, double, nearbyint, 1, double)
+LAZY(M, double, round, 1, double)
+LAZY(M, double, sin, 1, double)
+LAZY(M, double, sqrt, 1, double)
+LAZY(M, double, tan, 1, double)
+LAZY(M, double, trunc, 1, double)
+LAZY(M, double, atan2, 2, double, double)
+LAZY(M, double, fmax, 2, double, double)
+LAZY(M, double, fmin, 2, double, double)
+LAZY(M, double, fmod, 2, double, double)
+LAZY(M, double, hypot, 2, double, double)
+LAZY(M, double, pow, 2, double, double)
+LAZY(M, double, remainder, 2, double, double)
+LAZY(M, int, ilogb, 1, double)
+LAZY(M, long, lrint, 1, double)
+LAZY(M, long, lround, 1, double)
+LAZY(M, long long, llrint, 1, double)
+LAZY(M, long long, llround, 1, double)
+LAZY(M, double, frexp, 2, double, int *)
+LAZY(M, double, ldexp, 2, double, int)
+LAZY(M, double, modf, 2, double, double *)
+#endif
+
 #ifdef QRES_SONAME_ZSTD
 #include <zstd.h>
 LAZY(ZSTD, size_t, ZSTD_compress, 5, void *, size_t, const void *, size_t, int)
