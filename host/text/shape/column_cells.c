@@ -9,7 +9,7 @@
 #include "qres/bits.h"
 
 #define ULP_RUN_MAX 256
-#define ULP_BASE    256 /* a positive float, whose neighbours have adjacent bits */
+#define ULP_BASE    256 /* a float whose neighbours have adjacent bits */
 
 int qres_odd_rows_open(struct qres_roll *odd,
                        const struct qres_table_group *group,
@@ -55,29 +55,26 @@ static uint32_t limit_to_roll(const struct qres_roll *roll, uint32_t row,
                : end;
 }
 
-/* Reads the offsets of rows of which none is odd or escaped. */
-static void read_offset_run(struct qres_column_cells *cells,
-                            struct qres_ulp_offsets *ulp_offsets, uint32_t row,
-                            uint32_t end) {
+/* Reads the offsets from `row` up to `end` or a null. Returns how many. */
+static uint32_t read_offset_run(struct qres_column_cells *cells,
+                                struct qres_ulp_offsets *ulp_offsets,
+                                uint32_t row, uint32_t end) {
     const int64_t *values = cells->column->cells + row;
     const int64_t missing = cells->missing;
     uint8_t *offsets = cells->ulp_offsets.data + row;
-    int64_t numbers[ULP_RUN_MAX];
     int64_t floats[ULP_RUN_MAX];
-    uint8_t rows[ULP_RUN_MAX];
     size_t count = 0;
 
-    QRES_ASSERT(row < end);
-    for (size_t i = 0; i < end - row; i++) {
-        rows[count] = (uint8_t)i;
-        numbers[count] = values[i];
-        floats[i] = ULP_BASE;
-        count += values[i] != missing;
+    for (; count < end - row && values[count] != missing; count++) {
+        floats[count] = ULP_BASE;
     }
-    qres_ulp_offsets_apply(ulp_offsets, numbers, floats, count);
+    if (count != 0) {
+        qres_ulp_offsets_apply(ulp_offsets, values, floats, count);
+    }
     for (size_t i = 0; i < count; i++) {
-        offsets[rows[i]] = (uint8_t)(floats[i] - ULP_BASE);
+        offsets[i] = (uint8_t)(floats[i] - ULP_BASE);
     }
+    return (uint32_t)count;
 }
 
 /*
@@ -94,21 +91,18 @@ static int read_ulp_offsets(struct qres_column_cells *cells, uint32_t rows,
     if (result == QRES_OK) {
         result = qres_buffer_put(&cells->ulp_offsets, NULL, rows);
     }
-    if (result == QRES_OK && rows != 0) {
-        memset(cells->ulp_offsets.data, 0, rows);
-    }
     for (uint32_t row = 0; row < rows && result == QRES_OK;) {
         uint32_t end = rows - row < ULP_RUN_MAX ? rows : row + ULP_RUN_MAX;
         struct qres_cell cell;
 
         end = limit_to_roll(&escapes, row, limit_to_roll(&odd, row, end));
-        if (end != row) {
-            read_offset_run(cells, &ulp_offsets, row, end);
-            row = end;
-        } else if (qres_roll_take(&odd, row, cells->text, &cell) ||
-                   qres_roll_take(&escapes, row, cells->text, &cell)) {
-            row++;
+        if (end != row && column->cells[row] != cells->missing) {
+            row += read_offset_run(cells, &ulp_offsets, row, end);
+            continue;
         }
+        (void)(qres_roll_take(&odd, row, cells->text, &cell) ||
+               qres_roll_take(&escapes, row, cells->text, &cell));
+        cells->ulp_offsets.data[row++] = 0;
     }
     qres_ulp_offsets_free(&ulp_offsets);
     return result;
