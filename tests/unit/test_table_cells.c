@@ -481,11 +481,66 @@ static void test_blocks(void **context) {
     assert_true(printed > COLUMNS * CELLS / 32);
 }
 
+/* Makes most cells short enough for a piece. */
+static void shorten_column(uint64_t *state, struct column *column) {
+    struct qres_shape *shape = &column->shape;
+    int64_t bound = (int64_t)qres_number_power(draw(state, 8));
+
+    shape->scale %= 5;
+    shape->least %= 5;
+    shape->missing.size %= 9;
+    for (size_t i = 0; i < CELLS; i++) {
+        column->values[i] %= column->values[i] != INT64_MIN ? bound : 1;
+    }
+    column->values[draw(state, CELLS)] = draw(state, 2) ? INT64_MIN : 0;
+}
+
+static void test_pieces(void **context) {
+    uint8_t texts[CELLS][PIECE_SIZE];
+    uint8_t sizes[CELLS][PIECE_SIZE];
+    struct cell_pieces pieces = {(uint8_t *)texts, (uint8_t *)sizes, ';'};
+    static struct column drawn;
+    unsigned filled = 0;
+
+    (void)context;
+    for (unsigned seed = 1; seed <= COLUMNS; seed++) {
+        struct qres_table_column column = {.cells = drawn.values};
+        struct qres_column_cells cells = {.column = &column,
+                                          .missing = INT64_MIN};
+        uint64_t state = seed;
+        uint32_t count = seed % 4 != 0 ? CELLS : 1 + draw(&state, 8);
+        uint8_t offsets[CELLS];
+
+        draw_shape(&state, &kinds[0], &drawn.shape);
+        draw_values(&state, &drawn);
+        vary_column(&state, &drawn, offsets);
+        shorten_column(&state, &drawn);
+        column.shape = drawn.shape;
+        qres_cell_writer_open(&cells.writer, &column.shape);
+        if (!column_pieces_fill(&cells, 0, count, &pieces)) {
+            continue;
+        }
+        for (uint32_t i = 0; i < count; i++) {
+            uint8_t room[QRES_SHAPE_CELL_MAX];
+            struct qres_cell cell;
+
+            if (qres_column_cells_take(&cells, i, room, &cell) != QRES_OK ||
+                cell.size + 1 != sizes[i][0] || texts[i][cell.size] != ';' ||
+                memcmp(cell.text, texts[i], cell.size) != 0) {
+                fail_msg("seed %u, row %u", seed, (unsigned)i);
+            }
+        }
+        filled++;
+    }
+    assert_true(filled > COLUMNS / 200);
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TABLE(&rows, test_cells, kinds);
     ROWS_TABLE(&rows, test_columns, kinds);
     ROWS_TABLE(&rows, test_blocks, kinds);
+    ROWS_TEST(&rows, test_pieces);
     return rows_run("table_cells", &rows);
 }

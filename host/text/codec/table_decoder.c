@@ -9,14 +9,18 @@
 #include "column_slots.h"
 #include "fault.h"
 #include "json_table.h"
+#include "native_only.h"
 #include "text_codec_private.h"
 #include "text_shape.h"
 
 #define OUT_SIZE ((size_t)1 << 16)
-/* The slots of a block of rows should fit the first-level cache. */
-#define BLOCK_CELLS    640
-#define BLOCK_ROWS_MIN 24
+/* The slots of a block of rows should stay near the first-level cache. */
+#define BLOCK_CELLS    1600
+#define BLOCK_ROWS_MIN 40
 #define HALF_SLOT      (sizeof(struct qres_cell_slot) / 2)
+
+/* How a column of the current block was printed. */
+enum printed_form { FORM_END, FORM_SLOTS, FORM_PIECES };
 
 struct qres_table_decoder {
     const struct qres_dialect *dialect;
@@ -29,6 +33,7 @@ struct qres_table_decoder {
     struct qres_buffer object;          /* of an odd row that is JSON */
     struct qres_column_cells *cells;    /* [dialect->columns] */
     ARRAY(struct qres_cell_slot) slots; /* [columns][rows of a block] */
+    uint8_t *forms;                     /* [columns + 1] enum printed_form */
     struct slot_cache cache;
     const uint8_t *mask;   /* [rows] to write; NULL: all */
     const bool *wanted;    /* of cells that are told; NULL: all */
@@ -277,47 +282,72 @@ static uint8_t *write_cell(struct qres_table_decoder *decoder, uint32_t column,
     return at + cell.size;
 }
 
-/* Copies the slots of a row from `slot` on, up to `end` or one of size 0. */
-static inline size_t copy_slots(const struct qres_cell_slot *slots, size_t slot,
-                                size_t end, size_t stride, uint8_t separator,
-                                uint8_t **out) {
+/* The pieces of a column take the place of its slots. */
+static struct cell_pieces find_pieces(struct qres_cell_slot *slots,
+                                      size_t count, uint8_t separator) {
+    return (struct cell_pieces){
+        (uint8_t *)slots, (uint8_t *)slots + PIECE_SIZE * count, separator};
+}
+
+/*
+ * Copies the cells of a row from the column `*form` on, up to the row's end or
+ * a slot of size 0. `slots` are those of that column.
+ */
+static inline const uint8_t *copy_cells(const uint8_t *form,
+                                        struct qres_cell_slot *slots,
+                                        size_t row, size_t count,
+                                        uint8_t separator, uint8_t **out) {
     uint8_t *at = *out;
 
-    for (; slot < end && slots[slot].size != 0; slot += stride) {
-        size_t size = slots[slot].size % COLUMN_SLOT_EMPTY;
+    do {
+        for (; NATIVE_ONLY(*form == FORM_PIECES); form++, slots += count) {
+            struct cell_pieces pieces = find_pieces(slots, count, separator);
 
-        memcpy(at, &slots[slot], HALF_SLOT);
-        if (size > HALF_SLOT) {
-            memcpy(at, &slots[slot], sizeof *slots);
+            memcpy(at, pieces.texts + PIECE_SIZE * row, PIECE_SIZE);
+            at += pieces.sizes[PIECE_SIZE * row];
         }
-        at[size] = separator;
-        at += size + 1;
-    }
+        for (; *form == FORM_SLOTS && slots[row].size != 0;
+             form++, slots += count) {
+            size_t size = slots[row].size % COLUMN_SLOT_EMPTY;
+
+            memcpy(at, &slots[row], HALF_SLOT);
+            if (size > HALF_SLOT) {
+                memcpy(at + HALF_SLOT, (const uint8_t *)&slots[row] + HALF_SLOT,
+                       HALF_SLOT);
+            }
+            at[size] = separator;
+            at += size + 1;
+        }
+    } while (NATIVE_ONLY(*form == FORM_PIECES));
     *out = at;
-    return slot;
+    return form;
 }
 
 /* Joins the slots of `count` rows. The row `open_row` has no line ending. */
 static int join_slots(struct qres_table_decoder *decoder, uint32_t first,
                       uint32_t count, uint32_t open_row) {
-    const struct qres_cell_slot *slots = decoder->slots.items;
-    const size_t end = (size_t)decoder->dialect->columns * count;
+    struct qres_cell_slot *slots = decoder->slots.items;
+    const uint8_t *forms = decoder->forms;
     const uint8_t separator = decoder->dialect->separator;
     const bool is_crlf = decoder->dialect->crlf;
     uint8_t *at = decoder->out.data + decoder->out.size;
     int result = QRES_OK;
 
     for (uint32_t row = 0; row < count; row++) {
-        size_t slot = copy_slots(slots, row, end, count, separator, &at);
+        const uint8_t *form =
+            copy_cells(forms, slots, row, count, separator, &at);
 
-        while (slot < end) {
-            at = write_cell(decoder, (uint32_t)slot / count, first + row, at,
-                            &result);
+        while (*form != FORM_END) {
+            size_t column = (size_t)(form - forms);
+
+            at =
+                write_cell(decoder, (uint32_t)column, first + row, at, &result);
             if (at == NULL) {
                 return result;
             }
             *at++ = separator;
-            slot = copy_slots(slots, slot + count, end, count, separator, &at);
+            form = copy_cells(form + 1, slots + (column + 1) * count, row,
+                              count, separator, &at);
         }
         at--;
         /* Chosen rows all have an ending, unless an open quote includes it. */
@@ -367,8 +397,18 @@ static int write_block(struct qres_table_decoder *decoder,
         ARRAY_RESERVE(&decoder->slots,
                       (size_t)group->columns * count + QRES_CELL_SLOT_SLACK));
     for (uint32_t i = 0; i < group->columns; i++) {
-        column_slots_fill(&decoder->cells[i], &decoder->cache, row, count,
-                          decoder->slots.items + (size_t)i * count);
+        struct qres_cell_slot *slots = decoder->slots.items + (size_t)i * count;
+        struct cell_pieces pieces =
+            find_pieces(slots, count, decoder->dialect->separator);
+
+        if (NATIVE_ONLY(
+                column_pieces_fill(&decoder->cells[i], row, count, &pieces))) {
+            decoder->forms[i] = FORM_PIECES;
+        } else {
+            decoder->forms[i] = FORM_SLOTS;
+            column_slots_fill(&decoder->cells[i], &decoder->cache, row, count,
+                              slots);
+        }
     }
     return join_slots(decoder, row, count, group->rows - decoder->open);
 }
@@ -510,7 +550,8 @@ int qres_table_decoder_open(struct qres_table_decoder **decoder,
         made->context = context;
         made->room = QRES_TABLE_TEXT_MAX;
         made->cells = calloc((size_t)dialect->columns + 1, sizeof *made->cells);
-        result = made->cells == NULL
+        made->forms = calloc((size_t)dialect->columns + 1, 1);
+        result = made->cells == NULL || made->forms == NULL
                      ? QRES_E_MEMORY
                      : qres_buffer_put(&made->out, head.text, head.size);
     }
@@ -537,6 +578,7 @@ void qres_table_decoder_close(struct qres_table_decoder *decoder) {
         close_cells(decoder);
     }
     free(decoder->cells);
+    free(decoder->forms);
     free(decoder->cache.entries);
     ARRAY_FREE(&decoder->slots);
     ARRAY_FREE(&decoder->spans);

@@ -16,6 +16,7 @@
 #define SLOT_CACHE_CREDIT   256 /* a miss costs 1, and a hit earns 2 */
 #define SLOT_CACHE_SHAPES   100
 #define SLOT_CACHE_TEXT_MAX 22
+#define PIECE_PAUSE         16 /* blocks after one whose cells were too long */
 #define SLOT_RUN_MAX        128
 
 /* A slot with its key in the unused part of the text. */
@@ -345,15 +346,19 @@ static inline void prefetch_next_cells(const int64_t *next, size_t count) {
 #endif
 }
 
+static bool are_all_equal(const int64_t *values, size_t count) {
+    return values[0] == values[count - 1] &&
+           memcmp(values, values + 1, (count - 1) * sizeof *values) == 0;
+}
+
 /* Ignores escaped cells. */
 static void fill_value_slots(struct qres_column_cells *cells,
                              struct slot_cache *cache, uint32_t row,
                              uint32_t count, struct qres_cell_slot *slots) {
     const struct qres_shape *shape = &cells->column->shape;
     const int64_t *values = cells->column->cells + row;
-    bool is_constant = NATIVE_ONLY(
-        !shape->nudged && values[0] == values[count - 1] &&
-        memcmp(values, values + 1, (count - 1) * sizeof *values) == 0);
+    bool is_constant =
+        NATIVE_ONLY(!shape->nudged && are_all_equal(values, count));
     uint32_t printed = is_constant ? 1 : count;
 
     prefetch_next_cells(values + count, count);
@@ -389,4 +394,93 @@ void column_slots_fill(struct qres_column_cells *cells,
          i < escapes->count && escapes->rows.items[i] - row < count; i++) {
         slots[escapes->rows.items[i] - row].size = 0;
     }
+}
+
+/* ---- pieces -------------------------------------------------------------- */
+
+/* Loads PIECE_SIZE bytes, of which fewer are the text. */
+static inline uint64_t make_piece(const uint8_t *text, size_t size,
+                                  uint64_t separator) {
+    uint64_t word = qres_load64(text);
+
+    return word ^ ((word >> 8 * size ^ separator) & 0xff) << 8 * size;
+}
+
+static bool fill_word_pieces(const struct qres_column_cells *cells,
+                             const int64_t *indices, size_t count,
+                             struct cell_pieces pieces) {
+    const struct qres_buffer text = *cells->text;
+    const uint32_t *ends = cells->texts.ends.items;
+    const size_t word_count = cells->texts.count;
+
+    if (ends[word_count] + (size_t)PIECE_SIZE > text.capacity) {
+        return false;
+    }
+    for (size_t i = 0; i < count; i++) {
+        uint64_t index = (uint64_t)indices[i];
+        size_t size =
+            index < word_count ? ends[index + 1] - ends[index] : PIECE_SIZE;
+
+        if (size >= PIECE_SIZE) {
+            return false;
+        }
+        qres_store64(
+            pieces.texts + PIECE_SIZE * i,
+            make_piece(text.data + ends[index], size, pieces.separator));
+        pieces.sizes[PIECE_SIZE * i] = (uint8_t)(size + 1);
+    }
+    return true;
+}
+
+static bool fill_equal_pieces(struct qres_column_cells *cells, uint32_t row,
+                              size_t count, struct cell_pieces pieces) {
+    uint8_t room[QRES_SHAPE_CELL_MAX];
+    uint8_t text[PIECE_SIZE] = {0};
+    struct qres_cell cell;
+
+    if (qres_column_cells_take(cells, row, room, &cell) != QRES_OK ||
+        cell.size >= PIECE_SIZE) {
+        return false;
+    }
+    if (cell.size != 0) {
+        memcpy(text, cell.text, cell.size);
+    }
+    text[cell.size] = pieces.separator;
+    for (size_t i = 0; i < count; i++) {
+        memcpy(pieces.texts + PIECE_SIZE * i, text, PIECE_SIZE);
+    }
+    memset(pieces.sizes, (int)cell.size + 1, PIECE_SIZE * count);
+    return true;
+}
+
+bool column_pieces_fill(struct qres_column_cells *cells, uint32_t row,
+                        uint32_t count, const struct cell_pieces *pieces) {
+    const struct qres_shape *shape = &cells->column->shape;
+    const struct qres_roll *escapes = &cells->escapes;
+    const int64_t *values;
+    bool is_filled;
+
+    QRES_ASSERT(count != 0);
+    if (cells->piece_pause != 0) {
+        cells->piece_pause--;
+        return false;
+    }
+    if (shape->kind == QRES_SHAPE_TEXT || shape->nudged ||
+        (escapes->next < escapes->count &&
+         escapes->rows.items[escapes->next] < row + count)) {
+        return false;
+    }
+    values = cells->column->cells + row;
+    prefetch_next_cells(values + count, count);
+    if (are_all_equal(values, count)) {
+        is_filled = fill_equal_pieces(cells, row, count, *pieces);
+    } else if (shape->kind == QRES_SHAPE_WORDS) {
+        is_filled = fill_word_pieces(cells, values, count, *pieces);
+    } else {
+        is_filled =
+            shape->kind == QRES_SHAPE_DECIMAL && cells->writer.few_end != 0 &&
+            qres_decimal_vector_pieces(shape, values, count, pieces) == count;
+    }
+    cells->piece_pause = is_filled ? 0 : PIECE_PAUSE;
+    return is_filled;
 }

@@ -24,4 +24,17 @@ void column_slots_fill(struct qres_column_cells *cells,
                        struct slot_cache *cache, uint32_t row, uint32_t count,
                        struct qres_cell_slot *slots);
 
+#define PIECE_SIZE 8
+
+/* Short cells with their separators, which take one store each to join. */
+struct cell_pieces {
+    uint8_t *texts; /* [count][PIECE_SIZE] */
+    uint8_t *sizes; /* [count][PIECE_SIZE], of which only the first is set */
+    uint8_t separator;
+};
+
+/* Like column_slots_fill, but prints either all the cells or returns false. */
+bool column_pieces_fill(struct qres_column_cells *cells, uint32_t row,
+                        uint32_t count, const struct cell_pieces *pieces);
+
 #endif

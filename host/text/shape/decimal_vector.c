@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#include "column_slots.h"
 #include "qres/kernels.h"
 
 #if defined(QRES_AVX2)
@@ -411,7 +412,10 @@ struct lane_layout {
     text_i8 tail;       /* likewise for trailing zeros, counted from the end */
     text_i8 mirror;     /* reverses each lane */
     text_i8 minus;      /* turns the first '0' into '-' */
-    text_i64 most;      /* the largest magnitude */
+    text_i8 separator;  /* this and the null are for pieces only */
+    text_i8 null_text;
+    text_i8 null_size;
+    text_i64 most; /* the largest magnitude */
 };
 
 /* False if no cell of the shape fits a lane. */
@@ -439,7 +443,6 @@ TEXT_STEP bool open_lane_layout(struct lane_layout *layout,
     layout->minus = (at == 0) & ('0' ^ '-');
     layout->most =
         (text_i64){0} + (int64_t)qres_figures_powers[whole + shape->scale] - 1;
-    __asm__("" : "+m"(*layout));
     return true;
 }
 
@@ -491,65 +494,93 @@ TEXT_STEP bool load_lane_digits(struct lane_digits *split, const int64_t *in,
     return true;
 }
 
-/*
- * Every word of a lane of `values` has its cell. Returns a mask that is set
- * where a lane has no room for the sign.
- */
-TEXT_STEP text_i8 store_lane_texts(text_i8 digits, text_i64 values,
-                                   const struct lane_format *format,
-                                   const struct lane_layout *layout,
-                                   unsigned lane,
-                                   struct qres_cell_slot *slots) {
+struct lane_texts {
+    text_i8 text;
+    text_i8 size; /* in the first byte of each lane */
+    text_i8 is_null;
+    text_i8 is_long; /* the lane has no room for the sign */
+};
+
+/* Every word of a lane of `values` has its cell. */
+TEXT_STEP struct lane_texts format_lane_texts(text_i8 digits, text_i8 values,
+                                              const struct lane_format *format,
+                                              const struct lane_layout *layout,
+                                              unsigned lane) {
     text_i8 aligned = shuffle_bytes(digits, layout->sources);
     text_i8 is_figure = aligned > 0;
-    text_i8 is_cell = ~(text_i8)(values == INT64_MIN);
-    text_i8 is_negative = (text_i8)(values < 0) & is_cell;
+    text_i8 is_null = (text_i8)((text_i64)values == INT64_MIN);
+    text_i8 is_negative = (text_i8)((text_i64)values < 0) & ~is_null;
     text_i8 first =
         count_clear_bytes(is_figure | layout->lead, format, lane) + is_negative;
     text_i8 dropped = count_clear_bytes(
         shuffle_bytes(is_figure, layout->mirror) | layout->tail, format, lane);
-    text_i8 sizes = (repeat_byte(lane) - first - dropped) & is_cell;
-    text_i8 text;
+    struct lane_texts texts = {.size = (repeat_byte(lane) - first - dropped) &
+                                       ~is_null,
+                               .is_null = is_null};
 
     first = spread_first(first, lane);
-    text = shuffle_bytes(aligned + layout->characters, first + byte_indices()) ^
-           (is_negative & layout->minus);
-#pragma GCC unroll 4
-    for (size_t i = 0; i < TEXT_VECTOR_SIZE / lane; i++) {
-        struct qres_cell_slot *slot = &slots[i * lane / NARROW_LANE];
-
-        memcpy(slot->text, (const uint8_t *)&text + i * lane, lane);
-        slot->size = (uint8_t)sizes[i * lane];
-    }
-    return first < 0;
+    texts.text =
+        shuffle_bytes(aligned + layout->characters, first + byte_indices()) ^
+        (is_negative & layout->minus);
+    texts.is_long = first < 0;
+    return texts;
 }
 
 /* False if a text is longer than its lane. */
-TEXT_STEP bool store_lane_cells(const struct lane_digits *split,
-                                const int64_t *in,
+TEXT_STEP bool store_lane_slots(const struct lane_digits *split, text_i8 values,
                                 const struct lane_format *format,
                                 const struct lane_layout *layout, unsigned lane,
                                 struct qres_cell_slot *slots) {
+    const bool is_wide = lane == WIDE_LANE;
     text_i8 is_long = {0};
-    text_i8 values;
 
-    memcpy(&values, in, sizeof values);
 #pragma GCC unroll 2
-    for (unsigned i = 0; i < lane / NARROW_LANE; i++) {
-        is_long |= store_lane_texts(
-            lane == WIDE_LANE ? pair_words(split->high, split->low, i)
-                              : split->low,
-            (text_i64)(lane == WIDE_LANE ? pair_words(values, values, i)
-                                         : values),
-            format, layout, lane, slots + i);
+    for (unsigned i = 0; i <= is_wide; i++) {
+        struct lane_texts texts = format_lane_texts(
+            is_wide ? pair_words(split->high, split->low, i) : split->low,
+            is_wide ? pair_words(values, values, i) : values, format, layout,
+            lane);
+
+#pragma GCC unroll 4
+        for (size_t at = 0; at < TEXT_VECTOR_SIZE; at += lane) {
+            struct qres_cell_slot *slot = &slots[i + at / NARROW_LANE];
+
+            memcpy(slot->text, (const uint8_t *)&texts.text + at, lane);
+            slot->size = (uint8_t)texts.size[at];
+        }
+        is_long |= texts.is_long;
     }
     return !is_any_set(is_long);
 }
 
-/* One loop for both steps would be too long for its iterations to overlap. */
+/* False if a text leaves no room for the separator. */
+TEXT_STEP bool store_lane_pieces(const struct lane_digits *split,
+                                 text_i8 values,
+                                 const struct lane_format *format,
+                                 const struct lane_layout *layout,
+                                 uint8_t *texts_out, uint8_t *sizes_out) {
+    struct lane_texts texts =
+        format_lane_texts(split->low, values, format, layout, NARROW_LANE);
+    text_i8 size = spread_first(texts.size, NARROW_LANE) |
+                   (texts.is_null & layout->null_size);
+    text_i8 is_end = size == lane_positions(NARROW_LANE);
+
+    texts.text ^= (texts.text ^ layout->null_text) & texts.is_null;
+    texts.text ^= (texts.text ^ layout->separator) & is_end;
+    size += format->one;
+    memcpy(texts_out, &texts.text, sizeof texts.text);
+    memcpy(sizes_out, &size, sizeof size);
+    return !is_any_set(texts.is_long | (size > repeat_byte(NARROW_LANE)));
+}
+
+/*
+ * Fills the pieces, or the slots if those are NULL. One loop for both steps
+ * would be too long for its iterations to overlap.
+ */
 TEXT_STEP size_t print_lanes(const struct qres_shape *shape, const int64_t *in,
                              size_t count, unsigned lane,
-                             struct qres_cell_slot *slots) {
+                             struct qres_cell_slot *slots,
+                             const struct cell_pieces *pieces) {
     const size_t step = TEXT_VECTOR_SIZE / sizeof *in;
     struct lane_digits batch[PRINTED_VECTORS];
     struct lane_format format;
@@ -561,6 +592,14 @@ TEXT_STEP size_t print_lanes(const struct qres_shape *shape, const int64_t *in,
     if (!open_lane_layout(&layout, shape, &format, lane)) {
         return 0;
     }
+    if (pieces != NULL) {
+        layout.separator = repeat_byte(pieces->separator);
+        layout.null_text =
+            (text_i8)((text_u64){0} + qres_load64(shape->missing.text));
+        layout.null_size =
+            repeat_byte(shape->absent ? shape->missing.size : NARROW_LANE);
+    }
+    __asm__("" : "+m"(layout));
     do {
         size_t most = (count - done) / step;
 
@@ -572,8 +611,15 @@ TEXT_STEP size_t print_lanes(const struct qres_shape *shape, const int64_t *in,
             loaded++;
         }
         for (size_t i = 0; i < loaded; i++, done += step) {
-            if (!store_lane_cells(&batch[i], in + done, &format, &layout, lane,
-                                  slots + done)) {
+            text_i8 values;
+
+            memcpy(&values, in + done, sizeof values);
+            if (pieces != NULL
+                    ? !store_lane_pieces(&batch[i], values, &format, &layout,
+                                         pieces->texts + PIECE_SIZE * done,
+                                         pieces->sizes + PIECE_SIZE * done)
+                    : !store_lane_slots(&batch[i], values, &format, &layout,
+                                        lane, slots + done)) {
                 return done;
             }
         }
@@ -584,12 +630,18 @@ TEXT_STEP size_t print_lanes(const struct qres_shape *shape, const int64_t *in,
 TEXT_KERNEL size_t print_vectors(const struct qres_shape *shape,
                                  const int64_t *cells, size_t count,
                                  struct qres_cell_slot *slots) {
-    size_t done = print_lanes(shape, cells, count, NARROW_LANE, slots);
+    size_t done = print_lanes(shape, cells, count, NARROW_LANE, slots, NULL);
 
     return count - done < TEXT_VECTOR_SIZE / sizeof *cells
                ? done
                : done + print_lanes(shape, cells + done, count - done,
-                                    WIDE_LANE, slots + done);
+                                    WIDE_LANE, slots + done, NULL);
+}
+
+TEXT_KERNEL size_t print_pieces(const struct qres_shape *shape,
+                                const int64_t *cells, size_t count,
+                                struct cell_pieces pieces) {
+    return print_lanes(shape, cells, count, NARROW_LANE, NULL, &pieces);
 }
 
 size_t qres_decimal_vector_parse(const struct qres_shape *shape,
@@ -602,6 +654,12 @@ size_t qres_decimal_vector_print(const struct qres_shape *shape,
                                  const int64_t *cells, size_t count,
                                  struct qres_cell_slot *slots) {
     return HAS_TEXT_KERNELS ? print_vectors(shape, cells, count, slots) : 0;
+}
+
+size_t qres_decimal_vector_pieces(const struct qres_shape *shape,
+                                  const int64_t *cells, size_t count,
+                                  const struct cell_pieces *pieces) {
+    return HAS_TEXT_KERNELS ? print_pieces(shape, cells, count, *pieces) : 0;
 }
 
 #else
@@ -617,6 +675,13 @@ size_t qres_decimal_vector_print(const struct qres_shape *shape,
                                  const int64_t *cells, size_t count,
                                  struct qres_cell_slot *slots) {
     (void)shape, (void)cells, (void)count, (void)slots;
+    return 0;
+}
+
+size_t qres_decimal_vector_pieces(const struct qres_shape *shape,
+                                  const int64_t *cells, size_t count,
+                                  const struct cell_pieces *pieces) {
+    (void)shape, (void)cells, (void)count, (void)pieces;
     return 0;
 }
 

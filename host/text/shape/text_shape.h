@@ -281,7 +281,8 @@ struct qres_column_cells {
     int64_t missing;                /* the cell without a number */
     uint64_t cache_tag;             /* see column_slots.c; 0: none yet */
     int32_t cache_credit;
-    bool is_plain; /* numbers without offsets, and no cell is escaped */
+    uint32_t piece_pause; /* blocks that go into slots without a trial */
+    bool is_plain;        /* numbers without offsets, and no cell is escaped */
 };
 
 /*

@@ -128,6 +128,13 @@ size_t qres_decimal_vector_print(const struct qres_shape *shape,
                                  const int64_t *cells, size_t count,
                                  struct qres_cell_slot *slots);
 
+struct cell_pieces;
+
+/* The same into pieces; see column_slots.h. */
+size_t qres_decimal_vector_pieces(const struct qres_shape *shape,
+                                  const int64_t *cells, size_t count,
+                                  const struct cell_pieces *pieces);
+
 /* ==== Pattern encoder (pattern_encoder.c) ================================= */
 
 #define QRES_SERIES_GAIN_MIN 32 /* bytes that justify format 1.3 */
