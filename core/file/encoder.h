@@ -26,6 +26,7 @@ struct stream_column {
     uint8_t known;        /* there is a front end */
     uint8_t given;        /* by the caller: it stays */
     uint8_t fresh;        /* in the group that is coded now */
+    uint8_t is_planned;   /* the fresh one is that of the plan */
     uint8_t is_source;    /* another column refers to it */
     uint8_t is_text;      /* see qres_encoder_mark_text */
     uint32_t size_min;    /* of a page that is worth a search */
@@ -37,6 +38,9 @@ struct page_plan {
     struct page_choice page; /* of the ordinary page */
     uint8_t type;
     uint8_t scale;
+    uint8_t has_front; /* 0: it had a dictionary, or was the caller's */
+    struct qres_front front;
+    uint32_t escapes_q16;
     uint32_t rows; /* 0: there is no plan */
     uint32_t size;
     uint32_t rival_size; /* of the ordinary page */
@@ -148,6 +152,12 @@ struct qres_encoder {
     _Bool is_loaded : 1;   /* the plan has not met a row group yet */
     _Bool is_swift : 1;    /* there may be swift pages */
 };
+
+static inline uint32_t escape_share(const struct slot *slot,
+                                    uint32_t row_count) {
+    QRES_ASSERT(row_count != 0);
+    return (uint32_t)(((uint64_t)slot->escapes << 16) / row_count);
+}
 
 enum encoder_end {
     ENCODER_OPEN,

@@ -244,25 +244,30 @@ static void foresee(void *context, uint32_t index, uint32_t worker) {
     }
 }
 
-static uint32_t escape_share(const struct slot *slot, uint32_t row_count) {
-    QRES_ASSERT(row_count != 0);
-    return (uint32_t)(((uint64_t)slot->escapes << 16) / row_count);
-}
-
 /* Task: the front end of a new column. */
 static void know(void *context, uint32_t index, uint32_t worker) {
     const struct coding *coding = context;
     const struct qres_encoder *encoder = coding->encoder;
     const struct gathered *group = &encoder->ring[coding->group];
     struct stream_column *stream = &encoder->streams[index];
+    const struct page_plan *plan;
     struct qres_front front;
 
-    if (!stream->known && stream->column.type != QRES_TYPE_BYTES) {
+    if (stream->known || stream->column.type == QRES_TYPE_BYTES) {
+        return;
+    }
+    plan = encoder->planned_rows != 0 ? qres_encoder_plan_find(encoder, index)
+                                      : NULL;
+    stream->is_planned = plan != NULL && plan->has_front;
+    if (stream->is_planned) {
+        front = plan->front;
+        stream->escapes_q16 = plan->escapes_q16;
+    } else {
         detect(encoder, stream, &group->slots[index], group->row_count,
                &encoder->benches[worker], &front);
-        adopt_front(stream, &group->slots[index], &front);
-        stream->fresh = 1;
     }
+    adopt_front(stream, &group->slots[index], &front);
+    stream->fresh = 1;
 }
 
 /* Whether a page was coded before one that its column refers to. */
@@ -382,7 +387,7 @@ static void finish_slot(const struct coding *coding, uint32_t index) {
 
 static int has_many_escapes(const struct stream_column *stream,
                             const struct slot *slot, uint32_t row_count) {
-    return !stream->fresh && !stream->given &&
+    return (!stream->fresh || stream->is_planned) && !stream->given &&
            escape_share(slot, row_count) > 2 * stream->escapes_q16 + 65536 / 32;
 }
 
@@ -422,6 +427,11 @@ static void search_page(const struct coding *coding, uint32_t index,
     struct stream_column *stream = &encoder->streams[index];
     struct slot *slot = &group->slots[index];
 
+    if (stream->is_planned) {
+        detect(encoder, stream, slot, group->row_count, bench, &slot->front);
+        adopt_front(stream, slot, &slot->front);
+        stream->is_planned = 0;
+    }
     if (encoder->plans != NULL && encoder->is_relinked) {
         stream->column.reference_count = encoder->plans[index].signal_count;
     }
@@ -476,10 +486,11 @@ static void settle(void *context, uint32_t index, uint32_t worker) {
         search_page(coding, index, &input, bench);
     }
     qres_encoder_check_slot(encoder, stream, slot, &input, bench);
-    if (stream->fresh) {
+    if (stream->fresh && !stream->is_planned) {
         stream->escapes_q16 = escape_share(slot, group->row_count);
     }
     stream->fresh = 0;
+    stream->is_planned = 0;
     finish_slot(coding, index);
 }
 

@@ -14,7 +14,7 @@
 
 #include <string.h>
 
-#define PROBE_COUNT    512 /* differences that measure a page's activity */
+#define PROBE_COUNT    256 /* differences that measure a page's activity */
 #define ACTIVITY_MIN   128 /* Q8 bits per row that even idle values cost */
 #define GROWTH_SHARE   8   /* by which a page may exceed its estimate */
 #define SLACK_SHARE    8   /* of the mean page, likewise */
@@ -78,12 +78,17 @@ static int is_short(const struct qres_encoder *encoder,
 int qres_encoder_plan_holds(const struct qres_encoder *encoder, uint32_t index,
                             const struct qres_page_input *input, size_t size) {
     const struct page_plan *plan = qres_encoder_plan_find(encoder, index);
-    uint64_t estimate =
-        plan != NULL && size > encoder->slack
-            ? estimate_size(plan, input, measure_activity(input))
-            : 0;
+    uint32_t activity;
+    uint64_t estimate;
 
-    return size <= estimate + estimate / GROWTH_SHARE + encoder->slack;
+    if (size <= encoder->slack || plan == NULL) {
+        return size <= encoder->slack;
+    }
+    activity = measure_activity(input);
+    estimate = estimate_size(plan, input, activity);
+    /* Values that move much less may show a structure that noise had hidden. */
+    return size <= estimate + estimate / GROWTH_SHARE + encoder->slack &&
+           activity >= plan->activity / 2;
 }
 
 void qres_encoder_plan_record(const struct qres_encoder *encoder,
@@ -114,6 +119,11 @@ void qres_encoder_plan_record(const struct qres_encoder *encoder,
     plan->tree = *bench->tree;
     plan->tree.size = is_tree ? plan->tree.size : 0;
     plan->page = slot->choice;
+    plan->has_front = input->column->front.alphabet_count == 0 &&
+                      !encoder->streams[index].given;
+    plan->front = input->column->front;
+    plan->front.alphabet = NULL;
+    plan->escapes_q16 = escape_share(slot, group->row_count);
     plan->type = input->column->type;
     plan->scale = input->column->scale;
     plan->size = (uint32_t)slot->size;

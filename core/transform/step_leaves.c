@@ -72,6 +72,7 @@ struct leaf {
     uint8_t *payload; /* [best->cost] */
     size_t estimate;
     unsigned operands;
+    const struct page_choice *given; /* or NULL */
     struct page_choice choice;
 };
 
@@ -110,6 +111,9 @@ static void try_page(struct leaf *leaf, unsigned level) {
     struct qres_writer out;
 
     qres_writer_init(&out, leaf->payload, leaf->best->cost);
+    leaf->choice = leaf->given != NULL && leaf->given->level == level
+                       ? *leaf->given
+                       : (struct page_choice){0};
     memset(&leaf->step, 0, sizeof leaf->step);
     leaf->step.kind = QRES_TRANSFORM_PAGE;
     leaf->operands = 0;
@@ -129,7 +133,6 @@ static void try_page(struct leaf *leaf, unsigned level) {
                               qres_transform_leaf_cost(
                                   leaf->payload, sequence->count, signals)));
     }
-    memset(&leaf->choice, 0, sizeof leaf->choice);
     qres_sequence_from_cells(sequence);
     frame->scratch = saved;
 }
@@ -320,8 +323,12 @@ void qres_leaves_try(struct step_search *search,
     leaf->estimate = estimate;
     leaf->payload = scratch_take(&search->frame.scratch, best->cost);
     if (given != NULL) {
-        leaf->choice = *given;
-        try_page(leaf, given->level);
+        leaf->given = given;
+        if (is_tiny(leaf)) { /* by its length, because the estimate is 0 */
+            leaf->estimate =
+                qres_estimate_bits(search->frame.scratch, sequence) / 8;
+        }
+        try_briefly(leaf);
         return;
     }
     if (!search->effort->uses_symbols) {

@@ -382,21 +382,6 @@ static int may_split(const struct step_search *search,
                    TRANSFORM_SCRATCH_SIZE(search->frame.root.count);
 }
 
-static void apply_leaf(struct step_search *search, struct node *node,
-                       const uint8_t *given) {
-    const struct sequence *sequence = &node->sequence;
-    struct page_choice choice;
-
-    memcpy(&choice, given + NODE_HEAD_SIZE + 1, sizeof choice);
-    if (page_choice_fits(&choice, sequence->count)) {
-        qres_leaves_try(search, sequence, 0, &choice, node->best);
-    } else {
-        qres_leaves_try(search, sequence,
-                        qres_estimate_bits(search->frame.scratch, sequence) / 8,
-                        NULL, node->best);
-    }
-}
-
 /* Prepares the step of a tree's node. Returns its entry of the table. */
 static unsigned take_step(struct node *node, const uint8_t *given) {
     unsigned entry = given[NODE_HEAD_SIZE];
@@ -435,7 +420,9 @@ static void apply_given(struct step_search *search, struct node *node,
     } else if (is_empty_node(given)) {
         return;
     } else if (given[NODE_HEAD_SIZE] == NODE_LEAF) {
-        apply_leaf(search, node, given);
+        const void *choice = given + NODE_HEAD_SIZE + 1;
+
+        qres_leaves_try(search, sequence, 0, choice, node->best);
         return;
     } else {
         entry = take_step(node, given);

@@ -44,6 +44,7 @@ void qres_tree_put_step(struct encoding *trial, unsigned entry,
 
 void qres_tree_put_leaf(struct encoding *trial,
                         const struct page_choice *choice) {
+    _Static_assert(_Alignof(struct page_choice) == 1, "read in place");
     if (trial->tree != NULL) {
         trial->tree[NODE_HEAD_SIZE] = NODE_LEAF;
         memcpy(trial->tree + NODE_HEAD_SIZE + 1, choice, sizeof *choice);
