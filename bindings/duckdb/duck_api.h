@@ -17,6 +17,7 @@ struct ArrowSchema;
 
 typedef struct duck_arena *duck_arena;
 typedef struct duck_arrow_exporter *duck_arrow_exporter;
+typedef struct duck_arrow_importer *duck_arrow_importer;
 typedef struct duck_collection *duck_collection;
 typedef struct duck_collection_shared_scan_state
     *duck_collection_shared_scan_state;
@@ -206,6 +207,7 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
       duck_error *)                                                            \
     X(177, vector_get_arena, duck_vector, duck_arena *, duck_error *)          \
     X(180, vector_get_data_mutable, duck_vector, void **, duck_error *)        \
+    X(188, vector_reference, duck_vector, duck_vector, duck_error *)           \
     X(190, vector_set_size, duck_vector, uint64_t, duck_error *)               \
     X(193, context_log, duck_context, uint32_t, const struct duck_str *,       \
       const struct duck_str *, duck_error *)                                   \
@@ -275,6 +277,13 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
       struct ArrowSchema *, duck_error *)                                      \
     X(355, arrow_exporter_next_array, duck_arrow_exporter,                     \
       struct ArrowArray *, duck_error *)                                       \
+    X(356, arrow_importer_append, duck_arrow_importer, struct ArrowArray *,    \
+      bool, bool, duck_error *)                                                \
+    X(357, arrow_importer_create, duck_context, struct ArrowSchema *,          \
+      uint64_t, duck_arrow_importer *, duck_error *)                           \
+    X(358, arrow_importer_destroy, duck_arrow_importer *)                      \
+    X(360, arrow_importer_next_chunk, duck_arrow_importer, duck_data_chunk *,  \
+      duck_error *)                                                            \
     X(400, copy_function_create, duck_factory, duck_copy_function *,           \
       duck_error *)                                                            \
     X(401, copy_function_destroy, duck_copy_function *)                        \

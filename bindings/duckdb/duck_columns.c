@@ -170,9 +170,8 @@ static bool fill_strings(struct duck_call call, const struct duck_slice *slice,
 }
 
 /*
- * Neither C interface can make a dictionary vector that DuckDB groups by its
- * indices. The first rows of the vector, whose capacity is 2,048, convert the
- * words instead, and all rows share those copies.
+ * The first rows of the vector, whose capacity is 2,048, convert the words, and
+ * all rows share those copies.
  */
 static bool fill_words(struct duck_call call, const struct duck_slice *slice,
                        duck_vector vector, struct duck_bytes *out) {

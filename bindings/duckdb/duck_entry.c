@@ -227,6 +227,7 @@ struct duck_call duck_call_of(duck_context context, duck_error *error) {
         .vector_data = vector_data,
         .vector_validity = vector_validity,
         .store_string = store_string,
+        .has_dictionaries = true,
     };
 
     return (struct duck_call){&api, context, error};

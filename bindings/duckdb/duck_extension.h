@@ -130,6 +130,7 @@ struct duck_interface {
     bool (*store_string)(struct duck_call call, duck_vector vector,
                          struct duck_bytes *data, size_t row,
                          struct duck_str text);
+    bool has_dictionaries; /* duck_words_pass is available */
 };
 
 /* ---- duck_messages.c ----------------------------------------------------- */
@@ -192,6 +193,17 @@ struct duck_slice {
 
 bool duck_column_fill(const struct duck_column *column, struct duck_call call,
                       const struct duck_slice *slice, duck_vector vector);
+
+/* ---- duck_words.c -------------------------------------------------------- */
+
+#define DUCK_WORDS_MAX 128 /* more take longer to import than they save */
+
+/*
+ * Like duck_column_fill for a VARCHAR slice with `words`. The thread's importer
+ * is created on demand, and the caller destroys it.
+ */
+bool duck_words_pass(struct duck_call call, const struct duck_slice *slice,
+                     duck_vector vector, duck_arrow_importer *importer);
 
 /* ---- duck_constants.c ---------------------------------------------------- */
 

@@ -9,7 +9,8 @@
 
 #include "duck_extension.h"
 
-#define SEARCH_MAX_MS 250 /* CPU time without output; see find_rows */
+#define SEARCH_MAX_MS       250  /* CPU time without output; see find_rows */
+#define DICTIONARY_ROWS_MIN 1024 /* of a vector; fewer are copied faster */
 
 /* The source of one vector of the output. */
 struct scan_output {
@@ -35,7 +36,8 @@ struct duck_worker {
     struct qres_scan *scan;     /* that of the current row group, or NULL */
     uint64_t group;
     struct qres_batch batch;
-    uint64_t row; /* the next one to emit */
+    uint64_t row;                 /* the next one to emit */
+    duck_arrow_importer importer; /* or NULL */
 };
 
 /* ---- executions ---------------------------------------------------------- */
@@ -145,6 +147,9 @@ void duck_worker_free(void *state) {
 
     qres_scan_close(worker->scans[0]);
     qres_scan_close(worker->scans[1]);
+    if (worker->importer != NULL) {
+        duck.arrow_importer_destroy(&worker->importer);
+    }
     free(worker);
 }
 
@@ -261,6 +266,19 @@ static size_t fill_aggregates(struct duck_execution *execution,
     return duck_has_failed(call) ? 0 : slice.count;
 }
 
+static bool fill_vector(struct duck_worker *worker,
+                        const struct duck_column *column, struct duck_call call,
+                        const struct duck_slice *slice, duck_vector vector) {
+    size_t word_count =
+        slice->words != NULL ? batch_column_rows(slice->words) : SIZE_MAX;
+
+    return call.api->has_dictionaries && column->type == DUCK_TYPE_VARCHAR &&
+                   word_count <= DUCK_WORDS_MAX &&
+                   slice->count >= DICTIONARY_ROWS_MIN
+               ? duck_words_pass(call, slice, vector, &worker->importer)
+               : duck_column_fill(column, call, slice, vector);
+}
+
 size_t duck_worker_fill(struct duck_worker *worker,
                         struct duck_execution *execution, struct duck_call call,
                         duck_data_chunk chunk, uint64_t capacity) {
@@ -289,8 +307,8 @@ size_t duck_worker_fill(struct duck_worker *worker,
         }
         slice.cells = &worker->batch.cells[output->cells];
         slice.words = dataset_scan_words(worker->scan, output->cells);
-        if (!duck_column_fill(output->column, call, &slice,
-                              call.api->get_vector(chunk, i))) {
+        if (!fill_vector(worker, output->column, call, &slice,
+                         call.api->get_vector(chunk, i))) {
             return 0;
         }
     }

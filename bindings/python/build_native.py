@@ -160,6 +160,7 @@ _Bool files_has_other_time(const char *path, const char *time);
 int number_table_row_times(const struct qres_file *, int64_t *times_ns, size_t count,
                            struct qres_error *);
 _Bool files_is_typed(const struct qres_file *file);
+_Bool files_are_well_formed(const struct qres_file *file);
 struct files_numbers {
     uint8_t unit;
     _Bool is_null;

@@ -89,11 +89,18 @@ def cast_column(polars: Any, path: str, series: Any, dtype: Any) -> Any:
 
 
 class Scan:
-    """The source that polars calls for each execution of the frame."""
+    """The source that polars calls for each execution of the frame.
+
+    To count rows, polars requests the narrowest column. The source therefore starts
+    with `filler`, a column of the null type that the frame drops.
+    """
 
     def __init__(self, reader: Reader) -> None:
         self.reader = reader
         self.schema = table_schema(importlib.import_module("polars"), reader)
+        self.filler = "_row"
+        while self.filler in self.schema:
+            self.filler += "_"
 
     def __call__(self, columns: Optional[list[str]], predicate: Any,
                  row_limit: Optional[int], batch_size: Optional[int]) -> Iterator[Any]:
@@ -101,17 +108,25 @@ class Scan:
         RUNNING.add(frames := self.run(columns, predicate, row_limit))
         return frames
 
+    def fill(self, polars: Any, count: int) -> Any:
+        return polars.Series(self.filler, dtype=polars.Null).clear(count)
+
     def run(self, columns: Optional[list[str]], predicate: Any,
             row_limit: Optional[int]) -> Iterator[Any]:
         polars = importlib.import_module("polars")
-        wanted = list(self.schema) if columns is None else columns
+        declared = [self.filler, *self.schema] if self.schema else []
+        wanted = declared if columns is None else columns
+        if wanted == [self.filler] and predicate is None and row_limit is None:
+            yield self.fill(polars, self.reader.count_rows()).to_frame()
+            return
         tested: list[str] = []
         clauses: tuple[Clause, ...] = ()
         if predicate is not None:
             tested = predicate.meta.root_names()
             if row_limit is None:  # the limit counts rows before the predicate
                 clauses = extract_clauses(polars, predicate, self.schema)
-        names = list(dict.fromkeys([*wanted, *tested])) or list(self.schema)[:1]
+        names = [name for name in dict.fromkeys([*wanted, *tested])
+                 if name != self.filler] or list(self.schema)[:1]
         dtypes = [self.schema[name] for name in names]
         count = 1 if row_limit is not None or not names else max(
             COLUMN_BATCHES_MAX // len(names), 1)
@@ -126,6 +141,8 @@ class Scan:
                 row_limit -= len(frame)
             if predicate is not None:
                 frame = frame.filter(predicate)
+            if self.filler in wanted:
+                frame = frame.hstack([self.fill(polars, len(frame))])
             yield frame if names == wanted else frame[wanted]
             if row_limit == 0:
                 return
@@ -168,6 +185,7 @@ def scan_polars(source: Any, **options: Any) -> "polars.LazyFrame":
     options.setdefault("threads", require("polars").thread_pool_size())
     table = source if isinstance(source, Table) else open_table(source, **options)
     scan = Scan(table._reader.look())
+    fillers = {scan.filler: require("polars").Null()} if scan.schema else {}
     frame: polars.LazyFrame = importlib.import_module(
-        "polars.io.plugins").register_io_source(scan, schema=scan.schema)
-    return frame
+        "polars.io.plugins").register_io_source(scan, schema=fillers | scan.schema)
+    return frame.drop(list(fillers))

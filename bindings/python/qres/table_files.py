@@ -180,6 +180,10 @@ class Reader(abc.ABC):
                     column.take_from(rows, i, count)
                 total += count
 
+    @abc.abstractmethod
+    def count_rows(self) -> int:
+        """The number of rows that `read` returns, from the index if possible."""
+
     def read(self, choice: Choice) -> dict[str, np.ndarray]:
         """Columns as arrays, in the types that they were written from."""
         end = self.row_count if choice.end is None else choice.end
@@ -347,6 +351,14 @@ class File(Reader):
         bounds = ffi.new("double[]", len(self.fields))
         self.calls.run(lib.files_read_bounds, self.file, bounds)
         return list(bounds)
+
+    def count_rows(self) -> int:
+        with self.calls.raising():
+            if lib.files_are_well_formed(self.file):
+                return self.row_count
+        numbers = (name for name, kind in self.kinds.items() if kind != lib.QRES_TEXT)
+        name = next(numbers, self.fields[0].name)
+        return self.gather(Choice([name], end=self.row_count), [])
 
     def row_groups(self, choice: Choice) -> list[RowGroup]:
         keep: list[Any] = []

@@ -158,7 +158,7 @@ def test_dictionaries_of_all_sizes(directory):
     """The last vector has fewer rows than the dictionary has words."""
     db = connect(directory)
     codes = np.random.default_rng(0).permutation(2048 + 5)
-    for count in 3, 511, 513:
+    for count in 40, 511, 513:
         words = [None, *(f"{'é' * (i % 20)}w{i}" for i in range(1, count))]
         names = [words[code % count] for code in codes]
         write_both("typed", pa.table({"name": names, "n": codes}))
@@ -166,7 +166,7 @@ def test_dictionaries_of_all_sizes(directory):
             f"{name or 'NA'},{code}\n" for name, code in zip(names, codes)))
         for query in ("FROM %s", "FROM %s WHERE name > 'é' OR name IS NULL",
                       "SELECT n FROM %s WHERE name = 'éw1'", "FROM %s WHERE n & 1 = 0",
-                      "SELECT count(*) FROM %s"):
+                      "SELECT name, sum(n) FROM %s GROUP BY 1 ORDER BY 1"):
             expected = rows(db, query % "'typed.parquet'")
             for stem in "typed", "text":
                 assert rows(db, query % f"'{stem}.qres'") == expected, (count, query)

@@ -148,6 +148,23 @@ def test_only_the_needed_bytes_are_read(directory):
                 path.name, i, source.bytes)
 
 
+def test_rows_are_counted_from_the_index(directory):
+    frame = weather(30_000).rename({"a": "_row", "b": "^_r.*$"})
+    text = frame.write_csv()
+    for tail in "", "\n\noops\n":
+        (directory / "a.csv").write_text(text.rstrip() + tail, "utf-8")
+        command("compress", "-f", "--level", "quick", directory / "a.csv")
+        with warnings.catch_warnings(action="ignore", category=qres.Notice):
+            for copies in 1, 2:
+                sources = [Counted(directory / "a.qres") for _ in range(copies)]
+                scan = qres.scan_polars(sources if copies > 1 else sources[0])
+                before = sources[0].bytes
+                assert scan.select(pl.len()).collect().item() == copies * len(frame)
+                assert tail or sources[0].bytes - before < 8000
+                assert scan.collect().columns == frame.columns
+                assert scan.head(7).select(pl.len()).collect().item() == 7
+
+
 def test_daily_files_from_text_are_pruned(directory):
     sources = []
     for i, part in enumerate(weather(45_000).iter_slices(15_000)):

@@ -193,6 +193,32 @@ find_index_record(const struct printer *printer,
                : NULL;
 }
 
+/* One byte of that part only says that the last row has no line ending. */
+static bool lacks_malformed_rows(const struct indexed_group *group) {
+    return group != NULL && group->extents != NULL &&
+           (!may_have_part(group, 0) ||
+            page_directory_part(group, 0)->size == 1);
+}
+
+bool files_are_well_formed(const struct qres_file *file) {
+    const struct group_index *index = &file->printer.index;
+    const struct page_directory *directory;
+    struct fault ignored = {0};
+    bool are = true;
+
+    if (file->printer.source.kind == SOURCE_CSV) {
+        are = files_directory(file, &directory, &ignored) == QRES_OK;
+        for (size_t i = 0; are && i < index->places.count; i++) {
+            const struct qres_index_group *group =
+                &index->places.items[i].group;
+
+            are = lacks_malformed_rows(
+                page_directory_find(directory, group->offset, group->size));
+        }
+    }
+    return are;
+}
+
 bool files_rows_are_well_formed(const struct qres_rows *rows,
                                 const struct qres_row_group *part) {
     const struct group_place *place = find_enclosing(&rows->printer, part);
@@ -201,7 +227,7 @@ bool files_rows_are_well_formed(const struct qres_rows *rows,
 
     return rows->printer.source.kind != SOURCE_CSV
                ? place != NULL
-               : group != NULL && !may_have_part(group, 0);
+               : lacks_malformed_rows(group);
 }
 
 int files_rows_statistics(struct qres_rows *rows, uint32_t index,

@@ -175,6 +175,11 @@ int files_directory(const struct qres_file *file,
                     const struct page_directory **directory,
                     struct fault *fault);
 /*
+ * files_statistics.c, after files_know. Whether the index shows that reading
+ * returns all rows that it counts, because none is malformed.
+ */
+bool files_are_well_formed(const struct qres_file *file);
+/*
  * What the columns are: fills in info, fields and printer, once, for whoever
  * asks first. After an error they are empty.
  */

@@ -381,6 +381,11 @@ static int read_matching_rows(struct scan_cursor *cursor,
     for (uint32_t i = 0; matched % count != 0 && i < plan->output_count; i++) {
         filter_compact(&batch->columns.of[i], cursor->matches.data);
     }
+    for (uint32_t i = 0; matched != 0 && i < plan->output_count; i++) {
+        if (batch->columns.of[i].has_words && !plan->allows_words) {
+            RETURN_IF_ERROR(batch_column_expand(&batch->columns.of[i]));
+        }
+    }
     batch->counts.rows = matched;
     return QRES_OK;
 }
@@ -394,7 +399,7 @@ static int read_scan_group(struct scan_cursor *cursor,
 
     for (uint32_t i = 0; result == QRES_OK && i < plan->column_count; i++) {
         batch->columns.of[i].allows_words =
-            plan->allows_words || i >= plan->output_count;
+            plan->allows_words || plan->columns[i].is_tested;
     }
     if (result != QRES_OK || plan->filter_count != 0) {
         return result == QRES_OK ? read_matching_rows(cursor, group, batch)

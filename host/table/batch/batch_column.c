@@ -328,6 +328,23 @@ int batch_column_gather(struct batch_column *column, struct batch_column *words,
                : gather_strings(column, words, codes, count, (size_t)size);
 }
 
+int batch_column_expand(struct batch_column *column) {
+    struct qres_buffer codes = column->values;
+    size_t count = batch_column_rows(column);
+    int result;
+
+    QRES_ASSERT(column->has_words);
+    column->values = (struct qres_buffer){0};
+    column->allows_words = false;
+    result = batch_column_reset(column, QRES_TEXT);
+    if (result == QRES_OK) {
+        result = batch_column_gather(column, column->words,
+                                     (const void *)codes.data, count, SIZE_MAX);
+    }
+    qres_buffer_free(&codes);
+    return result;
+}
+
 /* ---- handing rows out --------------------------------------------------- */
 
 void batch_column_keep(struct batch_column *column, size_t first,

@@ -142,6 +142,8 @@ int batch_column_append(struct batch_column *column,
  */
 int batch_column_gather(struct batch_column *column, struct batch_column *words,
                         const uint32_t *codes, size_t count, size_t size_max);
+/* Replaces the codes of a column that `has_words` by its strings. */
+int batch_column_expand(struct batch_column *column);
 /* Drops all rows but `count` from `first` on. */
 void batch_column_keep(struct batch_column *column, size_t first, size_t count);
 /* The first `count` rows, valid until the column changes or is lent again. */

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "arrow_data.h"
+#include "text_encoding.h"
 #include "utf8.h"
 
 #define ARROW_BUFFER_MAX 4 /* of views: validity, views, data, its size */
@@ -235,6 +236,41 @@ static bool store_arrow_view(uint8_t *view, struct qres_buffer *data,
     return fits;
 }
 
+/* Whether the cells, with 64-bit offsets from 0, need no conversion. */
+static bool are_arrow_strings(const struct arrow_type *type,
+                              const struct qres_cells *cells, uint64_t count) {
+    const int64_t *offsets = cells->offsets;
+    struct qres_cell all;
+    bool is_valid;
+
+    if (type->layout != ARROW_LAYOUT_OFFSETS ||
+        type->width != sizeof *offsets || count == 0 || offsets[0] != 0) {
+        return false;
+    }
+    all = (struct qres_cell){cells->values, (size_t)offsets[count]};
+    if (batch_strings_size(cells, 0, count) != all.size) {
+        return false; /* a null has text */
+    }
+    if (text_ascii_size(all) == all.size) {
+        return true;
+    }
+    is_valid = text_is_utf8(all);
+    for (uint64_t row = 1; row < count && is_valid; row++) {
+        is_valid = (qres_cell_byte(all, (size_t)offsets[row]) & 0xc0) != 0x80;
+    }
+    return is_valid;
+}
+
+static int copy_arrow_strings(const struct qres_cells *cells, uint64_t count,
+                              struct ArrowArray *array) {
+    return add_arrow_buffer(array, cells->offsets,
+                            (count + 1) * sizeof(int64_t)) != NULL &&
+                   add_arrow_buffer(array, cells->values,
+                                    (uint64_t)cells->offsets[count]) != NULL
+               ? QRES_OK
+               : QRES_E_MEMORY;
+}
+
 static int fill_arrow_strings(const struct arrow_type *type,
                               const struct qres_cells *cells,
                               struct ArrowArray *array) {
@@ -321,6 +357,9 @@ int arrow_array_make(const struct arrow_type *type,
     }
     if (!add_arrow_validity(out, cells->present)) {
         return QRES_E_MEMORY;
+    }
+    if (are_arrow_strings(type, cells, count)) {
+        return copy_arrow_strings(cells, count, out);
     }
     return type->layout == ARROW_LAYOUT_OFFSETS ||
                    type->layout == ARROW_LAYOUT_VIEWS

@@ -105,6 +105,9 @@ struct arrow_type {
 /* Whether the values have the same bytes in Arrow and in cells. */
 bool arrow_type_is_verbatim(const struct arrow_type *type);
 
+/* Returns false if no column can hold the type. */
+bool arrow_type_parse(const char *format, struct arrow_type *type);
+
 /* ==== Arrow array (arrow_array.c) ========================================= */
 
 /*
@@ -114,6 +117,10 @@ bool arrow_type_is_verbatim(const struct arrow_type *type);
  * still be released unless its `release` is NULL.
  */
 
+/* Returns 0, QRES_E_MEMORY, or QRES_E_RANGE if a value does not fit. */
+int arrow_array_make(const struct arrow_type *type,
+                     const struct qres_cells *cells, uint64_t count,
+                     struct ArrowArray *out);
 /* Like arrow_array_make for a verbatim type, but takes over the values. */
 int arrow_array_adopt(struct qres_buffer *values, const uint8_t *present,
                       uint64_t count, struct ArrowArray *out);

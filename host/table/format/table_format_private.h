@@ -28,8 +28,6 @@ value_printer_is_string(const struct printed_column *column) {
 
 /* ==== Arrow type (arrow_type.c) =========================================== */
 
-/* Returns false if no column can hold the type. */
-bool arrow_type_parse(const char *format, struct arrow_type *type);
 /* Names a type that arrow_type_parse rejects, such as "list". */
 const char *arrow_type_describe(const char *format);
 bool arrow_type_is_index(const struct arrow_type *type);
@@ -53,11 +51,6 @@ static inline bool arrow_bit(const uint8_t *bits, uint64_t index) {
 }
 
 /* ==== Arrow array (arrow_array.c) ========================================= */
-
-/* Returns 0, QRES_E_MEMORY, or QRES_E_RANGE if a value does not fit. */
-int arrow_array_make(const struct arrow_type *type,
-                     const struct qres_cells *cells, uint64_t count,
-                     struct ArrowArray *out);
 
 int64_t arrow_array_count_nulls(const uint8_t *present, uint64_t count);
 
