@@ -45,7 +45,7 @@ static void write_magic(struct qres_encoder *encoder) {
     encoder->magic_due = 0;
 }
 
-/* With the front ends and references of a group, or of none before the first. */
+/* With a group's front ends and references, or of none before the first. */
 static void write_schema(struct qres_encoder *encoder,
                          const struct gathered *group) {
     uint8_t *payload;

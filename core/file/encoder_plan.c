@@ -20,7 +20,7 @@
 #define SLACK_SHARE    8   /* of the mean page, likewise */
 #define SLACK_MIN      24  /* bytes, likewise */
 #define RELATION_SHARE 8   /* of a row group that lost relations may cost */
-#define FORGONE_SHARE  16  /* later row groups may grow by 1/16 for speed */
+#define FORGONE_SHARE  32  /* later row groups may grow by 1/32 for speed */
 #define ACTIVITY_SHARE 2   /* by which it may raise an estimate */
 #define ROWS_FACTOR    4   /* between row groups that share a plan */
 

@@ -137,7 +137,7 @@ int qres_trial_begin(const struct step_search *search,
                      struct encoding *trial);
 void qres_trial_keep(struct encoding *best, const struct encoding *trial);
 
-/* Tries the entropy coders, or only the `given` one where that suits the length.
+/* Tries the entropy coders, or only the `given` one if it suits the length.
  * `estimate` is from qres_estimate_size, or 0 with a given coder. */
 void qres_leaves_try(struct step_search *search,
                      const struct sequence *sequence, size_t estimate,
