@@ -44,6 +44,16 @@ static inline struct qres_cell qres_cell_strip(const struct qres_shape *shape,
                : (struct qres_cell){cell.text, 0};
 }
 
+/* ==== Real run (real_run.c) =============================================== */
+
+/* qres_cell_run_read for floats and exponents, in cells without affixes. */
+bool qres_real_run_read(const struct qres_cell_run *run,
+                        const struct qres_cell_column *column, int64_t *cells);
+/* Accepts most shortest texts of a float64 that need a ULP offset. */
+bool qres_real_run_read_nudged(const struct qres_cell_run *run,
+                               struct qres_cell cell, uint64_t *bits,
+                               int *nudge);
+
 /* ==== Cell class ========================================================== */
 
 /* The cells of a column are a row apart, so each is in another cache line. */
