@@ -129,7 +129,16 @@ SPECIALISED bool read_longest(struct plain *plain, const uint8_t *text,
            are_digits(middle) && are_digits(last);
 }
 
-/* False also for leading or trailing zeros that the shape does not print. */
+/* Whether the leading and trailing zeros are those that the shape prints. */
+SPECIALISED bool has_printed_zeros(const struct qres_cell_run *run,
+                                   const uint8_t *text, size_t size,
+                                   const struct plain *plain) {
+    return plain->whole >= run->width && plain->decimals >= run->least &&
+           !((text[0] == '0') & (plain->whole > run->width)) &&
+           !((text[size - 1] == '0') & (plain->decimals > run->padded));
+}
+
+/* False also for other zeros. */
 SPECIALISED bool read_plain(const struct qres_cell_run *run,
                             const uint8_t *text, size_t size,
                             struct plain *plain) {
@@ -139,9 +148,7 @@ SPECIALISED bool read_plain(const struct qres_cell_run *run,
                                : read_longest(plain, text, size, run->marks))) {
         return false;
     }
-    return plain->whole >= run->width && plain->decimals >= run->least &&
-           !((text[0] == '0') & (plain->whole > run->width)) &&
-           !((text[size - 1] == '0') & (plain->decimals > run->padded));
+    return has_printed_zeros(run, text, size, plain);
 }
 
 /* Multiplies by 10^power; false unless the result is an int64. */

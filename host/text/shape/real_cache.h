@@ -56,10 +56,10 @@ static inline bool real_cache_find(struct qres_real_cache *cache,
     return false;
 }
 
-/* The cache pays if about a third of the cells hit it. */
+/* The cache pays if about half of the cells hit it. */
 static inline void real_cache_rate(struct qres_real_cache *cache,
                                    ptrdiff_t hits, ptrdiff_t misses) {
-    ptrdiff_t credit = cache->credit + 2 * hits - misses;
+    ptrdiff_t credit = cache->credit + hits - misses;
     ptrdiff_t most = (ptrdiff_t)1 << REAL_CACHE_BITS_MAX;
 
     cache->credit = credit < 0      ? -REAL_CACHE_PAUSE * misses

@@ -13,9 +13,91 @@
 #include "number_format.h"
 #include "plain_digits.h"
 #include "qres/fix.h"
+#include "qres/kernels.h"
 #include "real_cache.h"
 
-#define MOVES_MAX UINT64_C(16) /* ULPs from a float64 to its float32 */
+#if defined(QRES_AVX2)
+#include <immintrin.h>
+#define WITH_AVX2_INLINED __attribute__((target("avx2,bmi"), flatten))
+#endif
+
+#define LOOKBACK_SIZE 32 /* bytes before a cell that vectors may load */
+#define MOVES_MAX     UINT64_C(16) /* ULPs from a float64 to its float32 */
+
+/* ---- digits ------------------------------------------------------------- */
+
+/* read_plain, which also counts the digits after any leading zeros. */
+typedef bool read_digits(const struct qres_cell_run *run, const uint8_t *text,
+                         size_t size, struct plain *plain, unsigned *count);
+
+SPECIALISED bool read_digits_scalar(const struct qres_cell_run *run,
+                                    const uint8_t *text, size_t size,
+                                    struct plain *plain, unsigned *count) {
+    if (!read_plain(run, text, size, plain)) {
+        return false;
+    }
+    *count = qres_figures_length(plain->mantissa);
+    return true;
+}
+
+#if defined(QRES_AVX2)
+
+WITH_AVX2_INLINED static inline __m256i load_32_bytes(const void *bytes) {
+    return _mm256_loadu_si256(bytes);
+}
+
+/*
+ * Has no branch on the length, which varies from cell to cell. Two loads that
+ * end at the last digit, one byte apart, close the gap of the mark.
+ */
+WITH_AVX2_INLINED static inline bool
+read_digits_avx2(const struct qres_cell_run *run, const uint8_t *text,
+                 size_t size, struct plain *plain, unsigned *count) {
+    static const int64_t zeros_then_ones[8] = {0, 0, 0, 0, -1, -1, -1, -1};
+    const uint8_t *last_bytes = (const uint8_t *)zeros_then_ones;
+    __m256i mark = _mm256_set1_epi8(run->shape.comma ? ',' : '.');
+    size_t whole;
+    size_t decimals;
+    __m256i digits;
+    __m256i groups;
+    uint64_t high;
+    uint64_t low;
+
+    if (size - 1 >= PRECISE_MAX) {
+        return false;
+    }
+    whole = _tzcnt_u32((uint32_t)_mm256_movemask_epi8(
+                           _mm256_cmpeq_epi8(load_32_bytes(text), mark)) |
+                       1u << size);
+    decimals = size - whole - (whole != size);
+    digits = _mm256_blendv_epi8(load_32_bytes(text + whole + decimals - 32),
+                                load_32_bytes(text + size - 32),
+                                load_32_bytes(last_bytes + decimals));
+    digits = _mm256_and_si256(_mm256_xor_si256(digits, _mm256_set1_epi8('0')),
+                              load_32_bytes(last_bytes + whole + decimals));
+    groups = _mm256_madd_epi16(
+        _mm256_maddubs_epi16(digits, _mm256_set1_epi16(1 << 8 | 10)),
+        _mm256_set1_epi32(1 << 16 | 100));
+    groups = _mm256_madd_epi16(_mm256_packus_epi32(groups, groups),
+                               _mm256_set1_epi32(1 << 16 | 10000));
+    low = (uint64_t)_mm256_extract_epi64(groups, 2);
+    high = (uint64_t)(uint32_t)_mm256_extract_epi32(groups, 1) * 100000000 +
+           (uint32_t)low;
+    *plain = (struct plain){high * 100000000 + (low >> 32), (unsigned)whole,
+                            (unsigned)decimals};
+    *count = 32 - _tzcnt_u32((uint32_t)_mm256_movemask_epi8(
+                      _mm256_cmpgt_epi8(digits, _mm256_setzero_si256())));
+    /* As in read_longest, a long cell has no mark in its last eight bytes. */
+    return _mm256_movemask_epi8(
+               _mm256_adds_epu8(digits, _mm256_set1_epi8(0x76))) == 0 &&
+           high < INT64_MAX / 100000000 &&
+           size - whole - 1 >= (size > DIGITS_MAX ? WORD_SIZE : 1) &&
+           has_printed_zeros(run, text, size, plain);
+}
+
+#endif
+
+/* ---- floats ------------------------------------------------------------- */
 
 /* The nearest float64. Up to 2^53, both operands are exact. */
 static inline double divide(uint64_t mantissa, unsigned places) {
@@ -210,18 +292,17 @@ SPECIALISED bool convert_real(const struct qres_shape *shape,
 }
 
 SPECIALISED bool read_real(const struct qres_cell_run *run, const uint8_t *text,
-                           size_t size, int64_t *value) {
+                           size_t size, int64_t *value, read_digits *read) {
     const struct qres_notation *notation = &run->shape.notation;
     size_t negative = text[0] == '-';
     struct qres_shortest digits;
     struct plain plain;
     int exponent;
 
-    if (!read_plain(run, text + negative, size - negative, &plain)) {
+    if (!read(run, text + negative, size - negative, &plain, &digits.count)) {
         return false;
     }
     digits.mantissa = plain.mantissa;
-    digits.count = qres_figures_length(plain.mantissa);
     digits.power = -(int)plain.decimals;
     exponent = (int)digits.count - 1 + digits.power;
     return ((exponent >= notation->low && exponent < notation->high) ||
@@ -254,14 +335,14 @@ SPECIALISED bool read_exponent(const struct qres_notation *notation,
 
 SPECIALISED bool read_scientific(const struct qres_cell_run *run,
                                  const uint8_t *text, size_t size,
-                                 int64_t *value) {
+                                 int64_t *value, read_digits *read) {
     size_t negative = text[0] == '-';
     struct qres_shortest digits;
     struct plain plain;
     int exponent = 0;
 
     if (!read_exponent(&run->shape.notation, text, &size, &exponent) ||
-        !read_plain(run, text + negative, size - negative, &plain) ||
+        !read(run, text + negative, size - negative, &plain, &digits.count) ||
         plain.whole != 1 ||
         (text[negative] == '0' && (plain.mantissa != 0 || exponent != 0))) {
         return false;
@@ -320,7 +401,7 @@ void qres_cell_run_add_cache(struct qres_cell_run *run, size_t rows) {
 SPECIALISED bool read_reals(const struct qres_cell_run *run,
                             struct qres_cell_column column,
                             struct qres_real_cache *cache,
-                            int64_t *restrict cells, bool has_exponent) {
+                            int64_t *restrict cells, read_digits *read) {
     int64_t missing = qres_type_missing((enum qres_type)run->shape.type);
     ptrdiff_t misses = 0;
     bool has_gaps = false;
@@ -335,8 +416,9 @@ SPECIALISED bool read_reals(const struct qres_cell_run *run,
         if (cache == NULL || size > REAL_CACHE_TEXT_MAX ||
             !real_cache_find(cache, text, size, &entry)) {
             misses++;
-            if (!(has_exponent ? read_scientific(run, text, size, &entry->value)
-                               : read_real(run, text, size, &entry->value))) {
+            if (!(run->kind == QRES_CELL_RUN_SCIENTIFIC
+                      ? read_scientific(run, text, size, &entry->value, read)
+                      : read_real(run, text, size, &entry->value, read))) {
                 entry->value = missing;
             }
         }
@@ -349,6 +431,45 @@ SPECIALISED bool read_reals(const struct qres_cell_run *run,
     return has_gaps;
 }
 
+#if defined(QRES_AVX2)
+
+/* The cells before the first with LOOKBACK_SIZE bytes in front of it. */
+static size_t count_early_cells(const struct qres_cell_column *column) {
+    size_t count = 0;
+
+    while (count < column->count &&
+           column->spans[count * column->stride].from < LOOKBACK_SIZE) {
+        count++;
+    }
+    return count;
+}
+
+/* Common shapes get their own loop, in which these fields are constants. */
+WITH_AVX2_INLINED static bool read_reals_avx2(const struct qres_cell_run *given,
+                                              struct qres_cell_column column,
+                                              struct qres_real_cache *cache,
+                                              int64_t *cells) {
+    struct qres_cell_run run = *given;
+
+    run.width = 1;
+    if (run.kind == QRES_CELL_RUN_SCIENTIFIC) {
+        run.shape.kind = QRES_SHAPE_SCIENTIFIC;
+        return read_reals(&run, column, cache, cells, read_digits_avx2);
+    }
+    if (run.shape.kind == QRES_SHAPE_SHORTEST64 &&
+        run.shape.type == QRES_TYPE_F64) {
+        run.shape.notation.keep = false;
+        return read_reals(&run, column, cache, cells, read_digits_avx2);
+    }
+    if (run.shape.kind == QRES_SHAPE_SIGNIFICANT &&
+        run.shape.type == QRES_TYPE_F32) {
+        return read_reals(&run, column, cache, cells, read_digits_avx2);
+    }
+    return read_reals(&run, column, cache, cells, read_digits_avx2);
+}
+
+#endif
+
 bool qres_real_run_read(const struct qres_cell_run *run,
                         const struct qres_cell_column *column, int64_t *cells) {
     struct qres_real_cache *cache =
@@ -356,8 +477,21 @@ bool qres_real_run_read(const struct qres_cell_run *run,
                 real_cache_pays(run->cache, column->count)
             ? run->cache
             : NULL;
+    struct qres_cell_column first = *column;
+    bool has_gaps = false;
 
-    return run->kind == QRES_CELL_RUN_SCIENTIFIC
-               ? read_reals(run, *column, cache, cells, true)
-               : read_reals(run, *column, cache, cells, false);
+#if defined(QRES_AVX2)
+    if (run->uses_vectors && (qres_kernels_here() & QRES_KERNEL_AVX2) != 0 &&
+        __builtin_cpu_supports("bmi")) {
+        struct qres_cell_column rest = *column;
+
+        first.count = count_early_cells(column);
+        rest.spans +=
+            first.count != column->count ? first.count * column->stride : 0;
+        rest.count -= first.count;
+        has_gaps = read_reals_avx2(run, rest, cache, cells + first.count);
+        cache = NULL;
+    }
+#endif
+    return read_reals(run, first, cache, cells, read_digits_scalar) || has_gaps;
 }

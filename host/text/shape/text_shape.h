@@ -66,8 +66,8 @@ void qres_cell_run_open(struct qres_cell_run *run,
 void qres_cell_run_add_cache(struct qres_cell_run *run, size_t rows);
 /* One column of some rows. */
 struct qres_cell_column {
-    const uint8_t *text; /* QRES_CELL_RUN_SLACK bytes follow it */
-    const struct qres_span *spans;
+    const uint8_t *text;           /* QRES_CELL_RUN_SLACK bytes follow it */
+    const struct qres_span *spans; /* those that are not empty ascend */
     size_t stride; /* from the span of a row to that of the next */
     size_t count;
 };
