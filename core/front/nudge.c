@@ -159,16 +159,19 @@ static size_t restore_remembered(struct qres_nudge_coder *coder,
         size_t trust = memory->trust;
         int64_t nudge = (int64_t)memory->nudge;
         struct qres_bit_model *model = &coder->same[trust][is_off];
-        uint32_t fast = model->fast;
-        uint32_t slow = model->slow;
-        uint32_t bound = (range >> 12) * ((fast + slow) >> 5);
+        /* Both estimates in one word, or compilers use a slow vector. */
+        uint32_t pair = model->fast | (uint32_t)model->slow << 16;
+        uint32_t bound =
+            (range >> 12) * (((pair & 0xffff) + (pair >> 16)) >> 5);
 
-        if (fast < QRES_BIT_WARM_UP || bound <= least) {
+        if ((pair & 0xffff) < QRES_BIT_WARM_UP || bound <= least) {
             break;
         }
         range = bound;
-        model->fast = qres_bit_model_move(fast, 1, QRES_BIT_FAST_SHIFT);
-        model->slow = qres_bit_model_move(slow, 1, QRES_BIT_SLOW_SHIFT);
+        pair += ((~pair & 0xffff) >> QRES_BIT_FAST_SHIFT) +
+                (~pair >> QRES_BIT_SLOW_SHIFT & 0xffff0000u);
+        model->fast = (uint16_t)pair;
+        model->slow = (uint16_t)(pair >> 16);
         memory->trust = (uint8_t)(trust + (trust < QRES_NUDGE_TRUST_MAX));
         is_off = nudge != 0;
         cells[i] = qres_int64(qres_float64_unorder(
