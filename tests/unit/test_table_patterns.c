@@ -34,6 +34,7 @@ static const struct page_case {
     {"lower case", BYTES("\0\3\1\1\0\0"), {0, 0xfe}, "fe"},
     {"fraction", BYTES("\0\14\1\1\0\0"), {0, 10500}, "05"},
     {"zero fraction", BYTES("\0\14\1\1\0\0"), {0, 1000}, "0"},
+    {"three places", BYTES("\0\4\1\1\0\0"), {0, 9007}, "007"},
     {"single digit", BYTES("\0\4\1\1\0\0"), {0, 7}, "7"},
     {"largest", BYTES("\0\0\1\1\0\0"), {0, -1}, "18446744073709551615"},
     {"unknown pattern", BYTES("\0\0\1\1\0\0"), {1, 7}, NULL},
@@ -77,6 +78,41 @@ static void pages_follow_the_specification(void **state) {
         qres_buffer_free(&text);
         ARRAY_FREE(&ends);
     }
+}
+
+/* More fields than the reader keeps parsed; the last prints the rest. */
+static void long_patterns_are_parsed_in_parts(void **state) {
+    enum { FIELDS = 65536 + 1 };
+    static uint8_t bytes[FIELDS][5];
+    const int64_t series[2][2] = {{0, 0}, {7, 9}};
+    struct qres_patterns patterns = {0};
+    struct qres_buffer page = {0};
+    struct qres_buffer text = {0};
+    struct u32_array ends = {0};
+    struct qres_reader reader;
+    uint32_t size = sizeof bytes + 1;
+
+    (void)state;
+    for (size_t i = 0; i < FIELDS; i++) {
+        bytes[i][2] = i == 0;
+        bytes[i][3] = i + 1 < FIELDS ? 10 : 1;
+    }
+    assert_int_equal(qres_buffer_put(&patterns.text, bytes, sizeof bytes), 0);
+    assert_int_equal(qres_buffer_put(&patterns.text, "", 1), 0);
+    assert_int_equal(ARRAY_PUSH(&patterns.ends, size), 0);
+    assert_int_equal(qres_text_series_put(series[0], 2, 1, &page), 0);
+    assert_int_equal(qres_text_series_put(series[1], 2, 1, &page), 0);
+    qres_reader_init(&reader, page.data, page.size);
+    assert_int_equal(qres_pattern_expand(&reader, &patterns, 2, &text, &ends),
+                     0);
+    assert_int_equal(text.size, 2 * FIELDS);
+    assert_memory_equal(text.data + FIELDS - 2, "070", 3);
+    assert_memory_equal(text.data + 2 * FIELDS - 2, "09", 2);
+    qres_buffer_free(&patterns.text);
+    qres_buffer_free(&page);
+    qres_buffer_free(&text);
+    ARRAY_FREE(&patterns.ends);
+    ARRAY_FREE(&ends);
 }
 
 static size_t packed_size(bool allows_series, bool expects_series) {
@@ -281,6 +317,7 @@ int main(void) {
     struct rows rows = {.count = 0};
 
     ROWS_TEST(&rows, pages_follow_the_specification);
+    ROWS_TEST(&rows, long_patterns_are_parsed_in_parts);
     ROWS_TEST(&rows, clock_costs_little_more_than_its_jitter);
     ROWS_TEST(&rows, only_repetitive_text_needs_the_last_resort);
     ROWS_TEST(&rows, a_checksum_does_not_prevent_patterns);

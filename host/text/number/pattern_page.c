@@ -17,6 +17,7 @@
 
 #define FIELD_TEXT_MAX 20 /* decimal digits of 2^64 - 1 */
 #define SHORT_LITERAL  16
+#define KEPT_STEPS_MAX 65536
 
 int qres_text_series_put(const int64_t *values, size_t count, unsigned level,
                          struct qres_buffer *out) {
@@ -73,53 +74,39 @@ struct pattern_cursor {
     size_t end;
 };
 
+/* A literal and the field after it. */
+struct pattern_step {
+    uint32_t from; /* of the literal in the patterns' text */
+    uint32_t size;
+    uint64_t source;
+    uint64_t divisor; /* 0: the pattern ends without a field */
+    uint64_t offset;
+    uint8_t style;
+};
+
+/* Consecutive steps of one pattern. */
+struct step_span {
+    uint32_t first;
+    uint32_t count;
+    size_t bound; /* of the bytes that they write */
+};
+
 struct expansion {
     struct u64_array values;
     ARRAY(struct pattern_cursor) cursors;
-    size_t unread;
+    ARRAY(struct pattern_step) steps;
+    struct step_span *parsed; /* [patterns]; count 0: not kept */
+    const struct qres_patterns *patterns;
     struct qres_buffer *text;
 };
 
-static inline bool take_value(struct expansion *page, uint64_t source,
-                              uint64_t *value) {
-    struct pattern_cursor *cursors = page->cursors.items;
-    const uint64_t *values = page->values.items;
-
-    if (source >= page->cursors.count ||
-        cursors[source].next == cursors[source].end) {
+static inline bool take_value(struct pattern_cursor *cursor,
+                              const uint64_t *values, uint64_t *value) {
+    if (cursor->next == cursor->end) {
         return false;
     }
-    *value = values[cursors[source].next++];
-    page->unread--;
+    *value = values[cursor->next++];
     return true;
-}
-
-#if defined(__GNUC__) && !defined(__OPTIMIZE_SIZE__)
-__attribute__((always_inline))
-#endif
-static inline uint64_t
-take_pattern_varint(struct qres_reader *pattern) {
-    size_t at = pattern->position;
-    uint64_t value = 0;
-
-    if (NATIVE_ONLY(at < pattern->size) && pattern->data[at] < 0x80) {
-        return pattern->data[pattern->position++];
-    }
-    for (unsigned shift = 0; NATIVE_ONLY(shift < 63) && at < pattern->size &&
-                             pattern->data[at] != 0;
-         shift += 7) {
-        value |= (uint64_t)(pattern->data[at] & 0x7f) << shift;
-        if (pattern->data[at++] < 0x80) {
-            pattern->position = at;
-            return value;
-        }
-    }
-    /* The copy lets the compiler keep `pattern` in registers. */
-    struct qres_reader copy = *pattern;
-
-    value = qres_reader_varint(&copy);
-    *pattern = copy;
-    return value;
 }
 
 /* Returns the number of digits, before any are trimmed. */
@@ -144,6 +131,10 @@ static size_t print_field(uint64_t number, unsigned style, uint8_t *out) {
         qres_store32(out, word >> 8 * is_padded);
         return (word >> 24) - is_padded;
     }
+    if (NATIVE_ONLY(number < 10000 && is_padded)) { /* milliseconds */
+        memcpy(out, qres_threes[number % 1000].part, 4);
+        return 3;
+    }
     if (NATIVE_ONLY(number < 100000000)) {
         size = qres_figures_length(number) - is_padded;
         qres_store64(
@@ -161,110 +152,172 @@ static size_t print_field(uint64_t number, unsigned style, uint8_t *out) {
     return size;
 }
 
-static int expand_field(struct expansion *page, struct qres_reader *pattern,
-                        uint64_t *rest) {
-    unsigned style = pattern->data[pattern->position++];
-    uint64_t source = take_pattern_varint(pattern);
-    uint64_t divisor = take_pattern_varint(pattern);
-    uint64_t number = take_pattern_varint(pattern);
-    uint8_t *out = page->text->data + page->text->size;
-    uint64_t quotient;
-    size_t size;
+static int parse_step(struct qres_reader *pattern, size_t series_count,
+                      struct pattern_step *step) {
+    uint64_t size = qres_reader_varint(pattern);
 
-    if (style > QRES_STYLE_MAX || divisor == 0 ||
-        (source != 0 && !take_value(page, source, rest))) {
-        return QRES_E_DATA;
-    }
-    quotient = divisor > 1 ? *rest / divisor : *rest;
-    *rest -= quotient * divisor;
-    size = print_field(number + quotient, style, out);
-    while ((style & QRES_STYLE_TRIMMED) != 0 && size > 1 &&
-           out[size - 1] == '0') {
-        size--;
-    }
-    page->text->size += size;
-    return QRES_OK;
-}
-
-/* Leaves room for a field. The patterns' buffer has `readable` bytes. */
-static int expand_literal(struct qres_reader *pattern, size_t readable,
-                          struct qres_buffer *text) {
-    uint64_t stated = take_pattern_varint(pattern);
-    size_t size = (size_t)stated;
-    size_t from = pattern->position;
-    size_t at = text->size;
-
-    if (stated > QRES_TABLE_TEXT_MAX || at + size > QRES_TABLE_TEXT_MAX) {
+    if (size > QRES_TABLE_TEXT_MAX) {
         return QRES_E_LIMIT;
     }
-    if (size > pattern->size - from || pattern->error != QRES_OK) {
-        struct qres_reader copy = *pattern;
+    *step = (struct pattern_step){.from = (uint32_t)pattern->position,
+                                  .size = (uint32_t)size};
+    (void)qres_reader_bytes(pattern, (size_t)size);
+    if (pattern->error != QRES_OK || pattern->position == pattern->size) {
+        return pattern->error;
+    }
+    step->style = qres_reader_u8(pattern);
+    step->source = qres_reader_varint(pattern);
+    step->divisor = qres_reader_varint(pattern);
+    step->offset = qres_reader_varint(pattern);
+    return step->style > QRES_STYLE_MAX || step->divisor == 0 ||
+                   step->source >= series_count
+               ? QRES_E_DATA
+               : pattern->error;
+}
 
-        (void)qres_reader_bytes(&copy, size);
-        return copy.error;
-    }
-    if (at + size + FIELD_TEXT_MAX > text->capacity) {
-        RETURN_IF_ERROR(qres_buffer_put(text, NULL, size + FIELD_TEXT_MAX));
-    }
-    if (NATIVE_ONLY(size <= SHORT_LITERAL) &&
-        from + SHORT_LITERAL <= readable) {
-        memcpy(text->data + at, pattern->data + from, SHORT_LITERAL);
-    } else {
-        memcpy(text->data + at, pattern->data + from, size);
-    }
-    pattern->position = from + size;
-    text->size = at + size;
+/* Appends steps up to the pattern's end, or KEPT_STEPS_MAX of them. */
+static int parse_steps(struct expansion *page, struct qres_reader *pattern,
+                       struct step_span *span) {
+    struct pattern_step step;
+
+    *span = (struct step_span){(uint32_t)page->steps.count, 0, 0};
+    do {
+        RETURN_IF_ERROR(parse_step(pattern, page->cursors.count, &step));
+        RETURN_IF_ERROR(ARRAY_PUSH(&page->steps, step));
+        span->bound += step.size + FIELD_TEXT_MAX;
+    } while (++span->count < KEPT_STEPS_MAX && step.divisor != 0);
     return QRES_OK;
 }
 
-static int expand_string(struct expansion *page,
-                         const struct qres_patterns *patterns) {
-    const uint32_t *ends = patterns->ends.items;
-    struct qres_reader pattern = {.data = patterns->text.data};
+/* Returns the end of the text, or NULL if a series has ended. */
+static inline uint8_t *put_steps(const struct expansion *page,
+                                 struct step_span span, uint64_t *carried,
+                                 uint8_t *out) {
+    const struct pattern_step *step = page->steps.items + span.first;
+    const struct qres_buffer literals = page->patterns->text;
+    struct pattern_cursor *cursors = page->cursors.items;
+    const uint64_t *values = page->values.items;
+    uint64_t rest = *carried;
+
+    for (; span.count != 0; span.count--, step++) {
+        const struct pattern_step now = *step;
+        uint64_t quotient;
+        size_t size;
+
+        if (NATIVE_ONLY(now.size <= SHORT_LITERAL) &&
+            (size_t)now.from + SHORT_LITERAL <= literals.capacity) {
+            memcpy(out, literals.data + now.from, SHORT_LITERAL);
+        } else {
+            memcpy(out, literals.data + now.from, now.size);
+        }
+        out += now.size;
+        if (now.divisor == 0) {
+            break;
+        }
+        if (now.source != 0 &&
+            !take_value(&cursors[now.source], values, &rest)) {
+            return NULL;
+        }
+        quotient = now.divisor > 1 ? rest / now.divisor : rest;
+        rest -= quotient * now.divisor;
+        size = print_field(now.offset + quotient, now.style, out);
+        while ((now.style & QRES_STYLE_TRIMMED) != 0 && size > 1 &&
+               out[size - 1] == '0') {
+            size--;
+        }
+        out += size;
+    }
+    *carried = rest;
+    return out;
+}
+
+static inline int expand_steps(const struct expansion *page,
+                               struct step_span span, uint64_t *rest) {
+    struct qres_buffer *text = page->text;
+    size_t from = text->size;
+    const uint8_t *end;
+
+    if (span.bound > text->capacity - from) {
+        RETURN_IF_ERROR(qres_buffer_put(text, NULL, span.bound));
+    }
+    end = put_steps(page, span, rest, text->data + from);
+    text->size = end != NULL ? (size_t)(end - text->data) : from;
+    return end == NULL                        ? QRES_E_DATA
+           : text->size > QRES_TABLE_TEXT_MAX ? QRES_E_LIMIT
+                                              : QRES_OK;
+}
+
+/* Keeps the steps of patterns for their next use, within a fixed limit. */
+static int expand_new_pattern(struct expansion *page, size_t index) {
+    const uint32_t *ends = page->patterns->ends.items;
+    struct qres_reader pattern = {.data = page->patterns->text.data,
+                                  .size = ends[index],
+                                  .position = index != 0 ? ends[index - 1] : 0};
+    struct step_span span;
+    uint64_t rest = 0;
+
+    for (bool is_first = true, is_last = false; !is_last; is_first = false) {
+        RETURN_IF_ERROR(parse_steps(page, &pattern, &span));
+        RETURN_IF_ERROR(expand_steps(page, span, &rest));
+        is_last = page->steps.items[page->steps.count - 1].divisor == 0;
+        if (is_first && page->steps.count < KEPT_STEPS_MAX) {
+            page->parsed[index] = span;
+        } else {
+            page->steps.count = span.first;
+        }
+    }
+    return QRES_OK;
+}
+
+static int expand_string(struct expansion *page) {
     uint64_t index;
     uint64_t rest = 0;
 
-    if (!take_value(page, 0, &index) || index >= patterns->ends.count) {
+    if (page->cursors.count == 0 ||
+        !take_value(page->cursors.items, page->values.items, &index) ||
+        index >= page->patterns->ends.count) {
         return QRES_E_DATA;
     }
-    pattern.size = ends[index];
-    pattern.position = index != 0 ? ends[index - 1] : 0;
-    for (;;) {
-        RETURN_IF_ERROR(
-            expand_literal(&pattern, patterns->text.capacity, page->text));
-        if (pattern.position == pattern.size) {
-            return QRES_OK;
-        }
-        RETURN_IF_ERROR(expand_field(page, &pattern, &rest));
-    }
+    return page->parsed[index].count != 0
+               ? expand_steps(page, page->parsed[index], &rest)
+               : expand_new_pattern(page, (size_t)index);
 }
 
 int qres_pattern_expand(struct qres_reader *reader,
                         const struct qres_patterns *patterns, size_t count,
                         struct qres_buffer *text, struct u32_array *ends) {
-    struct expansion page = {.text = text};
-    int result = QRES_OK;
+    struct expansion page = {.patterns = patterns, .text = text};
+    int result;
 
+    page.parsed = calloc(patterns->ends.count + 1, sizeof *page.parsed);
+    result = page.parsed != NULL ? QRES_OK : QRES_E_MEMORY;
     while (result == QRES_OK && reader->position < reader->size) {
-        struct pattern_cursor cursor = {page.unread, 0};
+        struct pattern_cursor cursor = {page.values.count, 0};
 
         result = qres_text_series_get(reader, &page.values);
-        cursor.end = page.unread = page.values.count;
+        cursor.end = page.values.count;
         if (result == QRES_OK) {
-            result = page.unread > QRES_PATTERN_VALUES_MAX
+            result = cursor.end > QRES_PATTERN_VALUES_MAX
                          ? QRES_E_LIMIT
                          : ARRAY_PUSH(&page.cursors, cursor);
         }
     }
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        result = expand_string(&page, patterns);
+        result = expand_string(&page);
         if (result == QRES_OK) {
             uint32_t end = (uint32_t)text->size;
 
             result = ARRAY_PUSH(ends, end);
         }
     }
+    for (size_t i = 0; i < page.cursors.count && result == QRES_OK; i++) {
+        if (page.cursors.items[i].next != page.cursors.items[i].end) {
+            result = QRES_E_DATA;
+        }
+    }
     ARRAY_FREE(&page.values);
     ARRAY_FREE(&page.cursors);
-    return result == QRES_OK && page.unread != 0 ? QRES_E_DATA : result;
+    ARRAY_FREE(&page.steps);
+    free(page.parsed);
+    return result;
 }
