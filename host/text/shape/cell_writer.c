@@ -523,7 +523,10 @@ SPECIALISED size_t put_time(struct qres_cell_writer *writer, uint64_t bits,
     if (of_day < last->from || of_day >= last->to) {
         return put_new_period(writer, time, bits, out);
     }
-    memcpy(out, last->text, sizeof last->text);
+    memcpy(out, last->text, sizeof last->text / 2);
+    if (last->size > sizeof last->text / 2) {
+        memcpy(out, last->text, sizeof last->text);
+    }
     if (writer->shape->layout.fields != 0) {
         put_clock(writer, out + last->end, of_day);
     }
@@ -576,7 +579,10 @@ void qres_cell_writer_open(struct qres_cell_writer *writer,
     writer->shape = shape;
     writer->is_affixed = shape->prefix.size + shape->suffix.size != 0;
     writer->way = (uint8_t)choose_way(writer);
-    writer->uses_vectors = !writer->is_affixed && !shape->plus;
+#ifdef QRES_SIMD
+    writer->uses_vectors =
+        !writer->is_affixed && !shape->plus && simd_is_available();
+#endif
     if (writer->way == WAY_EPOCH || writer->way == WAY_TIME) {
         writer->time.count_max = (uint64_t)INT64_MAX / 2 / shape->unit;
     }
@@ -732,8 +738,7 @@ static size_t scale_floats(const struct qres_cell_writer *writer,
                            struct decimal_run *run) {
     run->shape.scale = writer->digits.places;
 #ifdef QRES_SIMD
-    if (writer->way == WAY_FLOAT && simd_is_available() &&
-        simd_rounds_to_nearest()) {
+    if (writer->way == WAY_FLOAT && simd_rounds_to_nearest()) {
         return scale_float_vectors(writer, cells, count, run->values);
     }
 #endif
