@@ -217,7 +217,6 @@ static int encode_run(struct splice *splice, merge_pack *pack_rows,
     job.out = scratch;
     job.tail = &tail;
     job.format = splice->format;
-    job.prefers_speed = true; /* each run would repeat the thorough search */
     if (job.format < level_format(job.level)) {
         job.level = QRES_LEVEL_DEFAULT;
     }
