@@ -69,7 +69,8 @@ def make_file(draw):
     units = ["", *["degC"] * (len(names) - 1)]
     style = draw.randrange(10)
     if style == 0:
-        return "".join(json.dumps(dict(zip(names, row))) + "\n" for row in rows)
+        objects = (dict(zip(names, row, strict=True)) for row in rows)
+        return "".join(json.dumps(members) + "\n" for members in objects)
     if style == 1:
         rows = [[cell.replace(".", ",") for cell in row] for row in rows]
     lines = [names, *[units] * (style == 2), *rows]
@@ -79,7 +80,9 @@ def make_file(draw):
 
 
 def run(directory, *words):
-    done = subprocess.run([QRES, *words], cwd=directory, capture_output=True)
+    done = subprocess.run(
+        [QRES, *words], cwd=directory, capture_output=True, check=False
+    )
     return done.returncode, done.stdout, done.stderr.decode().splitlines()
 
 
@@ -110,9 +113,10 @@ def compress_copy(directory, files, *commands):
         (directory / name).write_bytes(data)
     results = [run(directory, "compress", *words) for words in commands]
     lines = [line for result in results for line in result[2]]
-    return max(result[0] for result in results), [
-        line for line in lines if line.startswith("qres:")
-    ]
+    # The reason for a taken name depends on which command wrote the file.
+    messages = [line for line in lines if line.startswith("qres:")]
+    messages = [line.split()[1] if "E_EXISTS" in line else line for line in messages]
+    return max(result[0] for result in results), messages
 
 
 def check_directory(seed, root):
@@ -120,19 +124,19 @@ def check_directory(seed, root):
     options = ["--level", "quick"] * (seed % 3 == 2) + ["--group", "256"] * (seed % 2)
     texts = {f"{i:03}.csv": make_file(draw).encode() for i in range(FILE_COUNT)}
     texts["003.bin"] = bytes(range(256))  # fails
-    # Its output name is taken, which another thread learns too late.
-    texts["006.tsv"] = texts["006.csv"]
-    names = sorted(texts)
+    # A repeated file fails too, which another thread learns after compressing it.
+    names = sorted([*texts, "002.csv", "006.csv"])
 
     alone = compress_copy(root / "alone", texts, *([*options, n] for n in names))
     for count in "1", "4":
         command = [*options, "--threads", count, *names]
         code, messages = compress_copy(root / count, texts, command)
         assert code == alone[0]
-        assert [m for m in messages if "exists" not in m and "already" not in m] == [
-            m for m in alone[1] if "exists" not in m
-        ]
+        assert messages == alone[1]
     assert contents(root / "1", "*.qres") == contents(root / "4", "*.qres")
+    if "quick" not in options:
+        shared = contents(root / "1", "*.qres") != contents(root / "alone", "*.qres")
+        assert shared, "no file used a plan"
     assert describe(root / "1") == describe(root / "alone")
     assert run(root, "decompress", "-q", "-r", "1", "-o", "back")[0] == 0
     assert run(root, "decompress", "-q", "-r", "alone", "-o", "expected")[0] == 0
