@@ -25,7 +25,8 @@
                   .predicted_cost_min = 64, .budget = 24, .reserve_share = 4,  \
                   .step_share = 32, .match_share = 64, .match_bits = 32,       \
                   .tiny_size = 240, .small_share = 32, .leaf_rows_min = 256,   \
-                  .links_plainly = 1
+                  .links_plainly = 1, .hope_share = 16, .range_bits_max = 4,   \
+                  .prefers_ranks = 1
 #define BRIEF_TEXT                                                             \
     .trusts_parser = 1, .parses_apart = 1, .prefers_patterns = 1,              \
     .pattern_uses_min = 8
@@ -41,14 +42,15 @@ const struct effort qres_efforts[EFFORT_COUNT] = {
                       .budget = 7, .step_share = 12, .page_share = 16,
                       .match_share = 256, .match_bits = 64, .small_share = 3,
                       .leaf_rows_min = QRES_LANES_ROWS_MIN, .grid_bits_min = 5,
-                      .rises_per_fall = 8, .screens = 1},
+                      .hope_share = 8, .rises_per_fall = 8, .screens = 1},
     [EFFORT_RECORDER] = {BRIEF_SEARCH, STRONG_RELATIONS,
                          .lanes_rows_min = QRES_LANES_ROWS_MIN,
                          .reach_rows = 2048,
                          .predictor_max = QRES_REFERENCES_MAX, .budget = 12,
                          .reserve_share = 4, .step_share = 32, .page_share = 32,
                          .match_share = 256, .match_bits = 32, .tiny_size = 240,
-                         .grid_bits_min = 5, .rises_per_fall = 8},
+                         .hope_share = 8, .grid_bits_min = 5,
+                         .rises_per_fall = 8},
     [EFFORT_TABLE] = {TABLE_SEARCH, WEAK_RELATIONS, BRIEF_TEXT,
                       .small_kind = EFFORT_SMALL, .large_kind = EFFORT_LARGE,
                       .lanes_rows_min = 256, .reach_rows = 2048,

@@ -64,16 +64,16 @@ static inline uint64_t weight_of(const struct lanes *lanes, uint32_t count) {
                                   : (uint32_t)qres_q16_log2_u64(count).raw);
 }
 
-#define TABLE_COST ((uint64_t)5 << 16) /* a token of a table, about */
-
 static uint64_t cost_of(const struct lanes *lanes, const uint32_t *counts) {
+    /* A token takes about 5 bits of a table; brief searches add its time. */
+    uint64_t token_cost = (uint64_t)(lanes->is_brief ? 8 : 5) << 16;
     uint64_t cost = 0;
     uint32_t sum = 0;
 
     for (unsigned i = 0; i < lanes->token_end; i++) {
         if (counts[i] != 0) {
             sum += counts[i];
-            cost += TABLE_COST - weight_of(lanes, counts[i]);
+            cost += token_cost - weight_of(lanes, counts[i]);
         }
     }
     return cost + weight_of(lanes, sum);

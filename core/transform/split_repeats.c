@@ -388,23 +388,35 @@ static uint64_t roll_hash(uint64_t hash, int64_t step, unsigned shift) {
     return (hash << shift) + (uint64_t)step * HASH_MULTIPLIER;
 }
 
+/* The shift at which the hash covers ANCHOR_BITS. Values that recur carry fewer
+ * bits than their differences suggest, which only the stake shows. */
+static uint32_t choose_shift(const struct step_search *search,
+                             const struct sequence *sequence,
+                             const struct candidate *candidate) {
+    const struct sequence *sample = candidate->sample;
+    size_t shift =
+        search->effort->prunes
+            ? candidate->stake * 8 * 64 / ANCHOR_BITS / sequence->count
+            : qres_estimate_bits(search->frame.scratch, sample) * 64 /
+                  ANCHOR_BITS / sample->count;
+
+    return shift < 2 ? 2 : shift > 32 ? 32 : (uint32_t)shift;
+}
+
 /* Counts repeats among one in eight positions, selected by their content. */
 int qres_detect_matches(struct step_search *search,
                         const struct sequence *sequence,
                         struct candidate *candidate) {
     enum { BATCH = 256 }; /* values from which marks are selected at a time */
-    const struct sequence *sample = candidate->sample;
     unsigned table_bits = qres_bit_length64(sequence->count / 8);
     uint32_t *seen = SCRATCH_ARRAY(&search->frame.scratch, uint32_t,
                                    (size_t)1 << table_bits);
-    uint32_t shift = qres_estimate_bits(search->frame.scratch, sample) * 64 /
-                     ANCHOR_BITS / sample->count;
+    uint32_t shift = choose_shift(search, sequence, candidate);
     uint32_t *marks = SCRATCH_ARRAY(&search->frame.scratch, uint32_t, BATCH);
     size_t wanted = sequence->count / search->effort->match_share;
     size_t repeats = 0;
     uint64_t hash = 0;
 
-    shift = shift < 2 ? 2 : shift > 32 ? 32 : shift;
     memset(seen, 0, sizeof *seen << table_bits);
     for (size_t i = 1; i < sequence->count && repeats <= wanted;) {
         size_t end = i + BATCH < sequence->count ? i + BATCH : sequence->count;

@@ -20,7 +20,8 @@
 #define RANGE_SHARE        8    /* of the rows, likewise */
 #define TINY_COUNT_MAX     1024 /* values of a tiny leaf */
 #define LONG_LEAF_SIZE_MIN 256  /* bytes: a long leaf rarely has fewer */
-#define QUICK_COUNT_MIN    64   /* values: fewer do not pay for its header */
+#define LONG_LEAF_SHARE    32  /* values per byte: less is not worth its time */
+#define QUICK_COUNT_MIN    256 /* values: fewer do not pay for its header */
 
 int qres_trial_begin(const struct step_search *search,
                      const struct encoding *best, const struct tree_step *step,
@@ -277,12 +278,29 @@ static int is_tiny(const struct leaf *leaf) {
 static int may_beat_steps(const struct leaf *leaf) {
     const struct encoding *best = leaf->best;
     unsigned kind = best->bytes[0] & 15;
+    size_t count = leaf->sequence->count;
+    size_t hope = 2 * leaf->estimate / leaf->search->effort->hope_share;
 
     /* These two steps have just tried a leaf with the same differences. */
     return kind != QRES_TRANSFORM_DELTA && kind != QRES_TRANSFORM_WRAP &&
-           leaf->estimate - leaf->estimate / 4 < best->estimate &&
-           (leaf->sequence->count < QRES_LANES_ROWS_MIN || is_tiny(leaf) ||
-            best->cost >= LONG_LEAF_SIZE_MIN);
+           leaf->estimate - hope < best->estimate &&
+           (count < QRES_LANES_ROWS_MIN || is_tiny(leaf) ||
+            (best->cost >= LONG_LEAF_SIZE_MIN &&
+             best->cost >= count / LONG_LEAF_SHARE));
+}
+
+/* Range pages are slow, but they store no tables and adapt quickly. */
+static int suits_range(const struct leaf *leaf) {
+    const struct step_search *search = leaf->search;
+    size_t count = leaf->sequence->count;
+    unsigned bits_max = search->effort->range_bits_max;
+
+    if (count > TINY_COUNT_MAX && bits_max != 0 &&
+        leaf->estimate >= count * bits_max / 8) {
+        return 0;
+    }
+    return count >= SYMBOL_COUNT_MIN && count < RANGE_COUNT_MAX &&
+           (count < search->frame.root.count / RANGE_SHARE || is_tiny(leaf));
 }
 
 /* Chooses the coder by the length of the sequence. */
@@ -291,9 +309,8 @@ static void try_briefly(struct leaf *leaf) {
     const struct qres_page_input *page = &leaf->search->input->page;
     size_t count = leaf->sequence->count;
 
-    if (count >= SYMBOL_COUNT_MIN && count < RANGE_COUNT_MAX &&
-        (count < page->count / RANGE_SHARE || is_tiny(leaf))) {
-        try_page(leaf, QRES_LEVEL_EDGE); /* slow, but it stores no tables */
+    if (suits_range(leaf)) {
+        try_page(leaf, QRES_LEVEL_EDGE);
     } else if (count >= effort->leaf_rows_min) {
         try_page(leaf, page->level);
     } else {

@@ -127,8 +127,9 @@ static int is_worth_encoding(const struct step_search *search,
     unsigned step = 1u << node->candidate.step.kind;
     size_t saving = saving_min(search, &node->sequence);
     /* Further steps may follow, except after the last ones of the table. */
-    uint64_t hoped =
-        step & (STEP(WRAP) | STEP(DELTA)) ? size + size / 16 : size - size / 8;
+    uint64_t hoped = step & (STEP(WRAP) | STEP(DELTA))
+                         ? size + size / 16
+                         : size - size / search->effort->hope_share;
 
     if (size * 3 / 8 > node->best->cost ||
         (node->best->size != 0 && hoped + saving >= node->best->estimate)) {
@@ -139,11 +140,23 @@ static int is_worth_encoding(const struct step_search *search,
            size + saving < node->estimate;
 }
 
+/* Whether a step would mostly repeat the ranks of the rival page. */
+static int repeats_ranks(const struct step_search *search,
+                         const struct node *node) {
+    unsigned step = 1u << node->candidate.step.kind;
+
+    return search->effort->prefers_ranks && node->sequence.is_main &&
+           search->frame.column->front.alphabet_count != 0 &&
+           (step & (STEP(GRID) | STEP(DIVIDE))) != 0;
+}
+
 /* Whether the children of `source`, the sequence or its sample, look small. */
 static int is_promising(const struct step_search *search,
                         const struct node *node,
                         const struct sequence *source) {
     const struct candidate *candidate = &node->candidate;
+    int is_rival =
+        (candidate->flags & TRANSFORM_RIVAL) || repeats_ranks(search, node);
     uint64_t size = 0;
 
     for (unsigned i = 0; i < candidate->child_count; i++) {
@@ -158,7 +171,7 @@ static int is_promising(const struct step_search *search,
     size = size * node->sequence.count / source->count / 8 +
            (uint64_t)CHILD_OVERHEAD * candidate->child_count;
     /* Small differences hide no grid. */
-    if ((candidate->flags & TRANSFORM_ENABLER) &&
+    if ((candidate->flags & TRANSFORM_ENABLER) && !is_rival &&
         (size > node->sequence.count || search->input->plan.terms[0] != 0)) {
         return size <= node->estimate + 2 * CHILD_OVERHEAD;
     }
@@ -168,7 +181,7 @@ static int is_promising(const struct step_search *search,
         size - size / 8 > node->best->cost) {
         return 0;
     }
-    if (candidate->flags & TRANSFORM_RIVAL) {
+    if (is_rival) {
         return size + size / 16 < node->best->cost &&
                size + size / 8 < node->estimate;
     }

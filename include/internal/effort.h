@@ -46,18 +46,21 @@ struct effort {
     uint8_t budget;          /* values that may be split, per row */
     uint8_t reserve_share;   /* of the budget, kept for alternatives; 0: none */
     uint8_t step_share;      /* that a step must be estimated to save */
+    uint8_t hope_share;      /* of an estimate, that further steps may save */
     uint8_t page_share;      /* that the page must save */
     uint16_t match_share;    /* of the values that must start a repeat */
     uint8_t match_bits;      /* that a match must replace */
     uint8_t small_share;     /* of the mean page: smaller ones are left alone */
     uint16_t leaf_rows_min;  /* shorter leaves use Rice codes */
     uint8_t tiny_size;       /* bytes: smaller short leaves are range pages */
+    uint8_t range_bits_max;  /* per value of a longer range leaf; 0: any */
     uint8_t grid_bits_min;   /* per value that may lie on a grid */
     uint8_t rises_per_fall;  /* of a sequence that is worth differencing */
     uint8_t slow_step_share; /* that keys and grids must save; 0: any */
     uint8_t uses_symbols;    /* 0: no symbol leaves, and one coder per leaf */
     uint8_t regroups;        /* idle values and dictionaries of floats */
     uint8_t folds;           /* dictionaries in order of frequency */
+    uint8_t prefers_ranks;   /* over grids, in columns with a dictionary */
     uint8_t trusts_samples;  /* detectors skip passes over all values */
     uint8_t prunes;          /* steps that are unlikely to pay for their time */
     uint8_t is_thorough;     /* as in struct qres_transform_input */
