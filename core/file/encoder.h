@@ -22,14 +22,16 @@ struct stream_column {
     int64_t *alphabet;         /* [alphabet_max] of one found in another ring */
     const uint8_t *blob;       /* of QRES_TYPE_BYTES, the caller's */
     size_t blob_size;
-    uint32_t escapes_q16; /* share of cells that escaped when last chosen */
-    uint8_t known;        /* there is a front end */
-    uint8_t given;        /* by the caller: it stays */
-    uint8_t fresh;        /* in the group that is coded now */
-    uint8_t is_planned;   /* the fresh one is that of the plan */
-    uint8_t is_source;    /* another column refers to it */
-    uint8_t is_text;      /* see qres_encoder_mark_text */
-    uint32_t size_min;    /* of a page that is worth a search */
+    uint32_t escapes_q16;     /* share of cells that escaped when last chosen */
+    uint8_t known;            /* there is a front end */
+    uint8_t given;            /* by the caller: it stays */
+    uint8_t fresh;            /* in the group that is coded now */
+    uint8_t is_planned;       /* the fresh one is that of the plan */
+    uint8_t is_source;        /* another column refers to it */
+    uint8_t is_text;          /* see qres_encoder_mark_text */
+    struct column_plan *plan; /* if the encoder has_plan */
+    uint32_t slack;    /* bytes by which a page may exceed its estimate */
+    uint32_t size_min; /* of a page that is worth a search */
 };
 
 /* How to encode cells of one type and scale, and the page that showed it. */
@@ -101,7 +103,6 @@ struct workbench {
 struct qres_encoder {
     struct stream_column *streams;
     struct qres_transform_plan *plans; /* [column_count]; NULL: no transforms */
-    struct column_plan *column_plans;  /* likewise; NULL: pages are searched */
     struct effort *effort;
     struct gathered *ring;
     struct workbench *benches; /* [crew_size] */
@@ -129,26 +130,26 @@ struct qres_encoder {
     task_graph_run *run_graph; /* or NULL */
     struct qres_prior prior;   /* of all columns */
     uint32_t rows;
-    uint32_t row_count; /* pushed of the next group */
-    uint32_t group_count;
+    uint32_t row_count;    /* pushed of the next group */
     uint32_t planned_rows; /* of the row group that made the plan; 0: none */
-    uint32_t slack;        /* bytes by which a page may exceed its estimate */
     uint16_t page;         /* the column that is pulled */
     uint16_t gathered;     /* groups */
     uint16_t emitted;      /* of them */
     uint16_t mended;       /* pages; so many and more */
     uint16_t format;       /* that the magic tells */
+    uint8_t group_count;   /* that were written: 0, 1, or 2 for more */
     uint8_t level;
-    uint8_t schema_due; /* columns were changed */
-    uint8_t finished;   /* enum encoder_end */
-    uint8_t ring_size;  /* at most 2 * QRES_WORKERS_MAX */
+    uint8_t finished;  /* enum encoder_end */
+    uint8_t ring_size; /* at most 2 * QRES_WORKERS_MAX */
     /* Bits, because qres_encoder_size has this struct on the stack. */
-    _Bool no_cross : 1; /* no column refers to another */
-    _Bool linked : 1;   /* references were looked for, or are not wanted */
-    _Bool checks : 1;   /* what it wrote */
+    _Bool no_cross : 1;   /* no column refers to another */
+    _Bool linked : 1;     /* references were looked for, or are not wanted */
+    _Bool checks : 1;     /* what it wrote */
+    _Bool schema_due : 1; /* columns were changed */
     _Bool is_append : 1;
     _Bool magic_due : 1;   /* nothing was written yet */
     _Bool is_relinked : 1; /* the references are new in this row group */
+    _Bool has_plan : 1;    /* 0: every page is searched */
     _Bool is_loaded : 1;   /* the plan has not met a row group yet */
     _Bool is_swift : 1;    /* there may be swift pages */
 };
@@ -204,7 +205,7 @@ void qres_encoder_gather(struct qres_encoder *encoder);
 /* Puts the next group, or what ends the file, where it is pulled from. */
 void qres_encoder_emit(struct qres_encoder *encoder);
 
-/* ---- encoder_plan.c: these require column_plans -------------------------- */
+/* ---- encoder_plan.c: these require has_plan ------------------------------ */
 
 /* The plan for the present type and scale of a column, or NULL. */
 struct page_plan *qres_encoder_plan_find(const struct qres_encoder *encoder,

@@ -231,12 +231,12 @@ static void foresee(void *context, uint32_t index, uint32_t worker) {
     index %= count;
     if (has_turn(coding, index)) {
         fill_input(encoder, group, index, &input);
-        if (encoder->column_plans != NULL) {
+        if (encoder->has_plan) {
             apply_plan(encoder, group, index, &input, bench);
         } else {
             code_slot(encoder, &group->slots[index], &input, bench);
         }
-        if (encoder->column_plans == NULL && encoder->plans != NULL) {
+        if (!encoder->has_plan && encoder->plans != NULL) {
             (void)qres_encoder_transform(encoder, group, index, &input, 0,
                                          bench);
         }
@@ -335,8 +335,7 @@ static void transform_slot(const struct coding *coding, uint32_t index,
     struct qres_transform_plan *plan = &encoder->plans[index];
     struct slot *slot = &group->slots[index];
     struct qres_writer dictionary;
-    int is_first =
-        slot->changed || encoder->is_relinked || encoder->column_plans != NULL;
+    int is_first = slot->changed || encoder->is_relinked || encoder->has_plan;
     unsigned used;
 
     qres_writer_init(&dictionary, bench->trial, encoder->trial_max);
@@ -462,7 +461,7 @@ static void search_page(const struct coding *coding, uint32_t index,
     if (encoder->plans != NULL && slot->settled) {
         transform_slot(coding, index, input, bench);
     }
-    if (encoder->column_plans != NULL && slot->error == QRES_OK) {
+    if (encoder->has_plan && slot->error == QRES_OK) {
         qres_encoder_plan_record(encoder, group, index, input, bench);
     }
 }
@@ -701,7 +700,7 @@ static int settle_pages(struct coding *coding) {
         return error;
     }
     run_by_depth(coding, settle, encoder->schema.column_count);
-    if (encoder->column_plans != NULL && encoder->planned_rows == 0) {
+    if (encoder->has_plan && encoder->planned_rows == 0) {
         qres_encoder_plan_finish(encoder, group);
     }
     encoder->is_relinked = 0;
@@ -711,10 +710,10 @@ static int settle_pages(struct coding *coding) {
 static int settle_group(struct coding *coding) {
     struct qres_encoder *encoder = coding->encoder;
     struct gathered *group = &encoder->ring[coding->group];
-    int has_plan = encoder->planned_rows != 0;
+    int was_planned = encoder->planned_rows != 0;
     int error = settle_pages(coding);
 
-    if (error == QRES_OK && has_plan &&
+    if (error == QRES_OK && was_planned &&
         qres_encoder_plan_is_outgrown(encoder, group)) {
         restart_search(coding);
         error = settle_pages(coding);
@@ -733,7 +732,7 @@ int qres_encoder_code(struct qres_encoder *encoder) {
     QRES_ASSERT(encoder->out_end == 0);
     for (; error == QRES_OK && coding.group < encoder->gathered;
          coding.group++) {
-        if (encoder->column_plans != NULL) {
+        if (encoder->has_plan) {
             check_plan(&coding);
         }
         if (!foreseen && all_known(encoder)) {

@@ -151,7 +151,7 @@ static void write_group(struct qres_encoder *encoder,
     encoder->out_end += 4;
     encoder->offset += frame.position + head.position + pages_size + 4;
     note_group(encoder, group, offset);
-    encoder->group_count++;
+    encoder->group_count = encoder->group_count == 0 ? 1 : 2;
 }
 
 /*

@@ -60,7 +60,7 @@ struct page_plan *qres_encoder_plan_find(const struct qres_encoder *encoder,
     const struct qres_column *column = &encoder->streams[index].column;
 
     for (unsigned i = 0; i < PAGE_PLAN_COUNT; i++) {
-        struct page_plan *plan = &encoder->column_plans[index].pages[i];
+        struct page_plan *plan = &encoder->streams[index].plan->pages[i];
 
         if (plan->rows != 0 && plan->type == column->type &&
             plan->scale == column->scale) {
@@ -78,16 +78,17 @@ static int is_short(const struct qres_encoder *encoder,
 int qres_encoder_plan_holds(const struct qres_encoder *encoder, uint32_t index,
                             const struct qres_page_input *input, size_t size) {
     const struct page_plan *plan = qres_encoder_plan_find(encoder, index);
+    uint32_t slack = encoder->streams[index].slack;
     uint32_t activity;
     uint64_t estimate;
 
-    if (size <= encoder->slack || plan == NULL) {
-        return size <= encoder->slack;
+    if (size <= slack || plan == NULL) {
+        return size <= slack;
     }
     activity = measure_activity(input);
     estimate = estimate_size(plan, input, activity);
     /* Values that move much less may show a structure that noise had hidden. */
-    return size <= estimate + estimate / GROWTH_SHARE + encoder->slack &&
+    return size <= estimate + estimate / GROWTH_SHARE + slack &&
            activity >= plan->activity / 2;
 }
 
@@ -95,7 +96,7 @@ void qres_encoder_plan_record(const struct qres_encoder *encoder,
                               const struct gathered *group, uint32_t index,
                               const struct qres_page_input *input,
                               const struct workbench *bench) {
-    struct page_plan *plan = encoder->column_plans[index].pages;
+    struct page_plan *plan = encoder->streams[index].plan->pages;
     const struct page_plan *old = qres_encoder_plan_find(encoder, index);
     struct slot *slot = &group->slots[index];
     int is_tree = slot->memory[0] == QRES_METHOD_TRANSFORMED;
@@ -163,7 +164,7 @@ int qres_encoder_plan_is_outgrown(const struct qres_encoder *encoder,
 void qres_encoder_plan_clear(struct qres_encoder *encoder) {
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
         for (unsigned j = 0; j < PAGE_PLAN_COUNT; j++) {
-            encoder->column_plans[i].pages[j].rows = 0;
+            encoder->streams[i].plan->pages[j].rows = 0;
         }
         encoder->streams[i].known = encoder->streams[i].given;
     }
@@ -176,7 +177,7 @@ static size_t sum_savings(const struct qres_encoder *encoder, size_t most) {
     size_t sum = 0;
 
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
-        const struct page_plan *plan = encoder->column_plans[i].pages;
+        const struct page_plan *plan = encoder->streams[i].plan->pages;
         size_t saving = plan->rows != 0 ? plan->rival_size - plan->size : 0;
 
         sum += saving <= most ? saving : 0;
@@ -192,7 +193,7 @@ static void drop_weak_trees(struct qres_encoder *encoder, size_t allowance) {
         most = most * 3 / 4;
     }
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
-        struct page_plan *plan = encoder->column_plans[i].pages;
+        struct page_plan *plan = encoder->streams[i].plan->pages;
 
         if (plan->rows != 0 && plan->rival_size - plan->size <= most) {
             plan->tree.size = 0;
@@ -201,14 +202,20 @@ static void drop_weak_trees(struct qres_encoder *encoder, size_t allowance) {
     }
 }
 
+static void set_slack(struct qres_encoder *encoder, uint32_t slack) {
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        encoder->streams[i].slack = slack;
+    }
+}
+
 void qres_encoder_plan_finish(struct qres_encoder *encoder,
                               const struct gathered *group) {
     size_t size = total_size(encoder, group);
 
     encoder->planned_rows = group->row_count;
-    encoder->slack =
-        (uint32_t)(size / encoder->schema.column_count / SLACK_SHARE) +
-        SLACK_MIN;
+    set_slack(encoder,
+              (uint32_t)(size / encoder->schema.column_count / SLACK_SHARE) +
+                  SLACK_MIN);
     if (encoder->is_relinked &&
         (encoder->effort->screens || group->row_count >= encoder->rows / 4)) {
         drop_weak_trees(encoder, size / FORGONE_SHARE);
@@ -251,13 +258,13 @@ void qres_encoder_plan_save(const struct qres_encoder *encoder, void *plan) {
     QRES_ASSERT(encoder->planned_rows != 0);
     saved->column_count = encoder->schema.column_count;
     saved->rows = encoder->planned_rows;
-    saved->slack = encoder->slack;
+    saved->slack = encoder->streams[0].slack;
     saved->has_quick_leaves = encoder->effort->quick_share != 0;
     for (uint32_t i = 0; i < saved->column_count; i++) {
         const struct stream_column *stream = &encoder->streams[i];
         struct saved_column *to = &saved->columns[i];
 
-        to->plan = encoder->column_plans[i];
+        to->plan = *encoder->streams[i].plan;
         if (encoder->plans != NULL) {
             to->relations = encoder->plans[i];
         } else {
@@ -292,7 +299,7 @@ static void load_column(struct qres_encoder *encoder,
     }
     stream->size_min = stream->given ? 0 : from->size_min;
     if (has_references) {
-        encoder->column_plans[index] = from->plan;
+        *encoder->streams[index].plan = from->plan;
         encoder->plans[index] = from->relations;
         stream->column.reference_count = from->reference_count;
         memcpy(stream->column.references, from->references,
@@ -309,8 +316,7 @@ void qres_encoder_plan_load(struct qres_encoder *encoder, const void *plan) {
     for (uint32_t i = 0; i < count; i++) {
         same += (uint32_t)is_same_column(encoder, saved, i);
     }
-    if (encoder->column_plans == NULL || encoder->planned_rows != 0 ||
-        2 * same < count ||
+    if (!encoder->has_plan || encoder->planned_rows != 0 || 2 * same < count ||
         (saved->has_quick_leaves && encoder->effort->quick_share == 0)) {
         return;
     }
@@ -320,7 +326,7 @@ void qres_encoder_plan_load(struct qres_encoder *encoder, const void *plan) {
         }
     }
     encoder->planned_rows = saved->rows;
-    encoder->slack = saved->slack;
+    set_slack(encoder, saved->slack);
     encoder->linked = 1;
     qres_encoder_gather(encoder);
     encoder->is_loaded = 1;

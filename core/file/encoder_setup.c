@@ -200,6 +200,16 @@ static void place_benches(struct qres_encoder *encoder, uint32_t count,
     }
 }
 
+static void place_plan(struct qres_encoder *encoder, uint32_t count,
+                       struct carver *carver) {
+    struct column_plan *plans = carve(carver, count, sizeof *plans);
+
+    for (uint32_t i = 0; carver->base != NULL && i < count; i++) {
+        encoder->streams[i].plan = memset(&plans[i], 0, sizeof *plans);
+        encoder->has_plan = 1;
+    }
+}
+
 static void place_transforms(struct qres_encoder *encoder,
                              const struct qres_encoder_config *config,
                              struct carver *carver) {
@@ -227,12 +237,7 @@ static void place_transforms(struct qres_encoder *encoder,
         }
     }
     if (config->level == QRES_LEVEL_ARCHIVE) {
-        encoder->column_plans =
-            carve(carver, config->column_count, sizeof *encoder->column_plans);
-    }
-    if (config->level == QRES_LEVEL_ARCHIVE && carver->base != NULL) {
-        memset(encoder->column_plans, 0,
-               config->column_count * sizeof *encoder->column_plans);
+        place_plan(encoder, config->column_count, carver);
     }
 }
 

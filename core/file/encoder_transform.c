@@ -159,8 +159,7 @@ static int replace_page(struct page_trial *trial, size_t limit,
 
     qres_writer_init(&out, bench->trial, limit);
     if (qres_transform_encode_tree(&trial->input, encoder->effort,
-                                   encoder->column_plans != NULL ? &trial->tree
-                                                                 : NULL,
+                                   encoder->has_plan ? &trial->tree : NULL,
                                    &out) != QRES_OK ||
         out.position >= trial->best_size) {
         return 0;
