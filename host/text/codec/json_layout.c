@@ -14,33 +14,22 @@
 #include "text_csv.h"
 
 #define EXAMPLES_SIZE_MAX (4u << 20)
+#define GAP_HEAD_SIZE     16
 #define SUCCESSORS_MAX    64 /* gaps after one column */
 
 /* The text between two values, or before the first or after the last. */
 struct layout_gap {
+    uint64_t head[2]; /* its first bytes */
+    uint64_t mask[2];
     uint32_t from; /* in layout->text */
     uint32_t size;
     uint32_t next;    /* 1 + another gap after the same column, or 0 */
     uint32_t column;  /* of the value that follows, or COLUMN_NONE */
-    uint32_t orders;  /* a bit for each order that has the columns this way */
     uint32_t example; /* see struct qres_json_member */
+    uint32_t orders;  /* a bit for each order that has the columns this way */
 };
 
 /* ---- learning ------------------------------------------------------------ */
-
-static int find_places(struct qres_json_layout *layout,
-                       const struct qres_rewrite *rewrite) {
-    size_t count = (size_t)rewrite->order_count * rewrite->keys;
-
-    RETURN_IF_ERROR(ARRAY_RESIZE(&layout->places, count));
-    for (size_t i = 0; i < count; i++) {
-        size_t place = i % rewrite->keys;
-
-        layout->places.items[i - place + rewrite->orders.items[i]] =
-            (uint32_t)place;
-    }
-    return QRES_OK;
-}
 
 static uint32_t find_orders(const struct qres_json_layout *layout,
                             const struct qres_rewrite *rewrite, uint32_t before,
@@ -82,6 +71,10 @@ static int add_gap(struct qres_json_layout *layout, uint32_t before,
         }
         link = &known->next;
     }
+    for (size_t i = 0; i < GAP_HEAD_SIZE && i < gap.size; i++) {
+        gap.head[i / 8] |= (uint64_t)text[gap.from + i] << 8 * (i % 8);
+        gap.mask[i / 8] |= UINT64_C(0xff) << 8 * (i % 8);
+    }
     layout->gaps.items[layout->gaps.count++] = gap;
     *link = (uint32_t)layout->gaps.count;
     return QRES_OK;
@@ -97,12 +90,15 @@ static int add_gaps(struct qres_json_layout *layout,
             i < layout->members.count ? layout->members.items[i] : end;
         uint32_t from = last.value.from + last.value.size;
 
-        RETURN_IF_ERROR(add_gap(
-            layout, last.column,
-            (struct layout_gap){
-                line.from + from, member.value.from - from, 0, member.column,
-                find_orders(layout, rewrite, last.column, member.column),
-                layout->example_gaps + (uint32_t)i}));
+        RETURN_IF_ERROR(
+            add_gap(layout, last.column,
+                    (struct layout_gap){
+                        .from = line.from + from,
+                        .size = member.value.from - from,
+                        .column = member.column,
+                        .example = layout->example_gaps + (uint32_t)i,
+                        .orders = find_orders(layout, rewrite, last.column,
+                                              member.column)}));
         last = member;
     }
     return QRES_OK;
@@ -120,7 +116,7 @@ int qres_json_layout_learn(struct qres_json_layout *layout,
     if (known == 0) {
         layout->is_nested = rewrite->nested;
         layout->expands_values = qres_json_mark(rewrite, MARK_INDENT).size != 0;
-        RETURN_IF_ERROR(find_places(layout, rewrite));
+        RETURN_IF_ERROR(qres_json_find_places(layout, rewrite));
     }
     RETURN_IF_ERROR(qres_json_put_padded(&layout->text, line));
     RETURN_IF_ERROR(add_gaps(layout, rewrite, span));
@@ -134,15 +130,16 @@ int qres_json_layout_learn(struct qres_json_layout *layout,
 
 /* ---- matching ------------------------------------------------------------ */
 
-/* Both are padded, and size != 0. Keys differ most at their ends. */
-static inline bool is_same_gap(const uint8_t *a, const uint8_t *b,
-                               size_t size) {
-    for (; size > 8; size -= 8) {
-        if (qres_load64(a + size - 8) != qres_load64(b + size - 8)) {
-            return false;
-        }
-    }
-    return (qres_load64(a) ^ qres_load64(b)) << (64 - 8 * size) == 0;
+/* Only the last gap of a line can have zero bytes, and so match its padding. */
+static inline bool is_at_gap(const struct qres_json_layout *layout,
+                             const struct layout_gap *gap, size_t at) {
+    const uint8_t *text = layout->line.data + at;
+
+    return (qres_load64(text) & gap->mask[0]) == gap->head[0] &&
+           (qres_load64(text + 8) & gap->mask[1]) == gap->head[1] &&
+           (gap->size <= GAP_HEAD_SIZE ||
+            (gap->size <= layout->line.size - at &&
+             memcmp(text, layout->text.data + gap->from, gap->size) == 0));
 }
 
 /* The scanners take padded text. They return 0 if there is a control byte. */
@@ -217,23 +214,22 @@ static inline size_t scan_value(const struct qres_json_layout *layout,
 static uint32_t follow_gaps(struct qres_json_layout *layout) {
     const struct layout_gap *gaps = layout->gaps.items;
     const uint32_t *firsts = layout->firsts.items;
-    const uint8_t *known = layout->text.data;
     const struct qres_cell line = qres_buffer_view(&layout->line);
     struct qres_json_member *member = layout->members.items;
     const struct qres_json_member *end = member + layout->firsts.count;
     uint32_t orders = UINT32_MAX;
     size_t at = 0;
 
-    for (uint32_t link = firsts[0]; link != 0 && member != end;) {
+    for (uint32_t link = firsts[0]; link != 0;) {
         const struct layout_gap *gap = &gaps[link - 1];
-        size_t from = at + gap->size;
+        size_t from;
         size_t size;
 
         link = gap->next;
-        if (from > line.size ||
-            !is_same_gap(line.text + at, known + gap->from, gap->size)) {
+        if (!is_at_gap(layout, gap, at)) {
             continue;
         }
+        from = at + gap->size;
         if (gap->column == COLUMN_NONE) {
             if (from == line.size) {
                 member->example = gap->example;
@@ -246,7 +242,7 @@ static uint32_t follow_gaps(struct qres_json_layout *layout) {
                 {(uint32_t)from, (uint32_t)size}, gap->column, gap->example};
             orders &= gap->orders;
             at = from + size;
-            link = firsts[gap->column + 1];
+            link = member != end ? firsts[gap->column + 1] : 0;
         }
     }
     return 0;
@@ -274,24 +270,6 @@ static inline uint8_t *put_tabs(uint8_t *out, size_t count) {
     return out + count;
 }
 
-/* Sorts the members by column. */
-static int sort_members(struct qres_json_layout *layout, uint32_t columns) {
-    struct qres_json_member *members;
-    size_t count = layout->members.count;
-
-    RETURN_IF_ERROR(ARRAY_RESERVE(&layout->members, columns));
-    members = layout->members.items;
-    memset(members + count, 0, columns * sizeof *members);
-    for (size_t i = 0; i < count; i++) {
-        members[count + members[i].column] = members[i];
-    }
-    for (size_t i = 0, from = count; i < count; from++) {
-        members[i] = members[from];
-        i += members[from].value.size != 0;
-    }
-    return QRES_OK;
-}
-
 int qres_json_layout_cut(struct qres_json_layout *layout,
                          const struct qres_rewrite *rewrite,
                          struct qres_cell line, struct qres_buffer *out) {
@@ -306,7 +284,7 @@ int qres_json_layout_cut(struct qres_json_layout *layout,
         return QRES_E_RANGE;
     }
     if ((layout->orders & 1) == 0) {
-        RETURN_IF_ERROR(sort_members(layout, rewrite->keys));
+        RETURN_IF_ERROR(qres_json_sort_members(layout, rewrite, 0));
     }
     RETURN_IF_ERROR(qres_buffer_put(
         out, NULL, line.size + rewrite->columns + QRES_JSON_PADDING));

@@ -368,8 +368,12 @@ static bool is_marked(struct qres_cell line) {
 static bool has_all_cells(const struct qres_rewrite *how,
                           struct qres_cell line) {
     uint32_t cells = 1;
+    size_t i = 0;
 
-    for (size_t i = 0; i < line.size; i++) {
+    for (; line.size - i >= 64; i += 64) {
+        cells += byte_mask_count(byte_mask(line.text + i, 64, '\t', 0));
+    }
+    for (; i < line.size; i++) {
         cells += line.text[i] == '\t';
     }
     return cells == how->columns;
@@ -732,10 +736,9 @@ void qres_rewriter_free(struct qres_rewriter *rewriter) {
     ARRAY_FREE(&rewriter->cells);
     qres_buffer_free(&rewriter->rest);
     qres_buffer_free(&rewriter->line);
-    ARRAY_FREE(&rewriter->ends);
     ARRAY_FREE(&rewriter->keys);
     qres_buffer_free(&rewriter->gaps);
-    qres_buffer_free(&rewriter->padded);
+    qres_json_layout_free(&rewriter->joined);
     qres_json_layout_free(&rewriter->layout);
     qres_dialect_free(&rewriter->names);
     qres_buffer_free(&rewriter->elements.piece);

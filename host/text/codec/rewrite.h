@@ -113,8 +113,7 @@ struct qres_rewriter {
     struct qres_json_layout layout;
     struct qres_dialect names; /* one way: for qres_json_row_cut */
     /* of qres_json_join */
-    struct qres_buffer padded;
-    struct u32_array ends;
+    struct qres_json_layout joined; /* only its line, members and places */
     ARRAY(struct json_key_gaps) keys;
     struct qres_buffer gaps;
     /* of an array */

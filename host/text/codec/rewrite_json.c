@@ -105,6 +105,48 @@ int qres_json_put_padded(struct qres_buffer *out, struct qres_cell text) {
     return QRES_OK;
 }
 
+int qres_json_find_places(struct qres_json_layout *layout,
+                          const struct qres_rewrite *rewrite) {
+    size_t count = (size_t)rewrite->order_count * rewrite->keys;
+
+    RETURN_IF_ERROR(ARRAY_RESIZE(&layout->places, count));
+    for (size_t i = 0; i < count; i++) {
+        size_t place = i % rewrite->keys;
+
+        layout->places.items[i - place + rewrite->orders.items[i]] =
+            (uint32_t)place;
+    }
+    return QRES_OK;
+}
+
+int qres_json_sort_members(struct qres_json_layout *layout,
+                           const struct qres_rewrite *rewrite, uint32_t order) {
+    const uint32_t *places =
+        order != 0 ? layout->places.items + (size_t)(order - 1) * rewrite->keys
+                   : NULL;
+    uint64_t present[QRES_TABLE_COLUMNS_MAX / 64 + 1];
+    size_t words = rewrite->keys / 64 + 1;
+    struct qres_json_member *member;
+    struct qres_json_member *placed;
+
+    RETURN_IF_ERROR(ARRAY_RESERVE(&layout->members, rewrite->keys));
+    placed = layout->members.items + layout->members.count;
+    memset(present, 0, words * sizeof *present);
+    for (member = layout->members.items; member != placed; member++) {
+        uint32_t place = order != 0 ? places[member->column] : member->column;
+
+        placed[place] = *member;
+        present[place / 64] |= UINT64_C(1) << place % 64;
+    }
+    member = layout->members.items;
+    for (size_t i = 0; i < words; i++) {
+        for (uint64_t bits = present[i]; bits != 0; bits &= bits - 1) {
+            *member++ = placed[64 * i + byte_mask_first(bits)];
+        }
+    }
+    return QRES_OK;
+}
+
 /* ---- to lines with tabs ---------------------------------------------- */
 
 static int put_value(struct qres_cell value, struct qres_buffer *out) {
@@ -389,8 +431,7 @@ static int reset_gaps(struct qres_rewriter *rewriter) {
     struct qres_cell last = {NULL, 0};
     uint32_t context = 1;
 
-    RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->ends,
-                                 rewrite->columns + QRES_JSON_PADDING + 2));
+    RETURN_IF_ERROR(qres_json_find_places(&rewriter->joined, rewrite));
     RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->keys, rewrite->keys + 1));
     memset(rewriter->keys.items, 0,
            rewriter->keys.count * sizeof *rewriter->keys.items);
@@ -434,42 +475,25 @@ static int cache_gap(struct qres_rewriter *rewriter, uint32_t context,
     return QRES_OK;
 }
 
-/* Appends a gap and a padded cell. */
-static inline int put_member(struct qres_rewriter *rewriter, uint32_t context,
-                             uint32_t column, struct qres_cell cell,
-                             struct qres_buffer *out) {
-    struct cached_gap *gap =
-        &rewriter->keys.items[column].ways[context % GAP_WAYS];
-    size_t start = out->size;
-    size_t size;
-    uint8_t *end;
-
-    if (gap->tag != context + 1) {
-        RETURN_IF_ERROR(cache_gap(rewriter, context, column, gap));
-    }
-    size = gap->size;
-    if (size + cell.size + QRES_JSON_PADDING > out->capacity - start) {
-        RETURN_IF_ERROR(
-            qres_buffer_put(out, NULL, size + cell.size + QRES_JSON_PADDING));
-    }
-    end = out->data + start;
-    out->size = start + size + cell.size;
-    qres_json_copy(end, rewriter->gaps.data + gap->from, size);
-    qres_json_copy(end + size, cell.text, cell.size);
-    return QRES_OK;
-}
-
-/* Writes the cell that ends `out` again, as its value. */
-static int restore_value(const struct qres_rewriter *rewriter, uint32_t column,
-                         struct qres_cell cell, size_t start,
-                         struct qres_buffer *out) {
+/* Appends a gap and the value of a cell; the line began at `start`. */
+static int put_member(struct qres_rewriter *rewriter, uint32_t context,
+                      struct qres_json_member member, size_t start,
+                      struct qres_buffer *out) {
+    struct json_key_gaps *key = &rewriter->keys.items[member.column];
+    struct cached_gap *gap = &key->ways[context % GAP_WAYS];
+    struct qres_cell cell = {rewriter->joined.line.data + member.value.from,
+                             member.value.size};
     struct object_writer writer = {.rewrite = rewriter->how,
                                    .out = out,
-                                   .depth = rewriter->keys.items[column].depth,
+                                   .depth = key->depth,
                                    .start = start};
 
-    out->size -= cell.size;
-    if ((cell.text[0] != '[' && cell.text[0] != '{') ||
+    if (gap->tag != context + 1) {
+        RETURN_IF_ERROR(cache_gap(rewriter, context, member.column, gap));
+    }
+    RETURN_IF_ERROR(
+        qres_buffer_put(out, rewriter->gaps.data + gap->from, gap->size));
+    if (cell.size == 0 || (cell.text[0] != '[' && cell.text[0] != '{') ||
         qres_json_mark(rewriter->how, MARK_INDENT).size == 0) {
         return qres_json_value(cell, out);
     }
@@ -478,73 +502,135 @@ static int restore_value(const struct qres_rewriter *rewriter, uint32_t column,
 }
 
 /*
- * Sets ends[i + 1] to the offset after the tab that ends cell i of a padded
- * line; missing cells are empty. Returns whether two quotes are adjacent.
+ * Copies members while their gaps are cached, their cells are their values and
+ * `out` has room. Returns the first that remains.
  */
-static bool split_cells(struct qres_cell line, uint32_t columns,
-                        uint32_t *ends) {
-    uint32_t count = 0;
+static const struct qres_json_member *
+copy_members(const struct qres_rewriter *rewriter,
+             const struct qres_json_member *member, bool is_plain,
+             uint32_t *context, struct qres_buffer *out) {
+    const struct qres_json_member *last =
+        rewriter->joined.members.items + rewriter->joined.members.count;
+    const struct json_key_gaps *keys = rewriter->keys.items;
+    const uint8_t *cells = rewriter->joined.line.data;
+    const uint8_t *gaps = rewriter->gaps.data;
+    uint8_t *text = out->data;
+    size_t capacity = out->capacity;
+    size_t size = out->size;
+    uint32_t open = *context;
+
+    for (; member != last; member++) {
+        const struct json_key_gaps *key = &keys[member->column];
+        struct cached_gap gap = key->ways[open % GAP_WAYS];
+        struct qres_span cell = member->value;
+
+        if (gap.tag != open + 1 ||
+            size + gap.size + cell.size + QRES_JSON_PADDING > capacity ||
+            (!is_plain && is_byte_in(cells[cell.from], "\"[{"))) {
+            break;
+        }
+        open = key->context;
+        qres_json_copy(text + size, gaps + gap.from, gap.size);
+        size += gap.size;
+        qres_json_copy(text + size, cells + cell.from, cell.size);
+        size += cell.size;
+    }
+    out->size = size;
+    *context = open;
+    return member;
+}
+
+/*
+ * Lists the cells of a padded line that are not empty, until there are more
+ * than `most`. Returns whether two quotes are adjacent.
+ */
+static bool split_cells(struct qres_json_layout *layout, uint32_t most) {
+    const struct qres_cell line = qres_buffer_view(&layout->line);
+    struct qres_json_member *begun = layout->members.items;
+    struct qres_json_member *ended = begun;
+    const struct qres_json_member *limit = begun + most;
+    uint64_t tabs = UINT64_C(1) << 32; /* bit 0: the byte before the block */
     uint64_t quotes = 0;
     uint64_t doubled = 0;
+    uint32_t filled = 0; /* bytes of cells so far; the others are tabs */
 
-    ends[0] = 0;
-    for (uint32_t at = 0; at < line.size && count < columns; at += 32) {
-        uint64_t tabs = byte_mask(line.text + at, 32, '\t', 0);
+    memset(layout->line.data + line.size, '\t', QRES_JSON_PADDING);
+    for (uint32_t at = 0; at <= line.size && ended <= limit; at += 32) {
+        uint32_t bits;
 
+        tabs = byte_mask(line.text + at, 32, '\t', 0) << 1 | tabs >> 32;
         quotes = byte_mask(line.text + at, 32, '"', 0) << 1 | quotes >> 32;
         doubled |= quotes & quotes >> 1;
-        for (; tabs != 0; tabs &= tabs - 1) {
-            ends[++count] = at + byte_mask_first(tabs) + 1;
+        for (bits = (uint32_t)(tabs & ~tabs >> 1); bits != 0;
+             bits &= bits - 1) {
+            begun++->value.from = at + byte_mask_first(bits);
+        }
+        for (bits = (uint32_t)(~tabs & tabs >> 1); bits != 0;
+             bits &= bits - 1) {
+            uint32_t size = at + byte_mask_first(bits) - ended->value.from;
+
+            ended->value.size = size;
+            ended->column = ended->value.from - filled;
+            filled += size;
+            ended++;
         }
     }
-    for (uint32_t end = (uint32_t)line.size; count < columns;) {
-        ends[++count] = ++end;
-    }
+    layout->members.count = (size_t)(ended - layout->members.items);
     return doubled != 0;
+}
+
+/* Lists the members of a line in its order, and then its end as column `keys`. */
+static int list_members(struct qres_json_layout *layout,
+                        const struct qres_rewrite *rewrite,
+                        struct qres_cell line, bool *is_plain) {
+    uint32_t order = 0;
+
+    layout->line.size = layout->members.count = 0;
+    RETURN_IF_ERROR(qres_json_put_padded(&layout->line, line));
+    RETURN_IF_ERROR(
+        ARRAY_RESERVE(&layout->members, rewrite->columns + QRES_JSON_PADDING));
+    *is_plain = !split_cells(layout, rewrite->columns);
+    for (; layout->members.count != 0; layout->members.count--) {
+        struct qres_json_member last =
+            layout->members.items[layout->members.count - 1];
+
+        if (last.column < rewrite->keys) {
+            break;
+        }
+        if (last.column == rewrite->keys && last.value.size == 1) {
+            order = (uint32_t)line.text[last.value.from] - 'a';
+        }
+    }
+    /* a is the order of the columns, and so is any unknown one. */
+    if (order != 0 && order <= rewrite->order_count) {
+        RETURN_IF_ERROR(qres_json_sort_members(layout, rewrite, order));
+    }
+    return ARRAY_PUSH(&layout->members,
+                      (struct qres_json_member){.column = rewrite->keys});
 }
 
 int qres_json_join(struct qres_rewriter *rewriter, struct qres_cell line,
                    struct qres_buffer *out) {
     const struct qres_rewrite *rewrite = rewriter->how;
-    const uint32_t keys = rewrite->keys;
-    const uint32_t *order = NULL;
+    struct qres_json_layout *joined = &rewriter->joined;
+    const struct qres_json_member *member;
     size_t start = out->size;
     uint32_t context = 0;
-    uint32_t *ends;
     bool is_plain;
 
     if (rewriter->keys.count == 0) {
         RETURN_IF_ERROR(reset_gaps(rewriter));
     }
-    rewriter->padded.size = 0;
-    RETURN_IF_ERROR(qres_json_put_padded(&rewriter->padded, line));
-    line.text = rewriter->padded.data;
-    ends = rewriter->ends.items;
-    is_plain = !split_cells(line, rewrite->columns, ends) &&
-               qres_json_mark(rewrite, MARK_INDENT).size == 0;
-    /* a is the order of the columns, and so is any unknown one. */
-    if (keys != rewrite->columns && ends[keys + 1] - ends[keys] == 2 &&
-        (uint32_t)line.text[ends[keys]] - 'b' < rewrite->order_count) {
-        order = rewrite->orders.items +
-                (size_t)(line.text[ends[keys]] - 'b') * keys;
-    }
-    for (uint32_t i = 0; i < keys; i++) {
-        uint32_t column = order != NULL ? order[i] : i;
-        size_t size = ends[column + 1] - ends[column] - 1;
-
-        if (size != 0) {
-            struct qres_cell cell = {line.text + ends[column], size};
-
-            RETURN_IF_ERROR(put_member(rewriter, context, column, cell, out));
-            if (!is_plain) {
-                RETURN_IF_ERROR(
-                    restore_value(rewriter, column, cell, start, out));
-            }
-            context = rewriter->keys.items[column].context;
+    RETURN_IF_ERROR(list_members(joined, rewrite, line, &is_plain));
+    is_plain &= qres_json_mark(rewrite, MARK_INDENT).size == 0;
+    for (member = joined->members.items;; member++) {
+        member = copy_members(rewriter, member, is_plain, &context, out);
+        if (member == joined->members.items + joined->members.count) {
+            return QRES_OK;
         }
+        RETURN_IF_ERROR(put_member(rewriter, context, *member, start, out));
+        context = rewriter->keys.items[member->column].context;
     }
-    return put_member(rewriter, context, keys, (struct qres_cell){line.text, 0},
-                      out);
 }
 
 /* The path "a", tab, "b" has the name "a.b". */

@@ -269,6 +269,14 @@ static inline void qres_json_copy(uint8_t *out, const uint8_t *text,
     }
 }
 
+/* Sets layout->places, which orders other than 0 require. */
+QRES_MUST_CHECK int qres_json_find_places(struct qres_json_layout *layout,
+                                          const struct qres_rewrite *rewrite);
+/* Puts layout->members, which have distinct columns, into an order. */
+QRES_MUST_CHECK int qres_json_sort_members(struct qres_json_layout *layout,
+                                           const struct qres_rewrite *rewrite,
+                                           uint32_t order);
+
 /* Whether most of the first lines are objects; a survey finds their keys. */
 bool qres_json_detect(struct qres_rewrite *rewrite, struct qres_cell text);
 /* The kind of a JSON rewrite in its record. */
