@@ -31,23 +31,6 @@ struct layout_gap {
 
 /* ---- learning ------------------------------------------------------------ */
 
-static uint32_t find_orders(const struct qres_json_layout *layout,
-                            const struct qres_rewrite *rewrite, uint32_t before,
-                            uint32_t after) {
-    uint32_t orders = before < after;
-
-    if (before == COLUMN_NONE || after == COLUMN_NONE) {
-        return UINT32_MAX;
-    }
-    for (uint32_t i = 0; i < rewrite->order_count; i++) {
-        const uint32_t *places =
-            layout->places.items + (size_t)i * rewrite->keys;
-
-        orders |= (uint32_t)(places[before] < places[after]) << (i + 1);
-    }
-    return orders;
-}
-
 /* Appends a gap to the list of a column, unless it is known. */
 static int add_gap(struct qres_json_layout *layout, uint32_t before,
                    struct layout_gap gap) {
@@ -97,11 +80,20 @@ static int add_gaps(struct qres_json_layout *layout,
                         .size = member.value.from - from,
                         .column = member.column,
                         .example = layout->example_gaps + (uint32_t)i,
-                        .orders = find_orders(layout, rewrite, last.column,
-                                              member.column)}));
+                        .orders = qres_json_find_orders(
+                            layout, rewrite, last.column, member.column)}));
         last = member;
     }
     return QRES_OK;
+}
+
+int qres_json_layout_add(struct qres_json_layout *layout, struct qres_cell line,
+                         struct qres_cell value, uint32_t column) {
+    struct qres_span span = {(uint32_t)(value.text - line.text),
+                             (uint32_t)value.size};
+
+    return ARRAY_PUSH(&layout->members,
+                      (struct qres_json_member){span, column, 0});
 }
 
 int qres_json_layout_learn(struct qres_json_layout *layout,
@@ -116,7 +108,6 @@ int qres_json_layout_learn(struct qres_json_layout *layout,
     if (known == 0) {
         layout->is_nested = rewrite->nested;
         layout->expands_values = qres_json_mark(rewrite, MARK_INDENT).size != 0;
-        RETURN_IF_ERROR(qres_json_find_places(layout, rewrite));
     }
     RETURN_IF_ERROR(qres_json_put_padded(&layout->text, line));
     RETURN_IF_ERROR(add_gaps(layout, rewrite, span));

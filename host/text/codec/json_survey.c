@@ -166,13 +166,7 @@ static int list_key(struct qres_json_keys *keys,
     struct qres_cell path;
     uint32_t column;
 
-    keys->path.size = 0;
-    for (unsigned i = 0; i <= leaves->depth; i++) {
-        struct qres_cell key = leaves->path[i].key;
-
-        RETURN_IF_ERROR(qres_buffer_put(&keys->path, "\t", i != 0));
-        RETURN_IF_ERROR(qres_buffer_put(&keys->path, key.text, key.size));
-    }
+    RETURN_IF_ERROR(qres_json_leaf_path(leaves, &keys->path));
     path = qres_buffer_view(&keys->path);
     column = column_union_take(all, path, NAMES_EXACT);
     if (column == COLUMN_NONE &&
@@ -263,12 +257,8 @@ static int collect_keys(struct qres_json_keys *keys, struct qres_cell line) {
         struct qres_cell value = leaves.path[leaves.depth].value.span;
 
         RETURN_IF_ERROR(list_key(keys, &leaves, &is_repeated));
-        RETURN_IF_ERROR(ARRAY_PUSH(
-            &keys->layout.members,
-            (struct qres_json_member){
-                {(uint32_t)(value.text - line.text), (uint32_t)value.size},
-                keys->own.items[keys->own.count - 1],
-                0}));
+        RETURN_IF_ERROR(qres_json_layout_add(
+            &keys->layout, line, value, keys->own.items[keys->own.count - 1]));
     }
     if (keys->own.count > keys->leaves_max) {
         keys->leaves_max = (uint32_t)keys->own.count;

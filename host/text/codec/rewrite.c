@@ -737,6 +737,7 @@ void qres_rewriter_free(struct qres_rewriter *rewriter) {
     qres_buffer_free(&rewriter->rest);
     qres_buffer_free(&rewriter->line);
     ARRAY_FREE(&rewriter->keys);
+    hash_table_free(&rewriter->columns);
     qres_buffer_free(&rewriter->gaps);
     qres_json_layout_free(&rewriter->joined);
     qres_json_layout_free(&rewriter->layout);

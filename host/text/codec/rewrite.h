@@ -109,7 +109,8 @@ struct qres_rewriter {
     bool passes;     /* in the rest of a line that is as it was */
     struct qres_buffer rest; /* of a line whose end is to come */
     struct qres_buffer line;
-    struct cell_array cells; /* of a JSON line */
+    struct cell_array cells;   /* of a JSON line */
+    struct hash_table columns; /* of its keys */
     struct qres_json_layout layout;
     struct qres_dialect names; /* one way: for qres_json_row_cut */
     /* of qres_json_join */

@@ -67,30 +67,16 @@ void qres_json_walk(const struct qres_rewrite *rewrite, struct qres_cell line,
                       rewrite->nested ? JSON_DEPTH_MAX : 1);
 }
 
-static bool is_leaf_at(const struct json_leaves *leaves,
-                       struct qres_cell path) {
-    size_t at = 0;
-
+int qres_json_leaf_path(const struct json_leaves *leaves,
+                        struct qres_buffer *path) {
+    path->size = 0;
     for (unsigned i = 0; i <= leaves->depth; i++) {
         struct qres_cell key = leaves->path[i].key;
 
-        if (at + key.size > path.size ||
-            (i != 0 && path.text[at - 1] != '\t') ||
-            memcmp(path.text + at, key.text, key.size) != 0) {
-            return false;
-        }
-        at += key.size + 1;
+        RETURN_IF_ERROR(qres_buffer_put(path, "\t", i != 0));
+        RETURN_IF_ERROR(qres_buffer_put(path, key.text, key.size));
     }
-    return at == path.size + 1;
-}
-
-/* The column that comes at a place in some order; 0 is that of the columns. */
-static uint32_t column_at(const struct qres_rewrite *rewrite, uint32_t order,
-                          uint32_t place) {
-    const uint32_t *orders = rewrite->orders.items;
-
-    return order == 0 ? place
-                      : orders[(size_t)(order - 1) * rewrite->keys + place];
+    return QRES_OK;
 }
 
 int qres_json_put_padded(struct qres_buffer *out, struct qres_cell text) {
@@ -105,8 +91,8 @@ int qres_json_put_padded(struct qres_buffer *out, struct qres_cell text) {
     return QRES_OK;
 }
 
-int qres_json_find_places(struct qres_json_layout *layout,
-                          const struct qres_rewrite *rewrite) {
+static int find_places(struct qres_json_layout *layout,
+                       const struct qres_rewrite *rewrite) {
     size_t count = (size_t)rewrite->order_count * rewrite->keys;
 
     RETURN_IF_ERROR(ARRAY_RESIZE(&layout->places, count));
@@ -117,6 +103,23 @@ int qres_json_find_places(struct qres_json_layout *layout,
             (uint32_t)place;
     }
     return QRES_OK;
+}
+
+uint32_t qres_json_find_orders(const struct qres_json_layout *layout,
+                               const struct qres_rewrite *rewrite,
+                               uint32_t before, uint32_t after) {
+    uint32_t orders = before < after;
+
+    if (before == COLUMN_NONE || after == COLUMN_NONE) {
+        return UINT32_MAX;
+    }
+    for (uint32_t i = 0; i < rewrite->order_count; i++) {
+        const uint32_t *places =
+            layout->places.items + (size_t)i * rewrite->keys;
+
+        orders |= (uint32_t)(places[before] < places[after]) << (i + 1);
+    }
+    return orders;
 }
 
 int qres_json_sort_members(struct qres_json_layout *layout,
@@ -169,40 +172,44 @@ static bool is_valid_cell(const struct qres_buffer *out, size_t start) {
     return out->data[start] != QRES_JSON_ESCAPE;
 }
 
-/* Values by column; QRES_E_RANGE if the keys do not come in this order. */
-static int sort_values(struct qres_rewriter *rewriter, struct qres_cell line,
-                       uint32_t order) {
+static struct qres_cell get_key(const void *rewrite, uint32_t column) {
+    return qres_json_key(rewrite, column);
+}
+
+/* Values by column; QRES_E_RANGE unless the keys come in a known order. */
+static int sort_values(struct qres_rewriter *rewriter, struct qres_cell line) {
     const struct qres_rewrite *rewrite = rewriter->how;
+    const struct hash_keys keys = {get_key, rewrite, rewrite->keys};
     struct qres_json_layout *layout = &rewriter->layout;
     struct qres_cell *values = rewriter->cells.items;
+    uint32_t column = COLUMN_NONE;
     struct json_leaves leaves;
-    uint32_t place = 0;
 
+    if (rewriter->columns.slots == NULL) {
+        RETURN_IF_ERROR(find_places(layout, rewrite));
+        RETURN_IF_ERROR(
+            hash_table_reserve(&rewriter->columns, keys, keys.count));
+    }
     layout->members.count = 0;
+    layout->orders = UINT32_MAX;
     memset(values, 0, rewrite->keys * sizeof *values);
     qres_json_walk(rewrite, line, &leaves);
     while (json_leaves_next(&leaves)) {
         struct qres_cell value = leaves.path[leaves.depth].value.span;
-        uint32_t column;
+        uint32_t before = column;
 
-        while (place < rewrite->keys &&
-               !is_leaf_at(
-                   &leaves,
-                   qres_json_key(rewrite, column_at(rewrite, order, place)))) {
-            place++;
-        }
-        if (place == rewrite->keys) {
+        RETURN_IF_ERROR(qres_json_leaf_path(&leaves, &rewriter->line));
+        column = hash_table_find(&rewriter->columns, keys,
+                                 qres_buffer_view(&rewriter->line));
+        layout->orders &=
+            qres_json_find_orders(layout, rewrite, before, column);
+        if (column == HASH_NONE || layout->orders == 0) {
             return QRES_E_RANGE;
         }
-        column = column_at(rewrite, order, place++);
         values[column] = value;
-        layout->members.items[layout->members.count++] =
-            (struct qres_json_member){
-                {(uint32_t)(value.text - line.text), (uint32_t)value.size},
-                column,
-                0};
+        RETURN_IF_ERROR(qres_json_layout_add(layout, line, value, column));
     }
-    return place != 0 ? QRES_OK : QRES_E_RANGE;
+    return column != COLUMN_NONE ? QRES_OK : QRES_E_RANGE;
 }
 
 static int put_values(const struct qres_rewrite *rewrite,
@@ -234,13 +241,9 @@ int qres_json_cut(struct qres_rewriter *rewriter, struct qres_cell line,
     const struct qres_rewrite *rewrite = rewriter->how;
 
     RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->cells, rewrite->columns));
-    RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->layout.members, rewrite->keys));
-    for (uint32_t order = 0; order <= rewrite->order_count; order++) {
-        if (sort_values(rewriter, line, order) == QRES_OK) {
-            return put_values(rewrite, rewriter->cells.items, order, out);
-        }
-    }
-    return QRES_E_RANGE;
+    RETURN_IF_ERROR(sort_values(rewriter, line));
+    return put_values(rewrite, rewriter->cells.items,
+                      byte_mask_first(rewriter->layout.orders), out);
 }
 
 int qres_json_cut_one_way(struct qres_rewriter *rewriter, struct qres_cell line,
@@ -431,7 +434,7 @@ static int reset_gaps(struct qres_rewriter *rewriter) {
     struct qres_cell last = {NULL, 0};
     uint32_t context = 1;
 
-    RETURN_IF_ERROR(qres_json_find_places(&rewriter->joined, rewrite));
+    RETURN_IF_ERROR(find_places(&rewriter->joined, rewrite));
     RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->keys, rewrite->keys + 1));
     memset(rewriter->keys.items, 0,
            rewriter->keys.count * sizeof *rewriter->keys.items);
@@ -579,7 +582,7 @@ static bool split_cells(struct qres_json_layout *layout, uint32_t most) {
     return doubled != 0;
 }
 
-/* Lists the members of a line in its order, and then its end as column `keys`. */
+/* Lists the members of a line in its order, then its end as column `keys`. */
 static int list_members(struct qres_json_layout *layout,
                         const struct qres_rewrite *rewrite,
                         struct qres_cell line, bool *is_plain) {

@@ -9,6 +9,7 @@
 #include "table_layout.h"
 #include "table_union.h"
 
+struct json_leaves;
 struct qres_gap;
 struct qres_json_layout;
 struct qres_meaning_counts;
@@ -167,6 +168,11 @@ QRES_MUST_CHECK int union_put_cell(const struct qres_union *table,
 
 /* ==== JSON layout (json_layout.c) ========================================= */
 
+/* Appends a value of a line to layout->members. QRES_E_MEMORY. */
+QRES_MUST_CHECK int qres_json_layout_add(struct qres_json_layout *layout,
+                                         struct qres_cell line,
+                                         struct qres_cell value,
+                                         uint32_t column);
 /*
  * Learns the gaps of an object whose values and distinct columns are in
  * layout->members. QRES_E_MEMORY.
@@ -269,9 +275,13 @@ static inline void qres_json_copy(uint8_t *out, const uint8_t *text,
     }
 }
 
-/* Sets layout->places, which orders other than 0 require. */
-QRES_MUST_CHECK int qres_json_find_places(struct qres_json_layout *layout,
-                                          const struct qres_rewrite *rewrite);
+/* Replaces `path` by that of the current leaf, as qres_json_key has it. */
+QRES_MUST_CHECK int qres_json_leaf_path(const struct json_leaves *leaves,
+                                        struct qres_buffer *path);
+/* A bit for each order with `before` ahead of `after`; all for COLUMN_NONE. */
+uint32_t qres_json_find_orders(const struct qres_json_layout *layout,
+                               const struct qres_rewrite *rewrite,
+                               uint32_t before, uint32_t after);
 /* Puts layout->members, which have distinct columns, into an order. */
 QRES_MUST_CHECK int qres_json_sort_members(struct qres_json_layout *layout,
                                            const struct qres_rewrite *rewrite,
