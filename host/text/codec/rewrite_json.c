@@ -414,47 +414,49 @@ static void write_gap(struct object_writer *writer, uint32_t column) {
 
 /*
  * The gap before a value depends only on its column and on the objects that are
- * open. A context names these: it is 1 + a column inside them, or 0 at first.
+ * open. These contexts are numbered from 1, and 0 is the start of a line.
  */
-#define GAP_WAYS      4
+#define GAP_WAYS      8
 #define GAPS_SIZE_MAX (1u << 20)
 
 struct json_key_gaps {
     struct cached_gap {
-        size_t from; /* in rewriter->gaps */
-        size_t size;
-        uint32_t tag; /* 1 + its context; 0: unused */
+        uint32_t from; /* in rewriter->gaps */
+        uint32_t size; /* the limit on a record keeps it below 2^31 */
+        uint32_t tag;  /* 1 + its context; 0: unused */
     } ways[GAP_WAYS];
     uint32_t context; /* after its value */
     uint32_t depth;
+    uint32_t opener; /* a column that has this entry's index as its context */
 };
 
 static int reset_gaps(struct qres_rewriter *rewriter) {
     const struct qres_rewrite *rewrite = rewriter->how;
-    struct qres_cell last = {NULL, 0};
-    uint32_t context = 1;
+    struct name_table parents = {0};
+    struct json_key_gaps *keys;
+    int result = QRES_OK;
 
     RETURN_IF_ERROR(find_places(&rewriter->joined, rewrite));
     RETURN_IF_ERROR(ARRAY_RESIZE(&rewriter->keys, rewrite->keys + 1));
-    memset(rewriter->keys.items, 0,
-           rewriter->keys.count * sizeof *rewriter->keys.items);
+    keys = rewriter->keys.items;
+    memset(keys, 0, rewriter->keys.count * sizeof *keys);
     rewriter->gaps.size = 0;
-    for (uint32_t i = 0; i < rewrite->keys; i++) {
-        struct json_key_gaps *key = &rewriter->keys.items[i];
+    for (uint32_t i = 0; result == QRES_OK && i < rewrite->keys; i++) {
         struct qres_cell path = qres_json_key(rewrite, i);
         struct qres_cell parent = {path.text, 0};
 
         for (size_t at = 0; rewrite->nested && at < path.size; at++) {
             if (path.text[at] == '\t') {
                 parent.size = at + 1;
-                key->depth++;
+                keys[i].depth++;
             }
         }
-        context = qres_cell_same(parent, last) ? context : i + 1;
-        key->context = context;
-        last = parent;
+        keys[i].context = name_table_add(&parents, parent) + 1;
+        keys[keys[i].context].opener = i;
+        result = keys[i].context != 0 ? QRES_OK : QRES_E_MEMORY;
     }
-    return QRES_OK;
+    name_table_free(&parents);
+    return result;
 }
 
 static int cache_gap(struct qres_rewriter *rewriter, uint32_t context,
@@ -468,13 +470,14 @@ static int cache_gap(struct qres_rewriter *rewriter, uint32_t context,
     }
     from = gaps->size;
     if (context != 0) {
-        write_gap(&writer, context - 1); /* opens the objects */
+        write_gap(&writer, rewriter->keys.items[context].opener);
         gaps->size = from;
     }
     write_gap(&writer, column);
     RETURN_IF_ERROR(writer.result);
     RETURN_IF_ERROR(qres_json_put_padded(gaps, (struct qres_cell){NULL, 0}));
-    *gap = (struct cached_gap){from, gaps->size - from, context + 1};
+    *gap = (struct cached_gap){(uint32_t)from, (uint32_t)(gaps->size - from),
+                               context + 1};
     return QRES_OK;
 }
 
