@@ -68,13 +68,27 @@ def typed(new, old, work):
         write_and_check(new, old, work, "merge", "new.qres", stored)
 
 
+def short_record(new, old, work):
+    """Earlier releases ignore such a schema record, and infer the same types."""
+    header = "time" + "".join(f",c{i}" for i in range(60))
+    rows = (f"2026-01-01 {i // 60:02}:{i % 60:02}" + f',{i},{i}.5 kW,"{i:03}"' * 20
+            for i in range(300))
+    (work / "wide.csv").write_text("\n".join([header, *rows]))
+    write_and_check(new, old, work, "compress", "wide.csv", "-o", "new.qres")
+    assert b"schema\n\0" in (work / "new.qres").read_bytes()
+    if old:
+        read = "cat", "--jsonl", "--from", "2026-01-01T02:00", "new.qres"
+        assert run(work, old, *read) == run(work, new, *read)
+
+
 def list_cases(new, old=None):
     inputs = [RELEASED / f"0.5/stored/files/{name}.qres" for name in INPUTS]
     if old:
         inputs = [path for path in sorted(inputs[0].parent.glob("*.*.qres"))
                   if "prior" not in path.name]
     return [*((path.stem, partial(compressed, new, old, path)) for path in inputs),
-            *((case.__name__, partial(case, new, old)) for case in (modified, typed))]
+            *((case.__name__, partial(case, new, old))
+              for case in (modified, typed, short_record))]
 
 
 if __name__ == "__main__":
