@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base_json.h"
+#include "base_os.h"
 #include "choices.h"
 #include "file_dataset.h"
 #include "file_reader.h"
@@ -740,6 +741,12 @@ enum exit_code run_compress(const struct options *options) {
                          level_name(options->level), options->format >> 8,
                          options->format & 255);
     }
+#ifndef QRES_PORTABLE_ONLY
+    /* Except at level quick, a row group fills several megabytes. */
+    if (options->level != QRES_LEVEL_QUICK) {
+        heap_extend_huge_pages();
+    }
+#endif
     if (options->join || options->source != NULL) {
         struct options one = *options;
         struct joined *joined;

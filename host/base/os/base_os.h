@@ -169,6 +169,8 @@ void heap_retain(void);
  * saves more page faults. Call it once, early.
  */
 void heap_use_huge_pages(void);
+/* Extends that request by up to 14 MB, for a process that fills its heap. */
+void heap_extend_huge_pages(void);
 /* Returns the free pages inside the heap to the system; free() keeps them. */
 void heap_release(void);
 

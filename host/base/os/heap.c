@@ -50,11 +50,21 @@ void heap_use_huge_pages(void) {
     (void)padding;
 }
 
+void heap_extend_huge_pages(void) {
+    void *block = malloc(RETAINED / 2 - HUGE_PAGE);
+
+    platform_hint_huge_pages(block, RETAINED / 2 - HUGE_PAGE);
+    free(block);
+}
+
 void heap_release(void) {
     (void)malloc_trim(0);
 }
 #else
 void heap_use_huge_pages(void) {
+}
+
+void heap_extend_huge_pages(void) {
 }
 
 void heap_release(void) {
