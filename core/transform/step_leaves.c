@@ -16,8 +16,7 @@
 /* At level archive, a decision per row must save this share of a leaf. */
 #define DECISION_SHARE 512
 
-#define RANGE_COUNT_MAX    2048 /* values of a range leaf in a brief search */
-#define RANGE_SHARE        8    /* of the rows, likewise */
+#define RANGE_SHARE        8    /* of the rows: values of a range leaf */
 #define TINY_COUNT_MAX     1024 /* values of a tiny leaf */
 #define LONG_LEAF_SIZE_MIN 256  /* bytes: a long leaf rarely has fewer */
 #define LONG_LEAF_SHARE    32  /* values per byte: less is not worth its time */
@@ -299,7 +298,8 @@ static int suits_range(const struct leaf *leaf) {
         leaf->estimate >= count * bits_max / 8) {
         return 0;
     }
-    return count >= SYMBOL_COUNT_MIN && count < RANGE_COUNT_MAX &&
+    return count >= SYMBOL_COUNT_MIN &&
+           count < search->effort->range_rows_end &&
            (count < search->frame.root.count / RANGE_SHARE || is_tiny(leaf));
 }
 

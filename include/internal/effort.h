@@ -53,6 +53,7 @@ struct effort {
     uint8_t small_share;     /* of the mean page: smaller ones are left alone */
     uint16_t leaf_rows_min;  /* shorter leaves use Rice codes */
     uint8_t tiny_size;       /* bytes: smaller short leaves are range pages */
+    uint16_t range_rows_end; /* longer leaves are not range pages */
     uint8_t range_bits_max;  /* per value of a longer range leaf; 0: any */
     uint8_t grid_bits_min;   /* per value that may lie on a grid */
     uint8_t rises_per_fall;  /* of a sequence that is worth differencing */
