@@ -88,7 +88,8 @@ struct table_groups {
     /* For row groups that are not in a file yet: replaces the decoding in
      * table_groups_read and fills in table.group. Or NULL. */
     int (*load)(struct table_groups *groups, size_t index);
-    void *context; /* of `load` */
+    void *context;              /* of `load` */
+    struct time_trials *trials; /* on a borrowed row group; or NULL */
 };
 
 /* A file made from a table, else QRES_E_ARG. */

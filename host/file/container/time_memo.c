@@ -36,6 +36,7 @@ struct time_memo {
     struct qres_moment date; /* of that row, without its clock columns */
     bool is_clock_stored; /* the shape and the format agree on times of day */
     int64_t invalid_day;  /* a stored day that the format rejects; or -1 */
+    int64_t invalid_cell; /* of the first column, on that day */
     struct known_clock clocks[1u << MEMO_CLOCK_BITS];
 };
 
@@ -132,17 +133,21 @@ static void note_invalid_day(struct time_memo *memo, const char *format,
         time_ns >= 0 && qres_timestamp_date(time_ns / MEMO_DAY_NS, date) &&
         date[2] > 12) {
         memo->invalid_day = time_ns / MEMO_DAY_NS;
+        memo->invalid_cell = memo->cells[0][row];
     }
 }
 
 static bool has_invalid_day(const struct time_memo *memo, uint32_t row) {
-    int64_t time_ns =
-        memo->invalid_day >= 0
-            ? find_stored_time(memo->first_shape, memo->cells[0][row])
-            : -1;
+    int64_t cell = memo->cells[0][row];
+    int64_t time_ns;
 
-    return time_ns >= 0 && time_ns / MEMO_DAY_NS == memo->invalid_day &&
-           has_stored_numbers(memo, row);
+    if (memo->invalid_day < 0 || !has_stored_numbers(memo, row)) {
+        return false;
+    }
+    time_ns = cell == memo->invalid_cell
+                  ? memo->invalid_day * MEMO_DAY_NS
+                  : find_stored_time(memo->first_shape, cell);
+    return time_ns >= 0 && time_ns / MEMO_DAY_NS == memo->invalid_day;
 }
 
 static bool learn_clock(struct time_memo *memo, const struct time_piece *pieces,
@@ -173,7 +178,7 @@ static bool learn_clock(struct time_memo *memo, const struct time_piece *pieces,
 
 static inline bool recall_clock(struct time_memo *memo, uint32_t row,
                                 int64_t *time_ns) {
-    const struct known_clock *known = find_known_clock(memo, row);
+    struct known_clock *known = find_known_clock(memo, row);
 
     *time_ns = known->time_ns;
     if (memo->date_count == memo->count ||
@@ -185,7 +190,11 @@ static inline bool recall_clock(struct time_memo *memo, uint32_t row,
                    ? find_stored_time(memo->last_shape,
                                       memo->cells[memo->date_count][row])
                    : -1;
-    return *time_ns >= 0 && *time_ns < MEMO_DAY_NS;
+    if (*time_ns < 0 || *time_ns >= MEMO_DAY_NS) {
+        return false;
+    }
+    *known = (struct known_clock){*time_ns, row, true};
+    return true;
 }
 
 void time_memo_add(struct time_rows *rows, uint32_t row) {

@@ -46,6 +46,17 @@ struct time_trial {
     struct time_piece unread; /* as in struct time_rows */
 };
 
+bool time_trial_has_key(const struct time_trial *trial,
+                        const struct time_key *key);
+
+#define TIME_TRIALS_MAX 8
+
+/* A writer searches its first row group up to three times. Zeroed: none. */
+struct time_trials {
+    struct time_trial items[TIME_TRIALS_MAX];
+    size_t count;
+};
+
 /*
  * Decides the order of day, month and year, by the rules in
  * spec/inference.md. Zeroed: no rows.

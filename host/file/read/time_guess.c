@@ -472,6 +472,24 @@ static bool leaves_date_open(const char *format) {
                                      strlen(QRES_MOMENT_ANY_DATE)) == 0;
 }
 
+/* Runs a trial, unless the result of an earlier search is at hand. */
+static int run_trial(struct time_trial *trial, struct table_groups *groups) {
+    struct time_trials *done = NATIVE_ONLY(true) ? groups->trials : NULL;
+
+    for (size_t i = 0; done != NULL && i < done->count; i++) {
+        if (done->items[i].is_strict == trial->is_strict &&
+            time_trial_has_key(&done->items[i], &trial->key)) {
+            *trial = done->items[i];
+            return QRES_OK;
+        }
+    }
+    RETURN_IF_ERROR(time_trial_run(trial, &groups->table));
+    if (done != NULL && done->count < TIME_TRIALS_MAX) {
+        done->items[done->count++] = *trial;
+    }
+    return QRES_OK;
+}
+
 /* Keeps the best trial of each date order. */
 static void try_format(struct finder *finder, const struct time_key *key,
                        const char *format, bool is_numeric_clock) {
@@ -481,12 +499,14 @@ static void try_format(struct finder *finder, const struct time_key *key,
     struct time_trial *kept =
         &finder->evidence.readings[qres_date_order(format)];
 
-    if (!finder->has_rows || strlen(format) >= sizeof key->format) {
+    if (!finder->has_rows || strlen(format) >= sizeof key->format ||
+        (kept->known == finder->groups->table.group.rows &&
+         kept->fallbacks == 0)) {
         return;
     }
     memcpy(trial.key.format, format, strlen(format) + 1);
     /* Most counts of seconds or minutes are valid clocks too, but not all. */
-    if (succeeds(finder, time_trial_run(&trial, &finder->groups->table)) &&
+    if (succeeds(finder, run_trial(&trial, finder->groups)) &&
         (!is_numeric_clock || trial.other <= trial.known / 20) &&
         (trial.known != kept->known ? trial.known > kept->known
                                     : trial.fallbacks < kept->fallbacks)) {

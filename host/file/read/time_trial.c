@@ -121,6 +121,31 @@ static void note_texts(struct time_trial *trial, const struct time_rows *rows) {
         qres_date_has_am_pm((struct qres_cell){last->text, last->size});
 }
 
+/* Adds the rows from `row` on while they rise by short steps in one zone. */
+static uint32_t add_rising_rows(struct time_trial *restrict trial,
+                                const struct time_rows *rows, uint32_t row,
+                                uint32_t count, int64_t *restrict times) {
+    const struct qres_moment *moments = rows->moments;
+    const uint32_t from = row;
+    uint64_t sum = (uint64_t)trial->sum;
+    int64_t last = trial->last;
+
+    for (; row < count && rows->states[row] == TIME_KNOWN &&
+           moments[row].offset_s == 0 &&
+           moments[row].has_zone <= trial->has_zone &&
+           moments[row].clock_ns > last &&
+           (uint64_t)moments[row].clock_ns - (uint64_t)last <= LONG_GAP_NS;
+         row++) {
+        last = *times++ = moments[row].clock_ns;
+        sum = sum * 3 + (uint64_t)last;
+    }
+    trial->last = last;
+    trial->sum = (int64_t)sum;
+    trial->known += row - from;
+    trial->rises += row - from;
+    return row;
+}
+
 static void sum_up(struct time_trial *restrict trial,
                    const struct time_rows *rows, uint32_t count,
                    int64_t *restrict times) {
@@ -146,6 +171,12 @@ static void sum_up(struct time_trial *restrict trial,
         trial->last = time;
         trial->sum = (int64_t)((uint64_t)trial->sum * 3 + (uint64_t)time);
         times[trial->known++] = time;
+        if (NATIVE_ONLY(!trial->is_monthly && !trial->is_cst &&
+                        trial->rises > trial->known / 2)) {
+            i = add_rising_rows(trial, rows, i + 1, count,
+                                times + trial->known) -
+                1;
+        }
     }
     if (trial->known != 0) {
         trial->first = times[0];
@@ -156,7 +187,7 @@ static void sum_up(struct time_trial *restrict trial,
 
 int time_trial_run(struct time_trial *trial,
                    const struct table_restorer *table) {
-    int64_t *times = calloc((size_t)table->group.rows + 1, sizeof *times);
+    int64_t *times = malloc(((size_t)table->group.rows + 1) * sizeof *times);
     struct time_rows rows;
     int result = time_rows_open(&rows, &table->dialect, &trial->key);
 
@@ -222,16 +253,21 @@ void date_evidence_merge(struct date_evidence *whole,
     }
 }
 
+bool time_trial_has_key(const struct time_trial *trial,
+                        const struct time_key *key) {
+    return trial->key.count == key->count &&
+           memcmp(trial->key.columns, key->columns,
+                  key->count * sizeof *key->columns) == 0 &&
+           strcmp(trial->key.format, key->format) == 0;
+}
+
 const struct time_trial *
 date_evidence_find(const struct date_evidence *evidence,
                    const struct time_key *key) {
     for (unsigned i = 0; i < QRES_DATE_ORDER_COUNT; i++) {
         const struct time_trial *trial = &evidence->readings[i];
 
-        if (trial->known != 0 && trial->key.count == key->count &&
-            memcmp(trial->key.columns, key->columns,
-                   key->count * sizeof *key->columns) == 0 &&
-            strcmp(trial->key.format, key->format) == 0) {
+        if (trial->known != 0 && time_trial_has_key(trial, key)) {
             return trial;
         }
     }

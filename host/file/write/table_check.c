@@ -125,6 +125,7 @@ static int compare_strings(const struct qres_column_cells *cells,
     for (uint32_t row = 0; row < group->rows; row++) {
         uint64_t at;
 
+        qres_group_prefetch(group, index, row);
         if (is_malformed_row(group, row)) {
             continue;
         }
@@ -172,6 +173,7 @@ static int compare_general_cells(struct qres_column_cells *cells,
         uint32_t *earlier = &printed[qres_cell_cache_index(
             qres_group_source_cell(group, row, index))];
 
+        qres_group_prefetch_listed(group, index, general, i);
         if (!NATIVE_ONLY(*earlier != 0) ||
             !repeats_number(cells, group, index, row, *earlier - 1)) {
             RETURN_IF_ERROR(compare_source_cell(cells, group, row, index));

@@ -43,7 +43,8 @@ struct table_packer {
     struct table_check check;
     struct rewritten_input text; /* as the source reads it */
     struct schema_builder schema;
-    struct time_key times; /* to store in a note */
+    struct time_key times;     /* to store in a note */
+    struct time_trials trials; /* on the first row group */
     char time_warning[TIME_DOUBT_SIZE];
     struct fault time_fault;
     int time_result;
@@ -446,7 +447,7 @@ static bool has_time_options(const struct pack_job *job) {
 static int choose_noted_times(struct table_packer *table,
                               const struct qres_table_group *group) {
     const struct qres_schema *names = &table->names.schema;
-    struct table_groups groups = {0};
+    struct table_groups groups = {.trials = &table->trials};
 
     if (has_time_options(table->job)) {
         RETURN_IF_ERROR(time_choice_check(&table->job->time, &table->times,
@@ -575,8 +576,10 @@ static void begin_record(struct table_packer *table,
         given = &no_key;
     }
     if (job->tail == NULL && first != NULL && may_need_record(table, first)) {
+        table->schema.groups.trials = &table->trials;
         schema_builder_begin(&table->schema, table->dialect, names, given,
                              first);
+        table->schema.groups.trials = NULL;
     } else if (NATIVE_ONLY(job->tail != NULL) && given->count == 0 &&
                given->format[0] == '\0') {
         schema_builder_resume(&table->schema, table->dialect, job->tail->file);
@@ -598,7 +601,7 @@ static int check_row_times(struct table_packer *table,
     const struct pack_job *job = table->job;
     const struct schema_record *record = &table->schema.record;
     bool had_key = table->times.count != 0;
-    struct table_groups groups = {0};
+    struct table_groups groups = {.trials = &table->trials};
 
     if (!job->checks_times || job->tail != NULL || job->kept != NULL ||
         job->time.format != NULL || time_note_is_payload(job->time.columns)) {

@@ -106,9 +106,15 @@ static inline bool qres_cell_same_in_text(struct qres_cell a,
     if (a.size != b.size || qres_cell_head(a) != qres_cell_head(b)) {
         return false;
     }
-    return a.size <= 8 || (a.size <= 16 ? qres_load64(a.text + a.size - 8) ==
-                                              qres_load64(b.text + a.size - 8)
-                                        : memcmp(a.text, b.text, a.size) == 0);
+    if (a.size > 32) {
+        return memcmp(a.text, b.text, a.size) == 0;
+    }
+    for (size_t end = a.size; end > 8; end -= 8) {
+        if (qres_load64(a.text + end - 8) != qres_load64(b.text + end - 8)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 #define QRES_CELL_CACHE_BITS 10

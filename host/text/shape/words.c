@@ -9,7 +9,7 @@
 #include "fault.h"
 #include "native_only.h"
 #include "qres/fix.h"
-#include "text_shape.h"
+#include "text_shape_private.h"
 
 #define SORTED_MIN 16 /* the order of fewer words does not matter */
 
@@ -56,6 +56,7 @@ int qres_words_find_all(struct qres_words *words, const struct qres_cell *cells,
         uint32_t *word =
             &recent[cell.text != NULL ? qres_cell_cache_index(cell) : 0];
 
+        cell_class_prefetch(cells, i, count);
         if (cell.text != NULL &&
             (*word == 0 ||
              !qres_cell_same_in_text(words->cells.items[*word - 1], cell))) {
