@@ -360,6 +360,7 @@ SPECIALISED uint64_t note_classes(struct qres_meaning_counts *counts,
     struct qres_cell_slot slots[PRINTED_COUNT + QRES_CELL_SLOT_SLACK] = {
         {{0}, 0}};
     struct cell_class classes[CELL_CLASS_COUNT] = {{0, 0, 0}};
+    struct cell_class *entry = classes; /* of the last number */
     struct qres_cell_writer writer;
     uint64_t gaps = 0;
 
@@ -380,6 +381,11 @@ SPECIALISED uint64_t note_classes(struct qres_meaning_counts *counts,
             gaps++;
             continue;
         }
+        if (source >= CLASS_DECIMAL && row != 0 &&
+            cells[row] == cells[row - 1] && entry->key != 0) {
+            entry->repeats++;
+            continue;
+        }
         cell.size = slot->size;
         if (source >= CLASS_OUTLINE && source <= CLASS_TEXT) {
             qres_group_prefetch(&view, index, row);
@@ -392,7 +398,8 @@ SPECIALISED uint64_t note_classes(struct qres_meaning_counts *counts,
               : source != CLASS_NONE
                   ? classify_number(&shape, cell, counts->tails)
                   : 0;
-        note_class(counts, column, &classes[cell_class_index(key)], key, row);
+        entry = &classes[cell_class_index(key)];
+        note_class(counts, column, entry, key, row);
     }
     for (size_t i = 0; i < CELL_CLASS_COUNT; i++) {
         note_repeats(counts, column, &classes[i]);

@@ -18,9 +18,10 @@
 
 #define DETECT_SIZE ((size_t)1 << 16)
 /* The text and spans of a block of rows should fit the first-level cache. */
-#define PARSED_CELLS    1536
-#define PARSED_ROWS_MIN 128
-#define LISTED_ROWS     512 /* for which a list reserves room at a time */
+#define PARSED_CELLS        1536
+#define PARSED_ROWS_MIN     128
+#define TILED_WORD_ROWS_MIN 1024
+#define LISTED_ROWS         512 /* for which a list reserves room at a time */
 
 #define SAMPLED_RUNS        16 /* of consecutive rows */
 #define SAMPLED_ESCAPES     16 /* that join the sample for a second attempt */
@@ -36,8 +37,10 @@ struct column_parser {
     struct qres_cell_run run;
     struct cell_array *cells; /* scratch of the thread that has the column */
     struct qres_text_forms forms;
+    struct qres_words words; /* of this row group, while has_words */
     int result;
     bool is_numeric;       /* before fit_column, which may change the shape */
+    bool has_words;        /* the cells are indices of the words */
     bool has_gaps;         /* the run left cells of this row group to others */
     uint8_t string_groups; /* row groups that have inherited strings */
 };
@@ -75,21 +78,27 @@ static inline struct qres_cell cell_at(const struct qres_table_encoder *encoder,
     return cell;
 }
 
-static int gather_column(struct qres_table_encoder *encoder, uint32_t column) {
+static void gather_cells(const struct qres_table_encoder *encoder,
+                         uint32_t column, size_t from, size_t count,
+                         struct qres_cell *cells) {
     const struct qres_row_reader rows_in = encoder->rows_in;
     const size_t columns = encoder->dialect.columns;
-    struct qres_cell *cells;
 
-    RETURN_IF_ERROR(ARRAY_RESIZE(encoder->parsers[column].cells, rows_in.rows));
-    cells = encoder->parsers[column].cells->items;
-    for (size_t row = 0; row < rows_in.rows; row++) {
+    for (size_t row = from; row < from + count; row++) {
         struct qres_span span = rows_in.spans.items[row * columns + column];
 
-        cells[row] =
+        *cells++ =
             rows_in.odd.data[row] == 0
                 ? (struct qres_cell){rows_in.text.data + span.from, span.size}
                 : (struct qres_cell){NULL, 0};
     }
+}
+
+static int gather_column(struct qres_table_encoder *encoder, uint32_t column) {
+    struct cell_array *cells = encoder->parsers[column].cells;
+
+    RETURN_IF_ERROR(ARRAY_RESIZE(cells, encoder->rows_in.rows));
+    gather_cells(encoder, column, 0, cells->count, cells->items);
     return QRES_OK;
 }
 
@@ -146,6 +155,24 @@ static void read_cells(const struct qres_table_encoder *encoder, uint32_t index,
                            encoder->group.column[index].cells + from);
 }
 
+/* Numbers the words of some rows. On failure, fill_column starts again. */
+static void read_words(const struct qres_table_encoder *encoder, uint32_t index,
+                       uint32_t from, uint32_t end) {
+    struct column_parser *parser = &encoder->parsers[index];
+    struct qres_cell cells[PARSED_ROWS_MIN];
+
+    for (; from < end && parser->has_words; from += PARSED_ROWS_MIN) {
+        uint32_t count =
+            end - from < PARSED_ROWS_MIN ? end - from : PARSED_ROWS_MIN;
+
+        gather_cells(encoder, index, from, count, cells);
+        parser->has_words =
+            qres_words_find_all(
+                &parser->words, cells, count, encoder->group.rows / 2,
+                encoder->group.column[index].cells + from) == QRES_OK;
+    }
+}
+
 /* All columns of some rows, then the next: their text stays in the cache. */
 static void read_numbers(const struct qres_table_encoder *encoder,
                          uint32_t first, uint32_t end) {
@@ -160,6 +187,8 @@ static void read_numbers(const struct qres_table_encoder *encoder,
         for (uint32_t i = first; i < end; i++) {
             if (encoder->parsers[i].is_numeric) {
                 read_cells(encoder, i, from, count);
+            } else if (NATIVE_ONLY(encoder->parsers[i].has_words)) {
+                read_words(encoder, i, from, from + count);
             }
         }
     }
@@ -388,12 +417,21 @@ static int detect_shape(struct qres_table_encoder *encoder, uint32_t index,
 static int fill_column(struct qres_table_encoder *encoder, uint32_t index,
                        struct qres_escapes *escapes) {
     struct qres_table_column *column = &encoder->group.column[index];
+    struct column_parser *parser = &encoder->parsers[index];
+    bool has_words = NATIVE_ONLY(parser->has_words);
 
+    parser->has_words = false;
     escapes->rows.count = 0;
     escapes->cells.count = 0;
     column->general_rows.count = 0;
     if (column->shape.kind < QRES_SHAPE_WORDS) {
         return fill_numbers(encoder, index, escapes);
+    }
+    if (has_words && parser->words.count - 1 <
+                         qres_text_column_word_limit(
+                             column, encoder->group.rows, encoder->level)) {
+        return qres_text_column_put_words(column, &parser->words,
+                                          encoder->group.rows, &parser->forms);
     }
     RETURN_IF_ERROR(gather_column(encoder, index));
     return qres_text_column_fill(column, encoder->parsers[index].cells->items,
@@ -529,6 +567,7 @@ static int encode_column(struct qres_table_encoder *encoder, uint32_t index) {
                                    &column->escapes);
     }
     qres_escapes_free(&escapes);
+    qres_words_free(&encoder->parsers[index].words);
     return result;
 }
 
@@ -593,6 +632,10 @@ static int encode_columns(struct qres_table_encoder *encoder) {
     for (uint32_t i = 0; i < group->columns; i++) {
         RETURN_IF_ERROR(parsers[i].result);
         parsers[i].is_numeric = group->column[i].shape.kind < QRES_SHAPE_WORDS;
+        /* Threads take each column of strings as a whole. */
+        parsers[i].has_words = !is_parallel &&
+                               group->rows >= TILED_WORD_ROWS_MIN &&
+                               group->column[i].shape.kind == QRES_SHAPE_WORDS;
         parsers[i].forms = group->forms;
     }
     if (is_parallel) {
@@ -911,6 +954,7 @@ void qres_table_encoder_close(struct qres_table_encoder *encoder) {
     for (uint32_t i = 0;
          encoder->parsers != NULL && i < encoder->dialect.columns; i++) {
         free(encoder->parsers[i].run.cache);
+        qres_words_free(&encoder->parsers[i].words);
     }
     qres_table_group_free(&encoder->group);
     free(encoder->parsers);

@@ -354,6 +354,16 @@ int qres_text_column_fill(struct qres_table_column *column,
                           struct qres_cell *cells, uint32_t rows,
                           struct qres_text_forms *forms);
 
+struct qres_words;
+
+/* Up to so many words, that function is certain to store a dictionary. */
+uint32_t qres_text_column_word_limit(const struct qres_table_column *column,
+                                     uint32_t rows, unsigned level);
+/* Stores the dictionary of a column whose cells are indices into `words`. */
+int qres_text_column_put_words(struct qres_table_column *column,
+                               struct qres_words *words, uint32_t rows,
+                               struct qres_text_forms *forms);
+
 /* ==== Table remix (small_table.c) ========================================= */
 
 /* qres_text_remix for every text page of a row group. */

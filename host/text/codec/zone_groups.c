@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#include "text_shape.h"
+
 #define STAMP_MIN 14 /* bytes of the shortest timestamp with a zone */
 #define STAMP_MAX 48
 
@@ -56,8 +58,14 @@ static struct qres_cell stamp_at(const struct qres_row_reader *reader,
 }
 
 static bool ends_with_zone(struct qres_cell cell, struct qres_cell zone) {
-    return zone.size != 0 && cell.size >= zone.size &&
-           memcmp(cell.text + cell.size - zone.size, zone.text, zone.size) == 0;
+    size_t same = 0;
+
+    /* Zones are too short for memcmp to pay. */
+    while (cell.size >= zone.size && same < zone.size &&
+           cell.text[cell.size - zone.size + same] == zone.text[same]) {
+        same++;
+    }
+    return same != 0 && same == zone.size;
 }
 
 /*
@@ -75,9 +83,19 @@ static uint32_t find_change(const struct qres_row_reader *reader,
 
     for (uint32_t row = 0; row < reader->rows; row++) {
         struct qres_cell cell = stamp_at(reader, row, dialect->columns, column);
+        struct qres_cell other = ends_with_zone(cell, zone)
+                                     ? (struct qres_cell){NULL, 0}
+                                     : zone_of(cell);
 
-        if (!ends_with_zone(cell, zone) && zone_of(cell).size != 0) {
-            zone = zone_of(cell);
+        QRES_PREFETCH(reader->spans.items +
+                      (size_t)(row + 24 < reader->rows ? row + 24 : row) *
+                          dialect->columns +
+                      column);
+        QRES_PREFETCH(stamp_at(reader, row + 12 < reader->rows ? row + 12 : row,
+                               dialect->columns, column)
+                          .text);
+        if (other.size != 0) {
+            zone = other;
             start = row;
         }
         if (row + 1 - start != run_min &&

@@ -405,6 +405,9 @@ bool qres_number_text_read(struct qres_number_text *figure,
         take_infinity(cell, figure, out)) {
         return true;
     }
+    if ((uint8_t)((cell.text[0] | 0x20) - 'a') < 26) {
+        return false; /* spares names the search for a unit */
+    }
     pen = (struct pen){cell.text, cell.text + cell.size, out};
     take_frame(&pen, figure);
     take_whole(&pen, figure, comma);

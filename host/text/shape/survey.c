@@ -16,17 +16,19 @@ struct rival {
 };
 
 bool qres_survey_is_absent(struct qres_cell cell) {
-    static const char *const texts[] = {
+    static const char texts[][8] = {
         "",     "NA",   "N/A",  "n/a",  "na",   "NaN", "nan",    "NAN",
         "null", "NULL", "Null", "None", "none", "nil", "-",      "--",
         "?",    ".",    "*",    "\"\"", "#N/A", "NAN", "missing"};
+    char text[sizeof *texts] = {0};
 
-    if (cell.size != 0 && is_ascii_digit(cell.text[0])) {
-        return false;
+    if (cell.size == 0 || cell.size >= sizeof text ||
+        is_ascii_digit(cell.text[0]) || cell.text[cell.size - 1] == 0) {
+        return cell.size == 0;
     }
+    memcpy(text, cell.text, cell.size);
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        if (strlen(texts[i]) == cell.size &&
-            memcmp(texts[i], cell.text, cell.size) == 0) {
+        if (memcmp(texts[i], text, sizeof text) == 0) {
             return true;
         }
     }

@@ -96,14 +96,20 @@ static inline bool qres_affix_matches(const struct qres_affix *affix,
 
 /* The first eight bytes of a cell that eight bytes follow, or all of them. */
 static inline uint64_t qres_cell_head(struct qres_cell cell) {
+    /* Sizes vary from cell to cell, so a branch would be mispredicted. */
+    static const int64_t ones_then_zeros[2] = {-1, 0};
+
     return qres_load64(cell.text) &
-           (cell.size < 8 ? ((uint64_t)1 << 8 * cell.size) - 1 : UINT64_MAX);
+           qres_load64((const uint8_t *)ones_then_zeros + 8 -
+                       (cell.size < 8 ? cell.size : 8));
 }
 
 /* qres_cell_same for such cells. */
 static inline bool qres_cell_same_in_text(struct qres_cell a,
                                           struct qres_cell b) {
-    if (a.size != b.size || qres_cell_head(a) != qres_cell_head(b)) {
+    if (a.size != b.size ||
+        qres_cell_head(a) !=
+            qres_cell_head((struct qres_cell){b.text, a.size})) {
         return false;
     }
     if (a.size > 32) {
@@ -119,15 +125,18 @@ static inline bool qres_cell_same_in_text(struct qres_cell a,
 
 #define QRES_CELL_CACHE_BITS 10
 
-/* The place of such a cell in a direct-mapped cache. */
-static inline size_t qres_cell_cache_index(struct qres_cell cell) {
+/* A hash of such a cell's first and last bytes, of which the top bits are good. */
+static inline uint64_t qres_cell_hash_ends(struct qres_cell cell) {
     uint64_t last_bytes =
         cell.size > 8 ? qres_load64(cell.text + cell.size - 8) : 0;
 
-    return (
-        size_t)((qres_cell_head(cell) + (last_bytes << 29 | last_bytes >> 35)) *
-                    HASH_MULTIPLIER >>
-                (64 - QRES_CELL_CACHE_BITS));
+    return (qres_cell_head(cell) + (last_bytes << 29 | last_bytes >> 35)) *
+           HASH_MULTIPLIER;
+}
+
+/* The place of such a cell in a direct-mapped cache. */
+static inline size_t qres_cell_cache_index(struct qres_cell cell) {
+    return (size_t)(qres_cell_hash_ends(cell) >> (64 - QRES_CELL_CACHE_BITS));
 }
 
 /* ==== Cell class ========================================================== */
@@ -450,6 +459,7 @@ void qres_ulp_offsets_free(struct qres_ulp_offsets *ulp_offsets);
 struct qres_words {
     struct cell_array cells;
     struct hash_table index;
+    uint32_t *recent; /* a cache before the index: numbers of words, from 1 */
     uint32_t count;
 };
 

@@ -11,7 +11,8 @@
 #include "qres/fix.h"
 #include "text_shape_private.h"
 
-#define SORTED_MIN 16 /* the order of fewer words does not matter */
+#define RECENT_BITS 12
+#define SORTED_MIN  16 /* the order of fewer words does not matter */
 
 static struct qres_cell word_at(const void *cells, uint32_t number) {
     return ((const struct qres_cell *)cells)[number];
@@ -24,6 +25,8 @@ static struct hash_keys word_keys(const struct qres_words *words) {
 int qres_words_reset(struct qres_words *words, size_t capacity) {
     words->cells.count = 0;
     words->count = 0;
+    free(words->recent);
+    words->recent = NULL;
     hash_table_refill(&words->index, word_keys(words));
     return hash_table_reserve(&words->index, word_keys(words), capacity);
 }
@@ -48,23 +51,31 @@ int qres_words_find(struct qres_words *words, struct qres_cell cell,
 
 int qres_words_find_all(struct qres_words *words, const struct qres_cell *cells,
                         size_t count, uint32_t limit, int64_t *indices) {
-    /* A cache in front of the hash table: the numbers of words, from 1. */
-    uint32_t recent[1u << QRES_CELL_CACHE_BITS] = {0};
+    uint32_t *recent = words->recent;
 
+    if (recent == NULL) {
+        recent = words->recent =
+            calloc((size_t)1 << RECENT_BITS, sizeof *recent);
+        RETURN_IF_ERROR(recent != NULL ? QRES_OK : QRES_E_MEMORY);
+    }
     for (size_t i = 0; i < count; i++) {
         struct qres_cell cell = cells[i];
-        uint32_t *word =
-            &recent[cell.text != NULL ? qres_cell_cache_index(cell) : 0];
+        int64_t index = INT64_MIN;
 
         cell_class_prefetch(cells, i, count);
-        if (cell.text != NULL &&
-            (*word == 0 ||
-             !qres_cell_same_in_text(words->cells.items[*word - 1], cell))) {
-            RETURN_IF_ERROR(qres_words_find(words, cell, limit, word));
-            ++*word;
+        if (cell.text != NULL) {
+            uint32_t *word =
+                &recent[qres_cell_hash_ends(cell) >> (64 - RECENT_BITS)];
+
+            if (*word == 0 ||
+                !qres_cell_same_in_text(words->cells.items[*word - 1], cell)) {
+                RETURN_IF_ERROR(qres_words_find(words, cell, limit, word));
+                ++*word;
+            }
+            index = *word - 1;
         }
         if (indices != NULL) {
-            indices[i] = cell.text != NULL ? *word - 1 : INT64_MIN;
+            indices[i] = index;
         }
     }
     return QRES_OK;
@@ -73,6 +84,8 @@ int qres_words_find_all(struct qres_words *words, const struct qres_cell *cells,
 void qres_words_free(struct qres_words *words) {
     ARRAY_FREE(&words->cells);
     hash_table_free(&words->index);
+    free(words->recent);
+    words->recent = NULL;
     words->count = 0;
 }
 
