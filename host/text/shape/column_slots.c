@@ -401,9 +401,9 @@ void column_slots_fill(struct qres_column_cells *cells,
 /* Loads PIECE_SIZE bytes, of which fewer are the text. */
 static inline uint64_t make_piece(const uint8_t *text, size_t size,
                                   uint64_t separator) {
-    uint64_t word = qres_load64(text);
+    uint64_t end = (uint64_t)1 << 8 * size;
 
-    return word ^ ((word >> 8 * size ^ separator) & 0xff) << 8 * size;
+    return (qres_load64(text) & (end - 1)) | separator * end;
 }
 
 static bool fill_word_pieces(const struct qres_column_cells *cells,
