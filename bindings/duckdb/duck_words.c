@@ -16,7 +16,7 @@ static void create_importer(struct duck_call call,
                             duck_arrow_importer *importer) {
     struct ArrowSchema words = {
         .format = "U", .name = "", .release = on_schema_release};
-    struct ArrowSchema codes = {.format = "I",
+    struct ArrowSchema codes = {.format = "C",
                                 .name = "words",
                                 .flags = ARROW_FLAG_NULLABLE,
                                 .dictionary = &words,
@@ -31,26 +31,44 @@ static void create_importer(struct duck_call call,
     duck.arrow_importer_create(call.context, &table, 0, importer, call.error);
 }
 
+static int make_indices(const struct duck_slice *slice,
+                        struct ArrowArray *out) {
+    const uint32_t *codes =
+        (const uint32_t *)slice->cells->values + slice->first;
+    const uint8_t *present = slice->cells->present;
+    size_t count = slice->count;
+    struct qres_buffer buffer = {0};
+    uint8_t *indices;
+    int result;
+
+    _Static_assert(DUCK_WORDS_MAX <= UINT8_MAX, "an index is one byte");
+    RETURN_IF_ERROR(qres_buffer_put(&buffer, NULL, count));
+    indices = buffer.data;
+    for (size_t i = 0; i < count; i++) {
+        indices[i] = (uint8_t)codes[i];
+    }
+    result = arrow_array_adopt(
+        &buffer, present != NULL ? present + slice->first / 8 : NULL, count,
+        out);
+    qres_buffer_free(&buffer);
+    return result;
+}
+
 /* The vector may outlive the batch, so the array owns copies. */
 static int make_coded_array(const struct duck_slice *slice,
                             struct ArrowArray *out) {
+    static const struct arrow_type text = {.layout = ARROW_LAYOUT_OFFSETS,
+                                           .width = 8,
+                                           .kind = QRES_TEXT,
+                                           .factor = 1};
     const struct batch_column *words = slice->words;
-    const uint8_t *present = slice->cells->present;
     const struct qres_cells strings = {words->values.data, NULL,
                                        words->ends.items};
-    const struct qres_cells codes = {
-        (const uint32_t *)slice->cells->values + slice->first,
-        present != NULL ? present + slice->first / 8 : NULL, NULL};
     struct ArrowArray dictionary = {0};
-    struct arrow_type index;
-    struct arrow_type text;
     int result;
 
-    (void)arrow_type_parse("I", &index);
-    (void)arrow_type_parse("U", &text);
     RETURN_IF_ERROR(arrow_array_make_batch(slice->count, 1, out));
-    RETURN_IF_ERROR(
-        arrow_array_make(&index, &codes, slice->count, out->children[0]));
+    RETURN_IF_ERROR(make_indices(slice, out->children[0]));
     result = arrow_array_make(&text, &strings, batch_column_rows(words),
                               &dictionary);
     if (result == QRES_OK) {

@@ -81,25 +81,27 @@ void qres_writer_varint(struct qres_writer *writer, uint64_t value) {
 }
 
 uint64_t qres_reader_varint(struct qres_reader *reader) {
+    size_t at = reader->position;
+    int error = reader->error;
     uint64_t value = 0;
 
-    for (unsigned shift = 0; shift < 64; shift += 7) {
+    for (unsigned shift = 0; error == QRES_OK; shift += 7) {
         uint8_t byte;
 
-        if (reader->error != QRES_OK || reader->position >= reader->size) {
-            return qres_reader_u8(reader); /* which fails */
+        if (at >= reader->size) {
+            error = QRES_E_END;
+            break;
         }
-        byte = reader->data[reader->position++];
-        if ((byte == 0 && shift != 0) || (shift == 63 && byte > 1)) {
-            reader->error = QRES_E_DATA;
-            return 0;
-        }
+        byte = reader->data[at++];
+        reader->position = at;
         value |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80) {
+        if ((byte == 0 && shift != 0) || (shift == 63 && byte > 1)) {
+            error = QRES_E_DATA;
+        } else if (byte < 0x80) {
             return value;
         }
     }
-    reader->error = QRES_E_DATA;
+    reader->error = error;
     return 0;
 }
 

@@ -80,6 +80,10 @@ static int make_work(struct file_reader *reader, uint32_t rows) {
         return QRES_OK;
     }
     file_reader_drop_work(reader);
+    /* Row groups of text vary in length, and new memory costs page faults. */
+    if (NATIVE_ONLY(rows > QRES_ROWS_MAX / 2)) {
+        rows = QRES_ROWS_MAX;
+    }
     reader->work =
         malloc(QRES_PAGE_WORK_SIZE(rows) + QRES_TRANSFORM_DECODE_SIZE(rows));
     if (reader->work == NULL) {

@@ -122,30 +122,38 @@ static int64_t *allocate_filled_cells(size_t size) {
     return trimmed != NULL ? trimmed : cells;
 }
 
+/*
+ * Columns that are not `wanted` share a spare one. Unused room makes the
+ * allocator shrink its heap after each query, which costs page faults.
+ */
 static int make_room(struct table_restorer *table, uint32_t rows, bool is_whole,
-                     struct fault *fault) {
-    size_t stride = column_stride(rows);
-    size_t size = stride * sizeof *table->cells;
+                     const bool *wanted, struct fault *fault) {
+    uint32_t count = table->group.columns;
+    size_t size = column_stride(rows) * sizeof *table->cells;
 
-    if (rows <= table->room) {
-        return QRES_OK;
+    for (uint32_t i = 0; wanted != NULL && i < table->group.columns; i++) {
+        count -= !wanted[i];
     }
-    table_restorer_drop_cells(table);
-    /* The reader is lent room for every column, including the side data. */
-    table->cells =
-        NATIVE_ONLY(is_whole)
-            ? allocate_filled_cells((table->group.columns + 1) * size)
-            : malloc((table->group.columns + 1) * size);
-    if (table->cells == NULL) {
-        return fault_set(fault, QRES_E_MEMORY, "out of memory");
+    if (rows > table->room || count > table->room_columns) {
+        table_restorer_drop_cells(table);
+        /* The reader is lent room for every column, including the side data. */
+        table->cells = NATIVE_ONLY(is_whole)
+                           ? allocate_filled_cells((count + 1) * size)
+                           : malloc((count + 1) * size);
+        if (table->cells == NULL) {
+            return fault_set(fault, QRES_E_MEMORY, "out of memory");
+        }
+        if (NATIVE_ONLY(is_whole)) {
+            platform_hint_filling(table->cells, count * size);
+        }
+        table->room = rows;
+        table->room_columns = count;
     }
-    for (uint32_t i = 0; i < table->group.columns; i++) {
-        table->group.column[i].cells = table->cells + i * stride;
+    for (uint32_t i = 0, used = 0; i < table->group.columns; i++) {
+        table->group.column[i].cells =
+            table->cells + (wanted == NULL || wanted[i] ? used++ : count) *
+                               column_stride(table->room);
     }
-    if (NATIVE_ONLY(is_whole)) {
-        platform_hint_filling(table->cells, table->group.columns * size);
-    }
-    table->room = rows;
     return QRES_OK;
 }
 
@@ -181,7 +189,9 @@ int table_restorer_group(struct table_restorer *table,
             "cannot read GROUP chunk: the number of cells exceeds the limit");
     }
     if (result == QRES_OK) {
-        result = make_room(table, group.view.row_count, is_whole, fault);
+        result = make_room(
+            table, group.view.row_count, is_whole,
+            NATIVE_ONLY(wanted == reader->wanted) ? wanted : NULL, fault);
     }
     if (result != QRES_OK) {
         return result;

@@ -46,9 +46,10 @@ QRES_MUST_CHECK int side_column(const struct qres_table_column *column,
 struct table_restorer {
     struct qres_dialect dialect;
     struct qres_table_group group;
-    uint32_t room;  /* rows that the columns' cells hold */
-    int64_t *cells; /* of all columns */
-    bool begun;     /* the dialect is known */
+    uint32_t room;         /* rows that the columns' cells hold */
+    uint32_t room_columns; /* that have cells of their own */
+    int64_t *cells;        /* of all columns */
+    bool begun;            /* the dialect is known */
 };
 
 /* A SCHEMA: the dialect of the first, the shapes of each. */

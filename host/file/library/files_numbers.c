@@ -16,6 +16,10 @@
 #include "table_batch.h"
 
 #define KNOWN_BITS_MAX 12 /* of the cache for a column without a dictionary */
+#define TALLY_BITS     6
+#define TALLY_MAX      ((1u << TALLY_BITS) - 1)
+
+_Static_assert(TALLY_BITS *(CELL_EFFECT_VARIES - 1) < 64, "tally");
 
 /* ---- single cells ------------------------------------------------------- */
 
@@ -151,9 +155,9 @@ static int take_stored_row(void *context) {
 /* A cell that was converted. Zeroed: none. */
 struct known_cell {
     int64_t cell;
+    uint64_t tally; /* 1 in the field of its enum cell_effect */
     uint32_t size;  /* of its text, plus 1 */
-    uint16_t code;  /* its row in rows->stored */
-    uint8_t effect; /* enum cell_effect */
+    uint32_t code;  /* its row in rows->stored */
 };
 
 /* Fills rows->stored with distinct values, and rows->codes with the rows. */
@@ -182,7 +186,7 @@ static int convert_cell(struct column_walk *walk, uint32_t row,
     struct printer *printer = &rows->printer;
     const struct qres_dialect *dialect = &printer->table.dialect;
     int64_t stored = walk->cells.column->cells[row];
-    uint16_t code = (uint16_t)batch_column_rows(&rows->stored);
+    uint32_t code = (uint32_t)batch_column_rows(&rows->stored);
     uint8_t text[QRES_SHAPE_CELL_MAX];
     struct qres_cell cell;
 
@@ -202,13 +206,20 @@ static int convert_cell(struct column_walk *walk, uint32_t row,
     RETURN_IF_ERROR(take_stored_cell(rows, walk->index, &rows->stored));
     if (!is_escape && rows->unconverted.effect != CELL_EFFECT_VARIES) {
         walk->known[place_cell(stored, walk->hash_bits, walk->last)] =
-            (struct known_cell){stored, (uint32_t)cell.size + 1, code,
-                                rows->unconverted.effect};
+            (struct known_cell){stored,
+                                (uint64_t)1
+                                    << TALLY_BITS * (CELL_EFFECT_VARIES - 1 -
+                                                     rows->unconverted.effect),
+                                (uint32_t)cell.size + 1, code};
     }
     return ARRAY_PUSH(&rows->codes, code);
 }
 
-/* Takes rows with known cells, and returns the first that it did not take. */
+/*
+ * Takes rows with known cells, and returns the first that it did not take.
+ * Counters in memory would stall the loop, so each effect has a field of one
+ * word. That of CELL_EFFECT_NONE is the highest, and may overflow.
+ */
 static inline size_t take_known(struct column_walk *walk, size_t row,
                                 size_t end, unsigned hash_bits) {
     const struct known_cell *known = walk->known;
@@ -219,18 +230,27 @@ static inline size_t take_known(struct column_walk *walk, size_t row,
     size_t last = walk->last;
     size_t room = walk->room;
 
-    for (; row < end; row++) {
-        const struct known_cell *own =
-            &known[place_cell(cells[row], hash_bits, last)];
-        size_t size = own->size - 1u;
+    for (size_t stop = row; row == stop && row < end;) {
+        uint64_t tally = 0;
 
-        if (mask[row] != 0) {
-            if (own->cell != cells[row] || size > room) {
-                break;
+        stop = end - row < TALLY_MAX ? end : row + TALLY_MAX;
+        for (; row < stop; row++) {
+            const struct known_cell *own =
+                &known[place_cell(cells[row], hash_bits, last)];
+            size_t size = own->size - 1u;
+
+            if (mask[row] != 0) {
+                if (own->cell != cells[row] || size > room) {
+                    break;
+                }
+                room -= size;
+                tally += own->tally;
+                *out++ = own->code;
             }
-            room -= size;
-            walk->repeats[own->effect]++;
-            *out++ = own->code;
+        }
+        for (unsigned i = CELL_EFFECT_VARIES - 1; i != 0;
+             i--, tally >>= TALLY_BITS) {
+            walk->repeats[i] += (uint32_t)tally & TALLY_MAX;
         }
     }
     codes->count = (size_t)(out - codes->items);

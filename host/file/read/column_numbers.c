@@ -362,20 +362,20 @@ static int fill_missing(const struct column_numbers *numbers,
     return result;
 }
 
-/* The first row from `row` on that is an escape or has no number. */
+/* The first row from `row` on that is an escape, or a null that matters. */
 static uint32_t find_irregular(const struct qres_table_column *column,
                                const struct qres_roll *escapes, uint32_t row,
-                               uint32_t end) {
+                               uint32_t end, bool skips_nulls) {
     int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
     const uint32_t *escaped = escapes->rows.items;
 
     if (escapes->next < escapes->count && escaped[escapes->next] < end) {
         end = escaped[escapes->next];
     }
-    while (row < end && column->cells[row] != missing) {
+    while (!skips_nulls && row < end && column->cells[row] != missing) {
         row++;
     }
-    return row;
+    return skips_nulls ? end : row;
 }
 
 static size_t count_split_rows(const struct printer *printer) {
@@ -410,6 +410,8 @@ static int take_side(const struct column_numbers *numbers,
     int64_t missing = qres_type_missing((enum qres_type)column->shape.type);
     uint32_t rows = printer->table.group.rows;
     bool takes_all = NATIVE_ONLY(printer_mask(printer) == NULL);
+    bool skips_nulls = column->shape.absent && !column->shape.nudged &&
+                       count_split_rows(printer) == 0;
     struct qres_ulp_offsets offsets = {0};
     struct qres_roll escapes = {0};
     struct qres_buffer texts = {0};
@@ -425,7 +427,8 @@ static int take_side(const struct column_numbers *numbers,
 
         if (takes_all) {
             uint32_t run =
-                find_irregular(column, &escapes, row, rows - 1) - row;
+                find_irregular(column, &escapes, row, rows - 1, skips_nulls) -
+                row;
 
             qres_ulp_offsets_apply(&offsets, column->cells + row, values, run);
             row += run;

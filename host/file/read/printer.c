@@ -307,6 +307,24 @@ int printer_next(struct printer *printer, bool *more, struct fault *fault) {
 
 /* ---- the file ----------------------------------------------------------- */
 
+/* Returns false if there is no earlier index of all row groups. */
+static bool copy_known_index(struct printer *printer) {
+    const struct printer *known = printer->job->known;
+    struct group_index index;
+
+    if (known == NULL || known->index.places.count == 0) {
+        return false;
+    }
+    index = known->index;
+    memset(&index.places, 0, sizeof index.places);
+    if (ARRAY_APPEND(&index.places, known->index.places.items,
+                     known->index.places.count) != QRES_OK) {
+        return false;
+    }
+    printer->index = index;
+    return true;
+}
+
 /* The end of a typed table has its final types, note and categories. */
 static int read_logical_schema(struct printer *printer, struct fault *fault) {
     const struct input *in = printer->job->in;
@@ -318,8 +336,10 @@ static int read_logical_schema(struct printer *printer, struct fault *fault) {
     if (printer->source.kind != SOURCE_TYPED || !in->can_seek) {
         return QRES_OK;
     }
-    result =
-        group_index_read(&printer->index, in, GROUP_INDEX_NO_COLUMN, fault);
+    result = NATIVE_ONLY(copy_known_index(printer))
+                 ? QRES_OK
+                 : group_index_read(&printer->index, in, GROUP_INDEX_NO_COLUMN,
+                                    fault);
     return result == QRES_OK ? typed_table_finalize(&printer->typed, in,
                                                     &printer->index, fault)
                              : result;
@@ -333,7 +353,10 @@ static int read_needed_index(struct printer *printer, struct fault *fault) {
         return group_index_read(&printer->index, in,
                                 printer->filters[0].rows.key.columns[0], fault);
     }
-    return printer->source.kind == SOURCE_TYPED
+    return printer->source.kind == SOURCE_TYPED ||
+                   NATIVE_ONLY(printer->first_row == 0 &&
+                               printer->end_row == UINT64_MAX &&
+                               copy_known_index(printer))
                ? QRES_OK
                : group_index_read_rows(&printer->index, in, printer->first_row,
                                        printer->end_row, fault);

@@ -105,9 +105,6 @@ struct arrow_type {
 /* Whether the values have the same bytes in Arrow and in cells. */
 bool arrow_type_is_verbatim(const struct arrow_type *type);
 
-/* Returns false if no column can hold the type. */
-bool arrow_type_parse(const char *format, struct arrow_type *type);
-
 /* ==== Arrow array (arrow_array.c) ========================================= */
 
 /*

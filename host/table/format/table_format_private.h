@@ -28,6 +28,8 @@ value_printer_is_string(const struct printed_column *column) {
 
 /* ==== Arrow type (arrow_type.c) =========================================== */
 
+/* Returns false if no column can hold the type. */
+bool arrow_type_parse(const char *format, struct arrow_type *type);
 /* Names a type that arrow_type_parse rejects, such as "list". */
 const char *arrow_type_describe(const char *format);
 bool arrow_type_is_index(const struct arrow_type *type);
