@@ -38,6 +38,9 @@
 #include "dataset_select.h"
 
 #define SUFFIX ".qres"
+
+/* Bytes. Smaller inputs, and level quick, fill no further huge page. */
+#define HUGE_INPUT_MIN (512 << 10)
 /* Text files have these names too; many instruments call theirs .xls. */
 #define TEXT_EXTENSIONS                                                        \
     ".csv .tsv .txt .json .jsonl .ndjson .dat .data .log .tab .asc .nmea "     \
@@ -688,6 +691,11 @@ static int compress_one(struct task *task, struct fault *fault) {
     RETURN_IF_ERROR(task->joined != NULL
                         ? joined_input(task->joined, &task->in)
                         : input_open(&task->in, task->path, fault));
+#ifndef QRES_PORTABLE_ONLY
+    if (options->level != QRES_LEVEL_QUICK && task->in.size >= HUGE_INPUT_MIN) {
+        heap_extend_huge_pages();
+    }
+#endif
     fill_job(task, job);
     RETURN_IF_ERROR(compress_job_open(&task->job, &choice, fault));
     RETURN_IF_ERROR(choose_name(task, pack_suffix(job), SUFFIX, fault));
@@ -741,12 +749,6 @@ enum exit_code run_compress(const struct options *options) {
                          level_name(options->level), options->format >> 8,
                          options->format & 255);
     }
-#ifndef QRES_PORTABLE_ONLY
-    /* Except at level quick, a row group fills several megabytes. */
-    if (options->level != QRES_LEVEL_QUICK) {
-        heap_extend_huge_pages();
-    }
-#endif
     if (options->join || options->source != NULL) {
         struct options one = *options;
         struct joined *joined;
