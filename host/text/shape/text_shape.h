@@ -125,7 +125,7 @@ static inline bool qres_cell_same_in_text(struct qres_cell a,
 
 #define QRES_CELL_CACHE_BITS 10
 
-/* A hash of such a cell's first and last bytes, of which the top bits are good. */
+/* Hashes the first and last bytes of such a cell. Use the top bits. */
 static inline uint64_t qres_cell_hash_ends(struct qres_cell cell) {
     uint64_t last_bytes =
         cell.size > 8 ? qres_load64(cell.text + cell.size - 8) : 0;
