@@ -17,7 +17,6 @@
 /* The slots of a block of rows should stay near the first-level cache. */
 #define BLOCK_CELLS    1600
 #define BLOCK_ROWS_MIN 40
-#define HALF_SLOT      (sizeof(struct qres_cell_slot) / 2)
 
 /* How a column of the current block was printed. */
 enum printed_form { FORM_END, FORM_SLOTS, FORM_PIECES };
@@ -310,11 +309,7 @@ static inline const uint8_t *copy_cells(const uint8_t *form,
              form++, slots += count) {
             size_t size = slots[row].size % COLUMN_SLOT_EMPTY;
 
-            memcpy(at, &slots[row], HALF_SLOT);
-            if (size > HALF_SLOT) {
-                memcpy(at + HALF_SLOT, (const uint8_t *)&slots[row] + HALF_SLOT,
-                       HALF_SLOT);
-            }
+            memcpy(at, &slots[row], sizeof *slots);
             at[size] = separator;
             at += size + 1;
         }
