@@ -17,16 +17,41 @@
 
 /* ---- precision ---------------------------------------------------------- */
 
+static bool has_coarse_format(const struct printer *printer, uint32_t index) {
+    const struct qres_shape *shape = &printer->table.group.column[index].shape;
+
+    return shape->kind == QRES_SHAPE_TIME && shape->scale <= 6 &&
+           !qres_cell_has_digit(
+               (struct qres_cell){shape->suffix.text, shape->suffix.size}) &&
+           !shape->absent && !selection_is_combined(printer, index);
+}
+
 static bool has_coarse_times(const struct printer *printer, uint32_t index) {
     const struct qres_table_group *group = &printer->table.group;
-    const struct qres_table_column *column = &group->column[index];
 
-    return printer->group_rows != 0 && column->shape.kind == QRES_SHAPE_TIME &&
-           column->shape.scale <= 6 &&
-           !qres_cell_has_digit((struct qres_cell){
-               column->shape.suffix.text, column->shape.suffix.size}) &&
-           !column->shape.absent && column->escapes.size == 0 &&
-           group->odd.size <= 1 && !selection_is_combined(printer, index);
+    return printer->group_rows != 0 && has_coarse_format(printer, index) &&
+           group->column[index].escapes.size == 0 && group->odd.size <= 1;
+}
+
+/* The same for the first row group, if the page directory suffices. */
+static bool lists_coarse_times(const struct qres_file *file, uint32_t index) {
+    const struct printer *printer = &file->printer;
+    const struct group_place *first = printer->index.places.items;
+    const struct page_directory *directory;
+    const struct indexed_group *group;
+    struct fault ignored = {0};
+
+    if (printer->index.places.count == 0 ||
+        first->group.schema_offset != printer->reader.schema_offset ||
+        !has_coarse_format(printer, index) ||
+        files_directory(file, &directory, &ignored) != QRES_OK) {
+        return false;
+    }
+    group =
+        page_directory_find(directory, first->group.offset, first->group.size);
+    return group != NULL && group->extents != NULL &&
+           page_directory_part(group, 0) == NULL &&
+           page_directory_part(group, 2 * index + 2) == NULL;
 }
 
 bool dataset_starts_in_microseconds(const struct qres_dataset *dataset,
@@ -39,9 +64,14 @@ bool dataset_starts_in_microseconds(const struct qres_dataset *dataset,
     struct fault ignored = {0};
     bool is_coarse = false;
 
-    if (file != NULL && found >= 0 && file->printer.source.kind == SOURCE_CSV &&
-        files_rows_open_columns(file, &all, &index, 1, &rows, &ignored) ==
-            QRES_OK) {
+    if (file == NULL || found < 0 || file->printer.source.kind != SOURCE_CSV) {
+        return false;
+    }
+    if (lists_coarse_times(file, index)) {
+        return true;
+    }
+    if (files_rows_open_columns(file, &all, &index, 1, &rows, &ignored) ==
+        QRES_OK) {
         rows->printer.is_decoded[index] = false;
         is_coarse =
             printer_next(&rows->printer, &rows->more, &ignored) == QRES_OK &&
