@@ -168,21 +168,23 @@ RARE bool read_new_day(const struct qres_cell_run *run, struct qres_cell cell,
     return true;
 }
 
-SPECIALISED bool read_time(const struct qres_cell_run *run, const uint8_t *text,
-                           size_t size, struct day *day, int64_t *time) {
+SPECIALISED bool read_time(const struct qres_cell_run *run,
+                           const struct qres_layout *layout,
+                           const uint8_t *text, size_t size, struct day *day,
+                           int64_t *time) {
     const struct qres_shape *shape = &run->shape;
     size_t hour_size = size - day->size - run->clock_size;
     int64_t clock = 0;
     int64_t fraction = 0;
 
     if (size < day->size ||
-        (shape->layout.fields != 0 ? hour_size - 1 > 1 : hour_size != 0) ||
+        (layout->fields != 0 ? hour_size - 1 > 1 : hour_size != 0) ||
         (qres_load64(text) & day->masks[0]) != day->words[0] ||
         (qres_load64(text + WORD_SIZE) & day->masks[1]) != day->words[1]) {
         return read_new_day(run, (struct qres_cell){text, size}, day, time);
     }
-    if (shape->layout.fields != 0) {
-        clock = read_clock(&shape->layout, text + day->size, hour_size);
+    if (layout->fields != 0) {
+        clock = read_clock(layout, text + day->size, hour_size);
     }
     if (shape->scale != 0) {
         fraction = read_fraction(shape, text + size);
@@ -308,8 +310,8 @@ void qres_cell_run_open(struct qres_cell_run *run,
 /* Parses the cells from `from` on. Returns whether any is not accepted. */
 SPECIALISED bool read_all(const struct qres_cell_run *run,
                           struct qres_cell_column column, size_t from,
-                          int64_t *restrict cells,
-                          enum qres_cell_run_kind kind) {
+                          int64_t *restrict cells, enum qres_cell_run_kind kind,
+                          const struct qres_layout *layout) {
     int64_t missing = qres_type_missing((enum qres_type)run->shape.type);
     struct day day = {.size = SIZE_MAX};
     bool has_gaps = false;
@@ -322,12 +324,24 @@ SPECIALISED bool read_all(const struct qres_cell_run *run,
         if (!(kind == QRES_CELL_RUN_DECIMAL
                   ? read_decimal(run, text, size, &cells[i])
                   : kind == QRES_CELL_RUN_TIME &&
-                        read_time(run, text, size, &day, &cells[i]))) {
+                        read_time(run, layout, text, size, &day, &cells[i]))) {
             cells[i] = missing;
             has_gaps = true;
         }
     }
     return has_gaps;
+}
+
+/* The clock hh:mm:ss gets a loop in which its layout is constant. */
+static bool read_times(const struct qres_cell_run *run,
+                       const struct qres_cell_column *column, int64_t *cells) {
+    static const struct qres_layout usual = {.time_mark = ':', .fields = 3};
+    const struct qres_layout *layout = &run->shape.layout;
+
+    return NATIVE_ONLY(layout->time_mark == ':' && layout->fields == 3 &&
+                       !layout->lone_hour)
+               ? read_all(run, *column, 0, cells, QRES_CELL_RUN_TIME, &usual)
+               : read_all(run, *column, 0, cells, QRES_CELL_RUN_TIME, layout);
 }
 
 static bool read_bare(const struct qres_cell_run *run,
@@ -342,13 +356,14 @@ static bool read_bare(const struct qres_cell_run *run,
             done = qres_decimal_vector_parse(&run->shape, column, cells,
                                              &has_gaps);
         }
-        return read_all(run, *column, done, cells, QRES_CELL_RUN_DECIMAL) ||
+        return read_all(run, *column, done, cells, QRES_CELL_RUN_DECIMAL,
+                        NULL) ||
                has_gaps;
     case QRES_CELL_RUN_REAL:
     case QRES_CELL_RUN_SCIENTIFIC:
         return qres_real_run_read(run, column, cells);
     case QRES_CELL_RUN_TIME:
-        return read_all(run, *column, 0, cells, QRES_CELL_RUN_TIME);
+        return read_times(run, column, cells);
     case QRES_CELL_RUN_WRITTEN:
         QRES_ASSERT(column->stride == 1);
         return qres_written_read_all(&run->shape, column->text, column->spans,
@@ -356,7 +371,7 @@ static bool read_bare(const struct qres_cell_run *run,
     case QRES_CELL_RUN_NONE:
         break;
     }
-    return read_all(run, *column, 0, cells, QRES_CELL_RUN_NONE);
+    return read_all(run, *column, 0, cells, QRES_CELL_RUN_NONE, NULL);
 }
 
 /* Empty if the shape would pad or sign the number differently. */

@@ -278,10 +278,14 @@ TEXT_STEP bool load_lane_cells(struct lane_cells *cells, const uint8_t *text,
 }
 
 TEXT_STEP void locate_points(struct lane_cells *cells,
-                             const struct lane_format *format, unsigned lane) {
+                             const struct lane_format *format, unsigned lane,
+                             bool is_integer) {
     cells->left = cells->size - lane_positions(lane);
     cells->is_negative = spread_first(cells->text == format->minus, lane);
-    cells->tail = spread_max((cells->text == format->mark) & cells->left, lane);
+    cells->tail =
+        is_integer
+            ? (text_i8){0}
+            : spread_max((cells->text == format->mark) & cells->left, lane);
     cells->point = cells->size - cells->tail;
     cells->whole = cells->point + cells->is_negative;
 }
@@ -304,6 +308,19 @@ TEXT_STEP text_i8 find_violations(const struct lane_cells *cells,
            ((cells->text == format->zero) & excludes_zero) |
            (format->width > cells->whole) | (cells->tail == format->one) |
            (format->least - (format->least > 0) > cells->tail);
+}
+
+/* The same for a format without decimals. */
+TEXT_STEP text_i8 find_integer_violations(const struct lane_cells *cells,
+                                          const struct lane_format *format,
+                                          unsigned lane) {
+    text_i8 at = lane_positions(lane);
+    text_i8 is_digit = (cells->left > 0) & ~(cells->is_negative & (at == 0));
+
+    return (excess_bytes(cells->text ^ format->zero, format->nine) & is_digit) |
+           ((cells->text == format->zero) & (cells->is_negative == -at) &
+            (cells->whole > format->width)) |
+           (format->width > cells->whole);
 }
 
 /* The magnitude times 10^scale, in the first word of each lane. */
@@ -329,10 +346,12 @@ TEXT_STEP text_u64 join_lane_digits(const struct lane_cells *cells,
 /* Returns the mask of the lanes that were rejected. */
 TEXT_STEP text_u64 store_lane_values(const struct lane_cells *cells,
                                      const struct lane_format *format,
-                                     unsigned lane, int64_t *out) {
+                                     unsigned lane, bool is_integer,
+                                     int64_t *out) {
     text_u64 sign = (text_u64)cells->is_negative;
     text_u64 values = join_lane_digits(cells, format, lane);
-    text_i8 wrong = find_violations(cells, format, lane);
+    text_i8 wrong = is_integer ? find_integer_violations(cells, format, lane)
+                               : find_violations(cells, format, lane);
     text_u64 is_valid;
 
     if (lane == WIDE_LANE) {
@@ -354,7 +373,8 @@ TEXT_STEP text_u64 store_lane_values(const struct lane_cells *cells,
 
 TEXT_STEP size_t parse_lanes(const struct qres_shape *shape,
                              struct qres_cell_column column, size_t done,
-                             unsigned lane, int64_t *out, bool *has_gaps) {
+                             unsigned lane, bool is_integer, int64_t *out,
+                             bool *has_gaps) {
     size_t step = TEXT_VECTOR_SIZE / lane;
     struct lane_format format;
     struct lane_cells cells;
@@ -364,14 +384,15 @@ TEXT_STEP size_t parse_lanes(const struct qres_shape *shape,
     for (; done + step <= column.count; done += step) {
         if (!load_lane_cells(&cells, column.text,
                              column.spans + done * column.stride, column.stride,
-                             lane, shape->nudged)) {
+                             lane, !is_integer && shape->nudged)) {
             break;
         }
-        locate_points(&cells, &format, lane);
-        if (is_any_set(cells.whole > format.whole_max)) {
+        locate_points(&cells, &format, lane, is_integer);
+        if (!is_integer && is_any_set(cells.whole > format.whole_max)) {
             break;
         }
-        gaps |= store_lane_values(&cells, &format, lane, out + done);
+        gaps |=
+            store_lane_values(&cells, &format, lane, is_integer, out + done);
     }
     *has_gaps |= is_any_set((text_i8)gaps);
     return done;
@@ -380,11 +401,15 @@ TEXT_STEP size_t parse_lanes(const struct qres_shape *shape,
 TEXT_KERNEL size_t parse_vectors(const struct qres_shape *shape,
                                  const struct qres_cell_column *column,
                                  int64_t *cells, bool *has_gaps) {
-    size_t done = parse_lanes(shape, *column, 0, NARROW_LANE, cells, has_gaps);
+    size_t done =
+        shape->scale == 0 && shape->least == 0
+            ? parse_lanes(shape, *column, 0, NARROW_LANE, true, cells, has_gaps)
+            : parse_lanes(shape, *column, 0, NARROW_LANE, false, cells,
+                          has_gaps);
 
-    return done == column->count
-               ? done
-               : parse_lanes(shape, *column, done, WIDE_LANE, cells, has_gaps);
+    return done == column->count ? done
+                                 : parse_lanes(shape, *column, done, WIDE_LANE,
+                                               false, cells, has_gaps);
 }
 
 /* ---- printing ----------------------------------------------------------- */

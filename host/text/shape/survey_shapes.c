@@ -282,8 +282,11 @@ size_t qres_survey_shapes(const struct qres_survey *survey,
         }
         shapes[count++] =
             real_shape(survey, QRES_SHAPE_SHORTEST32, QRES_TYPE_F32);
-        shapes[count++] =
-            real_shape(survey, QRES_SHAPE_SHORTEST64, QRES_TYPE_F64);
+        /* Otherwise it would tie with the float64 of significant digits. */
+        if (digits > 15 || survey->exponents != 0 || keeps_digits(survey)) {
+            shapes[count++] =
+                real_shape(survey, QRES_SHAPE_SHORTEST64, QRES_TYPE_F64);
+        }
     }
     if (digits > 14) {
         shapes[count] = real_shape(survey, QRES_SHAPE_WIDENED, QRES_TYPE_F32);

@@ -100,6 +100,7 @@ uint32_t qres_words_limit(size_t count) {
 /* A word is a label, a decimal or hexadecimal number, and a rest. */
 struct sort_key {
     struct qres_cell word;
+    uint64_t head; /* orders most words; 0: it cannot */
     uint32_t label_size;
     uint32_t number_end;
     uint32_t index;
@@ -107,7 +108,7 @@ struct sort_key {
 };
 
 static struct sort_key make_sort_key(struct qres_cell word, uint32_t index) {
-    struct sort_key key = {word, 0, 0, index, false};
+    struct sort_key key = {word, 0, 0, 0, index, false};
 
     for (; key.number_end < word.size; key.number_end++) {
         uint8_t byte = word.text[key.number_end];
@@ -119,6 +120,9 @@ static struct sort_key make_sort_key(struct qres_cell word, uint32_t index) {
             }
             key.label_size = key.number_end + 1;
         }
+    }
+    for (size_t i = 0; NATIVE_ONLY(word.size <= 7) && i < 7; i++) {
+        key.head = key.head << 8 | qres_cell_byte(word, i);
     }
     return key;
 }
@@ -135,9 +139,15 @@ static int compare_starts(const uint8_t *a, size_t a_size, const uint8_t *b,
 static int compare_sort_keys(const void *first, const void *second) {
     const struct sort_key *a = first;
     const struct sort_key *b = second;
-    int order = compare_starts(a->word.text, a->label_size, b->word.text,
-                               b->label_size);
+    int order;
 
+    /* Labels of one size decide first, or else the whole words do. */
+    if (a->head != b->head && a->head != 0 && b->head != 0 &&
+        a->label_size == b->label_size && a->number_end == b->number_end) {
+        return a->head < b->head ? -1 : 1;
+    }
+    order = compare_starts(a->word.text, a->label_size, b->word.text,
+                           b->label_size);
     order = order != 0 ? order : (int)a->number_end - (int)b->number_end;
     return order != 0 ? order
                       : compare_starts(a->word.text, a->word.size, b->word.text,
