@@ -30,10 +30,13 @@ TIMES = (
     "%s",
 )
 NUMBERS = (
+    lambda value: repr(value / 3),
     lambda value: f"{value:.2f}",
     lambda value: f"{value:.0f}",
     lambda value: f"{value:.3e}",
-    lambda value: repr(value / 3),
+    lambda value: repr(value / 3 + 1.7e9),
+    lambda value: f"{value / 3:.15f}" if value % 2 < 0.1 else "1e5",
+    lambda value: f"0{value / 3!r}" if value % 2 < 0.05 else repr(value / 3),
     lambda value: f"{value:07.0f}",
     lambda value: f"{value:.1f} kW",
     lambda value: f"{value + 1.7e9:.0f}",
@@ -45,6 +48,7 @@ NULLS = ("", "NA", "-9999", "ERR", "null")
 # Keys of `qres info` that depend on the encoding of pages.
 SIZES = {"file", "bytes", "bits_per_sample", "pages", "forward_pages"}
 SIZES |= {"refers_to", "coded_as"}
+REAL_STORAGE = {"type", "scale", "spelled"}
 
 
 def make_rows(draw, width, count):
@@ -52,7 +56,8 @@ def make_rows(draw, width, count):
     time_format = draw.choice(TIMES + 2 * TIMES[3:4])
     # Only the later start leaves no doubt about the order of day and month.
     start = datetime(2025, 3, draw.choice((4, 20)), tzinfo=UTC)
-    formats = [draw.choice(NUMBERS[:1] * 20 + NUMBERS) for _ in range(width - 1)]
+    usual = [NUMBERS[i % 2] for i in range(width - 1)]
+    formats = [draw.choice((form,) * 20 + NUMBERS) for form in usual]
     null, null_rate = draw.choice(NULLS), draw.choice((0, 0, 0, 0.05, 1))
     value = 500.0
     for row in range(count):
@@ -90,7 +95,8 @@ def drop_sizes(report):
     if isinstance(report, list):
         return [drop_sizes(item) for item in report]
     if isinstance(report, dict):
-        return {k: drop_sizes(v) for k, v in report.items() if k not in SIZES}
+        dropped = SIZES | REAL_STORAGE if report.get("meaning") == "real" else SIZES
+        return {k: drop_sizes(v) for k, v in report.items() if k not in dropped}
     return report
 
 
