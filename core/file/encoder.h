@@ -187,7 +187,7 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct qres_page_input *page, size_t saved,
                            const struct workbench *bench);
 /* Sets a column's page and signal by the tree of its plan. Returns 0 if that
- * gives no page. */
+ * gives no page, or none that is smaller than one which the slot has. */
 int qres_encoder_apply_tree(const struct qres_encoder *encoder,
                             const struct gathered *group, uint32_t index,
                             const struct qres_page_input *page,

@@ -109,13 +109,15 @@ static void apply_plan(const struct qres_encoder *encoder,
                              (input->count - 1) * sizeof *input->cells) == 0;
 
     slot->coded = 0;
-    if (is_constant) {
+    /* The stretches of an array differ too much for one method. */
+    if (is_constant || (plan != NULL && encoder->effort->screens)) {
         code_slot(encoder, slot, input, bench);
     } else if (plan != NULL && plan->tree.size == 0) {
         slot->choice = plan->page;
         encode_slot(encoder, slot, input, bench);
-    } else if (plan != NULL &&
-               qres_encoder_apply_tree(encoder, group, index, input, bench)) {
+    }
+    if (!is_constant && plan != NULL && plan->tree.size != 0 &&
+        qres_encoder_apply_tree(encoder, group, index, input, bench)) {
         slot->error = QRES_OK;
         slot->escapes = 0;
         slot->coded = 1;

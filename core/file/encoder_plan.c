@@ -44,14 +44,13 @@ static uint32_t measure_activity(const struct qres_page_input *input) {
     return 256 * bits / count + ACTIVITY_MIN;
 }
 
-static uint64_t estimate_size(const struct page_plan *plan,
-                              const struct qres_page_input *input,
+static uint64_t estimate_size(const struct page_plan *plan, size_t rows,
                               uint32_t activity) {
     /* Values that move much more may have another structure. */
     if (activity > plan->activity + plan->activity / ACTIVITY_SHARE) {
         activity = plan->activity + plan->activity / ACTIVITY_SHARE;
     }
-    return (uint64_t)plan->size * input->count * activity /
+    return (uint64_t)plan->size * rows * activity /
            ((uint64_t)plan->rows * plan->activity);
 }
 
@@ -86,7 +85,7 @@ int qres_encoder_plan_holds(const struct qres_encoder *encoder, uint32_t index,
         return size <= slack;
     }
     activity = measure_activity(input);
-    estimate = estimate_size(plan, input, activity);
+    estimate = estimate_size(plan, input->count, activity);
     /* Values that move much less may show a structure that noise had hidden. */
     return size <= estimate + estimate / GROWTH_SHARE + slack &&
            activity >= plan->activity / 2;
@@ -101,13 +100,16 @@ void qres_encoder_plan_record(const struct qres_encoder *encoder,
     struct slot *slot = &group->slots[index];
     int is_tree = slot->memory[0] == QRES_METHOD_TRANSFORMED;
     uint32_t activity;
-    uint64_t estimate;
+    uint64_t estimate = 0;
 
     if (is_short(encoder, group) || slot->memory[0] == QRES_METHOD_CONSTANT) {
         return;
     }
     activity = measure_activity(input);
-    estimate = old != NULL ? estimate_size(old, input, activity) : 0;
+    if (old != NULL) { /* fewer rows may have the same fixed costs */
+        estimate = estimate_size(
+            old, input->count > old->rows ? input->count : old->rows, activity);
+    }
     /* Only these can have lost a relation, or were never examined for one. */
     if (old != NULL ? input->column->reference_count != 0 : plan->rows == 0) {
         slot->excess =

@@ -304,7 +304,7 @@ int qres_encoder_apply_tree(const struct qres_encoder *encoder,
     }
     trial = begin_trial(encoder, group, index, page, bench);
     trial->tree = plan->tree;
-    trial->best_size = SIZE_MAX;
+    trial->best_size = trial->slot->coded ? trial->slot->size : SIZE_MAX;
     trial->input.plan.is_promising = 1;
     trial->input.rival_size =
         (size_t)((uint64_t)plan->rival_size * page->count / plan->rows);
