@@ -20,7 +20,7 @@
 
 #define ESCAPE_RATE    32
 #define LONG_CELL_SIZE 9
-#define LONG_CELL_RATE 16 /* with fewer, a plain decimal is smaller */
+#define LONG_CELL_RATE 256 /* with fewer, a plain decimal is smaller */
 
 bool qres_float_hints_apply(const struct qres_table_group *group,
                             const struct qres_dialect *dialect) {
