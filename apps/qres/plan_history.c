@@ -144,9 +144,7 @@ static void put_plan(struct plan_use *use, bool is_outdated) {
                                .plan = use->plan};
 
     platform_mutex_lock(&history->lock);
-    made.serial = made.plan.shapes.size + made.plan.pages.size != 0
-                      ? ++history->serial
-                      : 0;
+    made.serial = made.plan.pages.size != 0 ? ++history->serial : 0;
     set_record(history, made);
     platform_mutex_unlock(&history->lock);
     use->plan = (struct table_plan){0};
@@ -193,9 +191,8 @@ void plan_use_end(struct plan_use *use, uint64_t packed_size) {
     if (use->source == 0) {
         use->origin = (struct plan_origin){use->item->number, share};
     }
-    if (packed_size == 0 || use->plan.pages.size + use->plan.shapes.size +
-                                    use->plan.dialect.head.size >
-                                PLAN_SIZE_MAX) {
+    if (packed_size == 0 ||
+        use->plan.pages.size + use->plan.dialect.head.size > PLAN_SIZE_MAX) {
         table_plan_free(&use->plan);
     }
     if (use->history != NULL) {

@@ -48,7 +48,6 @@ NULLS = ("", "NA", "-9999", "ERR", "null")
 # Keys of `qres info` that depend on the encoding of pages.
 SIZES = {"file", "bytes", "bits_per_sample", "pages", "forward_pages"}
 SIZES |= {"refers_to", "coded_as"}
-REAL_STORAGE = {"type", "scale", "spelled"}
 
 
 def make_rows(draw, width, count):
@@ -95,8 +94,7 @@ def drop_sizes(report):
     if isinstance(report, list):
         return [drop_sizes(item) for item in report]
     if isinstance(report, dict):
-        dropped = SIZES | REAL_STORAGE if report.get("meaning") == "real" else SIZES
-        return {k: drop_sizes(v) for k, v in report.items() if k not in dropped}
+        return {k: drop_sizes(v) for k, v in report.items() if k not in SIZES}
     return report
 
 

@@ -94,16 +94,6 @@ static inline unsigned pack_text_format(const struct pack_job *job) {
     return job->format != 0 && job->format < newest ? job->format : newest;
 }
 
-/* ==== Plans (table_plan.c) ================================================ */
-
-/* Both do nothing for a job without a plan. Its `shapes` must be empty. */
-int table_plan_save_shapes(const struct pack_job *job,
-                           const struct qres_schema *names,
-                           const struct qres_table_group *group);
-/* The plan must not change until the first row group is read. */
-void table_plan_offer_shapes(const struct pack_job *job,
-                             struct qres_table_encoder *source);
-
 /* ==== JSON columns (json_columns.c) ======================================= */
 
 /*

@@ -25,6 +25,19 @@
 
 /* ---- plans -------------------------------------------------------------- */
 
+int table_plan_copy(struct table_plan *copy, const struct table_plan *plan) {
+    RETURN_IF_ERROR(qres_dialect_copy(&copy->dialect, &plan->dialect));
+    RETURN_IF_ERROR(
+        qres_buffer_put(&copy->packed, plan->packed.data, plan->packed.size));
+    return qres_buffer_put(&copy->pages, plan->pages.data, plan->pages.size);
+}
+
+void table_plan_free(struct table_plan *plan) {
+    qres_dialect_free(&plan->dialect);
+    qres_buffer_free(&plan->packed);
+    qres_buffer_free(&plan->pages);
+}
+
 /* A table without a search leaves the plan that it received. */
 static int save_plan(const struct packer *packer) {
     size_t size = qres_encoder_plan_size(packer->encoder);

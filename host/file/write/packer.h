@@ -91,15 +91,14 @@ struct pack_kept {
 
 /*
  * What one table leaves to a similar one, to spare it the search. Zeroed is
- * empty. Any plan suits any table, and changes only the compressed bytes: what
- * decides names, logical types and times is always detected.
+ * empty. Any plan suits any table, and changes only the compressed bytes: the
+ * header row and the formats of cells decide names, types and times, so they
+ * are always detected.
  */
 struct table_plan {
     struct qres_dialect dialect; /* as `packed` has unpacked */
     struct qres_buffer packed;   /* reused only for the same dialect */
-    struct qres_buffer
-        shapes; /* [dialect.columns] struct qres_shape; or empty */
-    struct qres_buffer pages; /* see internal/encoder_plan.h */
+    struct qres_buffer pages;    /* see internal/encoder_plan.h */
 };
 
 /* `copy` must be empty. Returns 0 or QRES_E_MEMORY. */

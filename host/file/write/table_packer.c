@@ -329,7 +329,6 @@ static int note_dialect(struct table_packer *table) {
     if (NATIVE_ONLY(plan != NULL)) {
         table->check.dialect = plan->dialect;
         *packed = plan->packed;
-        qres_buffer_free(&plan->shapes);
         *plan = (struct table_plan){.pages = plan->pages};
     }
     RETURN_IF_ERROR(table_check_open(&table->check, table->dialect));
@@ -373,9 +372,6 @@ static int begin(struct table_packer *table,
     }
     if (result == QRES_OK) {
         result = note_dialect(table);
-    }
-    if (result == QRES_OK && NATIVE_ONLY(group != NULL)) {
-        result = table_plan_save_shapes(&job, &table->names.schema, group);
     }
     if (result == QRES_OK) {
         result = remix_text(table, group, &is_mixed);
@@ -941,9 +937,6 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
     if (result == QRES_OK) {
         table.dialect = qres_table_encoder_dialect(table.source);
         result = preamble_check_format(table.dialect, job->format, fault);
-    }
-    if (NATIVE_ONLY(result == QRES_OK)) {
-        table_plan_offer_shapes(job, table.source);
     }
     if (result == QRES_OK) {
         counts->columns = table.dialect->columns;

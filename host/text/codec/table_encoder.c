@@ -41,7 +41,6 @@ struct column_parser {
     int result;
     bool is_numeric;       /* before fit_column, which may change the shape */
     bool has_words;        /* the cells are indices of the words */
-    bool is_hinted;        /* the shape is a hint that is yet to be checked */
     bool has_gaps;         /* the run left cells of this row group to others */
     uint8_t string_groups; /* row groups that have inherited strings */
 };
@@ -53,8 +52,7 @@ struct qres_table_encoder {
     uint32_t group_rows;
     uint32_t look_ahead; /* see zone_groups.c */
     struct qres_table_group group;
-    struct column_parser *parsers;  /* [group.columns] */
-    const struct qres_shape *hints; /* [group.columns]; or NULL */
+    struct column_parser *parsers; /* [group.columns] */
     struct qres_crew crew;
     struct cell_array cells[QRES_WORKERS_MAX]; /* [rows] of one column each */
     unsigned format; /* whose readers know the shapes */
@@ -537,17 +535,6 @@ static int fit_column(struct qres_table_encoder *encoder, uint32_t index,
     bool detects = encoder->shaped;
 
     column->changed = false;
-    if (NATIVE_ONLY(encoder->parsers[index].is_hinted)) {
-        RETURN_IF_ERROR(fill_column(encoder, index, escapes));
-        if (qres_float_hint_holds(&encoder->group, index, &escapes->cells)) {
-            column->changed = true;
-            return QRES_OK;
-        }
-        RETURN_IF_ERROR(detect_shape(encoder, index, &(struct u32_array){0}));
-        if (column->shape.kind < QRES_SHAPE_WORDS) {
-            read_cells(encoder, index, 0, encoder->group.rows);
-        }
-    }
     if (detects && before.kind < QRES_SHAPE_WORDS) {
         RETURN_IF_ERROR(fill_column(encoder, index, escapes));
         if (shape_holds(column, encoder->group.rows, escapes,
@@ -590,15 +577,7 @@ static void start_parser(void *context, uint32_t index, uint32_t worker) {
     struct column_parser *parser = &encoder->parsers[index];
 
     parser->cells = &encoder->cells[worker];
-    parser->is_hinted = NATIVE_ONLY(encoder->hints != NULL) &&
-                        qres_float_hint_is_plain(&encoder->hints[index]);
-    if (parser->is_hinted) {
-        encoder->group.column[index].shape = encoder->hints[index];
-        parser->result =
-            open_run(&parser->run, encoder->hints[index], encoder->group.rows);
-    } else {
-        parser->result = detect_shape(encoder, index, &(struct u32_array){0});
-    }
+    parser->result = detect_shape(encoder, index, &(struct u32_array){0});
 }
 
 static void finish_parser(struct qres_table_encoder *encoder, uint32_t index,
@@ -647,11 +626,6 @@ static int encode_columns(struct qres_table_encoder *encoder) {
     bool is_parallel =
         NATIVE_ONLY(is_independent && encoder->crew.worker_count > 1);
 
-    if (NATIVE_ONLY(encoder->hints != NULL) &&
-        (encoder->shaped ||
-         !qres_float_hints_apply(group, &encoder->dialect))) {
-        encoder->hints = NULL;
-    }
     if (!encoder->shaped) {
         qres_threads_run(&encoder->crew, start_parser, encoder, group->columns);
     }
@@ -921,11 +895,6 @@ void qres_table_encoder_reserve(struct qres_table_encoder *encoder,
 void qres_table_encoder_level(struct qres_table_encoder *encoder,
                               unsigned level) {
     encoder->level = (uint8_t)level;
-}
-
-void qres_table_encoder_hint(struct qres_table_encoder *encoder,
-                             const struct qres_shape *shapes) {
-    encoder->hints = shapes;
 }
 
 const struct qres_dialect *

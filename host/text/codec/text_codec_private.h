@@ -92,17 +92,6 @@ QRES_MUST_CHECK int qres_layout_columns_match(
 /* Digits after the decimal mark at the end of a cell. */
 uint8_t qres_cell_count_decimals(struct qres_cell cell);
 
-/* ==== Float hints (float_hint.c) ========================================== */
-
-/* Whether a table with this first row group may use hints. */
-bool qres_float_hints_apply(const struct qres_table_group *group,
-                            const struct qres_dialect *dialect);
-/* Whether a shape is worth a hint, and reads only plain numbers and nulls. */
-bool qres_float_hint_is_plain(const struct qres_shape *shape);
-/* Whether a column that was filled by such a shape may keep it. */
-bool qres_float_hint_holds(const struct qres_table_group *group, uint32_t index,
-                           const struct cell_array *escapes);
-
 /* ==== Layout tracker (layout_tracker.c) =================================== */
 
 /* Starts with this order of columns; NULL: that of the first header row. */

@@ -397,12 +397,6 @@ void qres_table_encoder_reserve(struct qres_table_encoder *encoder,
 /* Levels quick and archive detect shapes on samples, and try fewer forms. */
 void qres_table_encoder_level(struct qres_table_encoder *encoder,
                               unsigned level);
-/*
- * Offers a shape for each column of the first row group, which must stay until
- * that is read. Only long floats take them, and keep their logical type.
- */
-void qres_table_encoder_hint(struct qres_table_encoder *encoder,
-                             const struct qres_shape *shapes);
 const struct qres_dialect *
 qres_table_encoder_dialect(const struct qres_table_encoder *encoder);
 /*
