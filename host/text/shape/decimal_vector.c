@@ -371,10 +371,15 @@ TEXT_STEP text_u64 store_lane_values(const struct lane_cells *cells,
     return ~is_valid;
 }
 
+struct parsed_cells {
+    int64_t *cells;
+    bool *has_gaps;
+};
+
 TEXT_STEP size_t parse_lanes(const struct qres_shape *shape,
                              struct qres_cell_column column, size_t done,
-                             unsigned lane, bool is_integer, int64_t *out,
-                             bool *has_gaps) {
+                             unsigned lane, bool is_integer,
+                             struct parsed_cells out) {
     size_t step = TEXT_VECTOR_SIZE / lane;
     struct lane_format format;
     struct lane_cells cells;
@@ -391,25 +396,27 @@ TEXT_STEP size_t parse_lanes(const struct qres_shape *shape,
         if (!is_integer && is_any_set(cells.whole > format.whole_max)) {
             break;
         }
-        gaps |=
-            store_lane_values(&cells, &format, lane, is_integer, out + done);
+        gaps |= store_lane_values(&cells, &format, lane, is_integer,
+                                  out.cells + done);
     }
-    *has_gaps |= is_any_set((text_i8)gaps);
+    *out.has_gaps |= is_any_set((text_i8)gaps);
     return done;
 }
 
 TEXT_KERNEL size_t parse_vectors(const struct qres_shape *shape,
                                  const struct qres_cell_column *column,
                                  int64_t *cells, bool *has_gaps) {
-    size_t done =
-        shape->scale == 0 && shape->least == 0
-            ? parse_lanes(shape, *column, 0, NARROW_LANE, true, cells, has_gaps)
-            : parse_lanes(shape, *column, 0, NARROW_LANE, false, cells,
-                          has_gaps);
+    struct parsed_cells out;
+    size_t done;
 
-    return done == column->count ? done
-                                 : parse_lanes(shape, *column, done, WIDE_LANE,
-                                               false, cells, has_gaps);
+    out.cells = cells;
+    out.has_gaps = has_gaps;
+    done = shape->scale == 0 && shape->least == 0
+               ? parse_lanes(shape, *column, 0, NARROW_LANE, true, out)
+               : parse_lanes(shape, *column, 0, NARROW_LANE, false, out);
+    return done == column->count
+               ? done
+               : parse_lanes(shape, *column, done, WIDE_LANE, false, out);
 }
 
 /* ---- printing ----------------------------------------------------------- */
