@@ -87,25 +87,14 @@ static void emit_series(struct splitter *splitter, const int64_t *values,
     }
 }
 
-/*
- * The encoded size of a stretch from the middle of the values. A brief search
- * measures quick pages, which rank the choices as well as its own would.
- */
+/* The encoded size of a stretch from the middle of the values. */
 static size_t measure_series(struct splitter *splitter, const int64_t *values) {
-    const struct effort *effort =
-        qres_effort_from_level(splitter->syntax.level);
-    size_t most = effort->join_rows;
+    size_t most = qres_effort_from_level(splitter->syntax.level)->join_rows;
     size_t count = splitter->count < most ? splitter->count : most;
     size_t before = splitter->series.size;
     size_t size;
 
-    if (splitter->result == QRES_OK) {
-        splitter->result = qres_text_series_put(
-            values + (splitter->count - count) / 2, count,
-            effort->prefers_patterns ? QRES_LEVEL_QUICK
-                                     : splitter->syntax.level,
-            &splitter->series);
-    }
+    emit_series(splitter, values + (splitter->count - count) / 2, count);
     size = splitter->series.size - before;
     splitter->series.size = before;
     return size;
