@@ -64,8 +64,9 @@ struct slot {
     int16_t *signal;     /* [rows] of the page, for columns that refer to it */
     const uint8_t *page; /* in `memory`, or a blob */
     size_t size;
-    size_t saving;                            /* bytes, by a transformed page */
-    struct qres_front front;                  /* of the page */
+    size_t planned_size;     /* by the column's plan, if it has one */
+    size_t saving;           /* bytes, by a transformed page */
+    struct qres_front front; /* of the page */
     uint16_t references[QRES_REFERENCES_MAX]; /* likewise */
     uint8_t reference_count;
     struct qres_index_column measured;

@@ -404,6 +404,7 @@ static int follow_plan(const struct coding *coding, uint32_t index,
     if (!slot->coded || leans_on_settled(group, &stream->column)) {
         apply_plan(encoder, group, index, input, bench);
     }
+    slot->planned_size = slot->coded ? slot->size : SIZE_MAX;
     if (!slot->coded || slot->error != QRES_OK ||
         has_many_escapes(stream, slot, group->row_count) ||
         !qres_encoder_plan_holds(encoder, index, input, slot->size)) {

@@ -22,6 +22,7 @@
 #define RELATION_SHARE 8   /* of a row group that lost relations may cost */
 #define FORGONE_SHARE  32  /* later row groups may grow by 1/32 for speed */
 #define ACTIVITY_SHARE 2   /* by which it may raise an estimate */
+#define IDLE_FACTOR    8   /* by which an idle column outgrows its estimate */
 #define ROWS_FACTOR    4   /* between row groups that share a plan */
 
 /* The mean bit length of the differences between values, in Q8. */
@@ -110,8 +111,10 @@ void qres_encoder_plan_record(const struct qres_encoder *encoder,
         estimate = estimate_size(
             old, input->count > old->rows ? input->count : old->rows, activity);
     }
-    /* Only these can have lost a relation, or were never examined for one. */
-    if (old != NULL ? input->column->reference_count != 0 : plan->rows == 0) {
+    /* Only these can have lost a relation, or were idle when it was sought. */
+    if (old != NULL ? input->column->reference_count != 0 ||
+                          slot->size / IDLE_FACTOR > estimate
+                    : plan->rows == 0) {
         slot->excess =
             (uint32_t)(slot->size > estimate ? slot->size - estimate : 0);
     }

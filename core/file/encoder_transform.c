@@ -277,8 +277,11 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct gathered *group, uint32_t index,
                            const struct qres_page_input *page, size_t saved,
                            const struct workbench *bench) {
+    const struct page_plan *plan =
+        encoder->has_plan ? qres_encoder_plan_find(encoder, index) : NULL;
     const struct slot *slot = &group->slots[index];
     struct page_trial *trial;
+    int is_improved;
 
     if (!may_transform(encoder, group) || slot->error != QRES_OK) {
         return 0;
@@ -287,9 +290,17 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
     trial->saved = saved;
     trial->best_size = slot->size + saved;
     trial->input.rival_size = slot->size;
-    return trial->best_size > SAVING_MIN + 1 &&
-           trial->best_size >= encoder->streams[index].size_min &&
-           search_slot(trial, bench);
+    is_improved = trial->best_size > SAVING_MIN + 1 &&
+                  trial->best_size >= encoder->streams[index].size_min &&
+                  search_slot(trial, bench);
+    /* A search can miss the plan's steps, and later pages would lack them. */
+    if (plan != NULL && plan->tree.size != 0 &&
+        slot->planned_size < slot->size &&
+        qres_encoder_apply_tree(encoder, group, index, page, bench)) {
+        *bench->tree = plan->tree;
+        return 1;
+    }
+    return is_improved;
 }
 
 int qres_encoder_apply_tree(const struct qres_encoder *encoder,

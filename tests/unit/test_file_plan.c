@@ -13,7 +13,7 @@
 enum { COLUMNS = 4, ROWS = 1024, GROUPS = 3, PLAN_MAX = 1 << 14 };
 
 /* Shapes besides those of drawn_steps.h. */
-enum { OPERAND = STEPS_SHAPE_COUNT, SHAPE_COUNT };
+enum { OPERAND = STEPS_SHAPE_COUNT, BLURRED_GRID, SHAPE_COUNT };
 
 struct series {
     unsigned shape;
@@ -41,6 +41,13 @@ struct written {
 static int64_t cell_at(const struct series *series, size_t row) {
     if (series->has_nulls && steps_hash(series->seed + 9, row) % 16 == 0) {
         return qres_type_missing((enum qres_type)series->type);
+    }
+    if (series->shape == BLURRED_GRID) {
+        uint64_t noise = steps_hash(series->seed + 8, row);
+
+        return steps_narrow(series->type,
+                            steps_cell(QRES_TRANSFORM_GRID, series->seed, row) +
+                                (noise % 2 == 0 ? noise >> 58 : 0));
     }
     return steps_narrow(
         series->type,
@@ -249,6 +256,35 @@ static void lost_relations_are_renewed(void **state) {
     assert_in_range(second.size, 1, first.size + first.size / 32);
 }
 
+static void idle_columns_get_relations_later(void **state) {
+    struct table table = {.rows = {ROWS, ROWS}};
+
+    (void)state;
+    relate(table.groups[0], 1, 0);
+    relate(table.groups[1], 11, 0);
+    table.groups[0][1].shape = QRES_TRANSFORM_DELTA;
+    write_table(&table, NULL, &first);
+    assert_int_not_equal(first.references, 0);
+}
+
+/* The search finds no grid in the second row group. */
+static void a_worse_search_keeps_the_plan(void **state) {
+    struct table table = {.rows = {ROWS, ROWS, ROWS}};
+
+    (void)state;
+    for (unsigned group = 0; group < GROUPS; group++) {
+        for (unsigned i = 0; i < COLUMNS; i++) {
+            table.groups[group][i] = (struct series){
+                i == 0 ? QRES_TRANSFORM_GRID : QRES_TRANSFORM_CONSTANT,
+                10 * group, QRES_TYPE_I64, 0, 0};
+        }
+    }
+    write_table(&table, NULL, &first);
+    table.groups[1][0].shape = BLURRED_GRID;
+    write_table(&table, NULL, &second);
+    assert_in_range(second.size, first.size, first.size + first.size / 5);
+}
+
 static unsigned draw(struct qres_rng *rng, unsigned bound) {
     return (unsigned)qres_rng_below(rng, bound);
 }
@@ -309,6 +345,8 @@ int main(void) {
     ROWS_TEST(&rows, a_plan_replaces_the_search);
     ROWS_TEST(&rows, a_change_of_format_keeps_other_relations);
     ROWS_TEST(&rows, lost_relations_are_renewed);
+    ROWS_TEST(&rows, idle_columns_get_relations_later);
+    ROWS_TEST(&rows, a_worse_search_keeps_the_plan);
     ROWS_TEST(&rows, any_plan_restores_any_table);
     return rows_run("plan", &rows);
 }
