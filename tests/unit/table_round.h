@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "qres/file.h"
 #include "text_table.h"
 
 struct round {
@@ -18,6 +19,7 @@ struct round {
     size_t piece;  /* the source gives at most so many bytes; 0: no limit */
     uint32_t rows; /* per group; 0: the default */
     uint32_t watch;
+    bool is_quick; /* the level */
     size_t read;
     size_t written;
     bool differs;
@@ -149,6 +151,9 @@ static inline int round_trip(struct round *round) {
     int result =
         qres_table_encoder_open(&encoder, round->rows, round_read, round);
 
+    if (result == QRES_OK && round->is_quick) {
+        qres_table_encoder_level(encoder, QRES_LEVEL_QUICK);
+    }
     if (result == QRES_OK) {
         result = qres_dialect_pack(qres_table_encoder_dialect(encoder), &pack);
     }

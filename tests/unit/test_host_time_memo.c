@@ -4,8 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "fault.h"
 #include "rows.h"
+#include "table_restorer.h"
 #include "text_csv.h"
+#include "time_columns.h"
 #include "time_rows.h"
 
 #define MEMO_ROW_COUNT 1500
@@ -170,10 +173,56 @@ static void test_mixed_formats_equal_parsing(void **state) {
     }
 }
 
+static void compare_guesses(const struct time_columns *a,
+                            const struct time_columns *b) {
+    assert_int_equal(a->key.count, b->key.count);
+    assert_int_equal(a->key.columns[0], b->key.columns[0]);
+    assert_string_equal(a->key.format, b->key.format);
+    assert_string_equal(a->other.format, b->other.format);
+    for (size_t i = 0; i < QRES_DATE_ORDER_COUNT; i++) {
+        assert_int_equal(a->evidence.readings[i].sum,
+                         b->evidence.readings[i].sum);
+    }
+}
+
+/* The columns share their formats, and have more trials than are remembered. */
+static void test_remembered_trials_equal_new_ones(void **state) {
+    static const char text[] = "a,b,c,d,e\n"
+                               "1/2/25,3/2/25,1/2/25,25/2/1,13/2/25\n"
+                               "1/2/25,3/3/25,2/2/25,25/2/2,14/2/25\n"
+                               "1/2/25,3/4/25,1/2/25,25/2/3,15/2/25\n";
+    static struct qres_column columns[5];
+    static const struct qres_schema names = {.columns = columns,
+                                             .column_count = 5};
+    struct qres_cell rest = {(const uint8_t *)text, sizeof text - 1};
+    struct qres_table_encoder *encoder;
+    const struct qres_table_group *group;
+    struct table_groups groups = {0};
+    struct time_trials trials = {0};
+    struct time_columns guesses[3];
+    struct fault fault = {0};
+
+    (void)state;
+    assert_int_equal(qres_table_encoder_open(&encoder, 0, read_rest, &rest),
+                     QRES_OK);
+    assert_int_equal(qres_table_encoder_next(encoder, &group), QRES_OK);
+    table_groups_borrow(&groups, qres_table_encoder_dialect(encoder), &names,
+                        group);
+    for (size_t i = 0; i < 3; i++) {
+        assert_int_equal(time_columns_guess_new(&guesses[i], &groups, &fault),
+                         QRES_OK);
+        compare_guesses(&guesses[0], &guesses[i]);
+        groups.trials = &trials;
+    }
+    assert_int_equal(trials.count, TIME_TRIALS_MAX);
+    qres_table_encoder_close(encoder);
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, test_memo_equals_parsing);
     ROWS_TEST(&rows, test_mixed_formats_equal_parsing);
+    ROWS_TEST(&rows, test_remembered_trials_equal_new_ones);
     return rows_run("time memo", &rows);
 }

@@ -213,6 +213,39 @@ static void fleet(void **state) {
     assert_int_equal(round.escapes, 109);
 }
 
+/*
+ * Long row groups number their words in blocks of rows. Here the dictionary is
+ * small, overflows, gives way to numbers, and returns; blank lines are nulls.
+ * Level quick keeps the format of the row group in which it overflows.
+ */
+static void dictionaries_of_long_groups(void **state) {
+    static const unsigned word_counts[] = {3, 40, 700, 500, 3, 0, 3};
+    enum { GROUP_ROWS = 1100, GROUP_COUNT = 7 };
+    static char text[GROUP_COUNT * GROUP_ROWS * 16];
+    struct round round = {
+        .text = (const uint8_t *)text, .rows = GROUP_ROWS, .is_quick = true};
+
+    (void)state;
+    round.size = (size_t)snprintf(text, 16, "name,n\n");
+    for (unsigned row = 0; row < GROUP_COUNT * GROUP_ROWS; row++) {
+        unsigned count = word_counts[row / GROUP_ROWS];
+        unsigned word = count != 0 ? row * 11 % count : row;
+
+        round.size +=
+            (size_t)(row % GROUP_ROWS == 200
+                         ? snprintf(text + round.size, 16, "\n")
+                     : count == 0
+                         ? snprintf(text + round.size, 16, "%u,1\n", word)
+                         : snprintf(text + round.size, 16, "%c%cq,1\n",
+                                    'a' + word % 26, 'A' + word / 26));
+    }
+    assert_int_equal(round_trip(&round), QRES_OK);
+    assert_int_equal(round.written, round.size);
+    assert_string_equal(round.shape, "dictionary");
+    assert_int_equal(round.versions, 4);
+    assert_int_equal(round.missing, GROUP_COUNT);
+}
+
 static int keep(void *context, const uint8_t *data, size_t size) {
     return qres_buffer_put(context, data, size);
 }
@@ -301,6 +334,7 @@ int main(void) {
     ROWS_TABLE(&tests, trip, rows);
     ROWS_TABLE(&tests, trip_in_pieces, rows);
     ROWS_TEST(&tests, fleet);
+    ROWS_TEST(&tests, dictionaries_of_long_groups);
     ROWS_TEST(&tests, chosen_rows);
     ROWS_TABLE(&tests, tells_value, values);
     ROWS_TEST(&tests, tells_time);
