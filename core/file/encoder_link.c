@@ -122,11 +122,14 @@ int qres_encoder_unlink(const struct qres_encoder *encoder,
     input->links.signal = NULL;
     while (column->reference_count != 0) {
         size_t limit = tried.size + price * count_last_pages(encoder, column);
+        struct page_choice choice = slot->choice;
+        struct qres_writer out;
 
         column->reference_count--;
-        if (qres_page_encode_with(input, encoder->effort, bench->work,
-                                  bench->trial, encoder->page_max,
-                                  &tried) != QRES_OK ||
+        choice.lanes.is_known = 0;
+        qres_writer_init(&out, bench->trial, encoder->page_max);
+        if (qres_page_encode_chosen(input, encoder->effort, &choice,
+                                    bench->work, &out, &tried) != QRES_OK ||
             tried.size > limit || tried.size > size_max) {
             column->reference_count++;
             break;

@@ -211,6 +211,15 @@ static unsigned side_exclusions(const struct step_search *search,
     return node->sequence.derivations >= DERIVATIONS_MAX ? ~0u : excluded;
 }
 
+/* A node that is full omits its remaining children. Further series can repeat
+ * the last one, so they leave room for the steps above. */
+static size_t tree_room(const struct candidate *candidate, unsigned child) {
+    unsigned step = 1u << candidate->step.kind;
+
+    return child != 0 && step & (STEP(KEY) | STEP(PERIOD)) ? STEP_TREE_SIZE / 3
+                                                           : STEP_TREE_SIZE;
+}
+
 /* The tree's node for a child, or NULL. Further series repeat the last one. */
 static const uint8_t *next_given(struct node *node,
                                  const struct sequence *child) {
@@ -256,8 +265,8 @@ static void encode_children(struct step_search *search, struct node *node,
         if (part.size == 0) {
             return;
         }
-        /* A tree that is full omits the remaining children. */
-        is_recorded &= trial.tree_size + part.tree_size <= STEP_TREE_SIZE;
+        is_recorded &=
+            trial.tree_size + part.tree_size <= tree_room(candidate, i);
         trial.tree_size += is_recorded ? part.tree_size : 0;
         trial.size += part.size;
         trial.cost += part.cost;
