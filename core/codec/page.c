@@ -239,7 +239,7 @@ static void record_choice(const struct page *page, unsigned head,
     *choice = page->side->choice;
     choice->method =
         (uint8_t)(method == QRES_METHOD_LISTED ? QRES_METHOD_LANES : method);
-    choice->count_bits = (uint8_t)qres_bit_length64(page->count);
+    choice->length_class = (uint8_t)page_length_class(page->count);
     choice->level = (uint8_t)level;
     choice->is_forward = (head & PAGE_IS_FORWARD) != 0;
     choice->has_segments = page->segment_count != 0;

@@ -11,8 +11,8 @@
 
 /* What the search of a page found. Zeroed, it fits no page. */
 struct page_choice {
-    uint8_t method;     /* enum qres_method */
-    uint8_t count_bits; /* the bit length of the page's row count */
+    uint8_t method; /* enum qres_method */
+    uint8_t length_class;
     uint8_t level;
     uint8_t is_forward; /* fitted coefficients; in lanes, a curve */
     uint8_t has_segments;
@@ -20,11 +20,15 @@ struct page_choice {
     struct predictor_choice lanes;
 };
 
-/* Methods differ in their fixed costs, so a choice suits similar lengths. */
+/* Methods differ in their fixed costs, which matter only to short pages. */
+static inline unsigned page_length_class(size_t count) {
+    return qres_bit_length64(count < 8192 ? count : 8192);
+}
+
 static inline int page_choice_fits(const struct page_choice *choice,
                                    size_t count) {
     return choice->method > QRES_METHOD_CONSTANT &&
-           qres_bit_length64(count) + 1 - choice->count_bits <= 2;
+           page_length_class(count) + 1 - choice->length_class <= 2;
 }
 
 /* Like qres_page_encode_with. Tries only the method of `choice` if that fits,
