@@ -239,6 +239,29 @@ static int try_given(struct page *page, const int64_t *cells,
     return try_form(page, cells, form, room, out);
 }
 
+/* Whether a long page has segments in a few evenly spread windows. */
+static int shows_segments(struct page *page) {
+    enum { WINDOW_COUNT = 4, WINDOW_SIZE = 512 };
+    int64_t *values = page->values;
+    size_t count = page->value_count;
+    unsigned scale = page->scale;
+    int is_shown = count < (size_t)4 * WINDOW_COUNT * WINDOW_SIZE;
+
+    page->values = (int64_t *)(void *)page->trial; /* the search changes them */
+    page->value_count = WINDOW_SIZE;
+    for (size_t i = 0; i < WINDOW_COUNT && !is_shown; i++) {
+        memcpy(page->values, values + (2 * i + 1) * count / 2 / WINDOW_COUNT,
+               WINDOW_SIZE * sizeof *values);
+        qres_page_segments_find(page);
+        is_shown = page->segment_count != 0;
+    }
+    page->values = values;
+    page->value_count = count;
+    page->scale = scale;
+    page->segment_count = 0;
+    return is_shown;
+}
+
 int qres_page_smallest_encode(struct page *page,
                               const struct qres_page_input *input,
                               const struct effort *effort,
@@ -269,7 +292,10 @@ int qres_page_smallest_encode(struct page *page,
         }
         found = QRES_OK;
     }
-    qres_page_segments_find(page);
+    if (!effort->doubts_segments ||
+        (page->map.base >= QRES_BASE_ORDERED && shows_segments(page))) {
+        qres_page_segments_find(page);
+    }
     if (found == QRES_OK && page->segment_count == 0) {
         room = out->position - 1;
     } else {

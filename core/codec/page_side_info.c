@@ -229,7 +229,7 @@ int qres_page_signal_with(const struct qres_page_input *input,
     links.signal = signal;
     page.links = &links;
     qres_page_take(&page, input->cells);
-    if (!effort->links_plainly) {
+    if (!effort->doubts_segments) {
         qres_page_segments_find(&page);
     }
     qres_page_signal_put(&page);

@@ -32,7 +32,8 @@ struct effort {
     uint8_t quick_share; /* that a slower coder must save; 0: no quick pages */
 
     /* Relations between columns. */
-    uint8_t links_plainly;  /* without a search for segments */
+    uint8_t
+        doubts_segments;    /* links ignore them, and a sample must show them */
     uint8_t key_share;      /* of the rows that are sampled for keys */
     uint16_t reach_rows;    /* per column of a formula's reach; 0: no limit */
     uint8_t strong_share;   /* saved by one that precedes linear predictors */
