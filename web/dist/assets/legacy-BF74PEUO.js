@@ -1,1 +1,0 @@
-import{Bn as e}from"./index-4fZKKbdm.js";e();
