@@ -46,7 +46,8 @@ struct page_plan {
     uint32_t rows; /* 0: there is no plan */
     uint32_t size;
     uint32_t rival_size; /* of the ordinary page */
-    uint32_t activity;   /* see encoder_plan.c */
+    uint32_t repeats;
+    uint32_t activity; /* see encoder_plan.c */
 };
 
 /* A few long numbers change a column's type or scale, so it goes to and fro. */
@@ -72,6 +73,7 @@ struct slot {
     struct qres_index_column measured;
     struct page_choice choice; /* of the ordinary page */
     uint32_t escapes;
+    uint32_t drift;  /* bytes by which it differs from the searched page */
     uint32_t excess; /* bytes above its estimate that a relation might save */
     int error;
     uint8_t is_searched; /* the column's plan was renewed here */
@@ -214,15 +216,16 @@ struct page_plan *qres_encoder_plan_find(const struct qres_encoder *encoder,
 /* Whether there is a plan, and it was made for about as many rows. */
 int qres_encoder_plan_suits(const struct qres_encoder *encoder,
                             const struct gathered *group);
-/* Whether a page of `size` bytes is within its column's estimate. */
+/* Whether a slot's page is like that of its plan. Sets slot->drift. */
 int qres_encoder_plan_holds(const struct qres_encoder *encoder, uint32_t index,
-                            const struct qres_page_input *input, size_t size);
+                            const struct qres_page_input *input,
+                            struct slot *slot, const struct workbench *bench);
 /* Makes a page that was just searched the plan of its column. */
 void qres_encoder_plan_record(const struct qres_encoder *encoder,
                               const struct gathered *group, uint32_t index,
                               const struct qres_page_input *input,
                               const struct workbench *bench);
-/* Whether searching single columns left the row group far too large. */
+/* Whether the row group is unlike the plan after single columns were searched. */
 int qres_encoder_plan_is_outgrown(const struct qres_encoder *encoder,
                                   const struct gathered *group);
 /* Starts the search of all columns and relations, and ends it. */

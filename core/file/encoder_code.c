@@ -407,7 +407,7 @@ static int follow_plan(const struct coding *coding, uint32_t index,
     slot->planned_size = slot->coded ? slot->size : SIZE_MAX;
     if (!slot->coded || slot->error != QRES_OK ||
         has_many_escapes(stream, slot, group->row_count) ||
-        !qres_encoder_plan_holds(encoder, index, input, slot->size)) {
+        !qres_encoder_plan_holds(encoder, index, input, slot, bench)) {
         slot->coded = 0;
         return 0;
     }

@@ -5,7 +5,8 @@
  *
  * A page's estimate is the size of the page that was searched, scaled by the
  * rows and by how much the values move. A page that outgrows it is searched
- * again. If that does not restore the row group's size, so are the relations.
+ * again, and so is one that has become more regular. If the row group then
+ * still differs much from the searched pages, all of it is searched again.
  */
 #include "encoder.h"
 
@@ -23,6 +24,8 @@
 #define FORGONE_SHARE  32  /* later row groups may grow by 1/32 for speed */
 #define ACTIVITY_SHARE 2   /* by which it may raise an estimate */
 #define IDLE_FACTOR    8   /* by which an idle column outgrows its estimate */
+#define DRIFT_SHARE    5   /* of a row group, by which its pages may differ */
+#define REPEATS_GAIN   32  /* Q8: a larger share of repeats may be matches */
 #define ROWS_FACTOR    4   /* between row groups that share a plan */
 
 /* The mean bit length of the differences between values, in Q8. */
@@ -45,6 +48,32 @@ static uint32_t measure_activity(const struct qres_page_input *input) {
     return 256 * bits / count + ACTIVITY_MIN;
 }
 
+/* The share of short stretches that occurred before in the page, in Q8. It
+ * counts those that vary, and in a long page only some, chosen by content. */
+static uint32_t measure_repeats(const struct qres_page_input *input,
+                                uint32_t *seen) {
+    enum { SLOT_BITS = 10, STRETCH_SHIFT = 11 /* so six values count */ };
+    uint32_t skipped = (1u << qres_bit_length64(input->count >> SLOT_BITS)) - 1;
+    uint32_t repeats = 0;
+    uint32_t count = 16;
+    uint64_t hash = 0;
+
+    memset(seen, 0, sizeof *seen << SLOT_BITS);
+    for (size_t i = 0; i < input->count; i++) {
+        uint64_t next = (hash << STRETCH_SHIFT) + (uint64_t)input->cells[i];
+        uint32_t mark =
+            (uint32_t)((next ^ next >> 32) * 0x9e3779b97f4a7c15u >> 32);
+
+        if ((mark & skipped) == 0 && next != hash) {
+            repeats += seen[mark >> (32 - SLOT_BITS)] == mark;
+            seen[mark >> (32 - SLOT_BITS)] = mark;
+            count++;
+        }
+        hash = next;
+    }
+    return 256 * repeats / count;
+}
+
 static uint64_t estimate_size(const struct page_plan *plan, size_t rows,
                               uint32_t activity) {
     /* Values that move much more may have another structure. */
@@ -53,6 +82,13 @@ static uint64_t estimate_size(const struct page_plan *plan, size_t rows,
     }
     return (uint64_t)plan->size * rows * activity /
            ((uint64_t)plan->rows * plan->activity);
+}
+
+static void measure_drift(const struct page_plan *plan, size_t rows,
+                          struct slot *slot) {
+    uint64_t size = estimate_size(plan, rows, plan->activity);
+
+    slot->drift = (uint32_t)qres_abs64((int64_t)slot->size - (int64_t)size);
 }
 
 struct page_plan *qres_encoder_plan_find(const struct qres_encoder *encoder,
@@ -76,9 +112,11 @@ static int is_short(const struct qres_encoder *encoder,
 }
 
 int qres_encoder_plan_holds(const struct qres_encoder *encoder, uint32_t index,
-                            const struct qres_page_input *input, size_t size) {
+                            const struct qres_page_input *input,
+                            struct slot *slot, const struct workbench *bench) {
     const struct page_plan *plan = qres_encoder_plan_find(encoder, index);
     uint32_t slack = encoder->streams[index].slack;
+    size_t size = slot->size;
     uint32_t activity;
     uint64_t estimate;
 
@@ -86,10 +124,13 @@ int qres_encoder_plan_holds(const struct qres_encoder *encoder, uint32_t index,
         return size <= slack;
     }
     activity = measure_activity(input);
+    measure_drift(plan, input->count, slot);
     estimate = estimate_size(plan, input->count, activity);
     /* Values that move much less may show a structure that noise had hidden. */
     return size <= estimate + estimate / GROWTH_SHARE + slack &&
-           activity >= plan->activity / 2;
+           activity >= plan->activity / 2 &&
+           (size < 4 * slack || measure_repeats(input, bench->work) <=
+                                    plan->repeats + REPEATS_GAIN);
 }
 
 void qres_encoder_plan_record(const struct qres_encoder *encoder,
@@ -108,6 +149,7 @@ void qres_encoder_plan_record(const struct qres_encoder *encoder,
     }
     activity = measure_activity(input);
     if (old != NULL) { /* fewer rows may have the same fixed costs */
+        measure_drift(old, input->count, slot);
         estimate = estimate_size(
             old, input->count > old->rows ? input->count : old->rows, activity);
     }
@@ -136,6 +178,7 @@ void qres_encoder_plan_record(const struct qres_encoder *encoder,
     plan->rival_size = (uint32_t)(slot->size + (is_tree ? slot->saving : 0));
     plan->rows = group->row_count;
     plan->activity = activity;
+    plan->repeats = measure_repeats(input, bench->work);
 }
 
 int qres_encoder_plan_suits(const struct qres_encoder *encoder,
@@ -157,13 +200,18 @@ static size_t total_size(const struct qres_encoder *encoder,
 
 int qres_encoder_plan_is_outgrown(const struct qres_encoder *encoder,
                                   const struct gathered *group) {
+    size_t size = total_size(encoder, group);
     size_t excess = 0;
+    size_t drift = 0;
 
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
         excess += group->slots[i].excess;
+        drift += group->slots[i].drift;
     }
     return !encoder->no_cross && encoder->schema.column_count > 1 &&
-           excess > total_size(encoder, group) / RELATION_SHARE + SLACK_MIN;
+           !is_short(encoder, group) &&
+           (excess > size / RELATION_SHARE + SLACK_MIN ||
+            drift > size / DRIFT_SHARE + SLACK_MIN);
 }
 
 void qres_encoder_plan_clear(struct qres_encoder *encoder) {

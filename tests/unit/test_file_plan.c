@@ -13,7 +13,7 @@
 enum { COLUMNS = 4, ROWS = 1024, GROUPS = 3, PLAN_MAX = 1 << 14 };
 
 /* Shapes besides those of drawn_steps.h. */
-enum { OPERAND = STEPS_SHAPE_COUNT, BLURRED_GRID, SHAPE_COUNT };
+enum { OPERAND = STEPS_SHAPE_COUNT, BLURRED_GRID, KEYS, SHAPE_COUNT };
 
 struct series {
     unsigned shape;
@@ -41,6 +41,9 @@ struct written {
 static int64_t cell_at(const struct series *series, size_t row) {
     if (series->has_nulls && steps_hash(series->seed + 9, row) % 16 == 0) {
         return qres_type_missing((enum qres_type)series->type);
+    }
+    if (series->shape == KEYS) {
+        return (int64_t)steps_operand(QRES_TRANSFORM_KEY, series->seed, row);
     }
     if (series->shape == BLURRED_GRID) {
         uint64_t noise = steps_hash(series->seed + 8, row);
@@ -285,6 +288,31 @@ static void a_worse_search_keeps_the_plan(void **state) {
     assert_in_range(second.size, first.size, first.size + first.size / 5);
 }
 
+/* Neither table's pages grow under the plan of the first. */
+static void easier_tables_are_searched(void **state) {
+    struct table table = {.rows = {ROWS}};
+
+    (void)state;
+    for (unsigned i = 0; i < COLUMNS; i++) {
+        table.groups[0][i] =
+            (struct series){OPERAND, 10 * i, QRES_TYPE_I64, 0, 0};
+    }
+    write_table(&table, NULL, &first);
+    table.groups[0][3].shape = QRES_TRANSFORM_MATCHES;
+    write_table(&table, NULL, &second);
+    write_table(&table, first.plan, &third);
+    assert_in_range(third.size, 1, second.size + second.size / 32);
+
+    table.groups[0][1].shape = STEPS_NOISE;
+    write_table(&table, NULL, &first);
+    table.groups[0][1] =
+        (struct series){QRES_TRANSFORM_KEY, 0, QRES_TYPE_I64, 0, 0};
+    table.groups[0][0] = (struct series){KEYS, 0, QRES_TYPE_I64, 0, 0};
+    write_table(&table, NULL, &second);
+    write_table(&table, first.plan, &third);
+    assert_in_range(third.size, 1, second.size + second.size / 32);
+}
+
 static unsigned draw(struct qres_rng *rng, unsigned bound) {
     return (unsigned)qres_rng_below(rng, bound);
 }
@@ -347,6 +375,7 @@ int main(void) {
     ROWS_TEST(&rows, lost_relations_are_renewed);
     ROWS_TEST(&rows, idle_columns_get_relations_later);
     ROWS_TEST(&rows, a_worse_search_keeps_the_plan);
+    ROWS_TEST(&rows, easier_tables_are_searched);
     ROWS_TEST(&rows, any_plan_restores_any_table);
     return rows_run("plan", &rows);
 }
