@@ -7,10 +7,6 @@
  * receives the plan that file (n - 1) / 2 left. So the choice depends only on
  * the list, the files of a run soon proceed in parallel, and a file with
  * unusual data passes its plan to only two others.
- *
- * The encoder notices pages that outgrow a plan, but not a plan that was found
- * in noise and misses the structure of later files. Those compress much better
- * than the searched one did, which causes another search.
  */
 #include "plan_history.h"
 
@@ -20,7 +16,7 @@
 #include "qres/hash.h"
 #include "thread_pool.h"
 
-#define RUN_COUNT   32 /* similar files from one search to the next */
+#define RUN_COUNT   64 /* similar files from one search to the next */
 #define SIZE_FACTOR 3 /* between similar files; plans depend on the row count */
 
 /* A larger file gains too little from a plan to wait for one. */
@@ -36,8 +32,6 @@ struct plan_record {
     uint64_t key;
     uint64_t size;   /* of the file */
     uint64_t serial; /* differs for each plan; 0: there is none */
-    struct plan_origin origin;
-    bool is_outdated; /* this file compressed much better than the origin */
     bool is_done;
     struct table_plan plan;
 };
@@ -94,14 +88,12 @@ static const struct plan_record *await_record(struct plan_history *history,
     return record;
 }
 
-/* Returns NULL if the file is to be searched. */
+/* Returns NULL if the file starts a run. */
 static const struct plan_record *find_source(struct plan_history *history,
                                              const struct plan_use *use) {
     size_t number = use->item->number;
     uint64_t size = use->item->size;
     size_t run[RUN_COUNT];
-    const struct plan_record *source;
-    const struct plan_record *last;
     size_t count = 0;
 
     for (size_t i = number - (number - 1) % BLOCK_COUNT; i < number; i++) {
@@ -113,16 +105,8 @@ static const struct plan_record *find_source(struct plan_history *history,
             count = (count + 1) % RUN_COUNT;
         }
     }
-    if (count == 0) {
-        return NULL;
-    }
-    source = await_record(history, run[(count - 1) / 2], true);
-    if (!source->is_outdated) {
-        return source;
-    }
-    /* Only the first file that learns of it is searched. */
-    last = await_record(history, run[count - 1], true);
-    return last->origin.number != source->origin.number ? last : NULL;
+    return count != 0 ? await_record(history, run[(count - 1) / 2], true)
+                      : NULL;
 }
 
 static void set_record(struct plan_history *history, struct plan_record made) {
@@ -133,15 +117,10 @@ static void set_record(struct plan_history *history, struct plan_record made) {
     platform_condition_broadcast(&history->changed);
 }
 
-static void put_plan(struct plan_use *use, bool is_outdated) {
+static void put_plan(struct plan_use *use) {
     struct plan_history *history = use->history;
-    struct plan_record made = {.number = use->item->number,
-                               .key = use->key,
-                               .size = use->item->size,
-                               .origin = use->origin,
-                               .is_outdated = is_outdated,
-                               .is_done = true,
-                               .plan = use->plan};
+    struct plan_record made = {
+        use->item->number, use->key, use->item->size, 0, true, use->plan};
 
     platform_mutex_lock(&history->lock);
     made.serial = made.plan.pages.size != 0 ? ++history->serial : 0;
@@ -154,7 +133,7 @@ void plan_use_begin(struct plan_use *use, struct plan_history *history,
                     const struct work_item *item) {
     *use = (struct plan_use){.history = history, .item = item};
     if (history != NULL && (item->size == 0 || item->size > FILE_SIZE_MAX)) {
-        put_plan(use, false);
+        put_plan(use);
         use->history = NULL;
     }
 }
@@ -178,25 +157,19 @@ int plan_use_take(struct plan_use *use, struct pack_job *job) {
     source = find_source(history, use);
     if (source != NULL) {
         use->source = source->serial;
-        use->origin = source->origin;
         result = table_plan_copy(&use->plan, &source->plan);
     }
     platform_mutex_unlock(&history->lock);
     return result;
 }
 
-void plan_use_end(struct plan_use *use, uint64_t packed_size) {
-    uint64_t share = (packed_size << 16) / (use->item->size + 1);
-
-    if (use->source == 0) {
-        use->origin = (struct plan_origin){use->item->number, share};
-    }
-    if (packed_size == 0 ||
+void plan_use_end(struct plan_use *use, bool is_packed) {
+    if (!is_packed ||
         use->plan.pages.size + use->plan.dialect.head.size > PLAN_SIZE_MAX) {
         table_plan_free(&use->plan);
     }
     if (use->history != NULL) {
-        put_plan(use, share != 0 && share < use->origin.share / 4 * 3);
+        put_plan(use);
     }
 }
 

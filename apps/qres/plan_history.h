@@ -15,19 +15,12 @@
 
 struct plan_history;
 
-/* The file in which a plan was first found. */
-struct plan_origin {
-    size_t number;
-    uint64_t share; /* its compressed bytes per 65,536 */
-};
-
 /* What one file exchanges with the history. */
 struct plan_use {
     struct plan_history *history; /* NULL: the file takes no part */
     const struct work_item *item;
     uint64_t key;    /* of its column names; 0: it has taken no plan */
     uint64_t source; /* identifies the plan that it received; 0: none */
-    struct plan_origin origin;
     struct table_plan plan;
 };
 
@@ -39,8 +32,8 @@ void plan_use_begin(struct plan_use *use, struct plan_history *history,
                     const struct work_item *item);
 /* Sets job->plan of an open job, after any wait. 0 or QRES_E_MEMORY. */
 int plan_use_take(struct plan_use *use, struct pack_job *job);
-/* Passes the plan on. `packed_size` is 0 if the file was not compressed. */
-void plan_use_end(struct plan_use *use, uint64_t packed_size);
+/* Passes the plan on, if the file `is_packed`. */
+void plan_use_end(struct plan_use *use, bool is_packed);
 /* False if an earlier file was repeated, so that this one gets another plan. */
 bool plan_use_confirm(const struct plan_use *use);
 

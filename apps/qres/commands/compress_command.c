@@ -271,7 +271,7 @@ static void start_task(struct task *task, const struct options *options,
                           .is_early = is_early};
     plan_use_begin(&task->plan, run->plans, item);
     task->result = run->write(task, &task->fault);
-    plan_use_end(&task->plan, task->result == QRES_OK ? task->out.size : 0);
+    plan_use_end(&task->plan, task->result == QRES_OK);
     task->is_early = false;
 }
 
@@ -289,7 +289,7 @@ static void prepare_task(const struct options *options, struct work_item *item,
         struct plan_use none;
 
         plan_use_begin(&none, ((struct task_run *)context)->plans, item);
-        plan_use_end(&none, 0);
+        plan_use_end(&none, false);
         return;
     }
     item->prepared = task;
