@@ -16,7 +16,7 @@
 #include "qres/hash.h"
 #include "thread_pool.h"
 
-#define RUN_COUNT   64 /* similar files from one search to the next */
+#define RUN_COUNT   32 /* similar files from one search to the next */
 #define SIZE_FACTOR 3 /* between similar files; plans depend on the row count */
 
 /* A larger file gains too little from a plan to wait for one. */

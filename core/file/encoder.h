@@ -40,7 +40,8 @@ struct page_plan {
     struct page_choice page; /* of the ordinary page */
     uint8_t type;
     uint8_t scale;
-    uint8_t has_front; /* 0: it had a dictionary, or was the caller's */
+    uint8_t has_operands; /* the tree reads the cells of references */
+    uint8_t has_front;    /* 0: it had a dictionary, or was the caller's */
     struct qres_front front;
     uint32_t escapes_q16;
     uint32_t rows; /* 0: there is no plan */
@@ -225,7 +226,7 @@ void qres_encoder_plan_record(const struct qres_encoder *encoder,
                               const struct gathered *group, uint32_t index,
                               const struct qres_page_input *input,
                               const struct workbench *bench);
-/* Whether the row group is unlike the plan after single columns were searched. */
+/* Whether a settled row group calls for a search of all its columns. */
 int qres_encoder_plan_is_outgrown(const struct qres_encoder *encoder,
                                   const struct gathered *group);
 /* Starts the search of all columns and relations, and ends it. */

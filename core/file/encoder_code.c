@@ -718,6 +718,9 @@ static int settle_group(struct coding *coding) {
 
     if (error == QRES_OK && was_planned &&
         qres_encoder_plan_is_outgrown(encoder, group)) {
+        for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+            group->slots[i].planned_size = group->slots[i].size;
+        }
         restart_search(coding);
         error = settle_pages(coding);
     }

@@ -166,6 +166,7 @@ void qres_encoder_plan_record(const struct qres_encoder *encoder,
     slot->is_searched = 1;
     plan->tree = *bench->tree;
     plan->tree.size = is_tree ? plan->tree.size : 0;
+    plan->has_operands = qres_transform_operands(slot->memory, slot->size) != 0;
     plan->page = slot->choice;
     plan->has_front = input->column->front.alphabet_count == 0 &&
                       !encoder->streams[index].given;
@@ -217,7 +218,10 @@ int qres_encoder_plan_is_outgrown(const struct qres_encoder *encoder,
 void qres_encoder_plan_clear(struct qres_encoder *encoder) {
     for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
         for (unsigned j = 0; j < PAGE_PLAN_COUNT; j++) {
-            encoder->streams[i].plan->pages[j].rows = 0;
+            struct page_plan *plan = &encoder->streams[i].plan->pages[j];
+
+            /* The others hold under any references, and may beat the search. */
+            plan->rows = plan->has_operands ? 0 : plan->rows;
         }
         encoder->streams[i].known = encoder->streams[i].given;
     }
