@@ -239,14 +239,15 @@ static inline size_t take_known(struct column_walk *walk, size_t row,
                 &known[place_cell(cells[row], hash_bits, last)];
             size_t size = own->size - 1u;
 
-            if (mask[row] != 0) {
-                if (own->cell != cells[row] || size > room) {
-                    break;
-                }
-                room -= size;
-                tally += own->tally;
-                *out++ = own->code;
+            if (mask[row] == 0) {
+                continue;
             }
+            if (own->cell != cells[row] || size > room) {
+                break;
+            }
+            room -= size;
+            tally += own->tally;
+            *out++ = own->code;
         }
         for (unsigned i = CELL_EFFECT_VARIES - 1; i != 0;
              i--, tally >>= TALLY_BITS) {

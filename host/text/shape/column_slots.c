@@ -99,8 +99,8 @@ static unsigned find_shape_tag(struct slot_cache_entries *entries,
                                const struct qres_shape *shape) {
     size_t i = 0;
 
-    /* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): only a miss */
-    while (i < entries->shape_count &&
+    while (i < entries->shape_count && /* unequal padding is only a miss */
+           /* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison) */
            memcmp(&entries->shapes[i], shape, sizeof *shape) != 0) {
         i++;
     }

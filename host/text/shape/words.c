@@ -60,22 +60,20 @@ int qres_words_find_all(struct qres_words *words, const struct qres_cell *cells,
     }
     for (size_t i = 0; i < count; i++) {
         struct qres_cell cell = cells[i];
-        int64_t index = INT64_MIN;
+        uint32_t *word = NULL;
 
         cell_class_prefetch(cells, i, count);
         if (cell.text != NULL) {
-            uint32_t *word =
-                &recent[qres_cell_hash_ends(cell) >> (64 - RECENT_BITS)];
-
-            if (*word == 0 ||
-                !qres_cell_same_in_text(words->cells.items[*word - 1], cell)) {
-                RETURN_IF_ERROR(qres_words_find(words, cell, limit, word));
-                ++*word;
-            }
-            index = *word - 1;
+            word = &recent[qres_cell_hash_ends(cell) >> (64 - RECENT_BITS)];
+        }
+        if (word != NULL &&
+            (*word == 0 ||
+             !qres_cell_same_in_text(words->cells.items[*word - 1], cell))) {
+            RETURN_IF_ERROR(qres_words_find(words, cell, limit, word));
+            ++*word;
         }
         if (indices != NULL) {
-            indices[i] = index;
+            indices[i] = word != NULL ? (int64_t)*word - 1 : INT64_MIN;
         }
     }
     return QRES_OK;
