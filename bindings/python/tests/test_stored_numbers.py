@@ -81,7 +81,8 @@ def test_repeated_cells_match_cells_read_by_row(folder):
         results = []
         for other in None, 200:
             path = compress(folder, "".join(
-                line + ("\n" if i == other else "\r\n") for i, line in enumerate(lines)))
+                line + ("\n" if i == other else "\r\n")
+                for i, line in enumerate(lines)))
             with warnings.catch_warnings(record=True) as caught:
                 warnings.simplefilter("always")
                 values = [qres.open(path, **types).read(rows=rows)["reading"].tolist()
