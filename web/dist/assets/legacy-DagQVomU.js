@@ -1,1 +1,0 @@
-import{Bn as e}from"./index-DssDkvAn.js";e();
