@@ -25,8 +25,8 @@
                   .predicted_cost_min = 64, .budget = 24, .reserve_share = 4,  \
                   .step_share = 32, .match_share = 64, .match_bits = 32,       \
                   .tiny_size = 240, .small_share = 32, .leaf_rows_min = 256,   \
-                  .doubts_segments = 1, .hope_share = 16, .range_bits_max = 4, \
-                  .prefers_ranks = 1
+                  .doubts_segments = 1, .prices_formulas = 1,                  \
+                  .hope_share = 16, .range_bits_max = 4, .prefers_ranks = 1
 #define BRIEF_TEXT                                                             \
     .trusts_parser = 1, .parses_apart = 1, .prefers_patterns = 1,              \
     .pattern_uses_min = 8

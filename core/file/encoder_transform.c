@@ -8,6 +8,7 @@
 #include <string.h>
 
 #define SMALL_ROWS     512
+#define LONG_ROWS      (QRES_ROWS_MAX / 4 * 3)
 #define SMALL_CELLS    (1 << 15)
 #define LARGE_CELLS    (1 << 20)
 #define SCREENED_SHARE 5  /* that a page must save after a screening */
@@ -234,6 +235,28 @@ static void avoid_slow_steps(struct page_trial *trial,
     }
 }
 
+/*
+ * A formula makes a reader decode the pages of its operands, so in a long page
+ * it must save a third against a tree without it and the linear predictors.
+ */
+static void avoid_formulas(struct page_trial *trial,
+                           const struct workbench *bench) {
+    enum { FORMULA = 1 << QRES_TRANSFORM_FORMULA };
+    const struct slot *slot = trial->slot;
+    struct qres_transform_plan *plan = &trial->input.plan;
+    uint8_t signal_count = plan->signal_count;
+
+    if (trial->encoder->effort->prices_formulas &&
+        trial->input.page.count >= LONG_ROWS &&
+        (qres_transform_steps(slot->memory, slot->size) & FORMULA) != 0 &&
+        slot->size > slot->saving / 2) {
+        trial->best_size = slot->size + slot->size / 2;
+        trial->input.skipped_steps = FORMULA;
+        plan->signal_count = 0;
+        plan->signal_count = improve_slot(trial, bench) ? 0 : signal_count;
+    }
+}
+
 static int search_slot(struct page_trial *trial,
                        const struct workbench *bench) {
     const struct qres_encoder *encoder = trial->encoder;
@@ -244,6 +267,7 @@ static int search_slot(struct page_trial *trial,
     }
     if (is_improved) {
         avoid_slow_steps(trial, bench);
+        avoid_formulas(trial, bench);
     }
     return is_improved;
 }
@@ -293,6 +317,9 @@ int qres_encoder_transform(const struct qres_encoder *encoder,
     is_improved = trial->best_size > SAVING_MIN + 1 &&
                   trial->best_size >= encoder->streams[index].size_min &&
                   search_slot(trial, bench);
+    if (encoder->has_plan) { /* then one thread has the column */
+        encoder->plans[index].signal_count = trial->input.plan.signal_count;
+    }
     /* A search can miss the plan's steps, and later pages would lack them. */
     if (plan != NULL && plan->tree.size != 0 &&
         slot->planned_size < slot->size &&

@@ -59,6 +59,7 @@ struct effort {
     uint8_t grid_bits_min;   /* per value that may lie on a grid */
     uint8_t rises_per_fall;  /* of a sequence that is worth differencing */
     uint8_t slow_step_share; /* that keys and grids must save; 0: any */
+    uint8_t prices_formulas; /* those of long pages must save a third */
     uint8_t uses_symbols;    /* 0: no symbol leaves, and one coder per leaf */
     uint8_t regroups;        /* idle values and dictionaries of floats */
     uint8_t folds;           /* dictionaries in order of frequency */
