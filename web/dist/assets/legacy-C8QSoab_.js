@@ -1,0 +1,1 @@
+import{Bn as e}from"./index-Cz2eAwU0.js";e();

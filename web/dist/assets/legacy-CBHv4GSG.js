@@ -1,1 +1,0 @@
-import{Bn as e}from"./index-D1P9_Vi8.js";e();
