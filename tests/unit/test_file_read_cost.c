@@ -231,6 +231,28 @@ static void small_tables_keep_references_for_transforms(void **state) {
     assert_in_range(priced.size, 1, unpriced.size);
 }
 
+/* Two scaled columns that differ by noise of so many bits. */
+static void fill_twins(int64_t *first, int64_t *second, size_t rows,
+                       unsigned bits) {
+    for (size_t i = 0; i < rows; i++) {
+        second[i] = draw(1 << 28);
+        first[i] = (second[i] + draw(1u << bits)) * 1000 + 7;
+        second[i] = second[i] * 1000 + 7;
+    }
+}
+
+static void long_formulas_must_save_a_third(void **state) {
+    enum { FORMULA = 1 << QRES_TRANSFORM_FORMULA };
+    struct table table = {fill_twins, 2, 50000, QRES_TYPE_I64};
+
+    (void)state;
+    assert_true(write_table(table, QRES_TRANSFORMS_THOROUGH).steps & FORMULA);
+    table.setting = 14;
+    assert_false(write_table(table, QRES_TRANSFORMS_THOROUGH).steps & FORMULA);
+    table.rows = 20000;
+    assert_true(write_table(table, QRES_TRANSFORMS_THOROUGH).steps & FORMULA);
+}
+
 static void fill_float_walks(int64_t *first, int64_t *second, size_t rows,
                              unsigned common) {
     fill_walks(first, second, rows, common);
@@ -434,6 +456,7 @@ int main(void) {
 
     ROWS_TEST(&rows, references_must_save_a_share);
     ROWS_TEST(&rows, small_tables_keep_references_for_transforms);
+    ROWS_TEST(&rows, long_formulas_must_save_a_third);
     ROWS_TEST(&rows, text_refers_to_no_floats);
     ROWS_TEST(&rows, no_saving_justifies_symbols);
     ROWS_TEST(&rows, idle_values_are_set_apart);
