@@ -84,11 +84,15 @@ static uint64_t estimate_size(const struct page_plan *plan, size_t rows,
            ((uint64_t)plan->rows * plan->activity);
 }
 
+/* Fewer rows may have the same fixed costs, and so keep the plan's size. */
 static void measure_drift(const struct page_plan *plan, size_t rows,
                           struct slot *slot) {
-    uint64_t size = estimate_size(plan, rows, plan->activity);
+    uint64_t least = estimate_size(plan, rows, plan->activity);
+    uint64_t most = least > plan->size ? least : plan->size;
 
-    slot->drift = (uint32_t)qres_abs64((int64_t)slot->size - (int64_t)size);
+    slot->drift = (uint32_t)(slot->size < least  ? least - slot->size
+                             : slot->size > most ? slot->size - most
+                                                 : 0);
 }
 
 struct page_plan *qres_encoder_plan_find(const struct qres_encoder *encoder,
