@@ -1,1 +1,0 @@
-import{Bn as e}from"./index-Cz2eAwU0.js";e();

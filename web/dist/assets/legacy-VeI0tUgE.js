@@ -1,0 +1,1 @@
+import{Bn as e}from"./index-D9__naMs.js";e();
