@@ -14,7 +14,6 @@
 #include <string.h>
 
 #include "base_json.h"
-#include "base_os.h"
 #include "choices.h"
 #include "file_dataset.h"
 #include "file_reader.h"
@@ -36,6 +35,10 @@
 #include "output_guard.h"
 #include "output_name.h"
 #include "dataset_select.h"
+
+#ifndef QRES_PORTABLE_ONLY
+#include "base_os.h"
+#endif
 
 #define SUFFIX ".qres"
 
