@@ -73,6 +73,12 @@ foreach(program ${programs})
     # A program loads only those libraries that it calls.
     target_link_options(${program} PRIVATE
       $<$<PLATFORM_ID:Linux>:LINKER:--as-needed>)
+    # As in a released wheel, whose size the tests check with this command.
+    if(program STREQUAL qres AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo
+       AND NOT QRES_SANITIZE)
+      target_link_options(qres PRIVATE
+        $<$<PLATFORM_ID:Linux>:LINKER:--gc-sections>)
+    endif()
     if(QRES_INSTALL)
       if(program STREQUAL qresd)
         install(TARGETS qresd COMPONENT qresd)
