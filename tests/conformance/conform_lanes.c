@@ -269,6 +269,11 @@ static void fold_long_run(struct conform *c, unsigned kind) {
         seed = seed * 1664525u + 1013904223u;
     }
     qres_bit_writer_init(&out, memory->coded, sizeof memory->coded);
+    if (qres_lanes_encode_brief(&run, memory->values, conform_scratch, &out) !=
+        QRES_OK) {
+        conform_u32(c, 4);
+    }
+    qres_bit_writer_init(&out, memory->coded, sizeof memory->coded);
     if (qres_lanes_encode(&run, memory->values, conform_scratch, &out) !=
         QRES_OK) {
         conform_u32(c, 4);
