@@ -1,7 +1,7 @@
 /*
  * behaviour.h: learns how a series reports, and what its values are.
  *
- * Module: recorder/config. Spec: spec/behaviour.md. Rules, offline checks,
+ * Module: recorder/behaviour. Spec: spec/behaviour.md. Rules, offline checks,
  * detectors and charts share this model.
  */
 #ifndef QRES_HOST_BEHAVIOUR_H

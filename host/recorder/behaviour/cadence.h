@@ -1,7 +1,7 @@
 /*
  * cadence.h: learns the interval between the rows of a stream.
  *
- * Module: recorder/config. Learns how often a stream or device reports, and
+ * Module: recorder/behaviour. Learns how often a stream or device reports, and
  * when it is due. Spec: spec/alerts.md 4. A pause is the time between two
  * arrivals, and a gap the time between two timestamps. Both are needed: an
  * import has short pauses, and a device that uploads batches has short gaps.

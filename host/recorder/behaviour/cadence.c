@@ -1,7 +1,7 @@
 /*
  * cadence.c: learns how often a stream or device reports, and when it is due.
  *
- * Module: recorder/config. Spec: spec/alerts.md 4.
+ * Module: recorder/behaviour. Spec: spec/alerts.md 4.
  */
 #include "cadence.h"
 

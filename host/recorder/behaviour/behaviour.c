@@ -1,7 +1,7 @@
 /*
  * behaviour.c: learns how a series reports, and what its values are.
  *
- * Module: recorder/config. Spec: spec/behaviour.md 2 and 3.
+ * Module: recorder/behaviour. Spec: spec/behaviour.md 2 and 3.
  */
 #include "behaviour.h"
 
