@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 
 #include "analysis_hourly.h"
 #include "anomaly_events.h"
@@ -33,6 +34,34 @@ struct arrival_pace {
     int64_t usual_delay_s; /* of the first row of a batch */
     int64_t period_s;      /* between batches */
 };
+
+#define PACE_PERIOD_MIN_S  10
+#define PACE_BACKLOG_MAX_S (INT64_C(2) * 86400)
+
+/* Call it for every row. `limit_s` is the setting `late-after`. */
+static inline bool arrival_is_late(struct arrival_pace *pace, int64_t time_s,
+                                   int64_t now_s, int64_t limit_s) {
+    int64_t delay_s = now_s - time_s;
+    int64_t period_s = now_s - pace->mark_s;
+
+    if (llabs(period_s) >= PACE_PERIOD_MIN_S) {
+        if (pace->mark_s != 0 &&
+            llabs(delay_s - pace->mark_delay_s) <= period_s / 2) {
+            pace->usual_delay_s = delay_s;
+            pace->period_s = period_s;
+        } else if (pace->mark_s != 0 && period_s > limit_s &&
+                   delay_s <= period_s + limit_s &&
+                   delay_s <= PACE_BACKLOG_MAX_S) {
+            /* The device delivers what it has measured during a pause. */
+            pace->usual_delay_s = pace->period_s = delay_s;
+        }
+        pace->mark_s = now_s;
+        pace->mark_delay_s = delay_s;
+    }
+    return delay_s > limit_s &&
+           (delay_s > pace->usual_delay_s + limit_s ||
+            delay_s < pace->usual_delay_s - pace->period_s - limit_s);
+}
 
 /* ==== Detector store (detector_store.c) =================================== */
 
@@ -115,6 +144,14 @@ struct event_limit {
     int64_t summarised_s;
     uint64_t omitted[DEVICE_EVENT_COUNT]; /* since the last summary */
 };
+
+/* Per minute. */
+#define STREAM_EVENTS_MAX      10
+#define RECORDER_EVENTS_MAX    60
+#define RECORDER_SUMMARIES_MAX 60
+
+/* Counts an event, unless the current minute has had `max` of them. */
+bool event_limit_take(struct hook_quota *quota, unsigned max, int64_t now_s);
 
 /* Whether to raise an event now; otherwise it is counted. */
 bool event_limit_admit(struct event_limit *limit, struct hook *hook,

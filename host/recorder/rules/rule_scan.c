@@ -1,7 +1,7 @@
 /*
  * rule_scan.c: starts the rules from the newest stored values.
  *
- * Module: recorder/monitor. Spec: spec/alerts.md 7.5. A child process reads the
+ * Module: recorder/rules. Spec: spec/alerts.md 7.5. A child process reads the
  * rows, so that ingestion never waits for the archive. It prints a line for
  * each series, and one for each rule.
  */
@@ -10,7 +10,6 @@
 
 #include "behaviour_table.h"
 #include "own_program.h"
-#include "recorder_monitor_private.h"
 #include "rule_private.h"
 #include "settings.h"
 #include "wall_clock.h"

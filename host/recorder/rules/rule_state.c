@@ -1,10 +1,8 @@
 /*
  * rule_state.c: the state of each rule and series.
  *
- * Module: recorder/monitor. Spec: spec/alerts.md 7.3.
+ * Module: recorder/rules. Spec: spec/alerts.md 7.3.
  */
-#include "recorder_monitor_private.h"
-
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,6 +10,7 @@
 
 #include "base_collections.h"
 #include "rule_private.h"
+#include "state_file.h"
 #include "wall_clock.h"
 
 #define COMPACTION_SIZE 262144

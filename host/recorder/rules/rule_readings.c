@@ -1,11 +1,10 @@
 /*
  * rule_readings.c: reports rules that have lost their readings.
  *
- * Module: recorder/monitor. Spec: spec/alerts.md 7.4. Such a rule cannot fire,
+ * Module: recorder/rules. Spec: spec/alerts.md 7.4. Such a rule cannot fire,
  * which must not be mistaken for good news.
  */
 #include "behaviour_table.h"
-#include "recorder_monitor_private.h"
 #include "rule_private.h"
 #include "settings.h"
 #include "wall_clock.h"

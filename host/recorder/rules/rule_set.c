@@ -1,10 +1,8 @@
 /*
  * rule_set.c: restores the rules of a recorder, and saves their state.
  *
- * Module: recorder/monitor. Spec: spec/alerts.md 7.3.
+ * Module: recorder/rules. Spec: spec/alerts.md 7.3.
  */
-#include "recorder_monitor_private.h"
-
 #include <unistd.h>
 
 #include "databases.h"

@@ -1,7 +1,7 @@
 /*
  * rule_set.h: evaluates alert rules and stores their state.
  *
- * Module: recorder/monitor.
+ * Module: recorder/rules.
  */
 #ifndef QRES_HOST_RULE_SET_H
 #define QRES_HOST_RULE_SET_H

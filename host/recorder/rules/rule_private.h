@@ -1,7 +1,7 @@
 /*
  * rule_private.h: what the files of the rule engine share.
  *
- * Module: recorder/monitor. Spec: spec/alerts.md 7.
+ * Module: recorder/rules. Spec: spec/alerts.md 7.
  */
 #ifndef QRES_HOST_RULE_PRIVATE_H
 #define QRES_HOST_RULE_PRIVATE_H

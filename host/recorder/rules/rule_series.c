@@ -1,10 +1,9 @@
 /*
  * rule_series.c: takes one series of a rule from ok to pending to firing.
  *
- * Module: recorder/monitor. Spec: spec/alerts.md 7.2. A value holds until the
+ * Module: recorder/rules. Spec: spec/alerts.md 7.2. A value holds until the
  * next one, so either a later row or the clock completes a duration.
  */
-#include "recorder_monitor_private.h"
 #include "rule_private.h"
 #include "settings.h"
 

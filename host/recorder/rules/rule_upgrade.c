@@ -2,14 +2,14 @@
  * rule_upgrade.c: moves the events that release 0.5 kept with the state of its
  * rules into the notification queue.
  *
- * Module: recorder/monitor. Spec: spec/alerts.md 7.3.
+ * Module: recorder/rules. Spec: spec/alerts.md 7.3.
  */
-#include "recorder_monitor_private.h"
 #include "rule_private.h"
 
 #include <stdio.h>
 
 #include "rule_set.h"
+#include "state_file.h"
 
 /* Only the text names the alert, whose later events must not overtake it. */
 static void recover_key(const char *text, char series[ALERT_TEXT_SIZE],

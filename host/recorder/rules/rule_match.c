@@ -1,13 +1,12 @@
 /*
  * rule_match.c: finds the values of a row that rules name, and compares them.
  *
- * Module: recorder/monitor. Spec: spec/alerts.md 7.1.
+ * Module: recorder/rules. Spec: spec/alerts.md 7.1.
  */
 #include <strings.h>
 
 #include "analysis_hourly.h"
 #include "device_message.h"
-#include "recorder_monitor_private.h"
 #include "rule_private.h"
 #include "settings.h"
 #include "text_csv.h"

@@ -1,12 +1,11 @@
 /*
  * rule_alerts.c: lists the alerts of firing rules, and sends their events.
  *
- * Module: recorder/monitor. Spec: spec/alerts.md 7.2.
+ * Module: recorder/rules. Spec: spec/alerts.md 7.2.
  */
 #include <inttypes.h>
 
 #include "analysis_hourly.h"
-#include "recorder_monitor_private.h"
 #include "rule_private.h"
 #include "settings.h"
 #include "utf8.h"

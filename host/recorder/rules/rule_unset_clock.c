@@ -1,7 +1,7 @@
 /*
  * rule_unset_clock.c: dates the live samples of a device without a clock.
  *
- * Module: recorder/monitor. Spec: spec/alerts.md 7.2. An import can also start
+ * Module: recorder/rules. Spec: spec/alerts.md 7.2. An import can also start
  * in 1970, so the first samples of a burst wait for what follows them.
  */
 #include "rule_private.h"
