@@ -77,6 +77,44 @@ extern const struct setting_topic setting_topics[TOPIC_COUNT];
 /* Frees the strings of a struct stream_setting, or else a struct settings. */
 void setting_keys_free(void *target, bool is_stream);
 
+/* ==== Setting values (setting_values.c) =================================== */
+
+/* The member of `target` that stores the value of the key. */
+void *setting_member(const struct setting_key *key, void *target);
+
+/* For `put` of a struct setting_key. */
+bool setting_store_text(const struct setting_key *key, void *target,
+                        const char *value, char reason[REASON_SIZE]);
+bool setting_store_choice(const struct setting_key *key, void *target,
+                          const char *value, char reason[REASON_SIZE]);
+bool setting_store_size(const struct setting_key *key, void *target,
+                        const char *value, char reason[REASON_SIZE]);
+bool setting_store_count(const struct setting_key *key, void *target,
+                         const char *value, char reason[REASON_SIZE]);
+bool setting_store_days(const struct setting_key *key, void *target,
+                        const char *value, char reason[REASON_SIZE]);
+bool setting_store_days_or_zero(const struct setting_key *key, void *target,
+                                const char *value, char reason[REASON_SIZE]);
+bool setting_store_body_size(const struct setting_key *key, void *target,
+                             const char *value, char reason[REASON_SIZE]);
+bool setting_store_join(const struct setting_key *key, void *target,
+                        const char *value, char reason[REASON_SIZE]);
+bool setting_store_term(const struct setting_key *key, void *target,
+                        const char *value, char reason[REASON_SIZE]);
+bool setting_store_by_name(const struct setting_key *key, void *target,
+                           const char *value, char reason[REASON_SIZE]);
+
+/* For `check` of a struct setting_key. */
+bool setting_check_listen(const char *value, char reason[REASON_SIZE]);
+bool setting_check_contacts(const char *value, char reason[REASON_SIZE]);
+bool setting_check_http(const char *value, char reason[REASON_SIZE]);
+bool setting_check_sync(const char *value, char reason[REASON_SIZE]);
+bool setting_check_sensitivity(const char *value, char reason[REASON_SIZE]);
+bool setting_check_anomaly_peers(const char *value, char reason[REASON_SIZE]);
+bool setting_check_late_after(const char *value, char reason[REASON_SIZE]);
+bool setting_check_notify_repeat(const char *value, char reason[REASON_SIZE]);
+bool setting_check_hosts(const char *value, char reason[REASON_SIZE]);
+
 /* Replaces `*text` with a copy of a value that is not empty. */
 bool setting_put_text(char **text, const char *key, const char *value,
                       char reason[REASON_SIZE]);

@@ -1,301 +1,16 @@
 /*
- * setting_keys.c: the table of settings, and the parsers of their values.
+ * setting_keys.c: the table of settings.
  *
  * Module: recorder/config.
  */
 #include "recorder_config_private.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "anomaly_events.h"
-#include "base_cli.h"
-#include "base_collections.h"
-#include "contact_list.h"
 #include "remote_settings.h"
 #include "setting_keys.h"
-#include "source_type.h"
 #include "uplink_receiver.h"
-
-#define DAYS_MOST   100000
-#define SYNC_MAX_MS 3600000
-#define COUNT_MAX   100000000
-
-static void *member_of(const struct setting_key *key, void *target) {
-    return (char *)target + key->offset;
-}
-
-bool setting_refuse(char reason[REASON_SIZE], const char *problem,
-                    const char *value, const char *remedy) {
-    (void)snprintf(reason, REASON_SIZE, "%s \"%.200s%s\": %s", problem, value,
-                   strlen(value) > 200 ? "..." : "", remedy);
-    return false;
-}
-
-static bool refuse_value(char reason[REASON_SIZE], const char *key,
-                         const char *value, const char *remedy) {
-    char problem[48];
-
-    (void)snprintf(problem, sizeof problem, "invalid %s value", key);
-    return setting_refuse(reason, problem, value, remedy);
-}
-
-bool setting_put_text(char **text, const char *key, const char *value,
-                      char reason[REASON_SIZE]) {
-    char *copy = value[0] == '\0' ? NULL : strdup(value);
-
-    if (copy == NULL) {
-        return refuse_value(reason, key, value,
-                            value[0] == '\0' ? "it must not be empty"
-                                             : "out of memory");
-    }
-    free(*text);
-    *text = copy;
-    return true;
-}
-
-bool setting_check_choices(const struct setting_key *key, const char *value,
-                           char reason[REASON_SIZE]) {
-    char remedy[REASON_SIZE / 2] = "expected";
-
-    for (const char *at = key->choices; *at != '\0'; at = cli_choice_next(at)) {
-        size_t size = strlen(remedy);
-
-        if (strlen(value) == (size_t)cli_choice_size(at) &&
-            strncmp(at, value, strlen(value)) == 0) {
-            return true;
-        }
-        (void)snprintf(remedy + size, sizeof remedy - size, "%s %.*s",
-                       at == key->choices             ? ""
-                       : *cli_choice_next(at) != '\0' ? ","
-                                                      : " or",
-                       cli_choice_size(at), at);
-    }
-    return refuse_value(reason, key->name, value, remedy);
-}
-
-static bool put_text(const struct setting_key *key, void *target,
-                     const char *value, char reason[REASON_SIZE]) {
-    return (key->choices == NULL ||
-            setting_check_choices(key, value, reason)) &&
-           (key->check == NULL || key->check(value, reason)) &&
-           setting_put_text(member_of(key, target), key->name, value, reason);
-}
-
-static bool put_choice(const struct setting_key *key, void *target,
-                       const char *value, char reason[REASON_SIZE]) {
-    bool *choice = member_of(key, target);
-
-    *choice = strcmp(value, "yes") == 0;
-    return *choice || strcmp(value, "no") == 0 ||
-           refuse_value(reason, key->name, value, "expected yes or no");
-}
-
-static bool parse_days(unsigned *days, const char *key, const char *value,
-                       bool may_be_none, char reason[REASON_SIZE]) {
-    size_t digits = strspn(value, "0123456789");
-    unsigned long count = strtoul(value, NULL, 10);
-
-    if (digits == 0 || value[digits] != '\0' || (count == 0 && !may_be_none)) {
-        return refuse_value(reason, key, value,
-                            may_be_none
-                                ? "expected a number of days"
-                                : "expected a number of days, at least 1");
-    }
-    *days = count > DAYS_MOST ? DAYS_MOST : (unsigned)count;
-    return true;
-}
-
-static bool put_size(const struct setting_key *key, void *target,
-                     const char *value, char reason[REASON_SIZE]) {
-    return byte_size_read(value, member_of(key, target)) ||
-           refuse_value(reason, key->name, value, BYTE_SIZE_EXPECTED);
-}
-
-static bool put_count(const struct setting_key *key, void *target,
-                      const char *value, char reason[REASON_SIZE]) {
-    uint64_t count = scalar_parse_count(value, COUNT_MAX);
-
-    if (count == 0) {
-        return refuse_value(reason, key->name, value,
-                            "expected a number from 1 to 100000000");
-    }
-    *(unsigned *)member_of(key, target) = (unsigned)count;
-    return true;
-}
-
-static bool put_days(const struct setting_key *key, void *target,
-                     const char *value, char reason[REASON_SIZE]) {
-    return parse_days(member_of(key, target), key->name, value, false, reason);
-}
-
-static bool put_days_or_zero(const struct setting_key *key, void *target,
-                             const char *value, char reason[REASON_SIZE]) {
-    return parse_days(member_of(key, target), key->name, value, true, reason);
-}
-
-/* ---- single keys -------------------------------------------------------- */
-
-static bool check_listen(const char *value, char reason[REASON_SIZE]) {
-    struct net_address ignored;
-
-    return settings_parse_address(SOCKET_OF_NODE, value, &ignored, reason);
-}
-
-static bool check_contacts(const char *value, char reason[REASON_SIZE]) {
-    struct contact_list ignored;
-    const char *problem = contact_list_parse(&ignored, value);
-
-    return problem == NULL ||
-           setting_refuse(reason, "invalid contacts", value, problem);
-}
-
-static bool check_http(const char *value, char reason[REASON_SIZE]) {
-    struct net_address ignored;
-
-    return settings_parse_address(SOCKET_OF_HTTP, value, &ignored, reason);
-}
-
-uint64_t setting_duration_ms(const char *text) {
-    size_t digits = strspn(text, "0123456789");
-    const char *unit = text + digits;
-    uint64_t count = digits < 10 ? strtoul(text, NULL, 10) : 0;
-
-    return strcmp(unit, "ms") == 0  ? count
-           : strcmp(unit, "s") == 0 ? count * 1000
-           : strcmp(unit, "m") == 0 ? count * 60000
-           : strcmp(unit, "h") == 0 ? count * 3600000
-           : strcmp(unit, "d") == 0 ? count * 86400000
-                                    : 0;
-}
-
-uint64_t setting_interval_ms(const char *text) {
-    uint64_t ms = strchr(text, 'h') == NULL ? setting_duration_ms(text) : 0;
-
-    return ms <= SYNC_MAX_MS ? ms : 0;
-}
-
-static bool check_sync(const char *value, char reason[REASON_SIZE]) {
-    return setting_interval_ms(value) != 0 ||
-           refuse_value(reason, "sync", value,
-                        "expected an interval from 1ms to 60m, such as 200ms, "
-                        "30s or 5m");
-}
-
-/* Even an almost empty sync writes a page, so the interval decides the wear. */
-const char *settings_sync(const struct settings *settings) {
-    return settings_acknowledge_early(settings) &&
-                   settings_origin(settings, "sync") == NULL
-               ? "5s"
-               : settings->sync;
-}
-
-uint64_t settings_sync_ms(const struct settings *settings) {
-    return setting_interval_ms(settings_sync(settings));
-}
-
-bool settings_acknowledge_early(const struct settings *settings) {
-    return strcmp(settings->acknowledge, "early") == 0;
-}
-
-static bool check_sensitivity(const char *value, char reason[REASON_SIZE]) {
-    return strcmp(value, "off") == 0 || anomaly_sensitivity_parse(value) != 0 ||
-           refuse_value(reason, "anomaly-sensitivity", value,
-                        "expected " ANOMALY_SENSITIVITY_RANGE ", or off");
-}
-
-uint32_t settings_anomaly_sensitivity(const struct settings *settings) {
-    return anomaly_sensitivity_parse(settings->anomaly_sensitivity);
-}
-
-static bool check_anomaly_peers(const char *value, char reason[REASON_SIZE]) {
-    const char *at = value;
-
-    do {
-        if (strspn(at, " \t") == strcspn(at, ",")) {
-            return refuse_value(reason, "anomaly-peers", value,
-                                "expected field names, such as temp,hum");
-        }
-        at += strcspn(at, ",");
-    } while (*at++ != '\0');
-    return true;
-}
-
-static bool check_late_after(const char *value, char reason[REASON_SIZE]) {
-    return strcmp(value, "off") == 0 || setting_duration_ms(value) >= 1000 ||
-           refuse_value(
-               reason, "late-after", value,
-               "expected a duration such as 90s, 30m, 6h or 2d, or off");
-}
-
-int64_t settings_late_after_s(const struct settings *settings) {
-    return (int64_t)(setting_duration_ms(settings->late_after) / 1000);
-}
-
-static bool check_notify_repeat(const char *value, char reason[REASON_SIZE]) {
-    return strcmp(value, "off") == 0 || setting_duration_ms(value) >= 60000 ||
-           refuse_value(reason, "notify-repeat", value,
-                        "expected a duration of at least 1m, such as 30m, 4h "
-                        "or 1d, or off");
-}
-
-int64_t settings_notify_repeat_s(const struct settings *settings) {
-    return (int64_t)(setting_duration_ms(settings->notify_repeat) / 1000);
-}
-
-static bool check_hosts(const char *value, char reason[REASON_SIZE]) {
-    static const char allowed[] = "abcdefghijklmnopqrstuvwxyz"
-                                  "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_, ";
-
-    return value[strspn(value, allowed)] == '\0' ||
-           refuse_value(reason, "http-hosts", value,
-                        "expected host names without a scheme, port or "
-                        "wildcard, as in qres.example.org,recorder");
-}
-
-static bool put_body_size(const struct setting_key *key, void *target,
-                          const char *value, char reason[REASON_SIZE]) {
-    return put_size(key, target, value, reason) &&
-           (*(uint64_t *)member_of(key, target) <= (uint64_t)1 << 30 ||
-            refuse_value(reason, key->name, value, "expected at most 1G"));
-}
-
-static bool put_join(const struct setting_key *key, void *target,
-                     const char *value, char reason[REASON_SIZE]) {
-    struct settings *settings = target;
-
-    if (settings->join_count == JOINS_MOST) {
-        return setting_refuse(
-            reason, "cannot add join file", value,
-            "a recorder can join at most one swarm and one neighbourhood");
-    }
-    return setting_put_text(&settings->joins[settings->join_count], key->name,
-                            value, reason) &&
-           ++settings->join_count != 0;
-}
-
-static bool put_term(const struct setting_key *key, void *target,
-                     const char *value, char reason[REASON_SIZE]) {
-    return terms_put(&((struct settings *)target)->privacy,
-                     (enum terms_key)key->offset, key->name, value, reason);
-}
-
-static bool put_by_name(const struct setting_key *key, void *target,
-                        const char *value, char reason[REASON_SIZE]) {
-    const struct stream_setting *stream = target;
-
-    if (stream->part != NULL ||
-        (stream->type != NULL && stream->type->is_joined)) {
-        return setting_refuse(
-            reason, "cannot set by-name for stream", stream->name,
-            "by-name requires a stream with a single source, not one "
-            "joined from NAME/PART sources");
-    }
-    return put_choice(key, target, value, reason);
-}
-
-/* ---- the table ---------------------------------------------------------- */
 
 static const char *get_join(const void *target, size_t index) {
     const struct settings *settings = target;
@@ -363,16 +78,19 @@ const struct setting_topic setting_topics[TOPIC_COUNT] = {
     .offset = offsetof(struct stream_setting, member), .is_of_stream = true
 
 /* The type in the reference, the parser and the storage of a value. */
-#define TEXT(name) .type = (name), .put = put_text, .kind = SETTING_TEXT
+#define TEXT(name)                                                             \
+    .type = (name), .put = setting_store_text, .kind = SETTING_TEXT
 #define BOOLEAN_BY(parser)                                                     \
     .type = "boolean", .put = (parser), .kind = SETTING_BOOLEAN
-#define BOOLEAN BOOLEAN_BY(put_choice), .choices = "yes no", .initial = "no"
+#define BOOLEAN                                                                \
+    BOOLEAN_BY(setting_store_choice), .choices = "yes no", .initial = "no"
 #define INTEGER(parser)                                                        \
     .type = "integer", .put = (parser), .kind = SETTING_NUMBER
 #define SIZE(parser) .type = "size", .put = (parser), .kind = SETTING_SIZE
 #define SOURCE(name) .type = (name), .is_of_stream = true
 #define TERM(name, term)                                                       \
-    .type = (name), .put = put_term, .kind = SETTING_TERM, .offset = (term)
+    .type = (name), .put = setting_store_term, .kind = SETTING_TERM,           \
+    .offset = (term)
 #define TARGET(name, option)                                                   \
     .type = (name), .put = settings_forward_put, .kind = SETTING_TARGET,       \
     .offset = (option), .can_repeat = true
@@ -397,7 +115,7 @@ const struct setting_key setting_keys[] = {
              "on 127.0.0.1, ADDRESS:PORT on that address"},
     {"post", "STREAM", TOPIC_STREAM, 4, SOURCE("`yes`"),
      .help = "record rows posted over HTTP; requires --http"},
-    {"by-name", "STREAM", TOPIC_STREAM, BOOLEAN_BY(put_by_name),
+    {"by-name", "STREAM", TOPIC_STREAM, BOOLEAN_BY(setting_store_by_name),
      OF_STREAM(by_name),
      .help = "each line of the stream starts with a column name, as in "
              "\"north 21.5\"; values that arrive together form one row",
@@ -406,21 +124,22 @@ const struct setting_key setting_keys[] = {
      .help = "state directory",
      .unset = "$QRES_STATE, otherwise /var/lib/qres for root and "
               "~/.local/state/qres for other users"},
-    {"keep-days", "N", TOPIC_GENERAL, 3, INTEGER(put_days), OF(keep_days),
-     .help = "delete data older than N days", .unset = "keep all",
-     .details = "At least 1."},
-    {"keep-hours-days", "N", TOPIC_GENERAL, 4, INTEGER(put_days),
+    {"keep-days", "N", TOPIC_GENERAL, 3, INTEGER(setting_store_days),
+     OF(keep_days), .help = "delete data older than N days",
+     .unset = "keep all", .details = "At least 1."},
+    {"keep-hours-days", "N", TOPIC_GENERAL, 4, INTEGER(setting_store_days),
      OF(keep_hours_days),
      .help = "keep hourly rollups for N days, even after --keep-days or "
              "--keep-size has deleted their rows",
      .unset = "as long as the rows",
      .details = "See [Rollups](data-types.md#rollups)."},
-    {"keep-size", "BYTES", TOPIC_GENERAL, 5, SIZE(put_size), OF(keep_size),
+    {"keep-size", "BYTES", TOPIC_GENERAL, 5, SIZE(setting_store_size),
+     OF(keep_size),
      .help = "delete the oldest days until the archive fits in BYTES; accepts "
              "the suffixes K, M and G",
      .unset = "no limit",
      .details = "Rows that arrived today are never deleted."},
-    {"watch-days", "N", TOPIC_GENERAL, 6, INTEGER(put_days_or_zero),
+    {"watch-days", "N", TOPIC_GENERAL, 6, INTEGER(setting_store_days_or_zero),
      OF(watch_days), .initial = "56", /* four weeks to learn, four to judge */
      .help = "detect faulty sensors by comparing columns over N days; 0 "
              "disables it",
@@ -433,12 +152,12 @@ const struct setting_key setting_keys[] = {
      .details = "The [event](metrics-and-events.md) is appended to the "
                 "command's own arguments. Quotes group words; no shell is "
                 "used."},
-    {"join", "FILE", TOPIC_SWARM, 1, .type = "path", .put = put_join,
+    {"join", "FILE", TOPIC_SWARM, 1, .type = "path", .put = setting_store_join,
      .get = get_join, .can_repeat = true,
      .help = "join a swarm with a join file from `qres swarm init`; may be "
              "given twice, for a swarm and a neighbourhood"},
     {"listen", "PORT", TOPIC_SWARM, 2, TEXT("address"), OF(listen),
-     .check = check_listen, .initial = "7300", .applies = has_swarm,
+     .check = setting_check_listen, .initial = "7300", .applies = has_swarm,
      .help = "listen for swarm peers on UDP PORT or ADDRESS:PORT; the node of "
              "a second join file uses the next port"},
     {"speaks", "STREAM", TOPIC_SWARM, 3, TEXT("stream or column"), OF(speaks),
@@ -449,7 +168,7 @@ const struct setting_key setting_keys[] = {
                 "`climate:temp{device=a}`; the stream can then be a "
                 "measurement."},
     {"http", "PORT", TOPIC_HTTP, 1, TEXT("address"), OF(http),
-     .check = check_http,
+     .check = setting_check_http,
      .help = "serve the HTTP API and dashboard; PORT listens on 127.0.0.1, "
              "and ADDRESS:PORT requires --token-file unless ADDRESS is a "
              "loopback address",
@@ -475,8 +194,8 @@ const struct setting_key setting_keys[] = {
      .help = "write the node's event log to FILE for `qres-sim replay`; it "
              "excludes the secret key",
      .details = "Requires `join`."},
-    {"events-size", "BYTES", TOPIC_SWARM, SIZE(put_size), OF(events_size),
-     .initial = "64M", .is_shown = has_event_log,
+    {"events-size", "BYTES", TOPIC_SWARM, SIZE(setting_store_size),
+     OF(events_size), .initial = "64M", .is_shown = has_event_log,
      .help = "size limit of the event log"},
     {"privacy", "EPSILON", TOPIC_PRIVACY, 1,
      TERM("number or `off`", TERMS_EPSILON), .alias = "epsilon",
@@ -556,19 +275,20 @@ const struct setting_key setting_keys[] = {
      .details = "See [Line protocol]"
                 "(../guides/recorder-input.md#receive-line-protocol) and "
                 "[InfluxQL](influxql.md)."},
-    {"max-streams", "N", TOPIC_GENERAL, 7, INTEGER(put_count), OF(max_streams),
-     .initial = "10000",
+    {"max-streams", "N", TOPIC_GENERAL, 7, INTEGER(setting_store_count),
+     OF(max_streams), .initial = "10000",
      .help = "limit on the streams that line protocol creates in one run",
      .details =
          "Each [measurement]"
          "(../guides/recorder-input.md#receive-line-protocol) is a stream."},
-    {"max-series", "N", TOPIC_GENERAL, 8, INTEGER(put_count), OF(max_series),
-     .initial = "100000",
+    {"max-series", "N", TOPIC_GENERAL, 8, INTEGER(setting_store_count),
+     OF(max_series), .initial = "100000",
      .help = "limit on the active series of all streams, each one field of "
              "one set of tags",
      .details = "Rows that would exceed it are rejected."},
     {"anomaly-sensitivity", "S", TOPIC_GENERAL, 10, TEXT("number or `off`"),
-     OF(anomaly_sensitivity), .check = check_sensitivity, .initial = "1",
+     OF(anomaly_sensitivity), .check = setting_check_sensitivity,
+     .initial = "1",
      .help = "sensitivity of anomaly detection, from 0.01 to 10, or off",
      .details = "With `off`, each series needs 1 KB less memory. See "
                 "[Find anomalies](../guides/find-anomalies.md)."},
@@ -608,27 +328,27 @@ const struct setting_key setting_keys[] = {
      .help = "with telegraf, join nested field names with `_` instead of `.`, "
              "and add the tag `topic` to every row"},
     {"sync", "INTERVAL", TOPIC_GENERAL, 9, TEXT("interval"), OF(sync),
-     .check = check_sync, .initial = "1s",
+     .check = setting_check_sync, .initial = "1s",
      .help = "longest time that a row waits to be synced to disk, such as "
              "200ms, 30s or 5m; rows that a client waits for are synced at "
              "once"},
-    {"max-body", "SIZE", TOPIC_HTTP, SIZE(put_body_size), OF(max_body),
-     .initial = "16M", .is_shown = has_http_limits,
+    {"max-body", "SIZE", TOPIC_HTTP, SIZE(setting_store_body_size),
+     OF(max_body), .initial = "16M", .is_shown = has_http_limits,
      .help = "limit on an HTTP request body after decompression, up to 1G"},
-    {"max-rate", "N", TOPIC_HTTP, INTEGER(put_count), OF(max_rate),
+    {"max-rate", "N", TOPIC_HTTP, INTEGER(setting_store_count), OF(max_rate),
      .initial = "10000", .is_shown = has_http_limits,
      .help = "limit on HTTP requests per second"},
-    {"max-query-seconds", "N", TOPIC_HTTP, 4, INTEGER(put_count),
+    {"max-query-seconds", "N", TOPIC_HTTP, 4, INTEGER(setting_store_count),
      OF(max_query_seconds), .initial = "30", .is_quiet = true,
      .help = "time limit of an InfluxQL request",
      .details = "See [InfluxQL](influxql.md)."},
-    {"max-query-points", "N", TOPIC_HTTP, 5, INTEGER(put_count),
+    {"max-query-points", "N", TOPIC_HTTP, 5, INTEGER(setting_store_count),
      OF(max_query_points), .initial = "2000000", .is_quiet = true,
      .help = "limit on the buckets and values that an InfluxQL statement "
              "computes or holds in memory",
      .details = "See [Limits](influxql.md#limits)."},
     {"http-hosts", "NAMES", TOPIC_HTTP, 10, TEXT("names"), OF(http_hosts),
-     .check = check_hosts,
+     .check = setting_check_hosts,
      .help = "further host names by which HTTP clients reach the recorder, "
              "separated by commas",
      .details = "Examples are the names of a proxy, a container or a DNS "
@@ -649,7 +369,7 @@ const struct setting_key setting_keys[] = {
      INTEGER(uplink_settings_put_port), OF_STREAM(uplinks.port),
      .help = "accept only the uplinks on this LoRaWAN port", .unset = "any",
      .details = "Ports range from 1 to 223. Other events are ignored."},
-    {"max-devices", "STREAM=N", TOPIC_UPLINK, INTEGER(put_count),
+    {"max-devices", "STREAM=N", TOPIC_UPLINK, INTEGER(setting_store_count),
      OF_STREAM(uplinks.max_devices), .initial = DIGITS(UPLINK_DEVICE_COUNT),
      .applies = has_uplinks,
      .help = "limit on the devices that send uplinks to the stream",
@@ -714,7 +434,7 @@ const struct setting_key setting_keys[] = {
              "influxdb, victoriametrics, qresd or generic",
      .unset = "detect it",
      .details = "See [Text and types](../guides/forward.md#text-and-types)."},
-    {"arrival-time", "STREAM", TOPIC_STREAM, BOOLEAN_BY(put_choice),
+    {"arrival-time", "STREAM", TOPIC_STREAM, BOOLEAN_BY(setting_store_choice),
      OF_STREAM(arrival_time),
      .help = "give each row of the stream its time of arrival; a timestamp in "
              "the input remains a field",
@@ -743,7 +463,7 @@ const struct setting_key setting_keys[] = {
      .details = "See [Choose what is sent]"
                 "(../guides/send-notifications.md#choose-what-is-sent)."},
     {"late-after", "DURATION", TOPIC_GENERAL, TEXT("duration or `off`"),
-     OF(late_after), .check = check_late_after, .initial = "1h",
+     OF(late_after), .check = setting_check_late_after, .initial = "1h",
      .is_quiet = true,
      .help = "send no notifications for rows that arrive this long after their "
              "timestamps, unless they are a known device's batch or backlog; "
@@ -757,7 +477,7 @@ const struct setting_key setting_keys[] = {
      .details = "See [Changes of shape]"
                 "(../guides/find-anomalies.md)."},
     {"anomaly-peers", "FIELDS", TOPIC_GENERAL, TEXT("names"), OF(anomaly_peers),
-     .check = check_anomaly_peers, .is_quiet = true,
+     .check = setting_check_anomaly_peers, .is_quiet = true,
      .help = "let a new series of these comma-separated fields inherit the "
              "anomaly detector of an established one",
      .details = "See [Check a new sensor]"
@@ -791,30 +511,30 @@ const struct setting_key setting_keys[] = {
      .details = "See [Reduce flash wear]"
                 "(../concepts/durability.md#reduce-flash-wear)."},
     {"contacts", "LIST", TOPIC_SWARM, TEXT("addresses"), OF(contacts),
-     .check = check_contacts, .unset = "those in the join file",
+     .check = setting_check_contacts, .unset = "those in the join file",
      .help = "look for the swarm of the first join file at up to 4 addresses, "
              "as HOST:PORT,...",
      .details = "A host name is resolved in the background, and again while "
                 "its node does not answer."},
-    {"model-history", "N", TOPIC_SWARM, INTEGER(put_count), OF(model_history),
-     .initial = "128", .is_quiet = true,
+    {"model-history", "N", TOPIC_SWARM, INTEGER(setting_store_count),
+     OF(model_history), .initial = "128", .is_quiet = true,
      .help = "number of past global models to keep",
      .details =
          "Half are the most recent ones; older ones are thinned. Up to a "
          "quarter is reserved for discarded models. At least 4 are kept."},
-    {"model-history-size", "BYTES", TOPIC_SWARM, SIZE(put_size),
+    {"model-history-size", "BYTES", TOPIC_SWARM, SIZE(setting_store_size),
      OF(model_history_size), .initial = "64M", .is_quiet = true,
      .help = "size limit of the past global models",
      .details = "A model requires 4 bytes per coefficient. At least 4 models "
                 "are kept."},
-    {"submission-expiry", "STEPS", TOPIC_SWARM, INTEGER(put_count),
+    {"submission-expiry", "STEPS", TOPIC_SWARM, INTEGER(setting_store_count),
      OF(submission_expiry), .initial = "8", .is_quiet = true,
      .help = "withdraw a change for which no client has waited in this many "
              "training steps",
      .details = "Applies to swarms with aggregators. A change that "
                 "is submitted with a timeout of 0 stays an hour longer."},
     {"notify-repeat", "DURATION", TOPIC_GENERAL, TEXT("duration or `off`"),
-     OF(notify_repeat), .check = check_notify_repeat, .initial = "off",
+     OF(notify_repeat), .check = setting_check_notify_repeat, .initial = "off",
      .is_quiet = true,
      .help = "repeat the notification of an alert at this interval, until the "
              "alert ends or is acknowledged",
@@ -887,7 +607,7 @@ const struct setting_key setting_keys[] = {
              "arrival (the files that were stored first, which is the default "
              "after an upgrade from release 0.5)",
      .details = "See [Limit disk use](../guides/retention.md#limit-disk-use)."},
-    {"exec-retry", "yes|no", TOPIC_GENERAL, BOOLEAN_BY(put_choice),
+    {"exec-retry", "yes|no", TOPIC_GENERAL, BOOLEAN_BY(setting_store_choice),
      OF(exec_retry), .choices = "yes no", .initial = "yes", .is_quiet = true,
      .help = "run the --exec program again unless it exits with status 0; the "
              "default is no after an upgrade from release 0.5",
@@ -944,7 +664,7 @@ void setting_keys_free(void *target, bool is_stream) {
     for (const struct setting_key *key = setting_keys; key->name != NULL;
          key++) {
         if (key->kind == SETTING_TEXT && key->is_of_stream == is_stream) {
-            free(*(char **)member_of(key, target));
+            free(*(char **)setting_member(key, target));
         }
     }
 }
