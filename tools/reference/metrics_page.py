@@ -123,6 +123,14 @@ EVENTS = {
         "dropped. The latest state of each alert was kept.",
         "test": "Sent by `qresd --check-notifications` or the dashboard's button.",
     },
+    "Recorder events": {
+        "unprotected": "The site is not fully watched: a rule cannot fire, a reload "
+        "was refused, the disk is nearly full, a limit is reached, or a target fails. "
+        "The text has the remedy.",
+        "protected": "That problem has ended.",
+        "interrupted": "Recording has resumed after an unplanned gap. The text has "
+        "its start and length.",
+    },
     "Broker events": {
         "broker-lost": "The MQTT broker has been unreachable for a minute. The text "
         "has the cause.",
@@ -137,6 +145,9 @@ EVENTS = {
 INTRODUCTIONS = {
     "Notification events": """\
 Only targets receive these events. Their `stream` is `notifications`.""",
+    "Recorder events": """\
+In these events, `stream` is `recorder`, and the series names the
+[cause](../guides/alerting.md#failures-of-the-recorder).""",
     "Broker events": "In these events, `stream` is `mqtt`.",
     "Stream events": """\
 These are detected as rows arrive. The text names a series as `FIELD{KEY}` and a device
@@ -230,10 +241,12 @@ def metric_rows(root: Path) -> Iterator[list[str]]:
     code += read_code(serve / "dashboard_child.c")
     code += read_code(serve / "web_alerts.c")
     code += read_code(serve / "notifier_status.c")
+    code += read_code(serve / "protection_status.c")
     subject = ["`rule`", "`stream`", "`series`"]
     labels = {
         "qres_incident": ["`stream`", "`device`", "`node`", "`number`"],
         "qres_rule_firing": subject,
+        "qres_unprotected": ["`cause`"],
         "qres_alert_silenced": ["`kind`", *subject, "`node`", "`number`"],
         "qres_silence_end_timestamp_seconds": ["`kind`", *subject, "`node`"],
         "qres_predictive_rows_total": [

@@ -19,10 +19,10 @@
 
 const char *alert_kind_name(enum alert_kind kind) {
     static const char *const names[ALERT_KIND_COUNT] = {
-        "missing",        "frozen",    "suspect",  "still",
-        "silent",         "unwritten", "overdue",  "storm",
-        "anomaly",        "incident",  "rule",     "broker-lost",
-        "forward-failed", "stalled",   "left-out", "over-budget"};
+        "missing",     "frozen",      "suspect",        "still",   "silent",
+        "unwritten",   "overdue",     "storm",          "anomaly", "incident",
+        "rule",        "broker-lost", "forward-failed", "stalled", "left-out",
+        "over-budget", "unprotected"};
 
     QRES_ASSERT(kind < ALERT_KIND_COUNT);
     return names[kind];

@@ -48,6 +48,7 @@ enum alert_kind {
     ALERT_STALLED,
     ALERT_LEFT_OUT, /* its node is a peer */
     ALERT_OVER_BUDGET,
+    ALERT_UNPROTECTED, /* its series is the cause, its node the recorder */
     ALERT_KIND_COUNT
 };
 
@@ -106,7 +107,7 @@ const char *alert_kind_name(enum alert_kind kind);
 /* Whether it is a failure of the recorder itself. */
 static inline bool alert_is_failure(enum alert_kind kind) {
     return kind == ALERT_UNWRITTEN ||
-           (kind >= ALERT_BROKER_LOST && kind <= ALERT_OVER_BUDGET);
+           (kind >= ALERT_BROKER_LOST && kind <= ALERT_UNPROTECTED);
 }
 static inline bool alert_is_fault(enum alert_kind kind) {
     return kind < ALERT_STORM || alert_is_failure(kind);

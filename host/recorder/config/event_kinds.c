@@ -18,6 +18,8 @@ const struct event_pair *event_pair_find(const char *kind) {
         {"stalled", "resumed", NOTIFY_FAILURE},
         {"left-out", "left-out-ended", NOTIFY_FAILURE},
         {"over-budget", "within-budget", NOTIFY_FAILURE},
+        {"unprotected", "protected", NOTIFY_FAILURE},
+        {"interrupted", NULL, NOTIFY_FAILURE},
         {"overflow", NULL, NOTIFY_FAILURE},
         {"incident", "resolved", NOTIFY_INCIDENT},
         {"expiring", "renewed", NOTIFY_NOTICE},

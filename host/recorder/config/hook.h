@@ -76,6 +76,7 @@ struct hook {
         char stream[ALERT_TEXT_SIZE]; /* of the last omitted one */
     } incidents[3]; /* that begin, that are resolved, and those of switches */
     uint64_t disk_key_id; /* the `unwritten` alert that stands for all; or 0 */
+    uint64_t identity;    /* of the recorder, in its `unprotected` alerts */
     bool has_stored_rows; /* in this run */
     struct display_names names;
     struct alert_store alerts;

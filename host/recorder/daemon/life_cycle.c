@@ -20,6 +20,7 @@
 #include "source_type.h"
 #include "space_reserve.h"
 #include "target_check.h"
+#include "unprotected.h"
 #include "wall_clock.h"
 
 #define TICK_MS    1000
@@ -227,7 +228,7 @@ static void on_unsilenced(void *context, struct alert *alert) {
         char node[32] = "";
         char text[HOOK_TEXT_SIZE];
 
-        if (key->node != 0) {
+        if (key->node != 0 && key->kind != ALERT_UNPROTECTED) {
             (void)snprintf(node, sizeof node, "node %" PRIu64 ": ", key->node);
         }
         (void)snprintf(
@@ -490,6 +491,8 @@ int recorder_open(struct recorder *recorder) {
         database_routes_open(&recorder->routes, recorder->state,
                              recorder->settings.separate_databases);
         alert_store_open(&recorder->hook.alerts, recorder->state);
+        unprotected_open(&recorder->hook,
+                         settings_identify(&recorder->settings));
         group_commit_open(&recorder->group);
     }
     bad = !init_sources(recorder) || !learner_set_open(&recorder->learners) ||

@@ -16,6 +16,12 @@ struct http_request;
 struct http_server;
 struct tls_server;
 
+/* ==== Protection status (protection_status.c) ============================= */
+
+/* Adds the array "unprotected" to the open JSON object. */
+void protection_write_status(struct hook *hook, struct json *json);
+void protection_write_metrics(struct hook *hook, FILE *out);
+
 /* ==== Status socket (status.c) ============================================ */
 
 #define STATUS_REASON 320

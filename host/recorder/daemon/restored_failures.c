@@ -41,6 +41,11 @@ static void describe_end(const struct recorder *recorder,
                !forwarders_own_alert(&recorder->forwarders, &event->key)) {
         event->title = "A forwarding target was removed";
         event->text = "the failing target is no longer in the settings";
+    } else if (kind == ALERT_UNPROTECTED &&
+               event->key.node != recorder->hook.identity) {
+        event->title = "The recorder has other settings";
+        event->text = "the problem was reported with other settings, and will "
+                      "be reported again if it persists";
     }
 }
 

@@ -169,6 +169,7 @@ char *status_text(struct status *status, uint64_t stamp) {
     notifier_status_write(status->notifier, &json);
     status_write_streams(status, &json);
     write_limits(status->set, &json);
+    protection_write_status(status->set->config.hook, &json);
     json_close(&json, '}');
     if (fclose(json.to) != 0) {
         free(text);

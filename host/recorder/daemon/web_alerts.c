@@ -79,7 +79,8 @@ static void write_incident(struct json *json, const struct incident *incident) {
 }
 
 static bool has_node(const struct alert_key *key) {
-    return key->node != 0 && key->kind != ALERT_RULE;
+    return key->node != 0 && key->kind != ALERT_RULE &&
+           key->kind != ALERT_UNPROTECTED;
 }
 
 static struct qres_cell name_rule(const struct alert *alert) {

@@ -491,6 +491,7 @@ void web_metrics(const struct web_call *call) {
         web_write_incident_metrics(call->web, out);
         web_write_rule_metrics(call->web, out);
         web_write_mark_metrics(call->web, out);
+        protection_write_metrics(call->web->config.hook, out);
         notifier_status_write_metrics(call->web->config.status->notifier, out);
         uplink_status_write_metrics(call->web->config.status->set, out);
         write_predictive(call->web->config.status->set, out);
