@@ -15,7 +15,10 @@
 #define RULE_COUNT_MAX  1000
 #define DURATION_MAX_MS (UINT64_C(28) * 86400000)
 
-#define EXAMPLE ", as in \"freezer: kitchen:temp{device=f1} > -15 for 10m\""
+#define EXAMPLE        ", as in \"freezer: kitchen:temp{device=f1} > -15 for 10m\""
+#define SECOND_EXAMPLE ", as in \"k:temp > -15 and k:defrost = 0\""
+#define DURATION_REMEDY                                                        \
+    "expected a duration, as in \"dead: kitchen:temp no data for 30m\""
 
 /* The parse functions return NULL, or the remedy for an error. */
 
@@ -39,15 +42,35 @@ static const char *parse_name(struct rule_setting *rule,
     return NULL;
 }
 
+/*
+ * Names may contain spaces, so "no data" ends a selector without tags only if
+ * the rule has no operator, or has it after `and`. Returns that end, or NULL.
+ */
+static char *find_no_data(struct rule_setting *rule, const char *start,
+                          const char *stop) {
+    char *end = strstr(rule->text + (start - rule->text), " " NO_DATA_WORDS);
+    const char *second = end != NULL ? strstr(end, " and ") : NULL;
+
+    if (!rule->selector.has_braces && *stop == '\0') {
+        return end;
+    }
+    return second != NULL && second < start + strcspn(start, "{<>=!\"'") ? end
+                                                                         : NULL;
+}
+
+static bool has_field(const struct series_selector *selector) {
+    const char *separator = strpbrk(selector->target + 1, ":.");
+
+    return separator != NULL && separator[1] != '\0';
+}
+
 static const char *parse_selector(struct rule_setting *rule,
                                   struct word_reader *reader) {
     const struct word_reader start = *reader;
     const char *remedy = series_selector_parse(&rule->selector, reader, "<>=!");
-    char *end = strstr(rule->text + (start.at - rule->text), " " NO_DATA_WORDS);
-    const char *separator;
+    char *end = find_no_data(rule, start.at, reader->at);
 
-    /* Names may contain spaces, so only a rule without an operator ends so. */
-    if (!rule->selector.has_braces && *reader->at == '\0' && end != NULL) {
+    if (end != NULL) {
         *reader = start;
         *end = '\0';
         remedy = series_selector_parse(&rule->selector, reader, "");
@@ -57,10 +80,9 @@ static const char *parse_selector(struct rule_setting *rule,
     if (remedy != NULL || rule->is_no_data) {
         return remedy;
     }
-    separator = strpbrk(rule->selector.target + 1, ":.");
-    return separator == NULL || separator[1] == '\0'
-               ? "expected a name, a colon and STREAM:FIELD" EXAMPLE
-               : NULL;
+    return has_field(&rule->selector)
+               ? NULL
+               : "expected a name, a colon and STREAM:FIELD" EXAMPLE;
 }
 
 static const char *parse_comparison(struct rule_setting *rule,
@@ -102,10 +124,16 @@ static const char *parse_comparison(struct rule_setting *rule,
 
 static const char *parse_clear(struct rule_setting *rule,
                                struct word_reader *reader) {
+    struct word_reader next;
     double excess;
 
     rule->clear = device_message_value(
         qres_cell_of(word_reader_take(reader, WORD_BLANKS)));
+    next = *reader;
+    if (strcmp(word_reader_take(&next, WORD_BLANKS), "always") == 0) {
+        rule->clears_always = true;
+        *reader = next;
+    }
     if (rule->comparison->is_for_states) {
         return "remove clear, which requires >, >=, < or <=";
     }
@@ -119,28 +147,130 @@ static const char *parse_clear(struct rule_setting *rule,
     return excess < 0 ? "set clear above the threshold" : NULL;
 }
 
-static const char *parse_clause(struct rule_setting *rule,
-                                struct word_reader *reader) {
-    const char *word = word_reader_take(reader, WORD_BLANKS);
+static const char *parse_duration(struct rule_setting *rule,
+                                  struct word_reader *reader) {
     uint64_t duration_ms;
 
-    if (word[0] == '#') {
-        return "start a comment with a semicolon";
-    }
-    if (strcmp(word, "clear") == 0 && rule->clear.type == SERIES_NULL) {
-        return parse_clear(rule, reader);
-    }
-    if (strcmp(word, "for") != 0 || rule->duration_text != NULL) {
-        return "only \"for DURATION\" and \"clear NUMBER\" may follow the "
-               "value; quote a value with spaces, and write one rule for each "
-               "condition";
-    }
     rule->duration_text = word_reader_take(reader, WORD_BLANKS);
     duration_ms = setting_duration_ms(rule->duration_text);
     rule->duration_ms = (int64_t)duration_ms;
     return duration_ms < 1000 || duration_ms > DURATION_MAX_MS
                ? "expected a duration from 1s to 28d, such as 90s, 10m or 6h"
                : NULL;
+}
+
+static const char *parse_second(struct rule_setting *rule,
+                                struct word_reader *reader) {
+    const char *start = reader->at + strspn(reader->at, WORD_BLANKS);
+    struct rule_setting *second = calloc(1, sizeof *second + strlen(start) + 1);
+    const char *remedy;
+
+    if (second == NULL) {
+        return "out of memory";
+    }
+    rule->second = second;
+    remedy = series_selector_parse(&second->selector, reader, "<>=!");
+    if (second->selector.target[0] == '\0' || !has_field(&second->selector) ||
+        (remedy == NULL &&
+         strspn(reader->at + strspn(reader->at, WORD_BLANKS), "<>=!") == 0)) {
+        return "expected STREAM:FIELD, an operator and a value after "
+               "\"and\"" SECOND_EXAMPLE;
+    }
+    remedy = remedy != NULL ? remedy : parse_comparison(second, reader);
+    memcpy(second->text, start, (size_t)(reader->at - start));
+    second->name = rule->name;
+    second->expression = second->text;
+    second->clear = second->limit;
+    return remedy;
+}
+
+static const char *parse_priority(struct rule_setting *rule,
+                                  struct word_reader *reader) {
+    const char *word = word_reader_take(reader, WORD_BLANKS);
+
+    if (word[0] < '1' || word[0] > '5' || word[1] != '\0') {
+        return "expected a priority from 1 (lowest) to 5 (highest)";
+    }
+    rule->priority = (unsigned)(word[0] - '0');
+    return NULL;
+}
+
+static const char *parse_targets(struct rule_setting *rule,
+                                 struct word_reader *reader) {
+    const char *names = word_reader_take(reader, WORD_BLANKS);
+
+    rule->targets = names;
+    return names[0] == '\0' || names[0] == ',' || strstr(names, ",,") != NULL ||
+                   names[strlen(names) - 1] == ','
+               ? "expected names of targets without spaces, as in \"to "
+                 "owner,service\""
+               : NULL;
+}
+
+static const char *parse_during(struct rule_setting *rule,
+                                struct word_reader *reader) {
+    return rule_schedule_parse(&rule->schedule, reader, false);
+}
+
+static const char *parse_except(struct rule_setting *rule,
+                                struct word_reader *reader) {
+    return rule_schedule_parse(&rule->schedule, reader, true);
+}
+
+static const char *explain_word(const struct rule_setting *rule,
+                                const char *word) {
+    if (word[0] == '#') {
+        return "start a comment with a semicolon";
+    }
+    if (rule->is_no_data && rule->duration_text == NULL) {
+        return DURATION_REMEDY;
+    }
+    if (strcmp(word, "always") == 0) {
+        return "write always after clear, as in \"> -15 clear -17 always\"";
+    }
+    if (rule->schedule.count != 0 && rule_schedule_is_part(word)) {
+        return "write the days before the hours, and repeat during or except "
+               "for other days, as in \"during mon-fri 08:00-18:00 during sat "
+               "08:00-12:00\"";
+    }
+    return "only \"for DURATION\", \"clear NUMBER\", and, during, except, "
+           "priority and to may follow the value; quote a value with spaces, "
+           "and write one rule for each alternative";
+}
+
+/* `seen` has a bit for each clause that the rule has had. */
+static const char *parse_clause(struct rule_setting *rule,
+                                struct word_reader *reader, unsigned *seen) {
+    static const struct {
+        const char *word;
+        const char *(*parse)(struct rule_setting *, struct word_reader *);
+        const char *if_repeated; /* the remedy; NULL if that is allowed */
+        bool is_routing;         /* a change must not end the rule's alerts */
+    } clauses[] = {
+        {"for", parse_duration, "write only one \"for DURATION\"", false},
+        {"clear", parse_clear, "write only one \"clear NUMBER\"", false},
+        {"and", parse_second, "a rule accepts only one \"and\"", false},
+        {"during", parse_during, NULL, false},
+        {"except", parse_except, NULL, false},
+        {"priority", parse_priority, "write only one priority", true},
+        {"to", parse_targets, "write one list, as in \"to owner,service\"",
+         true}};
+    uint64_t hash = reader->hash;
+    const char *word = word_reader_take(reader, WORD_BLANKS);
+
+    for (size_t i = 0; i < sizeof clauses / sizeof clauses[0]; i++) {
+        const char *remedy;
+
+        if (strcmp(word, clauses[i].word) != 0) {
+            continue;
+        }
+        remedy = (*seen >> i & 1) != 0 ? clauses[i].if_repeated : NULL;
+        remedy = remedy != NULL ? remedy : clauses[i].parse(rule, reader);
+        reader->hash = clauses[i].is_routing ? hash : reader->hash;
+        *seen |= 1U << i;
+        return remedy;
+    }
+    return explain_word(rule, word);
 }
 
 static const char *parse_no_data(struct rule_setting *rule,
@@ -152,9 +282,22 @@ static const char *parse_no_data(struct rule_setting *rule,
     reader->hash =
         alert_hash(reader->hash, rule->selector.has_braces ? "} " NO_DATA_WORDS
                                                            : NO_DATA_WORDS);
-    return strncmp(reader->at + strspn(reader->at, WORD_BLANKS), "for", 3) != 0
-               ? "expected a duration, as in \"dead: kitchen:temp no data for "
-                 "30m\""
+    return NULL;
+}
+
+/* Refuses a rule that can never fire. */
+static const char *check_duration(const struct rule_setting *rule) {
+    int64_t longest_s = rule_schedule_longest_s(&rule->schedule);
+
+    if (rule->is_no_data && rule->duration_text == NULL) {
+        return DURATION_REMEDY;
+    }
+    if (longest_s == 0) {
+        return "except leaves no time in which the rule applies; shorten it";
+    }
+    return longest_s <= rule->duration_ms / 1000
+               ? "the schedule never stays open for longer than the duration; "
+                 "shorten the duration, or extend the hours"
                : NULL;
 }
 
@@ -162,6 +305,7 @@ static const char *parse_rule(struct rule_setting *rule) {
     struct word_reader reader = {.at = rule->text,
                                  .out = rule->text + strlen(rule->text) + 1};
     const char *remedy = parse_name(rule, &reader);
+    unsigned seen = 0;
 
     if (strpbrk(rule->text, "\r\n") != NULL) {
         return "write the rule on one line";
@@ -179,8 +323,9 @@ static const char *parse_rule(struct rule_setting *rule) {
     }
     while (remedy == NULL &&
            reader.at[strspn(reader.at, WORD_BLANKS)] != '\0') {
-        remedy = parse_clause(rule, &reader);
+        remedy = parse_clause(rule, &reader, &seen);
     }
+    remedy = remedy != NULL ? remedy : check_duration(rule);
     if (rule->clear.type == SERIES_NULL) {
         rule->clear = rule->limit;
     }
@@ -199,7 +344,7 @@ struct rule_setting *rule_setting_parse(const char *text, const char **remedy) {
         *remedy = parse_rule(rule);
     }
     if (*remedy != NULL) {
-        free(rule);
+        rule_setting_free_list(rule);
         return NULL;
     }
     return rule;
@@ -222,7 +367,7 @@ bool rule_settings_put(const struct setting_key *key, void *target,
         link = &(*link)->next;
     }
     if (remedy != NULL) {
-        free(rule);
+        rule_setting_free_list(rule);
         return setting_refuse(reason, "invalid rule", value, remedy);
     }
     *link = rule;
@@ -242,6 +387,7 @@ void rule_setting_free_list(struct rule_setting *rules) {
     while (rules != NULL) {
         struct rule_setting *next = rules->next;
 
+        free(rules->second);
         free(rules);
         rules = next;
     }

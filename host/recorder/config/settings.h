@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "rule_schedule.h"
 #include "series_selector.h"
 #include "replica_forward.h"
 #include "swarm_privacy.h"
@@ -276,7 +277,7 @@ struct rule_operator {
     bool is_for_states; /* = and != */
 };
 
-/* One allocation holds it and its strings. */
+/* One allocation holds it and its strings, and another one `second`. */
 struct rule_setting {
     struct rule_setting *next;
     const char *name;
@@ -289,11 +290,18 @@ struct rule_setting {
     struct series_value clear; /* replaces the limit while it fires */
     const char *duration_text; /* or NULL */
     int64_t duration_ms;
-    uint64_t fingerprint; /* independent of spacing and quotes */
+    bool clears_always; /* `clear` also applies while it is pending */
+    struct rule_schedule schedule;
+    /* The condition after `and`, or NULL. Its `text` is that condition. */
+    struct rule_setting *second;
+    unsigned priority;   /* 1 to 5; 0: the default */
+    const char *targets; /* the names after `to`, with commas; NULL: all */
+    /* Independent of spacing, quotes, `priority` and `to`. */
+    uint64_t fingerprint;
     char text[];
 };
 
-/* Returns a rule to free(), or else NULL and the remedy for the error. */
+/* Returns a list of one rule, or else NULL and the remedy for the error. */
 struct rule_setting *rule_setting_parse(const char *text, const char **remedy);
 void rule_setting_free_list(struct rule_setting *rules);
 
