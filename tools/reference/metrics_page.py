@@ -308,7 +308,7 @@ def event_kinds(root: Path) -> set[str]:
     recorder = root / "host/recorder"
     verdicts = read_code(recorder / "monitor/verdicts.c")
     kinds = set(literals(initialiser(verdicts, "kinds")))
-    pairs = initialiser(read_code(recorder / "config/event_kinds.c"), "pairs")
+    pairs = initialiser(read_code(recorder / "alerts/event_kinds.c"), "pairs")
     kinds.update(literals(pairs))
     for path in recorder.rglob("*.c"):
         for argument in re.findall(

@@ -1,7 +1,7 @@
 /*
  * event_kinds.h: the classes of events, by which they are routed.
  *
- * Module: recorder/config. Spec: spec/notifications.md 1.
+ * Module: recorder/alerts. Spec: spec/notifications.md 1.
  */
 #ifndef QRES_HOST_EVENT_KINDS_H
 #define QRES_HOST_EVENT_KINDS_H

@@ -1,7 +1,7 @@
 /*
  * event_kinds.c: the classes of events, by which they are routed.
  *
- * Module: recorder/config. Spec: spec/notifications.md 1.
+ * Module: recorder/alerts. Spec: spec/notifications.md 1.
  */
 #include "event_kinds.h"
 
