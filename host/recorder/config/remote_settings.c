@@ -11,41 +11,18 @@
 #include "protocol_mqtt.h"
 #include "recorder_config_private.h"
 
-#define HIDDEN_PATH     "/***"
-#define SMTP_RELAY_PORT 25
-#define WORD_BYTES                                                             \
-    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
-
-/* With "+insecure", the user accepts clear text on the network. */
-static const struct url_scheme http_schemes[] = {
-    {"https://", 443, true},
-    {"http://", 80, false},
-    {"http+insecure://", 80, false},
-    {0}};
-static const struct url_scheme smtp_schemes[] = {
-    {"smtps://", 465, true},
-    {"smtp://", 587, false},
-    {"smtp+insecure://", SMTP_RELAY_PORT, false},
-    {0}};
-
-static const char *const expected_urls[] = {
-    [REMOTE_NTFY] = "expected http[s]://HOST[:PORT]/TOPIC, with a topic of up "
-                    "to 64 letters, digits, '-' and '_'",
-    [REMOTE_WEBHOOK] = "expected http[s]://HOST[:PORT][/PATH], in at most 2000 "
-                       "ASCII characters without spaces or quotes around it",
-    [REMOTE_SMTP] =
-        "expected smtp://HOST[:PORT] for STARTTLS, smtps://HOST[:PORT] for "
-        "TLS, or smtp+insecure://HOST[:PORT] for no encryption"};
+#define HIDDEN_PATH "/***"
 
 const struct setting_key *remote_settings_key(enum remote_kind kind,
                                               enum remote_option option) {
-    const struct setting_key *key = setting_keys;
-
-    while (key->kind != SETTING_REMOTE ||
-           key->offset != REMOTE_KEY(kind, option)) {
-        key++;
+    for (const struct setting_key *key = setting_keys; key->name != NULL;
+         key++) {
+        if (key->kind == SETTING_REMOTE &&
+            key->offset == REMOTE_KEY(kind, option)) {
+            return key;
+        }
     }
-    return key;
+    return NULL;
 }
 
 /* Returns whether `problem` is NULL. */
@@ -60,24 +37,6 @@ static bool report_remote(enum remote_kind kind, const char *problem,
 
 /* ---- URLs --------------------------------------------------------------- */
 
-/* ntfy accepts JSON only at its root, with the topic in the body. */
-static bool extract_topic(char *path, struct remote_server *server) {
-    const char *query = path + strcspn(path, "?");
-    size_t end = (size_t)(query - path) - (query != path && query[-1] == '/');
-    size_t start = end;
-
-    while (start != 0 && path[start - 1] != '/') {
-        start--;
-    }
-    if (start == end || end - start >= sizeof server->topic ||
-        strspn(path + start, WORD_BYTES) != end - start) {
-        return false;
-    }
-    memcpy(server->topic, path + start, end - start);
-    memmove(path + start, query, strlen(query) + 1);
-    return true;
-}
-
 /* Returns the problem, or NULL. */
 static const char *choose_security(const struct remote_setting *setting,
                                    const struct url_scheme *scheme,
@@ -89,7 +48,7 @@ static const char *choose_security(const struct remote_setting *setting,
     if (scheme->is_secure) {
         return NULL;
     }
-    if (setting->kind == REMOTE_SMTP && !accepts_clear_text) {
+    if (remote_types[setting->kind].is_mail && !accepts_clear_text) {
         /* A local relay usually offers a self-signed certificate. */
         server->starttls = has_ca || !server->is_local ? STARTTLS_REQUIRED
                            : has_login                 ? STARTTLS_IF_OFFERED
@@ -107,15 +66,15 @@ static const char *choose_security(const struct remote_setting *setting,
 static const char *parse_server(const struct remote_setting *setting,
                                 const char *text,
                                 struct remote_server *server) {
-    bool is_smtp = setting->kind == REMOTE_SMTP;
+    const struct remote_type *type = &remote_types[setting->kind];
     char host[NET_TEXT_SIZE];
     struct server_url url;
 
     *server = (struct remote_server){.starttls = STARTTLS_NEVER};
     if (strlen(text) > REMOTE_URL_MAX ||
-        !server_url_parse(&url, text, is_smtp ? smtp_schemes : http_schemes)) {
+        !server_url_parse(&url, text, type->schemes)) {
         return strchr(text, '@') == NULL
-                   ? expected_urls[setting->kind]
+                   ? type->expected_url
                    : "expected a URL without a user name; put USER:PASSWORD in "
                      "its credentials file";
     }
@@ -123,7 +82,7 @@ static const char *parse_server(const struct remote_setting *setting,
         return "--show has hidden the path of this URL; put it back";
     }
     server->is_local = server_url_is_local(&url);
-    if (is_smtp && server->is_local && !url.has_port &&
+    if (type->is_mail && server->is_local && !url.has_port &&
         !url.scheme->is_secure) {
         url.address.port = SMTP_RELAY_PORT;
     }
@@ -134,11 +93,10 @@ static const char *parse_server(const struct remote_setting *setting,
     (void)snprintf(server->label, sizeof server->label, "%.*s%s",
                    (int)(url.path - text), text,
                    strlen(url.path) > 1 ? HIDDEN_PATH : "");
-    if ((is_smtp && strlen(url.path) > 1) ||
-        (setting->kind == REMOTE_NTFY &&
-         !extract_topic(strchr(server->url, '\0') - strlen(url.path),
-                        server))) {
-        return expected_urls[setting->kind];
+    if (type->check_path != NULL &&
+        !type->check_path(strchr(server->url, '\0') - strlen(url.path),
+                          server)) {
+        return type->expected_url;
     }
     return choose_security(setting, url.scheme, server);
 }
@@ -173,7 +131,7 @@ static int check_server_files(const struct remote_setting *setting,
 
     if (path != NULL) {
         RETURN_IF_ERROR(mqtt_credentials_read(&login, path, fault));
-        if (setting->kind == REMOTE_SMTP && login.password == NULL) {
+        if (remote_types[setting->kind].is_mail && login.password == NULL) {
             return fault_set(fault, QRES_E_DATA,
                              "expected USER:PASSWORD in %.90s", path);
         }
@@ -263,6 +221,10 @@ bool remote_settings_put(const struct setting_key *key, void *target,
         return setting_refuse(reason, "misplaced key", key->name,
                               "put it once after the URL that it applies to");
     }
+    if ((key->choices != NULL && !setting_check_choices(key, value, reason)) ||
+        (key->check != NULL && !key->check(value, reason))) {
+        return false;
+    }
     setting->origins[option] = settings->origin;
     return setting_put_text(&setting->options[option], key->name, value,
                             reason);
@@ -270,10 +232,11 @@ bool remote_settings_put(const struct setting_key *key, void *target,
 
 /* The dot-atom form of RFC 5322, which needs no quotes in a header. */
 bool email_address_is_valid(const char *text) {
-    const char *at = text + strspn(text, WORD_BYTES ".!#$%&'*+/=?^`{|}~");
+    const char *at =
+        text + strspn(text, REMOTE_WORD_BYTES ".!#$%&'*+/=?^`{|}~");
 
     return at != text && at[0] == '@' && at[1] != '\0' &&
-           at[1 + strspn(at + 1, WORD_BYTES ".")] == '\0' &&
+           at[1 + strspn(at + 1, REMOTE_WORD_BYTES ".")] == '\0' &&
            strlen(text) <= EMAIL_ADDRESS_MAX;
 }
 
@@ -338,7 +301,7 @@ bool remote_settings_check(const struct settings *settings,
     }
     for (const struct remote_setting *at = settings->remotes; at != NULL;
          at = at->next) {
-        count += at->kind != REMOTE_SMTP;
+        count += !remote_types[at->kind].is_mail;
     }
     if (count > REMOTE_TARGET_MAX) {
         (void)snprintf(

@@ -7,16 +7,12 @@
 #ifndef QRES_HOST_REMOTE_SETTINGS_H
 #define QRES_HOST_REMOTE_SETTINGS_H
 
-#include "server_url.h"
+#include "remote_kinds.h"
 #include "setting_keys.h"
 
 #define REMOTE_TARGET_MAX 14 /* URLs and recipients together */
-#define REMOTE_URL_MAX    2000
-#define REMOTE_LABEL_SIZE (NET_TEXT_SIZE + 32)
-#define EMAIL_ADDRESS_MAX 254
 
-enum remote_kind { REMOTE_NTFY, REMOTE_WEBHOOK, REMOTE_SMTP };
-
+/* A kind has an option if the table of keys has a row for the pair. */
 enum remote_option {
     REMOTE_URL, /* or the absolute path of a file that contains it */
     REMOTE_CREDENTIALS_FILE,
@@ -36,18 +32,7 @@ struct remote_setting {
     struct setting_origin origins[REMOTE_OPTION_COUNT];
 };
 
-/* Whether a connection that starts in clear text is upgraded. */
-enum starttls { STARTTLS_NEVER, STARTTLS_IF_OFFERED, STARTTLS_REQUIRED };
-
-/* How to reach a server. */
-struct remote_server {
-    char url[REMOTE_URL_MAX + 16]; /* for libcurl */
-    char label[REMOTE_LABEL_SIZE]; /* as configured, without the path */
-    char topic[65];                /* of ntfy, whose `url` lacks it */
-    enum starttls starttls;
-    bool is_local;
-};
-
+/* NULL if the kind lacks this option. */
 const struct setting_key *remote_settings_key(enum remote_kind kind,
                                               enum remote_option option);
 /* The value of an option as it may be printed, which may be in `server`. */

@@ -93,8 +93,10 @@ static void warn_of_secrets(const struct settings *settings) {
     for (const struct remote_setting *at = settings->remotes; at != NULL;
          at = at->next) {
         for (unsigned k = REMOTE_URL; k <= REMOTE_CREDENTIALS_FILE; k++) {
-            warn_if_exposed(remote_settings_key(at->kind, k)->name,
-                            at->options[k]);
+            if (at->options[k] != NULL) {
+                warn_if_exposed(remote_settings_key(at->kind, k)->name,
+                                at->options[k]);
+            }
         }
     }
 }

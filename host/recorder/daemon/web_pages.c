@@ -346,21 +346,33 @@ static void write_privacy(const struct web *web, struct json *json) {
     json_close(json, '}');
 }
 
-static void write_remotes(const struct settings *settings,
-                          enum remote_kind kind, struct json *json) {
+/* An option has the name of its key, without the name of the URL's key. */
+static void write_remote(const struct remote_setting *setting, const char *name,
+                         struct json *json) {
     struct remote_server server;
 
-    json_open(json, remote_settings_key(kind, REMOTE_URL)->name, '[');
+    json_open(json, NULL, '{');
+    for (unsigned k = 0; k < REMOTE_OPTION_COUNT; k++) {
+        const struct setting_key *key = remote_settings_key(setting->kind, k);
+
+        if (key != NULL) {
+            json_text(json,
+                      k == REMOTE_URL ? "url" : key->name + strlen(name) + 1,
+                      remote_settings_shown(setting, k, &server));
+        }
+    }
+    json_close(json, '}');
+}
+
+static void write_remotes(const struct settings *settings,
+                          enum remote_kind kind, struct json *json) {
+    const char *name = remote_settings_key(kind, REMOTE_URL)->name;
+
+    json_open(json, name, '[');
     for (const struct remote_setting *at = settings->remotes; at != NULL;
          at = at->next) {
         if (at->kind == kind) {
-            json_open(json, NULL, '{');
-            json_text(json, "url",
-                      remote_settings_shown(at, REMOTE_URL, &server));
-            json_text(json, "credentials-file",
-                      at->options[REMOTE_CREDENTIALS_FILE]);
-            json_text(json, "ca-file", at->options[REMOTE_CA_FILE]);
-            json_close(json, '}');
+            write_remote(at, name, json);
         }
     }
     json_close(json, ']');
@@ -374,9 +386,9 @@ void web_write_settings(const struct web_call *call, struct json *json) {
     json_text(json, "state", call->web->config.status->state);
     write_keys(settings, false, json);
     write_privacy(call->web, json);
-    write_remotes(settings, REMOTE_NTFY, json);
-    write_remotes(settings, REMOTE_WEBHOOK, json);
-    write_remotes(settings, REMOTE_SMTP, json);
+    for (unsigned kind = 0; kind < REMOTE_KIND_COUNT; kind++) {
+        write_remotes(settings, kind, json);
+    }
     forward_status_write_settings(call->web->config.status, json);
     json_open(json, "streams", '[');
     for (size_t i = 0; i < settings->count; i++) {

@@ -70,7 +70,7 @@ static void explain_connection(struct remote_attempt *attempt, CURLcode code) {
         fail_attempt(attempt,
                      "%s; check the network, and whether this port expects %s",
                      client->curl.easy_strerror(code),
-                     attempt->request.kind == REMOTE_SMTP
+                     remote_types[attempt->request.kind].is_mail
                          ? "smtp:// (usually 587) or smtps:// (usually 465)"
                          : "http:// or https://");
     }
@@ -114,6 +114,7 @@ static unsigned read_pause_s(const struct curl_client *client, long status) {
 }
 
 static void post_json(struct remote_attempt *attempt) {
+    const struct remote_type *type = &remote_types[attempt->request.kind];
     struct curl_client *client = &attempt->client;
     CURLcode code = curl_client_request(
         client, "Content-Type: application/json", "", attempt->payload);
@@ -124,11 +125,12 @@ static void post_json(struct remote_attempt *attempt) {
     } else if (status / 100 != 2) {
         explain_http_status(attempt, status);
         attempt->reply.pause_s = read_pause_s(client, status);
-    } else if (attempt->request.kind == REMOTE_NTFY &&
-               client->body[strspn((const char *)client->body, " \r\n")] ==
-                   '<') {
-        fail_attempt(attempt, "the reply is a web page, such as a login form; "
-                              "check that the URL leads to ntfy");
+    } else if (type->check_reply != NULL) {
+        const char *problem = type->check_reply((const char *)client->body);
+
+        if (problem != NULL) {
+            fail_attempt(attempt, "%s", problem);
+        }
     }
 }
 
@@ -235,7 +237,7 @@ static void run_attempt(struct remote_attempt *attempt,
     if (server->is_local) { /* a proxy would see the login in clear text */
         (void)CURL_CLIENT_SET(client, NOPROXY, "*");
     }
-    if (attempt->request.kind == REMOTE_SMTP) {
+    if (remote_types[attempt->request.kind].is_mail) {
         send_email(attempt);
     } else {
         post_json(attempt);
@@ -251,7 +253,7 @@ int remote_sender_run(char **arguments) {
     ssize_t written;
 
     if (fread(&attempt.request, sizeof attempt.request, 1, stdin) != 1 ||
-        attempt.request.kind > REMOTE_SMTP ||
+        attempt.request.kind >= REMOTE_KIND_COUNT ||
         attempt.request.server.starttls > STARTTLS_REQUIRED) {
         return 1;
     }

@@ -17,6 +17,7 @@
 #define KILL_DELAY_MS      3000 /* libcurl cannot interrupt a name lookup */
 
 struct remote_target {
+    struct target_type type;
     uv_loop_t *loop;
     const struct remote_setting *setting;
     struct remote_request request;
@@ -155,17 +156,6 @@ static void close_remote(void *context) {
     free(target);
 }
 
-#define REMOTE_TYPE(type_name)                                                 \
-    {                                                                          \
-        .name = (type_name), .running_max = REMOTE_RUNNING_MAX,                \
-        .send = send_remote, .close = close_remote                             \
-    }
-
-static const struct target_type remote_types[] = {
-    [REMOTE_NTFY] = REMOTE_TYPE("ntfy"),
-    [REMOTE_WEBHOOK] = REMOTE_TYPE("webhook"),
-    [REMOTE_SMTP] = REMOTE_TYPE("email")};
-
 /* Most providers accept only the account's own address as the sender. */
 static void address_email(struct remote_target *target,
                           const struct settings *settings, size_t index) {
@@ -188,13 +178,13 @@ static void address_email(struct remote_target *target,
 }
 
 /* Failures are always sent, because rules are blind without their input. */
-static bool add_remote_target(struct notifier *notifier,
-                              const struct settings *settings,
-                              const struct remote_setting *setting,
-                              size_t recipient, uv_loop_t *loop) {
+bool remote_target_open(struct notify_target *opened,
+                        const struct settings *settings,
+                        const struct remote_setting *setting, size_t recipient,
+                        uv_loop_t *loop) {
+    const struct remote_type *type = &remote_types[setting->kind];
     bool wants_only_rules =
         event_classes_select(settings->notify) == 1u << NOTIFY_RULE;
-    struct notify_target added;
     struct remote_target *target = calloc(1, sizeof *target);
     char reason[REASON_SIZE] = "out of memory";
 
@@ -204,21 +194,24 @@ static bool add_remote_target(struct notifier *notifier,
         free(target);
         return false;
     }
+    target->type = (struct target_type){.name = type->name,
+                                        .running_max = REMOTE_RUNNING_MAX,
+                                        .send = send_remote,
+                                        .close = close_remote};
     target->loop = loop;
     target->setting = setting;
     target->request.kind = setting->kind;
-    added = (struct notify_target){
-        .type = &remote_types[setting->kind],
+    *opened = (struct notify_target){
+        .type = &target->type,
         .context = target,
         .address = setting->options[REMOTE_URL],
         .label = target->request.server.label,
         .classes = wants_only_rules ? 1u << NOTIFY_RULE | 1u << NOTIFY_FAILURE
                                     : NOTIFY_ALERTS};
-    if (setting->kind == REMOTE_SMTP) {
+    if (type->is_mail) {
         address_email(target, settings, recipient);
-        added.address = added.label = target->request.recipient;
+        opened->address = opened->label = target->request.recipient;
     }
-    notifier_add_target(notifier, &added);
     return true;
 }
 
@@ -228,12 +221,15 @@ bool remote_targets_add(struct notifier *notifier,
     for (const struct remote_setting *at = settings->remotes; at != NULL;
          at = at->next) {
         size_t copies =
-            at->kind == REMOTE_SMTP ? settings->recipients.count : 1;
+            remote_types[at->kind].is_mail ? settings->recipients.count : 1;
 
         for (size_t i = 0; i < copies; i++) {
-            if (!add_remote_target(notifier, settings, at, i, loop)) {
+            struct notify_target target;
+
+            if (!remote_target_open(&target, settings, at, i, loop)) {
                 return false;
             }
+            notifier_add_target(notifier, &target);
         }
     }
     return true;

@@ -7,33 +7,24 @@
 #ifndef QRES_HOST_REMOTE_TARGET_H
 #define QRES_HOST_REMOTE_TARGET_H
 
-#include <stdio.h>
-
-#include "notification.h"
 #include "remote_settings.h"
 
 /* ==== Back end (remote_target.c) ========================================== */
 
 struct notifier;
 
+/*
+ * Prepares a target outside any notifier. `recipient` is an index, for e-mail.
+ * False after logging an error.
+ */
+bool remote_target_open(struct notify_target *opened,
+                        const struct settings *settings,
+                        const struct remote_setting *setting, size_t recipient,
+                        struct uv_loop_s *loop);
 /* Adds a target for each URL and recipient. False after logging an error. */
 bool remote_targets_add(struct notifier *notifier,
                         const struct settings *settings,
                         struct uv_loop_s *loop);
-
-/* ==== Payloads (remote_payload.c) ========================================= */
-
-/* All that an attempt needs. The child reads it from its standard input. */
-struct remote_request {
-    enum remote_kind kind;
-    struct remote_server server;
-    char sender[EMAIL_ADDRESS_MAX + 1];
-    char recipient[EMAIL_ADDRESS_MAX + 1];
-};
-
-/* Writes the body of the HTTP request, or the e-mail with its headers. */
-void remote_payload_write(const struct remote_request *request,
-                          const struct notification *notification, FILE *out);
 
 /* ==== Child process (remote_sender.c) ===================================== */
 

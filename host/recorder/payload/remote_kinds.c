@@ -1,12 +1,13 @@
 /*
- * remote_payload.c: a notification as JSON for a webhook or ntfy, or as e-mail.
+ * remote_kinds.c: the URLs, payloads and replies of ntfy, webhooks and e-mail.
  *
- * Module: recorder/notify. Spec: spec/notification-targets.md. Titles and
+ * Module: recorder/payload. Spec: spec/notification-targets.md. Titles and
  * messages quote devices, so no receiver may interpret any part of them.
  */
-#include "remote_target.h"
+#include "remote_kinds.h"
 
 #include <inttypes.h>
+#include <string.h>
 #include <time.h>
 
 #include "base64.h"
@@ -26,6 +27,12 @@
 enum { NTFY_PRIORITY_DEFAULT = 3, NTFY_PRIORITY_HIGH = 4 };
 
 /* ---- e-mail ------------------------------------------------------------- */
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): the table's signature */
+static bool has_no_path(char *path, struct remote_server *server) {
+    (void)server;
+    return strlen(path) <= 1;
+}
 
 /* RFC 2047. A word contains whole characters. */
 static void write_encoded_words(const char *text, const char *separator,
@@ -119,6 +126,31 @@ static void write_email(const struct remote_request *request,
 
 /* ---- ntfy --------------------------------------------------------------- */
 
+/* ntfy accepts JSON only at its root, with the topic in the body. */
+static bool extract_topic(char *path, struct remote_server *server) {
+    const char *query = path + strcspn(path, "?");
+    size_t end = (size_t)(query - path) - (query != path && query[-1] == '/');
+    size_t start = end;
+
+    while (start != 0 && path[start - 1] != '/') {
+        start--;
+    }
+    if (start == end || end - start >= sizeof server->topic ||
+        strspn(path + start, REMOTE_WORD_BYTES) != end - start) {
+        return false;
+    }
+    memcpy(server->topic, path + start, end - start);
+    memmove(path + start, query, strlen(query) + 1);
+    return true;
+}
+
+static const char *check_ntfy_reply(const char *body) {
+    return body[strspn(body, " \r\n")] == '<'
+               ? "the reply is a web page, such as a login form; check that "
+                 "the URL leads to ntfy"
+               : NULL;
+}
+
 /* The server decodes RFC 2047 in a title, even if it arrives as JSON. */
 static void write_ntfy_title(const char *title, struct json *json) {
     char encoded[2 * TITLE_SIZE] = "";
@@ -184,11 +216,13 @@ static void write_webhook_id(struct json *json, const char *key, uint64_t id) {
 }
 
 /* Receivers give the keys id, type and priority meanings of their own. */
-static void write_webhook(const struct notification *notification, FILE *out) {
+static void write_webhook(const struct remote_request *request,
+                          const struct notification *notification, FILE *out) {
     struct json json = {.to = out};
     char chat[CHAT_SIZE] = "";
     char time[40];
 
+    (void)request;
     wall_clock_format_us((uint64_t)notification->time_ms * 1000, 3, time);
     format_chat(notification, chat);
     json_open_compact(&json, NULL, '{');
@@ -208,6 +242,46 @@ static void write_webhook(const struct notification *notification, FILE *out) {
     json_close(&json, '}');
 }
 
+/* ---- the table ---------------------------------------------------------- */
+
+/* With "+insecure", the user accepts clear text on the network. */
+static const struct url_scheme http_schemes[] = {
+    {"https://", 443, true},
+    {"http://", 80, false},
+    {"http+insecure://", 80, false},
+    {0}};
+static const struct url_scheme smtp_schemes[] = {
+    {"smtps://", 465, true},
+    {"smtp://", 587, false},
+    {"smtp+insecure://", SMTP_RELAY_PORT, false},
+    {0}};
+
+const struct remote_type remote_types[REMOTE_KIND_COUNT] = {
+    [REMOTE_NTFY] = {.name = "ntfy",
+                     .schemes = http_schemes,
+                     .expected_url =
+                         "expected http[s]://HOST[:PORT]/TOPIC, with a topic "
+                         "of up to 64 letters, digits, '-' and '_'",
+                     .check_path = extract_topic,
+                     .write_payload = write_ntfy,
+                     .check_reply = check_ntfy_reply},
+    [REMOTE_WEBHOOK] =
+        {.name = "webhook",
+         .schemes = http_schemes,
+         .expected_url =
+             "expected http[s]://HOST[:PORT][/PATH], in at most 2000 ASCII "
+             "characters without spaces or quotes around it",
+         .write_payload = write_webhook},
+    [REMOTE_SMTP] = {
+        .name = "email",
+        .is_mail = true,
+        .schemes = smtp_schemes,
+        .expected_url =
+            "expected smtp://HOST[:PORT] for STARTTLS, smtps://HOST[:PORT] for "
+            "TLS, or smtp+insecure://HOST[:PORT] for no encryption",
+        .check_path = has_no_path,
+        .write_payload = write_email}};
+
 void remote_payload_write(const struct remote_request *request,
                           const struct notification *notification, FILE *out) {
     struct notification marked = *notification;
@@ -217,15 +291,5 @@ void remote_payload_write(const struct remote_request *request,
                    notification->repeat != 0 ? "Reminder: " : "",
                    notification->title);
     marked.title = title;
-    switch (request->kind) {
-    case REMOTE_NTFY:
-        write_ntfy(request, &marked, out);
-        break;
-    case REMOTE_WEBHOOK:
-        write_webhook(&marked, out);
-        break;
-    case REMOTE_SMTP:
-        write_email(request, &marked, out);
-        break;
-    }
+    remote_types[request->kind].write_payload(request, &marked, out);
 }

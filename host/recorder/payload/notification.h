@@ -1,7 +1,7 @@
 /*
  * notification.h: a notification, and the interface of a target's back end.
  *
- * Module: recorder/notify. Spec: spec/notifications.md.
+ * Module: recorder/payload. Spec: spec/notifications.md.
  */
 #ifndef QRES_HOST_NOTIFICATION_H
 #define QRES_HOST_NOTIFICATION_H
