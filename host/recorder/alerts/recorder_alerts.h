@@ -246,6 +246,8 @@ void alert_store_flush(struct alert_store *store, uv_loop_t *loop);
 /* Saves the rest and frees all. Call it after the loop has ended. */
 void alert_store_close(struct alert_store *store);
 
+/* Lists and saves an alert, in place of the active one with its key. */
+void alert_store_put(struct alert_store *store, const struct alert *alert);
 /* Starts an alert. If it is active already, only its text changes. */
 void alert_store_raise(struct alert_store *store, struct alert_key key,
                        int64_t start_s, const char *text);

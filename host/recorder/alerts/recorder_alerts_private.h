@@ -42,9 +42,6 @@ int alert_marks_apply(struct alert_marks *marks,
 
 /* ==== Alert store (alert_store.c) ========================================= */
 
-/* As alert_list_put(), and saves the change. */
-void alert_store_put(struct alert_store *store, const struct alert *alert);
-
 /* Removes a mark at once, if it exists, and saves that later. */
 void alert_store_unmark(struct alert_store *store, uint64_t id);
 

@@ -5,11 +5,27 @@
  */
 #include "rule_report.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "utf8.h"
 #include "wall_clock.h"
+
+const char *rule_report_duration(int64_t duration_s,
+                                 char out[DISPLAY_TEXT_SIZE]) {
+    int64_t minutes = (duration_s + 30) / 60;
+
+    if (duration_s < 120) {
+        (void)snprintf(out, DISPLAY_TEXT_SIZE, "%" PRId64 " s", duration_s);
+    } else if (minutes < 120) {
+        (void)snprintf(out, DISPLAY_TEXT_SIZE, "%" PRId64 " min", minutes);
+    } else {
+        (void)snprintf(out, DISPLAY_TEXT_SIZE, "%" PRId64 " h %" PRId64 " min",
+                       minutes / 60, minutes % 60);
+    }
+    return out;
+}
 
 void rule_report_join(const struct rule_report *report, const char *series,
                       const char *since, char out[ALERT_RECORD_SIZE]) {
@@ -19,7 +35,7 @@ void rule_report_join(const struct rule_report *report, const char *series,
         [REPORT_NO_READINGS] = "has no readings:",
         [REPORT_READINGS_AGAIN] = "has readings again:",
         [REPORT_ENDED] = "ended for"};
-    bool is_start = rule_report_is_start(report);
+    bool has_time = rule_report_is_start(report) || report->is_past;
     char value[sizeof report->value + 16] = "";
 
     if (report->value[0] != '\0') {
@@ -28,7 +44,7 @@ void rule_report_join(const struct rule_report *report, const char *series,
     }
     (void)snprintf(out, ALERT_RECORD_SIZE, "rule %s %s %s%s%s%s%s%s",
                    report->rule, verbs[report->kind], series, report->statement,
-                   is_start ? " since " : "", is_start ? since : "", value,
+                   has_time ? " since " : "", has_time ? since : "", value,
                    report->remark);
 }
 

@@ -29,12 +29,21 @@ struct rule_report {
     bool is_reported;               /* its `firing` event has been raised */
     char state[6];                  /* the value, if as short as "false" */
     char remark[HOOK_TEXT_SIZE];    /* with its punctuation: ": removed" */
+    /* The alert was over when its rows arrived; an end has `since_s` too. */
+    bool is_past;
+    int64_t duration_s;            /* of an alert that is over; 0: unknown */
+    char worst[DISPLAY_TEXT_SIZE]; /* value of the alert, with its unit */
+    double severity;       /* that value, negated if a lower one is worse */
+    unsigned unsent_count; /* firings before this one that were too frequent */
 };
 
 static inline bool rule_report_is_start(const struct rule_report *report) {
     return report->kind == REPORT_FIRING || report->kind == REPORT_NO_READINGS;
 }
 
+/* Such as "40 s" or "2 h 5 min". Returns `out`. */
+const char *rule_report_duration(int64_t duration_s,
+                                 char out[DISPLAY_TEXT_SIZE]);
 /* One sentence, with these texts for the series and for `since_s`. */
 void rule_report_join(const struct rule_report *report, const char *series,
                       const char *since, char out[ALERT_RECORD_SIZE]);

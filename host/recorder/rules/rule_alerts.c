@@ -23,6 +23,12 @@ void rule_text_copy(const char *text, char *out, size_t out_size) {
     out[size] = '\0';
 }
 
+void rule_text_append(const char *text, char *out, size_t out_size) {
+    size_t size = strlen(out);
+
+    rule_text_copy(text, out + size, out_size - size);
+}
+
 void rule_value_keep(struct rule_value *kept,
                      const struct series_value *value) {
     char text[SERIES_LABEL_SIZE];
@@ -58,6 +64,14 @@ const char *rule_value_text(const struct rule_value *kept,
     return out;
 }
 
+const char *rule_number_text(double number, char out[RULE_VALUE_SIZE]) {
+    char text[SCALAR_TEXT_SIZE + 1];
+
+    text[scalar_put_real(number, 15, text)] = '\0';
+    rule_text_copy(text, out, RULE_VALUE_SIZE);
+    return out;
+}
+
 /* ---- texts -------------------------------------------------------------- */
 
 struct rule_words rule_series_words(const struct rule_set *set,
@@ -79,6 +93,33 @@ struct rule_words rule_series_words(const struct rule_set *set,
     return words;
 }
 
+/* Whether `since_ms` and `worst` still describe an alert that has ended. */
+static bool has_just_ended(const struct rule_series *series) {
+    return series->phase == RULE_OK && series->ended_ms != 0 &&
+           series->ended_ms >= series->since_ms;
+}
+
+static void report_extent(const struct rule_series *series, const char *unit,
+                          struct rule_report *report) {
+    const struct rule_operator *comparison = series->rule->setting->comparison;
+    char text[DISPLAY_TEXT_SIZE];
+
+    if (!comparison->is_for_states) {
+        (void)snprintf(report->worst, sizeof report->worst, "%.40s%s",
+                       rule_number_text(series->worst, text), unit);
+        report->severity = (comparison->orders & RULE_ABOVE) != 0
+                               ? series->worst
+                               : -series->worst;
+    }
+    if (series->phase != RULE_FIRING) {
+        report->duration_s = series->ended_ms / 1000 - series->since_ms / 1000;
+        (void)snprintf(
+            report->remark, sizeof report->remark, " (lasted %s%s%s)",
+            rule_report_duration(report->duration_s, text),
+            comparison->is_for_states ? "" : RULE_WORST_WORDS, report->worst);
+    }
+}
+
 static struct rule_report report_phase(const struct rule_set *set,
                                        const struct rule_series *series) {
     const struct rule_setting *setting = series->rule->setting;
@@ -91,6 +132,9 @@ static struct rule_report report_phase(const struct rule_set *set,
 
     if (!setting->is_no_data && strlen(words.value) < sizeof report.state) {
         rule_text_copy(words.value, report.state, sizeof report.state);
+    }
+    if (series->phase == RULE_FIRING || has_just_ended(series)) {
+        report_extent(series, words.unit, &report);
     }
     if (series->phase != RULE_FIRING) {
         report.kind = REPORT_RECOVERED;
@@ -188,6 +232,31 @@ void rule_series_list(struct rule_set *set, const struct rule_series *series) {
     alert_store_raise(&set->hook->alerts, key, series->since_ms / 1000, text);
 }
 
+/* The past alert also gives the worst value. */
+static void end_alert(struct rule_set *set, struct rule_series *series,
+                      int64_t end_ms) {
+    const struct alert_key key = rule_series_key(set, series);
+    const struct alert *known = alert_list_find(&set->hook->alerts.list, &key);
+    char text[ALERT_TEXT_SIZE];
+    char number[RULE_VALUE_SIZE];
+    struct alert ended;
+
+    if (known == NULL) {
+        return;
+    }
+    ended = *known;
+    ended.key = key;
+    ended.end_s = rule_max(end_ms / 1000, ended.start_s);
+    if (series->rule != NULL &&
+        !series->rule->setting->comparison->is_for_states) {
+        (void)snprintf(text, sizeof text, "%.300s" RULE_WORST_WORDS "%s%s",
+                       known->text, rule_number_text(series->worst, number),
+                       rule_series_words(set, series).unit);
+        ended.text = text;
+    }
+    alert_store_put(&set->hook->alerts, &ended);
+}
+
 void rule_series_send(struct rule_set *set, struct rule_series *series,
                       struct hook_event event) {
     char text[HOOK_TEXT_SIZE];
@@ -200,6 +269,8 @@ void rule_series_send(struct rule_set *set, struct rule_series *series,
 static void send_phase(struct rule_set *set, struct rule_series *series,
                        struct rule_report report) {
     series->is_reported = series->phase == RULE_FIRING;
+    report.unsent_count = series->unsent_count;
+    series->unsent_count = 0;
     rule_series_send(set, series,
                      (struct hook_event){
                          .kind = series->is_reported ? "firing" : "recovered",
@@ -239,7 +310,10 @@ void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
         series->rule->fired_count += !(series->is_late && series->is_backlog);
         rule_series_list(set, series);
     } else if (was_firing) {
-        alert_store_end(&set->hook->alerts, key, series->last_ms / 1000);
+        series->ended_ms = series->last_ms;
+        series->unsent_count += !series->is_reported && !series->is_backlog &&
+                                !hook_is_silenced(set->hook, key);
+        end_alert(set, series, series->last_ms);
     } else {
         return;
     }
@@ -265,8 +339,7 @@ void rule_series_retire(struct rule_set *set, struct rule_series *series,
         series->rule->has_placeholder &= !series->is_placeholder;
     }
     series->phase = RULE_OK;
-    alert_store_end(&set->hook->alerts, rule_series_key(set, series),
-                    wall_clock_s());
+    end_alert(set, series, wall_clock_s() * 1000);
     if (series->is_reported) {
         send_phase(set, series, rule_series_report_end(set, series, reason));
     }

@@ -309,6 +309,7 @@ static bool compare_sample(struct rule *rule, struct rule_sample *sample) {
     sample->is_unknown = value.type == SERIES_NULL ||
                          !(is_comparable || setting->comparison->is_for_states);
     if (!sample->is_unknown && !setting->is_no_data) {
+        sample->number = value_is_number(&value) ? value_to_real(&value) : 0;
         sample->meets_clear =
             (orders & find_order(&value, &setting->clear)) != 0;
         sample->meets_limit =

@@ -53,6 +53,7 @@ void rule_upgrade_events(struct hook *hook, const struct qres_buffer *text);
 struct rule_sample {
     const struct rule_row *row;
     const struct series_value *value;
+    double number; /* if it is known and the rule has a threshold */
     bool is_unknown;
     bool meets_limit;
     bool meets_clear; /* it keeps a firing rule firing */
@@ -81,7 +82,8 @@ void rule_series_put_dated(struct rule_set *set, struct rule_series *series,
                            const struct rule_sample *sample);
 /* The newest stored sample. If it meets the limit, all since `since_ms` do. */
 void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
-                            const struct rule_sample *sample, int64_t since_ms);
+                            const struct rule_sample *sample, int64_t since_ms,
+                            double worst);
 /* Fires if the held value completes the duration, and sends what is due. */
 void rule_series_tick(struct rule_set *set, struct rule_series *series,
                       int64_t now_s);
@@ -95,6 +97,21 @@ int64_t rule_series_awaited_s(const struct rule_set *set,
 /* False while more rows of a burst, or those queued at the start, may come. */
 bool rule_series_is_settled(const struct rule_set *set,
                             const struct rule_series *series, int64_t now_s);
+
+/* Whether the sample starts or continues the condition in this phase. */
+bool rule_sample_meets(const struct rule_sample *sample,
+                       const struct rule_setting *setting,
+                       enum rule_phase phase);
+/* Whether `a` is further beyond the threshold than `b`. */
+bool rule_is_worse(const struct rule_setting *setting, double a, double b);
+
+/* ==== Error codes (rule_probe.c) ========================================== */
+
+/* False if the sample is an error code, or a jump that awaits confirmation. */
+bool rule_probe_accept(const struct rule_set *set, struct rule_series *series,
+                       const struct rule_sample *sample);
+/* Adds a reading. */
+void rule_probe_learn(struct rule_probe *probe, double value);
 
 /* ==== Unset clocks (rule_unset_clock.c) =================================== */
 
@@ -117,7 +134,10 @@ struct rule_words {
 
 /* Truncates between UTF-8 characters. */
 void rule_text_copy(const char *text, char *out, size_t out_size);
+void rule_text_append(const char *text, char *out, size_t out_size);
 void rule_value_keep(struct rule_value *kept, const struct series_value *value);
+/* Returns `out`. */
+const char *rule_number_text(double number, char out[RULE_VALUE_SIZE]);
 struct rule_words rule_series_words(const struct rule_set *set,
                                     const struct rule_series *series);
 

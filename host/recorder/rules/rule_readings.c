@@ -93,6 +93,14 @@ struct rule_report rule_readings_report(const struct rule_set *set,
                    series->unknown_s != 0 ? "valid " : "");
     rule_text_copy(words.value[0] != '\0' ? words.value : "unknown",
                    report.value, sizeof report.value);
+    if (series->probe.is_doubted) {
+        char number[RULE_VALUE_SIZE];
+
+        (void)snprintf(report.remark, sizeof report.remark,
+                       "; it now sends %s, which looks like an error code, so "
+                       "check the probe",
+                       rule_number_text(series->probe.doubted, number));
+    }
     return report;
 }
 
@@ -100,7 +108,7 @@ void rule_readings_notify(struct rule_set *set, struct rule_series *series,
                           const char *remark) {
     struct rule_report report = rule_readings_report(set, series);
 
-    rule_text_copy(remark, report.remark, sizeof report.remark);
+    rule_text_append(remark, report.remark, sizeof report.remark);
     send_event(set, series, "missing", &report);
 }
 
@@ -206,11 +214,15 @@ static bool has_lost_readings(const struct rule_set *set,
     if (held_s <= HOLD_MIN_S || !rule_series_is_settled(set, series, now_s)) {
         return false;
     }
-    if (series->unknown_s != 0 && !is_sparse(series) &&
+    if (series->unknown_s != 0 &&
+        (series->probe.is_doubted || !is_sparse(series)) &&
         now_s - series->unknown_s >
             UNKNOWN_MAX_S + rule_series_delay_s(series)) {
         struct behaviour known = rule_readings_behaviour(set, series);
 
+        if (series->probe.is_doubted) {
+            return true;
+        }
         /* An inverter, for example, has no values every night. */
         return known.has_set_hold
                    ? known.hold_s != 0 && held_s > known.hold_s

@@ -25,6 +25,7 @@ enum scan_field {
     SCAN_LEVEL, /* thresholds met: clear, limit; alone, an enum rule_match */
     SCAN_SINCE,
     SCAN_LAST,
+    SCAN_WORST,
     SCAN_STREAM,
     SCAN_SERIES,
     SCAN_VALUE,
@@ -43,17 +44,23 @@ struct rule_scan {
 static void keep_sample(struct rule_set *set, struct rule_series *series,
                         const struct rule_sample *sample) {
     struct u32_array *levels = &((struct rule_scan *)set)->levels;
+    const struct rule_setting *setting = series->rule->setting;
     size_t number = (size_t)(series - set->state.series.items);
+    bool is_met = rule_sample_meets(sample, setting, series->phase);
 
     if (sample->is_unknown || sample->row->time_ms < series->last_ms ||
+        !rule_probe_accept(set, series, sample) ||
         ARRAY_PAD(levels, number + 1) != QRES_OK) {
         return;
     }
-    if (levels->items[number] != 2) {
+    if (series->phase == RULE_OK || !is_met) {
         series->since_ms = sample->row->time_ms;
+        series->worst = sample->number;
+    } else if (rule_is_worse(setting, sample->number, series->worst)) {
+        series->worst = sample->number;
     }
-    levels->items[number] =
-        (uint32_t)(sample->meets_clear + sample->meets_limit);
+    series->phase = is_met ? RULE_PENDING : RULE_OK;
+    levels->items[number] = (uint32_t)(sample->meets_clear + is_met);
     series->last_ms = sample->row->time_ms;
     rule_value_keep(&series->value, sample->value);
 }
@@ -95,11 +102,14 @@ static void scan_stream(struct rule_scan *scan, const char *stream) {
     recent_rows_visit(&request);
     for (size_t i = 0; i < scan->levels.count; i++) {
         const struct rule_series *series = &set->state.series.items[i];
+        char worst[RULE_VALUE_SIZE];
         char value[RULE_VALUE_SIZE];
 
-        (void)printf("%td\t%" PRIu32 "\t%" PRId64 "\t%" PRId64 "\t%s\t%s\t%s\n",
+        (void)printf("%td\t%" PRIu32 "\t%" PRId64 "\t%" PRId64
+                     "\t%s\t%s\t%s\t%s\n",
                      series->rule - set->rules.items, scan->levels.items[i],
-                     series->since_ms, series->last_ms, stream,
+                     series->since_ms, series->last_ms,
+                     rule_number_text(series->worst, worst), stream,
                      rule_state_subject(&set->state, series).series,
                      rule_value_text(&series->value, value));
     }
@@ -149,22 +159,27 @@ static void restore_value(struct rule_set *set, struct rule *rule,
         value_of_text(qres_cell_of(fields[SCAN_VALUE]));
     struct rule_row row = {.stream = fields[SCAN_STREAM],
                            .now_s = wall_clock_s()};
-    const struct rule_sample sample = {.row = &row,
-                                       .value = &value,
-                                       .meets_clear = level >= 1,
-                                       .meets_limit = level == 2};
+    struct rule_sample sample = {.row = &row,
+                                 .value = &value,
+                                 .meets_clear = level >= 1,
+                                 .meets_limit = level == 2};
     struct rule_series *series;
     int64_t since_ms;
+    double worst;
 
     if (!scalar_parse_integer(fields[SCAN_LAST],
                               rule_max(row.now_s - ALERT_EXPIRY_S, 1) * 1000,
                               ALERT_TIME_MAX_S * 1000, &row.time_ms) ||
-        !scalar_parse_integer(fields[SCAN_SINCE], 0, row.time_ms, &since_ms)) {
+        !scalar_parse_integer(fields[SCAN_SINCE], 0, row.time_ms, &since_ms) ||
+        !scalar_read_real(qres_cell_of(fields[SCAN_WORST]), &worst)) {
         return;
+    }
+    if (!scalar_read_real(value.text, &sample.number)) {
+        sample.number = worst; /* such as a Boolean */
     }
     series = rule_claim_series(set, rule, row.stream, fields[SCAN_SERIES]);
     if (series != NULL) {
-        rule_series_put_stored(set, series, &sample, since_ms);
+        rule_series_put_stored(set, series, &sample, since_ms, worst);
     }
 }
 

@@ -210,6 +210,25 @@ static void hold_value(struct rule_set *set, struct rule_series *series,
     }
 }
 
+bool rule_sample_meets(const struct rule_sample *sample,
+                       const struct rule_setting *setting,
+                       enum rule_phase phase) {
+    return phase == RULE_FIRING ||
+                   (phase == RULE_PENDING && setting->clears_always)
+               ? sample->meets_clear
+               : sample->meets_limit;
+}
+
+bool rule_is_worse(const struct rule_setting *setting, double a, double b) {
+    return !setting->comparison->is_for_states &&
+           ((setting->comparison->orders & RULE_ABOVE) != 0 ? a > b : a < b);
+}
+
+static bool is_met(const struct rule_series *series,
+                   const struct rule_sample *sample) {
+    return rule_sample_meets(sample, series->rule->setting, series->phase);
+}
+
 static void hold_until_row(struct rule_set *set, struct rule_series *series,
                            const struct rule_sample *sample) {
     const struct rule_row *row = sample->row;
@@ -229,10 +248,13 @@ static void hold_until_row(struct rule_set *set, struct rule_series *series,
     }
 }
 
-static bool is_met(const struct rule_series *series,
-                   const struct rule_sample *sample) {
-    return series->phase == RULE_FIRING ? sample->meets_clear
-                                        : sample->meets_limit;
+static void note_worst(struct rule_set *set, struct rule_series *series,
+                       double number) {
+    if (series->phase != RULE_OK &&
+        rule_is_worse(series->rule->setting, number, series->worst)) {
+        series->worst = number;
+        rule_state_touch(&set->state, series);
+    }
 }
 
 /* Starts the condition at `since_ms`, continues it or ends it. */
@@ -245,10 +267,12 @@ static void apply_value(struct rule_set *set, struct rule_series *series,
         rule_readings_end_loss(set, series, NULL);
     }
     if (is_met(series, sample) == (series->phase != RULE_OK)) {
+        note_worst(set, series, sample->number);
         return;
     }
     if (series->phase == RULE_OK) {
         series->since_ms = since_ms;
+        series->worst = sample->number;
         rule_series_set_phase(set, series, RULE_PENDING);
     } else {
         rule_series_set_phase(set, series, RULE_OK);
@@ -267,6 +291,35 @@ static void put_unknown(struct rule_set *set, struct rule_series *series,
         series->unknown_s =
             rule_max(rule_min(row->time_ms / 1000, row->now_s), 1);
     }
+}
+
+/* An error code counts as an unknown value. Returns whether it is one. */
+static bool reject_code(struct rule_set *set, struct rule_series *series,
+                        const struct rule_sample *sample) {
+    bool was_doubted = series->probe.is_doubted;
+
+    if (rule_probe_accept(set, series, sample)) {
+        return false;
+    }
+    put_unknown(set, series, sample->row);
+    if (series->unknown_s == 0) { /* the sender's clock was set back */
+        series->unknown_s = sample->row->now_s;
+    }
+    if (!was_doubted) {
+        const struct rule_subject subject =
+            rule_state_subject(&set->state, series);
+        char number[RULE_VALUE_SIZE];
+
+        rule_state_touch(&set->state, series);
+        if (event_limit_take(&set->log_quota, RECORDER_EVENTS_MAX,
+                             sample->row->now_s)) {
+            news("%s: warning: rule %s ignores the value %s of %s, which looks "
+                 "like an error code",
+                 subject.stream, subject.rule,
+                 rule_number_text(sample->number, number), subject.series);
+        }
+    }
+    return true;
 }
 
 static bool confirms_phase(const struct rule_series *series,
@@ -331,6 +384,9 @@ static void put_retained(struct rule_set *set, struct rule_series *series,
         !accept_repeat(set, series, sample->row->now_s)) {
         return;
     }
+    if (reject_code(set, series, sample)) {
+        return;
+    }
     if (confirms_phase(series, sample)) {
         rule_value_keep(&series->value, sample->value);
         return;
@@ -353,8 +409,12 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
              : setting->is_no_data && row->time_ms == series->last_ms)) {
         return;
     }
+    if (reject_code(set, series, sample)) {
+        return;
+    }
     /* Pollers and brokers repeat a reading, whose age is then no delay. */
     if (row->time_ms == series->last_ms && confirms_phase(series, sample)) {
+        note_worst(set, series, sample->number);
         rule_value_keep(&series->value, sample->value);
         return;
     }
@@ -397,8 +457,8 @@ void rule_series_put(struct rule_set *set, struct rule_series *series,
 }
 
 void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
-                            const struct rule_sample *sample,
-                            int64_t since_ms) {
+                            const struct rule_sample *sample, int64_t since_ms,
+                            double worst) {
     const struct rule_row *row = sample->row;
     int64_t time_s = rule_min(row->time_ms / 1000, row->now_s);
 
@@ -410,10 +470,14 @@ void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
     } else if (!series->is_restored || row->time_ms <= series->newest_ms) {
         return;
     }
+    if (reject_code(set, series, sample)) {
+        return;
+    }
     series->last_ms = series->newest_ms = row->time_ms;
     series->seen_s = rule_max(series->seen_s, time_s);
     rule_state_touch(&set->state, series);
     apply_value(set, series, sample, since_ms);
+    note_worst(set, series, worst);
 }
 
 /* ---- the clock ---------------------------------------------------------- */

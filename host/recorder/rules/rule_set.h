@@ -31,6 +31,8 @@ struct unset_clock;
 #define RULE_STATE_PATH "%s/alerts/rules"
 #define RULE_SERIES_MAX 200000 /* of all rules together */
 #define RULE_VALUE_SIZE 40
+/* Precedes the worst value at the end of the text of a past alert. */
+#define RULE_WORST_WORDS ", worst value "
 
 /* The values are part of the format. */
 enum rule_phase { RULE_OK, RULE_PENDING, RULE_FIRING, RULE_PHASE_COUNT };
@@ -60,6 +62,18 @@ struct rule_subject {
     const char *series;
 };
 
+/* What the readings of a series have looked like. Zeroed is a start. */
+struct rule_probe {
+    double doubted; /* the last value, if `is_doubted` */
+    float low;
+    float high;
+    float last;
+    uint8_t changes; /* consecutive readings that differed, up to a few */
+    bool has_range;
+    bool is_doubted; /* the last value was not accepted as a reading */
+    bool is_jump;    /* and a different one would confirm it */
+};
+
 /* One series under one rule. */
 struct rule_series {
     struct rule *rule; /* NULL: rule_state_sweep() removes it, unless foreign */
@@ -79,6 +93,7 @@ struct rule_series {
     uint8_t present_rows;   /* of its device, with this field among others */
     uint8_t absent_rows;    /* since then */
     uint8_t dropouts;       /* losses during which its device kept reporting */
+    uint32_t unsent_count;  /* firings that were too frequent to send */
     uint32_t retained_hash; /* of the last retained value; or 0 */
     uint32_t unset_clock;   /* its number in the set + 1; or 0 */
     uint32_t burst_s;       /* the length of the last burst so far */
@@ -93,6 +108,9 @@ struct rule_series {
     int64_t behind_s;  /* its arrival; or 0 */
     int64_t unknown_s; /* the first unknown value since then; or 0 */
     int64_t lost_s;    /* when the loss was reported, or last covered; or 0 */
+    int64_t ended_ms;  /* the end of its latest alert; or 0 */
+    double worst;      /* since the condition began */
+    struct rule_probe probe;
     struct arrival_pace pace;
     struct hook_quota quota;
     struct rule_value value; /* of the last sample */

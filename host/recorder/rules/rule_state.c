@@ -4,6 +4,7 @@
  * Module: recorder/rules. Spec: spec/alerts.md 7.3.
  */
 #include <fcntl.h>
+#include <float.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -161,6 +162,62 @@ static void parse_timing(struct rule_series *series, char *text) {
     series->dropouts = (uint8_t)numbers[TIMING_DROPOUTS];
 }
 
+enum values_field {
+    VALUES_ENDED,
+    VALUES_FLAGS,
+    VALUES_WORST,
+    VALUES_LOW,
+    VALUES_HIGH,
+    VALUES_DOUBTED,
+    VALUES_FIELD_COUNT
+};
+
+static void print_values(struct rule_state *state,
+                         const struct rule_series *series) {
+    const struct rule_probe *probe = &series->probe;
+    char texts[4][SCALAR_TEXT_SIZE + 1] = {0};
+
+    (void)scalar_put_real(series->worst, 15, texts[0]);
+    (void)scalar_put_real(probe->low, 6, texts[1]);
+    (void)scalar_put_real(probe->high, 6, texts[2]);
+    (void)scalar_put_real(probe->doubted, 15, texts[3]);
+    state->needs_rewrite |=
+        state_file_print(
+            &state->records, "values\t%" PRId64 "\t%d\t%s\t%s\t%s\t%s\n",
+            series->ended_ms,
+            probe->is_jump * 4 + probe->is_doubted * 2 + probe->has_range,
+            texts[0], texts[1], texts[2], texts[3]) != QRES_OK;
+}
+
+static void parse_values(struct rule_series *series, char *text) {
+    struct rule_probe probe = series->probe;
+    char *fields[VALUES_FIELD_COUNT];
+    int64_t ended_ms;
+    int64_t flags;
+    double worst;
+    double low;
+    double high;
+
+    if (alert_split(text, fields, VALUES_FIELD_COUNT) &&
+        scalar_parse_integer(fields[VALUES_ENDED], -TIME_MAX_MS, TIME_MAX_MS,
+                             &ended_ms) &&
+        scalar_parse_integer(fields[VALUES_FLAGS], 0, 7, &flags) &&
+        scalar_read_real(qres_cell_of(fields[VALUES_WORST]), &worst) &&
+        scalar_parse_real(fields[VALUES_LOW], -FLT_MAX, FLT_MAX, &low) &&
+        scalar_parse_real(fields[VALUES_HIGH], low, FLT_MAX, &high) &&
+        scalar_read_real(qres_cell_of(fields[VALUES_DOUBTED]),
+                         &probe.doubted)) {
+        probe.low = (float)low;
+        probe.high = (float)high;
+        probe.has_range = (flags & 1) != 0;
+        probe.is_doubted = (flags & 2) != 0;
+        probe.is_jump = (flags & 4) != 0;
+        series->probe = probe;
+        series->ended_ms = ended_ms;
+        series->worst = worst;
+    }
+}
+
 void rule_state_note_running(struct rule_state *state) {
     state->saved_s = wall_clock_s();
     state->needs_rewrite |=
@@ -184,6 +241,7 @@ static void print_series(struct rule_state *state, struct rule_series *series) {
             series->since_ms, series->last_ms, series->seen_s, series->owner,
             rule_value_text(&series->value, value)) != QRES_OK;
     print_timing(state, series);
+    print_values(state, series);
     series->is_unknown_saved = series->unknown_s != 0;
 }
 
@@ -216,6 +274,10 @@ static struct rule_series *parse_series(struct rule_state *state, char *text) {
     read.pace.mark_s = read.seen_s;
     read.pace.mark_delay_s = read.seen_s - read.last_ms / 1000;
     (void)snprintf(read.value.text, sizeof read.value.text, "%s", fields[10]);
+    /* Earlier releases wrote no `values` record. */
+    if (scalar_read_real(qres_cell_of(fields[10]), &read.worst)) {
+        rule_probe_learn(&read.probe, read.worst);
+    }
     series = rule_state_claim(state, &subject);
     if (series != NULL) {
         *series = read;
@@ -242,6 +304,10 @@ void rule_state_parse(struct rule_state *state,
             previous = parse_series(state, fields[1]);
         } else if (strcmp(line, "timing") == 0 && series != NULL) {
             parse_timing(series, fields[1]);
+            previous = series;
+        } else if (strcmp(line, "values") == 0 && series != NULL) {
+            parse_values(series, fields[1]);
+            previous = series;
         } else if (strcmp(line, "listening") == 0 &&
                    parse_numbers(fields[1], times_s, 3)) {
             state->listening_s = times_s[0];
