@@ -12,6 +12,17 @@
 
 struct settings;
 
+#define NOTIFY_RETRY_MIN_MS UINT64_C(10000)
+
+/* Since the last success of a target whose type backs off. */
+struct target_backoff {
+    unsigned round_count;      /* failures that have doubled the delay */
+    unsigned fresh_count;      /* notifications whose first attempt failed */
+    enum failure_scope scope;  /* of the last failure */
+    bool has_spent_extra;      /* in this round */
+    uint64_t trusted_until_ms; /* the server has accepted the login */
+};
+
 /* A target, with its running attempts and the counts of this run. */
 struct notifier_target {
     struct notify_target config;
@@ -28,6 +39,7 @@ struct notifier_target {
     uint64_t resume_ms;   /* of all attempts, after it has asked for a pause */
     uint64_t probe_ms;    /* the earliest next retry while it fails */
     uint64_t progress_ms; /* monotonic: when it was last idle or successful */
+    struct target_backoff backoff;
     int64_t logged_s;
     int64_t delivered_s; /* 0: never */
     uint64_t delivered_count;
@@ -118,5 +130,25 @@ void notifier_target_expedite(struct notifier_target *target,
 void notifier_target_recover(struct notifier_target *target);
 bool notifier_target_is_busy(const struct notifier_target *target);
 void notifier_target_close(struct notifier_target *target);
+
+/* ==== Back-off (notify_backoff.c) ========================================= */
+
+static inline bool notifier_share_login(const struct notifier_target *a,
+                                        const struct notifier_target *b) {
+    return a->config.type->login != NULL &&
+           a->config.type->login == b->config.type->login;
+}
+
+uint64_t backoff_delay_ms(unsigned failure_count);
+/* Sets `probe_ms`. `is_fresh`: it was the first attempt of a notification. */
+void backoff_note_failure(struct notifier_target *target,
+                          enum failure_scope scope, bool is_fresh);
+void backoff_trust_login(struct notifier_target *target);
+/* Whether even a new notification has to wait for `probe_ms`. */
+bool backoff_is_down(const struct notifier_target *target);
+/* Whether an attempt may start out of turn, which one in each round may. */
+bool backoff_take_extra(struct notifier_target *target);
+/* Whether a running attempt has yet to show that the login is valid. */
+bool backoff_awaits_login(const struct notifier_target *target);
 
 #endif

@@ -11,8 +11,6 @@
 
 #include "wall_clock.h"
 
-#define RETRY_MIN_MS     UINT64_C(10000)
-#define RETRY_MAX_MS     UINT64_C(300000)
 #define OVERDUE_MS       60000
 #define HANGING_MS       600000
 #define REAL_WAIT_MIN_MS 5000 /* $QRES_CLOCK makes no target faster */
@@ -93,9 +91,7 @@ static void note_problem(struct notifier_target *target, const char *problem) {
     }
 }
 
-void notifier_target_recover(struct notifier_target *target) {
-    struct notify_lane *lane = lane_of(target);
-
+static void end_backoff(struct notifier_target *target) {
     /* Limited attempts keep their schedule, or they would be used up early. */
     if (target->has_failed && target->config.type->attempt_max == 0) {
         for (struct notify_entry *entry = target->notifier->queue.first;
@@ -105,12 +101,47 @@ void notifier_target_recover(struct notifier_target *target) {
         notifier_wake(target->notifier);
     }
     target->has_failed = false;
+    target->backoff = (struct target_backoff){0};
+}
+
+static void clear_problem(struct notifier_target *target) {
+    struct notify_lane *lane = lane_of(target);
+
     if (lane->problem[0] != '\0') {
         news("notifications reach %s (%s) again", target->name,
              target->config.label);
         lane->problem[0] = '\0';
         save_lane(target);
     }
+}
+
+/* The server has accepted the login, which ends the wait of its recipients. */
+static void share_login(struct notifier_target *target) {
+    struct notifier *notifier = target->notifier;
+
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        struct notifier_target *other = &notifier->targets[i];
+
+        if (!notifier_share_login(target, other)) {
+            continue;
+        }
+        if (other != target && other->backoff.scope >= FAILURE_OF_SERVER) {
+            end_backoff(other);
+        }
+        /* Without a notification, it has no attempt that could show this. */
+        if (other != target && lane_of(other)->waiting_count == 0 &&
+            strcmp(lane_of(other)->problem, lane_of(target)->problem) == 0) {
+            clear_problem(other);
+        }
+        backoff_trust_login(other);
+        notifier_wake(notifier);
+    }
+}
+
+void notifier_target_recover(struct notifier_target *target) {
+    end_backoff(target);
+    share_login(target);
+    clear_problem(target);
 }
 
 static void finish_entry(struct notifier_target *target,
@@ -214,14 +245,33 @@ static void save_progress(const struct notifier_target *target,
 
 static uint64_t choose_retry_ms(const struct target_type *type,
                                 const struct notify_progress *progress) {
-    unsigned count =
-        type->attempt_max != 0 ? progress->strikes : progress->attempts;
-    uint64_t wait_ms = RETRY_MIN_MS;
+    return backoff_delay_ms(type->attempt_max != 0 ? progress->strikes
+                                                   : progress->attempts);
+}
 
-    while (count-- > 1 && wait_ms < RETRY_MAX_MS) {
-        wait_ms *= 2;
+/* One failed login stands for all recipients. */
+static void back_off(const struct notify_attempt *attempt) {
+    struct notifier_target *target = attempt->target;
+    struct notifier *notifier = target->notifier;
+    enum failure_scope scope = attempt->delivery.scope;
+
+    backoff_note_failure(target, scope,
+                         attempt->delivery.attempt == 1 &&
+                             attempt->outcome != DELIVERY_REJECTED);
+    if (scope < FAILURE_OF_SERVER) {
+        share_login(target);
+        return;
     }
-    return wait_ms < RETRY_MAX_MS ? wait_ms : RETRY_MAX_MS;
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        struct notifier_target *other = &notifier->targets[i];
+
+        if (other != target && notifier_share_login(target, other)) {
+            other->backoff = target->backoff;
+            other->probe_ms = target->probe_ms;
+            other->has_failed = true;
+            note_problem(other, attempt->reason);
+        }
+    }
 }
 
 static void settle_failure(const struct notify_attempt *attempt) {
@@ -235,10 +285,13 @@ static void settle_failure(const struct notify_attempt *attempt) {
     }
     target->failed_count++;
     progress->process = 0;
+    if (target->config.type->backs_off) {
+        back_off(attempt);
+    }
     if (add_strike(attempt)) {
         give_up(target, attempt->entry, attempt->reason);
     } else {
-        if (!progress->is_extra) {
+        if (!progress->is_extra || progress->due_ms == 0) {
             progress->due_ms = target->notifier->now_ms +
                                choose_retry_ms(target->config.type, progress);
         }
@@ -347,8 +400,29 @@ static void start_attempt(struct notifier_target *target,
     save_progress(target, entry);
 }
 
+static void expedite_once(struct notifier_target *target,
+                          struct notify_entry *entry) {
+    struct notify_entry *earlier;
+
+    while ((earlier = find_earlier(target, entry)) != NULL) {
+        entry = earlier;
+    }
+    if (is_among(target, entry->waiting & ~entry->running) &&
+        (entry->progress[target->lane].due_ms != 0 ||
+         backoff_is_down(target)) &&
+        backoff_take_extra(target)) {
+        entry->progress[target->lane].is_extra = true;
+    }
+}
+
 void notifier_target_expedite(struct notifier_target *target,
                               struct notify_entry *entry) {
+    if (target->config.type->backs_off) {
+        if (target->has_failed && is_among(target, entry->waiting)) {
+            expedite_once(target, entry);
+        }
+        return;
+    }
     while (target->failed_count != 0 &&
            (entry = find_earlier(target, entry)) != NULL) {
         struct notify_progress *progress = &entry->progress[target->lane];
@@ -370,16 +444,34 @@ static bool is_next_in_order(const struct notifier_target *target,
                                is_among(target, earlier->running));
 }
 
+/* A rejected entry keeps its own schedule while it holds up a later state. */
+static bool is_doomed(const struct notifier_target *target,
+                      const struct notify_entry *entry) {
+    return target->config.type->backs_off && !backoff_is_down(target) &&
+           entry->progress[target->lane].strikes != 0 && entry->later != NULL;
+}
+
+/* Whether an entry may start without being the target's next retry. */
+static bool is_due(const struct notifier_target *target,
+                   const struct notify_entry *entry) {
+    const struct notify_progress *progress = &entry->progress[target->lane];
+    const struct target_type *type = target->config.type;
+
+    if (progress->is_extra || backoff_is_down(target)) {
+        return progress->is_extra;
+    }
+    return progress->due_ms == 0 ||
+           (progress->due_ms <= target->notifier->now_ms &&
+            (!target->has_failed || type->attempt_max != 0 ||
+             is_doomed(target, entry)));
+}
+
 /*
  * Starts the due entries of some classes, oldest first. Sets `retry` to the one
  * that is due soonest among the rest.
  */
 static void send_classes(struct notifier_target *target, unsigned classes,
                          unsigned running_max, struct notify_entry **retry) {
-    bool is_probing =
-        target->has_failed && target->config.type->attempt_max == 0;
-    uint64_t now_ms = target->notifier->now_ms;
-
     for (struct notify_entry *entry = target->notifier->queue.first;
          entry != NULL && target->running < running_max; entry = entry->next) {
         uint64_t due_ms = entry->progress[target->lane].due_ms;
@@ -388,8 +480,7 @@ static void send_classes(struct notifier_target *target, unsigned classes,
             !is_next_in_order(target, entry)) {
             continue;
         }
-        if (due_ms == 0 || entry->progress[target->lane].is_extra ||
-            (due_ms <= now_ms && !is_probing)) {
+        if (is_due(target, entry) && !backoff_awaits_login(target)) {
             start_attempt(target, entry);
         } else if (*retry == NULL ||
                    due_ms < (*retry)->progress[target->lane].due_ms) {
@@ -400,6 +491,7 @@ static void send_classes(struct notifier_target *target, unsigned classes,
 
 uint64_t notifier_target_send(struct notifier_target *target) {
     unsigned running_max = target->config.type->running_max;
+    bool backs_off = target->config.type->backs_off;
     struct notify_entry *retry = NULL;
     uint64_t now_ms = target->notifier->now_ms;
     uint64_t due_ms;
@@ -414,14 +506,22 @@ uint64_t notifier_target_send(struct notifier_target *target) {
     send_classes(target, NOTIFY_ALERTS & ~(1u << NOTIFY_RULE), running_max,
                  &retry);
     send_classes(target, ~NOTIFY_ALERTS, (running_max + 1) / 2, &retry);
-    if (retry == NULL || target->running == running_max) {
+    if (retry == NULL || target->running == running_max ||
+        (backs_off && target->running != 0) || backoff_awaits_login(target)) {
         return UINT64_MAX;
     }
     /* A target that is down gets one retry at a time, however many wait. */
     due_ms = retry->progress[target->lane].due_ms;
     if (due_ms <= now_ms && target->probe_ms <= now_ms) {
-        target->probe_ms = now_ms + RETRY_MIN_MS;
         start_attempt(target, retry);
+        if (backs_off) {
+            return now_ms +
+                   NOTIFY_RETRY_MIN_MS; /* its failure sets the delay */
+        }
+        target->probe_ms = now_ms + NOTIFY_RETRY_MIN_MS;
+    }
+    if (backs_off && !backoff_is_down(target)) {
+        return due_ms > now_ms ? due_ms : now_ms + NOTIFY_RETRY_MIN_MS;
     }
     return due_ms > target->probe_ms ? due_ms : target->probe_ms;
 }

@@ -20,6 +20,7 @@ struct remote_attempt {
     struct qres_cell payload; /* for e-mail, the part that is still unsent */
     struct curl_client client;
     char refusal[120]; /* the first error line of a mail server */
+    bool has_logged_in;
     struct remote_reply reply;
 };
 
@@ -53,6 +54,10 @@ static void explain_connection(struct remote_attempt *attempt, CURLcode code) {
     const struct curl_client *client = &attempt->client;
     int error = (int)read_curl_number(client, CURLINFO_OS_ERRNO);
 
+    /* A server may hang or close the connection because of one message. */
+    if (code != CURLE_OPERATION_TIMEDOUT && code != CURLE_GOT_NOTHING) {
+        attempt->reply.scope = FAILURE_OF_TARGET;
+    }
     if (code == CURLE_PEER_FAILED_VERIFICATION ||
         code == CURLE_SSL_CACERT_BADFILE) {
         fail_attempt(attempt, "%.150s; check the host name and %s",
@@ -82,6 +87,9 @@ static void explain_http_status(struct remote_attempt *attempt, long status) {
     if (status == 401 || status == 403) {
         fail_attempt(attempt, "HTTP %ld: access denied; check the URL and %s",
                      status, name_option(attempt, REMOTE_CREDENTIALS_FILE));
+        /* A firewall also answers 403, for content that it distrusts. */
+        attempt->reply.scope =
+            status == 401 ? FAILURE_OF_LOGIN : FAILURE_OF_UNKNOWN;
     } else if (status == 400 || status == 413 || status == 422) {
         fail_attempt(attempt,
                      "HTTP %ld: the server refuses this message; check the "
@@ -156,6 +164,7 @@ static size_t on_smtp_line(char *line, size_t size, size_t count,
            line[kept] >= ' ' && line[kept] <= '~') {
         kept++;
     }
+    attempt->has_logged_in |= kept >= 3 && memcmp(line, "235", 3) == 0;
     if (attempt->refusal[0] == '\0' && kept != 0 &&
         (line[0] == '4' || line[0] == '5')) {
         memcpy(attempt->refusal, line, kept);
@@ -163,29 +172,73 @@ static size_t on_smtp_line(char *line, size_t size, size_t count,
     return size * count;
 }
 
-static void explain_smtp(struct remote_attempt *attempt, CURLcode code) {
+/* The length of "535" or "535 5.7.8" (RFC 3463) at the start of a reply. */
+static int measure_status(const char *reply) {
+    size_t size = strspn(reply, "0123456789") >= 3 ? 3 : 0;
+
+    if (size != 0 && reply[3] != '\0' && reply[4] == reply[0] &&
+        reply[5] == '.') {
+        size_t extra = strspn(reply + 4, "0123456789.");
+
+        size += extra <= strlen("5.999.999") ? 1 + extra : 0;
+    }
+    return (int)size;
+}
+
+/* The rest of the reply can repeat the login, so only its status is quoted. */
+static void explain_login(struct remote_attempt *attempt) {
     const char *refusal = attempt->refusal;
 
+    if (refusal[0] == '\0') {
+        fail_attempt(
+            attempt,
+            "the server offers no login with a password; check whether it "
+            "requires TLS or OAuth, or remove smtp-credentials-file");
+    } else {
+        fail_attempt(
+            attempt, "the server refuses the login with status %.*s; %s",
+            measure_status(refusal), refusal,
+            refusal[0] == '4'
+                ? "this may be temporary, as after too many attempts"
+                : "check smtp-credentials-file, and whether the provider "
+                  "allows SMTP logins or requires an app password");
+    }
+    attempt->reply.scope = FAILURE_OF_LOGIN;
+}
+
+static void explain_refusal(struct remote_attempt *attempt) {
+    const char *refusal = attempt->refusal;
+
+    fail_attempt(attempt, "the server replies \"%s\"; %s", refusal,
+                 refusal[0] == '4' ? "this may be temporary"
+                 : strstr(refusal, "STARTTLS") != NULL
+                     ? "use smtp:// with smtp-ca-file"
+                     : "check email, email-from and smtp-credentials-file");
+    if (attempt->payload.size != 0) {
+        attempt->reply.scope = FAILURE_OF_TARGET;
+    } else if (refusal[0] == '5') {
+        attempt->reply.outcome = DELIVERY_REJECTED;
+    }
+}
+
+static void explain_smtp(struct remote_attempt *attempt, CURLcode code) {
+    if (code == CURLE_LOGIN_DENIED) {
+        explain_login(attempt);
+        return;
+    }
     if (code == CURLE_USE_SSL_FAILED) {
         fail_attempt(attempt,
                      "the server does not offer STARTTLS; use smtps://, or "
                      "smtp+insecure:// to accept clear text");
-    } else if (code == CURLE_LOGIN_DENIED) {
-        fail_attempt(
-            attempt,
-            "the server refuses the login; check smtp-credentials-file, and "
-            "whether the provider requires an app password");
-    } else if (refusal[0] == '\0') {
+    } else if (attempt->refusal[0] == '\0') {
         explain_connection(attempt, code);
     } else {
-        fail_attempt(attempt, "the server replies \"%s\"; %s", refusal,
-                     refusal[0] == '4' ? "this may be temporary"
-                     : strstr(refusal, "STARTTLS") != NULL
-                         ? "use smtp:// with smtp-ca-file"
-                         : "check email, email-from and smtp-credentials-file");
-        if (refusal[0] == '5' && attempt->payload.size == 0) {
-            attempt->reply.outcome = DELIVERY_REJECTED;
-        }
+        explain_refusal(attempt);
+    }
+    /* libcurl reports a refused sender or recipient as an error of sending. */
+    if (!attempt->has_logged_in && attempt->payload.size != 0 &&
+        code != CURLE_SEND_ERROR) {
+        attempt->reply.scope = FAILURE_OF_SERVER;
     }
 }
 

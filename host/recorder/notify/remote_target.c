@@ -61,6 +61,7 @@ static size_t on_remote_reply(void *context, void *output, size_t size) {
     child_set_timeout(run->child, KILL_DELAY_MS);
     if (run->target != NULL) {
         run->delivery->pause_s = reply->pause_s;
+        run->delivery->scope = reply->scope;
     }
     finish_remote_run(run, reply->outcome, reply->reason);
     return size;
@@ -197,7 +198,8 @@ bool remote_target_open(struct notify_target *opened,
     target->type = (struct target_type){.name = type->name,
                                         .running_max = REMOTE_RUNNING_MAX,
                                         .send = send_remote,
-                                        .close = close_remote};
+                                        .close = close_remote,
+                                        .backs_off = true};
     target->loop = loop;
     target->setting = setting;
     target->request.kind = setting->kind;
@@ -211,6 +213,7 @@ bool remote_target_open(struct notify_target *opened,
     if (type->is_mail) {
         address_email(target, settings, recipient);
         opened->address = opened->label = target->request.recipient;
+        target->type.login = setting->options[REMOTE_CREDENTIALS_FILE];
     }
     return true;
 }

@@ -35,7 +35,8 @@ bool remote_targets_add(struct notifier *notifier,
 
 struct remote_reply {
     enum delivery_outcome outcome;
-    unsigned pause_s; /* as in struct notify_delivery */
+    unsigned pause_s;         /* as in struct notify_delivery */
+    enum failure_scope scope; /* likewise */
     char reason[400];
 };
 

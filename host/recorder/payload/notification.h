@@ -37,6 +37,14 @@ enum delivery_outcome {
     DELIVERY_REJECTED /* the target refuses the content of this notification */
 };
 
+/* What the back end knows of a failure. Each includes those before it. */
+enum failure_scope {
+    FAILURE_OF_UNKNOWN, /* another notification may succeed */
+    FAILURE_OF_TARGET,  /* any notification would fail */
+    FAILURE_OF_SERVER,  /* so would those of all targets with its login */
+    FAILURE_OF_LOGIN    /* repeating it can lock the account */
+};
+
 /* One attempt to send one notification to one target. */
 struct notify_delivery {
     const struct notification *notification; /* valid only during send() */
@@ -52,6 +60,7 @@ struct notify_delivery {
     int process;
     /* Set before on_done(): the receiver wants no request for so long. */
     unsigned pause_s;
+    enum failure_scope scope; /* likewise, for a failure */
 };
 
 /* A back end. Its functions run on the loop, and must not block. */
@@ -70,7 +79,9 @@ struct target_type {
     void (*cancel)(void *context, struct notify_delivery *delivery);
     /* Optional: why the running deliveries cannot finish now, or NULL. */
     const char *(*find_obstacle)(const void *context);
-    bool keeps_order; /* running deliveries cannot overtake each other */
+    bool keeps_order;  /* running deliveries cannot overtake each other */
+    bool backs_off;    /* all notifications share the delay after a failure */
+    const void *login; /* equal for the recipients of one account; or NULL */
 };
 
 /* The strings are valid until close(). */

@@ -1,0 +1,195 @@
+#!/usr/bin/env python3
+"""test_failing_targets.py: servers that refuse, redirect or have special demands.
+
+Usage: test_failing_targets.py BUILD [CASE...]. Prints TAP.
+"""
+
+import json
+import socketserver
+import sys
+import threading
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler
+
+from harness import BUILD, NAMES, NOON
+from stepped_recorder import SteppedRecorder
+from tap import run, temporary_directory
+
+MINUTE, HOUR = 60, 3600
+RULE = "--rule", "low: m:v < 20", "--late-after", "off"
+LOGIN = "qres@example.org:s3cret"
+
+
+class Server(socketserver.ThreadingTCPServer):
+    daemon_threads = True
+
+    def __init__(self, handler):
+        super().__init__(("127.0.0.1", 0), handler)
+        self.place = f"127.0.0.1:{self.server_address[1]}"
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+
+class WebHandler(BaseHTTPRequestHandler):
+    def do_POST(self):
+        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        status = self.server.status
+        status = status(body) if callable(status) else status
+        self.server.requests.append(body)
+        if status == 200:
+            self.server.accepted.append(body)
+        self.send_response(status)
+        for header in self.server.headers.items():
+            self.send_header(*header)
+        self.end_headers()
+
+    def do_GET(self):
+        self.server.requests.append({"kind": "GET"})
+        self.send_error(404)
+
+    def log_message(self, *_):
+        pass
+
+
+class Web(Server):
+    def __init__(self, status=200, **headers):
+        super().__init__(WebHandler)
+        self.status, self.requests, self.accepted = status, [], []
+        self.headers = {key.replace("_", "-"): text for key, text in headers.items()}
+        self.options = "--webhook", f"http://{self.place}/s3cret"
+
+    def kinds(self):
+        return [each["kind"] for each in self.accepted]
+
+
+class MailHandler(socketserver.StreamRequestHandler):
+    def handle(self):
+        self.wfile.write(b"220 mail.test\r\n")
+        for line in self.rfile:
+            self.server.commands.append(command := line.decode().strip())
+            self.wfile.write(self.answer(command).encode() + b"\r\n")
+
+    def answer(self, command):
+        for start, reply in self.server.refusals.items():
+            if command.startswith(start):
+                return reply
+        if command.startswith("EHLO"):
+            return f"250-mail.test\r\n250 AUTH {self.server.mechanisms}"
+        if command.startswith("AUTH"):
+            for _ in range(1 + (command == "AUTH LOGIN")):
+                self.wfile.write(b"334 PDFAbWFpbC50ZXN0Pg==\r\n")
+                self.rfile.readline()
+            return "235 2.7.0 Accepted"
+        if command == "DATA":
+            self.wfile.write(b"354 Continue\r\n")
+            self.server.accepted.append(
+                b"".join(iter(self.rfile.readline, b".\r\n")).decode())
+        return "250 OK"
+
+
+class Mail(Server):
+    """`refusals` maps the start of a command to its reply."""
+
+    def __init__(self, site, recipients, refusals=(), mechanisms="PLAIN"):
+        super().__init__(MailHandler)
+        self.refusals, self.mechanisms = dict(refusals), mechanisms
+        self.commands, self.accepted = [], []
+        login = site.folder / "login"
+        login.write_text(LOGIN)
+        login.chmod(0o600)
+        self.options = ("--email", ",".join(f"{x}@example.org" for x in recipients),
+                        "--smtp", f"smtp://{self.place}",
+                        "--smtp-credentials-file", login)
+
+    def sent(self, start):
+        return [each for each in self.commands if each.startswith(start)]
+
+    def readers(self):
+        return {text.split("\r\nTo: ")[1].split("@")[0] for text in self.accepted}
+
+
+class Site(SteppedRecorder):
+    def wait(self, duration_s, step_s=10):
+        for _ in range(duration_s // step_s):
+            self.advance(self.now_s + step_s)
+
+    def report(self, value, devices):
+        self.write("\n".join(f"m,d={each} v={value}" for each in devices))
+
+    def targets(self):
+        status = self.request("GET", "/api/status").json()
+        return status["notifications"]["targets"]
+
+
+@contextmanager
+def make_site():
+    with temporary_directory() as folder, Site(BUILD, folder, NOON) as site:
+        yield site
+
+
+# ---- back-off ---------------------------------------------------------------
+
+
+def recipients_share_the_delay_of_a_refused_login(site):
+    mail = Mail(site, "abc", {"AUTH": f"535 5.7.8 {LOGIN} is wrong"})
+    site.start(*RULE, *mail.options)
+    for device in range(12):
+        site.report(1, [device])
+        site.wait(5 * MINUTE)
+    assert 14 <= len(mail.sent("AUTH")) <= 17, mail.commands
+    assert "535 5.7.8" in site.log and "s3cret" not in site.log, site.log
+    mail.refusals.clear()
+    site.wait(5 * MINUTE)
+    assert mail.readers() == set("abc")
+    assert not any(each["is_failing"] for each in site.targets())
+
+
+def waiting_alerts_share_the_delay_of_a_webhook(site):
+    hooks = [Web(status) for status in (400, 401, 429, 500)]
+    site.start(*RULE, *(word for hook in hooks for word in hook.options))
+    site.report(1, range(12))
+    site.wait(20 * MINUTE)
+    counts = [len(hook.requests) for hook in hooks]
+    assert counts[0] <= 12 + 4 + 8 and all(8 <= x <= 14 for x in counts[1:]), counts
+    for hook in hooks:
+        hook.status = 200
+    site.stop()
+    site.start(*RULE, *(word for hook in hooks for word in hook.options))
+    site.wait(10, 1)
+    assert [hook.kinds().count("firing") for hook in hooks] == [12] * 4
+
+
+def a_new_alert_tests_a_server_that_was_down(site):
+    hook = Web(503)
+    site.start(*RULE, *hook.options)
+    site.report(1, range(5))
+    site.wait(6 * MINUTE)
+    hook.status = 200
+    site.report(1, ["new"])
+    site.wait(3, 1)
+    assert hook.kinds() == ["firing"] * 6
+
+
+def a_refusal_holds_up_no_other_message_or_recipient(site):
+    mail = Mail(site, ["nobody", "b"], {"RCPT TO:<nobody": "550 5.1.1 Unknown"})
+    hooks = [Web(lambda body, x=x: x if "bad" in body["series"] else 200)
+             for x in (400, 500)]
+    site.start(*RULE, *mail.options, *hooks[0].options, *hooks[1].options)
+    site.report(1, ["bad1", "bad2"])
+    site.wait(4 * MINUTE)
+    for count in 1, 2, 3:
+        site.report(1, [count])
+        site.wait(2, 1)
+        assert [hook.kinds() for hook in hooks] == [["firing"] * count] * 2
+    assert mail.readers() == {"b"}
+    assert [each["is_failing"] for each in site.targets()[:2]] == [True, False]
+
+
+CASES = [
+    recipients_share_the_delay_of_a_refused_login,
+    waiting_alerts_share_the_delay_of_a_webhook,
+    a_new_alert_tests_a_server_that_was_down,
+    a_refusal_holds_up_no_other_message_or_recipient,
+]
+
+if __name__ == "__main__":
+    sys.exit(run(CASES, NAMES, fixture=make_site))
