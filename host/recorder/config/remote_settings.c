@@ -10,6 +10,7 @@
 
 #include "protocol_mqtt.h"
 #include "recorder_config_private.h"
+#include "target_names.h"
 
 #define HIDDEN_PATH "/***"
 
@@ -310,7 +311,7 @@ bool remote_settings_check(const struct settings *settings,
             REMOTE_TARGET_MAX);
         return false;
     }
-    return true;
+    return target_names_check(settings, reason);
 }
 
 bool remote_settings_check_files(const struct settings *settings,

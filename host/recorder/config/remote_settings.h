@@ -17,6 +17,7 @@ enum remote_option {
     REMOTE_URL, /* or the absolute path of a file that contains it */
     REMOTE_CREDENTIALS_FILE,
     REMOTE_CA_FILE,
+    REMOTE_NAME,
     REMOTE_OPTION_COUNT
 };
 

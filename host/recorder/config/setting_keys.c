@@ -10,6 +10,7 @@
 
 #include "remote_settings.h"
 #include "setting_keys.h"
+#include "target_names.h"
 #include "uplink_receiver.h"
 
 static const char *get_join(const void *target, size_t index) {
@@ -416,10 +417,11 @@ const struct setting_key setting_keys[] = {
                 "its owner may have access to it."},
     {"site", "NAME", TOPIC_FORWARD, 1, TEXT("name"), OF(forward.site),
      .check = settings_forward_check_site,
-     .help = "value of the tag `site` in forwarded rows",
+     .help = "name of this site in notifications, and value of the tag `site` "
+             "in forwarded rows",
      .unset = "the host name with a random suffix, kept in the state directory",
      .details = "Up to 63 letters, digits, `-`, `_` or `.`. The default is in "
-                "`STATE/forward/site`."},
+                "`STATE/forward/site`; notifications use the plain host name."},
     {"receive", "TOPIC", TOPIC_FORWARD, TEXT("topic"), OF(forward.receive),
      .check = settings_forward_check_topic,
      .help = "store the rows that other recorders forward to TOPIC; requires "
@@ -613,6 +615,26 @@ const struct setting_key setting_keys[] = {
              "default is no after an upgrade from release 0.5",
      .details = "See [Run a program]"
                 "(../guides/send-notifications.md#run-a-program)."},
+    {"ntfy-name", "NAME", TOPIC_NOTIFICATION, REMOTE("name", NTFY, NAME),
+     .can_repeat = true, .check = target_names_check_name,
+     .help = "name of the preceding ntfy URL, for --notify-to and the `to` of "
+             "rules"},
+    {"webhook-name", "NAME", TOPIC_NOTIFICATION, REMOTE("name", WEBHOOK, NAME),
+     .can_repeat = true, .check = target_names_check_name,
+     .help = "name of the preceding webhook URL, for --notify-to and the `to` "
+             "of rules"},
+    {"notify-to", "NAMES", TOPIC_NOTIFICATION, TEXT("names"), OF(notify_to),
+     .unset = "all",
+     .help = "comma-separated targets of all alerts other than those of rules "
+             "with `to`: names, e-mail addresses, ntfy, webhook or email",
+     .details = "The program and MQTT receive everything. See [Choose who is "
+                "notified](../guides/send-notifications.md#choose-who-is-"
+                "notified)."},
+    {"dashboard-url", "URL", TOPIC_NOTIFICATION, TEXT("URL"), OF(dashboard_url),
+     .check = setting_check_dashboard_url, .unset = "no links",
+     .help = "address at which people open the dashboard; notifications link "
+             "to their alert there",
+     .details = "Include the path prefix of a proxy, if there is one."},
     {.name = NULL},
 };
 

@@ -12,6 +12,7 @@
 #include "base_cli.h"
 #include "base_collections.h"
 #include "contact_list.h"
+#include "remote_kinds.h"
 #include "source_type.h"
 
 #define DAYS_MOST   100000
@@ -251,6 +252,26 @@ bool setting_check_hosts(const char *value, char reason[REASON_SIZE]) {
            refuse_value(reason, "http-hosts", value,
                         "expected host names without a scheme, port or "
                         "wildcard, as in qres.example.org,recorder");
+}
+
+/* The error does not quote the URL, which may contain a token by mistake. */
+bool setting_check_dashboard_url(const char *value, char reason[REASON_SIZE]) {
+    static const struct url_scheme schemes[] = {
+        {"https://", 443, true}, {"http://", 80, false}, {0}};
+    size_t size = strlen(value);
+    struct server_url url;
+
+    if (size <= DASHBOARD_URL_MAX &&
+        strspn(value, REMOTE_WORD_BYTES ".:/[]~%+") == size &&
+        server_url_parse(&url, value, schemes)) {
+        return true;
+    }
+    (void)snprintf(reason, REASON_SIZE,
+                   "invalid dashboard-url value: expected "
+                   "http[s]://HOST[:PORT][/PATH] in at most %d characters, "
+                   "without a login, token, '?' or '#'",
+                   DASHBOARD_URL_MAX);
+    return false;
 }
 
 bool setting_store_body_size(const struct setting_key *key, void *target,

@@ -186,6 +186,8 @@ struct settings {
     char *anomaly_peers;
     char *notify;
     char *notify_repeat;
+    char *notify_to;     /* a list of targets; NULL: all */
+    char *dashboard_url; /* for links; or NULL */
     char *late_after;
     bool anomaly_shape;
     unsigned max_series;
@@ -295,7 +297,7 @@ struct rule_setting {
     /* The condition after `and`, or NULL. Its `text` is that condition. */
     struct rule_setting *second;
     unsigned priority;   /* 1 to 5; 0: the default */
-    const char *targets; /* the names after `to`, with commas; NULL: all */
+    const char *targets; /* the names after `to`, with commas; or NULL */
     /* Independent of spacing, quotes, `priority` and `to`. */
     uint64_t fingerprint;
     char text[];

@@ -17,6 +17,7 @@ bool recorder_add_targets(struct recorder *recorder) {
     const char *topic = settings->mqtt.events;
     struct notify_target target;
 
+    recorder->notifier.queue.settings = settings; /* a check opens no queue */
     if (settings->exec != NULL) {
         if (!program_target_open(&target, &recorder->hook, settings->exec,
                                  settings_exec_retries(settings))) {
@@ -67,7 +68,8 @@ static bool run_check(struct recorder *recorder, struct target_check *check) {
         (void)printf("%s (%s): %s%s\n", target->name, target->config.label,
                      error[0] == '\0' ? "delivered" : "failed: ", error);
         has_passed &= error[0] == '\0';
-        has_webhook |= error[0] == '\0' && strcmp(target->name, "webhook") == 0;
+        has_webhook |= error[0] == '\0' &&
+                       strcmp(target->config.type->name, "webhook") == 0;
     }
     if (has_webhook) {
         (void)puts("Check that the message has arrived: Home Assistant and "

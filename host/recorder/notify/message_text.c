@@ -8,11 +8,14 @@
 #include "message_text.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "remote_kinds.h"
 #include "rule_report.h"
+#include "settings.h"
 #include "text_time.h"
 #include "utf8.h"
 #include "visible.h"
@@ -412,10 +415,24 @@ static void word_title(struct message_draft *draft) {
     put_words(&draft->title, draft->subject.name);
 }
 
+static const char *name_site(const struct settings *settings,
+                             char out[NOTIFICATION_SITE_SIZE]) {
+    char host[256] = "";
+
+    if (settings != NULL && settings->forward.site != NULL) {
+        return settings->forward.site;
+    }
+    (void)gethostname(host, sizeof host - 1);
+    /* The name also appears in a header of e-mail. */
+    (void)snprintf(out, NOTIFICATION_SITE_SIZE, "%.*s",
+                   (int)strspn(host, REMOTE_WORD_BYTES "."), host);
+    return out;
+}
+
 static void word_other(struct message_draft *draft, const char *title) {
     const struct notification *event = draft->event;
     char *first = draft->body.at;
-    char host[256] = "";
+    char host[NOTIFICATION_SITE_SIZE];
 
     if (title != NULL) {
         put_words(&draft->title, title);
@@ -430,9 +447,8 @@ static void word_other(struct message_draft *draft, const char *title) {
     *first = (char)toupper((unsigned char)*first);
     put_time_line(&draft->body, "At ", event->time_ms / 1000);
     if (event->class == NOTIFY_FAILURE || event->class == NOTIFY_NOTICE) {
-        (void)gethostname(host, sizeof host - 1);
-        begin_line(&draft->body, "Recorder: ");
-        put_words(&draft->body, host);
+        begin_line(&draft->body, NOTIFICATION_SITE_LABEL);
+        put_words(&draft->body, name_site(draft->names->settings, host));
     }
 }
 
@@ -460,4 +476,32 @@ void message_compose(const struct display_names *names,
     event->title = texts->title;
     event->message = texts->message;
     event->line = texts->line;
+}
+
+/* ---- site and link ------------------------------------------------------ */
+
+/* The dashboard's own links are relative, so a prefix needs its last slash. */
+static void format_link(const char *url, uint64_t alert_id,
+                        char out[NOTIFICATION_LINK_SIZE]) {
+    const char *name = strrchr(url, '/') + 1;
+    bool is_complete = name[0] == '\0' || strcmp(name, "index.html") == 0;
+    char query[32] = "";
+
+    if (alert_id != 0) {
+        (void)snprintf(query, sizeof query, "?alert=%016" PRIx64, alert_id);
+    }
+    (void)snprintf(out, NOTIFICATION_LINK_SIZE, "%s%s#health%s", url,
+                   is_complete ? "" : "/", query);
+}
+
+void message_address(const struct settings *settings,
+                     struct notification *event, struct message_address *room) {
+    event->site = name_site(settings, room->site);
+    if (settings != NULL && settings->dashboard_url != NULL) {
+        format_link(settings->dashboard_url, event->alert_id, room->link);
+        event->link = room->link;
+    }
+    if (settings != NULL && settings->forward.site != NULL) {
+        event->message = notification_name_site(event, room->message);
+    }
 }

@@ -24,4 +24,18 @@ void message_compose(const struct display_names *names,
                      const struct hook_event *source,
                      struct notification *event, struct message_texts *texts);
 
+struct message_address {
+    char site[NOTIFICATION_SITE_SIZE];
+    char link[NOTIFICATION_LINK_SIZE];
+    char message[NOTIFICATION_MESSAGE_SIZE];
+};
+
+/*
+ * Points a notification that is about to be sent to its site and its link. If
+ * `site` is set, the message then ends with it. May be called again after the
+ * message or the alert identifier has changed.
+ */
+void message_address(const struct settings *settings,
+                     struct notification *event, struct message_address *room);
+
 #endif

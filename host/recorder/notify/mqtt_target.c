@@ -37,6 +37,7 @@ static void write_payload(const struct mqtt_target *target,
     json_text(json, "series", notification->series);
     json_text(json, "title", notification->title);
     json_text(json, "message", notification->message);
+    notification_write_extras(notification, json);
     json_close(json, '}');
 }
 

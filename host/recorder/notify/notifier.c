@@ -94,11 +94,22 @@ static void queue_notification(struct notifier *notifier,
         model.notification.class = NOTIFY_NOTICE;
     }
     identify_entry(notifier, event, pair->end, &model);
+    if (event->report != NULL) {
+        notify_route_describe(&notifier->queue, event->report,
+                              &model.notification);
+    }
+    if (event->target == NULL) {
+        notify_route_entry(&notifier->queue, &model);
+    }
+    if (model.waiting == 0) {
+        return;
+    }
     if (notify_queue_add(&notifier->queue, &model) == NULL) {
         news("cannot queue the %s notification: out of memory", event->kind);
         return;
     }
-    notify_file_append(file, notify_print_entry(&model, &file->records));
+    notify_file_append(
+        file, notify_print_entry(notifier->queue.last, &file->records));
     for (size_t i = 0; i < notifier->target_count; i++) {
         notifier_target_expedite(&notifier->targets[i], notifier->queue.last);
     }
@@ -110,7 +121,8 @@ static void queue_notification(struct notifier *notifier,
 static void report_overflow(struct notifier_target *target) {
     char text[HOOK_TEXT_SIZE];
     const struct hook_event event = {"overflow", text,
-                                     .key.stream = "notifications"};
+                                     .key.stream = "notifications",
+                                     .target = target->name};
 
     (void)snprintf(text, sizeof text,
                    "too many notifications were waiting for %s, so older ones "
@@ -201,13 +213,13 @@ bool notifier_has_reported(struct notifier *notifier,
 }
 
 struct reminder_search {
-    const struct hook *hook;
+    const struct notifier *notifier;
     struct outgoing_notification *out;
 };
 
 static void update_reminder(void *context, struct alert *alert) {
     const struct reminder_search *search = context;
-    const struct hook *hook = search->hook;
+    const struct hook *hook = search->notifier->hook;
     struct outgoing_notification *out = search->out;
     struct rule_report report;
 
@@ -218,13 +230,15 @@ static void update_reminder(void *context, struct alert *alert) {
         out->notification.text = rule_report_text(&report, out->text);
         message_compose(&hook->names, &(struct hook_event){.report = &report},
                         &out->notification, &out->texts);
+        notify_route_describe(&search->notifier->queue, &report,
+                              &out->notification);
     }
 }
 
 void notifier_prepare(struct notifier *notifier,
                       const struct notify_entry *entry,
                       struct outgoing_notification *out) {
-    struct reminder_search search = {notifier->hook, out};
+    struct reminder_search search = {notifier, out};
 
     out->notification = entry->notification;
     if (entry->notification.repeat != 0 && !entry->notification.is_end &&
@@ -232,6 +246,24 @@ void notifier_prepare(struct notifier *notifier,
         alert_list_visit_active(&notifier->hook->alerts.list, update_reminder,
                                 &search);
     }
+    message_address(notifier->queue.settings, &out->notification,
+                    &out->address);
+}
+
+/* The targets of an active alert now, because its rule may have been edited. */
+static unsigned route_alert(struct notifier *notifier,
+                            const struct alert *alert,
+                            struct notify_entry *entry) {
+    const struct hook *hook = notifier->hook;
+    struct notification present = entry->notification;
+    struct rule_report report;
+
+    if (alert->key.kind == ALERT_RULE && hook->rules != NULL &&
+        hook->report_rule(hook->rules, &alert->key, &report)) {
+        notify_route_describe(&notifier->queue, &report, &present);
+        entry->notification.priority = present.priority;
+    }
+    return notify_route_select(&notifier->queue, &present);
 }
 
 static void review_alert(void *context, struct alert *alert) {
@@ -247,10 +279,12 @@ static void review_alert(void *context, struct alert *alert) {
     if (entry->sent_s > now_s) { /* the clock was set back */
         entry->sent_s = now_s;
     }
-    targets = notify_queue_route(&notifier->queue, entry->notification.class);
-    if (notifier->repeat_s != 0 &&
-        now_s - entry->sent_s >= notifier->repeat_s &&
-        (targets & ~entry->waiting) != 0 && needs_attention(notifier, alert)) {
+    if (notifier->repeat_s == 0 || now_s - entry->sent_s < notifier->repeat_s ||
+        !needs_attention(notifier, alert)) {
+        return;
+    }
+    targets = route_alert(notifier, alert, entry);
+    if ((targets & ~entry->waiting) != 0) {
         entry->sent_s = now_s;
         entry->notification.repeat++;
         notifier_set_waiting(notifier, entry, entry->waiting | targets);
@@ -311,9 +345,20 @@ static bool adopt_old_event(struct notifier *notifier,
     queue_notification(notifier, &event, ~0u);
     entry = find_start(notifier, alert);
     if (entry != NULL) {
-        notifier_set_waiting(notifier, entry, targets);
+        notifier_set_waiting(notifier, entry, entry->waiting & targets);
     }
     return true;
+}
+
+/* The targets that an edit of `to` or `notify-to` can have added. */
+static unsigned find_uninformed(const struct notify_queue *queue,
+                                const struct notify_entry *entry) {
+    unsigned targets = 0;
+
+    for (size_t i = 0; i < queue->lane_count; i++) {
+        targets |= (unsigned)(queue->lanes[i].kind != NULL) << i;
+    }
+    return targets & ~entry->audience;
 }
 
 /*
@@ -330,8 +375,12 @@ static void adopt_alert(void *context, struct alert *alert) {
     if (alert->key.kind != ALERT_RULE || !needs_attention(notifier, alert)) {
         return;
     }
-    if (entry != NULL && !entry->notification.is_end && targets != 0) {
-        notifier_set_waiting(notifier, entry, entry->waiting | targets);
+    if (entry != NULL && !entry->notification.is_end) {
+        targets |= find_uninformed(&notifier->queue, entry);
+        targets &= targets != 0 ? route_alert(notifier, alert, entry) : 0;
+        if (targets != 0) {
+            notifier_set_waiting(notifier, entry, entry->waiting | targets);
+        }
     } else if (entry == NULL && store->on_unsilenced != NULL &&
                (notifier->repeat_s != 0 || targets != 0) &&
                !adopt_old_event(notifier, alert, targets)) {
@@ -457,9 +506,23 @@ void notifier_add_target(struct notifier *notifier,
     notifier->queue.lane_count = ++notifier->target_count;
 }
 
+void notifier_name_target(struct notifier *notifier, const char *name,
+                          const char *recipient) {
+    struct notifier_target *target =
+        &notifier->targets[notifier->target_count - 1];
+    struct notify_lane *lane = &notifier->queue.lanes[target->lane];
+
+    lane->kind = target->config.type->name;
+    lane->name = name != NULL ? name : recipient;
+    if (name != NULL) {
+        (void)snprintf(target->name, sizeof target->name, "%s", name);
+    }
+}
+
 void notifier_open(struct notifier *notifier, const struct settings *settings,
                    struct hook *hook) {
     notifier->hook = hook;
+    notifier->queue.settings = settings;
     notifier->has_old_defaults = settings->has_old_defaults;
     notifier->repeat_s = settings_notify_repeat_s(settings);
     notifier->file = (struct notify_file){&notifier->queue, hook->alerts.state,

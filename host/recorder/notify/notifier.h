@@ -83,6 +83,12 @@ struct notifier {
 /* Before notifier_open(). The notifier closes the target. */
 void notifier_add_target(struct notifier *notifier,
                          const struct notify_target *target);
+/*
+ * Subjects the last added target to `to` and `notify-to`, which select it by its
+ * type, its name or its e-mail address. The last two may be NULL.
+ */
+void notifier_name_target(struct notifier *notifier, const char *name,
+                          const char *recipient);
 /* Restores the queue, and adds the hook's events to it from now on. */
 void notifier_open(struct notifier *notifier, const struct settings *settings,
                    struct hook *hook);
@@ -104,6 +110,7 @@ void notifier_close(struct notifier *notifier);
 struct outgoing_notification {
     struct notification notification;
     struct message_texts texts;
+    struct message_address address;
     char text[HOOK_TEXT_SIZE];
 };
 

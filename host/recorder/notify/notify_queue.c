@@ -51,13 +51,13 @@ static struct notify_entry *copy_entry(const struct notify_entry *model,
     struct notification moved = model->notification;
     const char **texts[] = {&moved.kind, &moved.stream, &moved.series,
                             &moved.text, &moved.title,  &moved.message,
-                            &moved.line};
+                            &moved.line, &moved.rule,   &moved.to};
     size_t size = sizeof *model + lane_count * sizeof model->progress[0];
     struct notify_entry *entry;
     char *space;
 
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        size += strlen(*texts[i]) + 1;
+        size += *texts[i] != NULL ? strlen(*texts[i]) + 1 : 0;
     }
     entry = calloc(1, size);
     if (entry == NULL) {
@@ -65,14 +65,17 @@ static struct notify_entry *copy_entry(const struct notify_entry *model,
     }
     space = (char *)(entry->progress + lane_count);
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        size = strlen(*texts[i]) + 1;
-        *texts[i] = memcpy(space, *texts[i], size);
-        space += size;
+        if (*texts[i] != NULL) {
+            size = strlen(*texts[i]) + 1;
+            *texts[i] = memcpy(space, *texts[i], size);
+            space += size;
+        }
     }
     entry->notification = moved;
     entry->subject = model->subject;
     entry->serial = model->serial;
     entry->sent_s = model->sent_s;
+    entry->audience = model->audience;
     entry->is_single = model->is_single;
     return entry;
 }
@@ -113,6 +116,7 @@ void notify_queue_set_waiting(struct notify_queue *queue,
     queue->waiting_count += waiting != 0;
     queue->waiting_count -= entry->waiting != 0;
     entry->waiting = waiting;
+    entry->audience |= waiting;
 }
 
 void notify_queue_remove(struct notify_queue *queue,

@@ -32,13 +32,14 @@ struct notify_progress {
 
 struct notify_entry {
     struct notification notification;
-    uint64_t subject; /* entries that share it are delivered in order */
-    uint64_t serial;  /* identifies the entry */
-    int64_t sent_s;   /* when it was queued or last repeated */
-    unsigned waiting; /* a bit for each target that has yet to receive it */
-    unsigned running; /* those of them with a running attempt */
-    bool is_single;   /* it neither begins nor ends a condition */
-    bool is_active;   /* its alert is, during a review */
+    uint64_t subject;  /* entries that share it are delivered in order */
+    uint64_t serial;   /* identifies the entry */
+    int64_t sent_s;    /* when it was queued or last repeated */
+    unsigned waiting;  /* a bit for each target that has yet to receive it */
+    unsigned running;  /* those of them with a running attempt */
+    unsigned audience; /* targets that were ever given it, or its start */
+    bool is_single;    /* it neither begins nor ends a condition */
+    bool is_active;    /* its alert is, during a review */
     struct notify_entry *previous, *next; /* in the queue */
     struct notify_entry *earlier, *later; /* with the same subject */
     struct notify_entry *next_latest;     /* in its bucket */
@@ -49,6 +50,8 @@ struct notify_entry {
 struct notify_lane {
     uint64_t digest; /* of its type and address */
     unsigned classes;
+    const char *kind; /* NULL: no list of targets excludes it */
+    const char *name; /* or NULL */
     bool is_restored; /* a file of the queue listed it */
     size_t waiting_count;
     int64_t failing_since_s;
@@ -59,6 +62,7 @@ struct notify_lane {
 struct notify_queue {
     struct notify_lane lanes[NOTIFY_TARGET_MAX];
     size_t lane_count;
+    const struct settings *settings; /* for routing; or NULL */
     struct notify_entry *first, *last;
     struct notify_entry *latest[NOTIFY_BUCKET_COUNT]; /* of each subject */
     size_t count;
@@ -90,6 +94,26 @@ void notify_queue_remove(struct notify_queue *queue,
 /* The entry to drop if the queue exceeds a limit; otherwise NULL. */
 struct notify_entry *notify_queue_find_excess(const struct notify_queue *queue);
 void notify_queue_clear(struct notify_queue *queue);
+
+/* ==== Routing (notify_route.c) ============================================ */
+
+struct rule_report;
+
+/* Sets the rule, and its targets and priority unless it has been removed. */
+void notify_route_describe(const struct notify_queue *queue,
+                           const struct rule_report *report,
+                           struct notification *notification);
+/* The set of targets that its class and its list of targets select. */
+unsigned notify_route_select(const struct notify_queue *queue,
+                             const struct notification *notification);
+/*
+ * Narrows `waiting` of an entry that is about to be added. Its `to` may then
+ * point into the previous entry of its subject.
+ */
+void notify_route_entry(struct notify_queue *queue, struct notify_entry *model);
+/* The targets that take over an entry from a removed target. */
+unsigned notify_route_heirs(const struct notify_queue *queue,
+                            const struct notify_entry *entry);
 
 /* ==== Records (notify_records.c) ========================================== */
 

@@ -19,18 +19,24 @@
 #define NUMBER_MAX    10
 #define STRING_MAX    7
 
-enum record_type { OWNER, TARGET, ENTRY, STATE, ATTEMPT, RECORD_TYPE_COUNT };
+enum record_type {
+    OWNER,
+    TARGET,
+    ENTRY,
+    STATE,
+    ATTEMPT,
+    ROUTE,
+    RECORD_TYPE_COUNT
+};
 enum { FLAG_END = 1, FLAG_SINGLE = 2 };
 
 static const struct {
     const char *name;
     size_t number_count;
     size_t string_count;
-} layouts[RECORD_TYPE_COUNT] = {{"owner", 2, 0},
-                                {"target", 3, 1},
-                                {"entry", 10, 7},
-                                {"state", 5, 0},
-                                {"attempt", 6, 0}};
+} layouts[RECORD_TYPE_COUNT] = {{"owner", 2, 0},   {"target", 3, 1},
+                                {"entry", 10, 7},  {"state", 5, 0},
+                                {"attempt", 6, 0}, {"route", 4, 2}};
 
 struct queue_record {
     enum record_type type;
@@ -86,6 +92,17 @@ int notify_print_lane(const struct notify_queue *queue, size_t lane,
     return print_record(&record, out);
 }
 
+static int print_route(const struct notify_entry *entry,
+                       struct qres_buffer *out) {
+    const struct notification *own = &entry->notification;
+    const struct queue_record record = {
+        ROUTE,
+        {entry->subject, entry->serial, entry->audience, own->priority},
+        {own->rule != NULL ? own->rule : "", own->to != NULL ? own->to : ""}};
+
+    return print_record(&record, out);
+}
+
 int notify_print_entry(const struct notify_entry *entry,
                        struct qres_buffer *out) {
     const struct notification *own = &entry->notification;
@@ -98,6 +115,9 @@ int notify_print_entry(const struct notify_entry *entry,
         {own->kind, own->stream, own->series, own->text, own->title,
          own->message, own->line}};
 
+    if (notify_entry_is_alert(entry)) {
+        RETURN_IF_ERROR(print_route(entry, out));
+    }
     return print_record(&record, out);
 }
 
@@ -224,6 +244,7 @@ struct queue_loader {
     struct notify_queue *queue;
     unsigned lanes[NOTIFY_TARGET_MAX]; /* the bit of each target of the file */
     unsigned known;                    /* all those bits */
+    struct queue_record route; /* the latest, which precedes its entry */
 };
 
 /* While loading, an entry waits for this in place of the removed targets. */
@@ -251,30 +272,50 @@ static void load_target(struct queue_loader *loader,
     }
 }
 
-/* New targets replace removed ones, as when a mistyped address is corrected. */
-static void load_state(const struct queue_loader *loader,
-                       struct notify_entry *entry, const uint64_t *numbers) {
-    unsigned heirs =
-        notify_queue_route(loader->queue, entry->notification.class) &
-        ~loader->known;
-    unsigned fallback = heirs != 0 ? heirs : REMOVED_TARGET;
-    unsigned waiting = 0;
+/* Converts a set of the file's targets. `removed` stands for unknown ones. */
+static unsigned load_targets(const struct queue_loader *loader, uint64_t stored,
+                             unsigned removed) {
+    unsigned targets = 0;
 
     for (size_t i = 0; i < NOTIFY_TARGET_MAX; i++) {
-        if ((numbers[2] >> i & 1) != 0) {
-            waiting |= loader->lanes[i] != 0 ? loader->lanes[i] : fallback;
+        if ((stored >> i & 1) != 0) {
+            targets |= loader->lanes[i] != 0 ? loader->lanes[i] : removed;
         }
     }
+    return targets;
+}
+
+static void load_state(const struct queue_loader *loader,
+                       struct notify_entry *entry, const uint64_t *numbers) {
+    unsigned waiting = load_targets(loader, numbers[2], REMOVED_TARGET);
+
     entry->notification.repeat = (unsigned)limit_number(numbers[3], INT_MAX);
     entry->sent_s = limit_number(numbers[4], ALERT_TIME_MAX_S);
     notify_queue_set_waiting(loader->queue, entry, waiting);
     notify_queue_release(loader->queue, entry);
 }
 
-static struct notify_entry *load_entry(struct notify_queue *queue,
+/* Release 0.6 wrote no route, and gave each entry to all of its targets. */
+static void load_route(const struct queue_loader *loader,
+                       struct notify_entry *model) {
+    const struct queue_record *route = &loader->route;
+    struct notification *own = &model->notification;
+
+    if (route->type != ROUTE || route->numbers[0] != model->subject ||
+        route->numbers[1] != model->serial) {
+        model->audience = loader->known;
+        return;
+    }
+    model->audience = load_targets(loader, route->numbers[2], 0);
+    own->priority = (unsigned)limit_number(route->numbers[3], 5);
+    own->rule = route->strings[0][0] != '\0' ? route->strings[0] : NULL;
+    own->to = route->strings[1][0] != '\0' ? route->strings[1] : NULL;
+}
+
+static struct notify_entry *load_entry(const struct queue_loader *loader,
                                        const struct queue_record *record) {
     const uint64_t *numbers = record->numbers;
-    const struct notify_entry model = {
+    struct notify_entry model = {
         {.id = numbers[5],
          .alert_id = numbers[6],
          .time_ms = limit_number(numbers[7], 1000 * ALERT_TIME_MAX_S),
@@ -292,7 +333,8 @@ static struct notify_entry *load_entry(struct notify_queue *queue,
         .serial = numbers[1],
         .is_single = (numbers[9] & FLAG_SINGLE) != 0};
 
-    return notify_queue_add(queue, &model);
+    load_route(loader, &model);
+    return notify_queue_add(loader->queue, &model);
 }
 
 static void load_attempt(const struct queue_loader *loader,
@@ -317,13 +359,29 @@ static void load_change(const struct queue_loader *loader,
         entry = entry->earlier;
     }
     if (entry == NULL && record->type == ENTRY) {
-        entry = load_entry(loader->queue, record);
+        entry = load_entry(loader, record);
     }
     if (entry != NULL && record->type == ATTEMPT) {
         load_attempt(loader, entry, record->numbers);
     } else if (entry != NULL) {
         load_state(loader, entry, record->numbers);
     }
+}
+
+/*
+ * New targets replace removed ones, as when a mistyped address is corrected.
+ * Returns false if the entry has lost a target without a replacement.
+ */
+static bool replace_removed(struct notify_queue *queue,
+                            struct notify_entry *entry) {
+    bool is_orphan = (entry->waiting & REMOVED_TARGET) != 0;
+    unsigned heirs = is_orphan ? notify_route_heirs(queue, entry) : 0;
+
+    entry->audience &= ~REMOVED_TARGET;
+    notify_queue_set_waiting(queue, entry,
+                             (entry->waiting & ~REMOVED_TARGET) | heirs);
+    notify_queue_release(queue, entry);
+    return !is_orphan || heirs != 0;
 }
 
 size_t notify_records_load(struct notify_queue *queue,
@@ -339,6 +397,8 @@ size_t notify_records_load(struct notify_queue *queue,
         }
         if (record.type == TARGET) {
             load_target(&loader, &record);
+        } else if (record.type == ROUTE) {
+            loader.route = record;
         } else if (record.type != OWNER) {
             load_change(&loader, &record);
         }
@@ -346,10 +406,7 @@ size_t notify_records_load(struct notify_queue *queue,
     for (struct notify_entry *entry = queue->first, *next; entry != NULL;
          entry = next) {
         next = entry->next;
-        lost_count += (entry->waiting & REMOVED_TARGET) != 0;
-        notify_queue_set_waiting(queue, entry,
-                                 entry->waiting & ~REMOVED_TARGET);
-        notify_queue_release(queue, entry);
+        lost_count += !replace_removed(queue, entry);
     }
     return lost_count;
 }

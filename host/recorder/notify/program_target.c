@@ -19,7 +19,7 @@
 
 #define LINE_SIZE       4096 /* a longer line is logged in pieces */
 #define ID_VARIABLE     "QRES_NOTIFICATION_ID=%016" PRIx64
-#define VARIABLE_COUNT  9
+#define VARIABLE_COUNT  13
 #define EVENT_ARGUMENTS 3
 
 struct program_run {
@@ -116,11 +116,21 @@ static int print_variables(const struct notify_delivery *delivery,
                            struct qres_buffer *out) {
     const struct notification *own = delivery->notification;
     char alert[17] = "";
+    char priority[12] = "";
     char time[40];
 
     if (own->alert_id != 0) {
         (void)snprintf(alert, sizeof alert, "%016" PRIx64, own->alert_id);
     }
+    if (own->priority != 0) {
+        (void)snprintf(priority, sizeof priority, "%u", own->priority);
+    }
+    RETURN_IF_ERROR(state_file_print(
+        out,
+        "QRES_RULE=%s%cQRES_RULE_PRIORITY=%s%cQRES_SITE=%s%cQRES_LINK=%s%c",
+        own->rule != NULL ? own->rule : "", 0, priority, 0,
+        own->site != NULL ? own->site : "", 0,
+        own->link != NULL ? own->link : "", 0));
     wall_clock_format_us((uint64_t)own->time_ms * 1000, 3, time);
     return state_file_print(
         out,

@@ -233,6 +233,9 @@ bool remote_targets_add(struct notifier *notifier,
                 return false;
             }
             notifier_add_target(notifier, &target);
+            notifier_name_target(notifier, at->options[REMOTE_NAME],
+                                 remote_types[at->kind].is_mail ? target.address
+                                                                : NULL);
         }
     }
     return true;

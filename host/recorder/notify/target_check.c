@@ -80,7 +80,9 @@ static void on_check_timer(uv_timer_t *timer) {
 
 void target_check_start(struct target_check *check, struct notifier *notifier,
                         uv_loop_t *loop) {
-    const struct display_names no_names = {0};
+    const struct display_names no_names = {.settings =
+                                               notifier->queue.settings};
+    struct message_address address;
     struct message_texts texts;
     struct notification test = {
         .id = alert_hash(wall_clock_us(), "test"),
@@ -93,6 +95,7 @@ void target_check_start(struct target_check *check, struct notifier *notifier,
 
     QRES_ASSERT(!check->is_running);
     message_compose(&no_names, &(struct hook_event){0}, &test, &texts);
+    message_address(notifier->queue.settings, &test, &address);
     check->is_running = true;
     check->notifier = notifier;
     check->deadline_ms = monotonic_ms() + CHECK_TIMEOUT_MS;

@@ -13,8 +13,12 @@
 
 #define NOTIFICATION_TITLE_SIZE   256
 #define NOTIFICATION_MESSAGE_SIZE 1024
+#define NOTIFICATION_SITE_SIZE    64
+#define NOTIFICATION_SITE_LABEL   "Recorder: "
+#define DASHBOARD_URL_MAX         200
+#define NOTIFICATION_LINK_SIZE    (DASHBOARD_URL_MAX + 40)
 
-/* No string is NULL. Identifiers are shown as 16 hexadecimal digits. */
+/* Identifiers are shown as 16 hexadecimal digits. */
 struct notification {
     uint64_t id;       /* the same in each retry and repeat */
     uint64_t alert_id; /* as in /api/v1/alerts; 0: none */
@@ -29,7 +33,23 @@ struct notification {
     const char *title;   /* for people */
     const char *message; /* likewise; may have several lines */
     const char *line;    /* likewise, as one sentence */
+    /* Only the following strings can be NULL. */
+    const char *rule;  /* the name of its rule */
+    const char *to;    /* a list of targets; NULL: those of `notify-to` */
+    unsigned priority; /* of its rule, from 1 to 5; or 0 */
+    const char *site;  /* not queued, but added for each attempt */
+    const char *link;  /* likewise; it opens the alert in the dashboard */
 };
+
+/* Returns the message with a line that names the site, which may be `out`. */
+const char *notification_name_site(const struct notification *notification,
+                                   char out[NOTIFICATION_MESSAGE_SIZE]);
+
+struct json;
+
+/* Writes those of the keys rule, rule_priority and link that have a value. */
+void notification_write_extras(const struct notification *notification,
+                               struct json *json);
 
 enum delivery_outcome {
     DELIVERY_DONE,

@@ -24,7 +24,32 @@
 #define ZERO_WIDTH_SPACE "\xe2\x80\x8b"
 #define WIDE_LESS_THAN   "\xef\xbc\x9c"
 
-enum { NTFY_PRIORITY_DEFAULT = 3, NTFY_PRIORITY_HIGH = 4 };
+enum { PRIORITY_DEFAULT = 3, PRIORITY_HIGH = 4 };
+
+const char *notification_name_site(const struct notification *notification,
+                                   char out[NOTIFICATION_MESSAGE_SIZE]) {
+    static const char start[] = "\n" NOTIFICATION_SITE_LABEL;
+    const char *message = notification->message;
+    size_t size;
+
+    if (notification->site == NULL || strstr(message, start) != NULL) {
+        return message;
+    }
+    size = utf8_prefix_size((const uint8_t *)message, strlen(message),
+                            NOTIFICATION_MESSAGE_SIZE - sizeof start -
+                                strlen(notification->site));
+    memmove(out, message, size);
+    (void)snprintf(out + size, NOTIFICATION_MESSAGE_SIZE - size, "%s%s", start,
+                   notification->site);
+    return out;
+}
+
+/* Good news is never more urgent than usual. Returns 0 without a priority. */
+static unsigned choose_urgency(const struct notification *notification) {
+    return notification->is_end && notification->priority > PRIORITY_DEFAULT
+               ? PRIORITY_DEFAULT
+               : notification->priority;
+}
 
 /* ---- e-mail ------------------------------------------------------------- */
 
@@ -95,6 +120,23 @@ static void write_quoted_printable(const char *text, FILE *out) {
     (void)fputs("\r\n", out);
 }
 
+/* RFC 2156 defines Importance. X-Priority counts from 1, the highest. */
+static void write_importance(unsigned urgency, FILE *out) {
+    if (urgency != 0 && urgency != PRIORITY_DEFAULT) {
+        (void)fprintf(out, "Importance: %s\r\nX-Priority: %u\r\n",
+                      urgency > PRIORITY_DEFAULT ? "high" : "low", 6 - urgency);
+    }
+}
+
+/* The list of a mailbox shows the sender, so that tells sites apart. */
+static void write_sender(const char *address, const char *site, FILE *out) {
+    if (site != NULL && site[0] != '\0') {
+        (void)fprintf(out, "From: \"QRES %s\"\r\n <%s>\r\n", site, address);
+    } else {
+        (void)fprintf(out, "From: QRES <%s>\r\n", address);
+    }
+}
+
 /* Mailboxes drop a second message with one ID: a retry, but not a reminder. */
 static void write_email(const struct remote_request *request,
                         const struct notification *notification, FILE *out) {
@@ -107,8 +149,9 @@ static void write_email(const struct remote_request *request,
 
     (void)localtime_r(&time_s, &local);
     (void)strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S %z", &local);
-    (void)fprintf(out, "Date: %s\r\nFrom: QRES <%s>\r\nTo: %s\r\n", date,
-                  request->sender, request->recipient);
+    (void)fprintf(out, "Date: %s\r\n", date);
+    write_sender(request->sender, notification->site, out);
+    (void)fprintf(out, "To: %s\r\n", request->recipient);
     write_subject(notification->title, out);
     (void)fprintf(out, "Message-ID: <%016" PRIx64 ".%u.qres%s>\r\n",
                   notification->id, notification->repeat, domain);
@@ -116,12 +159,16 @@ static void write_email(const struct remote_request *request,
         (void)fprintf(out, "References: <%016" PRIx64 ".alert.qres%s>\r\n",
                       notification->alert_id, domain);
     }
+    write_importance(choose_urgency(notification), out);
     (void)fputs("Auto-Submitted: auto-generated\r\n"
                 "MIME-Version: 1.0\r\n"
                 "Content-Type: text/plain; charset=utf-8\r\n"
                 "Content-Transfer-Encoding: quoted-printable\r\n\r\n",
                 out);
     write_quoted_printable(notification->message, out);
+    if (notification->link != NULL) {
+        write_quoted_printable(notification->link, out);
+    }
 }
 
 /* ---- ntfy --------------------------------------------------------------- */
@@ -171,16 +218,22 @@ static void write_ntfy(const struct remote_request *request,
     bool is_good = notification->is_end || notification->class == NOTIFY_NOTICE;
     bool is_urgent = !is_good && notification->class != NOTIFY_INCIDENT;
     struct json json = {.to = out};
+    char message[NOTIFICATION_MESSAGE_SIZE];
 
     json_open_compact(&json, NULL, '{');
     json_text(&json, "topic", request->server.topic);
     write_ntfy_title(notification->title, &json);
-    json_text(&json, "message", notification->message);
-    /* It would override the priority in the user's URL. */
-    if (notification->is_end ||
-        strstr(request->server.url, "priority=") == NULL) {
+    json_text(&json, "message", notification_name_site(notification, message));
+    if (notification->link != NULL) {
+        json_text(&json, "click", notification->link);
+    }
+    /* The key overrides the priority in the user's URL. */
+    if (notification->priority != 0) {
+        json_count(&json, "priority", choose_urgency(notification));
+    } else if (notification->is_end ||
+               strstr(request->server.url, "priority=") == NULL) {
         json_count(&json, "priority",
-                   is_urgent ? NTFY_PRIORITY_HIGH : NTFY_PRIORITY_DEFAULT);
+                   is_urgent ? PRIORITY_HIGH : PRIORITY_DEFAULT);
     }
     json_open(&json, "tags", '[');
     json_text(&json, NULL, is_good ? "white_check_mark" : "warning");
@@ -194,17 +247,22 @@ static void write_ntfy(const struct remote_request *request,
 static void format_chat(const struct notification *notification,
                         char out[CHAT_SIZE]) {
     char text[TITLE_SIZE + NOTIFICATION_MESSAGE_SIZE];
+    const char *link = notification->link;
+    size_t room = CHAT_SIZE - (link != NULL ? 1 + strlen(link) : 0);
     size_t size = 0;
 
     (void)snprintf(text, sizeof text, "%s\n%s", notification->title,
                    notification->message);
-    for (const char *at = text; *at != '\0' && size + 5 <= CHAT_SIZE; at++) {
+    for (const char *at = text; *at != '\0' && size + 5 <= room; at++) {
         const char same[] = {*at, '\0'};
         bool is_markup = *at == '@' || (*at == ']' && at[1] == '(');
 
         size += (size_t)snprintf(out + size, CHAT_SIZE - size, "%s%s",
                                  *at == '<' ? WIDE_LESS_THAN : same,
                                  is_markup ? ZERO_WIDTH_SPACE : "");
+    }
+    if (link != NULL) {
+        (void)snprintf(out + size, CHAT_SIZE - size, "\n%s", link);
     }
 }
 
@@ -213,6 +271,19 @@ static void write_webhook_id(struct json *json, const char *key, uint64_t id) {
 
     (void)snprintf(digits, sizeof digits, "%016" PRIx64, id);
     json_text(json, key, id != 0 ? digits : NULL);
+}
+
+void notification_write_extras(const struct notification *notification,
+                               struct json *json) {
+    if (notification->rule != NULL) {
+        json_text(json, "rule", notification->rule);
+    }
+    if (notification->priority != 0) {
+        json_count(json, "rule_priority", notification->priority);
+    }
+    if (notification->link != NULL) {
+        json_text(json, "link", notification->link);
+    }
 }
 
 /* Receivers give the keys id, type and priority meanings of their own. */
@@ -239,6 +310,8 @@ static void write_webhook(const struct remote_request *request,
     json_text(&json, "body", notification->message); /* Apprise */
     json_text(&json, "text", chat);                  /* Slack, Mattermost */
     json_text(&json, "content", chat);               /* Discord */
+    json_text(&json, "site", notification->site);
+    notification_write_extras(notification, &json);
     json_close(&json, '}');
 }
 

@@ -1,0 +1,97 @@
+/*
+ * notify_route.c: chooses the targets of a notification.
+ *
+ * Module: recorder/notify. Spec: spec/notifications.md 1.1.
+ */
+#include "notify_queue.h"
+
+#include <string.h>
+
+#include "rule_report.h"
+#include "settings.h"
+#include "target_names.h"
+
+static const struct rule_setting *find_rule(const struct notify_queue *queue,
+                                            const char *name) {
+    const struct rule_setting *rule =
+        queue->settings != NULL && name != NULL ? queue->settings->rules : NULL;
+
+    while (rule != NULL && strcmp(rule->name, name) != 0) {
+        rule = rule->next;
+    }
+    return rule;
+}
+
+void notify_route_describe(const struct notify_queue *queue,
+                           const struct rule_report *report,
+                           struct notification *notification) {
+    const struct rule_setting *rule = find_rule(queue, report->rule);
+
+    notification->rule = report->rule;
+    if (rule != NULL) {
+        notification->to = rule->targets;
+        notification->priority = rule->priority;
+    }
+}
+
+static bool reports_failing_target(const struct notification *notification) {
+    static const char prefix[] = "target:";
+
+    return notification->class == NOTIFY_FAILURE && !notification->is_end &&
+           strncmp(notification->series, prefix, strlen(prefix)) == 0;
+}
+
+unsigned notify_route_select(const struct notify_queue *queue,
+                             const struct notification *notification) {
+    const char *usual =
+        queue->settings != NULL ? queue->settings->notify_to : NULL;
+    unsigned targets = notify_queue_route(queue, notification->class);
+    unsigned omitted = 0;
+    bool reaches_someone = false;
+
+    for (size_t i = 0; i < queue->lane_count; i++) {
+        const struct notify_lane *lane = &queue->lanes[i];
+
+        if (lane->kind == NULL) {
+            continue;
+        }
+        if (target_names_select(notification->to, usual, lane->kind,
+                                lane->name)) {
+            reaches_someone |= lane->problem[0] == '\0';
+        } else {
+            omitted |= 1u << i;
+        }
+    }
+    return reaches_someone || !reports_failing_target(notification)
+               ? targets & ~omitted
+               : targets;
+}
+
+void notify_route_entry(struct notify_queue *queue,
+                        struct notify_entry *model) {
+    const struct notify_entry *start = notify_queue_find(queue, model->subject);
+    struct notification *own = &model->notification;
+
+    if (start != NULL && !start->notification.is_end) {
+        model->audience = start->audience;
+        if (own->rule != NULL && find_rule(queue, own->rule) == NULL) {
+            own->to = start->notification.to;
+            own->priority = start->notification.priority;
+        }
+    }
+    /* Whoever was told of the start must not be left with it. */
+    model->waiting &=
+        notify_route_select(queue, own) | (own->is_end ? model->audience : 0);
+}
+
+unsigned notify_route_heirs(const struct notify_queue *queue,
+                            const struct notify_entry *entry) {
+    const struct rule_setting *rule =
+        find_rule(queue, entry->notification.rule);
+    struct notification present = entry->notification;
+
+    present.to = rule != NULL ? rule->targets : present.to;
+    return (notify_route_select(queue, &entry->notification) |
+            notify_route_select(queue, &present)) &
+           ~entry->audience;
+}
