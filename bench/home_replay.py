@@ -38,13 +38,16 @@ class Replay:
     check_hours: int = 1  # between runs of the hourly maintenance
     options: Sequence[str] = ()
     folder: Path | None = None  # for the state and the log, if they are to be kept
+    table: str = ""  # a stream that follows the lines as a CSV file instead
 
     def run(self, lines: Iterable[tuple[int, str]],
             times: Sequence[int]) -> list[Event]:
         """Stops the clock at each of the times, and writes the lines that are due."""
         waiting = list(lines)[::-1]
         events: list[Event] = []
-        arguments = ("--exec", PROGRAM, "--notify", "all", *self.options)
+        arguments = ["--exec", PROGRAM, "--notify", "all", *self.options]
+        if self.table:
+            arguments += ["--follow", f"{self.table}=table.csv"]
         with (
             tempfile.TemporaryDirectory(dir="/dev/shm") as scratch,
             SteppedRecorder(self.build, self.folder or scratch, times[0],
@@ -60,7 +63,11 @@ class Replay:
                 body = ""
                 while waiting and waiting[-1][0] <= now_s:
                     body += waiting.pop()[1]
-                if body:
+                if self.table:
+                    with (recorder.folder / "table.csv").open("a") as file:
+                        file.write(body)
+                    recorder.advance(now_s + 1)
+                elif body:
                     recorder.write(body)
                 for call in calls.readlines():
                     kind, stream, text = call.rstrip().split(" ", 2)

@@ -11,6 +11,7 @@
 #include "state_file.h"
 #include "stream_monitor.h"
 #include "stream_snapshot.h"
+#include "witness_check.h"
 
 struct reviewed_sensor;
 
@@ -416,7 +417,8 @@ void row_behaviour_renumber(struct stream_monitor *monitor,
 struct review_request {
     const char *state;
     int64_t now_s;
-    const char *saved_path; /* for the results of completed days; or NULL */
+    const char *saved_path;   /* for the results of completed days; or NULL */
+    const char *witness_path; /* for the faults of that check; or NULL */
     const struct settings *settings; /* NULL: behaviours are not read */
     /* The rest applies to series. */
     const struct series_log *log; /* NULL: the check reads the logs */
@@ -457,6 +459,7 @@ struct reviewed_device {
 struct saved_sensor {
     struct watch_memo memo;
     struct shift_model shift;
+    struct witness_memo witness;
     int64_t due_s;       /* the earliest of its lasting_change results */
     int64_t end_s;       /* of its device */
     uint32_t group;      /* checksum of the numbers of its members */
@@ -504,6 +507,7 @@ struct sensor_review {
         recent; /* the last sensor of each field of `rows`, plus 1 */
     struct track_budget budget;
     struct behaviour_table behaviours; /* of one stream at a time */
+    struct witness_faults witnessed;
     struct name_table keys;
     struct name_table fields;
     struct name_table pairs; /* of a device and a field; numbers the sensors */

@@ -46,6 +46,8 @@ static void check_stream(struct review_check *check, const char *stream,
 
     request.saved_path =
         STATE_PATH("%s/watched/%s:last", request.state, stream);
+    request.witness_path =
+        STATE_PATH("%s/watched/%s:witness", request.state, stream);
     if (has_series &&
         (fault.result != QRES_OK ||
          sensor_review_series(&request, stream, &series, &fault) != QRES_OK)) {
@@ -120,6 +122,7 @@ int review(const struct settings *settings, const char *state) {
                     .now_s = now_s,
                     .settings = settings,
                     .saved_path = STATE_PATH("%s/watched/:last", state),
+                    .witness_path = STATE_PATH("%s/watched/:witness", state),
                     .log = &log,
                     .memory_size = REVIEW_MEMORY_SIZE,
                     .exact_max = REVIEW_EXACT_MAX,

@@ -153,6 +153,87 @@ static void drop_ordinary_findings(struct sensor_review *review) {
     findings->list.count = count;
 }
 
+/* ---- witnesses ---------------------------------------------------------- */
+
+static uint64_t identify_sensor(const struct sensor_review *review,
+                                const struct reviewed_sensor *sensor) {
+    struct qres_cell key = name_table_at(&review->keys, sensor->device);
+    struct qres_cell field = name_table_at(&review->fields, sensor->field);
+
+    return (uint64_t)qres_crc32c(0, key.text, key.size) << 32 |
+           qres_crc32c(0, field.text, field.size);
+}
+
+static int hear_witnesses(struct sensor_review *review,
+                          const struct watcher *watcher,
+                          struct reviewed_sensor *const *sensors) {
+    struct witness_member members[COLUMN_GROUP_MAX];
+    const struct witness_group group = {watcher, members, &review->witnessed,
+                                        review->today_s, reads_today(review)};
+
+    for (size_t i = 0; i < watcher->sensor_count; i++) {
+        members[i] = (struct witness_member){
+            .id = identify_sensor(review, sensors[i]),
+            .memo = &sensors[i]->saved.witness,
+            .morning = &sensors[i]->saved.memo.morning,
+            .is_ignored = sensors[i]->role == ROLE_IGNORED,
+            .is_counter = sensors[i]->role == ROLE_COUNTER,
+            .is_held = sensors[i]->is_held};
+    }
+    return witness_check(&group);
+}
+
+/* It replaces a finding of the slower checks, which has the same key. */
+static int add_witnessed(struct findings *findings, uint32_t sensor,
+                         const struct witness_fault *fault) {
+    char text[WITNESS_TEXT_SIZE];
+
+    for (size_t i = findings->list.count; i-- > 0;) {
+        struct finding *other = &findings->list.items[i];
+
+        if (other->sensor == sensor && other->kind == WATCH_SUSPECT) {
+            free(other->details);
+            *other = findings->list.items[--findings->list.count];
+        }
+    }
+    witness_fault_describe(fault, text);
+    return findings_add(findings,
+                        (struct finding){.sensor = sensor,
+                                         .kind = WATCH_SUSPECT,
+                                         .from_s = fault->from_s,
+                                         .is_explained = true},
+                        qres_cell_of(text));
+}
+
+/* An ended fault is kept for as long as its hours could be learned. */
+static int report_witnessed(struct sensor_review *review) {
+    int64_t oldest_s = review->today_s - (WITNESS_LEARN_DAYS + 1) * QUERY_DAY_S;
+    const char *path = review->request->witness_path;
+    struct fault error = {0};
+
+    for (size_t i = 0; i < review->members.count; i++) {
+        uint32_t number = review->members.items[i].number;
+        const struct reviewed_sensor *sensor = &review->sensors.items[number];
+        struct witness_fault *fault = witness_faults_find(
+            &review->witnessed, identify_sensor(review, sensor));
+
+        if (fault == NULL || sensor->role == ROLE_IGNORED) {
+            continue;
+        }
+        fault->is_kept = fault->end_s == 0 || fault->end_s > oldest_s;
+        if (fault->end_s == 0) {
+            RETURN_IF_ERROR(add_witnessed(review->findings, number, fault));
+        }
+    }
+    if (path != NULL && review->damage.result == QRES_OK &&
+        witness_faults_save(&review->witnessed, path, &error) != QRES_OK) {
+        news("cannot save the results of the sensor check: %s; a lasting fault "
+             "may be learned as normal",
+             error.reason);
+    }
+    return QRES_OK;
+}
+
 /* ---- groups ------------------------------------------------------------- */
 
 static int compare_quantities(const struct review_member *a,
@@ -313,6 +394,9 @@ static int compare_group(struct sensor_review *review, size_t first,
         result = findings_compare(review->findings, &watcher, numbers, sensors,
                                   is_brief);
     }
+    if (result == QRES_OK && review->findings->focus == NULL) {
+        result = hear_witnesses(review, &watcher, sensors);
+    }
     for (size_t i = 0; i < count; i++) {
         if (result == QRES_OK && !is_brief && review->findings->focus == NULL) {
             watcher_remember(&watcher, i, day, &sensors[i]->saved.memo);
@@ -468,6 +552,10 @@ static int run_review(struct sensor_review *review) {
     if (is_saved && review->damage.result == QRES_OK) {
         RETURN_IF_ERROR(review_load(review));
     }
+    if (review->request->witness_path != NULL) {
+        RETURN_IF_ERROR(witness_faults_load(
+            &review->witnessed, review->request->witness_path, review->fault));
+    }
     RETURN_IF_ERROR(review_read(review, &rows->fields));
     RETURN_IF_ERROR(list_members(review));
     find_current_groups(review);
@@ -496,6 +584,7 @@ static int run_review(struct sensor_review *review) {
     for (size_t i = 0; i < review->members.count; i++) {
         RETURN_IF_ERROR(note_check(review, sensor_of_member(review, i)));
     }
+    RETURN_IF_ERROR(report_witnessed(review));
     return name_findings(review);
 }
 
@@ -506,6 +595,7 @@ static void close_review(struct sensor_review *review) {
     release_tracks(review);
     stream_snapshot_close(&review->snapshot);
     behaviour_table_free(&review->behaviours);
+    ARRAY_FREE(&review->witnessed.list);
     ARRAY_FREE(&review->recent);
     name_table_free(&review->keys);
     name_table_free(&review->fields);
