@@ -184,11 +184,108 @@ def a_refusal_holds_up_no_other_message_or_recipient(site):
     assert [each["is_failing"] for each in site.targets()[:2]] == [True, False]
 
 
+# ---- reports through the other targets --------------------------------------
+
+REPORT = ["unprotected", "protected"]
+
+
+def reports(hook):
+    return [(each["kind"], each["series"]) for each in hook.accepted
+            if each["series"].startswith("target:")]
+
+
+def restart(site, *options, crash=False):
+    site.kill() if crash else site.stop()
+    site.start(*RULE, *options)
+    site.wait(3, 1)
+
+
+def a_failing_target_is_reported_once_across_restarts(site):
+    bad, good = Web(401), Web()
+    options = *bad.options, *good.options
+    site.start(*RULE, *options)
+    site.report(1, "a")
+    site.wait(4 * MINUTE)
+    restart(site, *options, crash=True)
+    assert not reports(good)
+    site.wait(3 * MINUTE)
+    assert reports(good) == [("unprotected", "target:webhook")]
+    text = good.accepted[-1]["text"]
+    assert "HTTP 401" in text and "s3cret" not in text, text
+    for crash in False, True:
+        restart(site, *options, crash=crash)
+        site.wait(7 * MINUTE, 30)
+    bad.status = 200
+    restart(site, *options)
+    assert reports(good) == [(kind, "target:webhook") for kind in REPORT]
+    assert {each["kind"] for each in bad.requests} <= {"firing", "interrupted"}
+
+
+def a_report_follows_its_target_through_edits(site):
+    first, second, good = Web(500), Web(500), Web()
+    site.start(*RULE, *first.options, *second.options)
+    site.report(1, "a")
+    site.wait(7 * MINUTE)
+    restart(site, *first.options, *second.options, *good.options)
+    assert len(reports(good)) == 2
+    restart(site, *second.options, *good.options)
+    assert good.accepted[-1]["title"] == "A failing target was removed"
+    second.status = 200
+    site.wait(6 * MINUTE, 30)
+    assert reports(good)[2:] == [("protected", "target:webhook"),
+                                 ("protected", "target:webhook-2")]
+    assert not reports(second)
+
+
+def a_quota_is_one_report(site):
+    limited, good = Web(429, Retry_After="600"), Web()
+    site.start(*RULE, *limited.options, *good.options)
+    site.report(1, "abcde")
+    for quota in 0, 1, 2:
+        limited.status = lambda _, x=quota: 200 if len(limited.accepted) < x else 429
+        site.wait(10 * MINUTE, 30)
+    assert good.kinds()[5:] == REPORT[:1]
+    limited.status = 200
+    site.wait(11 * MINUTE, 30)
+    assert good.kinds()[5:] == REPORT and limited.kinds() == ["firing"] * 5
+
+
+def a_common_outage_leaves_no_stale_reports(site):
+    hooks = Web(503), Web(503), Web(503)
+    site.start(*RULE, *(word for hook in hooks for word in hook.options))
+    site.report(1, "a")
+    site.wait(12 * MINUTE)
+    hooks[0].status = hooks[1].status = 200
+    site.wait(10 * MINUTE)
+    hooks[2].status = 200
+    site.wait(6 * MINUTE)
+    assert [hook.kinds() for hook in hooks] == [["firing", *REPORT]] * 2 + [["firing"]]
+    assert {series for _, series in reports(hooks[0])} == {"target:webhook-3"}
+    assert not site.request("GET", "/api/status").json()["unprotected"]
+
+
+def recipients_share_the_report_of_a_refused_login(site):
+    mail, good = Mail(site, "abc", {"AUTH": "454 4.7.0 Too many attempts"}), Web()
+    site.start(*RULE, *mail.options, *good.options)
+    site.report(1, "a")
+    site.wait(7 * MINUTE)
+    assert "454 4.7.0" in good.accepted[-1]["message"]
+    mail.refusals.clear()
+    site.wait(12 * MINUTE)
+    assert reports(good) == [(kind, "target:email") for kind in REPORT]
+    assert len(mail.accepted) == 3
+
+
 CASES = [
     recipients_share_the_delay_of_a_refused_login,
     waiting_alerts_share_the_delay_of_a_webhook,
     a_new_alert_tests_a_server_that_was_down,
     a_refusal_holds_up_no_other_message_or_recipient,
+    a_failing_target_is_reported_once_across_restarts,
+    a_report_follows_its_target_through_edits,
+    a_quota_is_one_report,
+    a_common_outage_leaves_no_stale_reports,
+    recipients_share_the_report_of_a_refused_login,
 ]
 
 if __name__ == "__main__":

@@ -362,8 +362,8 @@ static unsigned find_uninformed(const struct notify_queue *queue,
 }
 
 /*
- * New targets learn of the rules that are firing. One that fired before there
- * was a queue has no entry yet, which its reminders also need.
+ * New targets learn of the rules that are firing, and of failing targets. An
+ * alert from before there was a queue has no entry yet, which reminders need.
  */
 static void adopt_alert(void *context, struct alert *alert) {
     struct notifier *notifier = context;
@@ -372,7 +372,9 @@ static void adopt_alert(void *context, struct alert *alert) {
     struct notify_entry *entry =
         notify_queue_find(&notifier->queue, identify_subject(alert));
 
-    if (alert->key.kind != ALERT_RULE || !needs_attention(notifier, alert)) {
+    if ((alert->key.kind != ALERT_RULE &&
+         !target_report_owns(notifier, alert)) ||
+        !needs_attention(notifier, alert)) {
         return;
     }
     if (entry != NULL && !entry->notification.is_end) {
@@ -466,6 +468,13 @@ static void on_notifier_timer(uv_timer_t *timer) {
     }
     for (size_t i = 0; i < notifier->target_count; i++) {
         notifier_target_settle(&notifier->targets[i]);
+    }
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        uint64_t next_ms = target_report_review(&notifier->targets[i]);
+
+        due_ms = next_ms < due_ms ? next_ms : due_ms;
+    }
+    for (size_t i = 0; i < notifier->target_count; i++) {
         if (!notifier->is_reloading || file->is_stale) {
             uint64_t next_ms = notifier_target_send(&notifier->targets[i]);
 
@@ -543,6 +552,9 @@ void notifier_open(struct notifier *notifier, const struct settings *settings,
 }
 
 void notifier_start(struct notifier *notifier) {
+    if (notifier->hook != NULL) {
+        target_report_end_removed(notifier);
+    }
     if (notifier->phase == NOTIFIER_OPEN) {
         (void)uv_timer_init(notifier->hook->loop, &notifier->timer);
         notifier->timer.data = notifier;

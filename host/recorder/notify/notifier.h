@@ -39,6 +39,9 @@ struct notifier_target {
     uint64_t resume_ms;   /* of all attempts, after it has asked for a pause */
     uint64_t probe_ms;    /* the earliest next retry while it fails */
     uint64_t progress_ms; /* monotonic: when it was last idle or successful */
+    uint64_t
+        failed_ms; /* its last failure since a success or the start; or 0 */
+    uint64_t cleared_ms; /* when its last problem ended; or 0 */
     struct target_backoff backoff;
     int64_t logged_s;
     int64_t delivered_s; /* 0: never */
@@ -77,6 +80,11 @@ struct notifier {
     bool has_old_defaults; /* as in struct settings */
     uint64_t overflow_count;
 };
+
+static inline struct notify_lane *
+notifier_lane(const struct notifier_target *target) {
+    return &target->notifier->queue.lanes[target->lane];
+}
 
 /* ==== Notifier (notifier.c) =============================================== */
 
@@ -135,8 +143,27 @@ void notifier_target_expedite(struct notifier_target *target,
                               struct notify_entry *entry);
 /* Ends a failure and retries at once; also for a delivered test message. */
 void notifier_target_recover(struct notifier_target *target);
+/* Appends its lane to the file of the queue. */
+void notifier_target_save(const struct notifier_target *target);
 bool notifier_target_is_busy(const struct notifier_target *target);
 void notifier_target_close(struct notifier_target *target);
+
+/* ==== Failing targets (target_report.c) =================================== */
+
+/* Starts or ends its alert. Returns the time of the next review, or UINT64_MAX. */
+uint64_t target_report_review(struct notifier_target *target);
+/* At the start: ends the alerts of targets that are no longer configured. */
+void target_report_end_removed(struct notifier *notifier);
+/* Whether the alert reports a target of this recorder. */
+bool target_report_owns(struct notifier *notifier, const struct alert *alert);
+/* Whether the entry reports another target, and may be outdated. */
+bool target_report_is_held(const struct notifier_target *target,
+                           const struct notify_entry *entry);
+/*
+ * False if a target has been failing for a minute, and no working target
+ * receives the recorder's failures. True without targets.
+ */
+bool notifier_can_notify(const struct notifier *notifier);
 
 /* ==== Back-off (notify_backoff.c) ========================================= */
 

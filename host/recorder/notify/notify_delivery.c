@@ -32,10 +32,6 @@ struct notify_attempt {
     struct notify_attempt *next;
 };
 
-static struct notify_lane *lane_of(const struct notifier_target *target) {
-    return &target->notifier->queue.lanes[target->lane];
-}
-
 static bool is_among(const struct notifier_target *target, unsigned targets) {
     return (targets >> target->lane & 1) != 0;
 }
@@ -68,7 +64,7 @@ static struct notify_entry *find_earlier(const struct notifier_target *target,
 
 /* ---- outcomes ----------------------------------------------------------- */
 
-static void save_lane(const struct notifier_target *target) {
+void notifier_target_save(const struct notifier_target *target) {
     struct notify_file *file = &target->notifier->file;
 
     notify_file_append(
@@ -76,14 +72,15 @@ static void save_lane(const struct notifier_target *target) {
 }
 
 static void note_problem(struct notifier_target *target, const char *problem) {
-    struct notify_lane *lane = lane_of(target);
+    struct notify_lane *lane = notifier_lane(target);
     bool is_new = lane->problem[0] == '\0';
 
     (void)snprintf(lane->problem, sizeof lane->problem, "%s", problem);
+    target->failed_ms = target->notifier->now_ms;
     if (is_new) {
         lane->failing_since_s = wall_clock_s();
         target->logged_s = 0;
-        save_lane(target);
+        notifier_target_save(target);
     }
     if (news_is_due(&target->logged_s, LOG_INTERVAL_S)) {
         news("cannot notify %s (%s): %s; notifications waiting: %zu",
@@ -101,17 +98,20 @@ static void end_backoff(struct notifier_target *target) {
         notifier_wake(target->notifier);
     }
     target->has_failed = false;
+    target->failed_ms = 0;
     target->backoff = (struct target_backoff){0};
 }
 
 static void clear_problem(struct notifier_target *target) {
-    struct notify_lane *lane = lane_of(target);
+    struct notify_lane *lane = notifier_lane(target);
 
     if (lane->problem[0] != '\0') {
         news("notifications reach %s (%s) again", target->name,
              target->config.label);
         lane->problem[0] = '\0';
-        save_lane(target);
+        target->cleared_ms = target->notifier->now_ms;
+        notifier_wake(target->notifier);
+        notifier_target_save(target);
     }
 }
 
@@ -129,8 +129,9 @@ static void share_login(struct notifier_target *target) {
             end_backoff(other);
         }
         /* Without a notification, it has no attempt that could show this. */
-        if (other != target && lane_of(other)->waiting_count == 0 &&
-            strcmp(lane_of(other)->problem, lane_of(target)->problem) == 0) {
+        if (other != target && notifier_lane(other)->waiting_count == 0 &&
+            strcmp(notifier_lane(other)->problem,
+                   notifier_lane(target)->problem) == 0) {
             clear_problem(other);
         }
         backoff_trust_login(other);
@@ -148,7 +149,7 @@ static void finish_entry(struct notifier_target *target,
                          struct notify_entry *entry) {
     notifier_set_waiting(target->notifier, entry,
                          entry->waiting & ~(1u << target->lane));
-    target->has_overflowed &= lane_of(target)->waiting_count != 0;
+    target->has_overflowed &= notifier_lane(target)->waiting_count != 0;
 }
 
 static unsigned sort_of(const struct notify_entry *entry) {
@@ -177,7 +178,7 @@ static void give_up(struct notifier_target *target, struct notify_entry *entry,
     target->dropped_count++;
     target->logged_s = 0;
     note_problem(target, problem);
-    save_lane(target);
+    notifier_target_save(target);
 }
 
 static void settle_success(struct notifier_target *target,
@@ -254,10 +255,13 @@ static void back_off(const struct notify_attempt *attempt) {
     struct notifier_target *target = attempt->target;
     struct notifier *notifier = target->notifier;
     enum failure_scope scope = attempt->delivery.scope;
+    /* A restored notification is as good a test as a new one. */
+    bool is_fresh = attempt->delivery.attempt == 1 ||
+                    (target->delivered_count == 0 &&
+                     attempt->entry->progress[target->lane].due_ms == 0);
 
     backoff_note_failure(target, scope,
-                         attempt->delivery.attempt == 1 &&
-                             attempt->outcome != DELIVERY_REJECTED);
+                         is_fresh && attempt->outcome != DELIVERY_REJECTED);
     if (scope < FAILURE_OF_SERVER) {
         share_login(target);
         return;
@@ -308,7 +312,7 @@ static void watch_attempt(struct notify_attempt *attempt) {
     const struct target_type *type = target->config.type;
     const char *obstacle = find_obstacle(target);
     bool is_crowded = 2 * target->running >= type->running_max &&
-                      lane_of(target)->waiting_count > target->running;
+                      notifier_lane(target)->waiting_count > target->running;
 
     if (obstacle != NULL) {
         note_problem(target, obstacle);
@@ -436,7 +440,8 @@ static bool is_next_in_order(const struct notifier_target *target,
                              const struct notify_entry *entry) {
     const struct notify_entry *earlier;
 
-    if (!is_among(target, entry->waiting & ~entry->running)) {
+    if (!is_among(target, entry->waiting & ~entry->running) ||
+        target_report_is_held(target, entry)) {
         return false;
     }
     earlier = find_earlier(target, entry);
@@ -496,7 +501,7 @@ uint64_t notifier_target_send(struct notifier_target *target) {
     uint64_t now_ms = target->notifier->now_ms;
     uint64_t due_ms;
 
-    if (lane_of(target)->waiting_count == target->running) {
+    if (notifier_lane(target)->waiting_count == target->running) {
         return UINT64_MAX;
     }
     if (now_ms < target->resume_ms) {

@@ -16,6 +16,8 @@
 
 #define NOTIFY_TARGET_MAX    16
 #define NOTIFY_PROBLEM_SIZE  320
+#define NOTIFY_REPORT_SIZE   48
+#define NOTIFY_REPORT_PREFIX "target:"
 #define NOTIFY_BUCKET_COUNT  256
 #define NOTIFY_ENTRY_MAX     25000 /* more than there can be active alerts */
 #define NOTIFY_HISTORY_MAX   10000
@@ -56,6 +58,7 @@ struct notify_lane {
     size_t waiting_count;
     int64_t failing_since_s;
     char problem[NOTIFY_PROBLEM_SIZE]; /* empty unless it is failing */
+    char report[NOTIFY_REPORT_SIZE];   /* the cause of its alert, or empty */
 };
 
 /* Zeroed is empty. Lanes are added before entries. */
@@ -103,6 +106,8 @@ struct rule_report;
 void notify_route_describe(const struct notify_queue *queue,
                            const struct rule_report *report,
                            struct notification *notification);
+/* Whether it starts or ends the alert of a failing target. */
+bool notification_reports_target(const struct notification *notification);
 /* The set of targets that its class and its list of targets select. */
 unsigned notify_route_select(const struct notify_queue *queue,
                              const struct notification *notification);

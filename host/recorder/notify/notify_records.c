@@ -26,6 +26,7 @@ enum record_type {
     STATE,
     ATTEMPT,
     ROUTE,
+    REPORT,
     RECORD_TYPE_COUNT
 };
 enum { FLAG_END = 1, FLAG_SINGLE = 2 };
@@ -34,9 +35,9 @@ static const struct {
     const char *name;
     size_t number_count;
     size_t string_count;
-} layouts[RECORD_TYPE_COUNT] = {{"owner", 2, 0},   {"target", 3, 1},
-                                {"entry", 10, 7},  {"state", 5, 0},
-                                {"attempt", 6, 0}, {"route", 4, 2}};
+} layouts[RECORD_TYPE_COUNT] = {
+    {"owner", 2, 0},   {"target", 3, 1}, {"entry", 10, 7}, {"state", 5, 0},
+    {"attempt", 6, 0}, {"route", 4, 2},  {"report", 1, 1}};
 
 struct queue_record {
     enum record_type type;
@@ -88,8 +89,10 @@ int notify_print_lane(const struct notify_queue *queue, size_t lane,
         TARGET,
         {lane, own->digest, (uint64_t)own->failing_since_s},
         {own->problem}};
+    const struct queue_record report = {REPORT, {own->digest}, {own->report}};
 
-    return print_record(&record, out);
+    RETURN_IF_ERROR(print_record(&record, out));
+    return own->report[0] != '\0' ? print_record(&report, out) : QRES_OK;
 }
 
 static int print_route(const struct notify_entry *entry,
@@ -264,9 +267,20 @@ static void load_target(struct queue_loader *loader,
             loader->lanes[record->numbers[0]] |= 1u << i;
             loader->known |= 1u << i;
             lane->is_restored = true;
+            lane->report[0] = '\0';
             lane->failing_since_s =
                 limit_number(record->numbers[2], ALERT_TIME_MAX_S);
             (void)snprintf(lane->problem, sizeof lane->problem, "%s",
+                           record->strings[0]);
+        }
+    }
+}
+
+static void load_report(struct notify_queue *queue,
+                        const struct queue_record *record) {
+    for (size_t i = 0; i < queue->lane_count; i++) {
+        if (queue->lanes[i].digest == record->numbers[0]) {
+            (void)snprintf(queue->lanes[i].report, NOTIFY_REPORT_SIZE, "%s",
                            record->strings[0]);
         }
     }
@@ -397,6 +411,8 @@ size_t notify_records_load(struct notify_queue *queue,
         }
         if (record.type == TARGET) {
             load_target(&loader, &record);
+        } else if (record.type == REPORT) {
+            load_report(queue, &record);
         } else if (record.type == ROUTE) {
             loader.route = record;
         } else if (record.type != OWNER) {

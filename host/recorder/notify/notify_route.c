@@ -34,11 +34,11 @@ void notify_route_describe(const struct notify_queue *queue,
     }
 }
 
-static bool reports_failing_target(const struct notification *notification) {
-    static const char prefix[] = "target:";
-
-    return notification->class == NOTIFY_FAILURE && !notification->is_end &&
-           strncmp(notification->series, prefix, strlen(prefix)) == 0;
+bool notification_reports_target(const struct notification *notification) {
+    return notification->class == NOTIFY_FAILURE &&
+           strstr(notification->kind, "protected") != NULL &&
+           strncmp(notification->series, NOTIFY_REPORT_PREFIX,
+                   strlen(NOTIFY_REPORT_PREFIX)) == 0;
 }
 
 unsigned notify_route_select(const struct notify_queue *queue,
@@ -46,12 +46,17 @@ unsigned notify_route_select(const struct notify_queue *queue,
     const char *usual =
         queue->settings != NULL ? queue->settings->notify_to : NULL;
     unsigned targets = notify_queue_route(queue, notification->class);
+    bool is_report = notification_reports_target(notification);
     unsigned omitted = 0;
     bool reaches_someone = false;
 
     for (size_t i = 0; i < queue->lane_count; i++) {
         const struct notify_lane *lane = &queue->lanes[i];
 
+        if (is_report && strcmp(lane->report, notification->series) == 0) {
+            targets &= ~(1u << i);
+            continue;
+        }
         if (lane->kind == NULL) {
             continue;
         }
@@ -62,9 +67,7 @@ unsigned notify_route_select(const struct notify_queue *queue,
             omitted |= 1u << i;
         }
     }
-    return reaches_someone || !reports_failing_target(notification)
-               ? targets & ~omitted
-               : targets;
+    return reaches_someone || !is_report ? targets & ~omitted : targets;
 }
 
 void notify_route_entry(struct notify_queue *queue,
@@ -78,6 +81,9 @@ void notify_route_entry(struct notify_queue *queue,
             own->to = start->notification.to;
             own->priority = start->notification.priority;
         }
+    }
+    if (own->is_end && notification_reports_target(own)) {
+        model->waiting &= model->audience;
     }
     /* Whoever was told of the start must not be left with it. */
     model->waiting &=
