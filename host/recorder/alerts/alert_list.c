@@ -272,7 +272,9 @@ bool alert_list_put(struct alert_list *list, const struct alert *alert) {
     size_t count = is_incident ? list->incident_count
                                : list->active_count - list->incident_count;
     bool is_active = alert->end_s == ALERT_ACTIVE;
-    bool is_full = *link == NULL && count == ALERT_ACTIVE_MAX;
+    /* The few alerts of this kind include the one that reports a full list. */
+    bool is_full = *link == NULL && count >= ALERT_ACTIVE_MAX &&
+                   alert->key.kind != ALERT_UNPROTECTED;
     struct alert *copy = is_active && is_full ? NULL : alert_copy(alert);
 
     if (copy == NULL) {

@@ -25,10 +25,21 @@ bool news_is_due(int64_t *logged_s, int64_t interval_s) {
     return is_due;
 }
 
+static _Thread_local char *news_copy;
+
+void news_copy_to(char *out) {
+    news_copy = out;
+}
+
 void news(const char *format, ...) {
     char now[40];
     va_list arguments;
 
+    if (news_copy != NULL) {
+        va_start(arguments, format);
+        (void)vsnprintf(news_copy, HOOK_TEXT_SIZE, format, arguments);
+        va_end(arguments);
+    }
     va_start(arguments, format);
     flockfile(stderr);
     (void)fputs("qresd: ", stderr);

@@ -101,6 +101,8 @@ void hook_remove_listener(struct hook *hook, const void *context);
 
 /* "qresd: ..." on standard error. */
 void news(const char *format, ...) PRINTF_LIKE(1, 2);
+/* Keeps this thread's latest line in HOOK_TEXT_SIZE bytes, until it is NULL. */
+void news_copy_to(char *out);
 /* Limits a repeated message. If it is due, sets `logged_s` to the time. */
 bool news_is_due(int64_t *logged_s, int64_t interval_s);
 

@@ -11,7 +11,10 @@
 #include <string.h>
 
 #include "settings.h"
+#include "stream_case.h"
 #include "wall_clock.h"
+
+#define DAY_S 86400
 
 /* Half of an identity may change, but the keys of active alerts must not. */
 static void adopt_identity(void *context, struct alert *alert) {
@@ -73,6 +76,28 @@ void unprotected_end(struct hook *hook, const char *cause, const char *title,
     hook_send(hook_for(hook, key),
               &(struct hook_event){"protected", text, key, .title = title});
     alert_store_end(&hook->alerts, key, wall_clock_s());
+}
+
+void unprotected_limit(struct hook *hook, const char *name, const char *stream,
+                       const char *problem) {
+    int64_t now_s = wall_clock_s();
+    char cause[40] = LIMIT_PREFIX;
+    char usual[STREAM_NAME_SIZE];
+    struct alert *alert;
+
+    (void)strncat(cause, name, sizeof cause - sizeof LIMIT_PREFIX);
+    alert = unprotected_find(hook, cause);
+    if (alert == NULL || alert->raised_s / DAY_S != now_s / DAY_S) {
+        if (alert != NULL) {
+            alert->raised_s = 0; /* the journal gets the time once a day */
+        }
+        unprotected_raise(hook, cause, "The recorder has reached a limit",
+                          "%.100s: %s", hook_name_stream(stream, usual),
+                          problem);
+    } else {
+        alert->raised_s = now_s;
+        alert->is_confirmed = true;
+    }
 }
 
 struct cause_filter {

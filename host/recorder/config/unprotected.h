@@ -28,6 +28,15 @@ void unprotected_raise(struct hook *hook, const char *cause, const char *title,
 void unprotected_end(struct hook *hook, const char *cause, const char *title,
                      const char *format, ...) PRINTF_LIKE(4, 5);
 
+#define LIMIT_PREFIX "limit:"
+
+/*
+ * Notes that the limit `name` has just cost `stream` a row or a check. Cheap
+ * enough for each such row. The recorder ends the alert once that has stopped.
+ */
+void unprotected_limit(struct hook *hook, const char *name, const char *stream,
+                       const char *problem);
+
 /* Visits this recorder's active alerts whose cause starts with `prefix`. */
 void unprotected_visit(struct hook *hook, const char *prefix,
                        alert_visitor *visit, void *context);

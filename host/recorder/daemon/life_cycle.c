@@ -82,22 +82,33 @@ static bool gives_up_writing(struct recorder *recorder) {
             !postpone_reload(recorder));
 }
 
-/*
- * Settings that are wrong are said, and the old ones hold. Else all ends as
- * ever and the program starts anew: nothing is left of the old settings.
- */
-void recorder_reload(struct recorder *recorder) {
-    recorder->is_reload_due = false;
+static bool can_reload(struct recorder *recorder) {
     for (size_t i = 0; i < recorder->settings.count; i++) {
         const struct source *source = &recorder->set.sources[i];
 
         if (source->type->can_restart != NULL &&
             !source->type->can_restart(source)) {
-            return;
+            return false;
         }
     }
     recorder->is_again = false;
-    if (!recorder->check_settings(recorder)) {
+    return recorder->check_settings(recorder);
+}
+
+/*
+ * Settings that are wrong are said, and the old ones hold. Else all ends as
+ * ever and the program starts anew: nothing is left of the old settings.
+ */
+void recorder_reload(struct recorder *recorder) {
+    char reason[HOOK_TEXT_SIZE] = "out of memory";
+    bool is_possible;
+
+    recorder->is_reload_due = false;
+    news_copy_to(reason);
+    is_possible = can_reload(recorder);
+    news_copy_to(NULL);
+    if (!is_possible) {
+        self_check_refuse_reload(recorder, reason);
         news("the previous configuration stays in effect");
         return;
     }
@@ -333,6 +344,7 @@ static void is_second(uv_timer_t *timer) {
         is_over = true;
     }
     is_done &= is_over;
+    self_check_tick(recorder, is_over);
     rule_set_tick(&recorder->rules, judge_input(recorder, is_done, is_behind));
     notifier_tick(&recorder->notifier);
     is_done &= recorder->is_ending || !notifier_is_busy(&recorder->notifier);
@@ -529,6 +541,8 @@ int recorder_open(struct recorder *recorder) {
         bad = !open_web(recorder);
         if (bad != 0) {
             recorder_stop(recorder);
+        } else {
+            self_check_open(recorder);
         }
     }
     return bad;

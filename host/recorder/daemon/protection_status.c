@@ -9,6 +9,9 @@
 
 #include "unprotected.h"
 
+#define HEALTH_CAUSE_MAX  16
+#define HEALTH_CAUSE_SIZE 28
+
 static void write_problem(void *context, struct alert *alert) {
     struct json *json = context;
 
@@ -23,6 +26,39 @@ void protection_write_status(struct hook *hook, struct json *json) {
     json_open(json, "unprotected", '[');
     unprotected_visit(hook, "", write_problem, json);
     json_close(json, ']');
+}
+
+struct health_causes {
+    struct json *json;
+    size_t count;
+    bool has_rule;
+};
+
+/* No token is needed for /health, so it names no rule or series. */
+static void write_cause(void *context, struct alert *alert) {
+    struct health_causes *causes = context;
+    const char *cause = alert->key.series;
+    bool is_rule = strncmp(cause, "rule:", strlen("rule:")) == 0;
+
+    if (strncmp(cause, "target:", strlen("target:")) == 0 ||
+        (is_rule && causes->has_rule) || causes->count == HEALTH_CAUSE_MAX) {
+        return;
+    }
+    if (causes->count++ == 0) {
+        json_open(causes->json, "unprotected", '[');
+    }
+    causes->has_rule |= is_rule;
+    json_bytes(causes->json, NULL, cause,
+               is_rule ? strlen("rule") : strnlen(cause, HEALTH_CAUSE_SIZE));
+}
+
+void protection_write_health(struct hook *hook, struct json *json) {
+    struct health_causes causes = {.json = json};
+
+    unprotected_visit(hook, "", write_cause, &causes);
+    if (causes.count != 0) {
+        json_close(json, ']');
+    }
 }
 
 static void put_problem(void *context, struct alert *alert) {

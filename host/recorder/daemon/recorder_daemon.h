@@ -233,6 +233,44 @@ struct row_inbox {
 
 /* Starts, ticks, reloads and stops the recorder. */
 
+/* What a run leaves for the next. Spec: spec/notification-targets.md 6.1. */
+enum life_field {
+    LIFE_OWNER,
+    LIFE_INODE,
+    LIFE_BOOT,
+    LIFE_PROCESS,
+    LIFE_END,
+    LIFE_SEEN,
+    LIFE_DUE,
+    /* These six describe the last interruption. */
+    LIFE_FROM,
+    LIFE_UNTIL, /* 0 once it has been judged */
+    LIFE_RESUMED,
+    LIFE_REBOOTED,
+    LIFE_CRASHES,
+    LIFE_HELD,
+    LIFE_REPORTED,
+    LIFE_FIELD_COUNT
+};
+
+struct gap_watch {
+    int64_t note[LIFE_FIELD_COUNT];
+    int64_t tick_s;
+    int64_t uptime_s;   /* of the machine, at the last tick */
+    uint64_t commit_ms; /* of the last commit before the note */
+    int file;
+    bool is_open;
+};
+
+struct self_check {
+    uint64_t start_ms;
+    int64_t run_s; /* unaffected by steps of the clock */
+    int64_t due_s;
+    uint64_t dropped_alerts;
+    bool was_disk_low;
+    bool is_open;
+};
+
 struct recorder {
     struct settings settings;
     struct database_routes routes;
@@ -257,6 +295,8 @@ struct recorder {
     struct receiver_link receiving;
     struct row_inbox inbox;
     struct continuous_timer continuous;
+    struct gap_watch gaps;
+    struct self_check check;
     char *state;
     unsigned last_ticks; /* in vain, since all sources are over */
     bool is_test;

@@ -20,6 +20,8 @@ struct tls_server;
 
 /* Adds the array "unprotected" to the open JSON object. */
 void protection_write_status(struct hook *hook, struct json *json);
+/* The same with only the causes, and without names, if there are any. */
+void protection_write_health(struct hook *hook, struct json *json);
 void protection_write_metrics(struct hook *hook, FILE *out);
 
 /* ==== Status socket (status.c) ============================================ */
@@ -38,6 +40,26 @@ void status_write_streams(const struct status *status, struct json *json);
  * the disk.
  */
 bool status_writes(const struct status *status, char reason[STATUS_REASON]);
+
+/* ==== Gaps in recording (gap_watch.c) ===================================== */
+
+void gap_watch_open(struct recorder *recorder);
+/* With `is_over`, it notes a clean stop or a reload, and closes the file. */
+void gap_watch_tick(struct recorder *recorder, bool is_over);
+
+/* ==== Self-check (self_check.c) =========================================== */
+
+/* After a successful start. */
+void self_check_open(struct recorder *recorder);
+/* Once a second. */
+void self_check_tick(struct recorder *recorder, bool is_over);
+/* Modifies `reason`. */
+void self_check_refuse_reload(struct recorder *recorder, char *reason);
+/*
+ * Whether a row that is sent now would be stored. Fills `reason` if not. A
+ * reached limit and a nearly full disk do not count. Makes two system calls.
+ */
+bool recorder_can_record(struct recorder *recorder, char reason[STATUS_REASON]);
 
 /* ==== Forward status (forward_status.c) =================================== */
 

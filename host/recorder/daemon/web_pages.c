@@ -33,7 +33,7 @@ static void write_health_damage(struct status *status, struct json *json) {
 }
 
 void web_health(const struct web_call *call) {
-    char text[512];
+    char text[1024];
     struct json json = {.memory = text, .memory_size = sizeof text};
     char reason[STATUS_REASON];
 
@@ -47,6 +47,7 @@ void web_health(const struct web_call *call) {
         write_health_damage(call->web->config.status, &json);
         /* Still 200: a restart would lose rows and repair no target. */
         notifier_status_write_health(call->web->config.status->notifier, &json);
+        protection_write_health(call->web->config.hook, &json);
         json_close(&json, '}');
         http_answer(call->exchange, 200, HTTP_JSON, text, json.size);
     } else {

@@ -335,4 +335,11 @@ void forecast_sharing_stop(struct forecast_sharing *sharing);
 /* Call after the loop has returned. Accepts NULL. */
 void forecast_sharing_free(struct forecast_sharing *sharing);
 
+/* ==== Boot identifier (submission_store.c) ================================ */
+
+enum { BOOT_ID_SIZE = 36 };
+
+/* It changes whenever the machine starts. False if the system has none. */
+bool boot_id_read(uint8_t id[BOOT_ID_SIZE]);
+
 #endif

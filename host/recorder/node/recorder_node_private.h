@@ -183,8 +183,6 @@ bool single_release_recover(struct node_host *host);
 /* ==== Submission store (submission_store.c) =============================== */
 
 /* Failures are logged, and do not stop training. */
-enum { BOOT_ID_SIZE = 36 };
-
 struct submission_store {
     struct submission_record record;
     const char *directory;

@@ -26,7 +26,7 @@
 
 enum { MARKED_SIZE = SUBMISSION_RECORD_SIZE + BOOT_ID_SIZE + 4 };
 
-static bool read_boot_id(uint8_t id[BOOT_ID_SIZE]) {
+bool boot_id_read(uint8_t id[BOOT_ID_SIZE]) {
     int file = platform_open("/proc/sys/kernel/random/boot_id", PLATFORM_READ);
     bool is_known;
 
@@ -86,7 +86,7 @@ void submission_store_open(struct submission_store *store,
                ? platform_read_at(store->file, bytes, sizeof bytes, 0)
                : 0;
     is_same_boot =
-        read_boot_id(store->boot) &&
+        boot_id_read(store->boot) &&
         memcmp(bytes + SUBMISSION_RECORD_SIZE, store->boot, BOOT_ID_SIZE) == 0;
     if (size != 0 && !submission_record_decode(&store->record, bytes)) {
         news("%s/submission is damaged; if the last change is repeated, it may "

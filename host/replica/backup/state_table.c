@@ -25,7 +25,7 @@ const struct state_entry state_table[] = {
     {"manifest/", SYNC_NEVER, COPY_NEVER,
      .contents = "The files that should exist"},
     {"run/", SYNC_NEVER, COPY_NEVER,
-     .contents = "Sockets of running recorders"},
+     .contents = "Sockets of running recorders, and their signs of life"},
     {".backup-time.*", SYNC_NEVER, COPY_NEVER,
      .contents = "A temporary file"},
     {".*", SYNC_NEVER, COPY_FIRST,
