@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""run_incidents.py: counts the notifications of qresd for real weather stations.
+"""run_incidents.py: counts the alerts of qresd for real stations and for NAB.
 
 Prints the tables of bench/results/incidents.md. bench/results/anomaly-events.md lists
 the sources of the data. Exits with 77 if NumPy or a dataset is missing.
@@ -10,22 +10,35 @@ import re
 import sys
 import tempfile
 import time
+from bisect import bisect_left
 from collections import Counter, defaultdict
 from concurrent.futures import ProcessPoolExecutor
 from dataclasses import replace
+from functools import partial
 from math import isnan
 from pathlib import Path
 from typing import Any
 
+import nab_score
 import public_data
 from home_replay import Replay
 from run_anomalies import HERE, table_row
-from run_anomaly_events import DAY, EPOCH, WEEK, Station, list_starts, load_stations
+from run_anomaly_events import (
+    DAY,
+    EPOCH,
+    WEEK,
+    Station,
+    list_starts,
+    load_stations,
+    parse_times,
+    read_rows,
+)
 
 sys.path.insert(0, str(HERE.parent / "tests/support"))
 
 import numpy as np
 from recorder_fixture import Recorder
+from stepped_recorder import SteppedRecorder
 
 STEP_S = 600  # by which the clock advances
 CHECK_HOURS = 24  # between sensor checks, which take most of the time
@@ -34,6 +47,11 @@ FAULTS = ("spike", "step", "stuck", "all stuck", "all zero", "outage")
 FINDING = re.compile(
     r"Z s\d+: (series \S+ (at|is stuck|has been) |anomaly detected|no data received)"
 )
+# The further devices beside a series of NAB: idle ones, and running ones.
+NEIGHBOURS = {"alone": (0, 0), "one idle": (1, 0), "eight idle": (8, 0),
+              "one running": (0, 1)}
+FLEET_PERIODS = (16, 17, 18)  # of four weeks, in which all eleven stations report
+OUTAGE = re.compile("Z: (no data|.*no readings)")
 Lines = list[tuple[int, str]]
 
 
@@ -130,7 +148,7 @@ def measure_source(args: argparse.Namespace, runs: list[Station]) -> tuple[str, 
     for _, kind, stream, text in events:
         if kind == "incident":
             since = re.findall(r"since (\S+)Z", text)[0]
-            is_outage = re.search("Z: (no data|.*no readings)", text) is not None
+            is_outage = OUTAGE.search(text) is not None
             starts[stream].append((int(np.datetime64(since).astype(int)), is_outage))
         if args.verbose and kind == "incident":
             print(runs[0].source, stream, text, file=sys.stderr)
@@ -173,15 +191,109 @@ def measure_import(args: argparse.Namespace) -> None:
     print(*(text for kind, _, text in events if kind == "incident"), sep="\n")
 
 
+def list_alerts(args: argparse.Namespace, lines: Lines) -> list[tuple[int, str]]:
+    """The time and text of each alert that people get, other than for an outage."""
+    lines.sort(key=lambda line: line[0])
+    if args.step:
+        times = range(lines[0][0], lines[-1][0] + 2 * args.step, args.step)
+        events = Replay(args.build, times.stop, args.check_hours).run(lines, times)
+        found = [(each.time_s, each.text) for each in events if each.kind == "incident"]
+        return [each for each in found if not OUTAGE.search(each[1])]
+    with (
+        tempfile.TemporaryDirectory(dir="/dev/shm") as folder,
+        SteppedRecorder(args.build, folder, lines[-1][0]) as recorder,
+    ):
+        recorder.start()
+        for at in range(0, len(lines), 5000):
+            recorder.write("".join(line for _, line in lines[at:at + 5000]))
+        incidents = recorder.request("GET", "/api/v1/alerts").json()["incidents"]
+        recorder.kill()
+    return sorted((each["start_ms"] // 1000, f"{each['device']} {each['text']}")
+                  for each in incidents)
+
+
+def find_nab_alarms(args: argparse.Namespace, neighbours: tuple[int, int],
+                    series: nab_score.Series, other: nab_score.Series) -> list[int]:
+    """The rows at which `series` has an alert, in a recorder of its own."""
+    times = parse_times([row[0] for row in read_rows(series.path)[1:]]).tolist()
+    idle, running = neighbours
+    devices = [series.values, *[series.values[:8]] * idle, *[other.values] * running]
+    lines = [(time_s, f"nab,id=d{i} value={value!r} {time_s}000000000\n")
+             for i, values in enumerate(devices)
+             for time_s, value in zip(times, values)]
+    return [min(bisect_left(times, time_s), len(times) - 1)
+            for time_s, text in list_alerts(args, lines) if "id=d0" in text]
+
+
+def measure_nab(args: argparse.Namespace) -> None:
+    """A running neighbour sends the next series of the corpus."""
+    corpus = nab_score.load(public_data.require("corpus/nab"))
+    with ProcessPoolExecutor(args.jobs) as pool:
+        for name in args.neighbours:
+            tally = nab_score.Tally()
+            find = partial(find_nab_alarms, args, NEIGHBOURS[name])
+            alarms = pool.map(find, corpus, corpus[1:] + corpus[:1])
+            for series, rows in zip(corpus, alarms):
+                tally.add(series, rows)
+            print(table_row(name, f"{tally.scores()[0]:.1f}", tally.found,
+                            tally.false_alarms), flush=True)
+
+
+def measure_fleet(args: argparse.Namespace, period: int) -> str:
+    """Four weeks of all PurpleAir stations, without and with a fault in each."""
+    arrays = dict(np.load(public_data.require("corpus/stations/purpleair.npz")))
+    names = ["temp", "hum", "pres", "pma", "pmb"]
+    times = EPOCH + np.arange(0, 4 * WEEK, STEP_S)
+    rows = slice(period * len(times), (period + 1) * len(times))
+    values = np.stack([arrays[name][rows] for name in names], 2)
+
+    def record() -> list[tuple[int, str]]:
+        lines: Lines = []
+        for i in range(values.shape[1]):
+            run = Station("", names, times, values[:, i], {}, 0)
+            lines += format_lines(f"air,id=s{i:02}", run)
+        return list_alerts(args, lines)
+
+    healthy = record()
+    for time_s, text in healthy if args.verbose else ():
+        print(f"{period}: day {(time_s - EPOCH) / DAY:.1f}: {text}", file=sys.stderr)
+    starts = {}
+    for i in range(values.shape[1]):
+        row = (10 * DAY + i * 3 * DAY // 2) // STEP_S
+        if not np.isnan(values[row, i, i % 3]):
+            values[row : row + DAY // STEP_S, i, i % 3] += (9, -20, 5)[i % 3]
+            starts[f"id=s{i:02}"] = times[row]
+    added = set(record()) - set(healthy)
+    found = sum(any(key in text and 0 <= at - start_s < DAY for at, text in added)
+                for key, start_s in starts.items())
+    return table_row(period, len(healthy), f"{found}/{len(starts)}")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=lambda text: Path(text).resolve())
-    parser.add_argument("part", choices=("tuning", "held-out", "import"))
+    parser.add_argument("part", choices=("tuning", "held-out", "import", "nab", "fleet"))
+    parser.add_argument("--neighbours", nargs="+", choices=NEIGHBOURS,
+                        default=list(NEIGHBOURS), help="of nab")
+    parser.add_argument("--periods", nargs="+", type=int, default=FLEET_PERIODS,
+                        help="of fleet")
+    parser.add_argument("--step", type=int, metavar="SECONDS",
+                        help="replay nab or fleet live, with the hourly check")
+    parser.add_argument("--check-hours", type=int, default=CHECK_HOURS, metavar="N",
+                        help="with --step: run the hourly check every N hours")
+    parser.add_argument("--jobs", type=int, default=1, help="of nab and fleet")
     parser.add_argument("--verbose", action="store_true", help="print each incident")
     args = parser.parse_args()
     args.half = int(args.part == "held-out")
     if args.part == "import":
         measure_import(args)
+        return 0
+    if args.part == "nab":
+        measure_nab(args)
+        return 0
+    if args.part == "fleet":
+        with ProcessPoolExecutor(args.jobs) as pool:
+            print(*pool.map(partial(measure_fleet, args), args.periods), sep="\n")
         return 0
     faults: Counter[tuple[str, int]] = Counter()
     sources = list(choose_runs(args).values())

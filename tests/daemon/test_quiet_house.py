@@ -279,7 +279,7 @@ def a_jump_in_a_young_fleet_is_a_finding(node):
         values["pump0", "flow"] += 10
     events = record(node, rows)
     assert name_devices(events, "anomaly").count("pump0") == 1, events
-    assert not name_devices(events, "incident"), events
+    assert name_devices(events, "incident") == ["pump0"], events
 
 
 def a_reload_ends_exempt_alerts(node):

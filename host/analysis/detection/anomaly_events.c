@@ -266,7 +266,7 @@ struct anomaly_evidence anomaly_weigh(struct anomaly_history *history,
                                       const struct qres_anomaly *detector,
                                       const char *name,
                                       const struct qres_anomaly_event *finding,
-                                      uint32_t sensitivity, double caution) {
+                                      uint32_t sensitivity, double discount) {
     double interval_ms = fmax((double)detector->interval / 16, 1);
     /* Without a clock, the detector has no daily profile. */
     double period_ms = detector->baseline.hour_samples == 0
@@ -296,13 +296,13 @@ struct anomaly_evidence anomaly_weigh(struct anomaly_history *history,
                    ? score / 16
                    : measure_abruptness(history, period_ms, evidence.age_days) /
                          fmax(fabs(elapsed_ms) / interval_ms, 1);
+    strength /= discount;
     if (!rests_at_zero(history)) {
         strength = fmax(strength, weigh_score(finding->kind, score));
     }
     /* After an upgrade, the history is younger than the detector. */
     strength /= fmax(2 - history->samples / day_samples / YOUTH_DAYS, 1);
-    evidence.strength =
-        fmax(strength * evidence.sensitivity / caution, DBL_MIN);
+    evidence.strength = fmax(strength * evidence.sensitivity, DBL_MIN);
     if (evidence.strength < 1 && has_worsened(history)) {
         if (is_frozen(history)) {
             history->longest_run = history->run; /* reports it once */

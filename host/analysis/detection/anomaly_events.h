@@ -109,14 +109,14 @@ void anomaly_set_limits(struct anomaly_history *history,
 /*
  * Weighs a finding of any detector at the latest sample of the series `name`.
  * `detector` has processed that sample, and supplies its time and the age of
- * the series. The sensitivity is Q8; 0 means the default. The strength is
- * divided by `caution`, which is at least 1.
+ * the series. The sensitivity is Q8; 0 means the default. The abruptness of
+ * the step is divided by `discount`, which is at least 1.
  */
 struct anomaly_evidence anomaly_weigh(struct anomaly_history *history,
                                       const struct qres_anomaly *detector,
                                       const char *name,
                                       const struct qres_anomaly_event *finding,
-                                      uint32_t sensitivity, double caution);
+                                      uint32_t sensitivity, double discount);
 
 /*
  * Adds the next finding of a device that has `series_count` checked series.

@@ -22,8 +22,8 @@
 #define PEER_REACH     256 /* series on either side that are searched */
 #define TOGETHER_MS    (5 * 864e5)
 #define STORM_ONSET    16 /* samples from an anomaly to its storm */
-#define DEVICES_MAX    9  /* more require no further caution */
-#define DEVICE_SERIES  8  /* a wide table has the series of several devices */
+#define WIDE_COUNT     16 /* series; such a table covers several devices */
+#define COMMON_SCORE   9  /* lists a weak finding beside active peers */
 
 static bool is_among(const char *unit, const char *list) {
     char word[DISPLAY_UNIT_SIZE + 2];
@@ -176,10 +176,10 @@ static bool is_metric(const struct gauge *gauge,
 
 /* Whether a finding of a metric counts despite its bursts or rests. */
 static bool is_telling(const struct row_check *check, const struct gauge *gauge,
-                       double peaks) {
+                       const struct peer_evidence *peers, double peaks) {
     unsigned changes = gauge->anomaly->history.changes;
 
-    return (changes >= BUSY_CHANGES && gauge_caution(check, gauge) <= 1) ||
+    return (changes >= BUSY_CHANGES && peers->burst_count < PEER_QUORUM) ||
            (is_established(check, gauge) &&
             (peaks > PEAK_FACTOR || changes == 0));
 }
@@ -198,6 +198,7 @@ static bool is_steady_level(const struct gauge *gauge) {
 
 enum anomaly_triage
 gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
+                     const struct peer_evidence *peers,
                      const struct qres_anomaly_event *event) {
     const struct behaviour behaviour = gauge_behaviour(check, gauge);
     enum alerting_role role = find_role(check, gauge, &behaviour);
@@ -222,10 +223,17 @@ gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
     if (role == ROLE_IDLE && is_steady_level(gauge)) {
         role = ROLE_LEVEL;
     }
+    /* Peers have shown peaks that this series has not met yet. */
+    if (peers->burst_count >= PEER_QUORUM && is_metric(gauge, &behaviour) &&
+        measure_excursion(detector) > 0) {
+        has_bursts = true;
+        peaks = fmin(peaks, PEAK_FACTOR);
+    }
     if (role == ROLE_LEVEL && !has_bursts) {
         return TRIAGE_FAULT;
     }
-    if (is_metric(gauge, &behaviour) && is_telling(check, gauge, peaks)) {
+    if (is_metric(gauge, &behaviour) &&
+        is_telling(check, gauge, peers, peaks)) {
         return TRIAGE_FAULT;
     }
     if (behaviour.kind != VALUE_STATE &&
@@ -295,44 +303,102 @@ static size_t list_peers(const struct row_check *check,
     return count;
 }
 
-/* It has fallen to a tenth of its mean, as when a service or pump stops. */
-static bool has_collapsed(const struct gauge *gauge) {
-    const struct stored_detector *detector = gauge->anomaly;
+/* The same for the other series of a wide table or device. */
+static size_t list_siblings(const struct row_check *check,
+                            const struct gauge *gauge,
+                            const struct gauge **peers, size_t count_max) {
+    const struct gauge *peer = check->group->first;
+    size_t count = 0;
 
-    return !gauge->is_temperature && detector->history.zeros <= 1 &&
-           detector->state.baseline.known[0].low >= 0 && !is_bursty(gauge) &&
-           10 * detector->history.last < measure_mean(detector);
-}
-
-/*
- * Each device is another chance of a false alarm, above all before a week has
- * shown its habits. The hourly check compares them to find smaller faults,
- * but cannot do that for the load of servers.
- */
-double gauge_caution(const struct row_check *check, const struct gauge *gauge) {
-    const struct series_habits *habits = gauge_habits(check, gauge);
-    const struct gauge *peers[DEVICES_MAX - 1];
-    size_t count = 1 + list_peers(check, gauge, peers, DEVICES_MAX - 1);
-    size_t width = check->group->count / DEVICE_SERIES;
-    double youth =
-        habits != NULL ? fmax(2 - habits->span_s / (double)WEEK_S, 1) : 1;
-
-    if (gauge->is_server || gauge_behaviour(check, gauge).is_unfiltered ||
-        (is_established(check, gauge) && has_collapsed(gauge))) {
-        return 1;
+    if (check->group->count < WIDE_COUNT) {
+        return 0;
     }
-    count = count > width ? count : width;
-    return 1 + youth * (sqrt(fmin((double)count, DEVICES_MAX)) - 1);
+    for (; peer != NULL && count < count_max; peer = peer->next) {
+        if (peer != gauge && peer->anomaly != NULL) {
+            peers[count++] = peer;
+        }
+    }
+    return count;
 }
 
-/* An escalation replaces the weak finding that caution has withheld. */
-bool anomaly_is_listed(const struct row_anomaly *found,
-                       const struct qres_anomaly_event *event, double caution) {
-    /* A young fleet opens fewer incidents, but still lists a clear jump. */
-    double score_min = found->is_minor ? caution * caution
-                                       : fmin(caution * caution, DEVICES_MAX);
+/* Whether a level is within its known values, plus a share of their scale. */
+static bool has_seen(const struct stored_detector *detector, double level,
+                     double share) {
+    const struct qres_anomaly_baseline *baseline = &detector->state.baseline;
+    double scaled = ldexp(level, -detector->state.exponent);
+    double margin = share * (double)baseline->scale;
 
-    if (caution <= 1) {
+    return baseline->known_count != 0 &&
+           scaled >= (double)baseline->known[0].low - margin &&
+           scaled <=
+               (double)baseline->known[baseline->known_count - 1].high + margin;
+}
+
+/* It alternates between zero and one other value, like the power of a lamp. */
+static bool is_switched(const struct stored_detector *detector) {
+    return detector->state.baseline.scale == 0 &&
+           detector->history.zeros > detector->history.samples / RARE_DIVISOR;
+}
+
+/* One that reports only changes can have few samples. */
+static bool is_active(const struct row_check *check,
+                      const struct gauge *gauge) {
+    const struct series_habits *habits = gauge_habits(check, gauge);
+
+    return gauge->anomaly->history.changes != 0 &&
+           (gauge->anomaly->history.samples >= STEPS_MIN ||
+            (habits != NULL && habits->span_s >= WEEK_S / 7));
+}
+
+static void add_evidence(struct peer_evidence *evidence,
+                         const struct gauge *gauge,
+                         const struct stored_detector *peer) {
+    const struct stored_detector *own = gauge->anomaly;
+
+    evidence->active_count++;
+    if (is_switched(peer) && !gauge->is_temperature) {
+        evidence->has_switch = evidence->have_such_steps = true;
+    }
+    /* An oven shows nothing about a freezer. */
+    if (has_seen(peer, measure_mean(own), 0.5)) {
+        evidence->burst_count +=
+            gauge_has_bursts(gauge, peer) &&
+            has_seen(peer, own->history.last / PEAK_FACTOR, 0.5);
+        evidence->have_such_steps |=
+            1.5 * fmax(peer->history.largest, peer->history.step) >=
+            own->history.step;
+        evidence->value_count += has_seen(own, measure_mean(peer), 0) &&
+                                 has_seen(peer, own->history.last, 0);
+    }
+}
+
+struct peer_evidence gauge_consult_peers(const struct row_check *check,
+                                         struct gauge *gauge) {
+    const struct behaviour behaviour = gauge_behaviour(check, gauge);
+    const struct gauge *peers[PEER_REACH];
+    struct peer_evidence evidence = {0};
+    size_t count;
+
+    (void)find_role(check, gauge, &behaviour);
+    /* The load of one server says little about that of another. */
+    if (gauge->is_server || behaviour.is_unfiltered) {
+        return evidence;
+    }
+    count = list_peers(check, gauge, peers, PEER_REACH);
+    count += list_siblings(check, gauge, peers + count, PEER_REACH - count);
+    for (size_t i = 0; i < count; i++) {
+        if (is_active(check, peers[i])) {
+            add_evidence(&evidence, gauge, peers[i]->anomaly);
+        }
+    }
+    return evidence;
+}
+
+/* An escalation replaces the weak finding that was withheld. */
+bool anomaly_is_listed(const struct row_anomaly *found,
+                       const struct qres_anomaly_event *event,
+                       const struct peer_evidence *peers) {
+    if (peers->active_count == 0) {
         return event->kind < ANOMALY_RUNAWAY;
     }
     /* A new texture comes from the sensor or machine, not from the weather. */
@@ -341,7 +407,7 @@ bool anomaly_is_listed(const struct row_anomaly *found,
                                  event->kind == QRES_WAVEFORM_REPETITION ||
                                  event->kind == QRES_WAVEFORM_ROUGHNESS)) ||
            event->score * found->evidence.sensitivity >=
-               score_min * QRES_ANOMALY_ONE;
+               COMMON_SCORE * QRES_ANOMALY_ONE;
 }
 
 static bool has_just_run_away(const struct gauge *gauge, int64_t time_ms) {
@@ -353,7 +419,9 @@ static bool has_just_run_away(const struct gauge *gauge, int64_t time_ms) {
 bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
                          const struct anomaly_evidence *evidence) {
     const struct gauge *peers[PEER_REACH];
-    bool runs_away = evidence->cause_ms != evidence->time_ms;
+    /* A cloud of smoke reaches one station after the other. */
+    bool runs_away = evidence->cause_ms != evidence->time_ms ||
+                     (evidence->strength >= 1 && is_bursty(gauge));
     bool is_reported = has_just_run_away(gauge, evidence->time_ms);
     double own = measure_excursion(gauge->anomaly);
     unsigned count = 0;
@@ -361,7 +429,8 @@ bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
     gauge->has_run_away = runs_away || is_reported;
     /* Each freezer that thaws has contents of its own. */
     if (!runs_away || gauge_behaviour(check, gauge).is_unfiltered ||
-        (own > 0 && measure_mean(gauge->anomaly) < COLD_STORE_MAX)) {
+        (own > 0 && measure_mean(gauge->anomaly) < COLD_STORE_MAX &&
+         !is_bursty(gauge))) {
         return false;
     }
     for (size_t i = list_peers(check, gauge, peers, PEER_REACH); i-- > 0;) {
@@ -370,7 +439,7 @@ bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
             is_reported |= has_just_run_away(peers[i], evidence->time_ms);
         }
     }
-    return count >= 2 && is_reported;
+    return count >= PEER_QUORUM && is_reported;
 }
 
 /* ---- storms ------------------------------------------------------------- */
@@ -383,11 +452,12 @@ bool gauge_may_swing(const struct row_check *check, struct gauge *gauge) {
     if (gauge->has_learner || behaviour.is_unfiltered) {
         return behaviour.is_exempt;
     }
-    /* Among several devices, sunshine or a shower causes one every day. */
-    if (gauge->anomaly != NULL && gauge_caution(check, gauge) > 1 &&
+    /* Among active peers, sunshine or a shower causes one every day. */
+    if (gauge->anomaly != NULL &&
         gauge->anomaly->state.baseline.daily_hours != 0 &&
         check->time_s - gauge->anomaly->finding_ms / 1000 >
-            STORM_ONSET * behaviour.interval_s) {
+            STORM_ONSET * behaviour.interval_s &&
+        gauge_consult_peers(check, gauge).active_count != 0) {
         return true;
     }
     return role != ROLE_LEVEL || behaviour.reporting == REPORTING_ON_CHANGE ||

@@ -326,7 +326,7 @@ static void watch_weak_finding(struct inheritance *copy,
     }
 }
 
-/* The owner has declared the devices alike, so their number adds no caution. */
+/* The copy knows the steps of its donor, so peers add no discount. */
 static bool report_if_strong(const struct row_check *check, struct gauge *gauge,
                              struct qres_anomaly_event *event) {
     struct inheritance *copy = gauge->anomaly->inherited;

@@ -194,8 +194,22 @@ enum anomaly_triage {
     TRIAGE_FAULT     /* opens one if it is strong */
 };
 
+#define PEER_QUORUM 2 /* one peer alone may have had the same fault */
+
+/* What peers have read that resembles the latest sample of a series. */
+struct peer_evidence {
+    unsigned active_count; /* peers that have a history with changes */
+    unsigned burst_count;  /* of those, with bursts of a similar size */
+    unsigned value_count;  /* with a similar mean, that have read this value */
+    bool have_such_steps;
+    bool has_switch; /* one is turned on and off, so the field is a load */
+};
+
+struct peer_evidence gauge_consult_peers(const struct row_check *check,
+                                         struct gauge *gauge);
 enum anomaly_triage
 gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
+                     const struct peer_evidence *peers,
                      const struct qres_anomaly_event *event);
 /* Whether a series of 0 and 1 has just taken a value that it rarely has. */
 bool gauge_has_tripped(const struct row_check *check, struct gauge *gauge);
@@ -204,14 +218,13 @@ bool gauge_is_ignored(const struct row_check *check, struct gauge *gauge);
 /* After that call: whether its quantity has bursts in this detector. */
 bool gauge_has_bursts(const struct gauge *gauge,
                       const struct stored_detector *detector);
-/* How many times stronger than that of a lone device an anomaly must be. */
-double gauge_caution(const struct row_check *check, const struct gauge *gauge);
 /* Whether it runs away with other devices, of which one has reported that. */
 bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
                          const struct anomaly_evidence *evidence);
 /* Whether it gets an alert and an event of its own. */
 bool anomaly_is_listed(const struct row_anomaly *found,
-                       const struct qres_anomaly_event *event, double caution);
+                       const struct qres_anomaly_event *event,
+                       const struct peer_evidence *peers);
 /* Whether a storm, or the current repetition of a value, is ordinary. */
 bool gauge_may_swing(const struct row_check *check, struct gauge *gauge);
 bool gauge_may_rest(const struct row_check *check, struct gauge *gauge);
@@ -594,6 +607,9 @@ void verdicts_close(struct verdicts *verdicts);
 __attribute__((cold)) void
 monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
                       double value, const struct qres_anomaly_event *event);
+/* Counts the last finding of a restored detector towards the recorder's. */
+void monitor_resume_finding(struct detector_saver *site,
+                            const struct stored_detector *detector);
 /* At that end: adds the kept findings to incidents. */
 __attribute__((cold)) void
 monitor_group_anomalies(const struct row_check *check);

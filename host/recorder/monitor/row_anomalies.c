@@ -5,11 +5,17 @@
  */
 #include "recorder_monitor_private.h"
 
+#include <math.h>
+
 #include "recorder_alerts.h"
 #include "stream_monitor.h"
 
 #define SWITCH_WINDOW_S 3600 /* further changes join its incident */
-#define CONSTANT_DAYS   2    /* a night or a day of rest is ordinary */
+#define SHARED_DISCOUNT 3    /* of a step that peers have also taken */
+#define CLEAR_SCORE     (3 * QRES_ANOMALY_ONE) /* noise hardly reaches it */
+#define RESTLESS_MS     (14 * 864e5)
+#define EPISODE_SAMPLES 64
+#define CONSTANT_DAYS   2 /* a night or a day of rest is ordinary */
 
 /* It bypasses the grouping, which decides what people receive. */
 static void report_switch(const struct row_check *check,
@@ -26,21 +32,32 @@ static void report_switch(const struct row_check *check,
 }
 
 /* Whether it is a first change that would open an event in a lone series. */
-static bool ends_constant(const struct row_anomaly *found, double caution) {
+static bool ends_constant(const struct row_anomaly *found, double discount) {
     const struct anomaly_history *history = &found->gauge->anomaly->history;
     const struct anomaly_evidence *evidence = &found->evidence;
 
     return history->changes == 0 && history->step > 0 &&
            (evidence->age_days * evidence->sensitivity >= CONSTANT_DAYS ||
-            evidence->strength * caution >= 1);
+            evidence->strength * discount >= 1);
+}
+
+static bool is_excused(const struct row_anomaly *found,
+                       const struct peer_evidence *peers) {
+    return found->evidence.strength < 1 &&
+           (peers->has_switch || (peers->value_count >= PEER_QUORUM &&
+                                  found->event.score < CLEAR_SCORE));
 }
 
 void monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
                            double value,
                            const struct qres_anomaly_event *event) {
-    enum anomaly_triage triage = gauge_triage_anomaly(check, gauge, event);
-    double caution = gauge_caution(check, gauge);
+    const struct peer_evidence peers = gauge_consult_peers(check, gauge);
+    enum anomaly_triage triage =
+        gauge_triage_anomaly(check, gauge, &peers, event);
+    double discount = peers.have_such_steps ? SHARED_DISCOUNT : 1;
     struct row_anomaly found = {.gauge = gauge,
+                                .event = *event,
+                                .peer_count = peers.active_count,
                                 .is_stuck = event->kind == ANOMALY_FROZEN,
                                 .is_minor = triage != TRIAGE_FAULT};
     bool has_tripped = check->hook != NULL && triage != TRIAGE_FAULT &&
@@ -61,15 +78,16 @@ void monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
     }
     found.evidence = anomaly_weigh(&gauge->anomaly->history,
                                    &gauge->anomaly->state, found.series, event,
-                                   check->monitor->sensitivity, caution);
+                                   check->monitor->sensitivity, discount);
     found.is_minor |=
         !found.is_stuck && gauge_follows_peers(check, gauge, &found.evidence);
-    found.ends_constant = !has_tripped && ends_constant(&found, caution);
-    if (check->hook != NULL && !has_tripped &&
-        (found.ends_constant || anomaly_is_listed(&found, event, caution))) {
+    found.ends_constant = !has_tripped && ends_constant(&found, discount);
+    found.is_withheld = !has_tripped && !found.ends_constant &&
+                        !anomaly_is_listed(&found, event, &peers);
+    if (check->hook != NULL && !has_tripped && !found.is_withheld) {
         monitor_report_anomaly(check, gauge, value, event);
     }
-    found.is_minor |= caution > 1 && found.evidence.strength < 1;
+    found.is_minor |= is_excused(&found, &peers);
     if (found.evidence.strength > 0) {
         gauge->anomaly->finding_ms = found.evidence.time_ms;
         (void)ARRAY_PUSH(&check->monitor->row_anomalies, found);
@@ -87,25 +105,79 @@ static int compare_strengths(const void *left, const void *right) {
                             (a->gauge->number < b->gauge->number);
 }
 
+static void note_restless(struct detector_saver *site,
+                          const struct stored_detector *detector) {
+    uint64_t id = qres_load64(detector->id);
+    struct restless_series *slot = &site->restless[0];
+
+    for (size_t i = 1; i < RESTLESS_MAX && slot->id != id; i++) {
+        if (site->restless[i].id == id ||
+            site->restless[i].finding_ms < slot->finding_ms) {
+            slot = &site->restless[i];
+        }
+    }
+    if (detector->finding_ms > slot->finding_ms) {
+        *slot = (struct restless_series){id, detector->finding_ms};
+    }
+}
+
+/* Its score was not saved, so it counts as clear. */
+void monitor_resume_finding(struct detector_saver *site,
+                            const struct stored_detector *detector) {
+    note_restless(site, detector);
+    if (detector->finding_ms > site->finding_ms) {
+        site->finding_ms = site->clear_ms = detector->finding_ms;
+    }
+}
+
+/* The series that have had a finding lately, including the one of `found`. */
+static size_t count_restless(const struct detector_saver *site,
+                             const struct row_anomaly *found) {
+    uint64_t id = qres_load64(found->gauge->anomaly->id);
+    size_t count = 1;
+
+    for (size_t i = 0; i < RESTLESS_MAX; i++) {
+        const struct restless_series *other = &site->restless[i];
+
+        count += other->finding_ms != 0 && other->id != id &&
+                 fabs((double)found->evidence.time_ms -
+                      (double)other->finding_ms) < RESTLESS_MS;
+    }
+    return count;
+}
+
 /*
- * Returns whether it is part of an event. Every series is a chance of a weak
- * finding, so one opens an event only after a pause in the whole recorder.
+ * A weak finding opens an event only after a pause in the whole recorder. Idle
+ * series do not lengthen the pause, nor do marginal findings hide a clear one.
  */
-static bool add_to_event(const struct row_check *check,
-                         const struct row_anomaly *found) {
+static enum anomaly_verdict add_to_event(const struct row_check *check,
+                                         const struct row_anomaly *found) {
     struct detector_saver *site = check->monitor->store.saver;
     struct anomaly_grouper *grouper = &check->group->grouper;
+    const struct anomaly_evidence *evidence = &found->evidence;
+    size_t nearby_count = (size_t)check->group->count + found->peer_count;
+    size_t restless_count = count_restless(site, found);
+    bool is_clear = found->event.score >= CLEAR_SCORE;
+    bool is_repeat =
+        fabs((double)evidence->time_ms - (double)grouper->finding_ms) <
+        EPISODE_SAMPLES * evidence->interval_ms;
 
     if (gauge_behaviour(check, found->gauge).is_unfiltered) {
-        return anomaly_grouper_add(grouper, &found->evidence,
-                                   check->group->count) != ANOMALY_WEAK;
+        return anomaly_grouper_add(grouper, evidence, check->group->count);
     }
-    grouper->finding_ms = site->finding_ms;
-    grouper->has_finding = site->finding_ms != 0;
-    site->finding_ms = found->evidence.time_ms;
-    return !found->is_minor &&
-           anomaly_grouper_add(grouper, &found->evidence,
-                               site->detector_count) != ANOMALY_WEAK;
+    grouper->finding_ms =
+        is_clear && !is_repeat ? site->clear_ms : site->finding_ms;
+    grouper->has_finding = grouper->finding_ms != 0;
+    site->finding_ms = evidence->time_ms;
+    site->clear_ms = is_clear ? evidence->time_ms : site->clear_ms;
+    note_restless(site, found->gauge->anomaly);
+    if (found->is_minor) {
+        grouper->finding_ms = evidence->time_ms;
+        return ANOMALY_WEAK;
+    }
+    return anomaly_grouper_add(grouper, evidence,
+                               restless_count > nearby_count ? restless_count
+                                                             : nearby_count);
 }
 
 /* The strongest anomaly of a row comes first, so that weak ones can join it. */
@@ -124,10 +196,17 @@ void monitor_group_anomalies(const struct row_check *check) {
             .is_stuck = found->is_stuck,
             .text = found->reason,
             .is_late = check->is_late};
+        enum anomaly_verdict verdict = add_to_event(check, found);
 
-        finding.is_weak = !add_to_event(check, found);
+        finding.is_weak = verdict == ANOMALY_WEAK;
         finding.until_s = anomaly_grouper_end_ms(grouper) / 1000;
         if (check->hook != NULL) {
+            if (verdict == ANOMALY_OPENS && found->is_withheld &&
+                found->event.kind < ANOMALY_RUNAWAY) {
+                monitor_report_anomaly(check, found->gauge,
+                                       found->gauge->anomaly->history.last,
+                                       &found->event);
+            }
             incident_add(&check->hook->alerts, &finding);
             if (finding.is_weak && found->ends_constant) {
                 report_switch(check, found);

@@ -154,15 +154,14 @@ void monitor_report_anomaly(const struct row_check *check,
 /* Otherwise a restart would count as a long time without findings. */
 static void resume_findings(const struct row_check *check,
                             const struct stored_detector *detector) {
-    struct detector_saver *site = check->monitor->store.saver;
     struct anomaly_grouper *grouper = &check->group->grouper;
 
     if (detector != NULL && detector->finding_ms > grouper->finding_ms) {
         grouper->finding_ms = detector->finding_ms;
         grouper->has_finding = true;
     }
-    if (detector != NULL && detector->finding_ms > site->finding_ms) {
-        site->finding_ms = detector->finding_ms;
+    if (detector != NULL && detector->finding_ms != 0) {
+        monitor_resume_finding(check->monitor->store.saver, detector);
     }
 }
 

@@ -86,6 +86,8 @@ struct stored_detector {
     bool has_peers;   /* anomaly-peers lists its field */
 };
 
+#define RESTLESS_MAX 4 /* more series do not lengthen the pause of events */
+
 /* What the stores of a recorder share. */
 struct detector_saver {
     const char *state; /* directory; NULL: nothing is saved */
@@ -97,6 +99,12 @@ struct detector_saver {
     size_t detector_count;
     size_t inheritance_count;
     int64_t finding_ms; /* the last anomaly of any of them; 0: none */
+    int64_t clear_ms;   /* the same, among those with a clear score */
+    /* The last ones of several detectors, named by the start of their `id`. */
+    struct restless_series {
+        uint64_t id;
+        int64_t finding_ms;
+    } restless[RESTLESS_MAX];
 };
 
 /* Zeroed, with the first two filled in, is a start. */
@@ -367,7 +375,10 @@ struct series_slot {
 /* An anomaly of the current row. */
 struct row_anomaly {
     const struct gauge *gauge;
+    struct qres_anomaly_event event;
     struct anomaly_evidence evidence;
+    unsigned peer_count; /* active ones */
+    bool is_withheld;    /* from programs, unless it opens an event */
     bool is_stuck;
     bool is_minor;      /* it can only join an incident */
     bool ends_constant; /* programs receive it even if it is weak */
