@@ -420,7 +420,9 @@ static int fill_column(struct qres_table_encoder *encoder, uint32_t index,
     struct column_parser *parser = &encoder->parsers[index];
     bool has_words = NATIVE_ONLY(parser->has_words);
 
-    parser->has_words = false;
+    if (has_words) { /* never with threads, which read it in read_numbers() */
+        parser->has_words = false;
+    }
     escapes->rows.count = 0;
     escapes->cells.count = 0;
     column->general_rows.count = 0;
