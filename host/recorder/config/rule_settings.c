@@ -15,7 +15,8 @@
 #define RULE_COUNT_MAX  1000
 #define DURATION_MAX_MS (UINT64_C(28) * 86400000)
 
-#define EXAMPLE        ", as in \"freezer: kitchen:temp{device=f1} > -15 for 10m\""
+#define EXAMPLE ", as in \"freezer: kitchen:temp{device=f1} > -15 for 10m\""
+
 #define SECOND_EXAMPLE ", as in \"k:temp > -15 and k:defrost = 0\""
 #define DURATION_REMEDY                                                        \
     "expected a duration, as in \"dead: kitchen:temp no data for 30m\""
@@ -330,6 +331,11 @@ static const char *parse_rule(struct rule_setting *rule) {
         rule->clear = rule->limit;
     }
     rule->fingerprint = reader.hash;
+    if (rule->second != NULL) {
+        rule->second->fingerprint = alert_hash(reader.hash, "and");
+        rule->second->priority = rule->priority;
+        rule->second->targets = rule->targets;
+    }
     return reader.is_quoted ? "add the closing quote" : remedy;
 }
 

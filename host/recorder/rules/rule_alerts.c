@@ -6,9 +6,11 @@
 #include <inttypes.h>
 
 #include "analysis_hourly.h"
-#include "rule_private.h"
+#include "device_message.h"
+#include "rule_gate_private.h"
 #include "settings.h"
 #include "utf8.h"
+#include "value_math.h"
 #include "wall_clock.h"
 
 #define FIRINGS_MAX 30 /* per minute; only a rule without `for` flaps so fast */
@@ -62,6 +64,17 @@ const char *rule_value_text(const struct rule_value *kept,
     }
     rule_text_copy(text, out, RULE_VALUE_SIZE);
     return out;
+}
+
+double rule_value_number(const struct rule_value *kept) {
+    const struct series_value value =
+        kept->is_number ? kept->number
+                        : device_message_value(qres_cell_of(kept->text));
+
+    if (value.type == SERIES_BOOLEAN) {
+        return (double)value.integer;
+    }
+    return value_is_number(&value) ? value_to_real(&value) : 0;
 }
 
 const char *rule_number_text(double number, char out[RULE_VALUE_SIZE]) {
@@ -141,6 +154,9 @@ static struct rule_report report_phase(const struct rule_set *set,
         (void)snprintf(report.statement, size, " is %s",
                        setting->is_no_data ? "sending data again"
                                            : words.value);
+        if (series->gate != NULL) {
+            rule_gate_amend_report(series, words.value, &report);
+        }
     } else if (series->is_placeholder) {
         const char *problem = rule_explain(series->rule, hint);
 
@@ -172,8 +188,9 @@ struct rule_report rule_series_report_end(const struct rule_set *set,
 
 bool rule_set_report(struct rule_set *set, const struct alert_key *key,
                      struct rule_report *report) {
-    for (size_t i = 0; i < set->rules.count; i++) {
-        const struct rule_setting *setting = set->rules.items[i].setting;
+    for (const struct rule *rule = rule_set_next(set, NULL); rule != NULL;
+         rule = rule_set_next(set, rule)) {
+        const struct rule_setting *setting = rule->setting;
         const struct rule_subject subject = {
             setting->fingerprint, setting->name, key->stream, key->series};
         const struct rule_series *series =
@@ -309,11 +326,17 @@ void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
     if (phase == RULE_FIRING) {
         series->rule->fired_count += !(series->is_late && series->is_backlog);
         rule_series_list(set, series);
+        if (series->gate != NULL) {
+            series->gate->end = GATE_OPEN;
+        }
     } else if (was_firing) {
-        series->ended_ms = series->last_ms;
+        series->ended_ms =
+            series->gate != NULL && series->gate->end != GATE_OPEN
+                ? series->gate->at_ms
+                : series->last_ms;
         series->unsent_count += !series->is_reported && !series->is_backlog &&
                                 !hook_is_silenced(set->hook, key);
-        end_alert(set, series, series->last_ms);
+        end_alert(set, series, series->ended_ms);
     } else {
         return;
     }

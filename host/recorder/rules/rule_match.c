@@ -7,7 +7,7 @@
 
 #include "analysis_hourly.h"
 #include "device_message.h"
-#include "rule_private.h"
+#include "rule_gate_private.h"
 #include "settings.h"
 #include "text_csv.h"
 #include "value_math.h"
@@ -95,7 +95,8 @@ static bool has_literal_star(const struct series_selector *selector) {
     return has_star;
 }
 
-const char *rule_explain(const struct rule *rule, char out[HOOK_TEXT_SIZE]) {
+static const char *explain_selector(const struct rule *rule,
+                                    char out[HOOK_TEXT_SIZE]) {
     static const char *const problems[] = {
         "its stream has had no rows yet; if this lasts, check the stream name",
         "no row of its stream has had these tags; check the tags",
@@ -118,6 +119,22 @@ const char *rule_explain(const struct rule *rule, char out[HOOK_TEXT_SIZE]) {
     return out;
 }
 
+const char *rule_explain(const struct rule *rule, char out[HOOK_TEXT_SIZE]) {
+    const char *problem = explain_selector(rule, out);
+    char text[HOOK_TEXT_SIZE];
+
+    if (problem != NULL || rule->second == NULL) {
+        return problem;
+    }
+    problem = explain_selector(rule->second, text);
+    if (problem == NULL) {
+        return rule->unpaired;
+    }
+    (void)snprintf(out, HOOK_TEXT_SIZE, "in \"and %.80s\", %.300s",
+                   rule->second->setting->text, problem);
+    return out;
+}
+
 /* ---- streams ------------------------------------------------------------ */
 
 /* The pattern for the fields; "" for any row; NULL for another stream. */
@@ -135,7 +152,9 @@ static const char *find_field(const struct rule_setting *setting,
 
 bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
                        const char *stream) {
-    return find_field(rule->setting, set->directory, stream) != NULL;
+    return find_field(rule->setting, set->directory, stream) != NULL ||
+           (rule->second != NULL &&
+            find_field(rule->second->setting, set->directory, stream) != NULL);
 }
 
 /* Quotes do not change the fingerprint. */
@@ -184,12 +203,13 @@ static void warn_of_other_database(const struct rule_set *set,
 
 static uint32_t bind_stream(struct rule_set *set, const char *stream) {
     if (ARRAY_RESERVE(&set->binding_ends, 1) != QRES_OK ||
-        ARRAY_RESERVE(&set->bindings, set->rules.count) != QRES_OK ||
+        ARRAY_RESERVE(&set->bindings, 2 * set->rules.count) != QRES_OK ||
         name_table_add(&set->streams, qres_cell_of(stream)) == NAME_NONE) {
         return NAME_NONE;
     }
-    for (size_t i = 0; i < set->rules.count; i++) {
-        struct rule *rule = &set->rules.items[i];
+    /* A second condition comes first, so that it applies to its own row. */
+    for (struct rule *rule = rule_set_next(set, NULL); rule != NULL;
+         rule = rule_set_next(set, rule)) {
         const char *target = rule->setting->selector.target;
         const char *field = find_field(rule->setting, set->directory, stream);
         const struct qres_cell typed = {(const uint8_t *)target,
@@ -290,7 +310,7 @@ struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
         series->owner = set->owner;
         rule->counts[RULE_OK]++;
     }
-    return series;
+    return series != NULL && rule_gate_claim(series) ? series : NULL;
 }
 
 /* Completes the sample. False if its value has another type than the rule. */

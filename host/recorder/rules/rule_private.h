@@ -80,6 +80,12 @@ void rule_series_put(struct rule_set *set, struct rule_series *series,
 /* The same, but it trusts any timestamp. */
 void rule_series_put_dated(struct rule_set *set, struct rule_series *series,
                            const struct rule_sample *sample);
+/* The same, but it does not wait for a second condition. */
+void rule_series_put_paired(struct rule_set *set, struct rule_series *series,
+                            const struct rule_sample *sample);
+/* Fires if the duration ends while the last sample holds for `held_ms`. */
+void rule_series_hold(struct rule_set *set, struct rule_series *series,
+                      int64_t held_ms);
 /* The newest stored sample. If it meets the limit, all since `since_ms` do. */
 void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
                             const struct rule_sample *sample, int64_t since_ms,
@@ -136,6 +142,8 @@ struct rule_words {
 void rule_text_copy(const char *text, char *out, size_t out_size);
 void rule_text_append(const char *text, char *out, size_t out_size);
 void rule_value_keep(struct rule_value *kept, const struct series_value *value);
+/* 0 if it is not a number or a Boolean. */
+double rule_value_number(const struct rule_value *kept);
 /* Returns `out`. */
 const char *rule_number_text(double number, char out[RULE_VALUE_SIZE]);
 struct rule_words rule_series_words(const struct rule_set *set,
@@ -167,6 +175,10 @@ void rule_series_retire(struct rule_set *set, struct rule_series *series,
 
 struct behaviour rule_readings_behaviour(const struct rule_set *set,
                                          const struct rule_series *series);
+/* Learns from the newest of `delays_s`, which has just been set. */
+void rule_readings_note_burst(struct rule_series *series, int64_t now_s);
+/* By how much the next batch can exceed the usual delay. */
+int64_t rule_readings_extra_delay_s(const struct rule_series *series);
 /* The time after which the next value is overdue; 0: never. */
 int64_t rule_readings_hold_s(const struct rule_set *set,
                              const struct rule_series *series);

@@ -5,7 +5,7 @@
  * which must not be mistaken for good news.
  */
 #include "behaviour_table.h"
-#include "rule_private.h"
+#include "rule_gate_private.h"
 #include "settings.h"
 #include "wall_clock.h"
 
@@ -15,6 +15,9 @@
 #define IN_OUTAGE_MAX   3     /* reports of devices that stopped together */
 #define TOGETHER_S      60    /* between series that stop together */
 #define GOVERNING_MAX_S 86400 /* a longer `no data` rule is a last resort */
+#define UPLOAD_SLACK_S  10    /* between delays that count as equal */
+#define UPLOAD_MAX_S    86400
+#define UPLOAD_GROWTH   4 /* bounds what one outage can teach */
 
 #define DEVICE_NAME_SIZE ((size_t)2 * ALERT_TEXT_SIZE)
 
@@ -186,17 +189,72 @@ static int64_t shorten_hold_s(struct behaviour known,
     return hold_s;
 }
 
+void rule_readings_note_burst(struct rule_series *series, int64_t now_s) {
+    const int64_t before_s = series->delays_s[1];
+    /* Unlike an import, an upload covers only the pause before it. */
+    int64_t delay_s =
+        series->seen_s != 0 && !series->is_restored
+            ? rule_min(series->delays_s[0], now_s - series->last_ms / 1000)
+            : 0;
+
+    series->slower_bursts =
+        series->slower_bursts << 1 |
+        (delay_s > before_s + before_s / 4 + UPLOAD_SLACK_S);
+    if (delay_s > UPLOAD_SLACK_S) {
+        int64_t max_s =
+            rule_max(UPLOAD_GROWTH * recurrence_usual_s(&series->upload_delays),
+                     RULE_FIRST_BATCH_MAX_S);
+
+        recurrence_add(
+            &series->upload_delays,
+            (uint32_t)rule_min(rule_min(delay_s, max_s), UPLOAD_MAX_S),
+            (uint32_t)now_s);
+    }
+}
+
+int64_t rule_readings_extra_delay_s(const struct rule_series *series) {
+    /* The last burst may be the first of regular batches. */
+    int64_t delay_s =
+        series->delays_s[0] <= RULE_FIRST_BATCH_MAX_S ? series->delays_s[0] : 0;
+
+    /* One slow upload is an outage, but two among the last 32 are a habit. */
+    if ((series->slower_bursts & (series->slower_bursts - 1)) != 0) {
+        delay_s = rule_max(delay_s,
+                           recurrence_usual_s(&series->upload_delays) * 5 / 4);
+    }
+    return rule_max(delay_s - rule_series_delay_s(series), 0);
+}
+
 int64_t rule_readings_hold_s(const struct rule_set *set,
                              const struct rule_series *series) {
     int64_t hold_s =
         shorten_hold_s(rule_readings_behaviour(set, series), series);
-    /* The last burst may be the first of regular batches. */
-    int64_t batch_s = series->delays_s[0] <= RULE_FIRST_BATCH_MAX_S
-                          ? series->delays_s[0] - rule_series_delay_s(series)
-                          : 0;
 
-    return hold_s != 0 ? rule_max(hold_s, HOLD_MIN_S) + rule_max(batch_s, 0)
+    return hold_s != 0 ? rule_max(hold_s, HOLD_MIN_S) +
+                             rule_readings_extra_delay_s(series)
                        : 0;
+}
+
+/* A device may be off outside the schedule, so it gets the time to report. */
+static bool is_expected(const struct rule_set *set,
+                        const struct rule_series *series, int64_t now_s) {
+    struct rule_window window;
+    int64_t open_s;
+
+    if (series->gate == NULL) {
+        return true;
+    }
+    if (rule_gate_has_waiting(series) ||
+        (series->rule->first != NULL && !series->gate->is_partner)) {
+        return false;
+    }
+    window = rule_find_window(set, series->rule, now_s);
+    open_s = now_s - window.start_s;
+    return window.is_open &&
+           (open_s >= window.end_s - now_s ||
+            open_s >
+                rule_max(rule_readings_hold_s(set, series), UNKNOWN_MAX_S) +
+                    rule_series_delay_s(series));
 }
 
 /* In a sparse table, nulls fill the rows before and after each value. */
@@ -211,7 +269,8 @@ static bool has_lost_readings(const struct rule_set *set,
                               rule_series_awaited_s(set, series, now_s));
     int64_t hold_s;
 
-    if (held_s <= HOLD_MIN_S || !rule_series_is_settled(set, series, now_s)) {
+    if (held_s <= HOLD_MIN_S || !rule_series_is_settled(set, series, now_s) ||
+        !is_expected(set, series, now_s)) {
         return false;
     }
     if (series->unknown_s != 0 &&
@@ -282,6 +341,7 @@ static bool governs_outage(const struct rule_series *series, int64_t start_s) {
     return series->rule != NULL && series->rule->setting->is_no_data &&
            series->rule->setting->duration_ms / 1000 <= GOVERNING_MAX_S &&
            !series->is_placeholder && !series->is_backlog &&
+           (series->rule->second == NULL || !rule_gate_is_closed(series)) &&
            rule_readings_since_s(series) <= start_s + TOGETHER_S;
 }
 
@@ -301,7 +361,7 @@ static bool is_governed(struct rule_set *set,
             const struct rule_series *other =
                 rule_state_find(&set->state, &subject);
 
-            if (other != NULL &&
+            if (other != NULL && !rule_gate_is_closed(other) &&
                 governs_outage(other, rule_readings_since_s(series))) {
                 return true;
             }
@@ -416,6 +476,7 @@ void rule_readings_check(struct rule_set *set, int64_t now_s) {
     size_t count = set->state.series.count;
     struct loss_survey survey = {0};
 
+    rule_partner_survey(set, now_s);
     for (size_t i = 0; i < count; i++) {
         struct rule_series *series = &all[i];
 
@@ -434,7 +495,8 @@ void rule_readings_check(struct rule_set *set, int64_t now_s) {
         survey_series(&survey, set, series);
     }
     for (size_t i = 0; i < count; i++) {
-        if (all[i].rule != NULL && all[i].loss == LOSS_UNREPORTED) {
+        if (all[i].rule != NULL && all[i].loss == LOSS_UNREPORTED &&
+            is_expected(set, &all[i], now_s)) {
             report_loss(&survey, set, &all[i], now_s);
         }
     }

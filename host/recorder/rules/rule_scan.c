@@ -10,7 +10,7 @@
 
 #include "behaviour_table.h"
 #include "own_program.h"
-#include "rule_private.h"
+#include "rule_gate_private.h"
 #include "settings.h"
 #include "wall_clock.h"
 
@@ -31,6 +31,12 @@ enum scan_field {
     SCAN_VALUE,
     SCAN_FIELD_COUNT
 };
+
+/* The hidden rule of a second condition has the even number before its rule. */
+static size_t number_rule(const struct rule_set *set, const struct rule *rule) {
+    return rule->first != NULL ? 2 * (size_t)(rule->first - set->rules.items)
+                               : 2 * (size_t)(rule - set->rules.items) + 1;
+}
 
 /* ---- the child ---------------------------------------------------------- */
 
@@ -105,9 +111,9 @@ static void scan_stream(struct rule_scan *scan, const char *stream) {
         char worst[RULE_VALUE_SIZE];
         char value[RULE_VALUE_SIZE];
 
-        (void)printf("%td\t%" PRIu32 "\t%" PRId64 "\t%" PRId64
+        (void)printf("%zu\t%" PRIu32 "\t%" PRId64 "\t%" PRId64
                      "\t%s\t%s\t%s\t%s\n",
-                     series->rule - set->rules.items, scan->levels.items[i],
+                     number_rule(set, series->rule), scan->levels.items[i],
                      series->since_ms, series->last_ms,
                      rule_number_text(series->worst, worst), stream,
                      rule_state_subject(&set->state, series).series,
@@ -138,13 +144,16 @@ int rule_scan_print(char **words) {
                            (struct rule){.setting = setting}) != QRES_OK;
         }
     }
+    has_failed = has_failed || !rule_gates_open(&scan.set);
     for (; *words != NULL && !has_failed; words++) {
         if (**words != '\0') {
             scan_stream(&scan, *words);
         }
     }
-    for (size_t i = 0; i < scan.set.rules.count; i++) {
-        (void)printf("%zu\t%d\n", i, (int)scan.set.rules.items[i].match);
+    for (const struct rule *rule = rule_set_next(&scan.set, NULL); rule != NULL;
+         rule = rule_set_next(&scan.set, rule)) {
+        (void)printf("%zu\t%d\n", number_rule(&scan.set, rule),
+                     (int)rule->match);
     }
     rule_set_close(&scan.set);
     rule_setting_free_list(settings);
@@ -186,19 +195,22 @@ static void restore_value(struct rule_set *set, struct rule *rule,
 static void read_scan_line(struct rule_set *set, char *line) {
     bool has_value = strchr(line, '\t') != strrchr(line, '\t');
     char *fields[SCAN_FIELD_COUNT];
+    struct rule *rule;
     int64_t number;
     int64_t level;
 
     if (!alert_split(line, fields, has_value ? SCAN_FIELD_COUNT : SCAN_SINCE) ||
         !scalar_parse_integer(fields[SCAN_RULE], 0,
-                              (int64_t)set->rules.count - 1, &number) ||
+                              2 * (int64_t)set->rules.count - 1, &number) ||
         !scalar_parse_integer(fields[SCAN_LEVEL], 0, MATCH_FIELD, &level)) {
         return;
     }
-    if (has_value) {
-        restore_value(set, &set->rules.items[number], fields, level);
-    } else {
-        rule_note_match(&set->rules.items[number], (enum rule_match)level);
+    rule = &set->rules.items[number / 2];
+    rule = number % 2 == 0 ? rule->second : rule;
+    if (rule != NULL && has_value) {
+        restore_value(set, rule, fields, level);
+    } else if (rule != NULL) {
+        rule_note_match(rule, (enum rule_match)level);
     }
 }
 

@@ -4,7 +4,7 @@
  * Module: recorder/rules. Spec: spec/alerts.md 7.2. A value holds until the
  * next one, so either a later row or the clock completes a duration.
  */
-#include "rule_private.h"
+#include "rule_gate_private.h"
 #include "settings.h"
 
 #define CLOCK_SLACK_S   60
@@ -59,6 +59,7 @@ static bool note_burst(const struct rule_set *set, struct rule_series *series,
     }
     delays_s[1] = delays_s[0];
     delays_s[0] = to_duration(delay_s);
+    rule_readings_note_burst(series, row->now_s);
     return llabs(delays_s[0] - before_s) > BURST_PAUSE_S + before_s / 8;
 }
 
@@ -195,13 +196,18 @@ static void note_arrival(struct rule_set *set, struct rule_series *series,
     series->is_restored = false;
 }
 
-/* Fires if the duration ends while the last sample holds for `held_ms`. */
-static void hold_value(struct rule_set *set, struct rule_series *series,
-                       int64_t held_ms) {
+void rule_series_hold(struct rule_set *set, struct rule_series *series,
+                      int64_t held_ms) {
     const struct rule_setting *setting = series->rule->setting;
 
+    if (rule_gate_is_closed(series)) {
+        return;
+    }
     if (setting->is_no_data && series->phase == RULE_OK) {
-        series->since_ms = series->last_ms;
+        series->since_ms =
+            series->gate != NULL
+                ? rule_max(series->last_ms, series->gate->opened_ms)
+                : series->last_ms;
     } else if (series->phase != RULE_PENDING) {
         return;
     }
@@ -226,7 +232,8 @@ bool rule_is_worse(const struct rule_setting *setting, double a, double b) {
 
 static bool is_met(const struct rule_series *series,
                    const struct rule_sample *sample) {
-    return rule_sample_meets(sample, series->rule->setting, series->phase);
+    return rule_sample_meets(sample, series->rule->setting, series->phase) &&
+           (series->phase != RULE_OK || !rule_gate_is_closed(series));
 }
 
 static void hold_until_row(struct rule_set *set, struct rule_series *series,
@@ -240,7 +247,7 @@ static void hold_until_row(struct rule_set *set, struct rule_series *series,
         (row->has_own_time && !series->rule->setting->is_no_data);
 
     if (is_step_known && !sample->meets_limit) {
-        hold_value(set, series, step_ms);
+        rule_series_hold(set, series, step_ms);
     }
     if (jump_ms != 0) {
         series->since_ms += series->phase == RULE_PENDING ? jump_ms : 0;
@@ -263,6 +270,9 @@ static void apply_value(struct rule_set *set, struct rule_series *series,
     rule_value_keep(&series->value, sample->value);
     series->follows_unknowns = series->has_unknowns;
     series->has_unknowns = false;
+    if (series->gate != NULL) {
+        rule_gate_note_value(set, series, sample, since_ms);
+    }
     if (series->unknown_s != 0 || series->loss != LOSS_NONE) {
         rule_readings_end_loss(set, series, NULL);
     }
@@ -325,7 +335,9 @@ static bool reject_code(struct rule_set *set, struct rule_series *series,
 static bool confirms_phase(const struct rule_series *series,
                            const struct rule_sample *sample) {
     return series->seen_s != 0 && series->unknown_s == 0 &&
-           is_met(series, sample) == (series->phase != RULE_OK);
+           is_met(series, sample) == (series->phase != RULE_OK) &&
+           (series->gate == NULL ||
+            series->gate->meets_limit == sample->meets_limit);
 }
 
 /* Returns whether the broker had the same value last time. */
@@ -391,6 +403,10 @@ static void put_retained(struct rule_set *set, struct rule_series *series,
         rule_value_keep(&series->value, sample->value);
         return;
     }
+    if (series->gate != NULL) {
+        rule_gate_reach(set, series, sample,
+                        measure_step_ms(series, sample->row));
+    }
     note_lateness(set, series, sample->row);
     note_arrival(set, series, sample->row);
     apply_value(set, series, sample, series->last_ms);
@@ -419,6 +435,9 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
         return;
     }
     note_lateness(set, series, row);
+    if (series->gate != NULL) {
+        rule_gate_reach(set, series, sample, measure_step_ms(series, row));
+    }
     if (!is_first) {
         hold_until_row(set, series, sample);
     }
@@ -436,14 +455,24 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
     }
 }
 
-void rule_series_put_dated(struct rule_set *set, struct rule_series *series,
-                           const struct rule_sample *sample) {
+void rule_series_put_paired(struct rule_set *set, struct rule_series *series,
+                            const struct rule_sample *sample) {
     if (sample->is_unknown) {
         put_unknown(set, series, sample->row);
     } else if (sample->row->is_retained) {
         put_retained(set, series, sample);
     } else {
         put_reading(set, series, sample);
+    }
+    if (series->gate != NULL) {
+        rule_gate_settle(set, series);
+    }
+}
+
+void rule_series_put_dated(struct rule_set *set, struct rule_series *series,
+                           const struct rule_sample *sample) {
+    if (series->gate == NULL || !rule_waiting_put(set, series, sample)) {
+        rule_series_put_paired(set, series, sample);
     }
 }
 
@@ -462,6 +491,9 @@ void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
     const struct rule_row *row = sample->row;
     int64_t time_s = rule_min(row->time_ms / 1000, row->now_s);
 
+    if (series->gate != NULL && !rule_gate_restore(series, sample)) {
+        return;
+    }
     if (series->seen_s == 0) {
         series->is_restored = true;
         series->is_backlog = series->is_late =
@@ -501,9 +533,13 @@ void rule_series_tick(struct rule_set *set, struct rule_series *series,
     if (series->rule != NULL && series->unset_clock != 0) {
         rule_unset_clock_tick(set, series, now_s);
     }
+    if (series->rule != NULL && rule_gate_has_waiting(series)) {
+        rule_waiting_release(set, series, now_s);
+    }
     if (series->rule == NULL ||
         (series->phase == RULE_OK && !series->is_reported &&
-         !series->rule->setting->is_no_data)) {
+         !series->rule->setting->is_no_data &&
+         (series->gate == NULL || !series->gate->meets_limit))) {
         return;
     }
     if (!series->is_restored && series->seen_s > now_s + CLOCK_SLACK_S) {
@@ -511,8 +547,13 @@ void rule_series_tick(struct rule_set *set, struct rule_series *series,
     }
     if (rule_series_is_settled(set, series, now_s) &&
         !awaits_first_row(set, series, now_s)) {
+        int64_t held_ms = rule_series_held_s(series, now_s) * 1000;
+
         series->is_backlog = false;
-        hold_value(set, series, rule_series_held_s(series, now_s) * 1000);
+        if (series->gate != NULL) {
+            held_ms = rule_gate_pass_time(set, series, held_ms, now_s);
+        }
+        rule_series_hold(set, series, held_ms);
     }
     (void)rule_series_notify(set, series);
 }

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "databases.h"
-#include "rule_private.h"
+#include "rule_gate_private.h"
 #include "settings.h"
 #include "wall_clock.h"
 
@@ -126,15 +126,16 @@ static void restore_series(struct rule_set *set, struct rule_series *series) {
     struct rule_subject subject = rule_state_subject(&set->state, series);
     bool is_foreign = has_other_owner(set, series);
 
-    for (size_t i = 0; i < set->rules.count; i++) {
-        const struct rule_setting *setting = set->rules.items[i].setting;
+    for (struct rule *rule = rule_set_next(set, NULL); rule != NULL;
+         rule = rule_set_next(set, rule)) {
+        const struct rule_setting *setting = rule->setting;
 
         is_foreign &= strcmp(setting->name, subject.rule) != 0;
         if (setting->fingerprint == subject.fingerprint &&
-            (series->is_placeholder ||
-             !rule_was_narrowed(&set->rules.items[i], subject))) {
+            (series->is_placeholder || !rule_was_narrowed(rule, subject))) {
             series->owner = set->owner;
-            series->rule = &set->rules.items[i];
+            series->rule = rule;
+            (void)rule_gate_claim(series);
             series->rule->counts[series->phase]++;
             series->rule->lost_count += series->loss != LOSS_NONE;
             series->rule->has_placeholder |= series->is_placeholder;
@@ -199,6 +200,9 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
             news("out of memory");
             return false;
         }
+    }
+    if (!rule_gates_open(set)) {
+        return false;
     }
     if (settings->rules != NULL || access(path, F_OK) == 0) {
         set->owner = settings_identify(settings);
@@ -308,7 +312,7 @@ static const char *find_end(const struct rule_set *set,
     if (series->is_placeholder && series->rule != NULL) {
         return rule_count_series(series->rule) != 0 ? "data has arrived" : NULL;
     }
-    return set->ticks % EXPIRY_TICKS == 0 &&
+    return set->ticks % EXPIRY_TICKS == 0 && !rule_gate_keeps_series(series) &&
                    now_s - series->seen_s >
                        ALERT_EXPIRY_S + set->hook->alerts.skipped_s
                ? "no data for 30 days"
@@ -381,6 +385,7 @@ void rule_set_close(struct rule_set *set) {
     }
     release_state(set);
     rule_state_free(&set->state);
+    rule_gates_close(set);
     name_table_free(&set->streams);
     ARRAY_FREE(&set->binding_ends);
     ARRAY_FREE(&set->bindings);

@@ -12,11 +12,14 @@
 #include <uv.h>
 
 #include "base_cli.h"
+#include "cadence.h"
 #include "stream_monitor.h"
 
 struct child;
+struct rule_gate;
 struct rule_sample;
 struct rule_setting;
+struct time_zone;
 struct unset_clock;
 
 /* ==== Rule state (rule_state.c) =========================================== */
@@ -111,6 +114,9 @@ struct rule_series {
     int64_t ended_ms;  /* the end of its latest alert; or 0 */
     double worst;      /* since the condition began */
     struct rule_probe probe;
+    struct rule_gate *gate; /* for a schedule or a second condition; or NULL */
+    struct recurrence upload_delays; /* of its bursts */
+    uint32_t slower_bursts; /* a bit for each of the last 32; bit 0 is newest */
     struct arrival_pace pace;
     struct hook_quota quota;
     struct rule_value value; /* of the last sample */
@@ -126,9 +132,11 @@ struct rule_state {
     struct qres_buffer records; /* to append */
     uint64_t size;              /* of the file */
     uint64_t compacted_size;
-    int64_t listening_s; /* the end of the last downtime */
-    int64_t downtime_s;  /* its length */
-    int64_t saved_s;     /* when the file last noted that the recorder ran */
+    int64_t listening_s;  /* the end of the last downtime */
+    int64_t downtime_s;   /* its length */
+    int64_t saved_s;      /* when the file last noted that the recorder ran */
+    size_t paired_count;  /* of series that rule_partner.c has listed */
+    size_t waiting_count; /* of samples in all gates */
     bool needs_sync;
     bool needs_rewrite; /* appends have stopped */
     bool is_failing;
@@ -164,6 +172,13 @@ enum rule_match {
     MATCH_VALUE
 };
 
+/* A time in which the schedule of a rule stays open or closed. */
+struct rule_window {
+    int64_t start_s; /* or later, if that is over a week ago */
+    int64_t end_s;   /* INT64_MAX: never */
+    bool is_open;
+};
+
 struct rule {
     const struct rule_setting *setting;
     uint32_t counts[RULE_PHASE_COUNT]; /* of series */
@@ -175,6 +190,11 @@ struct rule {
     bool is_overfull; /* a series found no room */
     bool has_placeholder;
     bool has_warned;
+    struct rule_window windows[2]; /* a cache */
+    struct rule *second; /* hidden; it has the series of the second condition */
+    struct rule *first;  /* of such a hidden rule; or NULL */
+    struct u32_array seconds; /* the numbers of those series */
+    char *unpaired;           /* why a series lacks a partner; or NULL */
 };
 
 /* A rule that names a stream. */
@@ -198,6 +218,7 @@ struct rule_set {
                       const struct rule_sample *sample);
     struct child *scan; /* or NULL */
     ARRAY(struct rule) rules;
+    struct time_zone *zone; /* of schedules; NULL without any */
     struct rule_state state;
     ARRAY(struct unset_clock) unset_clocks;
     uint64_t owner; /* of its series */
@@ -278,6 +299,12 @@ static inline uint32_t rule_count_series(const struct rule *rule) {
     return rule->counts[RULE_OK] + rule->counts[RULE_PENDING] +
            rule->counts[RULE_FIRING] - rule->has_placeholder;
 }
+
+/* ---- rule_gate.c -------------------------------------------------------- */
+
+/* The window that contains the time. A rule without a schedule has one. */
+struct rule_window rule_find_window(const struct rule_set *set,
+                                    struct rule *rule, int64_t time_s);
 
 /* ---- rule_scan.c -------------------------------------------------------- */
 

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base_collections.h"
-#include "rule_private.h"
+#include "rule_gate_private.h"
 #include "state_file.h"
 #include "wall_clock.h"
 
@@ -91,12 +91,14 @@ void rule_state_sweep(struct rule_state *state) {
             name_table_add(&kept, name_table_at(&state->subjects, i)) !=
                 NAME_NONE) {
             state->series.items[kept.count - 1] = state->series.items[i];
+        } else {
+            rule_gate_free(state, &state->series.items[i]);
         }
     }
     name_table_free(&state->subjects);
     state->subjects = kept;
     state->series.count = kept.count;
-    state->changed.count = 0;
+    state->changed.count = state->paired_count = 0;
     rule_state_rewrite(state);
 }
 
@@ -218,6 +220,34 @@ static void parse_values(struct rule_series *series, char *text) {
     }
 }
 
+static void print_uploads(struct rule_state *state,
+                          const struct rule_series *series) {
+    const struct recurrence *delays = &series->upload_delays;
+
+    if (delays->end_s != 0) {
+        state->needs_rewrite |=
+            state_file_print(&state->records,
+                             "uploads\t%" PRIu32 "\t%" PRIu32 "\t%" PRIu32
+                             "\t%" PRIu32 "\t%" PRIu32 "\t%" PRIu32 "\n",
+                             series->slower_bursts, delays->end_s,
+                             delays->current_s[0], delays->current_s[1],
+                             delays->previous_s[0],
+                             delays->previous_s[1]) != QRES_OK;
+    }
+}
+
+static void parse_uploads(struct rule_series *series, char *text) {
+    int64_t numbers[6];
+
+    if (parse_numbers(text, numbers, 6)) {
+        series->slower_bursts = (uint32_t)numbers[0];
+        series->upload_delays =
+            (struct recurrence){(uint32_t)numbers[1],
+                                {(uint32_t)numbers[2], (uint32_t)numbers[3]},
+                                {(uint32_t)numbers[4], (uint32_t)numbers[5]}};
+    }
+}
+
 void rule_state_note_running(struct rule_state *state) {
     state->saved_s = wall_clock_s();
     state->needs_rewrite |=
@@ -227,7 +257,8 @@ void rule_state_note_running(struct rule_state *state) {
                          state->downtime_s) != QRES_OK;
 }
 
-static void print_series(struct rule_state *state, struct rule_series *series) {
+static void print_series(struct rule_state *state, struct rule_series *series,
+                         bool is_complete) {
     struct rule_subject subject = rule_state_subject(state, series);
     char value[RULE_VALUE_SIZE];
 
@@ -242,6 +273,8 @@ static void print_series(struct rule_state *state, struct rule_series *series) {
             rule_value_text(&series->value, value)) != QRES_OK;
     print_timing(state, series);
     print_values(state, series);
+    print_uploads(state, series);
+    rule_gate_print(state, series, is_complete);
     series->is_unknown_saved = series->unknown_s != 0;
 }
 
@@ -280,6 +313,7 @@ static struct rule_series *parse_series(struct rule_state *state, char *text) {
     }
     series = rule_state_claim(state, &subject);
     if (series != NULL) {
+        read.gate = series->gate; /* its changes are appended one by one */
         *series = read;
     }
     return series;
@@ -313,6 +347,12 @@ void rule_state_parse(struct rule_state *state,
             state->listening_s = times_s[0];
             state->saved_s = times_s[1];
             state->downtime_s = times_s[2];
+        } else if (strcmp(line, "uploads") == 0 && series != NULL) {
+            parse_uploads(series, fields[1]);
+            previous = series;
+        } else if (series != NULL &&
+                   rule_gate_parse(state, series, line, fields[1])) {
+            previous = series;
         }
     }
 }
@@ -331,7 +371,7 @@ void rule_state_flush(struct rule_state *state) {
         struct rule_series *series =
             &state->series.items[state->changed.items[i]];
 
-        print_series(state, series);
+        print_series(state, series, false);
         series->is_changed = false;
     }
     state->changed.count = 0;
@@ -367,7 +407,7 @@ void rule_state_rewrite(struct rule_state *state) {
         state_file_print(&state->records, "confirmed\n") != QRES_OK;
     rule_state_note_running(state);
     for (size_t i = 0; i < state->series.count; i++) {
-        print_series(state, &state->series.items[i]);
+        print_series(state, &state->series.items[i], true);
     }
     if (state->needs_rewrite) {
         (void)fault_code(&fault, QRES_E_MEMORY);
@@ -385,6 +425,9 @@ void rule_state_rewrite(struct rule_state *state) {
 }
 
 void rule_state_free(struct rule_state *state) {
+    for (size_t i = 0; i < state->series.count; i++) {
+        rule_gate_free(state, &state->series.items[i]);
+    }
     name_table_free(&state->subjects);
     ARRAY_FREE(&state->series);
     ARRAY_FREE(&state->changed);
