@@ -5,9 +5,11 @@
  */
 #include "remote_settings.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 
+#include "body_template.h"
 #include "protocol_mqtt.h"
 #include "recorder_config_private.h"
 #include "target_names.h"
@@ -87,6 +89,7 @@ static const char *parse_server(const struct remote_setting *setting,
         !url.scheme->is_secure) {
         url.address.port = SMTP_RELAY_PORT;
     }
+    server->address = url.address;
     net_address_format(&url.address, host);
     (void)snprintf(server->url, sizeof server->url, "%.*s://%s%s",
                    (int)strcspn(url.scheme->prefix, "+:"), url.scheme->prefix,
@@ -155,6 +158,17 @@ bool remote_settings_resolve(const struct remote_setting *setting,
     return report_remote(
         setting->kind,
         parse_server(setting, url[0] == '/' ? content : url, server), reason);
+}
+
+bool remote_settings_load_template(const struct remote_setting *setting,
+                                   char **text, char reason[REASON_SIZE]) {
+    const char *path = setting->options[REMOTE_TEMPLATE_FILE];
+    struct fault fault = {0};
+
+    *text = NULL;
+    return path == NULL || body_template_load(path, text, &fault) == QRES_OK ||
+           setting_refuse(reason, "invalid webhook-template-file", path,
+                          fault.reason);
 }
 
 const char *remote_settings_shown(const struct remote_setting *setting,
@@ -247,6 +261,17 @@ bool remote_settings_check_email(const char *value, char reason[REASON_SIZE]) {
                           "expected only NAME@DOMAIN, in ASCII");
 }
 
+bool remote_settings_check_hello(const char *value, char reason[REASON_SIZE]) {
+    size_t size = strlen(value);
+
+    return (size != 0 && size <= HELLO_NAME_MAX &&
+            isalnum((unsigned char)value[value[0] == '[']) &&
+            strspn(value, REMOTE_WORD_BYTES ".[]:") == size) ||
+           setting_refuse(reason, "invalid smtp-hello-name", value,
+                          "expected a host name such as pi.example.org, or an "
+                          "address such as [192.0.2.1]");
+}
+
 static bool add_recipient(struct string_array *recipients, const char *address,
                           char reason[REASON_SIZE]) {
     for (size_t i = 0; i < recipients->count; i++) {
@@ -329,9 +354,13 @@ bool remote_settings_check_files(const struct settings *settings,
 #endif
     for (const struct remote_setting *at = settings->remotes; at != NULL;
          at = at->next) {
-        if (!remote_settings_resolve(at, &server, reason)) {
+        char *template;
+
+        if (!remote_settings_resolve(at, &server, reason) ||
+            !remote_settings_load_template(at, &template, reason)) {
             return false;
         }
+        free(template);
     }
     return true;
 }

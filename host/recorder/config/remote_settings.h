@@ -18,6 +18,9 @@ enum remote_option {
     REMOTE_CREDENTIALS_FILE,
     REMOTE_CA_FILE,
     REMOTE_NAME,
+    REMOTE_TEMPLATE_FILE,
+    REMOTE_ACCEPT_REDIRECT,
+    REMOTE_HELLO_NAME,
     REMOTE_OPTION_COUNT
 };
 
@@ -45,6 +48,10 @@ bool remote_settings_resolve(const struct remote_setting *setting,
                              struct remote_server *server,
                              char reason[REASON_SIZE]);
 
+/* Sets `text` to the checked template, which the caller frees, or to NULL. */
+bool remote_settings_load_template(const struct remote_setting *setting,
+                                   char **text, char reason[REASON_SIZE]);
+
 bool email_address_is_valid(const char *text);
 
 /* For the table of keys. */
@@ -54,6 +61,7 @@ bool remote_settings_put_email(const struct setting_key *key, void *target,
                                const char *value, char reason[REASON_SIZE]);
 const char *remote_settings_get_email(const void *target, size_t index);
 bool remote_settings_check_email(const char *value, char reason[REASON_SIZE]);
+bool remote_settings_check_hello(const char *value, char reason[REASON_SIZE]);
 
 /* Whether the keys fit together. */
 bool remote_settings_check(const struct settings *settings,

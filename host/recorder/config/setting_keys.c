@@ -635,6 +635,24 @@ const struct setting_key setting_keys[] = {
      .help = "address at which people open the dashboard; notifications link "
              "to their alert there",
      .details = "Include the path prefix of a proxy, if there is one."},
+    {"webhook-template-file", "FILE", TOPIC_NOTIFICATION,
+     REMOTE("path", WEBHOOK, TEMPLATE_FILE), .can_repeat = true,
+     .unset = "the standard body",
+     .help = "post the JSON in FILE to the preceding webhook URL, with "
+             "placeholders such as {{text}} filled in",
+     .details = "The file is read at each start and reload."},
+    {"webhook-accept-redirect", "yes|no", TOPIC_NOTIFICATION,
+     REMOTE("boolean", WEBHOOK, ACCEPT_REDIRECT), .can_repeat = true,
+     .choices = "yes no", .unset = "no",
+     .help = "take status 302 or 303 from the preceding webhook URL as a "
+             "confirmation",
+     .details = "A redirect is never followed."},
+    {"smtp-hello-name", "NAME", TOPIC_NOTIFICATION,
+     REMOTE("text", SMTP, HELLO_NAME), .can_repeat = true,
+     .check = remote_settings_check_hello,
+     .unset = "the host name if it has a domain, or else the IP address",
+     .help =
+         "name of this machine in the EHLO greeting to the preceding smtp URL"},
     {.name = NULL},
 };
 

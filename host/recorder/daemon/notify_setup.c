@@ -66,7 +66,10 @@ static bool run_check(struct recorder *recorder, struct target_check *check) {
         const char *error = check->results[i].error;
 
         (void)printf("%s (%s): %s%s\n", target->name, target->config.label,
-                     error[0] == '\0' ? "delivered" : "failed: ", error);
+                     error[0] == '\0'                   ? "delivered"
+                     : check->results[i].is_unconfirmed ? "warning: "
+                                                        : "failed: ",
+                     error);
         has_passed &= error[0] == '\0';
         has_webhook |= error[0] == '\0' &&
                        strcmp(target->config.type->name, "webhook") == 0;

@@ -32,6 +32,7 @@ struct notifier_target {
     struct notify_attempt *attempts; /* oldest first */
     unsigned running;
     bool has_failed;     /* its last attempt has */
+    bool is_unconfirmed; /* a delivery since its last success was */
     bool has_overflowed; /* since it last had nothing waiting */
     /* Each has a bit for the starts, and one for the ends, of each class. */
     unsigned accepted_sorts;

@@ -98,6 +98,7 @@ static void end_backoff(struct notifier_target *target) {
         notifier_wake(target->notifier);
     }
     target->has_failed = false;
+    target->is_unconfirmed = false;
     target->failed_ms = 0;
     target->backoff = (struct target_backoff){0};
 }
@@ -306,6 +307,18 @@ static void settle_failure(const struct notify_attempt *attempt) {
     target->has_failed = true;
 }
 
+/* The server answers, so other notifications need not wait. */
+static void settle_unconfirmed(const struct notify_attempt *attempt) {
+    struct notifier_target *target = attempt->target;
+
+    target->failed_count++;
+    target->progress_ms = monotonic_ms();
+    end_backoff(target);
+    finish_entry(target, attempt->entry);
+    note_problem(target, attempt->reason);
+    target->is_unconfirmed = true;
+}
+
 /* A program may retry by itself for as long as it holds up nothing else. */
 static void watch_attempt(struct notify_attempt *attempt) {
     struct notifier_target *target = attempt->target;
@@ -341,6 +354,8 @@ void notifier_target_settle(struct notifier_target *target) {
         attempt->entry->running &= ~(1u << target->lane);
         if (attempt->outcome == DELIVERY_DONE) {
             settle_success(target, attempt->entry);
+        } else if (attempt->outcome == DELIVERY_UNCONFIRMED) {
+            settle_unconfirmed(attempt);
         } else {
             settle_failure(attempt);
         }

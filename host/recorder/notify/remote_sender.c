@@ -7,6 +7,7 @@
 #include "remote_target.h"
 
 #include <stdarg.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "curl_client.h"
@@ -99,13 +100,62 @@ static void explain_http_status(struct remote_attempt *attempt, long status) {
     } else {
         fail_attempt(
             attempt, "HTTP %ld: %s", status,
-            status < 400 ? "the server redirects; set the final URL"
+            status < 400 ? "the server redirects, so nothing was delivered; "
+                           "set the final URL"
             : status == 429
                 ? "too many requests; wait, or raise the server's limit"
             : status < 500 ? "the server accepts no message here; check the "
                              "path of the URL"
                            : "the server has a problem; see its log");
     }
+}
+
+/* Whether the new location is the same path on https://, whatever the port. */
+static bool redirects_to_tls(const struct remote_attempt *attempt) {
+    static const char secure[] = "https://";
+    const struct curl_client *client = &attempt->client;
+    const char *url = attempt->request.server.url;
+    const char *location = NULL;
+
+    (void)client->curl.easy_getinfo(client->handle, CURLINFO_REDIRECT_URL,
+                                    &location);
+    if (location == NULL || strncmp(location, secure, strlen(secure)) != 0 ||
+        strncmp(url, secure, strlen(secure)) == 0) {
+        return false;
+    }
+    url += strlen("http://");
+    location += strlen(secure);
+    url += strcspn(url, "/?");
+    location += strcspn(location, "/?");
+    return strcmp(url + (*url == '/'), location + (*location == '/')) == 0;
+}
+
+/* Scripts redirect after their work, and login pages instead of it. */
+static void explain_redirect(struct remote_attempt *attempt, long status) {
+    const struct setting_key *key =
+        remote_settings_key(attempt->request.kind, REMOTE_ACCEPT_REDIRECT);
+
+    if (redirects_to_tls(attempt)) {
+        fail_attempt(attempt,
+                     "HTTP %ld: the server redirects to https://, so the "
+                     "message is lost; change the URL to https://",
+                     status);
+    } else if (attempt->request.accepts_redirect) {
+        return;
+    } else if (key != NULL) {
+        fail_attempt(attempt,
+                     "HTTP %ld: the server redirects, so the delivery is "
+                     "unconfirmed and is not repeated; if messages arrive, set "
+                     "%s = yes, and otherwise check the URL and the login",
+                     status, key->name);
+    } else {
+        fail_attempt(attempt,
+                     "HTTP %ld: the server redirects, perhaps to a login page, "
+                     "so the delivery is unconfirmed and is not repeated; "
+                     "check the URL and the login",
+                     status);
+    }
+    attempt->reply.outcome = DELIVERY_UNCONFIRMED;
 }
 
 static unsigned read_pause_s(const struct curl_client *client, long status) {
@@ -130,6 +180,8 @@ static void post_json(struct remote_attempt *attempt) {
 
     if (code != CURLE_OK) {
         explain_connection(attempt, code);
+    } else if (status == 302 || status == 303) {
+        explain_redirect(attempt, status);
     } else if (status / 100 != 2) {
         explain_http_status(attempt, status);
         attempt->reply.pause_s = read_pause_s(client, status);
@@ -164,10 +216,14 @@ static size_t on_smtp_line(char *line, size_t size, size_t count,
            line[kept] >= ' ' && line[kept] <= '~') {
         kept++;
     }
-    attempt->has_logged_in |= kept >= 3 && memcmp(line, "235", 3) == 0;
+    if (kept >= 3 && memcmp(line, "235", 3) == 0) {
+        attempt->has_logged_in = true;
+        attempt->refusal[0] = '\0'; /* of a mechanism that libcurl gave up */
+    }
     if (attempt->refusal[0] == '\0' && kept != 0 &&
         (line[0] == '4' || line[0] == '5')) {
         memcpy(attempt->refusal, line, kept);
+        attempt->refusal[kept] = '\0';
     }
     return size * count;
 }
@@ -206,6 +262,14 @@ static void explain_login(struct remote_attempt *attempt) {
     attempt->reply.scope = FAILURE_OF_LOGIN;
 }
 
+static bool mentions_greeting(const char *reply) {
+    while (*reply != '\0' && strncasecmp(reply, "HELO", 4) != 0 &&
+           strncasecmp(reply, "EHLO", 4) != 0) {
+        reply++;
+    }
+    return *reply != '\0';
+}
+
 static void explain_refusal(struct remote_attempt *attempt) {
     const char *refusal = attempt->refusal;
 
@@ -213,6 +277,8 @@ static void explain_refusal(struct remote_attempt *attempt) {
                  refusal[0] == '4' ? "this may be temporary"
                  : strstr(refusal, "STARTTLS") != NULL
                      ? "use smtp:// with smtp-ca-file"
+                 : mentions_greeting(refusal)
+                     ? "set smtp-hello-name to a name that it accepts"
                      : "check email, email-from and smtp-credentials-file");
     if (attempt->payload.size != 0) {
         attempt->reply.scope = FAILURE_OF_TARGET;
@@ -221,8 +287,12 @@ static void explain_refusal(struct remote_attempt *attempt) {
     }
 }
 
+static bool is_login_error(CURLcode code) {
+    return code == CURLE_LOGIN_DENIED || code == CURLE_AUTH_ERROR;
+}
+
 static void explain_smtp(struct remote_attempt *attempt, CURLcode code) {
-    if (code == CURLE_LOGIN_DENIED) {
+    if (is_login_error(code)) {
         explain_login(attempt);
         return;
     }
@@ -242,6 +312,84 @@ static void explain_smtp(struct remote_attempt *attempt, CURLcode code) {
     }
 }
 
+/* RFC 5321, section 4.1.3. Connecting a UDP socket sends nothing. */
+static void format_own_address(const struct net_address *server,
+                               char name[HELLO_NAME_MAX + 1]) {
+    struct net_address own = {NET_HOST_IPV4, .host = "127.0.0.1"};
+    struct net_endpoints found = {0};
+
+    if (net_address_resolve(server, &found) != NULL) {
+        found.count = 0; /* a proxy may know the name */
+    }
+    for (size_t i = 0; i < found.count; i++) {
+        struct net_endpoint local = {.size = sizeof local.v6};
+        const struct net_endpoint *peer = &found.list[i];
+        int probe = socket(peer->any.sa_family, SOCK_DGRAM, 0);
+        bool is_known = probe >= 0 &&
+                        connect(probe, &peer->any, peer->size) == 0 &&
+                        getsockname(probe, &local.any, &local.size) == 0;
+
+        if (probe >= 0) {
+            (void)close(probe);
+        }
+        if (is_known) {
+            net_endpoint_address(&local, &own);
+            break;
+        }
+    }
+    (void)snprintf(name, HELLO_NAME_MAX + 1, "[%s%.*s]",
+                   own.kind == NET_HOST_IPV6 ? "IPv6:" : "",
+                   (int)strcspn(own.host, "%"), own.host);
+}
+
+/* libcurl greets with the path of the URL, or else with a short host name. */
+static bool set_greeting(struct remote_attempt *attempt) {
+    const struct remote_server *server = &attempt->request.server;
+    char *name = attempt->request.hello_name;
+    char url[sizeof server->url + HELLO_NAME_MAX + 1];
+    char host[NET_TEXT_SIZE];
+
+    if (name[0] == '\0' &&
+        (gethostname(name, HELLO_NAME_MAX) != 0 || strchr(name, '.') == NULL ||
+         strncmp(name, "localhost.", strlen("localhost.")) == 0 ||
+         name[strspn(name, REMOTE_WORD_BYTES ".")] != '\0')) {
+        format_own_address(&server->address, name);
+    }
+    net_address_format(&server->address, host);
+    (void)snprintf(url, sizeof url, "%.*s://%s/%s",
+                   (int)strcspn(server->url, ":"), server->url, host, name);
+    return CURL_CLIENT_SET(&attempt->client, URL, url);
+}
+
+/*
+ * If the user name has a domain, libcurl prefers Kerberos, which needs a ticket,
+ * and it never falls back. This tries other mechanisms until the server has
+ * judged the password, so a wrong one is sent only once.
+ */
+static CURLcode log_in_and_send(struct remote_attempt *attempt) {
+    static const char *const mechanisms[] = {
+        "AUTH=*", "AUTH=DIGEST-MD5;AUTH=CRAM-MD5;AUTH=PLAIN;AUTH=LOGIN",
+        "AUTH=NTLM", "AUTH=*"};
+    struct curl_client *client = &attempt->client;
+    const char *user = client->login.user;
+    CURLcode code = CURLE_NOT_BUILT_IN;
+
+    for (size_t i = user != NULL && strpbrk(user, "@\\/") != NULL;
+         i < sizeof mechanisms / sizeof *mechanisms &&
+         CURL_CLIENT_SET(client, LOGIN_OPTIONS, mechanisms[i]);
+         i++) {
+        attempt->refusal[0] = '\0';
+        code = client->curl.easy_perform(client->handle);
+        /* 504: the mechanism is not supported (RFC 4954). */
+        if (!is_login_error(code) ||
+            (attempt->refusal[0] != '\0' &&
+             strncmp(attempt->refusal, "504", 3) != 0)) {
+            break;
+        }
+    }
+    return code;
+}
+
 static void send_email(struct remote_attempt *attempt) {
     static const long levels[] = {[STARTTLS_NEVER] = CURLUSESSL_NONE,
                                   [STARTTLS_IF_OFFERED] = CURLUSESSL_TRY,
@@ -252,7 +400,7 @@ static void send_email(struct remote_attempt *attempt) {
         client->curl.slist_append(NULL, request->recipient);
     CURLcode code = CURLE_NOT_BUILT_IN;
 
-    if (recipients != NULL &&
+    if (recipients != NULL && set_greeting(attempt) &&
         CURL_CLIENT_SET(client, USE_SSL, levels[request->server.starttls]) &&
         CURL_CLIENT_SET(client, USERNAME, client->login.user) &&
         CURL_CLIENT_SET(client, PASSWORD, client->login.password) &&
@@ -263,7 +411,7 @@ static void send_email(struct remote_attempt *attempt) {
         CURL_CLIENT_SET(client, READDATA, &attempt->payload) &&
         CURL_CLIENT_SET(client, HEADERFUNCTION, on_smtp_line) &&
         CURL_CLIENT_SET(client, HEADERDATA, attempt)) {
-        code = client->curl.easy_perform(client->handle);
+        code = log_in_and_send(attempt);
     }
     if (code != CURLE_OK) {
         explain_smtp(attempt, code);

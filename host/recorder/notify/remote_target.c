@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "body_template.h"
 #include "notifier.h"
 #include "own_program.h"
 #include "protocol_mqtt.h"
@@ -21,6 +22,7 @@ struct remote_target {
     uv_loop_t *loop;
     const struct remote_setting *setting;
     struct remote_request request;
+    char *template;          /* or NULL */
     struct remote_run *runs; /* a list */
 };
 
@@ -80,30 +82,59 @@ static void on_remote_end(void *context, const struct child_result *result) {
     free(context);
 }
 
-/* Other users can read the arguments of a process, so the URL is not one. */
-static bool pass_request(int socket, const struct remote_request *request,
-                         const struct notification *notification) {
-    const int room = (int)sizeof *request + REMOTE_PAYLOAD_MAX;
-    char *bytes = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&bytes, &size);
-    bool is_passed;
-
-    if (out == NULL) {
-        return false;
+static void close_payload(FILE *out, char **payload) {
+    if (fclose(out) != 0) {
+        free(*payload);
+        *payload = NULL;
     }
-    (void)fwrite(request, sizeof *request, 1, out);
-    remote_payload_write(request, notification, out);
-    (void)setsockopt(socket, SOL_SOCKET, SO_SNDBUF, &room, sizeof room);
-    is_passed = fclose(out) == 0 &&
-                write(socket, bytes, size) == (ssize_t)size &&
-                shutdown(socket, SHUT_WR) == 0;
-    free(bytes);
-    return is_passed;
 }
 
-static void send_remote(void *context, struct notify_delivery *delivery) {
-    struct remote_target *target = context;
+/* Replaces `payload`, which is NULL afterwards if memory is short. */
+static void apply_template(const char *template, char **payload, size_t *size) {
+    char *standard = *payload;
+    FILE *out;
+
+    *payload = NULL;
+    out = open_memstream(payload, size);
+    if (out != NULL) {
+        body_template_write(template, standard, out);
+        close_payload(out, payload);
+    }
+    free(standard);
+}
+
+/* The caller frees it. NULL without memory. */
+static char *make_payload(const struct remote_target *target,
+                          const struct notification *notification,
+                          size_t *size) {
+    char *payload = NULL;
+    FILE *out = open_memstream(&payload, size);
+
+    if (out != NULL) {
+        remote_payload_write(&target->request, notification, out);
+        close_payload(out, &payload);
+    }
+    if (payload != NULL && target->template != NULL) {
+        apply_template(target->template, &payload, size);
+    }
+    return payload;
+}
+
+/* Other users can read the arguments of a process, so the URL is not one. */
+static bool pass_request(int socket, const struct remote_request *request,
+                         const char *payload, size_t size) {
+    const int room = 2 * ((int)sizeof *request + REMOTE_PAYLOAD_MAX);
+
+    (void)setsockopt(socket, SOL_SOCKET, SO_SNDBUF, &room, sizeof room);
+    return write(socket, request, sizeof *request) ==
+               (ssize_t)sizeof *request &&
+           write(socket, payload, size) == (ssize_t)size &&
+           shutdown(socket, SHUT_WR) == 0;
+}
+
+static void start_remote_run(struct remote_target *target,
+                             struct notify_delivery *delivery,
+                             const char *payload, size_t size) {
     const char *credentials = target->setting->options[REMOTE_CREDENTIALS_FILE];
     const char *ca = target->setting->options[REMOTE_CA_FILE];
     const char *arguments[] = {credentials != NULL ? credentials : "",
@@ -138,10 +169,26 @@ static void send_remote(void *context, struct notify_delivery *delivery) {
     run->next = target->runs;
     target->runs = run;
     child_set_timeout(run->child, 1000 * REMOTE_TIMEOUT_S + KILL_DELAY_MS);
-    if (!pass_request(child_descriptor(run->child), &target->request,
-                      delivery->notification)) {
+    if (!pass_request(child_descriptor(run->child), &target->request, payload,
+                      size)) {
         child_kill(run->child, SIGKILL);
     }
+}
+
+static void send_remote(void *context, struct notify_delivery *delivery) {
+    size_t size = 0;
+    char *payload = make_payload(context, delivery->notification, &size);
+
+    if (payload == NULL) {
+        delivery->on_done(delivery, DELIVERY_FAILED, "out of memory");
+    } else if (size > REMOTE_PAYLOAD_MAX) {
+        delivery->on_done(delivery, DELIVERY_REJECTED,
+                          "the body is too large; use fewer placeholders in "
+                          "webhook-template-file");
+    } else {
+        start_remote_run(context, delivery, payload, size);
+    }
+    free(payload);
 }
 
 /* ---- targets ------------------------------------------------------------ */
@@ -154,6 +201,7 @@ static void close_remote(void *context) {
         finish_remote_run(target->runs, DELIVERY_FAILED,
                           "the recorder is stopping");
     }
+    free(target->template);
     free(target);
 }
 
@@ -161,6 +209,7 @@ static void close_remote(void *context) {
 static void address_email(struct remote_target *target,
                           const struct settings *settings, size_t index) {
     const char *path = target->setting->options[REMOTE_CREDENTIALS_FILE];
+    const char *hello = target->setting->options[REMOTE_HELLO_NAME];
     const char *sender = settings->recipients.items[0];
     struct remote_request *request = &target->request;
     struct mqtt_credentials login;
@@ -173,6 +222,8 @@ static void address_email(struct remote_target *target,
                email_address_is_valid(login.user)) {
         sender = login.user;
     }
+    (void)snprintf(request->hello_name, sizeof request->hello_name, "%s",
+                   hello != NULL ? hello : "");
     (void)snprintf(request->sender, sizeof request->sender, "%s", sender);
     (void)snprintf(request->recipient, sizeof request->recipient, "%s",
                    settings->recipients.items[index]);
@@ -184,13 +235,15 @@ bool remote_target_open(struct notify_target *opened,
                         const struct remote_setting *setting, size_t recipient,
                         uv_loop_t *loop) {
     const struct remote_type *type = &remote_types[setting->kind];
+    const char *redirect = setting->options[REMOTE_ACCEPT_REDIRECT];
     bool wants_only_rules =
         event_classes_select(settings->notify) == 1u << NOTIFY_RULE;
     struct remote_target *target = calloc(1, sizeof *target);
     char reason[REASON_SIZE] = "out of memory";
 
     if (target == NULL ||
-        !remote_settings_resolve(setting, &target->request.server, reason)) {
+        !remote_settings_resolve(setting, &target->request.server, reason) ||
+        !remote_settings_load_template(setting, &target->template, reason)) {
         news("%s", reason);
         free(target);
         return false;
@@ -203,6 +256,8 @@ bool remote_target_open(struct notify_target *opened,
     target->loop = loop;
     target->setting = setting;
     target->request.kind = setting->kind;
+    target->request.accepts_redirect =
+        redirect != NULL && strcmp(redirect, "yes") == 0;
     *opened = (struct notify_target){
         .type = &target->type,
         .context = target,

@@ -23,6 +23,7 @@ static void on_test_done(struct notify_delivery *delivery,
     struct target_result *result = delivery->context;
 
     result->is_pending = false;
+    result->is_unconfirmed = outcome == DELIVERY_UNCONFIRMED;
     (void)snprintf(result->error, sizeof result->error, "%s",
                    outcome == DELIVERY_DONE ? "" : reason);
 }

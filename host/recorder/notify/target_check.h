@@ -11,6 +11,7 @@
 struct target_result {
     struct notify_delivery delivery;
     bool is_pending; /* the back end holds the delivery, even after a timeout */
+    bool is_unconfirmed;
     char error[400]; /* empty: delivered */
 };
 

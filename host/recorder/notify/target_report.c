@@ -175,7 +175,9 @@ static void raise_report(struct notifier_target *target) {
         count += strcmp(notifier->queue.lanes[i].report, lane->report) == 0;
     }
     (void)snprintf(title, sizeof title, "Notifications %s reach %s",
-                   lane->waiting_count != 0 ? "do not" : "may not",
+                   lane->waiting_count != 0 && !target->is_unconfirmed
+                       ? "do not"
+                       : "may not",
                    target->name);
     unprotected_raise(notifier->hook, lane->report, title, "%s (%.80s%s): %s",
                       target->name, target->config.label,
@@ -203,7 +205,8 @@ static uint64_t review_failure(struct notifier_target *target) {
     if (lane->report[0] == '\0') {
         int64_t wait_s = lane->failing_since_s + REPORT_DELAY_S - now_s;
 
-        if (wait_s > 0) {
+        /* No retry will repair an unconfirmed delivery. */
+        if (wait_s > 0 && !target->is_unconfirmed) {
             return target->notifier->now_ms + 1000 * (uint64_t)wait_s;
         }
         assign_cause(target);

@@ -53,8 +53,9 @@ void notification_write_extras(const struct notification *notification,
 
 enum delivery_outcome {
     DELIVERY_DONE,
-    DELIVERY_FAILED,  /* a retry or a corrected setting can succeed */
-    DELIVERY_REJECTED /* the target refuses the content of this notification */
+    DELIVERY_FAILED,   /* a retry or a corrected setting can succeed */
+    DELIVERY_REJECTED, /* the target refuses the content of this notification */
+    DELIVERY_UNCONFIRMED /* it may have arrived, and a retry would not tell */
 };
 
 /* What the back end knows of a failure. Each includes those before it. */

@@ -243,7 +243,13 @@ static void write_ntfy(const struct remote_request *request,
 
 /* ---- webhook ------------------------------------------------------------ */
 
-/* Breaks the mentions and disguised links of chats: <!here>, @all, [a](b). */
+const char *chat_replace_markup(const char *at) {
+    return *at == '<'                   ? WIDE_LESS_THAN
+           : *at == '@'                 ? "@" ZERO_WIDTH_SPACE
+           : *at == ']' && at[1] == '(' ? "]" ZERO_WIDTH_SPACE
+                                        : NULL;
+}
+
 static void format_chat(const struct notification *notification,
                         char out[CHAT_SIZE]) {
     char text[TITLE_SIZE + NOTIFICATION_MESSAGE_SIZE];
@@ -255,11 +261,10 @@ static void format_chat(const struct notification *notification,
                    notification->message);
     for (const char *at = text; *at != '\0' && size + 5 <= room; at++) {
         const char same[] = {*at, '\0'};
-        bool is_markup = *at == '@' || (*at == ']' && at[1] == '(');
+        const char *safe = chat_replace_markup(at);
 
-        size += (size_t)snprintf(out + size, CHAT_SIZE - size, "%s%s",
-                                 *at == '<' ? WIDE_LESS_THAN : same,
-                                 is_markup ? ZERO_WIDTH_SPACE : "");
+        size += (size_t)snprintf(out + size, CHAT_SIZE - size, "%s",
+                                 safe != NULL ? safe : same);
     }
     if (link != NULL) {
         (void)snprintf(out + size, CHAT_SIZE - size, "\n%s", link);

@@ -14,6 +14,7 @@
 #define REMOTE_URL_MAX    2000
 #define REMOTE_LABEL_SIZE (NET_TEXT_SIZE + 32)
 #define EMAIL_ADDRESS_MAX 254
+#define HELLO_NAME_MAX    253
 #define SMTP_RELAY_PORT   25
 #define REMOTE_WORD_BYTES                                                      \
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
@@ -33,6 +34,7 @@ struct remote_server {
     char url[REMOTE_URL_MAX + 16]; /* for libcurl */
     char label[REMOTE_LABEL_SIZE]; /* as configured, without the path */
     char topic[65];                /* of ntfy, whose `url` lacks it */
+    struct net_address address;
     enum starttls starttls;
     bool is_local;
 };
@@ -43,6 +45,9 @@ struct remote_request {
     struct remote_server server;
     char sender[EMAIL_ADDRESS_MAX + 1];
     char recipient[EMAIL_ADDRESS_MAX + 1];
+    char
+        hello_name[HELLO_NAME_MAX + 1]; /* for EHLO; empty: the child chooses */
+    bool accepts_redirect;              /* 302 and 303 confirm a delivery */
 };
 
 /* All that distinguishes one kind of target from the others. */
@@ -60,6 +65,12 @@ struct remote_type {
 };
 
 extern const struct remote_type remote_types[REMOTE_KIND_COUNT];
+
+/*
+ * What replaces the byte at `at` to break the mentions and disguised links of
+ * chats, such as <!here>, @all and [a](b); or NULL.
+ */
+const char *chat_replace_markup(const char *at);
 
 /* Writes the body of the HTTP request, or the e-mail with its headers. */
 void remote_payload_write(const struct remote_request *request,
