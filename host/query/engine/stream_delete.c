@@ -379,6 +379,9 @@ static int delete_locked(struct deletion_work *work) {
     /* The sensor check has saved results for the stream, or for all tables. */
     (void)unlink(STATE_PATH("%s/watched/%s:last", state, stream));
     (void)unlink(STATE_PATH("%s/watched/%s:checks:last", state, stream));
+    if (is_whole_stream(request)) {
+        (void)unlink(STATE_PATH("%s/watched/%s:witness", state, stream));
+    }
     if (is_deleted_key(request, qres_cell_of(""))) {
         (void)unlink(STATE_PATH("%s/watched/:last", state));
     }

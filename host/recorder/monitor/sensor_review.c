@@ -164,6 +164,18 @@ static uint64_t identify_sensor(const struct sensor_review *review,
            qres_crc32c(0, field.text, field.size);
 }
 
+static void load_witnessed(struct sensor_review *review) {
+    const char *path = review->request->witness_path;
+    struct fault error = {0};
+
+    if (path != NULL &&
+        witness_faults_load(&review->witnessed, path, &error) != QRES_OK) {
+        news("cannot read the results of the sensor check: %s; the alerts of "
+             "machines that are behind their peers may end",
+             error.reason);
+    }
+}
+
 static int hear_witnesses(struct sensor_review *review,
                           const struct watcher *watcher,
                           struct reviewed_sensor *const *sensors) {
@@ -217,7 +229,9 @@ static int report_witnessed(struct sensor_review *review) {
         struct witness_fault *fault = witness_faults_find(
             &review->witnessed, identify_sensor(review, sensor));
 
-        if (fault == NULL || sensor->role == ROLE_IGNORED) {
+        /* After a clock was set back, no hour could end the fault. */
+        if (fault == NULL || sensor->role == ROLE_IGNORED ||
+            fault->last_s > review->request->now_s + QUERY_DAY_S) {
             continue;
         }
         fault->is_kept = fault->end_s == 0 || fault->end_s > oldest_s;
@@ -552,10 +566,7 @@ static int run_review(struct sensor_review *review) {
     if (is_saved && review->damage.result == QRES_OK) {
         RETURN_IF_ERROR(review_load(review));
     }
-    if (review->request->witness_path != NULL) {
-        RETURN_IF_ERROR(witness_faults_load(
-            &review->witnessed, review->request->witness_path, review->fault));
-    }
+    load_witnessed(review);
     RETURN_IF_ERROR(review_read(review, &rows->fields));
     RETURN_IF_ERROR(list_members(review));
     find_current_groups(review);

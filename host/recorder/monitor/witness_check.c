@@ -218,7 +218,9 @@ static struct testimony hear_peers(const struct witness_table *table,
         count++;
         voter_count++;
     }
-    if (count == 0 || (count == 1 && voter_count > 1)) {
+    /* A few may work overtime, or be wrong themselves. */
+    if (count == 0 || (count == 1 && voter_count > 1) ||
+        5 * count < voter_count) {
         return (struct testimony){.expected = voter_count != 0 ? 0 : NAN};
     }
     /* A lone peer may have risen, so the series' own past is a witness too. */
@@ -519,6 +521,7 @@ static void fit_model(const struct witness_table *table, size_t sensor) {
     struct witness_model *model = &table->group->members[sensor].memo->model;
     const struct witness_fault *fault = find_fault(table, sensor);
     struct comparison past = {.count = table->learned_count};
+    bool is_low = false;
 
     if (fabsf(model->peak) > 0) {
         choose_peers(table, sensor, model);
@@ -537,8 +540,10 @@ static void fit_model(const struct witness_table *table, size_t sensor) {
             testimony.expected > 0 &&
             (activity & activities_of(table, testimony.peer)[hour]) ==
                 ACTIVITY_WORKING;
-        past.rest_count +=
-            activity == ACTIVITY_STOPPED && !(testimony.expected > 0);
+        /* Some machines send nothing from dusk to dawn. */
+        is_low = isnan(output) ? is_low : output < fabsf(model->peak) / 4;
+        past.rest_count += is_low && !(testimony.expected > 0) &&
+                           (activity == ACTIVITY_STOPPED || isnan(output));
     }
     if (model->peer_count != 0 && !fit_comparison(model, &past)) {
         model->peer_count = 0;

@@ -8,7 +8,7 @@
 
 #include "watcher.h"
 
-#define WITNESS_PEER_MAX   8
+#define WITNESS_PEER_MAX   12
 #define WITNESS_DAY_HOURS  24
 #define WITNESS_LEARN_DAYS 14
 #define WITNESS_TEXT_SIZE  200
