@@ -43,9 +43,8 @@ class Plant(SteppedRecorder):
         known = len(self.log)
         for _ in range(length_s // step_s):
             self.time_s += step_s
-            self.set_clock(MONDAY + self.time_s)
+            self.advance(MONDAY + self.time_s)
             self.put(range(self.time_s - step_s + STEP_S, self.time_s + 1, STEP_S))
-            self.run_next_timer()
         self.advance(self.now_s + 2)
         events = re.findall(r"pv: (.*(?:incident|faulty).*)", self.log[known:])
         return [text for text in events if "no data" not in text]  # from long steps
@@ -74,7 +73,7 @@ def lasting_faults_are_reported_until_their_repair(node: Node) -> None:
         assert plant.list_suspects() == ["power{d=i1}", "power{d=i4}"]
 
         plant.shares = {4: 0.5}
-        assert "series power{d=i1} is no longer faulty" in plant.live(DAY, 3 * HOUR)
+        assert "series power{d=i1} is no longer faulty" in plant.live(DAY, 2 * HOUR)
         assert plant.list_suspects() == ["power{d=i4}"]
 
 
@@ -85,9 +84,22 @@ def daily_stops_are_one_incident(node: Node) -> None:
             plant.shares = {2: 0}
             events += plant.live(2 * HOUR, HOUR)
             plant.shares = {}
-            events += plant.live(22 * HOUR, 11 * HOUR)
+            events += plant.live(6 * HOUR, HOUR) + plant.live(16 * HOUR, 8 * HOUR)
         assert sum("has been faulty" in text for text in events) == 3, events
         assert sum("incident" in text for text in events) == 1, events
+
+
+def a_stop_within_a_batch_is_reported(node: Node) -> None:
+    with Plant(node) as plant:
+        plant.advance(plant.now_s + 6 * HOUR)
+        for hours, shares in (2, {3: 0.0}), (4, {}):
+            plant.shares = shares
+            plant.put(range(plant.time_s + STEP_S, plant.time_s + hours * HOUR + 1,
+                            STEP_S))
+            plant.time_s += hours * HOUR
+        events = plant.live(3 * HOUR, HOUR)
+        assert "power{d=i3} has been faulty" in events[0], events
+        assert plant.list_suspects() == []
 
 
 def an_outage_of_all_machines_accuses_none(node: Node) -> None:
@@ -100,6 +112,7 @@ def an_outage_of_all_machines_accuses_none(node: Node) -> None:
 CASES = (
     lasting_faults_are_reported_until_their_repair,
     daily_stops_are_one_incident,
+    a_stop_within_a_batch_is_reported,
     an_outage_of_all_machines_accuses_none,
 )
 

@@ -24,7 +24,9 @@ enum {
     IS_NEGATIVE = 4,
     SLEEPS = 8,     /* it sends nothing at night */
     IS_SHADED = 16, /* machine 0, on each morning */
-    FAILS_OFTEN = 32
+    FAILS_OFTEN = 32,
+    TAKES_TURNS = 64,  /* each day, another one is on standby */
+    HAS_WEEKENDS = 128 /* machine 0 */
 };
 
 /* From FAULT_HOUR on, `faulty_count` machines yield `share` of their output. */
@@ -51,6 +53,8 @@ static const struct fleet_case {
     {"asleep at night", LOAD_SUN, 8, SLEEPS | FAILS_OFTEN, 1, 0.5, 1},
     {"shade", LOAD_SUN, 4, IS_SHADED, 0, 0, 0},
     {"frequent stops", LOAD_SUN, 8, FAILS_OFTEN, 1, 0, 1},
+    {"standby", LOAD_SUN, 5, TAKES_TURNS, 1, 0, 0},
+    {"a tariff and its total", LOAD_SUN, 2, HAS_WEEKENDS, 1, 0, 0},
     {"steady loads in one shift", LOAD_SHIFT, 4, 0, 1, 0, 1},
     {"independent steady loads", LOAD_OWN_SHIFT, 4, 0, 1, 0, 0},
     {"temperatures of both signs", LOAD_WEATHER, 4, 0, 1, 0, 0},
@@ -86,6 +90,11 @@ static double find_load(unsigned machine, double weather) {
     }
     if ((row->traits & FAILS_OFTEN) != 0 && machine == 0 && hour == 12 &&
         fleet.hour / 24 % 2 == 1) {
+        return 0;
+    }
+    if (((row->traits & TAKES_TURNS) != 0 && fleet.hour / 24 % 5 == machine) ||
+        ((row->traits & HAS_WEEKENDS) != 0 && machine == 0 &&
+         fleet.hour / 24 % 7 >= 5)) {
         return 0;
     }
     return fmax(sun, 0) * (1 + weather) / 2 *

@@ -34,11 +34,18 @@
 #define CLOSENESS       0.35f
 #define LEVEL_CLOSENESS 0.2f
 
+/* Parts of the learned working hours in which a series was far behind. */
+#define FAILURES_MAX        0.01f
+#define DRIVEN_FAILURES_MAX 0.1f
+#define FLEET_FAILURES_MAX  0.5f
+#define FLEET_MIN           2 /* peers */
+
 /* The cumulative sum of the shortfalls, which count in usual errors. */
 #define SLACK      2.0f
 #define LIMIT      6.0f
 #define AGREEMENT  0.9f /* of the prediction */
 #define CALM_HOURS 2
+#define RECENT_S   (8 * HOUR_SECONDS) /* an older end is no news */
 
 enum activity { ACTIVITY_UNCLEAR, ACTIVITY_STOPPED, ACTIVITY_WORKING };
 
@@ -58,6 +65,7 @@ struct testimony {
     float peer_value; /* from which that follows */
     size_t peer;
     unsigned working_count;
+    bool is_unanimous;
 };
 
 static int64_t time_of(const struct witness_table *table, size_t hour) {
@@ -199,8 +207,9 @@ static struct testimony hear_peers(const struct witness_table *table,
 
     for (size_t i = 0; i < model->peer_count; i++) {
         float value = values_of(table, model->peers[i])[hour];
-        struct testimony own = {model->gains[i] * value, value, model->peers[i],
-                                0};
+        struct testimony own = {.expected = model->gains[i] * value,
+                                .peer_value = value,
+                                .peer = model->peers[i]};
         unsigned at = count;
 
         if (!(own.expected > STOPPED * peak)) {
@@ -228,6 +237,7 @@ static struct testimony hear_peers(const struct witness_table *table,
         working[0].expected = peak;
     }
     working[(count - 1) / 2].working_count = count;
+    working[(count - 1) / 2].is_unanimous = count == voter_count;
     return working[(count - 1) / 2];
 }
 
@@ -297,7 +307,7 @@ static bool ends_stopped(const struct witness_table *table, size_t sensor,
     return output_of(model, value) <= STOPPED * fabsf(model->peak);
 }
 
-/* Hours of a known fault, and those in which it starts or stops, are unclear. */
+/* Hours of a known fault, and those with a start or a stop, are unclear. */
 static void classify_hours(const struct witness_table *table, size_t sensor) {
     const struct witness_member *member = &table->group->members[sensor];
     const struct witness_model *model = &member->memo->model;
@@ -374,7 +384,10 @@ static bool may_witness(const struct witness_group *group, size_t sensor,
     const struct sensor *a = &group->watcher->sensors[sensor];
     const struct sensor *b = &group->watcher->sensors[peer];
 
-    return peer != sensor && fabsf(group->members[peer].memo->model.peak) > 0 &&
+    return peer != sensor &&
+           group->members[peer].is_counter ==
+               group->members[sensor].is_counter &&
+           fabsf(group->members[peer].memo->model.peak) > 0 &&
            (a->quantity == NULL || b->quantity == NULL
                 ? a->quantity == b->quantity
                 : strcmp(a->quantity, b->quantity) == 0) &&
@@ -420,7 +433,10 @@ struct comparison {
     float expected[LEARN_HOURS]; /* as in a testimony */
     bool is_clear[LEARN_HOURS];  /* both have worked throughout */
     size_t count;
-    size_t rest_count; /* hours in which all were stopped */
+    size_t known_count; /* since its first known hour */
+    size_t rest_count;  /* hours in which all were stopped */
+    size_t busy_count;  /* in which the peers had work to do */
+    size_t joint_count; /* of those, in which none was stopped */
 };
 
 /* Shade or a late start recur at their hour, and so does a daily break. */
@@ -495,35 +511,42 @@ static bool fit_comparison(struct witness_model *model,
                            const struct comparison *past) {
     /* Otherwise zero may be arbitrary, and ratios near it mean nothing. */
     bool rests = past->rest_count >= RESTING_MIN;
+    bool is_fleet = model->peer_count >= FLEET_MIN;
     float closeness;
-    bool is_reliable;
+    float failures;
 
     model->headroom = fabsf(model->peak) / (rests ? 4 : 1);
     closeness = fit_error(model, past);
-    if (model->error > ERROR_MAX) {
+    /* A part is proportional to its total, but may pause on weekends. */
+    if (model->error > ERROR_MAX ||
+        (!is_fleet && past->known_count < 7 * DAY_HOURS)) {
         return false;
     }
     fit_shares(model, past);
-    is_reliable = measure_failures(model, past) < 0.01f;
+    failures = measure_failures(model, past);
     if (!rests) {
-        return is_reliable && closeness < LEVEL_CLOSENESS;
+        return closeness < LEVEL_CLOSENESS && failures < FAILURES_MAX;
+    }
+    /* Any two steady loads are proportional, even if they are independent. */
+    if (closeness >= CLOSENESS) {
+        return model->error <= ERROR_MIN && failures < FAILURES_MAX;
     }
     /*
-     * Peers that explain its ups and downs share a cause with it, like the sun,
-     * so even frequent stops are faults. But any two steady loads are
-     * proportional, and only their record shows that they run together.
+     * Peers that explain its ups and downs share a cause with it, like the sun.
+     * Then even frequent stops are faults, unless the machines take turns.
      */
-    return closeness < CLOSENESS ? measure_failures(model, past) < 0.5f
-                                 : is_reliable && model->error <= ERROR_MIN;
+    return 4 * past->joint_count > past->busy_count &&
+           failures < (is_fleet ? FLEET_FAILURES_MAX : DRIVEN_FAILURES_MAX);
 }
 
 static void fit_model(const struct witness_table *table, size_t sensor) {
     struct witness_model *model = &table->group->members[sensor].memo->model;
     const struct witness_fault *fault = find_fault(table, sensor);
     struct comparison past = {.count = table->learned_count};
+    float peak = fabsf(model->peak);
     bool is_low = false;
 
-    if (fabsf(model->peak) > 0) {
+    if (peak > 0) {
         choose_peers(table, sensor, model);
     }
     for (size_t hour = 0; model->peer_count != 0 && hour < past.count; hour++) {
@@ -540,8 +563,14 @@ static void fit_model(const struct witness_table *table, size_t sensor) {
             testimony.expected > 0 &&
             (activity & activities_of(table, testimony.peer)[hour]) ==
                 ACTIVITY_WORKING;
+        past.known_count += past.known_count != 0 || !isnan(output);
+        if (past.expected[hour] >= TELLING * peak) {
+            past.busy_count++;
+            past.joint_count +=
+                testimony.is_unanimous && output > STOPPED * peak;
+        }
         /* Some machines send nothing from dusk to dawn. */
-        is_low = isnan(output) ? is_low : output < fabsf(model->peak) / 4;
+        is_low = isnan(output) ? is_low : output < peak / 4;
         past.rest_count += is_low && !(testimony.expected > 0) &&
                            (activity == ACTIVITY_STOPPED || isnan(output));
     }
@@ -693,6 +722,11 @@ static int judge_series(const struct witness_table *table, size_t sensor) {
     while (hour < table->hour_count &&
            (fault.end_s == 0 || find_start(table, sensor, &hour, &fault))) {
         find_end(table, sensor, &hour, &fault);
+    }
+    /* A batch of rows can hold a whole fault, which the next check ends. */
+    if ((known == NULL || fault.from_s != known->from_s) &&
+        table->group->watcher->sensors[sensor].end_s - fault.end_s < RECENT_S) {
+        fault.end_s = 0;
     }
     return fault.from_s != 0 ? witness_faults_put(table->group->faults, &fault)
                              : QRES_OK;
