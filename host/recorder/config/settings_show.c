@@ -182,8 +182,11 @@ static void show_remotes(const struct shown *shown,
             continue;
         }
         for (unsigned k = 0; k < REMOTE_OPTION_COUNT; k++) {
-            show_line(shown, remote_settings_key(at->kind, k), &at->origins[k],
-                      remote_settings_shown(at, k, &server));
+            if (at->options[k] != NULL) {
+                show_line(shown, remote_settings_key(at->kind, k),
+                          &at->origins[k],
+                          remote_settings_shown(at, k, &server));
+            }
         }
     }
 }
