@@ -121,7 +121,11 @@ static const struct cli_section help_sections[] = {
     {"Notifications",
      "ntfy ntfy-credentials-file ntfy-ca-file webhook webhook-credentials-file "
      "webhook-ca-file email email-from smtp smtp-credentials-file smtp-ca-file "
+     "smtp-hello-name webhook-template-file webhook-accept-redirect "
+     "ntfy-name webhook-name notify-to dashboard-url notify-daily "
      "check-notifications"},
+    {"Heartbeat", "heartbeat heartbeat-interval heartbeat-credentials-file "
+                  "heartbeat-ca-file"},
     {"HTTP and dashboard", "http http-hosts dashboard max-body max-rate "
                            "max-query-seconds max-query-points"},
     {"HTTP security", "token-file read-token-file write-token-file "

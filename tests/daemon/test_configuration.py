@@ -164,14 +164,16 @@ ENABLED = {
     "forward": "mqtts://localhost/f", "forward-secret-file": "s",
     "forward-cert-file": "c", "forward-key-file": "k",
     "ntfy": "/n", "webhook": "/w", "smtp": "smtp://localhost", "email": "a@b",
-    "email-from": "c@d", "tls-cert-file": "c", "tls-key-file": "k"}
+    "email-from": "c@d", "tls-cert-file": "c", "tls-key-file": "k",
+    "heartbeat": "/h"}
 UPLINKS = {"uplinks": "yes", "schema": "60s temp"}
 # By key, or else by type.
 SAMPLES = ENABLED | UPLINKS | {
     "speaks": "a:x", "predictor": "a:x=g", "time-zone": "+02:00", "date-order": "dmy",
     "keep-size": str(2**63 - 1), "anomaly-sensitivity": "2", "late-after": "2d",
     "contacts": "127.0.0.1:7", "notify-repeat": "4h",
-    "series": "a:x hold=1h",
+    "series": "a:x hold=1h", "notify-to": "ntfy,a@b", "notify-daily": "08:00",
+    "dashboard-url": "https://example.org/qres",
     "rule": "a: a:x > 1", "integer": "17", "number": "0.125", "size": "4096",
     "interval": "7s", "address": "9", "path": "a ;b", "boolean": "yes", "`yes`": "yes"}
 # In the order in which release 0.4 resolves an abbreviation.

@@ -121,6 +121,8 @@ EVENTS = {
     "Notification events": {
         "overflow": "The queue was full, so notifications for this target were "
         "dropped. The latest state of each alert was kept.",
+        "watching": "The daily message of `notify-daily`, with the numbers of rules "
+        "and alerts.",
         "test": "Sent by `qresd --check-notifications` or the dashboard's button.",
     },
     "Recorder events": {

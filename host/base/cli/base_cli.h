@@ -95,6 +95,7 @@ struct cli_program {
     /*
      * Accepts a prefix of a long option, as getopt_long does: if it is unique,
      * or if all matches share a field, in which case the first one is meant.
+     * Two letters always suffice for an OPTION_FINAL, such as --help.
      */
     bool accepts_prefixes;
 

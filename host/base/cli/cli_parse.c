@@ -213,7 +213,9 @@ static bool parse_long_option(struct cli_parser *parser, const char *word) {
         if (!has_prefix(parser, option, name, size)) {
             continue;
         }
-        if (option->name[size] == '\0') {
+        if (option->name[size] == '\0' ||
+            (program->accepts_prefixes && option->kind == OPTION_FINAL &&
+             size >= 2)) {
             return store_option(parser, option, value);
         }
         first = first != NULL ? first : option;

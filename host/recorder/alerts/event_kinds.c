@@ -21,6 +21,7 @@ const struct event_pair *event_pair_find(const char *kind) {
         {"unprotected", "protected", NOTIFY_FAILURE},
         {"interrupted", NULL, NOTIFY_FAILURE},
         {"overflow", NULL, NOTIFY_FAILURE},
+        {"watching", NULL, NOTIFY_FAILURE}, /* no failure, but for people */
         {"incident", "resolved", NOTIFY_INCIDENT},
         {"expiring", "renewed", NOTIFY_NOTICE},
         {"expired", "renewed", NOTIFY_NOTICE},

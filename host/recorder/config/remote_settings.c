@@ -185,8 +185,9 @@ const char *remote_settings_shown(const struct remote_setting *setting,
 
 /* ---- keys --------------------------------------------------------------- */
 
-static struct remote_setting *find_last_remote(const struct settings *settings,
-                                               enum remote_kind kind) {
+struct remote_setting *
+remote_settings_find_last(const struct settings *settings,
+                          enum remote_kind kind) {
     struct remote_setting *last = NULL;
 
     for (struct remote_setting *at = settings->remotes; at != NULL;
@@ -231,7 +232,7 @@ bool remote_settings_put(const struct setting_key *key, void *target,
     if (option == REMOTE_URL && !add_remote(settings, kind, value, reason)) {
         return false;
     }
-    setting = find_last_remote(settings, kind);
+    setting = remote_settings_find_last(settings, kind);
     if (setting == NULL || setting->options[option] != NULL) {
         return setting_refuse(reason, "misplaced key", key->name,
                               "put it once after the URL that it applies to");
@@ -315,7 +316,7 @@ const char *remote_settings_get_email(const void *target, size_t index) {
 
 bool remote_settings_check(const struct settings *settings,
                            char reason[REASON_SIZE]) {
-    bool has_smtp = find_last_remote(settings, REMOTE_SMTP) != NULL;
+    bool has_smtp = remote_settings_find_last(settings, REMOTE_SMTP) != NULL;
     size_t count = settings->recipients.count;
 
     if (has_smtp != (count != 0) ||
@@ -325,15 +326,22 @@ bool remote_settings_check(const struct settings *settings,
                        "both --email ADDRESS and --smtp smtp://HOST");
         return false;
     }
+    if (settings_origin(settings, "heartbeat-interval") != NULL &&
+        remote_settings_find_last(settings, REMOTE_HEARTBEAT) == NULL) {
+        (void)snprintf(
+            reason, REASON_SIZE,
+            "heartbeat-interval requires a URL: add --heartbeat URL");
+        return false;
+    }
     for (const struct remote_setting *at = settings->remotes; at != NULL;
          at = at->next) {
         count += !remote_types[at->kind].is_mail;
     }
     if (count > REMOTE_TARGET_MAX) {
-        (void)snprintf(
-            reason, REASON_SIZE,
-            "ntfy, webhook and email name %zu targets; the limit is %d", count,
-            REMOTE_TARGET_MAX);
+        (void)snprintf(reason, REASON_SIZE,
+                       "ntfy, webhook, email and heartbeat name %zu targets; "
+                       "the limit is %d",
+                       count, REMOTE_TARGET_MAX);
         return false;
     }
     return target_names_check(settings, reason);

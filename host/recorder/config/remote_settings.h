@@ -39,6 +39,10 @@ struct remote_setting {
 /* NULL if the kind lacks this option. */
 const struct setting_key *remote_settings_key(enum remote_kind kind,
                                               enum remote_option option);
+/* NULL if no server of this kind is set. */
+struct remote_setting *
+remote_settings_find_last(const struct settings *settings,
+                          enum remote_kind kind);
 /* The value of an option as it may be printed, which may be in `server`. */
 const char *remote_settings_shown(const struct remote_setting *setting,
                                   enum remote_option option,

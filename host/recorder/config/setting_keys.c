@@ -634,7 +634,8 @@ const struct setting_key setting_keys[] = {
      .check = setting_check_dashboard_url, .unset = "no links",
      .help = "address at which people open the dashboard; notifications link "
              "to their alert there",
-     .details = "Include the path prefix of a proxy, if there is one."},
+     .details = "Include the path prefix of a proxy, if there is one. The host "
+                "counts as one of `http-hosts`."},
     {"webhook-template-file", "FILE", TOPIC_NOTIFICATION,
      REMOTE("path", WEBHOOK, TEMPLATE_FILE), .can_repeat = true,
      .unset = "the standard body",
@@ -653,6 +654,30 @@ const struct setting_key setting_keys[] = {
      .unset = "the host name if it has a domain, or else the IP address",
      .help =
          "name of this machine in the EHLO greeting to the preceding smtp URL"},
+    {"heartbeat", "URL", TOPIC_NOTIFICATION,
+     REMOTE("URL or path", HEARTBEAT, URL), .unset = "no heartbeat",
+     .help = "request URL regularly while the recorder can record and notify, "
+             "so that a dead-man service reports its outage",
+     .details = "The path of the URL is a secret; it can be in a file, as for "
+                "`ntfy`. See [Send a heartbeat]"
+                "(../guides/send-notifications.md#send-a-heartbeat)."},
+    {"heartbeat-interval", "DURATION", TOPIC_NOTIFICATION, TEXT("interval"),
+     OF(heartbeat_interval), .check = setting_check_heartbeat_interval,
+     .initial = "1m", .is_quiet = true,
+     .help = "time between heartbeats, from 1s to 1d"},
+    {"heartbeat-credentials-file", "FILE", TOPIC_NOTIFICATION,
+     REMOTE("path", HEARTBEAT, CREDENTIALS_FILE),
+     .help = "log in to the preceding heartbeat URL with the line "
+             "USER:PASSWORD, or the token, in FILE"},
+    {"heartbeat-ca-file", "FILE", TOPIC_NOTIFICATION,
+     REMOTE("path", HEARTBEAT, CA_FILE),
+     .help = "trust the PEM certificates in FILE for the preceding heartbeat "
+             "URL",
+     .unset = "those of the system"},
+    {"notify-daily", "HH:MM", TOPIC_NOTIFICATION, TEXT("time of day"),
+     OF(notify_daily), .check = setting_check_notify_daily, .unset = "never",
+     .help = "send the message \"Still watching N rules\" at this local time "
+             "each day"},
     {.name = NULL},
 };
 

@@ -97,6 +97,8 @@ bool setting_keys_put_defaults(struct settings *settings,
 uint64_t setting_duration_ms(const char *text);
 /* Parses 200ms, 30s or 5m, up to an hour; 0 if the text is invalid. */
 uint64_t setting_interval_ms(const char *text);
+/* Parses HH:MM into minutes after midnight; -1 if the text is invalid. */
+int setting_time_of_day_min(const char *text);
 /* Writes `PROBLEM "VALUE": REMEDY` and returns false. */
 bool setting_refuse(char reason[REASON_SIZE], const char *problem,
                     const char *value, const char *remedy);

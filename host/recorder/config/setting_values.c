@@ -244,6 +244,34 @@ int64_t settings_notify_repeat_s(const struct settings *settings) {
     return (int64_t)(setting_duration_ms(settings->notify_repeat) / 1000);
 }
 
+bool setting_check_heartbeat_interval(const char *value,
+                                      char reason[REASON_SIZE]) {
+    uint64_t interval_ms = setting_duration_ms(value);
+
+    return (interval_ms >= 1000 && interval_ms <= 86400000) ||
+           refuse_value(reason, "heartbeat-interval", value,
+                        "expected a duration from 1s to 1d, such as 30s or 5m");
+}
+
+int setting_time_of_day_min(const char *text) {
+    size_t size = strspn(text, "0123456789");
+    long hour = strtol(text, NULL, 10);
+    long minute;
+
+    if (size == 0 || size > 2 || text[size] != ':' ||
+        strspn(text + size + 1, "0123456789") != 2 || text[size + 3] != '\0') {
+        return -1;
+    }
+    minute = strtol(text + size + 1, NULL, 10);
+    return hour < 24 && minute < 60 ? (int)(60 * hour + minute) : -1;
+}
+
+bool setting_check_notify_daily(const char *value, char reason[REASON_SIZE]) {
+    return setting_time_of_day_min(value) >= 0 ||
+           refuse_value(reason, "notify-daily", value,
+                        "expected a local time from 00:00 to 23:59");
+}
+
 bool setting_check_hosts(const char *value, char reason[REASON_SIZE]) {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyz"
                                   "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_, ";

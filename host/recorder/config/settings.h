@@ -188,6 +188,8 @@ struct settings {
     char *notify_repeat;
     char *notify_to;     /* a list of targets; NULL: all */
     char *dashboard_url; /* for links; or NULL */
+    char *notify_daily;  /* a local time; or NULL */
+    char *heartbeat_interval;
     char *late_after;
     bool anomaly_shape;
     unsigned max_series;

@@ -160,7 +160,9 @@ bool target_names_check(const struct settings *settings,
     }
     for (const struct remote_setting *at = settings->remotes; at != NULL;
          at = at->next) {
-        (void)add_known(&known, remote_types[at->kind].name);
+        if (at->kind != REMOTE_HEARTBEAT) {
+            (void)add_known(&known, remote_types[at->kind].name);
+        }
     }
     for (const struct rule_setting *rule = settings->rules; rule != NULL;
          rule = rule->next) {

@@ -260,6 +260,7 @@ static void stop_services(struct recorder *recorder) {
     recorder->on_finish(recorder);
     forward_receiver_close(&recorder->receiver);
     receiver_link_close(&recorder->receiving);
+    heartbeat_close(recorder);
     notifier_stop(&recorder->notifier, recorder->is_again);
     mqtt_link_close(recorder->mqtt);
     membership_end(recorder->membership);
@@ -347,6 +348,9 @@ static void is_second(uv_timer_t *timer) {
     self_check_tick(recorder, is_over);
     rule_set_tick(&recorder->rules, judge_input(recorder, is_done, is_behind));
     notifier_tick(&recorder->notifier);
+    if (!is_over && !recorder->is_test) {
+        heartbeat_tick(recorder);
+    }
     is_done &= recorder->is_ending || !notifier_is_busy(&recorder->notifier);
     recorder->last_ticks += is_over && is_failing && !was_busy;
     if (!is_over && !recorder->is_test && !is_behind &&
@@ -431,7 +435,7 @@ static bool open_notifier(struct recorder *recorder) {
 static bool open_alerting(struct recorder *recorder) {
     target_check_program(recorder->settings.exec);
     return recorder->is_test ||
-           (open_notifier(recorder) &&
+           (open_notifier(recorder) && heartbeat_open(recorder) &&
             rule_set_open(&recorder->rules, &recorder->settings,
                           &recorder->hook));
 }

@@ -53,6 +53,23 @@ static bool connect_for_check(struct recorder *recorder) {
     return true;
 }
 
+/* Only a check treats the heartbeat as a target. */
+static bool add_heartbeat(struct recorder *recorder) {
+    const struct remote_setting *setting =
+        remote_settings_find_last(&recorder->settings, REMOTE_HEARTBEAT);
+    struct notify_target target;
+
+    if (setting == NULL) {
+        return true;
+    }
+    if (!remote_target_open(&target, &recorder->settings, setting, 0,
+                            &recorder->loop)) {
+        return false;
+    }
+    notifier_add_target(&recorder->notifier, &target);
+    return true;
+}
+
 static bool run_check(struct recorder *recorder, struct target_check *check) {
     bool has_passed = true;
     bool has_webhook = false;
@@ -92,7 +109,7 @@ bool recorder_check_notifications(struct recorder *recorder) {
     }
     recorder->hook.loop = &recorder->loop;
     target_check_program(recorder->settings.exec);
-    has_passed = recorder_add_targets(recorder) &&
+    has_passed = recorder_add_targets(recorder) && add_heartbeat(recorder) &&
                  connect_for_check(recorder) && run_check(recorder, &check);
     notifier_stop(&recorder->notifier, false);
     mqtt_link_close(recorder->mqtt);

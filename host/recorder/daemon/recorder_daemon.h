@@ -73,6 +73,7 @@ struct status {
     const struct forwarders *forwarders;
     const struct receiver_link *receiving;
     struct notifier *notifier;
+    struct heartbeat *heartbeat; /* or NULL */
     const struct continuous_timer *continuous;
     struct process_load load;
     struct damage_watch damage;
@@ -282,6 +283,7 @@ struct recorder {
     struct hook hook;
     struct notifier notifier;
     struct mqtt_target mqtt_events;
+    int64_t daily_message_day; /* the last one that needs no message; or 0 */
     struct rule_set rules;
     struct membership *joined; /* NULL while it is in no swarm */
     struct learner_set learners;

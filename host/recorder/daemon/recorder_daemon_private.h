@@ -81,6 +81,17 @@ void notifier_status_write_health(const struct notifier *notifier,
                                   struct json *json);
 void notifier_status_write_metrics(const struct notifier *notifier, FILE *out);
 
+/* ==== Heartbeat (heartbeat.c) ============================================= */
+
+/* After the notifier is open. Returns false after logging an error. */
+bool heartbeat_open(struct recorder *recorder);
+/* Once a second: sends the heartbeat and the daily message if they are due. */
+void heartbeat_tick(struct recorder *recorder);
+/* Abandons a running request. May be repeated. */
+void heartbeat_close(struct recorder *recorder);
+/* Accepts NULL. */
+void heartbeat_write_status(const struct heartbeat *own, struct json *json);
+
 /* ==== Model request (model_request.c) ===================================== */
 
 /* Parses the body of POST /api/v1/model. */
@@ -245,6 +256,7 @@ struct web {
     struct web_config config;
     struct target_check *target_check; /* NULL until the first test */
     struct http_server *server;
+    struct qres_buffer aliases; /* with the host of `dashboard-url` */
     struct tls_server *tls;     /* or NULL */
     struct net_address address; /* as configured */
     int socket;                 /* the server's */

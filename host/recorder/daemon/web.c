@@ -8,6 +8,7 @@
 #include "pin_list.h"
 #include "protocol_http.h"
 #include "recorder_daemon_private.h"
+#include "state_file.h"
 #include "wall_clock.h"
 
 #ifdef QRES_HAVE_HTTP
@@ -385,11 +386,26 @@ bool web_check_tls(const struct settings *settings) {
     return is_valid;
 }
 
+/* The links in notifications must work without a second setting. */
+static const char *list_aliases(struct web *web) {
+    const struct settings *settings = web->config.settings;
+    const char *hosts = settings->http_hosts;
+    const char *url = settings->dashboard_url;
+    const char *host = url != NULL ? strstr(url, "://") + strlen("://") : NULL;
+
+    if (host == NULL ||
+        state_file_print(&web->aliases, "%.*s,%s%c", (int)strcspn(host, ":/"),
+                         host, hosts != NULL ? hosts : "", 0) != QRES_OK) {
+        return hosts;
+    }
+    return (const char *)web->aliases.data;
+}
+
 static bool begin(struct web *web) {
     const struct settings *settings = web->config.settings;
     char reason[REASON_SIZE] = "out of memory";
     struct http_config config = {.loop = web->config.loop,
-                                 .aliases = settings->http_hosts,
+                                 .aliases = list_aliases(web),
                                  .body_max = (size_t)settings->max_body,
                                  .rate_max = settings->max_rate,
                                  .screen = screen_request,
@@ -487,6 +503,7 @@ void web_free(struct web *web) {
             (void)close(web->dashboard);
         }
         free(web->target_check);
+        qres_buffer_free(&web->aliases);
         free(web);
     }
 }

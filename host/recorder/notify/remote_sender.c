@@ -174,13 +174,19 @@ static unsigned read_pause_s(const struct curl_client *client, long status) {
 static void post_json(struct remote_attempt *attempt) {
     const struct remote_type *type = &remote_types[attempt->request.kind];
     struct curl_client *client = &attempt->client;
-    CURLcode code = curl_client_request(
-        client, "Content-Type: application/json", "", attempt->payload);
+    /* A cache must not answer a heartbeat in place of the service. */
+    CURLcode code =
+        type->write_payload != NULL
+            ? curl_client_request(client, "Content-Type: application/json", "",
+                                  attempt->payload)
+            : curl_client_request(client, "Cache-Control: no-cache", "",
+                                  (struct qres_cell){0});
     long status = read_curl_number(client, CURLINFO_RESPONSE_CODE);
 
     if (code != CURLE_OK) {
         explain_connection(attempt, code);
-    } else if (status == 302 || status == 303) {
+    } else if ((status == 302 || status == 303) &&
+               type->write_payload != NULL) {
         explain_redirect(attempt, status);
     } else if (status / 100 != 2) {
         explain_http_status(attempt, status);

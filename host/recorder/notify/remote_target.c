@@ -281,7 +281,7 @@ bool remote_targets_add(struct notifier *notifier,
         size_t copies =
             remote_types[at->kind].is_mail ? settings->recipients.count : 1;
 
-        for (size_t i = 0; i < copies; i++) {
+        for (size_t i = 0; i < copies && at->kind != REMOTE_HEARTBEAT; i++) {
             struct notify_target target;
 
             if (!remote_target_open(&target, settings, at, i, loop)) {

@@ -191,8 +191,12 @@ static bool extract_topic(char *path, struct remote_server *server) {
     return true;
 }
 
+static bool is_web_page(const char *body) {
+    return body[strspn(body, " \r\n")] == '<';
+}
+
 static const char *check_ntfy_reply(const char *body) {
-    return body[strspn(body, " \r\n")] == '<'
+    return is_web_page(body)
                ? "the reply is a web page, such as a login form; check that "
                  "the URL leads to ntfy"
                : NULL;
@@ -215,7 +219,9 @@ static void write_ntfy_title(const char *title, struct json *json) {
 
 static void write_ntfy(const struct remote_request *request,
                        const struct notification *notification, FILE *out) {
-    bool is_good = notification->is_end || notification->class == NOTIFY_NOTICE;
+    bool is_good = notification->is_end ||
+                   notification->class == NOTIFY_NOTICE ||
+                   strcmp(notification->kind, "watching") == 0;
     bool is_urgent = !is_good && notification->class != NOTIFY_INCIDENT;
     struct json json = {.to = out};
     char message[NOTIFICATION_MESSAGE_SIZE];
@@ -320,7 +326,25 @@ static void write_webhook(const struct remote_request *request,
     json_close(&json, '}');
 }
 
+/* ---- heartbeat ---------------------------------------------------------- */
+
+/* Healthchecks and Uptime Kuma can answer 200 for a check that they lack. */
+static const char *check_heartbeat_reply(const char *body) {
+    if (strstr(body, "OK (not found)") == body ||
+        strstr(body, "{\"ok\":false") == body) {
+        return "the service does not know this URL, or its check is paused; "
+               "copy the URL again";
+    }
+    return is_web_page(body) ? "the reply is a web page, such as a login form; "
+                               "check that the URL is the one for pings"
+                             : NULL;
+}
+
 /* ---- the table ---------------------------------------------------------- */
+
+#define EXPECTED_HTTP_URL                                                      \
+    "expected http[s]://HOST[:PORT][/PATH], in at most 2000 ASCII "            \
+    "characters without spaces or quotes around it"
 
 /* With "+insecure", the user accepts clear text on the network. */
 static const struct url_scheme http_schemes[] = {
@@ -343,13 +367,14 @@ const struct remote_type remote_types[REMOTE_KIND_COUNT] = {
                      .check_path = extract_topic,
                      .write_payload = write_ntfy,
                      .check_reply = check_ntfy_reply},
-    [REMOTE_WEBHOOK] =
-        {.name = "webhook",
-         .schemes = http_schemes,
-         .expected_url =
-             "expected http[s]://HOST[:PORT][/PATH], in at most 2000 ASCII "
-             "characters without spaces or quotes around it",
-         .write_payload = write_webhook},
+    [REMOTE_WEBHOOK] = {.name = "webhook",
+                        .schemes = http_schemes,
+                        .expected_url = EXPECTED_HTTP_URL,
+                        .write_payload = write_webhook},
+    [REMOTE_HEARTBEAT] = {.name = "heartbeat",
+                          .schemes = http_schemes,
+                          .expected_url = EXPECTED_HTTP_URL,
+                          .check_reply = check_heartbeat_reply},
     [REMOTE_SMTP] = {
         .name = "email",
         .is_mail = true,
@@ -369,5 +394,7 @@ void remote_payload_write(const struct remote_request *request,
                    notification->repeat != 0 ? "Reminder: " : "",
                    notification->title);
     marked.title = title;
-    remote_types[request->kind].write_payload(request, &marked, out);
+    if (remote_types[request->kind].write_payload != NULL) {
+        remote_types[request->kind].write_payload(request, &marked, out);
+    }
 }

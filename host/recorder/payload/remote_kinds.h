@@ -23,6 +23,7 @@ enum remote_kind {
     REMOTE_NTFY,
     REMOTE_WEBHOOK,
     REMOTE_SMTP,
+    REMOTE_HEARTBEAT,
     REMOTE_KIND_COUNT
 };
 
@@ -58,6 +59,7 @@ struct remote_type {
     const char *expected_url; /* the remedy for an invalid URL */
     /* Optional: checks `path`, the end of server->url, and may rewrite it. */
     bool (*check_path)(char *path, struct remote_server *server);
+    /* NULL: a GET request, which only a 2xx response confirms. */
     void (*write_payload)(const struct remote_request *request,
                           const struct notification *notification, FILE *out);
     /* Optional: why a 2xx response confirms no delivery, or NULL. */
