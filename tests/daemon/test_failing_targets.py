@@ -5,19 +5,23 @@ Usage: test_failing_targets.py BUILD [CASE...]. Prints TAP.
 """
 
 import json
+import re
+import signal
 import socketserver
 import sys
 import threading
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler
+from pathlib import Path
 
-from harness import BUILD, NAMES, NOON
+from harness import BUILD, NAMES, NOON, run_program
 from stepped_recorder import SteppedRecorder
 from tap import run, temporary_directory
 
 MINUTE, HOUR = 60, 3600
 RULE = "--rule", "low: m:v < 20", "--late-after", "off"
 LOGIN = "qres@example.org:s3cret"
+GUIDE = Path(__file__).parents[2] / "docs/guides/send-notifications.md"
 
 
 class Server(socketserver.ThreadingTCPServer):
@@ -276,6 +280,133 @@ def recipients_share_the_report_of_a_refused_login(site):
     assert len(mail.accepted) == 3
 
 
+# ---- mail servers and redirects ---------------------------------------------
+
+
+def check(status, wanted, *options):
+    done = run_program("qresd", "--check-notifications", *options)
+    text = done.stdout + done.stderr
+    assert done.returncode == status and wanted in text, (options, done)
+    assert "s3cret" not in text, text
+
+
+def a_login_uses_the_password(site):
+    for offered, used in (("PLAIN GSSAPI", "PLAIN"), ("GSSAPI NTLM LOGIN", "LOGIN"),
+                          ("CRAM-MD5", "CRAM-MD5"), ("LOGIN", "LOGIN")):
+        mail = Mail(site, "a", mechanisms=offered)
+        check(0, "delivered", *mail.options)
+        assert mail.sent("AUTH") == [f"AUTH {used}"], mail.commands
+    mail = Mail(site, "a", {"AUTH": "535 no"}, "GSSAPI NTLM LOGIN")
+    check(3, "with status 535;", *mail.options)
+    assert len(mail.sent("AUTH")) == 1
+    mail = Mail(site, "a", {"AUTH NTLM": "535 no"}, "GSSAPI NTLM")
+    check(3, "login", *mail.options)
+    assert mail.sent("AUTH") in (["AUTH NTLM"], [])  # libcurl may lack NTLM
+    check(3, "no login with a password", *Mail(site, "a", (), "XOAUTH2").options)
+    mail = Mail(site, "a", {"AUTH NTLM": "504 5.7.4 Unknown"}, "NTLM LOGIN")
+    (site.folder / "login").write_text("qres:s3cret")
+    check(0, "delivered", *mail.options)
+
+
+def the_greeting_has_a_qualified_name(site):
+    mail = Mail(site, "a")
+    check(0, "delivered", *mail.options)
+    assert "." in mail.sent("EHLO")[0], mail.commands
+    mail.refusals["RCPT"] = "450 4.7.1 Helo command rejected: Host not found"
+    check(3, "set smtp-hello-name", *mail.options, "--smtp-hello-name", "pi.test")
+    assert mail.sent("EHLO")[1] == "EHLO pi.test"
+    check(2, "expected a host name", *mail.options, "--smtp-hello-name", "a\r\nQUIT")
+
+
+def a_redirect_ends_the_repetition_with_a_warning(site):
+    good = Web()
+    hooks = [Web(status, Location=good.options[1]) for status in (302, 303, 307, 302)]
+    site.start(*RULE, *good.options, *(word for x in hooks for word in x.options),
+               "--webhook-accept-redirect", "yes")
+    for value in 1, 50:
+        site.report(value, "a")
+        site.wait(10, 1)
+    assert sorted(series for _, series in reports(good)) == [
+        "target:webhook-2", "target:webhook-3"]
+    site.wait(12 * MINUTE, 30)
+    for hook in hooks[0], hooks[1], hooks[3]:
+        assert [each["kind"] for each in hook.requests
+                if each["stream"] == "m"] == ["firing", "recovered"]
+    assert reports(good)[2:] == [("unprotected", "target:webhook-4")]
+    assert len(good.requests) == 2 + 3  # no redirect was followed
+
+
+def the_check_explains_a_redirect(site):
+    hook = Web(302, Location="/login?s3cret")
+    accept = "--webhook-accept-redirect", "yes"
+    check(3, "if messages arrive, set webhook-accept-redirect", *hook.options)
+    check(3, "login page", "--ntfy", hook.options[1])
+    check(0, "delivered", *hook.options, *accept)
+    hook.headers["Location"] = "https://127.0.0.1/s3cret"
+    check(3, "change the URL to https://", *hook.options, *accept)
+    hook.status = 308
+    check(3, "nothing was delivered", *hook.options, *accept)
+    assert len(hook.requests) == 5
+
+
+# ---- templates --------------------------------------------------------------
+
+
+def use_template(site, text, name="template"):
+    (site.folder / name).write_bytes(text.encode(errors="surrogateescape"))
+    return "--webhook-template-file", site.folder / name
+
+
+def templates_keep_device_text_as_text(site):
+    plain, teams, chat, own = Web(), Web(), Web(), Web()
+    card, simple = re.findall(r"```json\n(.*?)```", GUIDE.read_text(), re.DOTALL)[:2]
+    check(0, "delivered", *plain.options)
+    keys = [*plain.accepted.pop(), "rule", "link"]
+    every = ",\r\n".join(f'"{x}": [{{{{{x}}}}}, "<{{{{ {x} }}}}>"]' for x in keys)
+    site.start(*RULE, *plain.options, *teams.options, *use_template(site, card, "a"),
+               *chat.options, *use_template(site, simple, "b"),
+               *own.options, *use_template(site, "\ufeff{" + every + "}"))
+    site.report(1, ['"}\\x{{kind}}<users/all>@all[a](b)é'])
+    site.wait(2, 1)
+    (standard,), (filled,) = plain.accepted, own.accepted
+    assert '"}' in standard["title"] and "{{kind}}<users" in standard["title"]
+    for key in keys:
+        value = standard.get(key)
+        text = "" if value is None else value
+        text = text if isinstance(text, str) else json.dumps(text)
+        assert filled[key] == [value, f"<{text}>"], (key, filled)
+    assert chat.accepted == [{"text": standard["text"]}]
+    (attachment,) = teams.accepted[0]["attachments"]
+    assert attachment["contentType"] == "application/vnd.microsoft.card.adaptive"
+    texts = [block["text"] for block in attachment["content"]["body"]]
+    assert "\n".join(texts).strip() == standard["text"], texts
+
+
+def a_faulty_template_is_refused(site):
+    hook = Web()
+    for text, wanted in {
+        '{"a":\n"{{titel}}"}': "line 2: unknown placeholder {{titel}}",
+        '{"a": "{{text}"}': "unknown placeholder", '{"a": 1,}': "expected a key",
+        '{"a": "s3cret\n"}': "closing quote", '{"a": "\udcfc"}': "UTF-8",
+        r'["\{{text}}"]': "valid escape", r'["\u00{{repeat}}"]': "valid escape",
+        "[1{{repeat}}]": "a comma", "{ {{text}}: 1}": "a key", "[01]": "a value",
+        "": "a value", "{} {}": "the end", "[" * 99: "levels", " " * 9000: "8192",
+        json.dumps("{{text}}" * 900): "too large",
+    }.items():
+        status = 3 if wanted == "too large" else 2
+        check(status, wanted, *hook.options, *use_template(site, text))
+    check(2, "No such file", *hook.options,
+          "--webhook-template-file", site.folder / "absent")
+    assert not hook.requests
+    site.start(*RULE, *hook.options, *use_template(site, '{"is": {{kind}}}'))
+    use_template(site, "{")
+    site.process.send_signal(signal.SIGHUP)
+    site.wait_for_log("invalid JSON")
+    site.report(1, "a")
+    site.wait(2, 1)
+    assert {"is": "firing"} in hook.accepted
+
+
 CASES = [
     recipients_share_the_delay_of_a_refused_login,
     waiting_alerts_share_the_delay_of_a_webhook,
@@ -286,6 +417,12 @@ CASES = [
     a_quota_is_one_report,
     a_common_outage_leaves_no_stale_reports,
     recipients_share_the_report_of_a_refused_login,
+    a_login_uses_the_password,
+    the_greeting_has_a_qualified_name,
+    a_redirect_ends_the_repetition_with_a_warning,
+    the_check_explains_a_redirect,
+    templates_keep_device_text_as_text,
+    a_faulty_template_is_refused,
 ]
 
 if __name__ == "__main__":

@@ -280,11 +280,11 @@ static void explain_refusal(struct remote_attempt *attempt) {
     const char *refusal = attempt->refusal;
 
     fail_attempt(attempt, "the server replies \"%s\"; %s", refusal,
-                 refusal[0] == '4' ? "this may be temporary"
+                 mentions_greeting(refusal)
+                     ? "set smtp-hello-name to a name that it accepts"
+                 : refusal[0] == '4' ? "this may be temporary"
                  : strstr(refusal, "STARTTLS") != NULL
                      ? "use smtp:// with smtp-ca-file"
-                 : mentions_greeting(refusal)
-                     ? "set smtp-hello-name to a name that it accepts"
                      : "check email, email-from and smtp-credentials-file");
     if (attempt->payload.size != 0) {
         attempt->reply.scope = FAILURE_OF_TARGET;
