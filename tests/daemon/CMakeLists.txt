@@ -157,7 +157,7 @@ if(http_server)
 endif()
 
 if(sodium AND http_server)
-  recorder_tests(main anomalies rule_timing training)
+  recorder_tests(main anomalies rule_schedules rule_timing training)
   recorder_tests(heavy anomaly_peers incidents)
   recorder_tests(extended behaviour quiet_house uplink_bounds)
   recorder_test(witness GROUP slow)

@@ -6,14 +6,19 @@
 #include "rule_schedule.h"
 
 #include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "row_time.h"
 
-#define DAY_MIN   1440
-#define WEEK_MIN  (7 * DAY_MIN)
-#define EVERY_DAY 0x7f
+#define DAY_MIN    1440
+#define WEEK_MIN   (7 * DAY_MIN)
+#define EVERY_DAY  0x7f
+#define LOCAL_FILE "/etc/localtime"
+#define DATABASE   "zoneinfo/"
 
 #define DAYS_REMEDY                                                            \
     "expected days such as mon-fri or sat,sun, without spaces, or hours such " \
@@ -234,4 +239,24 @@ int64_t rule_schedule_next_s(const struct rule_schedule *schedule,
         }
     }
     return INT64_MAX;
+}
+
+const char *rule_schedule_zone(char out[SCHEDULE_ZONE_SIZE]) {
+    const char *name = getenv("TZ");
+
+    name = name == NULL ? LOCAL_FILE : name + (name[0] == ':');
+    if (name[0] == '/') {
+        ssize_t size = readlink(name, out, SCHEDULE_ZONE_SIZE - 1);
+
+        if (size > 0) {
+            out[size] = '\0';
+            name = out;
+        } else if (errno == ENOENT) {
+            name = "";
+        }
+    }
+    if (strstr(name, DATABASE) != NULL) {
+        return strstr(name, DATABASE) + strlen(DATABASE);
+    }
+    return name[0] != '\0' ? name : "UTC";
 }

@@ -9,6 +9,7 @@
 #include "series_selector.h"
 
 #define SCHEDULE_RANGE_MAX 32
+#define SCHEDULE_ZONE_SIZE 256
 
 struct time_zone;
 
@@ -36,5 +37,8 @@ bool rule_schedule_is_open(const struct rule_schedule *schedule,
 /* The first time after `time_s` at which it opens or closes, or INT64_MAX. */
 int64_t rule_schedule_next_s(const struct rule_schedule *schedule,
                              const struct time_zone *zone, int64_t time_s);
+
+/* The name of the local time zone, for people. It may be in `out`. */
+const char *rule_schedule_zone(char out[SCHEDULE_ZONE_SIZE]);
 
 #endif

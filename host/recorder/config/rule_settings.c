@@ -8,6 +8,7 @@
 #include "analysis_hourly.h"
 #include "device_message.h"
 #include "recorder_alerts.h"
+#include "row_time.h"
 #include "settings.h"
 
 #define NO_DATA_WORDS   "no data"
@@ -361,8 +362,17 @@ bool rule_settings_put(const struct setting_key *key, void *target,
     struct rule_setting **link = &((struct settings *)target)->rules;
     const char *remedy;
     struct rule_setting *rule = rule_setting_parse(value, &remedy);
+    struct time_zone *zone = NULL;
+    struct fault fault = {0};
 
     (void)key;
+    if (remedy == NULL && rule->schedule.count != 0 &&
+        time_zone_open(&zone, "local", &fault) != QRES_OK) {
+        remedy = "its schedule requires the local time zone, which cannot be "
+                 "read; install tzdata, and set TZ to a name such as "
+                 "Europe/Berlin";
+    }
+    time_zone_close(zone);
     for (size_t count = 1; remedy == NULL && *link != NULL; count++) {
         if (strcmp((*link)->name, rule->name) == 0) {
             remedy = "another rule has this name; rename one of them";

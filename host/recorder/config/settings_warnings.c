@@ -117,11 +117,26 @@ static void report_old_defaults(const struct settings *settings) {
     }
 }
 
+/* A service or a container often runs in UTC. */
+static void report_zone(const struct rule_setting *rule) {
+    char zone[SCHEDULE_ZONE_SIZE];
+
+    while (rule != NULL && rule->schedule.count == 0) {
+        rule = rule->next;
+    }
+    if (rule != NULL) {
+        news("the schedules of rules use the time zone %s; for another one, "
+             "set the environment variable TZ, as in TZ=Europe/Berlin",
+             rule_schedule_zone(zone));
+    }
+}
+
 void settings_warn(const struct settings *settings, const char *state) {
     for (size_t i = 0; i < settings->warning_count; i++) {
         news("%s", settings->warnings[i]);
     }
     warn_of_secrets(settings);
+    report_zone(settings->rules);
     if (settings->has_old_defaults) {
         report_old_defaults(settings);
     }

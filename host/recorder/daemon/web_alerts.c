@@ -13,6 +13,7 @@
 #include "recorder_alerts.h"
 #include "recorder_daemon_private.h"
 #include "value_math.h"
+#include "wall_clock.h"
 
 #define ALERT_METRICS_MAX 1000
 #define RULE_CHECKS_MAX   1000 /* listed for each rule */
@@ -267,6 +268,26 @@ static void write_checks(struct alert_query *query,
     json_close(&query->json, ']');
 }
 
+static uint32_t count_lost(const struct rule *rule) {
+    return rule->lost_count +
+           (rule->second != NULL ? rule->second->lost_count : 0);
+}
+
+static void write_schedule(struct json *json, const struct rule_set *set,
+                           struct rule *rule) {
+    const struct rule_window window =
+        rule_find_window(set, rule, wall_clock_s());
+    char zone[SCHEDULE_ZONE_SIZE];
+
+    if (window.end_s != INT64_MAX) {
+        json_open(json, "schedule", '{');
+        json_bool(json, "is_open", window.is_open);
+        json_integer(json, "until_ms", window.end_s * 1000);
+        json_text(json, "time_zone", rule_schedule_zone(zone));
+        json_close(json, '}');
+    }
+}
+
 static void write_rules(struct alert_query *query, const struct rule_set *set) {
     struct json *json = &query->json;
 
@@ -287,7 +308,11 @@ static void write_rules(struct alert_query *query, const struct rule_set *set) {
         json_count(json, "pending", rule->counts[RULE_PENDING]);
         json_count(json, "firing", rule->counts[RULE_FIRING]);
         json_text(json, "problem", rule_explain(rule, text));
-        json_count(json, "no_readings", rule->lost_count);
+        json_count(json, "no_readings", count_lost(rule));
+        write_schedule(json, set, &set->rules.items[i]);
+        if (rule->second != NULL) {
+            json_text(json, "second_condition", rule->second->setting->text);
+        }
         write_condition(json, rule->setting);
         write_checks(query, &set->state, rule);
         json_close(json, '}');
@@ -443,7 +468,7 @@ void web_write_rule_metrics(const struct web *web, FILE *out) {
             char text[HOOK_TEXT_SIZE];
             const uint64_t values[] = {
                 rule_count_series(rule),          rule->counts[RULE_PENDING],
-                rule->counts[RULE_FIRING],        rule->lost_count,
+                rule->counts[RULE_FIRING],        count_lost(rule),
                 rule_explain(rule, text) != NULL, rule->fired_count};
 
             metric_put(out, metric->name, &label, 1, (double)values[k]);
