@@ -42,7 +42,7 @@
 
 /* The cumulative sum of the shortfalls, which count in usual errors. */
 #define SLACK      2.0f
-#define LIMIT      6.0f
+#define LIMIT      5.0f
 #define AGREEMENT  0.9f /* of the prediction */
 #define CALM_HOURS 2
 #define RECENT_S   (8 * HOUR_SECONDS) /* an older end is no news */
@@ -154,8 +154,10 @@ static double measure_hour(const struct witness_table *table, size_t sensor,
                    ? last
                    : (double)NAN;
     }
-    /* A part of an hour is not comparable with all of it. */
-    return member->is_held || own->count > member->memo->reading_count * 0.6
+    /* A part of an hour is comparable only while no peer has the rest. */
+    return member->is_held ||
+                   own->count >= member->memo->reading_count *
+                                     (span_s < HOUR_SECONDS ? 0.5 : 0.6)
                ? (double)own->sum / own->count
                : (double)NAN;
 }
@@ -515,7 +517,7 @@ static bool fit_comparison(struct witness_model *model,
     float closeness;
     float failures;
 
-    model->headroom = fabsf(model->peak) / (rests ? 4 : 1);
+    model->headroom = fabsf(model->peak) / (rests ? 8 : 1);
     closeness = fit_error(model, past);
     /* A part is proportional to its total, but may pause on weekends. */
     if (model->error > ERROR_MAX ||
