@@ -10,7 +10,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "base_json.h"
 #include "remote_target.h"
 #include "unprotected.h"
 #include "wall_clock.h"
@@ -19,22 +18,6 @@
 #define HEARTBEAT_RETRY_MS    30000
 #define HEARTBEAT_PATIENCE_MS 600000 /* outlasts the restart of a router */
 #define HEARTBEAT_FAILURE_MIN 3
-
-/* Times are from read_run_ms(), unless noted. */
-struct heartbeat {
-    struct notify_target target;
-    struct notify_delivery delivery;
-    struct hook *hook;
-    uint64_t interval_ms;
-    uint64_t due_ms;
-    uint64_t failing_ms;    /* of the first failure in a row */
-    unsigned failure_count; /* in a row */
-    int64_t sent_s;         /* time of day of the last success; or 0 */
-    bool is_running;
-    bool is_closed;
-    char obstacle[STATUS_REASON];      /* why it is withheld; or empty */
-    char problem[NOTIFY_PROBLEM_SIZE]; /* of the last request; or empty */
-};
 
 /* Setting the clock must not delay a heartbeat. */
 static uint64_t read_run_ms(void) {
@@ -232,7 +215,10 @@ bool heartbeat_open(struct recorder *recorder) {
     return true;
 }
 
-void heartbeat_tick(struct recorder *recorder) {
+void heartbeat_tick(struct recorder *recorder, bool is_over) {
+    if (is_over || recorder->is_test) {
+        return;
+    }
     if (recorder->status.heartbeat != NULL) {
         tick_heartbeat(recorder, recorder->status.heartbeat);
     }
@@ -250,28 +236,4 @@ void heartbeat_close(struct recorder *recorder) {
         free(own);
         recorder->status.heartbeat = NULL;
     }
-}
-
-void heartbeat_write_status(const struct heartbeat *own, struct json *json) {
-    const char *problem;
-
-    if (own == NULL) {
-        return;
-    }
-    problem = own->obstacle[0] != '\0' ? own->obstacle : own->problem;
-    json_open(json, "heartbeat", '{');
-    json_text(json, "label", own->target.label);
-    json_count(json, "interval_s", own->interval_ms / 1000);
-    json_text(json, "state",
-              own->obstacle[0] != '\0' ? "withheld"
-              : problem[0] != '\0'     ? "failing"
-              : own->sent_s != 0       ? "ok"
-                                       : "starting");
-    json_text(json, "problem", problem[0] != '\0' ? problem : NULL);
-    if (own->sent_s != 0) {
-        json_integer(json, "last_delivered", own->sent_s);
-    } else {
-        json_null(json, "last_delivered");
-    }
-    json_close(json, '}');
 }

@@ -297,6 +297,14 @@ static enum rule_input judge_input(const struct recorder *recorder,
                : RULE_INPUT_CURRENT;
 }
 
+static void tick_alerting(struct recorder *recorder, bool is_over,
+                          enum rule_input input) {
+    self_check_tick(recorder, is_over);
+    rule_set_tick(&recorder->rules, input);
+    notifier_tick(&recorder->notifier);
+    heartbeat_tick(recorder, is_over);
+}
+
 static void is_second(uv_timer_t *timer) {
     struct recorder *recorder = timer->data;
     bool is_over = recorder->is_ending;
@@ -345,12 +353,7 @@ static void is_second(uv_timer_t *timer) {
         is_over = true;
     }
     is_done &= is_over;
-    self_check_tick(recorder, is_over);
-    rule_set_tick(&recorder->rules, judge_input(recorder, is_done, is_behind));
-    notifier_tick(&recorder->notifier);
-    if (!is_over && !recorder->is_test) {
-        heartbeat_tick(recorder);
-    }
+    tick_alerting(recorder, is_over, judge_input(recorder, is_done, is_behind));
     is_done &= recorder->is_ending || !notifier_is_busy(&recorder->notifier);
     recorder->last_ticks += is_over && is_failing && !was_busy;
     if (!is_over && !recorder->is_test && !is_behind &&

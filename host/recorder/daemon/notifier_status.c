@@ -50,6 +50,27 @@ void notifier_status_write(const struct notifier *notifier, struct json *json) {
     json_close(json, '}');
 }
 
+void notifier_status_write_heartbeat(const struct heartbeat *own,
+                                     struct json *json) {
+    const char *problem;
+
+    if (own == NULL) {
+        return;
+    }
+    problem = own->obstacle[0] != '\0' ? own->obstacle : own->problem;
+    json_open(json, "heartbeat", '{');
+    json_text(json, "label", own->target.label);
+    json_count(json, "interval_s", own->interval_ms / 1000);
+    json_text(json, "state",
+              own->obstacle[0] != '\0' ? "withheld"
+              : problem[0] != '\0'     ? "failing"
+              : own->sent_s != 0       ? "ok"
+                                       : "starting");
+    json_text(json, "problem", problem[0] != '\0' ? problem : NULL);
+    write_optional_time(json, "last_delivered", own->sent_s);
+    json_close(json, '}');
+}
+
 /* It needs no token, so it names no target. */
 void notifier_status_write_health(const struct notifier *notifier,
                                   struct json *json) {

@@ -77,20 +77,37 @@ void forward_status_write_metrics(const struct status *status, FILE *out);
 /* ==== Notifier status (notifier_status.c) ================================= */
 
 void notifier_status_write(const struct notifier *notifier, struct json *json);
+/* Accepts NULL. */
+void notifier_status_write_heartbeat(const struct heartbeat *own,
+                                     struct json *json);
 void notifier_status_write_health(const struct notifier *notifier,
                                   struct json *json);
 void notifier_status_write_metrics(const struct notifier *notifier, FILE *out);
 
 /* ==== Heartbeat (heartbeat.c) ============================================= */
 
+/* Times are monotonic, unless noted. */
+struct heartbeat {
+    struct notify_target target;
+    struct notify_delivery delivery;
+    struct hook *hook;
+    uint64_t interval_ms;
+    uint64_t due_ms;
+    uint64_t failing_ms;    /* of the first failure in a row */
+    unsigned failure_count; /* in a row */
+    int64_t sent_s;         /* time of day of the last success; or 0 */
+    bool is_running;
+    bool is_closed;
+    char obstacle[STATUS_REASON];      /* why it is withheld; or empty */
+    char problem[NOTIFY_PROBLEM_SIZE]; /* of the last request; or empty */
+};
+
 /* After the notifier is open. Returns false after logging an error. */
 bool heartbeat_open(struct recorder *recorder);
 /* Once a second: sends the heartbeat and the daily message if they are due. */
-void heartbeat_tick(struct recorder *recorder);
+void heartbeat_tick(struct recorder *recorder, bool is_over);
 /* Abandons a running request. May be repeated. */
 void heartbeat_close(struct recorder *recorder);
-/* Accepts NULL. */
-void heartbeat_write_status(const struct heartbeat *own, struct json *json);
 
 /* ==== Model request (model_request.c) ===================================== */
 

@@ -167,7 +167,7 @@ char *status_text(struct status *status, uint64_t stamp) {
     mqtt_link_write_status(status->mqtt, &json);
     forward_status_write(status, &json);
     notifier_status_write(status->notifier, &json);
-    heartbeat_write_status(status->heartbeat, &json);
+    notifier_status_write_heartbeat(status->heartbeat, &json);
     status_write_streams(status, &json);
     write_limits(status->set, &json);
     protection_write_status(status->set->config.hook, &json);
