@@ -35,6 +35,9 @@ struct rule_report {
     char worst[DISPLAY_TEXT_SIZE]; /* value of the alert, with its unit */
     double severity;       /* that value, negated if a lower one is worse */
     unsigned unsent_count; /* firings before this one that were too frequent */
+    /* If it stands for several rules: their targets and highest priority. */
+    const char *targets; /* or NULL; valid until the next such report */
+    unsigned priority;
 };
 
 static inline bool rule_report_is_start(const struct rule_report *report) {

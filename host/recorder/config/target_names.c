@@ -52,6 +52,24 @@ bool target_names_select(const char *list, const char *usual, const char *kind,
            (usual == NULL || lists_target(usual, kind, name));
 }
 
+void target_names_join(char *out, size_t out_size, const char *list) {
+    const char *word;
+    size_t size;
+
+    list = list != NULL ? list : TARGET_NAMES_USUAL;
+    while ((word = take_name(&list, &size)) != NULL) {
+        char name[EMAIL_ADDRESS_MAX + 1];
+        size_t used = strlen(out);
+
+        (void)snprintf(name, sizeof name, "%.*s", (int)size, word);
+        if (!lists_name(out, name) &&
+            (size_t)snprintf(out + used, out_size - used, "%s,", name) >=
+                out_size - used) {
+            (void)snprintf(out, out_size, "all,");
+        }
+    }
+}
+
 /* ---- checks ------------------------------------------------------------- */
 
 /* Unnamed targets are called "ntfy", "ntfy-2" and so on. */

@@ -22,6 +22,9 @@
 bool target_names_select(const char *list, const char *usual, const char *kind,
                          const char *name);
 
+/* Adds the names of a rule's list, or of NULL, to `out`, or else `all`. */
+void target_names_join(char *out, size_t out_size, const char *list);
+
 /* For `ntfy-name` and `webhook-name`. */
 bool target_names_check_name(const char *value, char reason[REASON_SIZE]);
 /* Whether names are unique, and each name in a list selects a target. */

@@ -28,7 +28,10 @@ void notify_route_describe(const struct notify_queue *queue,
     const struct rule_setting *rule = find_rule(queue, report->rule);
 
     notification->rule = report->rule;
-    if (rule != NULL) {
+    if (report->targets != NULL) {
+        notification->to = report->targets;
+        notification->priority = report->priority;
+    } else if (rule != NULL) {
         notification->to = rule->targets;
         notification->priority = rule->priority;
     }

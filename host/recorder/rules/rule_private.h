@@ -189,7 +189,7 @@ bool rule_readings_cover_incident(const struct rule_set *set,
 struct alert_key rule_readings_key(const struct rule_set *set,
                                    const struct rule_series *series);
 void rule_readings_list(struct rule_set *set, const struct rule_series *series);
-struct rule_report rule_readings_report(const struct rule_set *set,
+struct rule_report rule_readings_report(struct rule_set *set,
                                         const struct rule_series *series);
 /* `remark` is appended to the message. */
 void rule_readings_notify(struct rule_set *set, struct rule_series *series,

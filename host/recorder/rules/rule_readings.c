@@ -7,6 +7,7 @@
 #include "behaviour_table.h"
 #include "rule_gate_private.h"
 #include "settings.h"
+#include "target_names.h"
 #include "wall_clock.h"
 
 #define UNKNOWN_MAX_S   900 /* outlasts a failed reading or a hub's restart */
@@ -19,7 +20,9 @@
 #define UPLOAD_MAX_S    86400
 #define UPLOAD_GROWTH   4 /* bounds what one outage can teach */
 
-#define DEVICE_NAME_SIZE ((size_t)2 * ALERT_TEXT_SIZE)
+#define OUTAGE_REMARK       "; more devices may be affected"
+#define RULE_PRIORITY_USUAL 4 /* of a start, in ntfy */
+#define DEVICE_NAME_SIZE    ((size_t)2 * ALERT_TEXT_SIZE)
 
 struct device_loss {
     int64_t reported_s; /* the latest report; or 0 */
@@ -42,6 +45,102 @@ static bool is_omitted(const struct rule_series *series) {
 static bool is_unusual_dropout(const struct rule_series *series) {
     return series->dropouts < RULE_USUAL_DROPOUTS &&
            (series->unknown_s != 0 || is_omitted(series));
+}
+
+/*
+ * A device has the same tags in all streams, except that the entities of Home
+ * Assistant differ in a word such as "temperature".
+ */
+static void name_device(const char *stream, const char *series,
+                        char out[DEVICE_NAME_SIZE]) {
+    static const char entity_tag[] = "entity_id=";
+    const char *tags = series + strcspn(series, "{");
+    const char *id = strstr(tags, entity_tag);
+    struct qres_cell word = {0};
+
+    if (id != NULL) {
+        const char *rest;
+
+        id += strlen(entity_tag);
+        rest = id + strcspn(id, "_,}");
+        word = name_find_word(
+            (struct qres_cell){(const uint8_t *)rest, strcspn(rest, ",}")},
+            QUANTITY_WORDS);
+    }
+    if (word.size != 0) {
+        const char *start = (const char *)word.text;
+
+        (void)snprintf(out, DEVICE_NAME_SIZE, "%.*s%s", (int)(start - id), id,
+                       start + word.size);
+    } else {
+        (void)snprintf(out, DEVICE_NAME_SIZE, "%s",
+                       strlen(tags) > strlen("{}") ? tags : stream);
+    }
+}
+
+/* ---- audience ----------------------------------------------------------- */
+
+static bool is_routed(const struct rule_set *set) {
+    for (size_t i = 0; i < set->rules.count; i++) {
+        const struct rule_setting *setting = set->rules.items[i].setting;
+
+        if (setting->targets != NULL || setting->priority != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_audience(struct rule_set *set,
+                         const struct rule_setting *setting,
+                         struct rule_report *report) {
+    /* A low priority must not hide the report from a rule that has none. */
+    unsigned priority =
+        setting->priority != 0 ? setting->priority : RULE_PRIORITY_USUAL;
+
+    target_names_join(set->loss_targets, sizeof set->loss_targets,
+                      setting->targets);
+    if (report->priority != 0 || setting->priority > RULE_PRIORITY_USUAL) {
+        report->priority = (unsigned)rule_max(report->priority, priority);
+    }
+    report->targets = set->loss_targets;
+}
+
+/*
+ * One report stands for the rules of a device, and the last one of an outage
+ * for those of further devices, so it has to reach the targets of them all.
+ */
+static void widen_audience(struct rule_set *set,
+                           const struct rule_series *series, bool is_outage,
+                           struct rule_report *report) {
+    const struct rule_subject own = rule_state_subject(&set->state, series);
+    int64_t latest_s =
+        rule_readings_since_s(series) + TOGETHER_S +
+        (is_outage ? rule_readings_behaviour(set, series).gap_s : 0);
+    char device[DEVICE_NAME_SIZE];
+    char name[DEVICE_NAME_SIZE];
+
+    if (!is_routed(set)) {
+        return;
+    }
+    name_device(own.stream, own.series, device);
+    set->loss_targets[0] = '\0';
+    report->priority = series->rule->setting->priority;
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        const struct rule_series *other = &set->state.series.items[i];
+        struct rule_subject subject;
+
+        if (other->rule == NULL || other->rule->setting->is_no_data ||
+            other->rule->first != NULL ||
+            rule_readings_since_s(other) > latest_s) {
+            continue;
+        }
+        subject = rule_state_subject(&set->state, other);
+        name_device(subject.stream, subject.series, name);
+        if (is_outage || strcmp(name, device) == 0) {
+            add_audience(set, other->rule->setting, report);
+        }
+    }
 }
 
 /* ---- alerts and events -------------------------------------------------- */
@@ -84,7 +183,7 @@ static void send_event(struct rule_set *set, struct rule_series *series,
     }
 }
 
-struct rule_report rule_readings_report(const struct rule_set *set,
+struct rule_report rule_readings_report(struct rule_set *set,
                                         const struct rule_series *series) {
     const struct rule_words words = rule_series_words(set, series);
     struct rule_report report = {REPORT_NO_READINGS, words.rule, words.series,
@@ -104,6 +203,7 @@ struct rule_report rule_readings_report(const struct rule_set *set,
                        "check the probe",
                        rule_number_text(series->probe.doubted, number));
     }
+    widen_audience(set, series, false, &report);
     return report;
 }
 
@@ -111,6 +211,9 @@ void rule_readings_notify(struct rule_set *set, struct rule_series *series,
                           const char *remark) {
     struct rule_report report = rule_readings_report(set, series);
 
+    if (strcmp(remark, OUTAGE_REMARK) == 0) {
+        widen_audience(set, series, true, &report);
+    }
     rule_text_append(remark, report.remark, sizeof report.remark);
     send_event(set, series, "missing", &report);
 }
@@ -294,37 +397,6 @@ static bool has_lost_readings(const struct rule_set *set,
 
 /* ---- one report per device ---------------------------------------------- */
 
-/*
- * A device has the same tags in all streams, except that the entities of Home
- * Assistant differ in a word such as "temperature".
- */
-static void name_device(const char *stream, const char *series,
-                        char out[DEVICE_NAME_SIZE]) {
-    static const char entity_tag[] = "entity_id=";
-    const char *tags = series + strcspn(series, "{");
-    const char *id = strstr(tags, entity_tag);
-    struct qres_cell word = {0};
-
-    if (id != NULL) {
-        const char *rest;
-
-        id += strlen(entity_tag);
-        rest = id + strcspn(id, "_,}");
-        word = name_find_word(
-            (struct qres_cell){(const uint8_t *)rest, strcspn(rest, ",}")},
-            QUANTITY_WORDS);
-    }
-    if (word.size != 0) {
-        const char *start = (const char *)word.text;
-
-        (void)snprintf(out, DEVICE_NAME_SIZE, "%.*s%s", (int)(start - id), id,
-                       start + word.size);
-    } else {
-        (void)snprintf(out, DEVICE_NAME_SIZE, "%s",
-                       strlen(tags) > strlen("{}") ? tags : stream);
-    }
-}
-
 static void note_report(struct loss_survey *survey, const struct rule_set *set,
                         const struct rule_series *series) {
     (void)ARRAY_PUSH(&survey->reported,
@@ -464,11 +536,11 @@ static void report_loss(struct loss_survey *survey, struct rule_set *set,
     note_report(survey, set, series);
     rule_state_touch(&set->state, series);
     rule_readings_list(set, series);
-    rule_readings_notify(
-        set, series,
-        outage_count + 1 == IN_OUTAGE_MAX ? "; more devices may be affected"
-        : device->count > 1 ? "; other checks of this device have none either"
-                            : "");
+    rule_readings_notify(set, series,
+                         outage_count + 1 == IN_OUTAGE_MAX ? OUTAGE_REMARK
+                         : device->count > 1
+                             ? "; other checks of this device have none either"
+                             : "");
 }
 
 void rule_readings_check(struct rule_set *set, int64_t now_s) {

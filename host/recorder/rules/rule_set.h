@@ -234,6 +234,7 @@ struct rule_set {
     bool is_started;
     bool has_input_ended;
     unsigned losses_since_row; /* that were reported */
+    char loss_targets[512];    /* of the latest such report */
     struct hook_quota loss_quota;
     struct hook_quota log_quota; /* of changes that send no event */
     unsigned ticks;
