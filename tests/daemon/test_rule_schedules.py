@@ -380,7 +380,7 @@ def irregular_uploads_do_not_flap(site):
 
 def a_steady_sender_is_missed_as_early_as_before(site):
     site.begin("warm: k:temp > -15")
-    end = upload(site, (5,) * 12 + (60, 5, 5, 60) + (5,) * 32 + (90, 5, 5))
+    end = upload(site, (5,) * 12 + (60, 5, 5, 60) + (5,) * 64 + (90, 5, 5))
     site.take_events(end)
     site.expect(end + 19)
     site.expect(end + 21, "no readings")

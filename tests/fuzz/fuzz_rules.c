@@ -7,7 +7,31 @@
 #include "directories.h"
 #include "fuzz.h"
 #include "recorder_config_private.h"
+#include "row_time.h"
 #include "rule_private.h"
+
+/* Each change of a schedule is the first one, also when the clocks change. */
+static void check_schedule(const struct rule_schedule *schedule) {
+    struct time_zone *zone = NULL;
+    struct fault fault = {0};
+    int64_t time_s = 1806105600; /* two days before a change in Europe */
+
+    (void)time_zone_open(&zone, "Europe/Berlin", &fault);
+    for (int i = 0; i < 16 && time_s != INT64_MAX; i++) {
+        bool is_open = rule_schedule_is_open(schedule, zone, time_s);
+        int64_t next_s = rule_schedule_next_s(schedule, zone, time_s);
+
+        FUZZ_REQUIRE(next_s > time_s);
+        FUZZ_REQUIRE(next_s == INT64_MAX
+                         ? is_open
+                         : rule_schedule_is_open(schedule, zone, next_s - 1) ==
+                                   is_open &&
+                               rule_schedule_is_open(schedule, zone, next_s) !=
+                                   is_open);
+        time_s = next_s;
+    }
+    time_zone_close(zone);
+}
 
 static void check_rule(const struct qres_buffer *text) {
     static struct settings settings;
@@ -25,6 +49,7 @@ static void check_rule(const struct qres_buffer *text) {
         FUZZ_REQUIRE(name_pattern_matches(selector->target,
                                           qres_cell_of(selector->target)));
         (void)series_selector_has_tags(selector, qres_cell_of("d=a,id=b_c"));
+        check_schedule(&settings.rules->schedule);
     }
     rule_settings_free(&settings);
 }

@@ -10,15 +10,16 @@
 #include "target_names.h"
 #include "wall_clock.h"
 
-#define UNKNOWN_MAX_S   900 /* outlasts a failed reading or a hub's restart */
-#define HOLD_MIN_S      300
-#define MISSED_MAX      4     /* samples in a row */
-#define IN_OUTAGE_MAX   3     /* reports of devices that stopped together */
-#define TOGETHER_S      60    /* between series that stop together */
-#define GOVERNING_MAX_S 86400 /* a longer `no data` rule is a last resort */
-#define UPLOAD_SLACK_S  10    /* between delays that count as equal */
-#define UPLOAD_MAX_S    86400
-#define UPLOAD_GROWTH   4 /* bounds what one outage can teach */
+#define UNKNOWN_MAX_S      900 /* outlasts a failed reading or a hub's restart */
+#define HOLD_MIN_S         300
+#define MISSED_MAX         4     /* samples in a row */
+#define IN_OUTAGE_MAX      3     /* reports of devices that stopped together */
+#define TOGETHER_S         60    /* between series that stop together */
+#define GOVERNING_MAX_S    86400 /* a longer `no data` rule is a last resort */
+#define UPLOAD_SLACK_S     10    /* between delays that count as equal */
+#define UPLOAD_HABIT_COUNT 64    /* bursts for which a slow one counts */
+#define UPLOAD_MAX_S       86400
+#define UPLOAD_GROWTH      4 /* bounds what one outage can teach */
 
 #define OUTAGE_REMARK       "; more devices may be affected"
 #define RULE_PRIORITY_USUAL 4 /* of a start, in ntfy */
@@ -294,15 +295,19 @@ static int64_t shorten_hold_s(struct behaviour known,
 
 void rule_readings_note_burst(struct rule_series *series, int64_t now_s) {
     const int64_t before_s = series->delays_s[1];
+    uint8_t *credits = series->slow_credits;
     /* Unlike an import, an upload covers only the pause before it. */
     int64_t delay_s =
         series->seen_s != 0 && !series->is_restored
             ? rule_min(series->delays_s[0], now_s - series->last_ms / 1000)
             : 0;
 
-    series->slower_bursts =
-        series->slower_bursts << 1 |
-        (delay_s > before_s + before_s / 4 + UPLOAD_SLACK_S);
+    credits[0] = (uint8_t)rule_max(credits[0] - 1, 0);
+    credits[1] = (uint8_t)rule_max(credits[1] - 1, 0);
+    if (delay_s > before_s + before_s / 4 + UPLOAD_SLACK_S) {
+        credits[1] = credits[0];
+        credits[0] = UPLOAD_HABIT_COUNT;
+    }
     if (delay_s > UPLOAD_SLACK_S) {
         int64_t max_s =
             rule_max(UPLOAD_GROWTH * recurrence_usual_s(&series->upload_delays),
@@ -320,8 +325,8 @@ int64_t rule_readings_extra_delay_s(const struct rule_series *series) {
     int64_t delay_s =
         series->delays_s[0] <= RULE_FIRST_BATCH_MAX_S ? series->delays_s[0] : 0;
 
-    /* One slow upload is an outage, but two among the last 32 are a habit. */
-    if ((series->slower_bursts & (series->slower_bursts - 1)) != 0) {
+    /* One slow upload is an outage, but two recent ones are a habit. */
+    if (series->slow_credits[1] != 0) {
         delay_s = rule_max(delay_s,
                            recurrence_usual_s(&series->upload_delays) * 5 / 4);
     }

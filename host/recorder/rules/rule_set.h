@@ -116,7 +116,7 @@ struct rule_series {
     struct rule_probe probe;
     struct rule_gate *gate; /* for a schedule or a second condition; or NULL */
     struct recurrence upload_delays; /* of its bursts */
-    uint32_t slower_bursts; /* a bit for each of the last 32; bit 0 is newest */
+    uint8_t slow_credits[2]; /* bursts until the last slow ones are forgotten */
     struct arrival_pace pace;
     struct hook_quota quota;
     struct rule_value value; /* of the last sample */

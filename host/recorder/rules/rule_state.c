@@ -227,24 +227,25 @@ static void print_uploads(struct rule_state *state,
     if (delays->end_s != 0) {
         state->needs_rewrite |=
             state_file_print(&state->records,
-                             "uploads\t%" PRIu32 "\t%" PRIu32 "\t%" PRIu32
+                             "uploads\t%d\t%d\t%" PRIu32 "\t%" PRIu32
                              "\t%" PRIu32 "\t%" PRIu32 "\t%" PRIu32 "\n",
-                             series->slower_bursts, delays->end_s,
-                             delays->current_s[0], delays->current_s[1],
-                             delays->previous_s[0],
+                             series->slow_credits[0], series->slow_credits[1],
+                             delays->end_s, delays->current_s[0],
+                             delays->current_s[1], delays->previous_s[0],
                              delays->previous_s[1]) != QRES_OK;
     }
 }
 
 static void parse_uploads(struct rule_series *series, char *text) {
-    int64_t numbers[6];
+    int64_t numbers[7];
 
-    if (parse_numbers(text, numbers, 6)) {
-        series->slower_bursts = (uint32_t)numbers[0];
+    if (parse_numbers(text, numbers, 7)) {
+        series->slow_credits[0] = (uint8_t)numbers[0];
+        series->slow_credits[1] = (uint8_t)numbers[1];
         series->upload_delays =
-            (struct recurrence){(uint32_t)numbers[1],
-                                {(uint32_t)numbers[2], (uint32_t)numbers[3]},
-                                {(uint32_t)numbers[4], (uint32_t)numbers[5]}};
+            (struct recurrence){(uint32_t)numbers[2],
+                                {(uint32_t)numbers[3], (uint32_t)numbers[4]},
+                                {(uint32_t)numbers[5], (uint32_t)numbers[6]}};
     }
 }
 
