@@ -179,7 +179,7 @@ static void raise_report(struct notifier_target *target) {
                        ? "do not"
                        : "may not",
                    target->name);
-    unprotected_raise(notifier->hook, lane->report, title, "%s (%.80s%s): %s",
+    unprotected_raise(notifier->hook, lane->report, title, "target %s (%.80s%s): %s",
                       target->name, target->config.label,
                       count > 1 ? " and other recipients" : "", lane->problem);
 }
