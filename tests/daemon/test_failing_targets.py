@@ -241,6 +241,19 @@ def a_report_follows_its_target_through_edits(site):
     assert not reports(second)
 
 
+def a_failing_program_gets_no_reminder_of_itself(site):
+    good = Web()
+    site.start(*RULE, "--exec", "sh -c 'echo $1 >>kinds; [ -e up ]' sh", *good.options,
+               "--notify-repeat", "5m")
+    site.report(1, "a")
+    site.wait(13 * MINUTE, 30)
+    (site.folder / "up").touch()
+    site.wait(6 * MINUTE, 30)
+    kinds = [kind for kind, _ in reports(good)]
+    assert kinds[:2] == ["unprotected"] * 2 and kinds[-1] == "protected", kinds
+    assert set((site.folder / "kinds").read_text().split()) == {"firing"}
+
+
 def a_quota_is_one_report(site):
     limited, good = Web(429, Retry_After="600"), Web()
     site.start(*RULE, *limited.options, *good.options)
@@ -414,6 +427,7 @@ CASES = [
     a_refusal_holds_up_no_other_message_or_recipient,
     a_failing_target_is_reported_once_across_restarts,
     a_report_follows_its_target_through_edits,
+    a_failing_program_gets_no_reminder_of_itself,
     a_quota_is_one_report,
     a_common_outage_leaves_no_stale_reports,
     recipients_share_the_report_of_a_refused_login,
