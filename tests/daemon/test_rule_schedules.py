@@ -206,6 +206,12 @@ def a_new_rule_reports_only_the_present_window(site):
     site.expect(at("23:02", 3), "since 2027-03-29T22:00")
 
 
+def an_old_value_does_not_report_past_windows(site):
+    site.begin(DOOR, options=("--late-after", "off"))
+    site.send(at("12:00"), ('h door="open"', at("12:00", -5)))
+    site.expect(at("12:05"))
+
+
 def a_silence_does_not_turn_an_end_into_a_recovery(site):
     site.begin("a: h:door = open during 00:00-01:00")
     site.send(1, 'h door="open"')
@@ -262,6 +268,12 @@ def rows_of_one_time_are_judged_together(site):
     site.send(4, "k defrost=1")
     site.send(5, "k defrost=0", "k temp=-20")
     site.expect(6)
+
+
+def each_stream_has_its_own_flag(site):
+    site.begin("warm: *:temp > -15 and *:defrost = 0")
+    site.send(1, "a temp=-5,defrost=1", "b temp=-6,defrost=0")
+    site.expect(2, "(value -6)")
 
 
 def a_single_series_applies_to_all(site):
@@ -397,11 +409,13 @@ CASES = (
     a_window_is_not_reported_again_by_its_rows,
     the_row_at_the_opening_decides,
     a_new_rule_reports_only_the_present_window,
+    an_old_value_does_not_report_past_windows,
     a_silence_does_not_turn_an_end_into_a_recovery,
     no_data_counts_only_the_present_window,
     readings_are_missed_only_in_the_schedule,
     each_cabinet_has_its_own_flag,
     rows_of_one_time_are_judged_together,
+    each_stream_has_its_own_flag,
     a_single_series_applies_to_all,
     a_flag_that_reports_only_changes_survives,
     batches_can_arrive_in_any_order,

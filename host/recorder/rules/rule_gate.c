@@ -12,6 +12,8 @@
 #include "wall_clock.h"
 
 #define WINDOW_MAX_S (8 * 86400) /* exceeds any stay in one state */
+/* An older sample does not vouch for the windows before its arrival. */
+#define HISTORY_MS INT64_C(86400000)
 /* After a crash, a gate resumes from a time whose changes are still kept. */
 #define GATE_SAVE_MS (INT64_C(6) * 3600000)
 
@@ -349,7 +351,8 @@ int64_t rule_gate_pass_time(struct rule_set *set, struct rule_series *series,
     if (gate->is_from_scan ||
         (series->is_restored && series->rule->setting->is_no_data)) {
         void_ms = set->start_s * 1000;
-    } else if (series->is_late) {
+    } else if (series->is_late ||
+               series->seen_s * 1000 - series->last_ms > HISTORY_MS) {
         void_ms = series->seen_s * 1000;
     }
     move_gate(set, series, until_ms, void_ms);

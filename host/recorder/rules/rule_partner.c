@@ -10,7 +10,7 @@
 #include "rule_gate_private.h"
 #include "settings.h"
 
-#define SCORE_SAME_TAGS  UINT_MAX
+#define SCORE_SAME_TAGS  (UINT_MAX / 2)
 #define DELAY_MAX_S      86400 /* a longer one is the error of a clock */
 #define START_GRACE_S    10    /* for the partner's stored or retained value */
 #define UNPAIRED_AFTER_S 60    /* a new device sends its series one by one */
@@ -84,7 +84,7 @@ static bool pair_by_name(struct rule_set *set, struct rule_series *series) {
         return false;
     }
     series->gate->best = (uint32_t)(found - set->state.series.items) + 1;
-    series->gate->score = SCORE_SAME_TAGS;
+    series->gate->score = UINT_MAX;
     series->gate->is_tied = false;
     return true;
 }
@@ -92,17 +92,24 @@ static bool pair_by_name(struct rule_set *set, struct rule_series *series) {
 static void compare_seconds(struct rule_set *set, struct rule_series *series) {
     const struct rule *rule = series->rule;
     const struct qres_cell own = find_tags(set, series);
+    const char *stream = rule_state_subject(&set->state, series).stream;
     struct rule_gate *gate = series->gate;
 
     for (size_t i = gate->examined; i < rule->seconds.count; i++) {
         uint32_t number = rule->seconds.items[i];
-        const struct qres_cell tags =
-            find_tags(set, &set->state.series.items[number]);
+        const struct rule_series *second = &set->state.series.items[number];
+        const struct qres_cell tags = find_tags(set, second);
         unsigned score =
             qres_cell_same(own, tags)
                 ? SCORE_SAME_TAGS
                 : score_tags(&rule->setting->second->selector, own, tags);
 
+        /* Where each device has a stream, that decides between equals. */
+        if (score != 0) {
+            score = 2 * score +
+                    (strcmp(rule_state_subject(&set->state, second).stream,
+                            stream) == 0);
+        }
         if (score != 0 && score >= gate->score) {
             gate->is_tied = score == gate->score;
             gate->score = score;
