@@ -49,6 +49,7 @@ export interface Broker {
 }
 
 export interface NotificationTarget {
+  type: string;
   name: string;
   label: string;
   queued: number;
@@ -65,6 +66,14 @@ export interface Notifications {
   overflowed: number;
   is_saved: boolean;
   targets: NotificationTarget[];
+}
+
+export interface Heartbeat {
+  label: string;
+  interval_s: number;
+  state: "starting" | "ok" | "failing" | "withheld";
+  problem: string | null;
+  last_delivered: number | null;
 }
 
 export interface Process {
@@ -106,6 +115,7 @@ export interface RuleCheck {
 }
 
 export interface Rule {
+  schedule?: { is_open: boolean; until_ms: number };
   name: string;
   expression: string;
   operator?: string;
@@ -247,6 +257,7 @@ export interface Status {
   process: Process;
   mqtt?: Broker;
   notifications?: Notifications;
+  heartbeat?: Heartbeat;
   forward?: { targets: ForwardTarget[] };
   receive?: { sites: { site: string; rows: number; last_batch: number }[] };
   node?: Node;

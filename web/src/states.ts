@@ -39,6 +39,7 @@ const STUCK = solid("Stuck", "fault", BARS);
 export const LOOKS = {
   unwritten: hollow("Cannot write", "fault", CROSS),
   rule: solid("Rule firing", "fault", EXCLAMATION),
+  unprotected: hollow("Not protected", "fault", TRIANGLE),
   unread: hollow("No readings", "fault", SQUARE),
   overdue: hollow("Overdue", "fault", CROSS),
   unreachable: FAILING,

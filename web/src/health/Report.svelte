@@ -8,12 +8,13 @@
   import type { Alerts, Said, SensorCheck } from "../recorder";
   import Storage from "../storage/Storage.svelte";
   import { count, megabytes, percent, some } from "../words";
-  import { activeAlerts, activeProblems, affected, alertCount, fromAlert, groupedOutages, groupProblems, handledCounts } from "./alerts";
+  import { timestamp } from "../zone.svelte";
+  import { activeAlerts, activeProblems, affected, alertCount, fromAlert, fromIncident, groupedOutages, groupProblems, handledCounts } from "./alerts";
   import { storedSensors, storedStreams, type StoredSensor, type StoredStream } from "./archive";
   import Notifications from "./Notifications.svelte";
   import { Polled } from "./polled.svelte";
   import Table from "./Table.svelte";
-  import { alertRow, connectionRows, deviceRows, neighbourRows, ruleRows, sensorRows, silenceRows, sourceRows } from "./tables";
+  import { alertRow, connectionRows, deviceRows, heartbeatRows, neighbourRows, ruleRows, sensorRows, silenceRows, sourceRows } from "./tables";
 
   let { said }: { said: Said } = $props();
 
@@ -43,6 +44,16 @@
       .sort((a, b) => b.end! - a.end!)
       .map(alertRow),
   );
+  /** The alert that a notification links to. The status is newer than the history, but lacks past alerts. */
+  const linkedId = $derived(address.get("alert"));
+  const linked = $derived(
+    [said, history.value]
+      .flatMap((list) => [
+        ...(list?.alerts.filter(({ id }) => id === linkedId).map(fromAlert) ?? []),
+        ...(list?.incidents?.filter(({ id }) => id === linkedId).map(fromIncident) ?? []),
+      ])
+      .slice(0, 1),
+  );
 
   $effect(() => (isLive ? streams.start(storedStreams) : undefined));
   $effect(() => (isLive ? history.start((signal) => fetchJson("api/v1/alerts", ["alerts"], { signal })) : undefined));
@@ -62,6 +73,17 @@
   }
 </script>
 
+{#if linkedId !== null}
+  <Table
+    title="Alert from the notification"
+    headers={linked[0]?.end === undefined ? ["Subject", "Reason", "Since"] : ["Subject", "Reason", "Start", "Duration"]}
+    rows={linked.map(alertRow)}
+    empty={explain(history, "This alert is no longer stored.")}
+    filter=""
+  >
+    {#if linked[0]?.end !== undefined}<span>Ended {timestamp(linked[0].end)}</span>{/if}
+  </Table>
+{/if}
 <div class="summary">
   <Answer
     question="Alerts"
@@ -97,6 +119,7 @@
   {filter}
 />
 {#if said.status.notifications}<Notifications notifications={said.status.notifications} {filter} />{/if}
+<Table title="Heartbeat" headers={["Service", "Last delivery", "Interval", "Problem"]} rows={heartbeatRows(said)} {filter} />
 <Table title="Silences" headers={["Subject", origin, "Silenced alerts", "Until"]} rows={silenceRows(said)} {filter} />
 <Table title="Rules" headers={["Rule", "Condition", "Series"]} rows={ruleRows(said)} {filter} />
 <Storage />

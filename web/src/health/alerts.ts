@@ -20,7 +20,7 @@ export interface Handling {
 /** `subject` and `text` are ready for display. */
 export interface Problem extends Handling {
   state: State;
-  noun: "sensor" | "device" | "stream" | "node" | "connection";
+  noun: "sensor" | "device" | "stream" | "node" | "connection" | "recorder check";
   subject: string;
   /** Or swarm. */
   stream: string;
@@ -48,12 +48,24 @@ export const nodeLink = (serial: number): string => `#hive?mark=node+${serial}`;
 /** The subjects of the recorder's own failures, which have no chart. */
 const SERVICES: Record<string, string> = { "broker-lost": "MQTT broker", "forward-failed": "Forwarding", stalled: "Training" };
 
+/** By the cause of an `unprotected` alert, up to its colon. A name may follow. */
+const CAUSES: Record<string, string> = {
+  disk: "Disk space",
+  gap: "Recording",
+  heartbeat: "Heartbeat",
+  limit: "Limit",
+  reload: "Configuration",
+  rule: "Rule",
+  target: "Notifications to",
+};
+
 function namesOf(stream: string, series: string) {
   const [field, key] = splitSeries(series);
   return display.of({ stream, field, key });
 }
 
 export function subjectOf({ kind, stream, series, node }: Pick<Alert, "kind" | "stream" | "series" | "node">): string {
+  if (kind === "unprotected") return (series ?? "").replace(/^([^:]*):?/, (_, cause: string) => `${CAUSES[cause] ?? cause} `).trim();
   if (node !== null) return `Node ${node}${series ? `: ${nameLabel(series)}` : ""}`;
   return SERVICES[kind] ?? namesOf(stream, series ?? "").name;
 }
@@ -79,13 +91,15 @@ export function fromAlert(alert: Alert): Problem {
     silencedUntil: alert.silenced_until_ms ?? undefined,
     silence: alert.silence ?? undefined,
   };
+  // Its stream is no recorded one, even if one has the same name.
+  if (alert.kind === "unprotected") return { ...common, stream: "", noun: "recorder check" };
   if (SERVICES[alert.kind]) return { ...common, noun: "connection" };
   if (node !== null) return { ...common, noun: series ? "sensor" : "node", node, href: nodeLink(node) };
   const noun = series === null ? "stream" : splitSeries(series)[0] ? "sensor" : "device";
   return { ...common, noun, href: seriesLink(stream, series ?? "", period) };
 }
 
-function fromIncident({ device, columns, kinds, is_late, text, ...rest }: Incident): Problem {
+export function fromIncident({ device, columns, kinds, is_late, text, ...rest }: Incident): Problem {
   const kind = STATES.find((state) => state !== "storm" && kinds.includes(state)) ?? "storm";
   const column = columns.length === 1 && text.startsWith(`${columns[0]}: `) ? columns[0]! : "";
   const notes = [
@@ -156,7 +170,7 @@ function neighbourProblems({ status: { neighbourhood }, alerts }: Said): Problem
   });
 }
 
-function linkProblems({ status: { streams, notifications }, alertsNote }: Said): Problem[] {
+function linkProblems({ status: { streams, notifications }, alerts, alertsNote }: Said): Problem[] {
   const found: Problem[] = [];
   for (const { name: stream, uplinks } of streams) {
     for (const { name, frames_waiting } of uplinks?.devices ?? []) {
@@ -166,9 +180,12 @@ function linkProblems({ status: { streams, notifications }, alertsNote }: Said):
     }
   }
   const delivery = { state: "unreachable", noun: "connection", stream: "" } as const;
-  for (const { name, is_failing, problem, failing_since } of notifications?.targets ?? []) {
+  for (const { name, type, is_failing, problem, failing_since } of notifications?.targets ?? []) {
     const start = failing_since ? 1000 * failing_since : undefined;
-    if (is_failing) found.push({ ...delivery, subject: `Notifications to ${name}`, text: problem ?? "delivery fails", start });
+    // Once a failure has lasted, the recorder stores one alert for it, which all recipients of e-mail can share.
+    const isOwn = (cause: string): boolean => cause === `target:${name}` || (type === "email" && /^target:email(-\d+)?$/.test(cause));
+    const isStored = alerts.some(({ kind, series }) => kind === "unprotected" && isOwn(series ?? ""));
+    if (is_failing && !isStored) found.push({ ...delivery, subject: `Notifications to ${name}`, text: problem ?? "delivery fails", start });
   }
   if (notifications?.is_saved === false) {
     found.push({ ...delivery, subject: "Notification queue", text: "cannot be saved; check the free space and permissions of the state directory" });
@@ -224,6 +241,7 @@ export function handledCounts(alerts: Problem[]): string[] {
 
 /** The address, swarm or stream, unless that is only the unit or ID of an entity. */
 export function originOf({ noun, stream, subject, series }: Problem): string {
+  if (noun === "recorder check") return "";
   if (noun === "connection") return series || stream;
   return subject === stream || (series !== undefined && namesOf(stream, series).isEntity) ? "" : stream;
 }

@@ -1,7 +1,7 @@
 /* tables.ts: the rows of the tables on the Health page. */
 import { display, isAttribute, withUnit } from "../display.svelte";
 import { keyOf, nameLabel, SHORTENED, splitSeries, withLabels } from "../naming";
-import type { Notifications, Said, SensorCheck, Stream } from "../recorder";
+import type { Heartbeat, Notifications, Said, SensorCheck, Stream } from "../recorder";
 import { LOOKS, rank, stateOf, type State } from "../states";
 import { ago, count, duration, exact, some } from "../words";
 import { timestamp } from "../zone.svelte";
@@ -57,18 +57,21 @@ function amounts(...parts: [value: number | undefined, noun: string, fate: strin
 }
 
 export function alertRow(problem: Problem): Row {
-  const { subject, href, state, text, start, end, id } = problem;
+  const { subject, href, state, text, start, end, id, series } = problem;
   const cells = [text, start ? timestamp(start) : "unknown"];
   if (end !== undefined) cells.push(state === "anomaly" && end === start ? "one reading" : duration((end - start!) / 1000));
-  return { name: subject, detail: originOf(problem), href, states: [state], cells, ...(id && end === undefined && { handling: problem }) };
+  const pastLabel = state === "rule" ? "Rule fired" : state === "unprotected" && series === "gap" ? "Interrupted" : undefined;
+  const label = end === undefined ? undefined : pastLabel;
+  return { name: subject, detail: originOf(problem), href, states: [state], label, cells, ...(id && end === undefined && { handling: problem }) };
 }
 
 export function ruleRows({ rules }: Said): Row[] {
   return worstFirst(
-    rules.map(({ name, expression, state, series, pending, firing, no_readings = 0, problem }) => {
+    rules.map(({ name, expression, state, series, pending, firing, no_readings = 0, problem, schedule }) => {
       const sizes = { matching: series, firing, pending, "without readings": no_readings };
       const counts = Object.entries(sizes).map(([word, size]) => size > 0 && `${count(size)} ${word}`);
-      const summary = [...counts, problem && withLabels(problem)].filter(Boolean).join(", ");
+      const pause = schedule?.is_open === false && `outside its schedule until ${timestamp(schedule.until_ms)}`;
+      const summary = [...counts, pause, problem && withLabels(problem)].filter(Boolean).join(", ");
       const shown = RULE_STATES[no_readings > 0 && firing === 0 ? "no_readings" : state] ?? "unknown";
       return { name, states: [shown], cells: [withLabels(expression), summary || "none matching"] };
     }),
@@ -87,6 +90,20 @@ export function targetRows({ targets }: Notifications): Row[] {
       amounts([queued, "notification", "queued"]),
     ],
   }));
+}
+
+const HEARTBEATS: Record<Heartbeat["state"], Pick<Row, "states" | "label">> = {
+  starting: { states: ["waiting"], label: "Starting" },
+  ok: { states: ["healthy"], label: "Working" },
+  failing: { states: ["unreachable"] },
+  withheld: { states: ["unprotected"], label: "Withheld" },
+};
+
+export function heartbeatRows({ status: { heartbeat } }: Said): Row[] {
+  if (!heartbeat) return [];
+  const { label, state, interval_s, last_delivered, problem } = heartbeat;
+  const cells = [last_delivered ? timestamp(1000 * last_delivered) : NOT_YET, duration(interval_s), problem ?? "none"];
+  return [{ name: label, ...HEARTBEATS[state], cells }];
 }
 
 export function silenceRows({ silences }: Said): Row[] {

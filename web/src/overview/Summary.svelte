@@ -20,9 +20,10 @@
 
   const NAMED_MAX = 4;
   const open = $derived(alerts.filter((one) => !isHandled(one)));
-  /** A failing target or broker has no card, so this is its only place on the page. */
-  const named = $derived(open.filter(({ noun }, i) => i < NAMED_MAX || noun === "connection"));
-  const idleRules = $derived(devices?.length ? said.rules.filter(({ problem }) => problem) : []);
+  /** A failing target, broker or check of the recorder has no card, so this is its only place on the page. */
+  const named = $derived(open.filter(({ noun }, i) => i < NAMED_MAX || noun === "connection" || noun === "recorder check"));
+  const isNamed = (cause: string): boolean => named.some(({ state, series }) => state === "unprotected" && series === cause);
+  const idleRules = $derived(devices?.length ? said.rules.filter(({ name, problem }) => problem && !isNamed(`rule:${name}`)) : []);
   const pendingCount = $derived(said.rules.filter(({ pending }) => pending > 0).length);
   const isUnheard = $derived(said.rules.length + alerts.length > 0 && said.status.notifications?.targets.length === 0);
 
@@ -62,7 +63,7 @@
     {/each}
     {#if open.length > named.length}<li><a href="#health">and {count(open.length - named.length)} more</a></li>{/if}
     {#each idleRules.slice(0, NAMED_MAX) as { name, problem } (name)}<li>Rule {name}: {problem}</li>{/each}
-    {#if diskWarning}<li>{diskWarning}</li>{/if}
+    {#if diskWarning && !isNamed("disk")}<li>{diskWarning}</li>{/if}
     {#if isUnheard}<li>Nobody is notified of alerts. <a href="#health">Set up notifications</a></li>{/if}
   </ul>
 </section>

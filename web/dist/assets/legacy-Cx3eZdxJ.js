@@ -1,0 +1,1 @@
+import{Vn as e}from"./index-Bt-Q4SWb.js";e();

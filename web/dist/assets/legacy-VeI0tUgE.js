@@ -1,1 +1,0 @@
-import{Bn as e}from"./index-D9__naMs.js";e();
