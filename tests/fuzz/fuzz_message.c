@@ -86,6 +86,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         require_lines(texts.line, 1);
         require_lines(texts.title, 1);
         require_lines(texts.message, 3);
+        event.site = "site";
+        event.link = "http://host/#health?alert=0123456789abcdef";
+        event.priority = data[0] % 6u;
         require_payload(&event, REMOTE_NTFY);
         require_payload(&event, REMOTE_WEBHOOK);
         require_payload(&event, REMOTE_SMTP);

@@ -9,10 +9,12 @@
 
 /* Replaces the lines by those of a saved queue. Returns its waiting entries. */
 static size_t load_and_save(struct string_array *lines) {
-    struct notify_queue queue = {
-        .lanes = {{.digest = 1, .classes = ~0u},
-                  {.digest = 2, .classes = NOTIFY_ALERTS}},
-        .lane_count = 2};
+    struct notify_queue queue = {.lanes = {{.digest = 1, .classes = ~0u},
+                                           {.digest = 2,
+                                            .classes = NOTIFY_ALERTS,
+                                            .kind = "ntfy",
+                                            .name = "service"}},
+                                 .lane_count = 2};
     struct qres_buffer text = {0};
     size_t count;
 

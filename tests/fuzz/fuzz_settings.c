@@ -5,6 +5,7 @@
  */
 #include "fuzz.h"
 #include "recorder_source.h"
+#include "remote_settings.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct settings settings = {.source_types = source_table};
@@ -17,6 +18,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     }
     FUZZ_REQUIRE(settings_take(&settings, file, "file", reason) ==
                  (reason[0] == '\0'));
+    if (reason[0] == '\0') {
+        FUZZ_REQUIRE(remote_settings_check(&settings, reason) ==
+                     (reason[0] == '\0'));
+    }
     FUZZ_REQUIRE(settings.count <= STREAMS_MOST);
     for (size_t i = 0; i < settings.count; i++) {
         FUZZ_REQUIRE(settings.streams[i].name != NULL);
