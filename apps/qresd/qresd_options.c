@@ -122,7 +122,8 @@ static const struct cli_section help_sections[] = {
      "ntfy ntfy-credentials-file ntfy-ca-file webhook webhook-credentials-file "
      "webhook-ca-file email email-from smtp smtp-credentials-file smtp-ca-file "
      "smtp-hello-name webhook-template-file webhook-accept-redirect "
-     "ntfy-name webhook-name notify-to dashboard-url notify-daily "
+     "ntfy-name webhook-name webhook-group notify-to dashboard-url "
+     "notify-daily "
      "check-notifications"},
     {"Heartbeat", "heartbeat heartbeat-interval heartbeat-credentials-file "
                   "heartbeat-ca-file"},

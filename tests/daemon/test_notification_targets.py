@@ -38,6 +38,9 @@ NAMES = [
     (b"x" * 120, "x" * 120),
     (b"<!here> @all [a](b) {{.x}} %s", "<!here> @all [a](b) {{.x}} %s"),
 ]
+# Series of one rule would share a message.
+OWN_RULES = [f"--rule=warm{i}: °C:value{{entity_id={i}}} > -15"
+             for i in range(len(NAMES))]
 TITLES = sorted(f"{name} is above -15 °C" for _, name in NAMES)
 
 
@@ -118,7 +121,7 @@ def an_incident_gives_name_unit_and_local_time(node):
 def device_text_stays_text(node):
     hook = Webhook()
     with mail_server() as box:
-        post_odd_names(start(node, "--webhook", hook.url, *RULE, "--email", USER,
+        post_odd_names(start(node, "--webhook", hook.url, *OWN_RULES, "--email", USER,
                              "--smtp", f"smtp://127.0.0.1:{box.port}"))
         node.wait_for(lambda: len(box.envelopes) == len(hook.posts) == len(NAMES))
     expect(sorted(each["title"] for each in hook.posts), TITLES)

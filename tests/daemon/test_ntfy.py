@@ -15,7 +15,7 @@ from mqtt_recorder import expect, run_cases
 from notification_peers import PASSWORD, USER, ntfy_server
 from test_notification_targets import (
     NAMES,
-    RULE,
+    OWN_RULES,
     TITLES,
     check,
     post_odd_names,
@@ -43,7 +43,7 @@ def the_ntfy_server_shows_what_was_sent(node):
             credentials = "--ntfy-credentials-file", secret_file(node, login)
             check(node, 0, "delivered", *words, *credentials)
         expect([each["priority"] for each in poll("s3cret")], [5, 5])
-        post_odd_names(start(node, "--ntfy", f"{url}/home", *credentials, *RULE))
+        post_odd_names(start(node, "--ntfy", f"{url}/home", *credentials, *OWN_RULES))
         node.wait_for(lambda: node.status()["notifications"]["targets"][0]["delivered"]
                       == len(NAMES))
         messages = poll("home")

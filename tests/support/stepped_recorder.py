@@ -9,6 +9,7 @@ from __future__ import annotations
 import mmap
 import os
 import select
+import signal
 import socket
 import struct
 from contextlib import suppress
@@ -102,6 +103,17 @@ class SteppedRecorder(Recorder):
             assert self.run_next_timer(), self.log
         response = self.writer.recv(65536)
         assert response.startswith((b"HTTP/1.1 200", b"HTTP/1.1 204")), response
+
+    def reload(self) -> None:
+        """Requires valid settings, with which the recorder executes itself again."""
+        logged = len(self.log)
+        self.process.send_signal(signal.SIGHUP)
+        while self.settle() and self.run_next_timer():
+            pass
+        self.control, self.writer = self.listener.accept()[0], None
+        self.control.settimeout(self.busy_limit_s)
+        assert self.settle(), self.log
+        self._port = int(self.wait_for_log(r"listening on \S*:(\d+)\s", logged)[1])
 
     def stop(self) -> None:
         self.process.terminate()

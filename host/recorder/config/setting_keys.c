@@ -678,6 +678,13 @@ const struct setting_key setting_keys[] = {
      OF(notify_daily), .check = setting_check_notify_daily, .unset = "never",
      .help = "send the message \"Still watching N rules\" at this local time "
              "each day"},
+    {"webhook-group", "yes|no", TOPIC_NOTIFICATION,
+     REMOTE("boolean", WEBHOOK, GROUP), .can_repeat = true,
+     .choices = "yes no", .unset = "no",
+     .help = "merge and summarise the notifications for the preceding webhook "
+             "URL, as for ntfy and e-mail",
+     .details = "See [Grouping and flapping](../guides/send-notifications.md#"
+                "grouping-and-flapping)."},
     {.name = NULL},
 };
 

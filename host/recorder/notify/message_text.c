@@ -23,8 +23,7 @@
 
 #define REPLACEMENT_CHARACTER "\xef\xbf\xbd"
 #define TITLE_SHOWN_SIZE      200 /* some receivers accept only 250 bytes */
-#define PIECE_SIZE            64
-#define UNSET_CLOCK_END_S     978307200 /* 2001 */
+#define PIECE_SIZE            MESSAGE_TIME_SIZE
 #define AHEAD_MAX_S           60
 
 /* A string that is truncated between characters. */
@@ -101,7 +100,7 @@ static const char *skip_start(const char *text, const char *start) {
 
 /* ---- times -------------------------------------------------------------- */
 
-static const char *format_local_time(int64_t time_s, char out[PIECE_SIZE]) {
+const char *message_format_time(int64_t time_s, char out[MESSAGE_TIME_SIZE]) {
     const time_t time = (time_t)time_s;
     struct tm local;
 
@@ -130,7 +129,7 @@ static size_t localise_time(const char *text, char out[PIECE_SIZE]) {
         qres_moment_is_far(&moment)) {
         return 0;
     }
-    (void)format_local_time(qres_moment_utc(&moment) / 1000000000, out);
+    (void)message_format_time(qres_moment_utc(&moment) / 1000000000, out);
     return size;
 }
 
@@ -172,7 +171,7 @@ static void put_time_line(struct prose *out, const char *label,
     char time[PIECE_SIZE];
 
     begin_line(out, label);
-    put_words(out, format_local_time(time_s, time));
+    put_words(out, message_format_time(time_s, time));
 }
 
 /* A start that only a wrong clock can explain is left out. */
@@ -311,7 +310,7 @@ static void word_rule(struct message_draft *draft,
     char sentence[ALERT_RECORD_SIZE];
     char since[PIECE_SIZE];
 
-    rule_report_join(report, name, format_local_time(report->since_s, since),
+    rule_report_join(report, name, message_format_time(report->since_s, since),
                      sentence);
     put_words(&draft->line, sentence);
     put_stored_name(draft, report->series);
@@ -346,7 +345,7 @@ static void begin_incident_line(struct message_draft *draft, int64_t start_s,
         put_words(line, draft->subject.name);
     }
     put_words(line, " since ");
-    put_words(line, format_local_time(start_s, since));
+    put_words(line, message_format_time(start_s, since));
     put_words(line, ": ");
     put_words(line, field);
     put_words(line, field[0] != '\0' ? ": " : "");
@@ -476,6 +475,18 @@ void message_compose(const struct display_names *names,
     event->title = texts->title;
     event->message = texts->message;
     event->line = texts->line;
+}
+
+void message_compose_heading(const struct display_names *names,
+                             const struct notification *event,
+                             const char *start,
+                             char out[NOTIFICATION_TITLE_SIZE]) {
+    struct prose title = begin_prose(out, TITLE_SHOWN_SIZE);
+    struct display_name subject;
+
+    display_name_find(names, event->stream, event->series, &subject);
+    put_words(&title, start);
+    put_words(&title, subject.name);
 }
 
 /* ---- site and link ------------------------------------------------------ */

@@ -24,6 +24,18 @@ void message_compose(const struct display_names *names,
                      const struct hook_event *source,
                      struct notification *event, struct message_texts *texts);
 
+/* Writes a title of `start` and the name of the event's series. */
+void message_compose_heading(const struct display_names *names,
+                             const struct notification *event,
+                             const char *start,
+                             char out[NOTIFICATION_TITLE_SIZE]);
+
+#define MESSAGE_TIME_SIZE 64
+#define UNSET_CLOCK_END_S 978307200 /* 2001 */
+
+/* Such as "Sun 20 Dec 12:59 CET". Returns `out`. */
+const char *message_format_time(int64_t time_s, char out[MESSAGE_TIME_SIZE]);
+
 struct message_address {
     char site[NOTIFICATION_SITE_SIZE];
     char link[NOTIFICATION_LINK_SIZE];

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base_platform.h"
+#include "grouping.h"
 #include "rule_report.h"
 #include "settings.h"
 #include "state_paths.h"
@@ -65,11 +66,33 @@ static void identify_entry(struct notifier *notifier,
     }
 }
 
+static void add_entry(struct notifier *notifier, const struct hook_event *event,
+                      struct notify_entry *model) {
+    struct notify_file *file = &notifier->file;
+    const struct notify_tally tally = grouping_assess(notifier, event, model);
+    struct notify_entry *entry = notify_queue_add(&notifier->queue, model);
+    int printed;
+    int admitted;
+
+    if (entry == NULL) {
+        news("cannot queue the %s notification: out of memory", event->kind);
+        return;
+    }
+    printed = notify_print_entry(entry, &file->records);
+    admitted = grouping_admit(notifier, entry, &tally);
+    notify_file_append(file, printed != QRES_OK ? printed : admitted);
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        notifier_target_expedite(&notifier->targets[i], entry);
+    }
+    file->needs_sync |=
+        notify_entry_is_alert(entry) ||
+        (event->alert != NULL && alert_is_fault(event->key.kind));
+}
+
 static void queue_notification(struct notifier *notifier,
                                const struct hook_event *event,
                                unsigned targets) {
     const struct event_pair *pair = event_pair_find(event->kind);
-    struct notify_file *file = &notifier->file;
     char stream[STREAM_NAME_SIZE];
     struct message_texts texts;
     struct notify_entry model = {
@@ -101,21 +124,9 @@ static void queue_notification(struct notifier *notifier,
     if (event->target == NULL) {
         notify_route_entry(&notifier->queue, &model);
     }
-    if (model.waiting == 0) {
-        return;
+    if (model.waiting != 0) {
+        add_entry(notifier, event, &model);
     }
-    if (notify_queue_add(&notifier->queue, &model) == NULL) {
-        news("cannot queue the %s notification: out of memory", event->kind);
-        return;
-    }
-    notify_file_append(
-        file, notify_print_entry(notifier->queue.last, &file->records));
-    for (size_t i = 0; i < notifier->target_count; i++) {
-        notifier_target_expedite(&notifier->targets[i], notifier->queue.last);
-    }
-    file->needs_sync |=
-        notify_entry_is_alert(&model) ||
-        (event->alert != NULL && alert_is_fault(event->key.kind));
 }
 
 static void report_overflow(struct notifier_target *target) {
@@ -232,20 +243,28 @@ static void update_reminder(void *context, struct alert *alert) {
                         &out->notification, &out->texts);
         notify_route_describe(&search->notifier->queue, &report,
                               &out->notification);
+        out->worst = grouping_find_worst(&report);
+    }
+}
+
+void notifier_describe(struct notifier *notifier,
+                       const struct notify_entry *entry, bool must_refresh,
+                       struct outgoing_notification *out) {
+    struct reminder_search search = {notifier, out};
+
+    out->notification = entry->notification;
+    out->worst = (struct notify_worst){0};
+    if (must_refresh && !entry->notification.is_end &&
+        notifier->hook->rules != NULL) {
+        alert_list_visit_active(&notifier->hook->alerts.list, update_reminder,
+                                &search);
     }
 }
 
 void notifier_prepare(struct notifier *notifier,
                       const struct notify_entry *entry,
                       struct outgoing_notification *out) {
-    struct reminder_search search = {notifier, out};
-
-    out->notification = entry->notification;
-    if (entry->notification.repeat != 0 && !entry->notification.is_end &&
-        notifier->hook->rules != NULL) {
-        alert_list_visit_active(&notifier->hook->alerts.list, update_reminder,
-                                &search);
-    }
+    notifier_describe(notifier, entry, entry->notification.repeat != 0, out);
     message_address(notifier->queue.settings, &out->notification,
                     &out->address);
 }
@@ -266,6 +285,14 @@ static unsigned route_alert(struct notifier *notifier,
     return notify_route_select(&notifier->queue, &present);
 }
 
+/* A held reminder must not outlast its reason. */
+static void withdraw_reminders(struct notifier *notifier,
+                               struct notify_entry *entry) {
+    notifier_set_waiting(notifier, entry,
+                         entry->waiting &
+                             ~grouping_find_reminded(notifier, entry));
+}
+
 static void review_alert(void *context, struct alert *alert) {
     struct notifier *notifier = context;
     struct notify_entry *entry = find_start(notifier, alert);
@@ -279,15 +306,20 @@ static void review_alert(void *context, struct alert *alert) {
     if (entry->sent_s > now_s) { /* the clock was set back */
         entry->sent_s = now_s;
     }
+    if (grouping_find_reminded(notifier, entry) != 0 &&
+        !needs_attention(notifier, alert)) {
+        withdraw_reminders(notifier, entry);
+    }
     if (notifier->repeat_s == 0 || now_s - entry->sent_s < notifier->repeat_s ||
         !needs_attention(notifier, alert)) {
         return;
     }
-    targets = route_alert(notifier, alert, entry);
-    if ((targets & ~entry->waiting) != 0) {
+    targets = route_alert(notifier, alert, entry) & ~entry->waiting;
+    if (targets != 0) {
         entry->sent_s = now_s;
         entry->notification.repeat++;
         notifier_set_waiting(notifier, entry, entry->waiting | targets);
+        grouping_mark_reminder(notifier, entry, targets);
     }
 }
 
@@ -300,10 +332,14 @@ static void review_alerts(struct notifier *notifier) {
         next = entry->next;
         if (entry->waiting == 0 && !entry->is_active) {
             notify_queue_remove(&notifier->queue, entry);
+        } else if (!entry->is_active &&
+                   grouping_find_reminded(notifier, entry) != 0) {
+            withdraw_reminders(notifier, entry);
         } else {
             entry->is_active = false;
         }
     }
+    notify_history_expire(&notifier->queue, (int64_t)notifier->wall_ms);
 }
 
 /* One that receives notices may be a program that release 0.5 has notified. */
@@ -476,7 +512,7 @@ static void on_notifier_timer(uv_timer_t *timer) {
     }
     for (size_t i = 0; i < notifier->target_count; i++) {
         if (!notifier->is_reloading || file->is_stale) {
-            uint64_t next_ms = notifier_target_send(&notifier->targets[i]);
+            uint64_t next_ms = grouping_send(&notifier->targets[i]);
 
             due_ms = next_ms < due_ms ? next_ms : due_ms;
         }
@@ -512,6 +548,7 @@ void notifier_add_target(struct notifier *notifier,
     notifier->queue.lanes[lane] = (struct notify_lane){
         .digest = alert_hash(alert_hash(0, type), target->address),
         .classes = target->classes};
+    notifier->grouping_targets |= (unsigned)target->type->is_grouping << lane;
     notifier->queue.lane_count = ++notifier->target_count;
 }
 

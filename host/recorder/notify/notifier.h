@@ -39,6 +39,7 @@ struct notifier_target {
     unsigned abandoned_sorts;
     uint64_t resume_ms;   /* of all attempts, after it has asked for a pause */
     uint64_t probe_ms;    /* the earliest next retry while it fails */
+    uint64_t held_ms;     /* when grouping next releases an entry */
     uint64_t progress_ms; /* monotonic: when it was last idle or successful */
     uint64_t
         failed_ms; /* its last failure since a success or the start; or 0 */
@@ -63,6 +64,7 @@ enum notifier_phase {
 struct notifier {
     struct notifier_target targets[NOTIFY_TARGET_MAX];
     size_t target_count;
+    unsigned grouping_targets; /* a bit for each */
 
     struct hook *hook;
     enum notifier_phase phase;
@@ -121,8 +123,13 @@ struct outgoing_notification {
     struct message_texts texts;
     struct message_address address;
     char text[HOOK_TEXT_SIZE];
+    struct notify_worst worst; /* so far, if it has the present value */
 };
 
+/* Copies the notification. An active rule can get its present value. */
+void notifier_describe(struct notifier *notifier,
+                       const struct notify_entry *entry, bool must_refresh,
+                       struct outgoing_notification *out);
 /* What to send for an entry. The reminder of a rule gets the present value. */
 void notifier_prepare(struct notifier *notifier,
                       const struct notify_entry *entry,

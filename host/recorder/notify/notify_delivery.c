@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "grouping.h"
 #include "wall_clock.h"
 
 #define OVERDUE_MS       60000
@@ -200,7 +201,9 @@ static void settle_success(struct notifier_target *target,
          each = each->later) {
         each->progress[target->lane].strikes = 0;
     }
-    finish_entry(target, entry);
+    if (!grouping_settle(target, entry, true)) {
+        finish_entry(target, entry);
+    }
 }
 
 /* Counts a failure, and returns whether the notification is beyond hope. */
@@ -357,6 +360,7 @@ void notifier_target_settle(struct notifier_target *target) {
         } else if (attempt->outcome == DELIVERY_UNCONFIRMED) {
             settle_unconfirmed(attempt);
         } else {
+            (void)grouping_settle(target, attempt->entry, false);
             settle_failure(attempt);
         }
         free(attempt);
@@ -383,7 +387,7 @@ static void start_attempt(struct notifier_target *target,
     struct notify_progress *progress = &entry->progress[target->lane];
     struct notify_attempt **link = &target->attempts;
     struct notify_attempt *attempt = malloc(sizeof *attempt);
-    struct outgoing_notification outgoing;
+    struct grouped_notification grouped;
 
     if (attempt == NULL) {
         note_problem(target, "out of memory");
@@ -411,8 +415,8 @@ static void start_attempt(struct notifier_target *target,
         return;
     }
     progress->attempts++;
-    notifier_prepare(target->notifier, entry, &outgoing);
-    attempt->delivery.notification = &outgoing.notification;
+    grouping_prepare(target, entry, &grouped);
+    attempt->delivery.notification = &grouped.outgoing.notification;
     type->send(target->config.context, &attempt->delivery);
     attempt->delivery.notification = NULL;
     progress->process = attempt->delivery.process;
@@ -497,7 +501,7 @@ static void send_classes(struct notifier_target *target, unsigned classes,
         uint64_t due_ms = entry->progress[target->lane].due_ms;
 
         if ((classes >> entry->notification.class & 1) == 0 ||
-            !is_next_in_order(target, entry)) {
+            !is_next_in_order(target, entry) || grouping_holds(target, entry)) {
             continue;
         }
         if (is_due(target, entry) && !backoff_awaits_login(target)) {

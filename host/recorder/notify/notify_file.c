@@ -226,8 +226,10 @@ void notify_file_maintain(struct notify_file *file, uv_loop_t *loop) {
 }
 
 void notify_file_close(struct notify_file *file) {
-    bool is_needed = file->queue->count != 0;
+    bool is_needed;
 
+    notify_history_expire(file->queue, 1000 * wall_clock_s());
+    is_needed = file->queue->count != 0 || file->queue->histories.count != 0;
     for (size_t i = 0; i < file->queue->lane_count; i++) {
         is_needed |= file->queue->lanes[i].problem[0] != '\0';
     }

@@ -8,6 +8,22 @@
 #include <stdlib.h>
 #include <string.h>
 
+struct notify_tally *notify_entry_tally(struct notify_entry *entry,
+                                        size_t lane) {
+    const struct notification *own = &entry->notification;
+    struct notify_tally *tally = &entry->progress[lane].tally;
+
+    if (tally->id == 0) {
+        *tally = (struct notify_tally){
+            .id = entry->serial + own->repeat,
+            .first_ms = own->time_ms,
+            .opened_ms = own->time_ms,
+            .count = !own->is_end && own->repeat == 0,
+            .urgency = own->is_end ? URGENCY_NONE : URGENCY_QUIET};
+    }
+    return tally;
+}
+
 unsigned notify_queue_route(const struct notify_queue *queue,
                             enum notification_class class) {
     unsigned targets = 0;
@@ -77,6 +93,7 @@ static struct notify_entry *copy_entry(const struct notify_entry *model,
     entry->sent_s = model->sent_s;
     entry->audience = model->audience;
     entry->is_single = model->is_single;
+    entry->pacing = model->pacing;
     return entry;
 }
 
@@ -109,7 +126,10 @@ void notify_queue_set_waiting(struct notify_queue *queue,
     for (size_t i = 0; i < queue->lane_count; i++) {
         queue->lanes[i].waiting_count += waiting >> i & 1;
         queue->lanes[i].waiting_count -= entry->waiting >> i & 1;
-        if ((waiting >> i & 1) == 0) {
+        /* A new target may inherit the tally of a removed one. */
+        if ((waiting >> i & 1) == 0 &&
+            ((waiting & NOTIFY_REMOVED_TARGET) == 0 ||
+             queue->lanes[i].is_restored)) {
             entry->progress[i] = (struct notify_progress){0};
         }
     }
@@ -197,4 +217,5 @@ void notify_queue_clear(struct notify_queue *queue) {
     while (queue->first != NULL) {
         notify_queue_remove(queue, queue->first);
     }
+    notify_history_expire(queue, INT64_MAX);
 }

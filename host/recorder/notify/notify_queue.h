@@ -23,6 +23,45 @@
 #define NOTIFY_HISTORY_MAX   10000
 #define NOTIFY_TRANSIENT_MAX 1000
 
+#define NOTIFY_HISTORIES_MAX 50000
+
+/* While loading, an entry waits for this in place of the removed targets. */
+#define NOTIFY_REMOVED_TARGET (1u << NOTIFY_TARGET_MAX)
+
+/* How much of a target's budget a start may use. Part of the format. */
+enum notify_urgency {
+    URGENCY_NONE, /* an end, a reminder, or a start that is held for flapping */
+    URGENCY_START,
+    URGENCY_QUIET, /* its group has had few, or none for hours */
+    URGENCY_NEW    /* its group has had none for half a day */
+};
+
+struct notify_worst {
+    double severity;
+    char text[NOTIFICATION_WORST_SIZE]; /* empty: unknown */
+};
+
+/* The events of one subject that a grouping target has yet to receive. */
+struct notify_tally {
+    uint64_t id;       /* 0: not set */
+    int64_t first_ms;  /* start of the first excursion */
+    int64_t opened_ms; /* of the previous part, or else of the first event */
+    int64_t window_ms; /* start of the window in which it waits; or 0 */
+    unsigned count;    /* excursions */
+    enum notify_urgency urgency;
+    bool is_reminder;
+    struct notify_worst worst;
+};
+
+/* What decides when a grouping target receives an entry. */
+struct notify_pacing {
+    uint64_t group; /* 0: it was queued without grouping */
+    unsigned sort;  /* within the group, such as a start or a recovery */
+    int64_t queued_ms;
+    int64_t flapping_ms; /* when its subject began to flap; or 0 */
+    int64_t settle_ms;   /* after `queued_ms`, the state is final */
+};
+
 /* The state of one notification for one target. */
 struct notify_progress {
     uint64_t due_ms;
@@ -30,6 +69,12 @@ struct notify_progress {
     unsigned strikes; /* failures that count towards giving up */
     int process;      /* as in struct notify_delivery */
     bool is_extra;    /* an attempt outside the schedule is due or running */
+    /* The rest is for grouping targets; the flags, for a running attempt. */
+    bool is_interim;   /* the message marks the entry as flapping */
+    bool is_shared;    /* it is the shared message of a target over budget */
+    bool is_continued; /* it lacks room for some entries */
+    const struct notify_entry *lead; /* whose attempt includes this entry */
+    struct notify_tally tally;
 };
 
 struct notify_entry {
@@ -42,11 +87,32 @@ struct notify_entry {
     unsigned audience; /* targets that were ever given it, or its start */
     bool is_single;    /* it neither begins nor ends a condition */
     bool is_active;    /* its alert is, during a review */
+    struct notify_pacing pacing;
     struct notify_entry *previous, *next; /* in the queue */
     struct notify_entry *earlier, *later; /* with the same subject */
     struct notify_entry *next_latest;     /* in its bucket */
     struct notify_progress progress[];    /* [target_count], then the strings */
 };
+
+/* The recent messages to a grouping target, as times of day. */
+struct notify_budget {
+    int64_t paid_ms; /* when they no longer count */
+    int64_t shared_ms;
+    int64_t reminded_ms;
+};
+
+/* The recent events of a subject or a group. */
+struct notify_history {
+    uint64_t key;
+    int64_t last_ms;
+    int64_t expiry_ms;
+    int64_t since_ms; /* start of the flapping, or of the window; or 0 */
+    unsigned start_count;
+    bool is_end;         /* the last event was one */
+    int64_t stays_ms[2]; /* the longest as active, and as ended */
+};
+
+ARRAY_STRUCT(notify_histories, struct notify_history);
 
 /* What the queue knows about a target. */
 struct notify_lane {
@@ -59,6 +125,7 @@ struct notify_lane {
     int64_t failing_since_s;
     char problem[NOTIFY_PROBLEM_SIZE]; /* empty unless it is failing */
     char report[NOTIFY_REPORT_SIZE];   /* the cause of its alert, or empty */
+    struct notify_budget budget;
 };
 
 /* Zeroed is empty. Lanes are added before entries. */
@@ -72,12 +139,17 @@ struct notify_queue {
     size_t waiting_count; /* entries that wait for any target */
     /* Entries that are no latest state: of other classes, and of alerts. */
     size_t expendable_counts[2];
+    struct notify_histories histories;
+    struct hash_table history_index;
 };
 
 static inline bool notify_entry_is_alert(const struct notify_entry *entry) {
     return (NOTIFY_ALERTS >> entry->notification.class & 1) != 0;
 }
 
+/* An entry that was queued without a tally for that target gets one. */
+struct notify_tally *notify_entry_tally(struct notify_entry *entry,
+                                        size_t lane);
 /* The set of targets that receive a class. */
 unsigned notify_queue_route(const struct notify_queue *queue,
                             enum notification_class class);
@@ -97,6 +169,16 @@ void notify_queue_remove(struct notify_queue *queue,
 /* The entry to drop if the queue exceeds a limit; otherwise NULL. */
 struct notify_entry *notify_queue_find_excess(const struct notify_queue *queue);
 void notify_queue_clear(struct notify_queue *queue);
+
+/* ==== History (notify_history.c) ========================================== */
+
+/* NULL if there is none. The next change of any history invalidates it. */
+const struct notify_history *
+notify_history_find(const struct notify_queue *queue, uint64_t key);
+/* Adds or replaces one. False if there is no room. */
+bool notify_history_put(struct notify_queue *queue,
+                        const struct notify_history *history);
+void notify_history_expire(struct notify_queue *queue, int64_t now_ms);
 
 /* ==== Routing (notify_route.c) ============================================ */
 
@@ -133,6 +215,13 @@ int notify_print_state(const struct notify_entry *entry,
                        struct qres_buffer *out);
 int notify_print_attempt(const struct notify_entry *entry, size_t lane,
                          struct qres_buffer *out);
+/* `absorbed` is the serial of an entry that no longer waits for it; or 0. */
+int notify_print_tally(const struct notify_entry *entry, size_t lane,
+                       uint64_t absorbed, struct qres_buffer *out);
+int notify_print_history(const struct notify_history *history,
+                         struct qres_buffer *out);
+int notify_print_budget(const struct notify_queue *queue, size_t lane,
+                        struct qres_buffer *out);
 
 /* Whether the intact lines of a file belong to this recorder. */
 bool notify_records_match(const struct notify_queue *queue, uint64_t owner,

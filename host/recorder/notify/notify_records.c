@@ -16,7 +16,7 @@
 #include "state_file.h"
 
 #define CHECKSUM_SIZE 9 /* with its space */
-#define NUMBER_MAX    10
+#define NUMBER_MAX    11
 #define STRING_MAX    7
 
 enum record_type {
@@ -27,17 +27,23 @@ enum record_type {
     ATTEMPT,
     ROUTE,
     REPORT,
+    PACING,
+    TALLY,
+    HISTORY,
+    BUDGET,
     RECORD_TYPE_COUNT
 };
 enum { FLAG_END = 1, FLAG_SINGLE = 2 };
+enum { TALLY_URGENCY = 3, TALLY_REMINDER = 4 };
 
 static const struct {
     const char *name;
     size_t number_count;
     size_t string_count;
 } layouts[RECORD_TYPE_COUNT] = {
-    {"owner", 2, 0},   {"target", 3, 1}, {"entry", 10, 7}, {"state", 5, 0},
-    {"attempt", 6, 0}, {"route", 4, 2},  {"report", 1, 1}};
+    {"owner", 2, 0},   {"target", 3, 1},  {"entry", 10, 7}, {"state", 5, 0},
+    {"attempt", 6, 0}, {"route", 4, 2},   {"report", 1, 1}, {"pacing", 7, 0},
+    {"tally", 11, 1},  {"history", 8, 0}, {"budget", 4, 0}};
 
 struct queue_record {
     enum record_type type;
@@ -106,6 +112,18 @@ static int print_route(const struct notify_entry *entry,
     return print_record(&record, out);
 }
 
+static int print_pacing(const struct notify_entry *entry,
+                        struct qres_buffer *out) {
+    const struct notify_pacing *pacing = &entry->pacing;
+    const struct queue_record record = {
+        PACING,
+        .numbers = {entry->subject, entry->serial, pacing->group, pacing->sort,
+                    (uint64_t)pacing->queued_ms, (uint64_t)pacing->flapping_ms,
+                    (uint64_t)pacing->settle_ms}};
+
+    return pacing->group != 0 ? print_record(&record, out) : QRES_OK;
+}
+
 int notify_print_entry(const struct notify_entry *entry,
                        struct qres_buffer *out) {
     const struct notification *own = &entry->notification;
@@ -121,7 +139,8 @@ int notify_print_entry(const struct notify_entry *entry,
     if (notify_entry_is_alert(entry)) {
         RETURN_IF_ERROR(print_route(entry, out));
     }
-    return print_record(&record, out);
+    RETURN_IF_ERROR(print_record(&record, out));
+    return print_pacing(entry, out);
 }
 
 int notify_print_state(const struct notify_entry *entry,
@@ -145,6 +164,44 @@ int notify_print_attempt(const struct notify_entry *entry, size_t lane,
     return print_record(&record, out);
 }
 
+int notify_print_tally(const struct notify_entry *entry, size_t lane,
+                       uint64_t absorbed, struct qres_buffer *out) {
+    const struct notify_tally *tally = &entry->progress[lane].tally;
+    struct queue_record record = {
+        TALLY,
+        {entry->subject, entry->serial, lane, absorbed, tally->id, tally->count,
+         (uint64_t)tally->first_ms, (uint64_t)tally->opened_ms,
+         (uint64_t)tally->window_ms,
+         (unsigned)tally->urgency | (tally->is_reminder ? TALLY_REMINDER : 0u)},
+        {tally->worst.text}};
+
+    memcpy(&record.numbers[10], &tally->worst.severity, sizeof(double));
+    return print_record(&record, out);
+}
+
+int notify_print_history(const struct notify_history *history,
+                         struct qres_buffer *out) {
+    const struct queue_record record = {
+        HISTORY, .numbers = {history->key, (uint64_t)history->last_ms,
+                             (uint64_t)history->expiry_ms,
+                             (uint64_t)history->since_ms, history->start_count,
+                             history->is_end, (uint64_t)history->stays_ms[0],
+                             (uint64_t)history->stays_ms[1]}};
+
+    return print_record(&record, out);
+}
+
+int notify_print_budget(const struct notify_queue *queue, size_t lane,
+                        struct qres_buffer *out) {
+    const struct notify_budget *budget = &queue->lanes[lane].budget;
+    const struct queue_record record = {
+        BUDGET, .numbers = {lane, (uint64_t)budget->paid_ms,
+                            (uint64_t)budget->shared_ms,
+                            (uint64_t)budget->reminded_ms}};
+
+    return budget->paid_ms != 0 ? print_record(&record, out) : QRES_OK;
+}
+
 static uint64_t sum_digests(const struct notify_queue *queue) {
     uint64_t sum = 0;
 
@@ -161,6 +218,9 @@ static int print_attempts(const struct notify_entry *entry, size_t lane_count,
             entry->progress[i].strikes != 0) {
             RETURN_IF_ERROR(notify_print_attempt(entry, i, out));
         }
+        if (entry->progress[i].tally.id != 0) {
+            RETURN_IF_ERROR(notify_print_tally(entry, i, 0, out));
+        }
     }
     return QRES_OK;
 }
@@ -173,6 +233,10 @@ int notify_print_queue(const struct notify_queue *queue, uint64_t owner,
     RETURN_IF_ERROR(print_record(&record, out));
     for (size_t i = 0; i < queue->lane_count; i++) {
         RETURN_IF_ERROR(notify_print_lane(queue, i, out));
+        RETURN_IF_ERROR(notify_print_budget(queue, i, out));
+    }
+    for (size_t i = 0; i < queue->histories.count; i++) {
+        RETURN_IF_ERROR(notify_print_history(&queue->histories.items[i], out));
     }
     for (const struct notify_entry *entry = queue->first; entry != NULL;
          entry = entry->next) {
@@ -250,11 +314,12 @@ struct queue_loader {
     struct queue_record route; /* the latest, which precedes its entry */
 };
 
-/* While loading, an entry waits for this in place of the removed targets. */
-#define REMOVED_TARGET (1u << NOTIFY_TARGET_MAX)
-
 static int64_t limit_number(uint64_t number, int64_t max) {
     return number < (uint64_t)max ? (int64_t)number : max;
+}
+
+static int64_t limit_ms(uint64_t number) {
+    return limit_number(number, 1000 * ALERT_TIME_MAX_S);
 }
 
 static void load_target(struct queue_loader *loader,
@@ -301,7 +366,7 @@ static unsigned load_targets(const struct queue_loader *loader, uint64_t stored,
 
 static void load_state(const struct queue_loader *loader,
                        struct notify_entry *entry, const uint64_t *numbers) {
-    unsigned waiting = load_targets(loader, numbers[2], REMOVED_TARGET);
+    unsigned waiting = load_targets(loader, numbers[2], NOTIFY_REMOVED_TARGET);
 
     entry->notification.repeat = (unsigned)limit_number(numbers[3], INT_MAX);
     entry->sent_s = limit_number(numbers[4], ALERT_TIME_MAX_S);
@@ -357,6 +422,7 @@ static void load_attempt(const struct queue_loader *loader,
         if (numbers[2] < NOTIFY_TARGET_MAX &&
             ((loader->lanes[numbers[2]] & entry->waiting) >> i & 1) != 0) {
             entry->progress[i] = (struct notify_progress){
+                .tally = entry->progress[i].tally,
                 .attempts = (unsigned)limit_number(numbers[3], INT_MAX),
                 .strikes = (unsigned)limit_number(numbers[4], INT_MAX),
                 .process = (int)limit_number(numbers[5], INT_MAX)};
@@ -364,21 +430,100 @@ static void load_attempt(const struct queue_loader *loader,
     }
 }
 
-static void load_change(const struct queue_loader *loader,
-                        const struct queue_record *record) {
-    struct notify_entry *entry =
-        notify_queue_find(loader->queue, record->numbers[0]);
-
-    while (entry != NULL && entry->serial != record->numbers[1]) {
+/* `entry` or an earlier one of its subject; or NULL. */
+static struct notify_entry *find_serial(struct notify_entry *entry,
+                                        uint64_t serial) {
+    while (entry != NULL && entry->serial != serial) {
         entry = entry->earlier;
     }
+    return entry;
+}
+
+static void load_tally(const struct queue_loader *loader,
+                       struct notify_entry *entry,
+                       const struct queue_record *record) {
+    const uint64_t *numbers = record->numbers;
+    struct notify_entry *absorbed = find_serial(entry->earlier, numbers[3]);
+    unsigned targets = load_targets(
+        loader, numbers[2] < NOTIFY_TARGET_MAX ? 1u << numbers[2] : 0,
+        NOTIFY_REMOVED_TARGET);
+    unsigned owners = (targets & entry->waiting) == NOTIFY_REMOVED_TARGET
+                          ? ~loader->known
+                          : targets & entry->waiting;
+    struct notify_tally tally = {
+        .id = numbers[4],
+        .count = (unsigned)limit_number(numbers[5], INT_MAX),
+        .first_ms = limit_ms(numbers[6]),
+        .opened_ms = limit_ms(numbers[7]),
+        .window_ms = limit_ms(numbers[8]),
+        .urgency = (enum notify_urgency)(numbers[9] & TALLY_URGENCY),
+        .is_reminder = (numbers[9] & TALLY_REMINDER) != 0};
+
+    memcpy(&tally.worst.severity, &numbers[10], sizeof(double));
+    (void)snprintf(tally.worst.text, sizeof tally.worst.text, "%s",
+                   record->strings[0]);
+    for (size_t i = 0; i < loader->queue->lane_count; i++) {
+        if ((owners >> i & 1) != 0) {
+            entry->progress[i].tally = tally;
+        }
+    }
+    if (absorbed != NULL) {
+        notify_queue_set_waiting(loader->queue, absorbed,
+                                 absorbed->waiting & ~targets);
+        notify_queue_release(loader->queue, absorbed);
+    }
+}
+
+static void load_history(struct notify_queue *queue, const uint64_t *numbers) {
+    const struct notify_history history = {
+        .key = numbers[0],
+        .last_ms = limit_ms(numbers[1]),
+        .expiry_ms = limit_ms(numbers[2]),
+        .since_ms = limit_ms(numbers[3]),
+        .start_count = (unsigned)limit_number(numbers[4], INT_MAX),
+        .is_end = numbers[5] != 0,
+        .stays_ms = {limit_ms(numbers[6]), limit_ms(numbers[7])}};
+
+    (void)notify_history_put(queue, &history);
+}
+
+static void load_budget(const struct queue_loader *loader,
+                        const uint64_t *numbers) {
+    for (size_t i = 0; i < loader->queue->lane_count; i++) {
+        if (numbers[0] < NOTIFY_TARGET_MAX &&
+            (loader->lanes[numbers[0]] >> i & 1) != 0) {
+            loader->queue->lanes[i].budget = (struct notify_budget){
+                limit_ms(numbers[1]), limit_ms(numbers[2]),
+                limit_ms(numbers[3])};
+        }
+    }
+}
+
+static void load_change(const struct queue_loader *loader,
+                        const struct queue_record *record) {
+    const uint64_t *numbers = record->numbers;
+    struct notify_entry *entry =
+        find_serial(notify_queue_find(loader->queue, numbers[0]), numbers[1]);
+
     if (entry == NULL && record->type == ENTRY) {
         entry = load_entry(loader, record);
     }
-    if (entry != NULL && record->type == ATTEMPT) {
-        load_attempt(loader, entry, record->numbers);
-    } else if (entry != NULL) {
-        load_state(loader, entry, record->numbers);
+    if (entry == NULL) {
+        return;
+    }
+    if (record->type == ATTEMPT) {
+        load_attempt(loader, entry, numbers);
+    } else if (record->type == PACING) {
+        entry->pacing = (struct notify_pacing){
+            .group = numbers[2],
+            .sort = (unsigned)limit_number(numbers[3], INT_MAX),
+            .queued_ms = limit_ms(numbers[4]),
+            .flapping_ms = limit_ms(numbers[5]),
+            .settle_ms = limit_ms(numbers[6])};
+    } else if (record->type == TALLY) {
+        load_tally(loader, entry, record);
+    } else {
+        load_state(loader, entry, numbers);
     }
 }
 
@@ -388,12 +533,12 @@ static void load_change(const struct queue_loader *loader,
  */
 static bool replace_removed(struct notify_queue *queue,
                             struct notify_entry *entry) {
-    bool is_orphan = (entry->waiting & REMOVED_TARGET) != 0;
+    bool is_orphan = (entry->waiting & NOTIFY_REMOVED_TARGET) != 0;
     unsigned heirs = is_orphan ? notify_route_heirs(queue, entry) : 0;
 
-    entry->audience &= ~REMOVED_TARGET;
+    entry->audience &= ~NOTIFY_REMOVED_TARGET;
     notify_queue_set_waiting(queue, entry,
-                             (entry->waiting & ~REMOVED_TARGET) | heirs);
+                             (entry->waiting & ~NOTIFY_REMOVED_TARGET) | heirs);
     notify_queue_release(queue, entry);
     return !is_orphan || heirs != 0;
 }
@@ -415,6 +560,10 @@ size_t notify_records_load(struct notify_queue *queue,
             load_report(queue, &record);
         } else if (record.type == ROUTE) {
             loader.route = record;
+        } else if (record.type == HISTORY) {
+            load_history(queue, record.numbers);
+        } else if (record.type == BUDGET) {
+            load_budget(&loader, record.numbers);
         } else if (record.type != OWNER) {
             load_change(&loader, &record);
         }

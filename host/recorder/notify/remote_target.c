@@ -236,6 +236,7 @@ bool remote_target_open(struct notify_target *opened,
                         uv_loop_t *loop) {
     const struct remote_type *type = &remote_types[setting->kind];
     const char *redirect = setting->options[REMOTE_ACCEPT_REDIRECT];
+    const char *group = setting->options[REMOTE_GROUP];
     bool wants_only_rules =
         event_classes_select(settings->notify) == 1u << NOTIFY_RULE;
     struct remote_target *target = calloc(1, sizeof *target);
@@ -253,6 +254,9 @@ bool remote_target_open(struct notify_target *opened,
                                         .send = send_remote,
                                         .close = close_remote,
                                         .backs_off = true};
+    target->type.lists_parts = setting->kind == REMOTE_WEBHOOK;
+    target->type.is_grouping = !target->type.lists_parts ||
+                               (group != NULL && strcmp(group, "yes") == 0);
     target->loop = loop;
     target->setting = setting;
     target->request.kind = setting->kind;

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "grouping.h"
 #include "unprotected.h"
 #include "wall_clock.h"
 
@@ -92,6 +93,10 @@ static void withdraw_report(struct notifier *notifier, const char *cause) {
         /* Only a further attempt can end the failure of this target. */
         bool needs_end = lane->problem[0] != '\0' && lane->waiting_count == 1;
 
+        /* An entry that stands for earlier events still has to end them. */
+        if ((unsent >> i & 1) != 0 && grouping_has_absorbed(entry, i)) {
+            unsent &= ~(1u << i);
+        }
         if ((unsent >> i & 1) != 0 && entry->notification.repeat == 0 &&
             !needs_end) {
             entry->audience &= ~(1u << i);

@@ -7,6 +7,7 @@
 #define QRES_HOST_NOTIFICATION_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "event_kinds.h"
@@ -17,6 +18,21 @@
 #define NOTIFICATION_SITE_LABEL   "Recorder: "
 #define DASHBOARD_URL_MAX         200
 #define NOTIFICATION_LINK_SIZE    (DASHBOARD_URL_MAX + 40)
+
+#define NOTIFICATION_WORST_SIZE 40
+#define NOTIFICATION_PARTS_SIZE 20000 /* of `parts` as JSON */
+#define NOTIFICATION_PART_MAX   64
+
+/* One of the alerts in a message. Spec: spec/notification-grouping.md 5. */
+struct notification_part {
+    const struct notification *latest; /* its event */
+    uint64_t id;
+    int64_t first_ms;
+    unsigned excursion_count;
+    bool is_active;
+    bool is_flapping;
+    char worst[NOTIFICATION_WORST_SIZE]; /* empty: unknown */
+};
 
 /* Identifiers are shown as 16 hexadecimal digits. */
 struct notification {
@@ -39,6 +55,8 @@ struct notification {
     unsigned priority; /* of its rule, from 1 to 5; or 0 */
     const char *site;  /* not queued, but added for each attempt */
     const char *link;  /* likewise; it opens the alert in the dashboard */
+    const struct notification_part *parts; /* only for a grouping target */
+    size_t part_count;
 };
 
 /* Returns the message with a line that names the site, which may be `out`. */
@@ -102,6 +120,8 @@ struct target_type {
     const char *(*find_obstacle)(const void *context);
     bool keeps_order;  /* running deliveries cannot overtake each other */
     bool backs_off;    /* all notifications share the delay after a failure */
+    bool is_grouping;  /* people read it, so notifications share messages */
+    bool lists_parts;  /* a message must have room for all of its parts */
     const void *login; /* equal for the recipients of one account; or NULL */
 };
 

@@ -297,20 +297,54 @@ void notification_write_extras(const struct notification *notification,
     }
 }
 
+static void write_webhook_time(struct json *json, const char *key,
+                               int64_t time_ms) {
+    char time[40];
+
+    wall_clock_format_us((uint64_t)time_ms * 1000, 3, time);
+    json_text(json, key, time);
+}
+
+static void write_webhook_parts(const struct notification *notification,
+                                struct json *json) {
+    json_open(json, "alerts", '[');
+    for (size_t i = 0; i < notification->part_count; i++) {
+        const struct notification_part *part = &notification->parts[i];
+        const struct notification *latest = part->latest;
+
+        json_open(json, NULL, '{');
+        write_webhook_id(json, "part_id", part->id);
+        write_webhook_id(json, "alert_id", latest->alert_id);
+        json_text(json, "rule", latest->rule);
+        json_text(json, "kind", latest->kind);
+        json_text(json, "stream", latest->stream);
+        json_text(json, "series", latest->series);
+        json_text(json, "state", part->is_active ? "active" : "ended");
+        json_bool(json, "is_flapping", part->is_flapping);
+        json_count(json, "excursions", part->excursion_count);
+        json_count(json, "repeat", latest->repeat);
+        write_webhook_time(json, "time", latest->time_ms);
+        write_webhook_time(json, "first_time",
+                           part->excursion_count != 0 ? part->first_ms
+                                                      : latest->time_ms);
+        json_text(json, "worst", part->worst[0] != '\0' ? part->worst : NULL);
+        json_close(json, '}');
+    }
+    json_close(json, ']');
+}
+
 /* Receivers give the keys id, type and priority meanings of their own. */
 static void write_webhook(const struct remote_request *request,
                           const struct notification *notification, FILE *out) {
     struct json json = {.to = out};
     char chat[CHAT_SIZE] = "";
-    char time[40];
 
     (void)request;
-    wall_clock_format_us((uint64_t)notification->time_ms * 1000, 3, time);
     format_chat(notification, chat);
     json_open_compact(&json, NULL, '{');
     write_webhook_id(&json, "notification_id", notification->id);
     write_webhook_id(&json, "alert_id", notification->alert_id);
-    json_text(&json, "time", time);
+    write_webhook_time(&json, "time", notification->time_ms);
     json_text(&json, "kind", notification->kind);
     json_bool(&json, "is_end", notification->is_end);
     json_count(&json, "repeat", notification->repeat);
@@ -323,6 +357,9 @@ static void write_webhook(const struct remote_request *request,
     json_text(&json, "content", chat);               /* Discord */
     json_text(&json, "site", notification->site);
     notification_write_extras(notification, &json);
+    if (notification->parts != NULL) {
+        write_webhook_parts(notification, &json);
+    }
     json_close(&json, '}');
 }
 

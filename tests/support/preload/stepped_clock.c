@@ -22,6 +22,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -65,15 +66,20 @@ static __thread int is_main_thread;
 
 __attribute__((constructor)) static void connect_to_test(void) {
     const char *directory = getenv("STEPPED_CLOCK");
+    const char *parent = getenv("STEPPED_PARENT");
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     char path[4096];
+    char process[16];
 
     (void)snprintf(path, sizeof path, "%s/clock", directory);
     (void)snprintf(address.sun_path, sizeof address.sun_path, "%s/control",
                    directory);
     clock_us = mmap(NULL, 2 * sizeof *clock_us, PROT_READ, MAP_SHARED,
                     open(path, O_RDONLY | O_CLOEXEC), 0);
-    if (clock_us != MAP_FAILED && getenv("STEPPED_PARENT") != NULL) {
+    /* A reload executes the recorder again in the same process. */
+    (void)snprintf(process, sizeof process, "%d", (int)getpid());
+    if (clock_us != MAP_FAILED && parent != NULL &&
+        strcmp(parent, process) != 0) {
         return;
     }
     control = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
@@ -85,7 +91,7 @@ __attribute__((constructor)) static void connect_to_test(void) {
     if (getenv("STEPPED_CHILDREN") == NULL) {
         (void)unsetenv("LD_PRELOAD");
     }
-    (void)setenv("STEPPED_PARENT", "1", 1);
+    (void)setenv("STEPPED_PARENT", process, 1);
 }
 
 /* Each reading is later than the last, or a loop that waits would not end. */

@@ -1,0 +1,375 @@
+/*
+ * grouping_events.c: detects flapping and bursts, and folds waiting entries.
+ *
+ * Module: recorder/notify. Spec: spec/notification-grouping.md 2 and 3. Times
+ * are times of day, so that they survive a restart.
+ */
+#include "grouping.h"
+
+#include <string.h>
+
+#include "rule_report.h"
+#include "utf8.h"
+#include "wall_clock.h"
+
+#define WINDOW_QUIET_MS (2 * MINUTE_MS)
+#define WINDOW_MAX_MS   (5 * MINUTE_MS)
+
+#define FLAPPING_STARTS 3
+#define SETTLE_MIN_MS   (5 * MINUTE_MS)
+#define SETTLE_MAX_MS   (31 * MINUTE_MS) /* a half-hourly cycle, with jitter */
+#define STAY_DECAY      8 /* a stay is forgotten in so many times its length */
+
+#define QUIET_GROUP_MS (180 * MINUTE_MS)
+#define NEW_GROUP_MS   (720 * MINUTE_MS)
+
+/* Added to a group, these are the keys of its histories. */
+enum group_history { GROUP_STARTS, GROUP_ENDS, GROUP_ANY_START };
+
+/* ---- histories ---------------------------------------------------------- */
+
+/* Returns a zeroed one in place of one from before the clock was set back. */
+static struct notify_history recall(const struct notify_queue *queue,
+                                    uint64_t key, int64_t now_ms) {
+    const struct notify_history *found = notify_history_find(queue, key);
+
+    return found != NULL && found->last_ms <= now_ms &&
+                   now_ms <= found->expiry_ms
+               ? *found
+               : (struct notify_history){.key = key};
+}
+
+/* The record is appended together with the entry. */
+static bool remember(struct notifier *notifier, struct notify_history *history,
+                     int64_t now_ms, int64_t duration_ms) {
+    history->last_ms = now_ms;
+    history->expiry_ms = now_ms + duration_ms;
+    if (!notify_history_put(&notifier->queue, history)) {
+        return false;
+    }
+    notifier->file.is_stale |=
+        notify_print_history(history, &notifier->file.records) != QRES_OK;
+    return true;
+}
+
+/* ---- flapping ----------------------------------------------------------- */
+
+/* The time without a change after which the present state is final. */
+static int64_t find_settle_ms(const struct notify_history *history) {
+    int64_t settle_ms = history->stays_ms[history->is_end] * 3 / 2;
+
+    return settle_ms < SETTLE_MIN_MS   ? SETTLE_MIN_MS
+           : settle_ms > SETTLE_MAX_MS ? SETTLE_MAX_MS
+                                       : settle_ms;
+}
+
+static void note_stay(struct notify_history *history, int64_t stay_ms) {
+    int64_t *longest_ms = &history->stays_ms[history->is_end];
+
+    for (size_t i = 0; i < 2; i++) {
+        int64_t decayed_ms = history->stays_ms[i] - stay_ms / STAY_DECAY;
+
+        history->stays_ms[i] = decayed_ms > 0 ? decayed_ms : 0;
+    }
+    *longest_ms = stay_ms > *longest_ms ? stay_ms : *longest_ms;
+}
+
+/* Returns whether the event is held because its alert is known to flap. */
+static bool track_subject(struct notifier *notifier, struct notify_entry *model,
+                          bool is_excursion) {
+    struct notify_pacing *pacing = &model->pacing;
+    const int64_t now_ms = pacing->queued_ms;
+    const bool is_end = model->notification.is_end;
+    struct notify_history history =
+        recall(&notifier->queue, model->subject, now_ms);
+    int64_t stay_ms = history.last_ms != 0 ? now_ms - history.last_ms : 0;
+    /* After a final message that reported an end, the next start is news. */
+    bool is_known = history.since_ms != 0 &&
+                    !(history.is_end && stay_ms >= find_settle_ms(&history));
+
+    note_stay(&history, stay_ms);
+    history.is_end = is_end;
+    if (is_excursion && history.since_ms == 0 &&
+        ++history.start_count >= FLAPPING_STARTS) {
+        history.since_ms = now_ms;
+    }
+    (void)remember(notifier, &history, now_ms, SETTLE_MAX_MS);
+    pacing->flapping_ms = history.since_ms;
+    pacing->settle_ms = history.since_ms != 0 ? find_settle_ms(&history) : 0;
+    return is_known && (is_end || is_excursion);
+}
+
+/* ---- groups ------------------------------------------------------------- */
+
+static uint64_t identify_group(const struct hook_event *event,
+                               const struct notification *notification) {
+    /* One lost source leaves many rules unable to fire. */
+    bool has_peers = notification->class == NOTIFY_INCIDENT ||
+                     (event->key.kind == ALERT_UNPROTECTED &&
+                      strncmp(notification->series, "rule:", 5) == 0);
+
+    if (event->report != NULL) {
+        return alert_hash(alert_hash(event->key.node != 0, "rule"),
+                          event->report->rule);
+    }
+    return alert_hash(
+        alert_hash(alert_hash(0, event_pair_find(event->kind)->start),
+                   notification->stream),
+        has_peers ? "" : notification->series);
+}
+
+static int64_t end_window(const struct notify_history *window) {
+    int64_t quiet_ms = window->last_ms + WINDOW_QUIET_MS;
+    int64_t latest_ms = window->since_ms + WINDOW_MAX_MS;
+
+    return window->since_ms == 0  ? window->last_ms
+           : quiet_ms < latest_ms ? quiet_ms
+                                  : latest_ms;
+}
+
+/* Returns the start of the window in which the event waits, or 0. */
+static int64_t join_window(struct notifier *notifier,
+                           const struct notify_pacing *pacing, bool is_end) {
+    const int64_t now_ms = pacing->queued_ms;
+    struct notify_history ends =
+        recall(&notifier->queue, pacing->group + GROUP_ENDS, now_ms);
+    struct notify_history own =
+        is_end ? ends
+               : recall(&notifier->queue, pacing->group + GROUP_STARTS, now_ms);
+    /* No start has followed the group's good news, which must not stand. */
+    bool is_relapse = !is_end && ends.start_count == 0 && ends.last_ms != 0 &&
+                      end_window(&ends) <= now_ms;
+
+    if (own.last_ms == 0 || now_ms - own.last_ms > WINDOW_QUIET_MS ||
+        is_relapse) {
+        own.since_ms = 0;
+    } else if (end_window(&own) <= now_ms) {
+        own.since_ms = now_ms;
+    }
+    own.start_count = 0;
+    if (is_relapse) {
+        ends.start_count = 1;
+        (void)remember(notifier, &ends, ends.last_ms, 2 * WINDOW_MAX_MS);
+    }
+    return remember(notifier, &own, now_ms, 2 * WINDOW_MAX_MS) ? own.since_ms
+                                                               : 0;
+}
+
+int64_t grouping_find_window_end(const struct notify_queue *queue,
+                                 const struct notify_entry *entry,
+                                 const struct notify_tally *tally) {
+    const struct notify_history *window = notify_history_find(
+        queue,
+        entry->pacing.group +
+            (tally->urgency == URGENCY_NONE ? GROUP_ENDS : GROUP_STARTS));
+
+    return window != NULL && tally->window_ms != 0 &&
+                   window->since_ms == tally->window_ms
+               ? end_window(window)
+               : 0;
+}
+
+static enum notify_urgency rate_start(struct notifier *notifier,
+                                      const struct notify_pacing *pacing) {
+    const int64_t now_ms = pacing->queued_ms;
+    struct notify_history starts =
+        recall(&notifier->queue, pacing->group + GROUP_ANY_START, now_ms);
+    const int64_t last_ms = starts.last_ms;
+    const bool is_quiet = starts.start_count < FLAPPING_STARTS ||
+                          now_ms - last_ms > QUIET_GROUP_MS;
+
+    starts.start_count += starts.start_count < FLAPPING_STARTS;
+    (void)remember(notifier, &starts, now_ms, NEW_GROUP_MS);
+    return last_ms == 0 ? URGENCY_NEW
+           : is_quiet   ? URGENCY_QUIET
+                        : URGENCY_START;
+}
+
+/* ---- tallies ------------------------------------------------------------ */
+
+/* A much worse finding, or the end of a silence, raises a start again. */
+static bool is_new_excursion(struct notify_queue *queue,
+                             const struct notify_entry *model) {
+    const struct notify_entry *latest =
+        notify_queue_find(queue, model->subject);
+
+    return !model->notification.is_end &&
+           (latest == NULL || latest->notification.is_end ||
+            !notify_entry_is_alert(latest) ||
+            latest->notification.alert_id != model->notification.alert_id);
+}
+
+struct notify_tally grouping_assess(struct notifier *notifier,
+                                    const struct hook_event *event,
+                                    struct notify_entry *model) {
+    const struct notification *own = &model->notification;
+    const int64_t now_ms = (int64_t)(wall_clock_us() / 1000);
+    const bool is_excursion = is_new_excursion(&notifier->queue, model);
+    struct notify_tally tally = {
+        .id = model->serial, .opened_ms = now_ms, .first_ms = own->time_ms};
+    enum notify_urgency urgency;
+    bool is_held;
+
+    if ((model->waiting & notifier->grouping_targets) == 0) {
+        return tally;
+    }
+    model->pacing = (struct notify_pacing){
+        .group = identify_group(event, own),
+        .sort = event->report != NULL ? event->report->kind : own->is_end,
+        .queued_ms = now_ms};
+    tally.count = is_excursion;
+    if (event->report != NULL) {
+        tally.count += event->report->unsent_count;
+        tally.worst = grouping_find_worst(event->report);
+    }
+    if (is_excursion && event->alert != NULL &&
+        event->alert->start_s >= UNSET_CLOCK_END_S &&
+        event->alert->start_s <= now_ms / 1000) {
+        tally.first_ms = 1000 * event->alert->start_s;
+    }
+    is_held = !model->is_single && track_subject(notifier, model, is_excursion);
+    urgency = own->is_end ? URGENCY_NONE : rate_start(notifier, &model->pacing);
+    if (!is_held) {
+        tally.urgency = urgency;
+        tally.window_ms = join_window(notifier, &model->pacing, own->is_end);
+    }
+    return tally;
+}
+
+struct notify_worst grouping_find_worst(const struct rule_report *report) {
+    struct notify_worst worst = {.severity = report->severity};
+
+    memcpy(worst.text, report->worst,
+           utf8_prefix_size((const uint8_t *)report->worst,
+                            strlen(report->worst), sizeof worst.text - 1));
+    return worst;
+}
+
+void grouping_keep_worst(struct notify_worst *worst,
+                         const struct notify_worst *other) {
+    if (other->text[0] != '\0' &&
+        (worst->text[0] == '\0' || other->severity > worst->severity)) {
+        *worst = *other;
+    }
+}
+
+static void add_tally(struct notify_tally *later,
+                      const struct notify_tally *earlier) {
+    if (earlier->is_reminder) {
+        return;
+    }
+    /* If a failed attempt did arrive, the receiver sees the repetition. */
+    later->id = earlier->id;
+    later->opened_ms = earlier->opened_ms;
+    if (earlier->count != 0) {
+        later->first_ms = earlier->first_ms;
+    }
+    if (earlier->count != 0 || later->count == 0) {
+        grouping_keep_worst(&later->worst, &earlier->worst);
+    }
+    later->count += earlier->count;
+    if (earlier->urgency != URGENCY_NONE &&
+        (later->urgency == URGENCY_NONE || later->window_ms != 0)) {
+        later->window_ms = earlier->window_ms;
+    }
+    if (earlier->urgency > later->urgency) {
+        later->urgency = earlier->urgency;
+    }
+}
+
+/* Moves the tally of the previous waiting entry, and prints the result. */
+static int absorb_earlier(struct notifier *notifier, struct notify_entry *entry,
+                          size_t lane, bool must_print) {
+    struct notify_progress *progress = &entry->progress[lane];
+    struct qres_buffer *records = &notifier->file.records;
+    struct notify_entry *earlier = entry->earlier;
+    const unsigned bit = 1u << lane;
+    uint64_t serial;
+
+    while (earlier != NULL && (earlier->waiting & bit) == 0) {
+        earlier = earlier->earlier;
+    }
+    if (earlier == NULL || earlier->pacing.group == 0 ||
+        (earlier->running & bit) != 0) {
+        return must_print ? notify_print_tally(entry, lane, 0, records)
+                          : QRES_OK;
+    }
+    add_tally(notify_entry_tally(entry, lane),
+              notify_entry_tally(earlier, lane));
+    progress->due_ms = earlier->progress[lane].due_ms;
+    progress->attempts = earlier->progress[lane].attempts;
+    serial = earlier->serial;
+    notify_queue_set_waiting(&notifier->queue, earlier,
+                             earlier->waiting & ~bit);
+    notify_queue_release(&notifier->queue, earlier);
+    return notify_print_tally(entry, lane, serial, records);
+}
+
+int grouping_admit(struct notifier *notifier, struct notify_entry *entry,
+                   const struct notify_tally *tally) {
+    int result = QRES_OK;
+
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        if (((entry->waiting & notifier->grouping_targets) >> i & 1) != 0) {
+            entry->progress[i].tally = *tally;
+            if (absorb_earlier(notifier, entry, i, true) != QRES_OK) {
+                result = QRES_E_MEMORY;
+            }
+        }
+    }
+    return result;
+}
+
+bool grouping_has_absorbed(const struct notify_entry *entry, size_t lane) {
+    const struct notify_tally *tally = &entry->progress[lane].tally;
+
+    return tally->id != 0 && tally->id != entry->serial && !tally->is_reminder;
+}
+
+void grouping_fold(struct notifier_target *target) {
+    struct notifier *notifier = target->notifier;
+    struct notify_file *file = &notifier->file;
+    int result = QRES_OK;
+
+    for (struct notify_entry *entry = notifier->queue.first; entry != NULL;
+         entry = entry->next) {
+        if (entry->pacing.group != 0 &&
+            ((entry->waiting & ~entry->running) >> target->lane & 1) != 0 &&
+            absorb_earlier(notifier, entry, target->lane, false) != QRES_OK) {
+            result = QRES_E_MEMORY;
+        }
+    }
+    if (result != QRES_OK || file->records.size != 0) {
+        notify_file_append(file, result);
+    }
+}
+
+/* ---- reminders ---------------------------------------------------------- */
+
+void grouping_mark_reminder(struct notifier *notifier,
+                            struct notify_entry *entry, unsigned targets) {
+    struct notify_file *file = &notifier->file;
+
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        if (((targets & notifier->grouping_targets) >> i & 1) == 0) {
+            continue;
+        }
+        entry->progress[i].tally = (struct notify_tally){
+            .id = alert_hash(entry->serial + entry->notification.repeat, "r"),
+            .opened_ms = 1000 * entry->sent_s,
+            .first_ms = entry->notification.time_ms,
+            .is_reminder = true};
+        notify_file_append(file,
+                           notify_print_tally(entry, i, 0, &file->records));
+    }
+}
+
+unsigned grouping_find_reminded(const struct notifier *notifier,
+                                const struct notify_entry *entry) {
+    unsigned targets = 0;
+
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        targets |= (unsigned)entry->progress[i].tally.is_reminder << i;
+    }
+    return targets & entry->waiting & ~entry->running;
+}

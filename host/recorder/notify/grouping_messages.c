@@ -1,0 +1,467 @@
+/*
+ * grouping_messages.c: decides when entries are sent, and which go together.
+ *
+ * Module: recorder/notify. Spec: spec/notification-grouping.md 2 to 5.
+ */
+#include "grouping.h"
+
+#include <string.h>
+
+#define SUMMARY_MIN_MS (15 * MINUTE_MS)
+#define SUMMARY_MAX_MS (240 * MINUTE_MS)
+/* A review queues a reminder a few seconds after it is due. */
+#define REMINDER_SLACK_MS MINUTE_MS
+
+/* About 60 + 144 messages a day, of the 250 that ntfy.sh accepts. */
+#define MESSAGE_COST_MS    (10 * MINUTE_MS)
+#define LOAD_MAX           60
+#define DEBT_MAX_MS        ((LOAD_MAX + 10) * MESSAGE_COST_MS)
+#define SHARED_INTERVAL_MS (15 * MINUTE_MS)
+
+#define SHARED_REJECTION_MAX 3
+#define PART_JSON_SIZE       350 /* without its stream, series and rule */
+
+_Static_assert(NOTIFICATION_PARTS_SIZE / PART_JSON_SIZE < NOTIFICATION_PART_MAX,
+               "a webhook receives every part");
+
+/* The entries that may share a message have the same topic. */
+enum { TOPIC_NONE, TOPIC_REMINDERS, TOPIC_SUMMARY };
+
+static int64_t time_of_day_ms(const struct notifier_target *target) {
+    return (int64_t)target->notifier->wall_ms;
+}
+
+static struct notify_budget *budget_of(const struct notifier_target *target) {
+    return &target->notifier->queue.lanes[target->lane].budget;
+}
+
+/* A recorder that stops holds nothing back, because it may not run again. */
+static bool is_flushing(const struct notifier_target *target) {
+    return target->notifier->phase == NOTIFIER_STOPPING;
+}
+
+/* A wait ends at once if the clock was set back to before its start. */
+static int64_t end_wait(const struct notifier_target *target, int64_t start_ms,
+                        int64_t duration_ms) {
+    return start_ms <= time_of_day_ms(target) ? start_ms + duration_ms : 0;
+}
+
+/* Entries that release 0.6 has queued keep their own messages. */
+static bool can_share(const struct notifier_target *target,
+                      const struct notify_entry *entry) {
+    const struct notify_progress *progress = &entry->progress[target->lane];
+
+    return (entry->pacing.group != 0 || progress->tally.is_reminder) &&
+           progress->strikes < SHARED_REJECTION_MAX;
+}
+
+static bool is_flapping(const struct notifier_target *target,
+                        const struct notify_entry *entry) {
+    return !entry->progress[target->lane].tally.is_reminder &&
+           end_wait(target, entry->pacing.queued_ms, entry->pacing.settle_ms) >
+               time_of_day_ms(target);
+}
+
+static uint64_t find_topic(const struct notifier_target *target,
+                           struct notify_entry *entry) {
+    const struct notify_tally *tally = notify_entry_tally(entry, target->lane);
+
+    if (tally->is_reminder) {
+        return TOPIC_REMINDERS;
+    }
+    if (!is_flapping(target, entry)) {
+        return entry->pacing.group + 1 + entry->pacing.sort;
+    }
+    return tally->urgency != URGENCY_NONE ? entry->pacing.group
+           : tally->count != 0            ? TOPIC_SUMMARY
+                                          : TOPIC_NONE;
+}
+
+/* ---- times -------------------------------------------------------------- */
+
+/* The reminders of all alerts fall in step with the first one. */
+static int64_t find_reminder_time(const struct notifier_target *target,
+                                  const struct notify_tally *tally) {
+    int64_t next_ms = end_wait(target, budget_of(target)->reminded_ms,
+                               1000 * target->notifier->repeat_s);
+
+    return tally->opened_ms >= next_ms ? 0 : next_ms + REMINDER_SLACK_MS;
+}
+
+static int64_t find_summary_time(const struct notifier_target *target,
+                                 const struct notify_entry *entry,
+                                 const struct notify_tally *tally) {
+    int64_t age_ms = tally->opened_ms - entry->pacing.flapping_ms;
+    int64_t interval_ms = SUMMARY_MIN_MS + (age_ms > 0 ? age_ms : 0);
+
+    return end_wait(target, tally->opened_ms,
+                    interval_ms < SUMMARY_MAX_MS ? interval_ms
+                                                 : SUMMARY_MAX_MS);
+}
+
+/* The time of day from which an entry is due, if the budget allows. */
+static int64_t find_due_time(const struct notifier_target *target,
+                             struct notify_entry *entry) {
+    const struct notify_tally *tally = notify_entry_tally(entry, target->lane);
+    const uint64_t topic = find_topic(target, entry);
+    const int64_t settled_ms =
+        entry->pacing.queued_ms + entry->pacing.settle_ms;
+    int64_t due_ms;
+
+    if (topic == TOPIC_REMINDERS) {
+        return find_reminder_time(target, tally);
+    }
+    if (topic == TOPIC_NONE) {
+        return settled_ms;
+    }
+    if (is_flushing(target)) {
+        return 0;
+    }
+    if (topic == TOPIC_SUMMARY) {
+        due_ms = find_summary_time(target, entry, tally);
+        return due_ms < settled_ms ? due_ms : settled_ms;
+    }
+    due_ms = grouping_find_window_end(&target->notifier->queue, entry, tally);
+    return due_ms <= time_of_day_ms(target) + SUMMARY_MIN_MS ? due_ms : 0;
+}
+
+/* ---- budget ------------------------------------------------------------- */
+
+/* The time that the recent messages need to be paid off. */
+static int64_t find_debt_ms(const struct notifier_target *target) {
+    int64_t debt_ms = budget_of(target)->paid_ms - time_of_day_ms(target);
+
+    /* Twice the limit is possible only if the clock was set back. */
+    return debt_ms > 0 && debt_ms <= 2 * DEBT_MAX_MS ? debt_ms : 0;
+}
+
+/* `running` counts the other attempts, which are charged when they succeed. */
+static bool can_afford(const struct notifier_target *target,
+                       const struct notify_entry *entry, unsigned running) {
+    static const int64_t load_limits[] = {[URGENCY_NONE] = LOAD_MAX / 2,
+                                          [URGENCY_START] = LOAD_MAX * 3 / 4,
+                                          [URGENCY_QUIET] = LOAD_MAX};
+    enum notify_urgency urgency = entry->progress[target->lane].tally.urgency;
+
+    return urgency == URGENCY_NEW ||
+           find_debt_ms(target) + (running + 1) * MESSAGE_COST_MS <=
+               load_limits[urgency] * MESSAGE_COST_MS;
+}
+
+static void charge_message(struct notifier_target *target, bool is_shared,
+                           int64_t reminded_ms) {
+    struct notify_budget *budget = budget_of(target);
+    struct notify_file *file = &target->notifier->file;
+    int64_t debt_ms = find_debt_ms(target) + MESSAGE_COST_MS;
+
+    budget->paid_ms = time_of_day_ms(target) +
+                      (debt_ms < DEBT_MAX_MS ? debt_ms : DEBT_MAX_MS);
+    if (reminded_ms != 0) {
+        budget->reminded_ms = reminded_ms;
+    }
+    if (is_shared) {
+        budget->shared_ms = time_of_day_ms(target);
+    }
+    notify_file_append(
+        file, notify_print_budget(file->queue, target->lane, &file->records));
+}
+
+bool grouping_holds(struct notifier_target *target,
+                    struct notify_entry *entry) {
+    const int64_t now_ms = time_of_day_ms(target);
+    int64_t due_ms;
+    uint64_t held_ms;
+
+    if (!target->config.type->is_grouping || !can_share(target, entry)) {
+        return false;
+    }
+    due_ms = find_due_time(target, entry);
+    if (due_ms <= now_ms && !is_flushing(target) &&
+        !can_afford(target, entry, target->running)) {
+        due_ms =
+            end_wait(target, budget_of(target)->shared_ms, SHARED_INTERVAL_MS);
+    }
+    if (due_ms <= now_ms) {
+        return false;
+    }
+    held_ms = target->notifier->now_ms + (uint64_t)(due_ms - now_ms);
+    target->held_ms = held_ms < target->held_ms ? held_ms : target->held_ms;
+    return true;
+}
+
+uint64_t grouping_send(struct notifier_target *target) {
+    uint64_t due_ms;
+
+    target->held_ms = UINT64_MAX;
+    if (target->config.type->is_grouping) {
+        grouping_fold(target);
+    }
+    due_ms = notifier_target_send(target);
+    return due_ms < target->held_ms ? due_ms : target->held_ms;
+}
+
+/* ---- composing ---------------------------------------------------------- */
+
+static bool is_member(const struct notifier_target *target,
+                      const struct notify_entry *entry,
+                      const struct notify_entry *lead) {
+    return entry->progress[target->lane].lead == lead;
+}
+
+static bool is_first_waiting(const struct notifier_target *target,
+                             const struct notify_entry *entry) {
+    const struct notify_entry *earlier = entry->earlier;
+
+    while (earlier != NULL && (earlier->waiting >> target->lane & 1) == 0) {
+        earlier = earlier->earlier;
+    }
+    return earlier == NULL &&
+           ((entry->waiting & ~entry->running) >> target->lane & 1) != 0;
+}
+
+static size_t measure_json(const char *text) {
+    size_t size = 0;
+
+    for (; text != NULL && *text != '\0'; text++) {
+        size += *text >= '#' && *text <= '~' && *text != '\\' ? 1 : 6;
+    }
+    return size;
+}
+
+static size_t measure_part(const struct notification *own) {
+    return PART_JSON_SIZE + measure_json(own->stream) +
+           measure_json(own->series) + measure_json(own->rule);
+}
+
+static void enlist(const struct notifier_target *target,
+                   struct notify_entry *entry, struct notify_entry *lead,
+                   struct grouping_census *census) {
+    struct notify_progress *progress = &entry->progress[target->lane];
+
+    progress->lead = lead;
+    progress->is_interim = is_flapping(target, entry);
+    entry->running |= 1u << target->lane;
+    census->count++;
+    census->flapping_count += progress->is_interim;
+    census->active_count += !progress->is_interim && !entry->is_single &&
+                            !entry->notification.is_end;
+    census->excursion_count += notify_entry_tally(entry, target->lane)->count;
+    if (entry->notification.time_ms > census->latest_ms) {
+        census->latest_ms = entry->notification.time_ms;
+    }
+    census->is_mixed |=
+        entry->pacing.group != lead->pacing.group ||
+        progress->is_interim != lead->progress[target->lane].is_interim ||
+        (!progress->is_interim && entry->pacing.sort != lead->pacing.sort);
+}
+
+static void select_members(struct notifier_target *target,
+                           struct notify_entry *lead,
+                           struct grouping_census *census) {
+    struct notify_progress *own = &lead->progress[target->lane];
+    const uint64_t topic = find_topic(target, lead);
+    size_t size = measure_part(&lead->notification);
+
+    enlist(target, lead, lead, census);
+    own->is_shared = !can_afford(target, lead, target->running - 1);
+    own->is_continued = false;
+    for (struct notify_entry *entry = target->notifier->queue.first;
+         entry != NULL && can_share(target, lead); entry = entry->next) {
+        if (!is_first_waiting(target, entry) || !can_share(target, entry) ||
+            target_report_is_held(target, entry) ||
+            (own->is_shared ? find_topic(target, entry) == TOPIC_NONE
+                            : find_topic(target, entry) != topic)) {
+            continue;
+        }
+        size += measure_part(&entry->notification);
+        if (target->config.type->lists_parts &&
+            size > NOTIFICATION_PARTS_SIZE) {
+            own->is_continued = true;
+            entry->progress[target->lane].tally.window_ms = 0;
+        } else {
+            enlist(target, entry, lead, census);
+        }
+    }
+}
+
+/* Sets `present` to the entry's texts, with the present value of a rule. */
+static struct notification_part
+describe_member(const struct notifier_target *target,
+                const struct notify_entry *entry,
+                struct outgoing_notification *present) {
+    const struct notify_progress *progress = &entry->progress[target->lane];
+    struct notification_part part = {&entry->notification,
+                                     .id = progress->tally.id,
+                                     .first_ms = progress->tally.first_ms,
+                                     .excursion_count = progress->tally.count,
+                                     .is_active = !entry->notification.is_end &&
+                                                  !entry->is_single,
+                                     .is_flapping = progress->is_interim};
+    struct notify_worst worst = progress->tally.worst;
+
+    notifier_describe(target->notifier, entry,
+                      entry->notification.repeat != 0 ||
+                          entry->pacing.flapping_ms != 0,
+                      present);
+    grouping_keep_worst(&worst, &present->worst);
+    memcpy(part.worst, worst.text, sizeof part.worst);
+    return part;
+}
+
+/* From 1 to 5, as ntfy counts. Its back end chooses the same defaults. */
+static unsigned rate_priority(const struct notification *own, bool is_over) {
+    unsigned usual = is_over || own->class == NOTIFY_INCIDENT ? 3 : 4;
+
+    return own->priority == 0 || (is_over && own->priority > usual)
+               ? usual
+               : own->priority;
+}
+
+/* The same members in the same states give the same identifier. */
+static void merge_member(struct notification *message,
+                         const struct notification *own,
+                         const struct notification_part *part) {
+    const bool is_over = own->is_end && !part->is_flapping;
+    const unsigned priority = rate_priority(own, is_over);
+
+    if (priority > rate_priority(message, message->is_end)) {
+        message->priority = is_over ? priority : own->priority;
+    }
+    message->id =
+        alert_hash(message->id + part->id, "") + own->id + part->is_flapping;
+    message->is_end &= is_over;
+    message->class = own->class < message->class ? own->class : message->class;
+    if (own->repeat == 0 || part->excursion_count != 0 || part->is_flapping) {
+        message->repeat = 0;
+    }
+    if (own->alert_id != message->alert_id) {
+        message->alert_id = 0;
+    }
+    if (strcmp(own->stream, message->stream) != 0) {
+        message->stream = "";
+    }
+    if (strcmp(own->series, message->series) != 0) {
+        message->series = "";
+    }
+    if (message->rule != NULL &&
+        (own->rule == NULL || strcmp(own->rule, message->rule) != 0)) {
+        message->rule = NULL;
+    }
+}
+
+/* Lists the members that are active, or else the others. */
+static void list_members(const struct notifier_target *target,
+                         const struct grouping_census *census, bool are_active,
+                         struct grouping_list *list,
+                         struct grouped_notification *out) {
+    struct notification *message = &out->outgoing.notification;
+
+    for (const struct notify_entry *entry = target->notifier->queue.first;
+         entry != NULL; entry = entry->next) {
+        const struct notify_progress *progress = &entry->progress[target->lane];
+        struct notification_part part = {.id = progress->tally.id,
+                                         .is_flapping = progress->is_interim};
+        struct outgoing_notification present;
+
+        if (!is_member(target, entry, out->lead) ||
+            entry->notification.is_end == are_active) {
+            continue;
+        }
+        if (message->part_count == 0) {
+            (void)describe_member(target, entry, &out->outgoing);
+            message->parts = out->parts;
+        }
+        if (message->part_count < NOTIFICATION_PART_MAX) {
+            part = describe_member(target, entry, &present);
+            out->parts[message->part_count++] = part;
+            grouping_list_add(list, census, &present.notification, &part);
+        }
+        merge_member(message, &entry->notification, &part);
+    }
+}
+
+void grouping_prepare(struct notifier_target *target, struct notify_entry *lead,
+                      struct grouped_notification *out) {
+    struct notification *message = &out->outgoing.notification;
+    struct message_address *address = &out->outgoing.address;
+    struct grouping_census census = {0};
+    struct grouping_list list = {0};
+
+    if (!target->config.type->is_grouping) {
+        notifier_prepare(target->notifier, lead, &out->outgoing);
+        return;
+    }
+    select_members(target, lead, &census);
+    out->lead = lead;
+    message->part_count = 0;
+    list_members(target, &census, true, &list, out);
+    list_members(target, &census, false, &list, out);
+    if (census.count > 1) {
+        grouping_word_many(&list, &census, &out->outgoing);
+    } else if (!grouping_word_one(&target->notifier->hook->names,
+                                  lead->pacing.flapping_ms != 0 &&
+                                      message->repeat == 0,
+                                  out->parts, &out->outgoing)) {
+        message->id = lead->notification.id;
+    }
+    message_address(target->notifier->queue.settings, message, address);
+    if (target->config.type->lists_parts) {
+        message->message = notification_name_site(message, address->message);
+    }
+}
+
+/* ---- outcomes ----------------------------------------------------------- */
+
+/* Returns whether the entry goes on waiting, because its state is not final. */
+static bool confirm_member(struct notifier_target *target,
+                           struct notify_entry *entry, int64_t *reminded_ms) {
+    struct notify_progress *progress = &entry->progress[target->lane];
+    struct notify_file *file = &target->notifier->file;
+
+    if (progress->tally.is_reminder &&
+        progress->tally.opened_ms > *reminded_ms) {
+        *reminded_ms = progress->tally.opened_ms;
+    }
+    if (!progress->is_interim) {
+        return false;
+    }
+    *progress = (struct notify_progress){
+        .tally = {.id = alert_hash(progress->tally.id, "summary"),
+                  .opened_ms = time_of_day_ms(target),
+                  .first_ms = entry->notification.time_ms}};
+    notify_file_append(
+        file, notify_print_tally(entry, target->lane, 0, &file->records));
+    return true;
+}
+
+bool grouping_settle(struct notifier_target *target, struct notify_entry *lead,
+                     bool is_delivered) {
+    const struct notify_progress own = lead->progress[target->lane];
+    const unsigned bit = 1u << target->lane;
+    int64_t reminded_ms = 0;
+    bool is_waiting;
+
+    if (!target->config.type->is_grouping) {
+        return false;
+    }
+    lead->progress[target->lane].lead = NULL;
+    for (struct notify_entry *entry = target->notifier->queue.first, *next;
+         entry != NULL; entry = next) {
+        next = entry->next;
+        if (!is_member(target, entry, lead)) {
+            continue;
+        }
+        entry->progress[target->lane].lead = NULL;
+        entry->running &= ~bit;
+        if (is_delivered && !confirm_member(target, entry, &reminded_ms)) {
+            notifier_set_waiting(target->notifier, entry,
+                                 entry->waiting & ~bit);
+        }
+    }
+    is_waiting = is_delivered && confirm_member(target, lead, &reminded_ms);
+    /* A list that needs several requests counts as one message. */
+    if (is_delivered && !own.is_continued) {
+        charge_message(target, own.is_shared, reminded_ms);
+    }
+    return is_waiting;
+}

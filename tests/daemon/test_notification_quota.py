@@ -1,0 +1,67 @@
+#!/usr/bin/env python3
+"""test_notification_quota.py: whole days of noise stay within 250 messages.
+
+Usage: test_notification_quota.py BUILD [CASE...]. Prints TAP. The clock is stepped.
+"""
+
+import sys
+
+from mqtt_recorder import run_cases
+from test_notification_groups import (
+    DAY,
+    HOUR,
+    LEAK,
+    MINUTE,
+    START,
+    WARM,
+    own_rules,
+    running,
+)
+
+
+def a_day_of_flapping_does_not_fill_the_queue(node):
+    with running(node, WARM, LEAK) as site:
+        site.hook.status = 500
+        for minute in range(0, DAY, 10 * MINUTE):
+            site.wait(10 * MINUTE, HOUR)
+            site.recorder.write("".join(
+                f"k,d=a t={9 - 8 * (i % 2)} {(START + minute + 5 * i) * 10**9}\n"
+                for i in range(120)))
+        (queue,) = node.folder.rglob("queue-0")
+        assert queue.stat().st_size < 300_000
+        site.hook.status = 200
+        site.starts["t{d=a}"], site.values["a"] = DAY // 10, 1
+        site.wait(20 * MINUTE)
+        site.check_accounts()
+        assert len(site.posts) <= 3, site.titles()
+
+
+def slow_flapping_is_summarised(node):
+    with running(node, WARM) as site:
+        site.flap(DAY, 20 * MINUTE, "a")
+        site.wait(15 * MINUTE)
+        site.check_accounts()
+        assert len(site.posts) <= 16, site.titles()
+
+
+def many_noisy_rules_leave_room_for_a_new_alert(node):
+    """The pauses of 40 minutes are too long to count as flapping."""
+    with running(node, *own_rules(20), LEAK) as site:
+        for step in range(DAY // (2 * MINUTE)):
+            site.put(9 - 8 * (step // 20 % 2), step % 20)
+            site.wait(2 * MINUTE, HOUR)
+            if step % 100 == 99:
+                site.check_leak_is_prompt()
+        assert len(site.posts) <= 205, len(site.posts)
+        site.wait(20 * MINUTE)
+        site.check_accounts()
+
+
+CASES = [
+    a_day_of_flapping_does_not_fill_the_queue,
+    slow_flapping_is_summarised,
+    many_noisy_rules_leave_room_for_a_new_alert,
+]
+
+if __name__ == "__main__":
+    sys.exit(run_cases(CASES))
