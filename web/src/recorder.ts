@@ -115,7 +115,7 @@ export interface RuleCheck {
 }
 
 export interface Rule {
-  schedule?: { is_open: boolean; until_ms: number };
+  schedule?: { is_open: boolean; until_ms: number; time_zone: string };
   name: string;
   expression: string;
   operator?: string;

@@ -70,7 +70,7 @@ export function ruleRows({ rules }: Said): Row[] {
     rules.map(({ name, expression, state, series, pending, firing, no_readings = 0, problem, schedule }) => {
       const sizes = { matching: series, firing, pending, "without readings": no_readings };
       const counts = Object.entries(sizes).map(([word, size]) => size > 0 && `${count(size)} ${word}`);
-      const pause = schedule?.is_open === false && `outside its schedule until ${timestamp(schedule.until_ms)}`;
+      const pause = schedule?.is_open === false && `outside its schedule until ${timestamp(schedule.until_ms)} (its hours are in ${schedule.time_zone})`;
       const summary = [...counts, pause, problem && withLabels(problem)].filter(Boolean).join(", ");
       const shown = RULE_STATES[no_readings > 0 && firing === 0 ? "no_readings" : state] ?? "unknown";
       return { name, states: [shown], cells: [withLabels(expression), summary || "none matching"] };

@@ -1,1 +1,0 @@
-import{Vn as e}from"./index-Bt-Q4SWb.js";e();
