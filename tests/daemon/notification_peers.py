@@ -106,13 +106,15 @@ def mail_server(**options):
 
 
 @contextmanager
-def ntfy_server(program, folder, anonymous="read-only"):
+def ntfy_server(program, folder, anonymous="read-only", daily_limit=0):
     """Yields its URL, a token, and a function that lists a topic."""
     (port,) = free_ports(1)
     config, log = folder / "ntfy.yml", folder / "ntfy.log"
+    limits = ("visitor-request-limit-burst: 10000\n"
+              f"visitor-message-daily-limit: {daily_limit}" if daily_limit else
+              "visitor-request-limit-exempt-hosts: 127.0.0.1")
     config.write_text(f"listen-http: 127.0.0.1:{port}\nauth-file: {folder}/users.db\n"
-                      "visitor-request-limit-exempt-hosts: 127.0.0.1\n"
-                      f"auth-default-access: {anonymous}\n")
+                      f"{limits}\nauth-default-access: {anonymous}\n")
 
     def run(command, *words):
         done = subprocess.run([program, command, "-c", config, *words], text=True,

@@ -5,6 +5,7 @@ Usage: test_ntfy.py BUILD [CASE...]. Prints TAP. Debian 12 has no ntfy, so unles
 it is in PATH, micromamba installs it from conda-forge into BUILD.
 """
 
+import random
 import shutil
 import subprocess
 import sys
@@ -13,6 +14,7 @@ from unittest import SkipTest
 
 from mqtt_recorder import expect, run_cases
 from notification_peers import PASSWORD, USER, ntfy_server
+from test_notification_groups import LEAK, running
 from test_notification_targets import (
     NAMES,
     OWN_RULES,
@@ -53,5 +55,19 @@ def the_ntfy_server_shows_what_was_sent(node):
         assert ": -6.5 °C\nSince " in each["message"], each
 
 
+def a_flapping_rule_leaves_the_quota_for_a_leak(node):
+    noise = random.Random(1)
+    with (ntfy_server(find_ntfy(), node.folder, "read-write", 250) as (url, _, poll),
+          running(node, "rule = damp: bath:rh > 60", LEAK,
+                  targets=f"ntfy = {url}/home") as site):
+        for _ in range(660):
+            site.write(f"bath rh={noise.gauss(60, 0.3):.1f}")
+            site.wait(5)
+        site.write("cellar leak=true")
+        titles = [each["title"] for each in poll("home")]
+    assert "leak" in titles[-1] and len(titles) <= 8, (len(titles), titles[-8:])
+
+
 if __name__ == "__main__":
-    sys.exit(run_cases([the_ntfy_server_shows_what_was_sent]))
+    sys.exit(run_cases([the_ntfy_server_shows_what_was_sent,
+                        a_flapping_rule_leaves_the_quota_for_a_leak]))
