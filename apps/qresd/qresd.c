@@ -352,6 +352,7 @@ static const struct {
     {CONTINUOUS_OPTION, CONTINUOUS_ARGUMENT_COUNT, continuous_child_run},
     {CADENCE_SCAN_OPTION, 4, cadence_scan_print},
     {RULE_SCAN_OPTION, 4, rule_scan_print},
+    {RULE_REPLAY_OPTION, 10, rule_replay_print},
     {PINS_OPTION, 1, pins_print},
     {STORAGE_OPTION, STORAGE_ARGUMENT_COUNT, storage_print},
 #ifdef QRES_HAVE_CURL

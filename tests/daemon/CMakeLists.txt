@@ -158,6 +158,7 @@ endif()
 
 if(sodium AND http_server)
   recorder_tests(main anomalies rule_schedules rule_timing training)
+  recorder_tests(main recoveries)
   recorder_tests(heavy anomaly_peers incidents)
   recorder_tests(extended behaviour quiet_house uplink_bounds)
   recorder_test(witness GROUP slow)
@@ -252,6 +253,7 @@ endif()
 
 if(curl AND mosquitto AND http_server)
   recorder_test(forward GROUP extended)
+  recorder_tests(peers late_rows)
   recorder_tests(peers forward_databases forward_fields forward_mqtt
                  notification_targets alert_mishaps alert_tutorial)
   recorder_test(notification_groups GROUP peers)

@@ -186,7 +186,7 @@ static bool must_drain(const struct mqtt_client *client) {
             now_ms - connection->received_ms >= QUIET_MS) ||
            now_ms - connection->written_ms >=
                connection->keep_alive_ms / 4 * 3 ||
-           mqtt_outbox_has_unsent(client);
+           connection->has_unsent_request || mqtt_outbox_has_unsent(client);
 }
 
 static void release_or_drain(struct mqtt_client *client) {
@@ -242,11 +242,28 @@ static bool has_output(const struct mqtt_connection *connection) {
            mqtt_library()->want_write(connection->handle);
 }
 
+static void repeat_subscriptions(struct mqtt_client *client) {
+    const struct string_array *filters = client->config.filters;
+    struct mqtt_connection *connection = client->connection;
+
+    for (size_t i = 0; connection->has_unsent_request && i < filters->count;
+         i++) {
+        if (client->subscriptions[i].is_repeated && !connection->has_ended) {
+            check_result(connection, mqtt_library()->subscribe_v5(
+                                         connection->handle, NULL,
+                                         filters->items[i], 1, 0, NULL));
+        }
+        client->subscriptions[i].is_repeated = false;
+    }
+    connection->has_unsent_request = false;
+}
+
 static void write_packets(struct mqtt_client *client) {
     struct mqtt_connection *connection = client->connection;
 
     if (can_write(connection) && connection->is_accepted &&
         !connection->is_disconnecting) {
+        repeat_subscriptions(client);
         mqtt_outbox_send(client);
     }
     if (has_output(connection)) {
@@ -484,6 +501,21 @@ void mqtt_client_update(struct mqtt_client *client) {
     }
 }
 
+void mqtt_client_request_retained(struct mqtt_client *client,
+                                  const char *topic) {
+    const struct string_array *filters = client->config.filters;
+
+    if (client->connection == NULL || !client->connection->is_accepted) {
+        return;
+    }
+    for (size_t i = 0; i < filters->count; i++) {
+        client->subscriptions[i].is_repeated |=
+            topic == NULL || mqtt_pattern_match(filters->items[i], topic, NULL);
+    }
+    client->connection->has_unsent_request = true;
+    mqtt_client_update(client);
+}
+
 bool mqtt_client_publish_tracked(struct mqtt_client *client, const char *topic,
                                  struct qres_cell payload,
                                  struct mqtt_receipt receipt) {
@@ -541,6 +573,12 @@ void mqtt_client_discard(struct mqtt_client *client) {
 
 void mqtt_client_update(struct mqtt_client *client) {
     (void)client;
+}
+
+void mqtt_client_request_retained(struct mqtt_client *client,
+                                  const char *topic) {
+    (void)client;
+    (void)topic;
 }
 
 bool mqtt_client_publish_tracked(struct mqtt_client *client, const char *topic,

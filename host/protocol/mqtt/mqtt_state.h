@@ -21,8 +21,9 @@ struct mqtt_publication {
 };
 
 struct mqtt_subscription {
-    int id;     /* of the unanswered request; or 0 */
-    int result; /* the last one that was logged; 0: none */
+    int id;           /* of the unanswered request; or 0 */
+    int result;       /* the last one that was logged; 0: none */
+    bool is_repeated; /* at the next write, for its retained messages */
 };
 
 /* One connection. It is freed when its handle has closed. */
@@ -39,6 +40,7 @@ struct mqtt_connection {
     bool is_disconnecting;
     size_t unanswered_subscriptions;
     size_t unanswered_removals;
+    bool has_unsent_request;       /* a subscription `is_repeated` */
     char reason[MQTT_REASON_SIZE]; /* why it has ended, or must end */
     bool has_ended;
 

@@ -187,6 +187,13 @@ int mqtt_client_open(struct mqtt_client **out,
                      struct fault *fault);
 /* Call it when the result of `is_durable` or `flow` may have changed. */
 void mqtt_client_update(struct mqtt_client *client);
+/*
+ * Repeats the subscriptions whose filters match the topic, or all if it is
+ * NULL, so that the broker sends their retained messages again. A new
+ * connection does that anyway.
+ */
+void mqtt_client_request_retained(struct mqtt_client *client,
+                                  const char *topic);
 /* Queues a copy of a message, also while disconnected; false if it cannot. */
 bool mqtt_client_publish(struct mqtt_client *client, const char *topic,
                          struct qres_cell payload);

@@ -29,9 +29,10 @@ struct hook_listener {
 /* Programs receive every failure at once; people need only some of them. */
 enum event_reach {
     EVENT_FOR_ALL,
-    EVENT_DETAIL,    /* it is routed as a notice */
-    EVENT_REDUNDANT, /* only for those who also receive notices */
-    EVENT_ESCALATION /* it follows a detail, for those who receive no notices */
+    EVENT_DETAIL,     /* it is routed as a notice */
+    EVENT_REDUNDANT,  /* only for those who also receive notices */
+    EVENT_ESCALATION, /* follows a detail, for those who receive no notices */
+    EVENT_LATE /* only for ntfy, e-mail and webhooks, which control nothing */
 };
 
 struct hook_event {

@@ -354,7 +354,8 @@ static void is_second(uv_timer_t *timer) {
     }
     is_done &= is_over;
     tick_alerting(recorder, is_over, judge_input(recorder, is_done, is_behind));
-    is_done &= recorder->is_ending || !notifier_is_busy(&recorder->notifier);
+    is_done &= recorder->is_ending || (recorder->rules.review == NULL &&
+                                       !notifier_is_busy(&recorder->notifier));
     recorder->last_ticks += is_over && is_failing && !was_busy;
     if (!is_over && !recorder->is_test && !is_behind &&
         (recorder->settings.count != 0 ||

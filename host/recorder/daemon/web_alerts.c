@@ -138,6 +138,18 @@ static void write_marks(struct alert_query *query, const struct alert *alert) {
     }
 }
 
+/* The journal has the value in the text, before any unit. */
+static void write_worst(struct json *json, const struct alert *alert) {
+    const char *words = strstr(alert->text, RULE_WORST_WORDS);
+    const char *value = words != NULL ? words + strlen(RULE_WORST_WORDS) : NULL;
+
+    if (value != NULL) {
+        json_bytes(json, "worst_value", value, strcspn(value, " "));
+    } else {
+        json_null(json, "worst_value");
+    }
+}
+
 static void write_alert(void *context, struct alert *alert) {
     struct alert_query *query = context;
     struct json *json = &query->json;
@@ -163,6 +175,9 @@ static void write_alert(void *context, struct alert *alert) {
         json_integer(json, "end_ms", alert->end_s * 1000);
     }
     json_text(json, "text", alert->text);
+    if (key->kind == ALERT_RULE) {
+        write_worst(json, alert);
+    }
     json_bool(json, "is_grouped",
               incident_role(query->list, alert) != OUTAGE_LEADER);
     write_marks(query, alert);

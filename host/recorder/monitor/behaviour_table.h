@@ -165,7 +165,8 @@ struct recent_rows {
     const char *state;
     const char *stream;
     int64_t end_s;
-    uint64_t row_count;       /* of series, roughly */
+    int64_t span_s;     /* unless 0: all rows of that time, or of its days */
+    uint64_t row_count; /* of series, roughly */
     uint64_t table_row_count; /* 0: a few thousand */
     bool has_fields; /* and the 30 days end with the stream's last row */
     /* The cells of a table are strings. */

@@ -17,6 +17,11 @@
 #define SCAN_MEMORY_SIZE ((size_t)4 << 20)
 #define TABLE_DAY_COUNT  31
 
+static int64_t find_start_s(const struct recent_rows *request) {
+    return request->end_s -
+           (request->span_s != 0 ? request->span_s : ALERT_EXPIRY_S);
+}
+
 /* ---- series ------------------------------------------------------------- */
 
 /* The time that has about `row_count` rows, if they arrived evenly. */
@@ -55,7 +60,7 @@ static bool skip_damage(void *context, const char *reason) {
 static int64_t visit_recent_series(const struct recent_rows *request) {
     static const struct name_table no_fields;
     struct series_filter filter = {
-        .from_ns = (request->end_s - ALERT_EXPIRY_S) * SERIES_SECOND_NS,
+        .from_ns = find_start_s(request) * SERIES_SECOND_NS,
         .to_ns = request->end_s * SERIES_SECOND_NS,
         .fields = request->has_fields ? NULL : &no_fields,
         .on_damage = skip_damage,
@@ -71,13 +76,13 @@ static int64_t visit_recent_series(const struct recent_rows *request) {
         return 0;
     }
     last_s = series_seconds(scan->schema.last_ns);
-    if (request->has_fields && last_s > 0 &&
+    if (request->has_fields && request->span_s == 0 && last_s > 0 &&
         last_s < request->end_s - QUERY_DAY_S) {
         series_scan_close(scan);
         return last_s + 1;
     }
     window_s = choose_window(request, &scan->snapshot->list);
-    if (window_s < ALERT_EXPIRY_S) {
+    if (window_s < ALERT_EXPIRY_S && request->span_s == 0) {
         int64_t last_ns = scan->schema.last_ns;
 
         scan->filter.from_ns =
@@ -153,15 +158,16 @@ static void visit_recent_table(const struct recent_rows *request) {
     uint64_t total = 0;
     size_t first;
 
-    archive_day_of(request->has_fields ? 0 : request->end_s - ALERT_EXPIRY_S,
-                   first_day);
+    archive_day_of(
+        request->has_fields && request->span_s == 0 ? 0 : find_start_s(request),
+        first_day);
     archive_day_of(request->end_s, last_day);
     if (archive_list(&days, request->state, request->stream, first_day,
                      last_day, &ignored) != QRES_OK) {
         return;
     }
     (void)query_time_zone(&zone, request->state, request->stream, &ignored);
-    for (first = days.count;
+    for (first = request->span_s != 0 ? 0 : days.count;
          first > 0 && total < wanted && days.count - first < TABLE_DAY_COUNT;
          first--) {
         uint64_t rows = 0;

@@ -323,7 +323,7 @@ static void word_rule(struct message_draft *draft,
         put_words(body, statement);
     }
     put_words(body, report->remark);
-    if (rule_report_is_start(report)) {
+    if (rule_report_is_start(report) || report->is_past) {
         put_start_line(draft, report->since_s);
     } else {
         put_time_line(body, "At ", draft->event->time_ms / 1000);

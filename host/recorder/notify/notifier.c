@@ -172,6 +172,10 @@ static void on_hook_event(void *context, const struct hook_event *event) {
     unsigned targets = 0;
 
     for (size_t i = 0; i < notifier->target_count; i++) {
+        if (event->reach == EVENT_LATE &&
+            notifier->queue.lanes[i].kind == NULL) {
+            continue;
+        }
         if (event->target == NULL ||
             strcmp(event->target, notifier->targets[i].name) == 0) {
             targets |= 1u << i;

@@ -8,6 +8,7 @@
 #include "analysis_hourly.h"
 #include "device_message.h"
 #include "rule_gate_private.h"
+#include "rule_late_private.h"
 #include "settings.h"
 #include "utf8.h"
 #include "value_math.h"
@@ -224,54 +225,70 @@ struct alert_key rule_series_key(const struct rule_set *set,
                               alert_hash(0, subject.rule)};
 }
 
-void rule_series_list(struct rule_set *set, const struct rule_series *series) {
+static void describe_alert(const struct rule_set *set,
+                           const struct rule_series *series,
+                           char text[ALERT_TEXT_SIZE]) {
     const struct rule_setting *setting = series->rule->setting;
-    const struct alert_key key = rule_series_key(set, series);
-    const struct alert *known = alert_list_find(&set->hook->alerts.list, &key);
     const struct rule_words words = rule_series_words(set, series);
     bool has_duration = setting->duration_text != NULL;
+
+    if (setting->is_no_data) {
+        (void)snprintf(text, ALERT_TEXT_SIZE, "%s: no data for %s",
+                       setting->name, setting->duration_text);
+    } else {
+        (void)snprintf(text, ALERT_TEXT_SIZE, "%s: %s%s%s%s%s (value %s)",
+                       setting->name, setting->comparison->phrase,
+                       setting->limit_text, words.unit,
+                       has_duration ? " for " : "",
+                       has_duration ? setting->duration_text : "", words.value);
+    }
+}
+
+void rule_series_list(struct rule_set *set, const struct rule_series *series) {
+    const struct alert_key key = rule_series_key(set, series);
+    const struct alert *known = alert_list_find(&set->hook->alerts.list, &key);
     char text[ALERT_TEXT_SIZE];
 
     /* A crash can lose the journal's last second. */
     if (known != NULL && known->start_s != series->since_ms / 1000) {
         alert_store_end(&set->hook->alerts, key, series->since_ms / 1000);
     }
-    if (setting->is_no_data) {
-        (void)snprintf(text, sizeof text, "%s: no data for %s", setting->name,
-                       setting->duration_text);
-    } else {
-        (void)snprintf(text, sizeof text, "%s: %s%s%s%s%s (value %s)",
-                       setting->name, setting->comparison->phrase,
-                       setting->limit_text, words.unit,
-                       has_duration ? " for " : "",
-                       has_duration ? setting->duration_text : "", words.value);
-    }
+    describe_alert(set, series, text);
     alert_store_raise(&set->hook->alerts, key, series->since_ms / 1000, text);
 }
 
-/* The past alert also gives the worst value. */
+/* Completes the text of a past alert. */
+static void describe_end(const struct rule_set *set,
+                         const struct rule_series *series, bool is_late,
+                         char text[ALERT_TEXT_SIZE]) {
+    char number[RULE_VALUE_SIZE];
+
+    rule_text_append(is_late ? LATE_WORDS : "", text, ALERT_TEXT_SIZE);
+    if (series->rule != NULL &&
+        !series->rule->setting->comparison->is_for_states) {
+        rule_text_append(RULE_WORST_WORDS, text, ALERT_TEXT_SIZE);
+        rule_text_append(rule_number_text(series->worst, number), text,
+                         ALERT_TEXT_SIZE);
+        rule_text_append(rule_series_words(set, series).unit, text,
+                         ALERT_TEXT_SIZE);
+    }
+}
+
 static void end_alert(struct rule_set *set, struct rule_series *series,
-                      int64_t end_ms) {
+                      int64_t end_ms, bool is_late) {
     const struct alert_key key = rule_series_key(set, series);
     const struct alert *known = alert_list_find(&set->hook->alerts.list, &key);
     char text[ALERT_TEXT_SIZE];
-    char number[RULE_VALUE_SIZE];
-    struct alert ended;
 
-    if (known == NULL) {
-        return;
-    }
-    ended = *known;
-    ended.key = key;
-    ended.end_s = rule_max(end_ms / 1000, ended.start_s);
-    if (series->rule != NULL &&
-        !series->rule->setting->comparison->is_for_states) {
-        (void)snprintf(text, sizeof text, "%.300s" RULE_WORST_WORDS "%s%s",
-                       known->text, rule_number_text(series->worst, number),
-                       rule_series_words(set, series).unit);
+    if (known != NULL) {
+        struct alert ended = *known;
+
+        rule_text_copy(known->text, text, sizeof text);
+        describe_end(set, series, is_late, text);
         ended.text = text;
+        ended.end_s = rule_max(end_ms / 1000, ended.start_s);
+        alert_store_put(&set->hook->alerts, &ended);
     }
-    alert_store_put(&set->hook->alerts, &ended);
 }
 
 void rule_series_send(struct rule_set *set, struct rule_series *series,
@@ -314,6 +331,19 @@ bool rule_series_notify(struct rule_set *set, struct rule_series *series) {
     return true;
 }
 
+/* An alert that ends before its `firing` was sent is counted or sent later. */
+static void note_end(struct rule_set *set, struct rule_series *series) {
+    bool is_unsent = !series->is_reported &&
+                     !hook_is_silenced(set->hook, rule_series_key(set, series));
+    bool is_late = is_unsent && series->is_withheld;
+
+    series->unsent_count += is_unsent && !is_late && !series->is_backlog;
+    end_alert(set, series, series->ended_ms, is_late);
+    if (is_late) {
+        rule_late_withhold(set, series);
+    }
+}
+
 void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
                            enum rule_phase phase) {
     const struct alert_key key = rule_series_key(set, series);
@@ -325,6 +355,7 @@ void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
     rule_state_touch(&set->state, series);
     if (phase == RULE_FIRING) {
         series->rule->fired_count += !(series->is_late && series->is_backlog);
+        series->is_withheld = series->is_backlog && series->late != NULL;
         rule_series_list(set, series);
         if (series->gate != NULL) {
             series->gate->end = GATE_OPEN;
@@ -334,9 +365,7 @@ void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
             series->gate != NULL && series->gate->end != GATE_OPEN
                 ? series->gate->at_ms
                 : series->last_ms;
-        series->unsent_count += !series->is_reported && !series->is_backlog &&
-                                !hook_is_silenced(set->hook, key);
-        end_alert(set, series, series->ended_ms);
+        note_end(set, series);
     } else {
         return;
     }
@@ -362,10 +391,112 @@ void rule_series_retire(struct rule_set *set, struct rule_series *series,
         series->rule->has_placeholder &= !series->is_placeholder;
     }
     series->phase = RULE_OK;
-    end_alert(set, series, wall_clock_s() * 1000);
+    end_alert(set, series, wall_clock_s() * 1000, false);
     if (series->is_reported) {
         send_phase(set, series, rule_series_report_end(set, series, reason));
     }
     series->rule = NULL;
     series->is_foreign = false;
+}
+
+/* ---- late excursions ---------------------------------------------------- */
+
+/* A record replaces the active alert with its key, which must then follow. */
+static void list_past_alert(struct alert_store *store,
+                            const struct alert *past) {
+    const struct alert *known = alert_list_find(&store->list, &past->key);
+    struct alert *active = known != NULL ? alert_copy(known) : NULL;
+
+    if (known == NULL || active != NULL) {
+        alert_store_put(store, past);
+    }
+    if (active != NULL) {
+        alert_store_put(store, active);
+    }
+    free(active);
+}
+
+/* Describes the excursion as the series would have at its start and its end. */
+static void describe_past(const struct rule_set *set,
+                          struct rule_series *series,
+                          const struct late_excursion *excursion,
+                          struct rule_report reports[2],
+                          char text[ALERT_TEXT_SIZE]) {
+    const struct rule_series present = *series;
+    struct rule_gate gate = {.end = excursion->end};
+
+    series->gate = &gate;
+    series->loss = LOSS_NONE;
+    series->since_ms = excursion->start_ms;
+    series->ended_ms = excursion->end_ms;
+    series->worst = excursion->worst;
+    series->value.is_number = false;
+    series->phase = RULE_FIRING;
+    rule_text_copy(excursion->fired_value, series->value.text, RULE_VALUE_SIZE);
+    reports[0] = report_phase(set, series);
+    describe_alert(set, series, text);
+    describe_end(set, series, true, text);
+    series->phase = RULE_OK;
+    rule_text_copy(excursion->last_value, series->value.text, RULE_VALUE_SIZE);
+    reports[1] = report_phase(set, series);
+    reports[1].since_s = excursion->end_ms / 1000;
+    *series = present;
+}
+
+void rule_series_report_past(struct rule_set *set, struct rule_series *series,
+                             const struct late_excursion *excursion,
+                             const struct alert *listed,
+                             enum event_reach reach) {
+    const struct alert_key key = rule_series_key(set, series);
+    bool is_silenced = hook_is_silenced(set->hook, key);
+    struct rule_report reports[2];
+    char text[ALERT_TEXT_SIZE];
+    const struct alert past = {key, excursion->start_ms / 1000,
+                               excursion->end_ms / 1000, wall_clock_s(),
+                               .text = text};
+
+    describe_past(set, series, excursion, reports, text);
+    if (listed == NULL) {
+        list_past_alert(&set->hook->alerts, &past);
+    }
+    series->rule->fired_count += reach == EVENT_FOR_ALL;
+    /* Only a postponed recovery still needs the end of the last alert. */
+    if (!series->is_reported) {
+        series->ended_ms = rule_max(series->ended_ms, excursion->end_ms);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        struct rule_report *report = &reports[i];
+
+        report->is_past = true;
+        rule_text_append(LATE_WORDS, report->remark, sizeof report->remark);
+        if (is_silenced) {
+            news("%s: %s; not sent: silenced", key.stream,
+                 rule_report_text(report, text));
+            continue;
+        }
+        rule_series_send(
+            set, series,
+            (struct hook_event){.kind = i == 0 ? "firing" : "recovered",
+                                .key = key,
+                                .alert = listed != NULL ? listed : &past,
+                                .reach = reach,
+                                .report = report});
+    }
+}
+
+void rule_series_report_present(struct rule_set *set,
+                                struct rule_series *series,
+                                enum event_reach reach) {
+    const struct alert_key key = rule_series_key(set, series);
+
+    if (series->phase == RULE_FIRING && series->is_reported &&
+        !hook_is_silenced(set->hook, key)) {
+        const struct rule_report report = report_phase(set, series);
+
+        rule_series_send(set, series,
+                         (struct hook_event){.kind = "firing",
+                                             .key = key,
+                                             .reach = reach,
+                                             .report = &report});
+    }
 }

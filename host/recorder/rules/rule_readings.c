@@ -480,8 +480,9 @@ static void survey_series(struct loss_survey *survey, struct rule_set *set,
     subject = rule_state_subject(&set->state, series);
     device = claim_device(survey, subject.stream, subject.series);
     if (device != NULL) {
-        bool has_rule = is_silent || (series->loss == LOSS_UNREPORTED &&
-                                      is_governed(set, series));
+        bool has_rule = is_silent ||
+                        (series->loss == LOSS_UNREPORTED &&
+                         !series->probe.is_doubted && is_governed(set, series));
         int64_t reported_s = has_rule ? series->seen_s + HOLD_MIN_S
                              : series->loss == LOSS_REPORTED ? series->lost_s
                                                              : 0;
@@ -517,8 +518,12 @@ static void report_loss(struct loss_survey *survey, struct rule_set *set,
     struct rule_subject subject = rule_state_subject(&set->state, series);
     struct device_loss *device =
         claim_device(survey, subject.stream, subject.series);
-    int64_t outage_count = rule_max(count_shared_reports(survey, set, series),
-                                    set->losses_since_row);
+    /* A device that sends an error code is not part of an outage. */
+    int64_t outage_count =
+        series->probe.is_doubted
+            ? 0
+            : rule_max(count_shared_reports(survey, set, series),
+                       set->losses_since_row);
 
     if (device == NULL ||
         hook_is_cut_off(set->hook, rule_readings_key(set, series))) {

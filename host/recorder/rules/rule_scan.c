@@ -278,4 +278,5 @@ void rule_scan_start(struct rule_set *set, const struct string_array *streams) {
 
 void rule_scan_stop(struct rule_set *set) {
     child_kill(set->scan, SIGKILL);
+    child_kill(set->review, SIGKILL);
 }

@@ -5,13 +5,13 @@
  * next one, so either a later row or the clock completes a duration.
  */
 #include "rule_gate_private.h"
+#include "rule_late_private.h"
 #include "settings.h"
 
 #define CLOCK_SLACK_S   60
 #define SAVE_INTERVAL_S 3600 /* of a series that does not change */
 #define START_GRACE_S   10   /* a queued message may end a restored state */
 #define RECONNECT_S     300  /* for rows that a downtime held up */
-#define RESUBSCRIBE_S   60   /* for the retained messages after a start */
 #define BURST_PAUSE_S   10   /* rows that arrive closer together are a burst */
 #define BURST_MAX_S     300  /* or only outages would start a fast sender's */
 #define AWAIT_MIN_S     3600 /* for a row that a short downtime has cost */
@@ -111,7 +111,8 @@ bool rule_series_is_settled(const struct rule_set *set,
                 llabs(now_s - set->late_row_s) >= BURST_PAUSE_S);
     }
     if (series->is_backlog) {
-        return idle_s >= UNDATED_PAUSE_S;
+        return idle_s >= UNDATED_PAUSE_S ||
+               (set->has_input_ended && series->late != NULL);
     }
     return set->has_input_ended ||
            idle_s >= rule_min(rule_max(lag_of(series), series->delays_s[0]),
@@ -175,7 +176,9 @@ static void note_lateness(struct rule_set *set, struct rule_series *series,
     }
     set->late_row_s = is_late ? row->now_s : set->late_row_s;
     series->is_late = is_late;
-    series->is_backlog = is_late || (row->is_history && !row->has_own_time);
+    series->is_backlog =
+        is_late || (row->is_history && !row->has_own_time) ||
+        (series->late != NULL && rule_late_continues_import(series, row));
 }
 
 static void note_arrival(struct rule_set *set, struct rule_series *series,
@@ -358,42 +361,33 @@ static bool note_retained(struct rule_set *set, struct rule_series *series,
 }
 
 /*
- * A repeated measurement shows that the device has stopped retaining. A state
- * can have returned to its value, but hardly during a reload or quick restart.
+ * The broker was asked for its value when the condition began, so only a
+ * different one has been published since.
  */
-static bool is_repeat_outdated(struct rule_set *set, struct rule_series *series,
-                               int64_t now_s) {
-    const struct behaviour known = rule_readings_behaviour(set, series);
-
-    return (set->state.listening_s != set->start_s &&
-            now_s - set->start_s < RESUBSCRIBE_S) ||
-           (!series->rule->setting->comparison->is_for_states &&
-            known.kind != VALUE_STATE &&
-            (known.is_constant || !known.can_idle));
-}
-
-/* For a repeated retained value that would end a condition. */
-static bool accept_repeat(struct rule_set *set, struct rule_series *series,
-                          int64_t now_s) {
+static bool is_outdated(struct rule_set *set, struct rule_series *series,
+                        const struct rule_sample *sample) {
+    bool is_repeat = note_retained(set, series, sample);
     const struct rule_subject subject = rule_state_subject(&set->state, series);
-    bool is_outdated = is_repeat_outdated(set, series, now_s);
 
-    if (series->phase == RULE_FIRING &&
-        event_limit_take(&set->log_quota, RECORDER_EVENTS_MAX, now_s)) {
-        news("%s: warning: rule %s %s a retained value of %s that may be "
+    if (series->has_live_row || !is_repeat) {
+        return series->has_live_row;
+    }
+    if (series->phase == RULE_FIRING && !is_met(series, sample) &&
+        event_limit_take(&set->log_quota, RECORDER_EVENTS_MAX,
+                         sample->row->now_s)) {
+        news("%s: warning: rule %s ignores a retained value of %s that may be "
              "outdated; if the device no longer retains its messages, clear "
              "that one in the broker",
-             subject.stream, subject.rule, is_outdated ? "ignores" : "accepts",
-             subject.series);
+             subject.stream, subject.rule, subject.series);
     }
-    return !is_outdated;
+    return series->phase != RULE_OK || !sample->meets_limit ||
+           series->loss == LOSS_REPORTED;
 }
 
 /* Its age is unknown: it completes no duration, and is no sign of life. */
 static void put_retained(struct rule_set *set, struct rule_series *series,
                          const struct rule_sample *sample) {
-    if (note_retained(set, series, sample) && !is_met(series, sample) &&
-        !accept_repeat(set, series, sample->row->now_s)) {
+    if (is_outdated(set, series, sample)) {
         return;
     }
     if (reject_code(set, series, sample)) {
@@ -419,10 +413,11 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
     bool is_first = series->seen_s == 0;
     bool is_older = !is_first && row->time_ms < series->last_ms;
 
-    if (!is_first &&
-        (row->time_ms < series->last_ms
-             ? !is_clock_set_back(series, row)
-             : setting->is_no_data && row->time_ms == series->last_ms)) {
+    if (is_older && !is_clock_set_back(series, row)) {
+        rule_late_note(set, series, sample, true);
+        return;
+    }
+    if (!is_first && setting->is_no_data && row->time_ms == series->last_ms) {
         return;
     }
     if (reject_code(set, series, sample)) {
@@ -435,6 +430,11 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
         return;
     }
     note_lateness(set, series, row);
+    if (series->is_late) {
+        rule_late_note(set, series, sample, false);
+    } else if (is_older) {
+        rule_late_cancel(set, series);
+    }
     if (series->gate != NULL) {
         rule_gate_reach(set, series, sample, measure_step_ms(series, row));
     }
@@ -478,6 +478,16 @@ void rule_series_put_dated(struct rule_set *set, struct rule_series *series,
 
 void rule_series_put(struct rule_set *set, struct rule_series *series,
                      const struct rule_sample *sample) {
+    const struct rule_row *row = sample->row;
+
+    if (!row->is_retained) {
+        bool meets = sample->meets_limit &&
+                     (!row->has_own_time || rule_time_is_unset(row->time_ms));
+
+        set->onset_count += meets && !series->live_row_meets;
+        series->live_row_meets = meets;
+        series->has_live_row = true;
+    }
     if ((series->unset_clock == 0 &&
          !rule_time_is_unset(sample->row->time_ms)) ||
         !rule_unset_clock_put(set, series, sample)) {

@@ -7,6 +7,7 @@
 
 #include "databases.h"
 #include "rule_gate_private.h"
+#include "rule_late_private.h"
 #include "settings.h"
 #include "wall_clock.h"
 
@@ -46,6 +47,13 @@ void rule_set_repeat(struct rule_set *set, const struct alert_key *key) {
         }
     }
     rule_state_flush(&set->state);
+}
+
+void rule_set_note_connection(struct rule_set *set) {
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        set->state.series.items[i].has_live_row = false;
+        set->state.series.items[i].live_row_meets = false;
+    }
 }
 
 void rule_set_drop(struct rule_set *set, const char *stream,
@@ -222,6 +230,7 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
         }
         set->hook = hook;
         set->late_after_s = settings_late_after_s(settings);
+        set->sync_s = (int64_t)settings_sync_ms(settings) / 1000;
         set->start_s = set->ready_s = wall_clock_s();
         set->directory = state;
         set->on_sample = rule_series_put;
@@ -351,6 +360,7 @@ void rule_set_tick(struct rule_set *set, enum rule_input input) {
         }
         rule_series_tick(set, series, now_s);
     }
+    rule_late_tick(set, now_s);
     if (must_sweep) {
         rule_state_sweep(state);
     }
@@ -388,6 +398,7 @@ void rule_set_close(struct rule_set *set) {
     rule_gates_close(set);
     name_table_free(&set->streams);
     ARRAY_FREE(&set->binding_ends);
+    ARRAY_FREE(&set->imports_s);
     ARRAY_FREE(&set->bindings);
     ARRAY_FREE(&set->unset_clocks);
     ARRAY_FREE(&set->rules);

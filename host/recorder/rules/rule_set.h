@@ -16,6 +16,7 @@
 #include "stream_monitor.h"
 
 struct child;
+struct late_load;
 struct rule_gate;
 struct rule_sample;
 struct rule_setting;
@@ -89,6 +90,7 @@ struct rule_series {
     bool is_restored;    /* no sample has arrived in this run */
     bool is_late;        /* its last sample was */
     bool is_backlog;     /* `firing` waits for the end of an import */
+    bool is_withheld;    /* it began to fire by late rows */
     bool is_changed;
     bool is_unknown_saved;
     bool has_unknowns;      /* several since the last sample */
@@ -96,6 +98,8 @@ struct rule_series {
     uint8_t present_rows;   /* of its device, with this field among others */
     uint8_t absent_rows;    /* since then */
     uint8_t dropouts;       /* losses during which its device kept reporting */
+    bool has_live_row;      /* on this connection to the broker */
+    bool live_row_meets;    /* the last one was undated, and met the limit */
     uint32_t unsent_count;  /* firings that were too frequent to send */
     uint32_t retained_hash; /* of the last retained value; or 0 */
     uint32_t unset_clock;   /* its number in the set + 1; or 0 */
@@ -113,6 +117,7 @@ struct rule_series {
     int64_t lost_s;    /* when the loss was reported, or last covered; or 0 */
     int64_t ended_ms;  /* the end of its latest alert; or 0 */
     double worst;      /* since the condition began */
+    struct late_load *late; /* or NULL */
     struct rule_probe probe;
     struct rule_gate *gate; /* for a schedule or a second condition; or NULL */
     struct recurrence upload_delays; /* of its bursts */
@@ -137,6 +142,7 @@ struct rule_state {
     int64_t saved_s;      /* when the file last noted that the recorder ran */
     size_t paired_count;  /* of series that rule_partner.c has listed */
     size_t waiting_count; /* of samples in all gates */
+    bool has_loads;       /* a series may have one */
     bool needs_sync;
     bool needs_rewrite; /* appends have stopped */
     bool is_failing;
@@ -216,7 +222,10 @@ struct rule_set {
     const char *directory;
     void (*on_sample)(struct rule_set *set, struct rule_series *series,
                       const struct rule_sample *sample);
-    struct child *scan; /* or NULL */
+    struct child *scan;   /* or NULL */
+    struct child *review; /* of late rows; or NULL */
+    int64_t sync_s;       /* for which a row can wait to be stored */
+    uint64_t onset_count; /* of undated rows that began to meet a limit */
     ARRAY(struct rule) rules;
     struct time_zone *zone; /* of schedules; NULL without any */
     struct rule_state state;
@@ -226,6 +235,7 @@ struct rule_set {
 
     struct name_table streams;
     struct u32_array binding_ends; /* of each stream */
+    ARRAY(int64_t) imports_s;      /* likewise: the last arrival of one; or 0 */
     ARRAY(struct rule_binding) bindings;
     struct qres_buffer unquoted;
     struct qres_buffer unquoted_name;
@@ -282,6 +292,8 @@ void rule_set_close(struct rule_set *set);
 
 /* Sends the event of an active alert again. */
 void rule_set_repeat(struct rule_set *set, const struct alert_key *key);
+/* From now on, a retained value can be newer than the last row. */
+void rule_set_note_connection(struct rule_set *set);
 /* Forgets dropped series of a stream; all of them if `labels` is NULL. */
 void rule_set_drop(struct rule_set *set, const char *stream,
                    const struct name_table *labels);
@@ -314,5 +326,17 @@ struct rule_window rule_find_window(const struct rule_set *set,
 
 /* Prints the newest stored value of each series. Returns the exit status. */
 int rule_scan_print(char **words);
+
+/* ---- rule_replay.c ------------------------------------------------------ */
+
+/*
+ * qresd --replay-rule STATE RULE FROM END NOW STREAM PARTNER_STREAM
+ *       (SERIES MARK PARTNER)...
+ * Times are in seconds. MARK is a timestamp in ms that must be stored, or "".
+ */
+#define RULE_REPLAY_OPTION "--replay-rule"
+
+/* Prints the excursions in the stored rows. Returns the exit status. */
+int rule_replay_print(char **words);
 
 #endif

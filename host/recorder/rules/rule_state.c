@@ -11,6 +11,7 @@
 
 #include "base_collections.h"
 #include "rule_gate_private.h"
+#include "rule_late_private.h"
 #include "state_file.h"
 #include "wall_clock.h"
 
@@ -92,6 +93,7 @@ void rule_state_sweep(struct rule_state *state) {
                 NAME_NONE) {
             state->series.items[kept.count - 1] = state->series.items[i];
         } else {
+            free(state->series.items[i].late);
             rule_gate_free(state, &state->series.items[i]);
         }
     }
@@ -249,6 +251,51 @@ static void parse_uploads(struct rule_series *series, char *text) {
     }
 }
 
+static void print_load(struct rule_state *state, const struct late_load *load) {
+    if (load != NULL) {
+        state->needs_rewrite |=
+            state_file_print(&state->records,
+                             "late\t%d\t%" PRId64 "\t%" PRId64 "\t%" PRId64
+                             "\t%" PRId64 "\t%" PRId64 "\n",
+                             load->newest_meets * 4 + load->is_late * 2 +
+                                 load->is_import,
+                             load->seen_s, load->from_ms, load->to_ms,
+                             load->prompt_ms, load->withheld_ms) != QRES_OK;
+    }
+}
+
+/* A crash may have lost the last row, so the mark is the series' own. */
+static void parse_load(struct rule_state *state, struct rule_series *series,
+                       char *text) {
+    struct late_load load = {.mark_ms = series->last_ms};
+    int64_t *const times_ms[] = {&load.from_ms, &load.to_ms, &load.prompt_ms,
+                                 &load.withheld_ms};
+    char *fields[6];
+    int64_t flags;
+
+    if (series->late != NULL || !alert_split(text, fields, 6) ||
+        !scalar_parse_integer(fields[0], 0, 7, &flags) ||
+        !scalar_parse_integer(fields[1], 0, ALERT_TIME_MAX_S, &load.seen_s)) {
+        return;
+    }
+    for (size_t i = 0; i < 4; i++) {
+        if (!scalar_parse_integer(fields[2 + i], -TIME_MAX_MS, LATE_NONE,
+                                  times_ms[i])) {
+            return;
+        }
+    }
+    load.is_import = (flags & 1) != 0;
+    load.is_late = (flags & 2) != 0;
+    load.newest_meets = (flags & 4) != 0;
+    load.first_s = load.seen_s;
+    load.newest_ms = load.to_ms;
+    series->late = malloc(sizeof load);
+    if (series->late != NULL) {
+        *series->late = load;
+        state->has_loads = true;
+    }
+}
+
 void rule_state_note_running(struct rule_state *state) {
     state->saved_s = wall_clock_s();
     state->needs_rewrite |=
@@ -274,6 +321,7 @@ static void print_series(struct rule_state *state, struct rule_series *series,
             rule_value_text(&series->value, value)) != QRES_OK;
     print_timing(state, series);
     print_values(state, series);
+    print_load(state, series->late);
     print_uploads(state, series);
     rule_gate_print(state, series, is_complete);
     series->is_unknown_saved = series->unknown_s != 0;
@@ -303,7 +351,7 @@ static struct rule_series *parse_series(struct rule_state *state, char *text) {
     subject.series = fields[3];
     read.phase = (enum rule_phase)(flags / 4);
     read.is_reported = (flags & 2) != 0;
-    read.is_backlog = read.is_late = (flags & 1) != 0;
+    read.is_withheld = read.is_backlog = read.is_late = (flags & 1) != 0;
     read.newest_ms = read.last_ms;
     read.pace.mark_s = read.seen_s;
     read.pace.mark_delay_s = read.seen_s - read.last_ms / 1000;
@@ -315,6 +363,7 @@ static struct rule_series *parse_series(struct rule_state *state, char *text) {
     series = rule_state_claim(state, &subject);
     if (series != NULL) {
         read.gate = series->gate; /* its changes are appended one by one */
+        free(series->late);
         *series = read;
     }
     return series;
@@ -342,6 +391,9 @@ void rule_state_parse(struct rule_state *state,
             previous = series;
         } else if (strcmp(line, "values") == 0 && series != NULL) {
             parse_values(series, fields[1]);
+            previous = series;
+        } else if (strcmp(line, "late") == 0 && series != NULL) {
+            parse_load(state, series, fields[1]);
             previous = series;
         } else if (strcmp(line, "listening") == 0 &&
                    parse_numbers(fields[1], times_s, 3)) {
@@ -427,6 +479,7 @@ void rule_state_rewrite(struct rule_state *state) {
 
 void rule_state_free(struct rule_state *state) {
     for (size_t i = 0; i < state->series.count; i++) {
+        free(state->series.items[i].late);
         rule_gate_free(state, &state->series.items[i]);
     }
     name_table_free(&state->subjects);

@@ -11,10 +11,12 @@
 #include "base_json.h"
 #include "mqtt_target.h"
 #include "replica_forward.h"
+#include "rule_set.h"
 #include "wall_clock.h"
 
 #define KEEP_ALIVE_MIN_S 60
 #define KEEP_ALIVE_MAX_S 600
+#define REQUESTS_MAX     6 /* for retained messages, per minute */
 
 /* JSON needs up to 6 bytes for one. */
 #define SIGNATURE_SIZE (6 * MQTT_CLIENT_ID_MAX + 32)
@@ -31,6 +33,8 @@ struct mqtt_link {
     struct mqtt_client *client;
     struct broker_watch watch;
     bool repeats_retained; /* the broker sends them only for the rules */
+    bool owes_request; /* for retained messages; the quota has postponed it */
+    struct hook_quota requests;
     uint64_t skipped[MQTT_SKIP_COUNT];
     uint64_t lost_session_count;
     char signature[SIGNATURE_SIZE]; /* the start of each of its events */
@@ -52,10 +56,27 @@ static bool is_own_event(const struct mqtt_link *link,
 
 /* ---- callbacks of the client -------------------------------------------- */
 
+/*
+ * A live message does not show whether the broker has retained it. Asking now
+ * tells the rules which retained value is older than the condition.
+ */
+static void request_retained(struct mqtt_link *link, const char *topic) {
+    if (!event_limit_take(&link->requests, REQUESTS_MAX, wall_clock_s())) {
+        link->owes_request = true;
+        return;
+    }
+    mqtt_client_request_retained(link->client,
+                                 link->owes_request ? NULL : topic);
+    link->owes_request = false;
+    link->repeats_retained = true;
+}
+
 static bool on_message(void *context, const struct mqtt_message *message) {
     struct mqtt_link *link = context;
     enum topic_outcome outcome = TOPIC_NO_MATCH;
     bool is_repeat = message->is_retained && link->repeats_retained;
+    struct rule_set *rules = link->set->config.hook->rules;
+    uint64_t onset_count = rules != NULL ? rules->onset_count : 0;
 
     /* A wide pattern would record the batches that carry its own rows. */
     if (forward_message_is_one(message->topic, message->payload)) {
@@ -77,6 +98,9 @@ static bool on_message(void *context, const struct mqtt_message *message) {
         if (own == TOPIC_KEPT && stream_is_full(&source->stream)) {
             stream_flush(&source->stream);
         }
+    }
+    if (rules != NULL && rules->onset_count != onset_count) {
+        request_retained(link, message->topic);
     }
     link->skipped[MQTT_SKIP_UNMATCHED] += outcome == TOPIC_NO_MATCH;
     link->skipped[MQTT_SKIP_EMPTY] += outcome == TOPIC_EMPTY;
@@ -143,6 +167,9 @@ static void on_connected(void *context, bool is_resumed) {
     link->repeats_retained = link->set->settings->rules != NULL && is_resumed &&
                              !link->session.has_new_filters &&
                              strcmp(mqtt_link_stats(link)->protocol, "5") == 0;
+    if (link->set->config.hook->rules != NULL) {
+        rule_set_note_connection(link->set->config.hook->rules);
+    }
     if (mqtt_session_connect(&link->session, is_resumed)) {
         link->lost_session_count++;
         news("mqtt: warning: the broker has lost the session of %s, so "
@@ -285,6 +312,9 @@ void mqtt_link_tick(struct mqtt_link *link) {
     if (link != NULL && link->client != NULL && !link->set->config.is_test) {
         broker_watch_tick(&link->watch, link->set->config.hook,
                           link->set->settings->mqtt.url, mqtt_link_stats(link));
+        if (link->owes_request) {
+            request_retained(link, NULL);
+        }
     }
 }
 

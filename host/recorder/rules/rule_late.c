@@ -1,0 +1,572 @@
+/*
+ * rule_late.c: tells late rows from an import, and reports their excursions.
+ *
+ * Module: recorder/rules. Spec: spec/alerts.md 7.9.
+ */
+#include "rule_late_private.h"
+
+#include <inttypes.h>
+
+#include "own_program.h"
+#include "settings.h"
+#include "wall_clock.h"
+
+#define LATE_MAX_S       86400 /* an older sample makes its load an import */
+#define LOAD_PAUSE_S     600   /* ends a load */
+#define UPLOAD_PAUSE_S   60    /* between the requests of an upload */
+#define BURST_PAUSE_S    10
+#define LOOKBACK_S       3600 /* shows the range, and so the error codes */
+#define ATTEMPT_MAX      4
+#define REVIEW_SERIES    500                /* at most, for one child */
+#define OUTPUT_SIZE      ((size_t)16 << 20) /* of one series */
+#define NUMBER_TEXT_SIZE 24
+
+/* The running child. */
+struct late_review {
+    struct rule_set *set;
+    struct rule *rule;
+    char stream[ALERT_TEXT_SIZE];
+    enum event_reach reach; /* the widest of this series' events so far */
+    bool has_reported;
+};
+
+/* ---- loads -------------------------------------------------------------- */
+
+static void forget_samples(struct late_load *load) {
+    load->from_ms = load->prompt_ms = load->withheld_ms = LATE_NONE;
+    load->attempts = 0;
+}
+
+/* NULL without memory. */
+static struct late_load *claim_load(struct rule_set *set,
+                                    struct rule_series *series, int64_t now_s) {
+    struct late_load *load = series->late;
+
+    if (load == NULL) {
+        load = series->late = calloc(1, sizeof *load);
+        if (load == NULL) {
+            return NULL;
+        }
+        forget_samples(load);
+        set->state.has_loads = true;
+    }
+    if (llabs(now_s - load->seen_s) >= LOAD_PAUSE_S &&
+        load->from_ms == LATE_NONE) {
+        load->is_import = load->is_late = false;
+        load->newest_ms = INT64_MIN;
+    }
+    if (now_s / UPLOAD_PAUSE_S != load->seen_s / UPLOAD_PAUSE_S) {
+        rule_state_touch(&set->state, series);
+    }
+    load->seen_s = now_s;
+    load->is_in_review = false;
+    return load;
+}
+
+static void await_review(struct rule_set *set, struct rule_series *series,
+                         int64_t from_ms, int64_t to_ms) {
+    struct late_load *load = series->late;
+
+    if (load->from_ms == LATE_NONE) {
+        load->first_s = load->seen_s;
+        load->to_ms = to_ms;
+    }
+    load->from_ms = rule_min(load->from_ms, from_ms);
+    load->to_ms = rule_max(load->to_ms, to_ms);
+    rule_state_touch(&set->state, series);
+}
+
+/* The last arrival of an import in that stream, or NULL. */
+static int64_t *find_import_s(struct rule_set *set, const char *stream) {
+    uint32_t number = name_table_find(&set->streams, qres_cell_of(stream));
+
+    return number != NAME_NONE &&
+                   ARRAY_PAD(&set->imports_s, (size_t)number + 1) == QRES_OK
+               ? &set->imports_s.items[number]
+               : NULL;
+}
+
+static void note_import(struct rule_set *set, struct rule_series *series,
+                        const struct rule_row *row) {
+    struct late_load *load = series->late;
+
+    if (!load->is_import) {
+        load->is_import = true;
+        forget_samples(load);
+        rule_state_touch(&set->state, series);
+    } else if (row->time_ms != load->mark_ms &&
+               !rule_time_is_unset(row->time_ms)) {
+        /* One old sample may be a retained message, or a wrong clock. */
+        int64_t *import_s =
+            find_import_s(set, rule_state_subject(&set->state, series).stream);
+
+        if (import_s != NULL) {
+            *import_s = row->now_s;
+        }
+    }
+}
+
+void rule_late_note(struct rule_set *set, struct rule_series *series,
+                    const struct rule_sample *sample, bool is_older) {
+    const struct rule_row *row = sample->row;
+    int64_t delay_s = row->now_s - row->time_ms / 1000;
+    bool is_late = set->late_after_s != 0 && delay_s > set->late_after_s;
+    struct late_load *load = series->late;
+
+    /* Repaired rows must not prolong an import. */
+    if (is_older && !is_late && load != NULL && load->is_import &&
+        llabs(row->now_s - load->seen_s) < LOAD_PAUSE_S) {
+        return;
+    }
+    if (series->rule->setting->is_no_data ||
+        llabs(series->last_ms / 1000) >
+            REPLAY_TIME_MAX_S - ALERT_EXPIRY_S * 3 ||
+        (load = claim_load(set, series, row->now_s)) == NULL) {
+        return;
+    }
+    if (set->late_after_s != 0 && (row->is_history || delay_s > LATE_MAX_S ||
+                                   (is_late && load->is_import))) {
+        note_import(set, series, row);
+    }
+    load->mark_ms = row->time_ms;
+    load->is_late |= is_late;
+    if (row->time_ms >= load->newest_ms) {
+        load->newest_ms = row->time_ms;
+        load->newest_meets = is_older && sample->meets_limit;
+    }
+    /* A sample within the present condition adds no excursion. */
+    if (is_older && sample->meets_limit && !load->is_import &&
+        series->last_ms - row->time_ms <= ALERT_EXPIRY_S * 1000 &&
+        (series->phase == RULE_OK || row->time_ms < series->since_ms)) {
+        await_review(set, series, row->time_ms, row->time_ms);
+        if (!is_late) {
+            load->prompt_ms = rule_min(load->prompt_ms, row->time_ms);
+        }
+    }
+}
+
+void rule_late_withhold(struct rule_set *set, struct rule_series *series) {
+    struct late_load *load = series->late;
+
+    if (load != NULL && !load->is_import &&
+        series->last_ms - series->since_ms <= ALERT_EXPIRY_S * 1000) {
+        await_review(set, series, series->since_ms, series->since_ms);
+        load->withheld_ms = rule_min(load->withheld_ms, series->since_ms);
+    }
+}
+
+bool rule_late_continues_import(struct rule_series *series,
+                                const struct rule_row *row) {
+    struct late_load *load = series->late;
+    const struct arrival_pace *pace = &series->pace;
+    int64_t delay_s = row->now_s - row->time_ms / 1000;
+
+    /* An import that is older than the series has not supplied its last row. */
+    if (!load->is_import || load->mark_ms != series->last_ms ||
+        llabs(row->now_s - load->seen_s) >= BURST_PAUSE_S ||
+        delay_s < BURST_PAUSE_S ||
+        (pace->period_s != 0 && llabs(delay_s - pace->usual_delay_s) <=
+                                    pace->period_s + BURST_PAUSE_S)) {
+        return false;
+    }
+    load->mark_ms = row->time_ms;
+    load->seen_s = row->now_s;
+    return true;
+}
+
+void rule_late_cancel(struct rule_set *set, struct rule_series *series) {
+    if (series->late != NULL && series->late->withheld_ms == LATE_NONE) {
+        forget_samples(series->late);
+        rule_state_touch(&set->state, series);
+    }
+}
+
+/* ---- results ------------------------------------------------------------ */
+
+struct overlap_search {
+    struct alert_key key;
+    int64_t start_s;
+    int64_t end_s;
+    int64_t withheld_ms;
+    const struct alert *withheld;
+    bool is_reported;
+    size_t past_count;       /* of all rules */
+    int64_t oldest_raised_s; /* of the first of those */
+};
+
+static void check_overlap(void *context, struct alert *alert) {
+    struct overlap_search *search = context;
+
+    if (alert->key.kind != ALERT_RULE) {
+        return;
+    }
+    if (alert->end_s != ALERT_ACTIVE && search->past_count++ == 0) {
+        search->oldest_raised_s = alert->raised_s;
+    }
+    if (alert->key.node != search->key.node ||
+        (alert->start_s != search->start_s &&
+         (alert->start_s >= search->end_s ||
+          alert->end_s <= search->start_s)) ||
+        alert_key_id(&alert->key) != alert_key_id(&search->key)) {
+        return;
+    }
+    if (alert->start_s >= search->withheld_ms / 1000 &&
+        strstr(alert->text, LATE_WORDS) != NULL) {
+        search->withheld = alert;
+    } else {
+        search->is_reported = true;
+    }
+}
+
+static void report_excursion(struct late_review *review,
+                             struct rule_series *series,
+                             const struct late_excursion *excursion) {
+    struct alert_list *list = &review->set->hook->alerts.list;
+    struct late_load *load = series->late;
+    struct overlap_search search = {
+        rule_series_key(review->set, series), excursion->start_ms / 1000,
+        excursion->end_ms / 1000, .withheld_ms = load->withheld_ms};
+    struct alert *active = alert_list_find(list, &search.key);
+    const enum event_reach reach =
+        load->prompt_ms <= excursion->end_ms ? EVENT_FOR_ALL : EVENT_LATE;
+
+    if (excursion->start_ms > load->to_ms ||
+        excursion->end_ms < load->from_ms) {
+        return;
+    }
+    alert_list_visit_past(list, check_overlap, &search);
+    if (active != NULL) {
+        check_overlap(&search, active);
+    }
+    /* A full list may have dropped the alert. */
+    if (search.is_reported ||
+        (search.past_count == ALERT_PAST_MAX &&
+         search.end_s <= search.oldest_raised_s &&
+         excursion->start_ms < rule_min(series->ended_ms, load->withheld_ms))) {
+        return;
+    }
+    if (load->withheld_ms < excursion->end_ms + 1000) {
+        load->withheld_ms =
+            rule_max(excursion->end_ms, excursion->start_ms + 1000);
+    }
+    rule_series_report_past(review->set, series, excursion, search.withheld,
+                            reach);
+    if (!review->has_reported || reach == EVENT_FOR_ALL) {
+        review->reach = reach;
+    }
+    review->has_reported = true;
+}
+
+/* Returns false if the store lacks the rows that decide it. */
+static bool extend_condition(struct rule_set *set, struct rule_series *series,
+                             const struct late_excursion *open) {
+    if (open->start_ms > series->late->to_ms ||
+        open->start_ms < series->ended_ms || rule_gate_is_closed(series)) {
+        return true;
+    }
+    if (series->phase == RULE_OK ? open->end_ms < series->last_ms
+                                 : open->end_ms < series->since_ms) {
+        return false;
+    }
+    if (series->phase == RULE_OK ||
+        rule_is_worse(series->rule->setting, open->worst, series->worst)) {
+        series->worst = open->worst;
+    }
+    if (series->phase == RULE_OK ||
+        (series->phase == RULE_PENDING && open->start_ms < series->since_ms)) {
+        series->since_ms = open->start_ms;
+        rule_series_set_phase(set, series, RULE_PENDING);
+        rule_series_hold(set, series, 1);
+    }
+    return true;
+}
+
+/* A review that is not finished is repeated. */
+static void finish_review(struct rule_set *set, struct rule_series *series,
+                          bool is_complete) {
+    if (series->late->is_in_review &&
+        (is_complete || series->late->attempts > ATTEMPT_MAX)) {
+        forget_samples(series->late);
+    }
+    rule_state_touch(&set->state, series);
+}
+
+static void read_replay_line(struct late_review *review, char *line) {
+    const struct rule_setting *setting = review->rule->setting;
+    struct rule_set *set = review->set;
+    char *fields[REPLAY_FIELD_COUNT];
+    struct late_excursion found;
+    struct rule_series *series;
+    int64_t kind;
+
+    if (!alert_split(line, fields, REPLAY_FIELD_COUNT) ||
+        !scalar_parse_integer(fields[REPLAY_KIND], 0, REPLAY_INCOMPLETE,
+                              &kind) ||
+        !scalar_parse_integer(fields[REPLAY_START], INT64_MIN, INT64_MAX,
+                              &found.start_ms) ||
+        !scalar_parse_integer(fields[REPLAY_END], INT64_MIN, INT64_MAX,
+                              &found.end_ms) ||
+        !scalar_read_real(qres_cell_of(fields[REPLAY_WORST]), &found.worst)) {
+        return;
+    }
+    series = rule_state_find(
+        &set->state,
+        &(struct rule_subject){setting->fingerprint, setting->name,
+                               review->stream, fields[REPLAY_SERIES]});
+    if (series == NULL || series->rule == NULL || series->late == NULL ||
+        series->late->from_ms == LATE_NONE) {
+        review->has_reported = false;
+        return;
+    }
+    found.fired_value = fields[REPLAY_FIRED_VALUE];
+    found.last_value = fields[REPLAY_LAST_VALUE];
+    if (kind < REPLAY_MET) {
+        found.end = (enum gate_state)kind;
+        report_excursion(review, series, &found);
+        return;
+    }
+    if (review->has_reported) {
+        rule_series_report_present(set, series, review->reach);
+        review->has_reported = false;
+    }
+    finish_review(set, series,
+                  kind == REPLAY_OK || (kind == REPLAY_MET &&
+                                        extend_condition(set, series, &found)));
+}
+
+/* Reads whole series, so that no stop can leave `recovered` as the last word. */
+static size_t on_replay_lines(void *context, void *output, size_t size) {
+    char *text = output;
+    size_t used = 0;
+
+    for (char *line = text, *end;
+         (end = memchr(line, '\n', size - (size_t)(line - text))) != NULL;
+         line = end + 1) {
+        if (line[0] - '0' < REPLAY_MET) {
+            continue;
+        }
+        while (text + used < end) {
+            char *own = text + used;
+            char *own_end = memchr(own, '\n', size - used);
+
+            *own_end = '\0';
+            used = (size_t)(own_end + 1 - text);
+            read_replay_line(context, own);
+        }
+    }
+    return used;
+}
+
+static void log_failure(const struct rule *rule, const char *reason) {
+    news("rule %s: cannot check the late rows: %s", rule->setting->name,
+         reason);
+}
+
+static void on_replay_exit(void *context, const struct child_result *result) {
+    struct late_review *review = context;
+
+    if (result->has_failed &&
+        !uv_is_closing((const uv_handle_t *)&review->set->check)) {
+        log_failure(review->rule, result->failure);
+    }
+    free(review);
+}
+
+/* ---- reviews ------------------------------------------------------------ */
+
+static int64_t choose_pause_s(const struct rule_series *series) {
+    const struct late_load *load = series->late;
+
+    /* The held value may be replaced by the next row of a slow upload, or by
+     * that of a device whose clock was set back. */
+    if (load->newest_meets && series->phase == RULE_OK &&
+        series->rule->setting->duration_ms != 0) {
+        return series->behind_s != 0 ? LOAD_PAUSE_S : UPLOAD_PAUSE_S;
+    }
+    return load->is_late ? UPLOAD_PAUSE_S : BURST_PAUSE_S;
+}
+
+static bool is_due(const struct rule_set *set, const struct rule_series *series,
+                   int64_t now_s) {
+    const struct late_load *load = series->late;
+
+    /* A recovery that a silence has postponed must be sent first. */
+    if (series->rule == NULL || load == NULL || load->from_ms == LATE_NONE ||
+        (series->is_reported && series->phase == RULE_PENDING)) {
+        return false;
+    }
+    if (set->has_input_ended) {
+        return true;
+    }
+    if (load->is_in_review) {
+        return llabs(now_s - load->first_s) >= set->sync_s + BURST_PAUSE_S;
+    }
+    return llabs(now_s - load->seen_s) >= choose_pause_s(series) ||
+           llabs(now_s - load->first_s) >= LOAD_PAUSE_S;
+}
+
+/* A late sample of a second series can complete the condition of others. */
+static void pass_to_partners(struct rule_set *set, struct rule_series *second) {
+    const struct late_load *load = second->late;
+
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        struct rule_series *series = &set->state.series.items[i];
+
+        if (series->rule == second->rule->first &&
+            !series->rule->setting->is_no_data &&
+            rule_partner_find(set, series) == second &&
+            claim_load(set, series, load->seen_s) != NULL &&
+            !series->late->is_import) {
+            await_review(set, series, load->from_ms, second->last_ms);
+            series->late->mark_ms = series->last_ms;
+            series->late->is_late |= load->is_late;
+            series->late->prompt_ms =
+                rule_min(series->late->prompt_ms, load->prompt_ms);
+        }
+    }
+}
+
+/* Returns whether the samples that are due need the child. */
+static bool prepare_review(struct rule_set *set, struct rule_series *series) {
+    struct late_load *load = series->late;
+    const int64_t *import_s =
+        find_import_s(set, rule_state_subject(&set->state, series).stream);
+
+    if (load->is_late && import_s != NULL &&
+        *import_s > load->first_s - LOAD_PAUSE_S) {
+        load->is_import = true;
+    } else if (series->rule->first != NULL) {
+        pass_to_partners(set, series);
+    } else if (load->attempts <= ATTEMPT_MAX &&
+               (series->rule->second == NULL ||
+                rule_partner_find(set, series) != NULL)) {
+        return true;
+    }
+    forget_samples(load);
+    rule_state_touch(&set->state, series);
+    return false;
+}
+
+static struct rule_subject name_partner(struct rule_set *set,
+                                        struct rule_series *series) {
+    const struct rule_series *partner = rule_partner_find(set, series);
+
+    return partner != NULL ? rule_state_subject(&set->state, partner)
+                           : (struct rule_subject){.stream = "", .series = ""};
+}
+
+/* The arguments of the child; see RULE_REPLAY_OPTION. */
+struct replay_request {
+    const char *words[7 + 3 * REVIEW_SERIES + 1];
+    char numbers[3 + REVIEW_SERIES][NUMBER_TEXT_SIZE];
+    size_t count; /* of series */
+    int64_t from_s;
+    int64_t end_s;
+};
+
+static const char *put_number(char out[NUMBER_TEXT_SIZE], int64_t number) {
+    (void)snprintf(out, NUMBER_TEXT_SIZE, "%" PRId64, number);
+    return out;
+}
+
+static void add_series(struct rule_set *set, struct rule_series *series,
+                       struct replay_request *request, int64_t now_s) {
+    struct late_load *load = series->late;
+    const char **words = request->words + 7 + 3 * request->count;
+
+    /* The last attempt uses whatever is stored. */
+    load->attempts =
+        (uint8_t)(set->has_input_ended ? ATTEMPT_MAX + 1 : load->attempts + 1);
+    load->is_in_review = true;
+    load->first_s = now_s;
+    words[0] = rule_state_subject(&set->state, series).series;
+    words[1] =
+        load->attempts > ATTEMPT_MAX
+            ? ""
+            : put_number(request->numbers[3 + request->count], load->mark_ms);
+    words[2] = name_partner(set, series).series;
+    request->from_s = rule_min(request->from_s, load->from_ms / 1000);
+    request->end_s = rule_max(request->end_s, series->last_ms / 1000);
+    request->count++;
+}
+
+/* One child reviews the due series of a rule and stream. */
+static void fill_request(struct rule_set *set, struct rule_series *first,
+                         struct replay_request *request, int64_t now_s) {
+    const struct rule_series *end =
+        set->state.series.items + set->state.series.count;
+    const struct rule_setting *setting = first->rule->setting;
+    const char **words = request->words;
+
+    words[0] = set->directory;
+    words[1] = setting->text;
+    words[5] = rule_state_subject(&set->state, first).stream;
+    words[6] = name_partner(set, first).stream;
+    request->from_s = INT64_MAX;
+    request->end_s = now_s;
+    for (struct rule_series *series = first;
+         series < end && request->count < REVIEW_SERIES; series++) {
+        if (series->rule == first->rule && is_due(set, series, now_s) &&
+            strcmp(rule_state_subject(&set->state, series).stream, words[5]) ==
+                0 &&
+            strcmp(name_partner(set, series).stream, words[6]) == 0 &&
+            prepare_review(set, series)) {
+            add_series(set, series, request, now_s);
+        }
+    }
+    words[2] = put_number(request->numbers[0], request->from_s - LOOKBACK_S -
+                                                   setting->duration_ms / 1000);
+    words[3] = put_number(request->numbers[1], request->end_s + 1);
+    words[4] = put_number(request->numbers[2], now_s);
+}
+
+static void start_review(struct rule_set *set, struct rule_series *first,
+                         int64_t now_s) {
+    struct replay_request *request = calloc(1, sizeof *request);
+    struct late_review *review = calloc(1, sizeof *review);
+    int result = UV_ENOMEM;
+
+    if (request != NULL && review != NULL) {
+        const struct child_config config = {.loop = set->hook->loop,
+                                            .subcommand = RULE_REPLAY_OPTION,
+                                            .arguments = request->words,
+                                            .ends_with_parent = true,
+                                            .output_max = OUTPUT_SIZE,
+                                            .on_output = on_replay_lines,
+                                            .on_end = on_replay_exit,
+                                            .context = review};
+
+        fill_request(set, first, request, now_s);
+        review->set = set;
+        review->rule = first->rule;
+        rule_text_copy(request->words[5], review->stream,
+                       sizeof review->stream);
+        result = own_program_start(&set->review, config);
+    }
+    if (result != 0) {
+        log_failure(first->rule, uv_strerror(result));
+        free(review);
+    }
+    free(request);
+}
+
+void rule_late_tick(struct rule_set *set, int64_t now_s) {
+    struct rule_state *state = &set->state;
+    bool has_loads = state->has_loads;
+
+    state->has_loads = false;
+    for (size_t i = 0; has_loads && i < state->series.count; i++) {
+        struct rule_series *series = &state->series.items[i];
+
+        if (set->review == NULL && is_due(set, series, now_s) &&
+            prepare_review(set, series)) {
+            start_review(set, series, now_s);
+        }
+        if (series->late != NULL && series->late->from_ms == LATE_NONE &&
+            llabs(now_s - series->late->seen_s) >= LOAD_PAUSE_S) {
+            free(series->late);
+            series->late = NULL;
+        }
+        state->has_loads |= series->late != NULL;
+    }
+}

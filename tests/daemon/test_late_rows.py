@@ -1,0 +1,279 @@
+#!/usr/bin/env python3
+"""test_late_rows.py: rules report excursions in late rows, but none in an import.
+
+Usage: test_late_rows.py BUILD [CASE...]. Prints TAP.
+"""
+
+import json
+import random
+import re
+import sys
+import tempfile
+import threading
+from contextlib import contextmanager
+from datetime import datetime
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+
+from harness import NOON, run_program, stamp
+from tap import run
+from test_rule_timing import Site
+from uplink_devices import UPLINKS, simulate
+
+WET = "wet: k:v = 1"
+WARM = "warm: k:v > 5 for 10m"
+DAY = 1440  # minutes
+
+
+class Webhook(BaseHTTPRequestHandler):
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        if (post := json.loads(body))["stream"] != "recorder":
+            self.server.posts.append(post)
+        self.send_response_only(204)
+        self.end_headers()
+
+
+class LateSite(Site):
+    """Has a program and a webhook. Times are minutes after NOON."""
+
+    def watch(self, *rules, options=()):
+        url = f"http://127.0.0.1:{self.server.server_port}"
+        self.begin(*rules, options=("--webhook", url, "--series=* hold=forever",
+                                    *options))
+
+    def put(self, minute, values, name="k"):
+        self.send(minute, *((f"{name} v={value}", at) for at, value in values))
+
+    def wait(self, minutes):
+        for _ in range(round(minutes * 4)):
+            self.advance(self.now_s + 15)
+
+    def check(self, webhook, program=None):
+        """Each received these events since the last call; by default the same."""
+        self.wait(1.5)
+        path = self.folder / "events"
+        path.touch()
+        calls = [line.split(" ", 2) for line in path.read_text().splitlines()]
+        path.unlink()
+        self.posts, self.server.posts = self.server.posts, []
+        found = [[abridge(post["kind"], post["message"]) for post in self.posts],
+                 [abridge(kind, text) for kind, _, text in calls]]
+        assert found == [webhook, webhook if program is None else program], found
+
+    def alerts(self):
+        listed = self.request("GET", "/api/v1/alerts").json()["alerts"]
+        return sorted(
+            (each["start_ms"] // 60000 - NOON // 60,
+             each["end_ms"] and each["end_ms"] // 60000 - NOON // 60,
+             each["worst_value"]) for each in listed if each["kind"] == "rule")
+
+
+def abridge(kind, text):
+    """Such as "f10" for a firing since minute 10, and "r" for a present recovery."""
+    if found := re.search(r"Since \w+ (.* UTC)", text):
+        time = datetime.strptime(f"{stamp(NOON)[:4]} {found[1]} +0000",
+                                 "%Y %d %b %H:%M UTC %z")
+    elif found := re.search(r"since (\S+Z)", text):
+        time = datetime.fromisoformat(found[1])
+    else:
+        return kind[0]
+    return f"{kind[0]}{(time.timestamp() - NOON) / 60:g}"
+
+
+@contextmanager
+def make_site():
+    with (tempfile.TemporaryDirectory() as folder,
+          HTTPServer(("127.0.0.1", 0), Webhook) as server,
+          LateSite(Path(sys.argv[1]).resolve(), folder, NOON, 100) as site):
+        server.posts, site.server = [], server
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        try:
+            yield site
+        finally:
+            server.shutdown()
+
+
+def calm(first, last):
+    return [(at, 0) for at in range(first, last + 1)]
+
+
+def with_values(rows, first, last, value):
+    return [(at, value if first <= at <= last else old) for at, old in rows]
+
+
+# ---- older rows -------------------------------------------------------------
+
+
+def a_repaired_row_reaches_everyone_once(site):
+    site.watch(WET)
+    site.put(5, [(1, 0), (3, 0), (4, 0), (5, 0), (2, 1)])
+    site.check(["f2", "r3"])
+    assert "is 0 (lasted 60 s); from late rows" in site.posts[1]["message"], site.posts
+    assert site.posts[0]["alert_id"] == site.posts[1]["alert_id"] is not None
+    site.kill()
+    site.watch(WET)
+    site.put(8, [(8, 1)])
+    site.put(9, [(9, 0)])
+    site.put(10, [(2, 1), (8, 1), (8.5, 1), (7.5, 1)])
+    site.check(["f8", "r"])
+    assert site.alerts() == [(2, 3, None), (8, 9, None)], site.alerts()
+
+
+def a_buffered_upload_reaches_no_program_and_ends_no_alert(site):
+    site.watch(WARM)
+    site.put(1, [(1, 0)])
+    site.put(300, [(300, 7)])
+    site.put(310, [(310, 7)])
+    site.check(["f300"])
+    rows = with_values(with_values(calm(2, 299), 20, 28, 9), 100, 130, 8)
+    rows = with_values(rows, 110, 110, 12.5)
+    site.put(312, rows[:103])  # it ends within the excursion
+    site.wait(0.5)
+    site.put(313, [*rows[103:], (305, 0)])
+    site.check(["f100", "r131", "f300"], [])
+    assert "(lasted 31 min, worst value 12.5)" in site.posts[1]["message"], site.posts
+    assert site.alerts() == [(100, 131, "12.5"), (300, None, None)], site.alerts()
+    site.stop()
+    site.watch(WARM)
+    site.put(316, rows)
+    site.check([])
+    assert site.alerts() == [(100, 131, "12.5"), (300, None, None)], site.alerts()
+
+
+def a_duration_spans_late_and_punctual_rows(site):
+    site.watch(WARM)
+    site.put(1, [(1, 0)])
+    site.put(22, [(20, 9), (22, 0)])
+    site.put(23, [(at, 8) for at in range(13, 20)])  # one minute too short
+    site.put(24, [(24, 0)])
+    site.check([])
+    site.put(26, [(11, 8), (12, -127)])
+    site.put(27, [(27, 0)])
+    site.check(["f11", "r22"])
+    site.put(50, [(50, 9), (40, 9)])
+    site.check(["f40"])
+
+
+def a_review_survives_a_crash_and_waits_for_its_rows(site):
+    site.watch(WET)
+    site.put(200, [(200, 0)])
+    site.put(200, [(10, 1), (11, 0)])
+    site.kill()
+    site.watch(WET, options=("--acknowledge=early", "--sync=3m"))
+    site.check(["f10", "r11"], [])
+    site.put(203, [(202, 0), (201, 1)])
+    site.wait(6)
+    site.check(["f201", "r202"])
+
+
+def a_silence_leaves_only_the_past_alert(site):
+    site.watch(WET)
+    site.put(5, [(4, 1), (5, 0)])
+    site.check(["f4", "r"])
+    (alert,) = site.request("GET", "/api/v1/alerts").json()["alerts"]
+    site.request("POST", f"/api/v1/alerts/{alert['id']}/silence?for=1h")
+    site.put(8, [(1, 1), (2, 0)])
+    site.check([])
+    assert site.alerts() == [(1, 2, None), (4, 5, None)], site.alerts()
+
+
+def schedules_and_second_conditions_apply_to_late_rows(site):
+    site.watch("idle: k:v = 1 and s:v > 5 for 5m except 12:30-12:40")
+    site.put(1, [(-300, 9)], "s")
+    site.put(1, [(1, 0)])
+    site.put(50, [(50, 0)], "s")
+    site.put(100, [(100, 0)], "s")
+    site.put(100, [(100, 0)])
+    site.put(101, [(20, 1), (60, 0), (70, 1), (90, 0)])
+    site.check(["f20", "r30", "f40", "r50"], [])
+    assert "its schedule has closed" in site.posts[1]["message"], site.posts
+    site.put(104, [(75, 9), (85, 0)], "s")
+    site.check(["f75", "r85"])
+
+
+def late_rows_of_a_table_are_sorted(site):
+    def post(*rows):
+        text = "time,v\n" + "".join(f"{stamp(NOON + 60 * at)},{v}\n" for at, v in rows)
+        answer = site.request("POST", "/api/v1/streams/k/samples", text.encode(),
+                              {"Content-Type": "text/csv"})
+        assert answer.status < 300, answer.text
+
+    site.watch(WARM, options=("--post", "k"))
+    post((0, 0))
+    post((-700, 0), (-730, 7), (-720, 8), (-740, 0))  # across midnight
+    site.check(["f-730", "r-700"], [])
+
+
+def every_stored_event_of_a_lossy_uplink_fires(site):
+    chance = random.Random(1)
+    text = "".join(frame.line() for frame in simulate(3000) if chance.random() > 0.1)
+    state = "--state", site.folder / "uplinks"
+    log = run_program("qresd", *state, "--stdin", "x", *UPLINKS, "--late-after", "off",
+                      "--rule", "hot: x:temp > 20.975", input=text).stderr
+    stored = run_program("qres", "query", *state, "--influxql",
+                         "SELECT temp FROM x").stdout.splitlines()[1:]
+    is_hot = [float(line.split(",")[-1]) > 20.975 for line in stored]
+    count = sum(b and not a for a, b in zip([False, *is_hot], is_hot))
+    starts = set(re.findall(r"hot is firing: .* since (\S+)", log))
+    assert len(starts) == count > 80, (len(starts), count)
+    assert "from late rows" in log
+
+
+# ---- first batches and imports ----------------------------------------------
+
+
+def a_first_batch_reports_its_excursions_to_people(site):
+    site.watch(WARM)
+    rows = with_values(with_values(calm(-600, 0), -500, -480, 9), -300, -200, 8)
+    rows = with_values(with_values(rows, -150, -121, 7), -20, 0, 6)
+    site.put(0, rows[:350])
+    site.wait(0.5)  # its final state is sent
+    site.put(0.5, rows[350:])
+    site.check(["f-300", "r", "f-20", "f-500", "r-479", "f-150", "r-120", "f-20"],
+               ["f-300", "r", "f-20"])
+    assert len(site.alerts()) == 4, site.alerts()
+
+
+def an_import_is_silent_in_any_order(site):
+    rows = [(at, int(at % 240 == 220 or at == -30)) for at in range(-3 * DAY, 0, 10)]
+    shuffled = random.Random(1).sample(rows, len(rows))
+    site.watch(WET)
+    for number, order in enumerate((rows, rows[::-1], shuffled)):
+        site.put(20 * number, [(20 * number, 0)], f"k,d={number}")
+        for start in range(0, len(rows), 100):
+            site.put(20 * number, order[start : start + 100], f"k,d={number}")
+            site.wait(0.5)
+            if start == 200:
+                site.kill()
+                site.watch(WET)
+        site.put(20 * number, [(-100, 1), (-99, 0)], f"k,d=short{number}")
+        site.check([])
+    site.put(60, [(at + 60, value) for at, value in rows], "k,d=new")
+    site.check([])
+    site.put(80, [(80, 0), (75, 1)], "k,d=0")
+    site.check(["f75", "r80"])
+
+
+def without_late_after_old_rows_reach_everyone(site):
+    site.watch(WET, options=("--late-after=off",))
+    site.put(1, [(1, 0), (-2 * DAY, 1), (-2 * DAY + 5, 0)])
+    site.check([f"f{-2 * DAY}", f"r{-2 * DAY + 5}"])
+
+
+CASES = (
+    a_repaired_row_reaches_everyone_once,
+    a_buffered_upload_reaches_no_program_and_ends_no_alert,
+    a_duration_spans_late_and_punctual_rows,
+    a_review_survives_a_crash_and_waits_for_its_rows,
+    a_silence_leaves_only_the_past_alert,
+    schedules_and_second_conditions_apply_to_late_rows,
+    late_rows_of_a_table_are_sorted,
+    every_stored_event_of_a_lossy_uplink_fires,
+    a_first_batch_reports_its_excursions_to_people,
+    an_import_is_silent_in_any_order,
+    without_late_after_old_rows_reach_everyone,
+)
+
+if __name__ == "__main__":
+    sys.exit(run(CASES, sys.argv[2:], fixture=make_site))
