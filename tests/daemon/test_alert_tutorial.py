@@ -96,6 +96,17 @@ def the_rules_of_the_guide_match_their_devices(node):
             "probe": "ok", "plugs": "ok", "hub": "ok"})
 
 
+def the_separate_examples_are_valid(node):
+    """A block of the language cfg is not part of the guide's one configuration."""
+    routes = [text for text in blocks("guides/send-notifications.md", "ini")
+              if "notify-to" in text or "heartbeat" in text]
+    for text in blocks("guides/alerting.md", "cfg") + routes:
+        (node.folder / "qresd.ini").write_text(text)
+        done = run_program("qresd", "--config", "qresd.ini", "--stdin", "s", "--show",
+                           cwd=node.folder)
+        assert done.returncode == 0, done
+
+
 class FormHandler(BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
@@ -124,6 +135,7 @@ CASES = [
     *[a_zigbee_reading_reaches_the_phone] * bool(shutil.which("mosquitto_pub")),
     a_home_assistant_state_reaches_the_phone,
     the_rules_of_the_guide_match_their_devices,
+    the_separate_examples_are_valid,
     *[the_example_program_reports_its_result] * bool(shutil.which("curl")),
 ]
 

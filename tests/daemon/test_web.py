@@ -386,6 +386,9 @@ def lists_all_settings() -> None:
         "forward-kind", "privacy-blocks",  # nested
         "ntfy-credentials-file", "ntfy-ca-file", "webhook-credentials-file",  # nested
         "webhook-ca-file", "smtp-credentials-file", "smtp-ca-file",  # nested
+        "ntfy-name", "webhook-name", "webhook-group", "smtp-hello-name",  # nested
+        "webhook-template-file", "webhook-accept-redirect",  # nested
+        "heartbeat-credentials-file", "heartbeat-ca-file",  # nested
         "check-notifications",
         "privacy-delta", "privacy-releases", "privacy-bound", "privacy-days",  # nested
         "config", "show", "test", "tend", "trust-clock", "help", "version"}, options
