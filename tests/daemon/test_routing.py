@@ -67,7 +67,8 @@ def messages_have_priority_site_and_link(site):
                             headers={"Host": "qres.example.org"}).json()["alerts"]
     link = f"{DASHBOARD}/#health?alert={alert['id']}"
     report(site, 1)
-    assert [(x["priority"], x["click"]) for x in phone.accepted] == [(5, link), (3, link)]
+    assert [(x["priority"], x["click"]) for x in phone.accepted] == [
+        (5, link), (3, link)]
     fired, letter = hook.accepted[0], mails(mail)[0]
     assert (fired["rule_priority"], fired["site"], fired["link"]) == (5, "shop-7", link)
     assert (letter["Importance"], letter["X-Priority"]) == ("high", "1")

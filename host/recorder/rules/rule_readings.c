@@ -10,7 +10,7 @@
 #include "target_names.h"
 #include "wall_clock.h"
 
-#define UNKNOWN_MAX_S      900 /* outlasts a failed reading or a hub's restart */
+#define UNKNOWN_MAX_S      900 /* outlasts a bad reading or a hub's restart */
 #define HOLD_MIN_S         300
 #define MISSED_MAX         4     /* samples in a row */
 #define IN_OUTAGE_MAX      3     /* reports of devices that stopped together */
