@@ -349,6 +349,15 @@ def a_redirect_ends_the_repetition_with_a_warning(site):
     assert len(good.requests) == 2 + 3  # no redirect was followed
 
 
+def a_redirect_ends_all_parts_of_a_shared_message(site):
+    hook = Web(303)
+    site.start(*RULE, *hook.options, "--webhook-group", "yes")
+    site.report(1, "abcde")
+    site.wait(10 * MINUTE, 30)
+    assert sum(len(each["alerts"]) for each in hook.requests) == 5
+    assert [(x["queued"], x["is_failing"]) for x in site.targets()] == [(0, True)]
+
+
 def the_check_explains_a_redirect(site):
     hook = Web(302, Location="/login?s3cret")
     accept = "--webhook-accept-redirect", "yes"
@@ -434,6 +443,7 @@ CASES = [
     a_login_uses_the_password,
     the_greeting_has_a_qualified_name,
     a_redirect_ends_the_repetition_with_a_warning,
+    a_redirect_ends_all_parts_of_a_shared_message,
     the_check_explains_a_redirect,
     templates_keep_device_text_as_text,
     a_faulty_template_is_refused,

@@ -95,8 +95,8 @@ notifier_lane(const struct notifier_target *target) {
 void notifier_add_target(struct notifier *notifier,
                          const struct notify_target *target);
 /*
- * Subjects the last added target to `to` and `notify-to`, which select it by its
- * type, its name or its e-mail address. The last two may be NULL.
+ * Subjects the last added target to `to` and `notify-to`, which select it by
+ * its type, its name or its e-mail address. The last two may be NULL.
  */
 void notifier_name_target(struct notifier *notifier, const char *name,
                           const char *recipient);
@@ -158,7 +158,7 @@ void notifier_target_close(struct notifier_target *target);
 
 /* ==== Failing targets (target_report.c) =================================== */
 
-/* Starts or ends its alert. Returns the time of the next review, or UINT64_MAX. */
+/* Starts or ends its alert. Returns the next time to call it, or UINT64_MAX. */
 uint64_t target_report_review(struct notifier_target *target);
 /* At the start: ends the alerts of targets that are no longer configured. */
 void target_report_end_removed(struct notifier *notifier);

@@ -317,7 +317,9 @@ static void settle_unconfirmed(const struct notify_attempt *attempt) {
     target->failed_count++;
     target->progress_ms = monotonic_ms();
     end_backoff(target);
-    finish_entry(target, attempt->entry);
+    if (!grouping_settle(target, attempt->entry, true)) {
+        finish_entry(target, attempt->entry);
+    }
     note_problem(target, attempt->reason);
     target->is_unconfirmed = true;
 }

@@ -368,9 +368,9 @@ static bool set_greeting(struct remote_attempt *attempt) {
 }
 
 /*
- * If the user name has a domain, libcurl prefers Kerberos, which needs a ticket,
- * and it never falls back. This tries other mechanisms until the server has
- * judged the password, so a wrong one is sent only once.
+ * If the user name has a domain, libcurl prefers Kerberos, which needs a
+ * ticket, and it never falls back. This tries other mechanisms until the server
+ * has judged the password, so a wrong one is sent only once.
  */
 static CURLcode log_in_and_send(struct remote_attempt *attempt) {
     static const char *const mechanisms[] = {

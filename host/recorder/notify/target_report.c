@@ -184,8 +184,9 @@ static void raise_report(struct notifier_target *target) {
                        ? "do not"
                        : "may not",
                    target->name);
-    unprotected_raise(notifier->hook, lane->report, title, "target %s (%.80s%s): %s",
-                      target->name, target->config.label,
+    unprotected_raise(notifier->hook, lane->report, title,
+                      "target %s (%.80s%s): %s", target->name,
+                      target->config.label,
                       count > 1 ? " and other recipients" : "", lane->problem);
 }
 
@@ -225,7 +226,9 @@ uint64_t target_report_review(struct notifier_target *target) {
     const struct notify_lane *lane = notifier_lane(target);
     bool is_reported = lane->report[0] != '\0';
 
-    if (is_reported && find_reported(notifier, lane->report) != target) {
+    /* A hook has alerts of this kind only after unprotected_open(). */
+    if (notifier->hook->identity == 0 ||
+        (is_reported && find_reported(notifier, lane->report) != target)) {
         return UINT64_MAX;
     }
     if (lane->problem[0] != '\0') {
