@@ -310,10 +310,10 @@ def retained_values_replace_the_restored_ones(node):
     expect(rows(node, "z"), [{"d": "b", "contact": False}])
 
 
-def a_repeated_retained_state_ends_an_alert_only_after_a_downtime(node):
+def a_repeated_retained_state_ends_no_alert(node):
     with Broker(node.folder) as broker:
         broker.publish([("k", '{"wet":false}')], retain=True)
-        for at, firing in ((NOON, 1), (NOON + 30, 1), (NOON + 900, 0)):
+        for at, firing in ((NOON, 1), (NOON + 30, 1), (NOON + 900, 1)):
             server = Influx(node, *options("leak: k:wet = true"), "--mqtt", broker.url,
                             "--topic", "k=k", QRES_CLOCK=clock(at))
             node.wait_for(lambda: node.status()["mqtt"]["skipped"]["retained"])
@@ -567,7 +567,7 @@ CASES = (
     other_recorders_leave_the_rules_of_a_stopped_one,
     mqtt_delivers_after_an_outage_and_a_crash,
     retained_values_replace_the_restored_ones,
-    a_repeated_retained_state_ends_an_alert_only_after_a_downtime,
+    a_repeated_retained_state_ends_no_alert,
     a_stale_retained_measurement_ends_no_alert,
     a_reload_starts_new_rules_from_stored_values,
     a_rule_that_skips_another_database_warns,

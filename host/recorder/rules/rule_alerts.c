@@ -489,7 +489,8 @@ void rule_series_report_present(struct rule_set *set,
                                 enum event_reach reach) {
     const struct alert_key key = rule_series_key(set, series);
 
-    if (series->phase == RULE_FIRING && series->is_reported &&
+    if (series->phase == RULE_FIRING &&
+        (series->is_reported || (series->is_withheld && reach == EVENT_LATE)) &&
         !hook_is_silenced(set->hook, key)) {
         const struct rule_report report = report_phase(set, series);
 

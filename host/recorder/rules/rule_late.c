@@ -334,7 +334,7 @@ static void read_replay_line(struct late_review *review, char *line) {
                                         extend_condition(set, series, &found)));
 }
 
-/* Reads whole series, so that no stop can leave `recovered` as the last word. */
+/* Reads whole series, or a stop could leave `recovered` as the last event. */
 static size_t on_replay_lines(void *context, void *output, size_t size) {
     char *text = output;
     size_t used = 0;
@@ -369,6 +369,8 @@ static void on_replay_exit(void *context, const struct child_result *result) {
         !uv_is_closing((const uv_handle_t *)&review->set->check)) {
         log_failure(review->rule, result->failure);
     }
+    /* The journal prevents a second report. */
+    alert_store_flush(&review->set->hook->alerts, review->set->hook->loop);
     free(review);
 }
 
