@@ -381,7 +381,8 @@ def use_template(site, text, name="template"):
 
 def templates_keep_device_text_as_text(site):
     plain, teams, chat, own = Web(), Web(), Web(), Web()
-    card, simple = re.findall(r"```json\n(.*?)```", GUIDE.read_text(), re.DOTALL)[:2]
+    section = GUIDE.read_text().split("### Send your own JSON")[1]
+    card, simple = re.findall(r"```json\n(.*?)```", section, re.DOTALL)[:2]
     check(0, "delivered", *plain.options)
     keys = [*plain.accepted.pop(), "rule", "link"]
     every = ",\r\n".join(f'"{x}": [{{{{{x}}}}}, "<{{{{ {x} }}}}>"]' for x in keys)
