@@ -202,7 +202,7 @@ def only_a_changed_retained_value_ends_an_alert(site):
             assert "ignores a retained value of wet{d=stale}" in site.log, site.log
 
 
-def a_reconnection_ends_no_alert(site):
+def a_reconnection_with_mqtt_3_ends_no_alert(site):
     with Broker(site.folder) as broker:
         cellar = Cellar(site, broker, Proxy(broker, old="refuse").url)
         cellar.leak()
@@ -232,7 +232,7 @@ CASES = [
 ]
 if MOSQUITTO is not None:
     CASES += [only_a_changed_retained_value_ends_an_alert,
-              a_reconnection_ends_no_alert,
+              a_reconnection_with_mqtt_3_ends_no_alert,
               a_queued_message_is_newer_than_the_retained_one]
 
 if __name__ == "__main__":

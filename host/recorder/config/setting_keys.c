@@ -469,7 +469,8 @@ const struct setting_key setting_keys[] = {
      .is_quiet = true,
      .help = "send no notifications for rows that arrive this long after their "
              "timestamps, unless they are a known device's batch or backlog; "
-             "off sends them",
+             "rules still report rows of the last day to ntfy, e-mail and "
+             "webhooks; off sends all",
      .details = "The units are s, m, h and d. See "
                 "[Late rows](../guides/alerting.md#late-rows)."},
     {"anomaly-shape", "yes|no", TOPIC_GENERAL, BOOLEAN, OF(anomaly_shape),

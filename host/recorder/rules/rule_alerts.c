@@ -372,9 +372,12 @@ void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
     if (!rule_series_notify(set, series) &&
         event_limit_take(&set->log_quota, RECORDER_EVENTS_MAX,
                          wall_clock_s())) {
-        const struct rule_report report = report_phase(set, series);
+        struct rule_report report = report_phase(set, series);
         char text[HOOK_TEXT_SIZE];
 
+        if (report.kind == REPORT_RECOVERED) { /* the event will have it */
+            report.remark[0] = '\0';
+        }
         news("%s: %s; not sent%s", key.stream, rule_report_text(&report, text),
              hook_is_silenced(set->hook, key) ? ": silenced"
              : series->is_backlog             ? ": late row"
