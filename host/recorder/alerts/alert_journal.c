@@ -70,13 +70,15 @@ bool alert_journal_read(const char *state, struct alert_list *list) {
     struct qres_buffer file = {0};
     int result = state_file_read(STATE_PATH(JOURNAL_PATH, state), &file,
                                  &(struct fault){0});
+    struct excursion_record excursions = {0};
 
     for (size_t at = 0; at < file.size;) {
         char line[ALERT_RECORD_SIZE];
         struct alert alert;
 
         if (alert_journal_line(qres_buffer_view(&file), &at, line) &&
-            alert_parse(line, &alert)) {
+            !excursions_parse(line, &excursions) && alert_parse(line, &alert)) {
+            excursions_attach(&excursions, &alert);
             (void)alert_list_put(list, &alert);
         }
     }
@@ -138,10 +140,10 @@ struct rewrite {
 
 static void write_record(void *context, struct alert *alert) {
     struct rewrite *rewrite = context;
-    char line[ALERT_RECORD_SIZE];
+    char line[2 * ALERT_RECORD_SIZE];
 
     if (rewrite->result == QRES_OK) {
-        (void)alert_format(alert, line);
+        (void)alert_format(alert, line + excursions_format(alert, line));
         rewrite->result = encode_records(rewrite->journal, qres_cell_of(line),
                                          &rewrite->bytes);
     }

@@ -28,6 +28,21 @@ const char *alert_kind_name(enum alert_kind kind) {
     return names[kind];
 }
 
+const char *alert_duration(int64_t duration_s, char out[ALERT_DURATION_SIZE]) {
+    int64_t minutes = (duration_s + 30) / 60;
+
+    if (duration_s < 120) {
+        (void)snprintf(out, ALERT_DURATION_SIZE, "%" PRId64 " s", duration_s);
+    } else if (minutes < 120) {
+        (void)snprintf(out, ALERT_DURATION_SIZE, "%" PRId64 " min", minutes);
+    } else {
+        (void)snprintf(out, ALERT_DURATION_SIZE,
+                       "%" PRId64 " h %" PRId64 " min", minutes / 60,
+                       minutes % 60);
+    }
+    return out;
+}
+
 /* ---- records ------------------------------------------------------------ */
 
 /* A byte of a string as a record has it. Keys are compared in this form. */
@@ -213,7 +228,8 @@ struct alert *alert_copy(const struct alert *alert) {
     const char **texts[] = {&moved.key.stream, &moved.key.series, &moved.text,
                             &moved.incident.columns, &moved.incident.faults};
     size_t count = alert->key.kind == ALERT_INCIDENT ? 5 : 3;
-    size_t size = sizeof moved;
+    size_t extra = moved.incident.excursion_count * sizeof(struct excursion);
+    size_t size = sizeof moved + extra;
     struct alert *copy;
 
     for (size_t i = 0; i < count; i++) {
@@ -221,8 +237,12 @@ struct alert *alert_copy(const struct alert *alert) {
     }
     copy = malloc(size);
     if (copy != NULL) {
-        char *strings = (char *)(copy + 1);
+        char *strings = (char *)(copy + 1) + extra;
 
+        if (extra != 0) {
+            moved.incident.excursions =
+                memcpy(copy + 1, moved.incident.excursions, extra);
+        }
         for (size_t i = 0; i < count; i++, strings += size) {
             size = strlen(*texts[i]) + 1;
             *texts[i] = memcpy(strings, *texts[i], size);
@@ -329,8 +349,10 @@ void alert_list_visit_past(struct alert_list *list, alert_visitor *visit,
 void alert_list_visit_key(struct alert_list *list, const struct alert_key *key,
                           bool is_active, alert_visitor *visit, void *context) {
     for (struct alert *alert = is_active ? *find_bucket(list, key)
-                                         : list->past[INCIDENT_QUEUE].oldest;
-         alert != NULL; alert = alert->next) {
+                                         : list->past[INCIDENT_QUEUE].oldest,
+                      *next;
+         alert != NULL; alert = next) {
+        next = alert->next;
         if (has_key(alert, key)) {
             visit(context, alert);
         }

@@ -15,14 +15,21 @@
 #define PENDING_MAX  ((size_t)4 << 20) /* bytes, while the disk fails */
 
 void alert_store_put(struct alert_store *store, const struct alert *alert) {
-    char line[ALERT_RECORD_SIZE];
-    size_t size = alert_format(alert, line);
+    char line[2 * ALERT_RECORD_SIZE];
+    size_t size = excursions_format(alert, line);
+    struct alert saved = *alert;
+    enum alert_kind kind = alert->key.kind; /* the list may free `alert` */
 
-    if (!alert_list_put(&store->list, alert)) {
+    size += alert_format(alert, line + size);
+    if (kind == ALERT_INCIDENT) {
+        saved.incident.saved_s = wall_clock_s();
+        saved.incident.is_unsaved = false;
+    }
+    if (!alert_list_put(&store->list, &saved)) {
         store->dropped_count++;
     } else if (store->pending.size < PENDING_MAX &&
                qres_buffer_put(&store->pending, line, size) == QRES_OK) {
-        store->pending_needs_sync |= alert_is_fault(alert->key.kind);
+        store->pending_needs_sync |= alert_is_fault(kind);
     }
 }
 
@@ -235,6 +242,7 @@ void alert_store_open(struct alert_store *store, const char *state) {
     struct fault ignored = {0}; /* without its silence, an alert is sent */
 
     store->state = state;
+    store->incident_version = 1;
     (void)alert_marks_read(&store->marks, state, &ignored);
     (void)alert_journal_read(state, &store->list);
     alert_list_visit_active(&store->list, adopt_fault, store);
@@ -305,7 +313,14 @@ void alert_store_flush(struct alert_store *store, uv_loop_t *loop) {
                      uv_queue_work(loop, &store->work, on_work, on_done) == 0;
 }
 
+static void save_readings(void *context, struct alert *alert) {
+    if (alert->incident.excursion_count != 0 && alert->incident.is_observed) {
+        alert_store_put(context, alert);
+    }
+}
+
 void alert_store_close(struct alert_store *store) {
+    alert_list_visit_active(&store->list, save_readings, store);
     if (store->writing.size != 0) {
         (void)alert_journal_append(&store->journal, store->state,
                                    &store->writing, store->writing_needs_sync);

@@ -13,13 +13,14 @@
 #include "utf8.h"
 #include "wall_clock.h"
 
-#define HOUR_S     INT64_C(3600)
-#define DAY_S      (24 * HOUR_S)
-#define HOLD_MIN_S 300 /* long enough for Prometheus to see the incident */
-#define REVIEW_S   (3 * HOUR_S) /* until the sensor check has seen a return */
-#define COLUMN_MAX 100          /* bytes */
-#define FAULT_SIZE (COLUMN_MAX + 16)
-#define NAMED_MAX  3 /* further columns in the text of an event */
+#define HOUR_S       INT64_C(3600)
+#define DAY_S        (24 * HOUR_S)
+#define HOLD_MIN_S   300 /* long enough for Prometheus to see the incident */
+#define REVIEW_S     (3 * HOUR_S) /* until the sensor check has seen a return */
+#define ACCEPTANCE_S (7 * DAY_S)  /* after an acknowledgement of a new level */
+#define COLUMN_MAX   100          /* bytes */
+#define FAULT_SIZE   (COLUMN_MAX + 16)
+#define NAMED_MAX    3 /* further columns in the text of an event */
 
 #define WITHHELD      (1u << 12)
 #define MUTED         (1u << 13)
@@ -146,6 +147,10 @@ static bool has_same_cause(const struct alert *alert,
     if (match->finding->is_switch != incident_is_switch(alert)) {
         return false;
     }
+    /* A second incident could be resolved while the freezer is still warm. */
+    if (is_active && excursion_is_far(alert, match->column)) {
+        return true;
+    }
     /* When a device freezes, its slow columns were constant already. */
     if ((collect_kinds(match->finding) & STUCK_KINDS) != 0 &&
         (incident->kinds & STUCK_KINDS) != 0 &&
@@ -207,8 +212,7 @@ static int64_t limit_time(int64_t time_s) {
     return time_s > ALERT_TIME_MAX_S ? ALERT_TIME_MAX_S : time_s;
 }
 
-/* Anomalies join until `until_s`; it stays active for at least `hold_s`. */
-static void prolong(struct alert *alert, int64_t until_s, int64_t hold_s) {
+void incident_prolong(struct alert *alert, int64_t until_s, int64_t hold_s) {
     struct incident *incident = &alert->incident;
     int64_t now_s = wall_clock_s();
     int64_t left_s = incident->hold_s - llabs(now_s - alert->raised_s);
@@ -255,11 +259,28 @@ static bool reveals_fault(const struct incident_match *match) {
            find_entry(match->found->incident.columns, match->column) == NULL;
 }
 
+/* A sensor that was moved for good must not hide its later faults. */
+static bool interrupts_excursion(const struct incident_match *match) {
+    const struct incident_finding *finding = match->finding;
+    const struct alert *found = match->found;
+
+    if (found == NULL || finding->is_weak || finding->is_late ||
+        finding->onset_s <= found->start_s + INCIDENT_ONSET_S ||
+        !excursion_is_far(found, match->column)) {
+        return false;
+    }
+    return (collect_kinds(finding) & STUCK_KINDS) != 0
+               ? (found->incident.kinds & STUCK_KINDS) == 0
+               : finding->value != NULL &&
+                     excursion_includes(found, match->column, *finding->value);
+}
+
 static enum incident_state choose_state(const struct incident_match *match,
                                         enum incident_state state) {
     const struct incident_finding *finding = match->finding;
     bool is_new =
         state == INCIDENT_LATE || reveals_fault(match) ||
+        interrupts_excursion(match) ||
         (state == INCIDENT_RESOLVED && alert_is_fault(finding->key.kind));
 
     if (!is_new || state == INCIDENT_PENDING) {
@@ -296,6 +317,7 @@ void incident_add(struct alert_store *store,
                                 : begin_incident(&store->list, &match);
     /* A fault explains more than the anomaly with which it began. */
     if (match.found == NULL || reveals_fault(&match) ||
+        interrupts_excursion(&match) ||
         (is_fault && incident->faults[0] == '\0')) {
         (void)snprintf(texts[0], sizeof texts[0], "%s%s%s", match.column,
                        match.column[0] != '\0' ? ": " : "", finding->text);
@@ -309,11 +331,14 @@ void incident_add(struct alert_store *store,
     }
     if (!finding->is_weak) {
         /* A column that is known to be faulty must not hide the others. */
-        prolong(&alert,
-                is_within(&alert, finding->onset_s, 0) ? finding->until_s
-                                                       : incident->until_s,
-                finding->until_s - finding->onset_s);
+        incident_prolong(&alert,
+                         is_within(&alert, finding->onset_s, 0)
+                             ? finding->until_s
+                             : incident->until_s,
+                         finding->until_s - finding->onset_s);
         incident->state = choose_state(&match, incident->state);
+        incident->is_reopened |=
+            match.found != NULL && match.found->end_s != ALERT_ACTIVE;
         if (match.found != NULL && incident->state == INCIDENT_PENDING &&
             match.found->incident.state != INCIDENT_PENDING) {
             alert_store_unmark(store, alert_id(&alert));
@@ -322,8 +347,19 @@ void incident_add(struct alert_store *store,
     if (match.found == NULL || !finding->is_weak ||
         incident->columns == texts[1] ||
         incident->kinds != match.found->incident.kinds) {
+        store->incident_version++;
         alert_store_put(store, &alert);
     }
+}
+
+/* Offsets and sparse columns come and go, above all after a first relapse. */
+static int64_t choose_hold(const struct incident_match *match,
+                           const struct alert *fault) {
+    if (fault->key.kind == ALERT_SUSPECT) {
+        return match->found->incident.cleared_s != 0 ? 3 * DAY_S : DAY_S;
+    }
+    return fault->key.kind == ALERT_MISSING && match->column[0] != '\0' ? DAY_S
+                                                                        : 0;
 }
 
 void incident_release(struct alert_store *store, const struct alert *fault) {
@@ -340,15 +376,77 @@ void incident_release(struct alert_store *store, const struct alert *fault) {
         (void)snprintf(rest, sizeof rest, "%.*s%s", (int)(entry - list), list,
                        entry + strlen(match.fault) + 1);
         alert.incident.faults = rest;
-        /* Recovery causes a jump. Offsets and sparse columns come and go. */
-        prolong(&alert, fault->end_s + HOLD_MIN_S,
-                fault->key.kind == ALERT_SUSPECT ||
-                        (fault->key.kind == ALERT_MISSING &&
-                         match.column[0] != '\0')
-                    ? DAY_S
-                    : 0);
+        if ((1u << fault->key.kind & OUTAGE_KINDS) == 0) {
+            alert.incident.cleared_s = fault->end_s;
+        }
+        /* Recovery causes a jump. */
+        incident_prolong(&alert, fault->end_s + HOLD_MIN_S,
+                         choose_hold(&match, fault));
         alert_store_put(store, &alert);
     }
+}
+
+/* ---- readings ----------------------------------------------------------- */
+
+struct observation {
+    struct incident_match match;
+    struct alert_store *store;
+    const struct incident_reading *reading;
+    bool is_listed;
+};
+
+static bool follows_column(struct observation *seen,
+                           const struct alert *alert) {
+    bool is_followed =
+        (alert->incident.kinds & (OUTAGE_KINDS | WITHHELD)) == 0 &&
+        alert->incident.state != INCIDENT_LATE &&
+        find_entry(alert->incident.columns, seen->match.column) != NULL;
+
+    seen->is_listed |= is_followed;
+    return is_followed;
+}
+
+static void begin_following(void *context, struct alert *alert) {
+    struct observation *seen = context;
+
+    if (follows_column(seen, alert)) {
+        excursion_begin(seen->store, alert, seen->match.column, seen->reading);
+    }
+}
+
+static void follow_reading(void *context, struct alert *alert) {
+    struct observation *seen = context;
+
+    if (follows_column(seen, alert)) {
+        excursion_observe(seen->store, alert, seen->match.column,
+                          seen->reading);
+    }
+}
+
+bool incident_observe(struct alert_store *store,
+                      const struct incident_reading *reading) {
+    struct observation seen = {.store = store, .reading = reading};
+
+    begin_match(&seen.match, &reading->key);
+    alert_list_visit_key(&store->list, &seen.match.key, true, begin_following,
+                         &seen);
+    alert_list_visit_key(&store->list, &seen.match.key, true, follow_reading,
+                         &seen);
+    return seen.is_listed;
+}
+
+static void match_any(void *context, struct alert *alert) {
+    struct incident_match *match = context;
+
+    match->found = alert;
+}
+
+bool incident_is_on_device(struct alert_store *store, struct alert_key series) {
+    struct incident_match match;
+
+    begin_match(&match, &series);
+    alert_list_visit_key(&store->list, &match.key, true, match_any, &match);
+    return match.found != NULL;
 }
 
 /* ---- groups ------------------------------------------------------------- */
@@ -440,7 +538,12 @@ void incident_describe(const struct alert *alert,
     const size_t size = sizeof report->reason;
     unsigned count = 0;
 
-    report->is_outage = (alert->incident.kinds & OUTAGE_KINDS) != 0;
+    *report = (struct incident_report){
+        .end_s = alert->incident.cleared_s != 0
+                     ? alert->incident.cleared_s
+                     : alert->incident.until_s - HOLD_MIN_S,
+        .is_outage = (alert->incident.kinds & OUTAGE_KINDS) != 0,
+        .is_stuck = (alert->incident.kinds & STUCK_KINDS) != 0};
     (void)snprintf(report->column, sizeof report->column, "%.*s",
                    (int)column.size, alert->text);
     (void)snprintf(reason, size, "%s",
@@ -456,38 +559,153 @@ void incident_describe(const struct alert *alert,
         (void)snprintf(strchr(reason, '\0'), size - strlen(reason),
                        " and %u more", count - NAMED_MAX);
     }
+    excursions_describe(alert, report);
+}
+
+struct alert incident_bring_up_to_date(struct alert_list *list,
+                                       const struct alert *alert,
+                                       char text[ALERT_TEXT_SIZE]) {
+    const struct qres_cell main = find_main_column(alert);
+    const char *columns = alert->incident.columns;
+    struct alert present = *alert;
+    char column[COLUMN_MAX + 1];
+    char series[ALERT_TEXT_SIZE + COLUMN_MAX];
+    const struct alert_key key = {ALERT_SUSPECT, alert->key.stream, series, 0};
+    const struct alert *suspect;
+
+    (void)snprintf(column, sizeof column, "%.*s", (int)main.size, alert->text);
+    if (excursion_is_far(alert, column)) {
+        return present;
+    }
+    (void)snprintf(series, sizeof series, "%s%s", column, alert->key.series);
+    suspect = alert_list_find(list, &key);
+    if (suspect != NULL && has_fault(alert, column) &&
+        !excursions_have(&alert->incident, EXCURSION_LASTING)) {
+        (void)snprintf(text, ALERT_TEXT_SIZE, "%s: %s", column, suspect->text);
+        present.text = text;
+        return present;
+    }
+    /* Its first column has returned, but another one has not. */
+    for (struct qres_cell name; incident_next_entry(&columns, &name);) {
+        (void)snprintf(column, sizeof column, "%.*s", (int)name.size,
+                       (const char *)name.text);
+        if (excursion_is_far(alert, column)) {
+            (void)snprintf(text, ALERT_TEXT_SIZE,
+                           "%s: the readings are far from the usual range",
+                           column);
+            present.text = text;
+            break;
+        }
+    }
+    return present;
+}
+
+static void append_value(char out[ALERT_TEXT_SIZE], const char *words,
+                         const char *value, const char *unit) {
+    if (value[0] != '\0') {
+        (void)snprintf(strchr(out, '\0'), ALERT_TEXT_SIZE - strlen(out),
+                       "%s%s%s%s", words, value, unit[0] != '\0' ? " " : "",
+                       unit);
+    }
+}
+
+void incident_remark(const struct alert *alert, enum incident_news news,
+                     const char *unit, char out[ALERT_TEXT_SIZE]) {
+    struct incident_report report;
+    char duration[ALERT_DURATION_SIZE];
+
+    incident_describe(alert, &report);
+    out[0] = '\0';
+    if (news == INCIDENT_REMINDER) {
+        append_value(out, "; now ", report.value, unit);
+    } else if (news == INCIDENT_END && report.is_far) {
+        append_value(out, "; the alert has ", "ended without a recovery", "");
+        append_value(out, ", last value ", report.value, unit);
+    } else if (news == INCIDENT_END) {
+        /* A device with an unset clock dates the start, but not the end. */
+        int64_t duration_s = report.end_s - alert->start_s;
+
+        if (duration_s >= 0 && duration_s < 3650 * DAY_S) {
+            append_value(out, " (lasted ", alert_duration(duration_s, duration),
+                         "");
+        }
+        append_value(out, out[0] != '\0' ? ", worst value " : " (worst value ",
+                     report.worst, unit);
+        append_value(out, ", and on the other side ", report.other_worst, unit);
+        append_value(out, "", out[0] != '\0' ? ")" : "", "");
+    }
+}
+
+void incident_format(const struct alert *alert, enum incident_news news,
+                     char out[ALERT_TEXT_SIZE]) {
+    char text[ALERT_RECORD_SIZE];
+    char device[ALERT_TEXT_SIZE + 16] = "";
+    char remark[ALERT_TEXT_SIZE];
+    struct incident_report report;
+    size_t size;
+
+    if (alert->key.node != 0) {
+        (void)snprintf(device, sizeof device, " on node %" PRIu64,
+                       alert->key.node);
+    } else if (alert->key.series[0] != '\0') {
+        (void)snprintf(device, sizeof device, " on device %s",
+                       alert->key.series);
+    }
+    incident_describe(alert, &report);
+    incident_remark(alert, news, "", remark);
+    (void)snprintf(text, sizeof text, "%sincident%s since %s: %s%s%s",
+                   news == INCIDENT_END ? "resolved: " : "", device,
+                   UTC_TEXT(alert->start_s, SECOND), report.column,
+                   report.column[0] != '\0' ? ": " : "", report.reason);
+    size = utf8_prefix_size((const uint8_t *)text, strlen(text),
+                            ALERT_TEXT_SIZE - 1 - strlen(remark));
+    memcpy(out, text, size);
+    memcpy(out + size, remark, strlen(remark) + 1);
 }
 
 static bool report_incident(const struct incident_tick *tick,
                             const struct alert *alert, bool is_resolved) {
-    char text[ALERT_RECORD_SIZE] = "";
-    FILE *out = fmemopen(text, sizeof text - 1, "w");
-    struct incident_report report;
+    char text[ALERT_TEXT_SIZE];
 
-    if (out == NULL) {
-        return false;
-    }
-    (void)fputs(is_resolved ? "resolved: incident" : "incident", out);
-    if (alert->key.node != 0) {
-        (void)fprintf(out, " on node %" PRIu64, alert->key.node);
-    } else if (alert->key.series[0] != '\0') {
-        (void)fprintf(out, " on device %s", alert->key.series);
-    }
-    incident_describe(alert, &report);
-    (void)fprintf(out, " since %s: %s%s%s", UTC_TEXT(alert->start_s, SECOND),
-                  report.column, report.column[0] != '\0' ? ": " : "",
-                  report.reason);
-    (void)fclose(out);
-    text[utf8_prefix_size((const uint8_t *)text, strlen(text),
-                          ALERT_TEXT_SIZE - 1)] = '\0';
+    incident_format(alert, is_resolved ? INCIDENT_END : INCIDENT_START, text);
     return tick->report(tick->context, is_resolved ? "resolved" : "incident",
                         alert, text);
+}
+
+/* A person who has seen a new level, and leaves it for a week, accepts it. */
+static bool is_held_by_readings(const struct incident_tick *tick,
+                                const struct alert *alert) {
+    const struct alert_mark *seen;
+
+    if (alert->incident.is_exempt ||
+        !excursions_have(&alert->incident, EXCURSION_FAR)) {
+        return false;
+    }
+    seen = alert_marks_find(&tick->store->marks, alert_id(alert));
+    return (seen == NULL || tick->now_s - seen->time_s < ACCEPTANCE_S) &&
+           tick->now_s - alert->raised_s <
+               ALERT_EXPIRY_S + tick->store->skipped_s;
+}
+
+static bool is_over(const struct incident_tick *tick,
+                    const struct alert *alert) {
+    const struct incident *incident = &alert->incident;
+
+    if (incident->faults[0] != '\0') {
+        return false;
+    }
+    if (excursions_have(incident, EXCURSION_FAR)) {
+        return !is_held_by_readings(tick, alert);
+    }
+    return incident->state == INCIDENT_LATE ||
+           llabs(tick->now_s - alert->raised_s) >= incident->hold_s;
 }
 
 static void advance_incident(void *context, struct alert *active) {
     const struct incident_tick *tick = context;
     struct alert alert = *active;
     struct incident *incident = &alert.incident;
+    struct incident_report report;
 
     if (alert.key.kind != ALERT_INCIDENT) {
         return;
@@ -499,25 +717,40 @@ static void advance_incident(void *context, struct alert *active) {
     if (incident->state == INCIDENT_PENDING) {
         if (report_incident(tick, &alert, false)) {
             incident->state = INCIDENT_REPORTED;
+            incident->is_reopened = false;
             tick->store->incident_count++;
             alert_store_put(tick->store, &alert);
         }
         return;
     }
-    if (incident->faults[0] != '\0' ||
-        (incident->state != INCIDENT_LATE &&
-         llabs(tick->now_s - alert.raised_s) < incident->hold_s)) {
+    if (!is_over(tick, &alert)) {
+        if (incident->is_reopened && incident->state == INCIDENT_REPORTED &&
+            (incident->kinds & GROUPED) == 0) {
+            (void)report_incident(tick, &alert, false);
+        }
+        active->incident.is_reopened = incident->is_reopened = false;
+        if (excursions_are_due(&alert, tick->now_s)) {
+            alert_store_put(tick->store, &alert);
+        }
         return;
     }
     if (incident->state == INCIDENT_REPORTED &&
         (incident->kinds & GROUPED) == 0 &&
-        (incident->kinds & FAULT_KINDS) != 0) {
+        ((incident->kinds & FAULT_KINDS) != 0 ||
+         excursions_have(incident, EXCURSION_FAR | EXCURSION_LASTING))) {
         if (!report_incident(tick, &alert, true)) {
             return;
         }
         incident->state = INCIDENT_RESOLVED;
     }
-    alert.end_s = incident->until_s;
+    incident_describe(&alert, &report);
+    alert.end_s = report.is_far ? tick->now_s : report.end_s;
+    if (alert.end_s < incident->until_s) {
+        alert.end_s = incident->until_s;
+    }
+    /* A later finding starts from the range that is usual by then. */
+    incident->excursion_count = report.is_far ? 0 : incident->excursion_count;
+    incident->is_exempt = incident->is_reopened = false;
     alert_store_put(tick->store, &alert);
 }
 

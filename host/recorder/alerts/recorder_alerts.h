@@ -20,13 +20,14 @@
  * spec/alerts.md.
  */
 
-#define ALERT_ACTIVE       INT64_MAX /* in place of an end */
-#define ALERT_ACTIVE_MAX   10000     /* and as many incidents */
-#define ALERT_PAST_MAX     1000      /* in each queue */
-#define ALERT_TEXT_SIZE    400       /* of each string; more is cut */
-#define ALERT_RECORD_SIZE  (5 * ALERT_TEXT_SIZE + 256)
-#define ALERT_BUCKET_COUNT 256
-#define ALERT_TIME_MAX_S   INT64_C(1000000000000)
+#define ALERT_ACTIVE        INT64_MAX /* in place of an end */
+#define ALERT_ACTIVE_MAX    10000     /* and as many incidents */
+#define ALERT_PAST_MAX      1000      /* in each queue */
+#define ALERT_TEXT_SIZE     400       /* of each string; more is cut */
+#define ALERT_RECORD_SIZE   (5 * ALERT_TEXT_SIZE + 256)
+#define ALERT_DURATION_SIZE 48
+#define ALERT_BUCKET_COUNT  256
+#define ALERT_TIME_MAX_S    INT64_C(1000000000000)
 /* After this time, the sensor has probably been removed. */
 #define ALERT_EXPIRY_S (INT64_C(30) * 86400)
 
@@ -67,6 +68,22 @@ enum incident_state {
     INCIDENT_RESOLVED
 };
 
+/* The readings of one column of an incident; see excursions.c. */
+struct excursion {
+    double low; /* of the usual range; infinite if there is none */
+    double high;
+    double lowest; /* of the readings */
+    double highest;
+    double last;
+    double departure;   /* the largest one from the daily profile */
+    double reported[2]; /* distances below and above the range, in events */
+    int64_t last_s;     /* timestamps */
+    int64_t far_s;      /* when it last went far from the range */
+    int64_t back_s;     /* and returned; or 0 */
+    uint32_t column;    /* a hash of its name */
+    unsigned flags;
+};
+
 /* See "Incidents". */
 struct incident {
     int64_t number;  /* among those of its device */
@@ -76,6 +93,14 @@ struct incident {
     enum incident_state state;
     const char *columns;
     const char *faults; /* that are active */
+    struct excursion *excursions;
+    int64_t cleared_s; /* when its last fault ended; or 0 */
+    int64_t saved_s;   /* when this run last put it into the journal */
+    uint8_t excursion_count;
+    bool is_observed; /* it has received a reading in this run */
+    bool is_unsaved;  /* its excursions have changed since */
+    bool is_reopened; /* without an event, and the notifier does not know yet */
+    bool is_exempt;   /* its series are no longer watched, so it ends */
 };
 
 struct alert {
@@ -104,6 +129,8 @@ struct alert_list {
 };
 
 const char *alert_kind_name(enum alert_kind kind);
+/* For people, as in "20 min". Returns `out`. */
+const char *alert_duration(int64_t duration_s, char out[ALERT_DURATION_SIZE]);
 /* Whether it is a failure of the recorder itself. */
 static inline bool alert_is_failure(enum alert_kind kind) {
     return kind == ALERT_UNWRITTEN ||
@@ -215,8 +242,9 @@ void mark_change_free(struct mark_change *change);
 struct alert_store {
     const char *state; /* directory */
     struct alert_list list;
-    uint64_t dropped_count;       /* alerts that the list had no room for */
-    uint64_t incident_count;      /* reported in this run */
+    uint64_t dropped_count;    /* alerts that the list had no room for */
+    uint64_t incident_count;   /* reported in this run */
+    uint32_t incident_version; /* changes when an incident needs new readings */
     struct qres_buffer pending;   /* records */
     struct qres_buffer writing;   /* the worker's while `is_busy` */
     struct alert_journal journal; /* likewise */
@@ -273,7 +301,8 @@ struct incident_finding {
     int64_t onset_s; /* when its cause began */
     int64_t until_s; /* of an anomaly: the end of its group; or `onset_s` */
     const char *text;
-    bool is_stuck;    /* an anomaly that reports a constant value */
+    const double *value; /* the reading of a strong anomaly; or NULL */
+    bool is_stuck;       /* an anomaly that reports a constant value */
     bool is_weak;     /* it can join an incident, but not open or prolong one */
     bool is_late;     /* it comes from a late row */
     bool is_restored; /* an earlier run has reported it */
@@ -282,6 +311,26 @@ struct incident_finding {
 
 void incident_add(struct alert_store *store,
                   const struct incident_finding *finding);
+
+struct incident_reading {
+    struct alert_key key; /* of its series */
+    double value;
+    double expected; /* at this time of day */
+    double low;      /* the usual range, as the detector knows it now */
+    double high;
+    int64_t time_s;
+    int64_t hold_s; /* how long it must be back before its incident ends */
+};
+
+/*
+ * Keeps the incidents of the series active while it is far from normal, and
+ * reports them again if it gets much worse. If it returns false, the series has
+ * no incident until `incident_version` changes.
+ */
+bool incident_observe(struct alert_store *store,
+                      const struct incident_reading *reading);
+/* Whether the device of a series has any active incident. */
+bool incident_is_on_device(struct alert_store *store, struct alert_key series);
 
 enum outage_role {
     OUTAGE_LEADER,
@@ -296,17 +345,52 @@ void incident_set_role(struct alert_store *store, struct alert_key fault,
 enum outage_role incident_role(struct alert_list *list,
                                const struct alert *alert);
 
+#define INCIDENT_VALUE_SIZE 32
+
 /* What an incident says, apart from its device and its start. */
 struct incident_report {
     char column[ALERT_TEXT_SIZE]; /* empty for the whole device */
     char reason[2 * ALERT_TEXT_SIZE];
+    /* Readings of that column; each may be empty. */
+    char value[INCIDENT_VALUE_SIZE]; /* the latest */
+    char worst[INCIDENT_VALUE_SIZE];
+    char other_worst[INCIDENT_VALUE_SIZE]; /* on the other side */
+    int64_t value_s;
+    int64_t end_s; /* of the problem, once it is over */
     bool is_outage;
+    bool is_stuck;
+    bool is_back; /* that column has returned from a lasting excursion */
+    bool is_far;  /* a series is far from normal, so an end is no recovery */
 };
 
 void incident_describe(const struct alert *alert,
                        struct incident_report *report);
 
-/* Reports an `incident` or `resolved` event. False: retry at the next tick. */
+/*
+ * A copy of an active incident whose text names its present problem. It is
+ * valid while `alert` and `text` are.
+ */
+struct alert incident_bring_up_to_date(struct alert_list *list,
+                                       const struct alert *alert,
+                                       char text[ALERT_TEXT_SIZE]);
+
+enum incident_news { INCIDENT_START, INCIDENT_REMINDER, INCIDENT_END };
+
+/*
+ * What follows the reason: the present value, or the duration and the worst
+ * value. It is empty or starts with its separator. `unit` may be empty.
+ */
+void incident_remark(const struct alert *alert, enum incident_news news,
+                     const char *unit, char out[ALERT_TEXT_SIZE]);
+/* The text of its event. */
+void incident_format(const struct alert *alert, enum incident_news news,
+                     char out[ALERT_TEXT_SIZE]);
+
+/*
+ * Reports an `incident` or `resolved` event. False: retry at the next tick. An
+ * incident that continues without an event comes as an `incident` that is
+ * already reported.
+ */
 typedef bool incident_reporter(void *context, const char *kind,
                                const struct alert *alert, const char *text);
 /* Once a second: reports new incidents, and ends those that are over. */

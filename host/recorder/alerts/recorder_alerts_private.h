@@ -16,7 +16,7 @@
  */
 bool alert_list_put(struct alert_list *list, const struct alert *alert);
 
-/* The active or the past incidents of a device. The visitor changes none. */
+/* Active or past incidents of a device. A visitor may replace an active one. */
 void alert_list_visit_key(struct alert_list *list, const struct alert_key *key,
                           bool is_active, alert_visitor *visit, void *context);
 void alert_list_free(struct alert_list *list);
@@ -51,5 +51,53 @@ void alert_store_unmark(struct alert_store *store, uint64_t id);
 
 /* A fault has ended, and no longer keeps its incident active. */
 void incident_release(struct alert_store *store, const struct alert *fault);
+/* Anomalies join until `until_s`; it stays active for at least `hold_s`. */
+void incident_prolong(struct alert *alert, int64_t until_s, int64_t hold_s);
+
+/* ==== Excursions (excursions.c) =========================================== */
+
+#define EXCURSION_MAX    8 /* of an incident; they fit into a record */
+#define INCIDENT_ONSET_S (3 * 86400) /* in which a slow fault develops */
+
+enum {
+    EXCURSION_FAR = 1,    /* from its usual range, now */
+    EXCURSION_LASTING = 2 /* or reported again, so its end is reported too */
+};
+
+/* The line of the journal that precedes that of an incident. Zeroed is none. */
+struct excursion_record {
+    struct excursion items[EXCURSION_MAX];
+    uint64_t alert_id;
+    int64_t cleared_s;
+    uint8_t count;
+};
+
+/* Adds the column's excursion. If it is new, `found` becomes invalid. */
+void excursion_begin(struct alert_store *store, const struct alert *found,
+                     const char *column,
+                     const struct incident_reading *reading);
+/* Updates a listed incident in place, and can replace it. */
+void excursion_observe(struct alert_store *store, struct alert *alert,
+                       const char *column,
+                       const struct incident_reading *reading);
+/* Whether the value is far from the column's usual range. */
+bool excursion_includes(const struct alert *alert, const char *column,
+                        double value);
+bool excursion_is_far(const struct alert *alert, const char *column);
+/* Whether any excursion has one of these flags. */
+bool excursions_have(const struct incident *incident, unsigned flags);
+/* Whether to save the incident now. */
+bool excursions_are_due(const struct alert *alert, int64_t now_s);
+/* Adds the readings to a report that has its column. */
+void excursions_describe(const struct alert *alert,
+                         struct incident_report *report);
+
+/* Writes a line as alert_format() does, or returns 0 if none is needed. */
+size_t excursions_format(const struct alert *alert,
+                         char out[ALERT_RECORD_SIZE]);
+/* False, and changes nothing, if the line is of another kind. */
+bool excursions_parse(char *line, struct excursion_record *record);
+/* Lends a record to the alert on the next line, if it belongs to that. */
+void excursions_attach(struct excursion_record *record, struct alert *alert);
 
 #endif

@@ -12,21 +12,6 @@
 #include "utf8.h"
 #include "wall_clock.h"
 
-const char *rule_report_duration(int64_t duration_s,
-                                 char out[DISPLAY_TEXT_SIZE]) {
-    int64_t minutes = (duration_s + 30) / 60;
-
-    if (duration_s < 120) {
-        (void)snprintf(out, DISPLAY_TEXT_SIZE, "%" PRId64 " s", duration_s);
-    } else if (minutes < 120) {
-        (void)snprintf(out, DISPLAY_TEXT_SIZE, "%" PRId64 " min", minutes);
-    } else {
-        (void)snprintf(out, DISPLAY_TEXT_SIZE, "%" PRId64 " h %" PRId64 " min",
-                       minutes / 60, minutes % 60);
-    }
-    return out;
-}
-
 void rule_report_join(const struct rule_report *report, const char *series,
                       const char *since, char out[ALERT_RECORD_SIZE]) {
     static const char *const verbs[] = {

@@ -44,9 +44,6 @@ static inline bool rule_report_is_start(const struct rule_report *report) {
     return report->kind == REPORT_FIRING || report->kind == REPORT_NO_READINGS;
 }
 
-/* Such as "40 s" or "2 h 5 min". Returns `out`. */
-const char *rule_report_duration(int64_t duration_s,
-                                 char out[DISPLAY_TEXT_SIZE]);
 /* One sentence, with these texts for the series and for `since_s`. */
 void rule_report_join(const struct rule_report *report, const char *series,
                       const char *since, char out[ALERT_RECORD_SIZE]);

@@ -85,6 +85,15 @@ static bool on_incident(void *context, const char *kind,
     int64_t now_s = wall_clock_s();
     const char *stream = alert->key.stream;
 
+    if (alert->incident.state == INCIDENT_REPORTED &&
+        strcmp(kind, "incident") == 0) {
+        if (hook->queue != NULL && !incident_is_withheld(alert)) {
+            hook->queue(hook->queue_context,
+                        &(struct hook_event){kind, text, alert->key, alert,
+                                             .reach = EVENT_RESUMPTION});
+        }
+        return true;
+    }
     if (alert_marks_cover(&hook->alerts.marks, alert) != NULL) {
         hook_tell(NULL, kind, stream, "%s", text);
         return true;

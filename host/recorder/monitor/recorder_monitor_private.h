@@ -234,6 +234,12 @@ bool gauge_is_dead(const struct row_check *check, const struct gauge *gauge);
 void gauge_resume_still(const struct row_check *check, struct gauge *gauge,
                         int64_t sample);
 
+/* ==== Gauge incidents (gauge_incidents.c) ================================= */
+
+/* After a row: passes the gauge's reading to its incidents, if it has any. */
+__attribute__((cold)) void gauge_inform_incidents(const struct row_check *check,
+                                                  struct gauge *gauge);
+
 /* ==== Learner store (learner_store.c) ===================================== */
 
 void learner_snapshot_take(struct learner_snapshot *snapshot,

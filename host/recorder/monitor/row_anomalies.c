@@ -198,6 +198,9 @@ void monitor_group_anomalies(const struct row_check *check) {
             .is_late = check->is_late};
         enum anomaly_verdict verdict = add_to_event(check, found);
 
+        if (verdict == ANOMALY_OPENS && found->evidence.strength >= 1) {
+            finding.value = &found->gauge->anomaly->history.last;
+        }
         finding.is_weak = verdict == ANOMALY_WEAK;
         finding.until_s = anomaly_grouper_end_ms(grouper) / 1000;
         if (check->hook != NULL) {

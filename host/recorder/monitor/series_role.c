@@ -153,6 +153,7 @@ static void release_exempt_incident(void *context, struct alert *alert) {
         }
     } while (incident_next_entry(&columns, &field));
     alert->incident.hold_s = 0;
+    alert->incident.is_exempt = true;
 }
 
 void series_end_exempt_alerts(struct alert_store *store,

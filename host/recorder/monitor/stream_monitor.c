@@ -86,6 +86,7 @@ static void link_gauge(struct gauge_group *group, struct gauge *gauge,
     gauge->next = group->first;
     group->first = gauge;
     group->count++;
+    group->incident_version = 0;
     group->storm_count += gauge_is_storm(gauge);
     group->has_learner |= gauge->has_learner;
 }
@@ -361,6 +362,11 @@ static inline void update_alerts(const struct row_check *check,
                              check->hook->alerts.list.incident_count ||
                          (entered & (GAUGE_STUCK | GAUGE_STORM)) != 0)) {
         change_alerts(check, gauge, entered);
+    }
+    if (check->hook->alerts.list.incident_count != 0 &&
+        (gauge->has_incident || check->group->incident_version !=
+                                    check->hook->alerts.incident_version)) {
+        gauge_inform_incidents(check, gauge);
     }
 }
 

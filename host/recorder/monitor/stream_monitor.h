@@ -305,6 +305,7 @@ struct gauge {
     uint8_t condition;     /* that its alerts show */
     bool may_swing;        /* its current storm is ordinary use */
     bool has_run_away : 1; /* among its recent anomalies */
+    bool has_incident : 1; /* or may have one */
     bool is_named : 1;     /* the next four are set */
     bool is_radio : 1;
     bool is_server : 1;
@@ -351,7 +352,8 @@ struct gauge_group {
     struct arrival_pace pace;
     uint32_t count;
     uint32_t storm_count;
-    uint32_t entry; /* of a device in `silence`, plus 1; or 0 */
+    uint32_t incident_version; /* of the alerts, when it last looked; or 0 */
+    uint32_t entry;            /* of a device in `silence`, plus 1; or 0 */
     bool is_storm;
     bool is_storm_late; /* a late row reported it */
     bool has_learner;

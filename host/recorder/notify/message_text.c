@@ -22,7 +22,8 @@
 #include "wall_clock.h"
 
 #define REPLACEMENT_CHARACTER "\xef\xbf\xbd"
-#define TITLE_SHOWN_SIZE      200 /* some receivers accept only 250 bytes */
+#define TITLE_SHOWN_SIZE      200  /* some receivers accept only 250 bytes */
+#define STALE_S               7200 /* an older reading is shown with its time */
 #define PIECE_SIZE            MESSAGE_TIME_SIZE
 #define AHEAD_MAX_S           60
 
@@ -284,7 +285,7 @@ static void word_rule_title(struct message_draft *draft,
                                            [REPORT_RECOVERED] = "Recovered: ",
                                            [REPORT_READINGS_AGAIN] =
                                                "Reporting again: ",
-                                           [REPORT_ENDED] = "Rule ended: "};
+                                           [REPORT_ENDED] = TITLE_RULE_ENDED};
 
     if (report->series[0] == '\0') {
         put_words(&draft->title, "No data for the rule ");
@@ -351,12 +352,33 @@ static void begin_incident_line(struct message_draft *draft, int64_t start_s,
     put_words(line, field[0] != '\0' ? ": " : "");
 }
 
+/* A reminder leads with the present, and gives the first report below. */
+static void put_present_value(struct message_draft *draft,
+                              const struct incident_report *report,
+                              const char *unit) {
+    struct prose *body = &draft->body;
+    bool is_stale = wall_clock_s() - report->value_s > STALE_S;
+    char time[PIECE_SIZE];
+
+    put_words(body, is_stale ? "last value " : "now ");
+    put_with_unit(body, report->value, unit);
+    if (is_stale) {
+        put_words(body, " at ");
+        put_words(body, message_format_time(report->value_s, time));
+    }
+    put_words(body, report->is_back  ? ", back in the usual range"
+                    : report->is_far ? ", still far from the usual range"
+                                     : "");
+    begin_line(body, "Reported: ");
+}
+
 static void word_incident(struct message_draft *draft,
-                          const struct alert *alert) {
+                          const struct alert *alert, bool is_repeat) {
     const struct notification *event = draft->event;
     struct incident_report report;
     struct display_name subject;
     char series[2 * ALERT_TEXT_SIZE];
+    char remark[ALERT_TEXT_SIZE];
     const char *unit;
 
     incident_describe(alert, &report);
@@ -365,17 +387,30 @@ static void word_incident(struct message_draft *draft,
     unit = report.is_outage ? "" : subject.unit;
     begin_incident_line(draft, alert->start_s, subject.field);
     put_with_unit(&draft->line, report.reason, unit);
+    incident_remark(alert,
+                    event->is_end ? INCIDENT_END
+                    : is_repeat   ? INCIDENT_REMINDER
+                                  : INCIDENT_START,
+                    unit, remark);
     put_stored_name(draft, series);
-    put_words(&draft->title, event->is_end      ? "Resolved: "
-                             : report.is_outage ? "No data from "
-                                                : "Check ");
+    put_words(&draft->line, remark);
+    put_words(&draft->title, !event->is_end
+                                 ? report.is_outage ? "No data from " : "Check "
+                             : report.is_far ? TITLE_ALERT_ENDED
+                                             : "Resolved: ");
     put_words(&draft->title, subject.name);
     put_words(&draft->body, subject.name);
-    put_words(&draft->body, event->is_end ? " had this problem: " : ": ");
+    put_words(&draft->body,
+              event->is_end && !report.is_far ? " had this problem: " : ": ");
+    if (is_repeat && report.value[0] != '\0') {
+        put_present_value(draft, &report, unit);
+    }
     put_with_unit(&draft->body, report.reason, unit);
+    put_words(&draft->body, event->is_end ? remark : "");
     put_start_line(draft, alert->start_s);
     if (event->is_end) {
-        put_time_line(&draft->body, "Resolved ", event->time_ms / 1000);
+        put_time_line(&draft->body, report.is_far ? "Ended " : "Resolved ",
+                      event->time_ms / 1000);
     }
 }
 
@@ -468,7 +503,7 @@ void message_compose(const struct display_names *names,
         word_rule(&draft, source->report);
     } else if (alert != NULL && alert->key.kind == ALERT_INCIDENT &&
                alert->key.node == 0) {
-        word_incident(&draft, alert);
+        word_incident(&draft, alert, source->is_repeat);
     } else {
         word_other(&draft, source->title);
     }

@@ -167,6 +167,21 @@ static void drop_excess(struct notifier *notifier) {
     }
 }
 
+/* An incident that had ended without an event has lost its entry. */
+static void resume_reminders(struct notifier *notifier,
+                             const struct hook_event *event) {
+    uint64_t subject = identify_subject(event->alert);
+    struct notify_entry *entry = notify_queue_find(&notifier->queue, subject);
+
+    if (entry == NULL && notifier->repeat_s != 0) {
+        queue_notification(notifier, event, ~0u);
+        entry = notify_queue_find(&notifier->queue, subject);
+        if (entry != NULL) {
+            notifier_set_waiting(notifier, entry, 0);
+        }
+    }
+}
+
 static void on_hook_event(void *context, const struct hook_event *event) {
     struct notifier *notifier = context;
     unsigned targets = 0;
@@ -186,7 +201,11 @@ static void on_hook_event(void *context, const struct hook_event *event) {
     } else if (event->reach == EVENT_REDUNDANT) {
         targets &= notify_queue_route(&notifier->queue, NOTIFY_NOTICE);
     }
-    queue_notification(notifier, event, targets);
+    if (event->reach == EVENT_RESUMPTION) {
+        resume_reminders(notifier, event);
+    } else {
+        queue_notification(notifier, event, targets);
+    }
     drop_excess(notifier);
     notifier_wake(notifier);
 }
@@ -232,13 +251,30 @@ struct reminder_search {
     struct outgoing_notification *out;
 };
 
+static void update_incident(struct hook *hook, const struct alert *alert,
+                            struct outgoing_notification *out) {
+    char text[ALERT_TEXT_SIZE];
+    const struct alert present =
+        incident_bring_up_to_date(&hook->alerts.list, alert, text);
+    const struct hook_event event = {.alert = &present, .is_repeat = true};
+
+    incident_format(&present, INCIDENT_REMINDER, out->text);
+    out->notification.text = out->text;
+    message_compose(&hook->names, &event, &out->notification, &out->texts);
+}
+
 static void update_reminder(void *context, struct alert *alert) {
     const struct reminder_search *search = context;
     const struct hook *hook = search->notifier->hook;
     struct outgoing_notification *out = search->out;
     struct rule_report report;
 
-    if (alert->key.kind == ALERT_RULE &&
+    if (alert->key.kind == ALERT_INCIDENT && out->notification.repeat != 0 &&
+        alert->incident.excursion_count != 0 &&
+        alert_id(alert) == out->notification.alert_id) {
+        update_incident(search->notifier->hook, alert, out);
+    }
+    if (alert->key.kind == ALERT_RULE && hook->rules != NULL &&
         strcmp(alert->key.series, out->notification.series) == 0 &&
         alert_id(alert) == out->notification.alert_id &&
         hook->report_rule(hook->rules, &alert->key, &report)) {
@@ -258,8 +294,7 @@ void notifier_describe(struct notifier *notifier,
 
     out->notification = entry->notification;
     out->worst = (struct notify_worst){0};
-    if (must_refresh && !entry->notification.is_end &&
-        notifier->hook->rules != NULL) {
+    if (must_refresh && !entry->notification.is_end) {
         alert_list_visit_active(&notifier->hook->alerts.list, update_reminder,
                                 &search);
     }

@@ -12,6 +12,10 @@
 
 #include "event_kinds.h"
 
+/* Only these beginnings of a title mark an end that is no recovery. */
+#define TITLE_RULE_ENDED  "Rule ended: "
+#define TITLE_ALERT_ENDED "Alert ended: "
+
 #define NOTIFICATION_TITLE_SIZE   256
 #define NOTIFICATION_MESSAGE_SIZE 1024
 #define NOTIFICATION_SITE_SIZE    64

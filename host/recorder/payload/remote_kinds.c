@@ -217,6 +217,11 @@ static void write_ntfy_title(const char *title, struct json *json) {
     json_text(json, "title", title);
 }
 
+static bool ends_without_recovery(const struct notification *notification) {
+    return strstr(notification->title, TITLE_RULE_ENDED) != NULL ||
+           strstr(notification->title, TITLE_ALERT_ENDED) != NULL;
+}
+
 static void write_ntfy(const struct remote_request *request,
                        const struct notification *notification, FILE *out) {
     bool is_good = notification->is_end ||
@@ -242,7 +247,10 @@ static void write_ntfy(const struct remote_request *request,
                    is_urgent ? PRIORITY_HIGH : PRIORITY_DEFAULT);
     }
     json_open(&json, "tags", '[');
-    json_text(&json, NULL, is_good ? "white_check_mark" : "warning");
+    json_text(&json, NULL,
+              is_good && !ends_without_recovery(notification)
+                  ? "white_check_mark"
+                  : "warning");
     json_close(&json, ']');
     json_close(&json, '}');
 }

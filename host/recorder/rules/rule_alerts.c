@@ -129,7 +129,7 @@ static void report_extent(const struct rule_series *series, const char *unit,
         report->duration_s = series->ended_ms / 1000 - series->since_ms / 1000;
         (void)snprintf(
             report->remark, sizeof report->remark, " (lasted %s%s%s)",
-            rule_report_duration(report->duration_s, text),
+            alert_duration(report->duration_s, text),
             comparison->is_for_states ? "" : RULE_WORST_WORDS, report->worst);
     }
 }

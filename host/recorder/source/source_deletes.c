@@ -50,6 +50,7 @@ static void end_dropped_alert(void *context, struct alert *alert) {
         (dropped->notice.keys.count == 0 ||
          name_table_find(&dropped->labels, qres_cell_of(alert->key.series)) !=
              NAME_NONE)) {
+        alert->incident.is_exempt = alert->key.kind == ALERT_INCIDENT;
         alert_store_end(dropped->alerts, alert->key, wall_clock_s());
     }
 }

@@ -1,0 +1,117 @@
+/*
+ * gauge_incidents.c: passes the readings of a series to its active incidents.
+ *
+ * Module: recorder/monitor. Spec: spec/alerts.md 5.1.
+ */
+#include "recorder_monitor_private.h"
+
+#include <math.h>
+
+#include "recorder_alerts.h"
+
+#define HOLD_S                3600
+#define HOLD_SAMPLES          4
+#define DETECTOR_COUNTER_MODE 3 /* spec/anomaly.md 3 */
+#define NOISE_MARGIN          4 /* mean steps around the hourly means */
+
+/*
+ * The known values already include a slow fault, and earlier ones. The daily
+ * profile learns more slowly, so they extend its range only by a limited
+ * amount, and not at all after a jump.
+ */
+static void find_usual_range(const struct qres_anomaly *detector, double offset,
+                             struct incident_reading *reading) {
+    const struct qres_anomaly_baseline *baseline = &detector->baseline;
+    double value = ldexp(reading->value - offset, -detector->exponent);
+    double expected = baseline->days[baseline->hour] != 0
+                          ? (double)baseline->profile[baseline->hour]
+                          : (double)baseline->level;
+    double low = expected;
+    double high = expected;
+    double margin;
+    double width;
+
+    for (size_t i = 0; i < QRES_ANOMALY_HOUR_COUNT; i++) {
+        if (baseline->days[i] != 0) {
+            low = fmin(low, (double)baseline->profile[i]);
+            high = fmax(high, (double)baseline->profile[i]);
+        }
+    }
+    margin = fmax((high - low) / 2, NOISE_MARGIN * (double)baseline->noise);
+    /* A constant has no scale but its size. */
+    margin = margin > fabs(expected) / 65536 ? margin : fabs(expected) / 64;
+    low -= margin;
+    high += margin;
+    width = high - low;
+    if (baseline->known_count != 0 && value >= low - width / 2 &&
+        value <= high + width / 2) {
+        const struct qres_anomaly_range *known = baseline->known;
+
+        low = fmax(fmin(low, (double)known[0].low), low - width / 2);
+        high = fmin(fmax(high, (double)known[baseline->known_count - 1].high),
+                    high + width / 2);
+    }
+    reading->low = ldexp(low, detector->exponent) + offset;
+    reading->high = ldexp(high, detector->exponent) + offset;
+    reading->expected = ldexp(expected, detector->exponent) + offset;
+}
+
+static struct incident_reading read_gauge(const struct row_check *check,
+                                          const struct gauge *gauge) {
+    const struct behaviour behaviour = gauge_behaviour(check, gauge);
+    const struct stored_detector *own = gauge->anomaly;
+    const struct inheritance *copy = own != NULL ? own->inherited : NULL;
+    int64_t hold_s = HOLD_SAMPLES * (int64_t)behaviour.interval_s;
+    struct incident_reading reading = {
+        .value = reading_to_real(gauge->still.last, gauge->decimals),
+        .low = -(double)INFINITY,
+        .high = (double)INFINITY,
+        .time_s = check->time_s,
+        .hold_s = hold_s > HOLD_S ? hold_s : HOLD_S};
+
+    if (own != NULL && check->monitor->sensitivity != 0) {
+        reading.value = own->history.last;
+        reading.time_s = own->history.time_ms / 1000;
+    }
+    reading.expected = reading.value;
+    if (own == NULL || behaviour.kind == VALUE_COUNTER ||
+        own->state.mode >= DETECTOR_COUNTER_MODE) {
+        return reading;
+    }
+    if (copy != NULL && copy->mismatch == 0 &&
+        own->state.baseline.daily_hours == 0) {
+        find_usual_range(&copy->state, copy->offset, &reading);
+    } else {
+        find_usual_range(&own->state, 0, &reading);
+    }
+    return reading;
+}
+
+void gauge_inform_incidents(const struct row_check *check,
+                            struct gauge *gauge) {
+    char label[SERIES_LABEL_SIZE];
+    char series[ALERT_TEXT_SIZE];
+    struct alert_store *store = &check->hook->alerts;
+    struct gauge_group *group = check->group;
+    const struct alert_key key = {ALERT_ANOMALY, check->monitor->store.stream,
+                                  series, 0};
+    struct incident_reading reading;
+
+    unquote_alert_name(name_gauge(check, gauge, label), series);
+    if (group->incident_version != store->incident_version) {
+        bool has_incident = incident_is_on_device(store, key);
+
+        group->incident_version = store->incident_version;
+        for (struct gauge *each = group->first; each != NULL;
+             each = each->next) {
+            each->has_incident = has_incident;
+        }
+    }
+    if (!gauge->has_incident || check->is_late || !gauge->has_sample) {
+        return;
+    }
+    reading = read_gauge(check, gauge);
+    reading.key = key;
+    gauge->has_incident =
+        !gauge_is_ignored(check, gauge) && incident_observe(store, &reading);
+}
