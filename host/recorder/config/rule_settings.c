@@ -176,7 +176,7 @@ static const char *parse_second(struct rule_setting *rule,
         (remedy == NULL &&
          strspn(reader->at + strspn(reader->at, WORD_BLANKS), "<>=!") == 0)) {
         return "expected STREAM:FIELD, an operator and a value after "
-               "\"and\"" SECOND_EXAMPLE;
+               "\"and\"" SECOND_EXAMPLE "; write one rule for each alternative";
     }
     remedy = remedy != NULL ? remedy : parse_comparison(second, reader);
     memcpy(second->text, start, (size_t)(reader->at - start));
