@@ -76,6 +76,10 @@ def lasting_faults_are_reported_until_their_repair(node: Node) -> None:
         assert "series power{d=i1} is no longer faulty" in plant.live(DAY, 2 * HOUR)
         assert plant.list_suspects() == ["power{d=i4}"]
 
+        plant.shares = {4: 0}
+        events = [text for text in plant.live(2 * DAY, 2 * HOUR) if "i4" in text]
+        assert len(events) == 1 and re.search("incident.* reads 0 ", events[0]), events
+
 
 def daily_stops_are_one_incident(node: Node) -> None:
     with Plant(node) as plant:

@@ -386,6 +386,24 @@ void incident_release(struct alert_store *store, const struct alert *fault) {
     }
 }
 
+void incident_worsen(struct alert_store *store, const struct alert *fault) {
+    struct incident_match match;
+
+    begin_match(&match, &fault->key);
+    alert_list_visit_key(&store->list, &match.key, true, match_fault, &match);
+    if (match.found != NULL &&
+        match.found->incident.state == INCIDENT_REPORTED) {
+        struct alert alert = *match.found;
+        char text[ALERT_TEXT_SIZE];
+
+        (void)snprintf(text, sizeof text, "%s: %s", match.column, fault->text);
+        alert.text = text;
+        alert.incident.state = INCIDENT_PENDING;
+        alert_store_unmark(store, alert_id(&alert));
+        alert_store_put(store, &alert);
+    }
+}
+
 /* ---- readings ----------------------------------------------------------- */
 
 struct observation {

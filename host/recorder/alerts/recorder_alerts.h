@@ -338,6 +338,8 @@ enum outage_role {
     OUTAGE_MUTED   /* nor are its findings */
 };
 
+/* Reports the incident of an active fault again, with the fault's text. */
+void incident_worsen(struct alert_store *store, const struct alert *fault);
 /* Call it after raising `fault`. An incident that was sent stays a leader. */
 void incident_set_role(struct alert_store *store, struct alert_key fault,
                        enum outage_role role);

@@ -285,6 +285,7 @@ struct finding {
     enum watch_kind kind;
     int64_t from_s;
     bool is_explained; /* by `details` alone */
+    bool is_worse;     /* much worse than in the last check */
     /* The evidence that a sensor is stuck. */
     double value;
     int decimals;

@@ -213,7 +213,8 @@ static int add_witnessed(struct findings *findings, uint32_t sensor,
                         (struct finding){.sensor = sensor,
                                          .kind = WATCH_SUSPECT,
                                          .from_s = fault->from_s,
-                                         .is_explained = true},
+                                         .is_explained = true,
+                                         .is_worse = fault->has_worsened},
                         qres_cell_of(text));
 }
 

@@ -84,7 +84,8 @@ int sensor_checks_load(const char *state, const char *stream,
 
 /*
  * A recorder sets this variable for its hourly check, which then also prints
- * "alert RECORD" for each fault and "checked STREAM" after each stream.
+ * "alert RECORD" for each fault, then "worse RECORD" if it has become much
+ * worse, and "checked STREAM" after each stream.
  */
 #define VERDICT_ALERTS_VARIABLE "QRESD_PRINT_ALERTS"
 

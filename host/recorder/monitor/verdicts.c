@@ -209,6 +209,9 @@ static void print_alert(struct verdicts *verdicts,
     describe(finding, details, text);
     (void)alert_format(&alert, line);
     (void)printf("alert %s", line);
+    if (finding->is_worse) {
+        (void)printf("worse %s", line);
+    }
 }
 
 void verdicts_add(struct verdicts *verdicts, const struct finding *finding) {

@@ -45,6 +45,7 @@
 #define LIMIT      5.0f
 #define AGREEMENT  0.9f /* of the prediction */
 #define CALM_HOURS 2
+#define ONSET_S    (3 * HOUR_SECONDS) /* a stop can start with a partial hour */
 #define RECENT_S   (8 * HOUR_SECONDS) /* an older end is no news */
 
 enum activity { ACTIVITY_UNCLEAR, ACTIVITY_STOPPED, ACTIVITY_WORKING };
@@ -611,6 +612,11 @@ static void note_contradiction(const struct witness_table *table, size_t sensor,
     fault->peer_value = testimony.peer_value;
     fault->expected = output_of(&fault->model, testimony.expected);
     fault->working_count = testimony.working_count;
+    if (!fault->has_stopped && output_of(&fault->model, fault->value) <=
+                                   STOPPED * fabsf(fault->model.peak)) {
+        fault->has_stopped = true;
+        fault->has_worsened = fault->last_s - fault->from_s >= ONSET_S;
+    }
 }
 
 /* Fills `fault` if one starts from `*hour` on, and advances past that hour. */

@@ -49,7 +49,9 @@ struct witness_fault {
     float expected;
     unsigned working_count;
     bool is_counter;
-    bool is_kept; /* its series is still checked */
+    bool has_stopped;  /* in any hour of the fault */
+    bool has_worsened; /* to a stop, in this check */
+    bool is_kept;      /* its series is still checked */
 };
 
 /* Zeroed is empty. */

@@ -51,7 +51,8 @@ int witness_faults_put(struct witness_faults *faults,
     size_t at = find_place(faults, fault->series);
 
     faults->has_changed |= known == NULL || known->last_s != fault->last_s ||
-                           known->end_s != fault->end_s;
+                           known->end_s != fault->end_s ||
+                           known->has_stopped != fault->has_stopped;
     if (known == NULL) {
         return ARRAY_INSERT(&faults->list, at, *fault);
     }
@@ -117,6 +118,7 @@ bool witness_fault_parse(const char *line, struct witness_fault *fault) {
     fault->working_count =
         (unsigned)read_number(line, "working", 1, WITNESS_PEER_MAX, &is_valid);
     fault->is_counter = read_number(line, "counter", 0, 1, &is_valid) > 0;
+    fault->has_stopped = read_number(line, "stopped", 0, 1, &is_valid) > 0;
     model->peak = read_value(line, "peak", &is_valid);
     model->error = (float)read_number(line, "error", 0.001, 1, &is_valid);
     model->headroom = (float)read_number(line, "headroom", 0, 1e30, &is_valid);
@@ -166,11 +168,12 @@ static int format_fault(const struct witness_fault *fault,
         line,
         "%016" PRIx64 " from=%" PRId64 " end=%" PRId64 " last=%" PRId64
         " value=%.9g peer_value=%.9g expected=%.9g working=%u counter=%d"
-        " peak=%.9g error=%.9g headroom=%.9g",
+        " stopped=%d peak=%.9g error=%.9g headroom=%.9g",
         fault->series, fault->from_s, fault->end_s, fault->last_s,
         (double)fault->value, (double)fault->peer_value,
         (double)fault->expected, fault->working_count, fault->is_counter,
-        (double)model->peak, (double)model->error, (double)model->headroom));
+        fault->has_stopped, (double)model->peak, (double)model->error,
+        (double)model->headroom));
     for (size_t i = 0; i < WITNESS_DAY_HOURS; i++) {
         RETURN_IF_ERROR(state_file_print(
             line, "%s%d", i == 0 ? " shares=" : ",", model->shares[i]));

@@ -93,6 +93,10 @@ static void take_line(struct tending *tending, char *line, FILE *lasting) {
             alert_store_raise(&tending->hook->alerts, alert.key, alert.start_s,
                               alert.text);
         }
+    } else if (strncmp(line, "worse ", strlen("worse ")) == 0) {
+        if (alert_parse(line + strlen("worse "), &alert)) {
+            incident_worsen(&tending->hook->alerts, &alert);
+        }
     } else if (strncmp(line, "checked ", strlen("checked ")) == 0) {
         alert_store_end_check(&tending->hook->alerts,
                               line + strlen("checked "));
