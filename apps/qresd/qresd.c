@@ -36,9 +36,12 @@ enum { SIGNALS = 4, OPEN_FILES_WANTED = 32768 };
 static uv_signal_t signals[SIGNALS];
 static pthread_t main_thread;
 
-static bool reserve_next_streams(const struct settings *next) {
+static bool reserve_next_state(const struct recorder *recorder,
+                               const struct settings *next) {
     char *state = state_folder(next->state);
-    bool is_reserved = state != NULL && source_set_reserve(next, state);
+    bool is_reserved =
+        state != NULL && source_set_reserve(next, state) &&
+        (next->rules == NULL || rule_set_can_lock(&recorder->rules, state));
 
     free(state);
     return is_reserved;
@@ -54,7 +57,7 @@ static bool check_settings(const struct recorder *recorder) {
     is_valid =
         qresd_options_parse(&next, recorder->word_count, recorder->words) &&
         learner_set_check(next.settings) && web_check_tls(next.settings) &&
-        (recorder->is_test || reserve_next_streams(next.settings));
+        (recorder->is_test || reserve_next_state(recorder, next.settings));
     if (is_valid) {
         settings_log_retention(&recorder->settings, next.settings);
     }

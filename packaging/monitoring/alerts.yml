@@ -126,6 +126,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: rule {{ $labels.rule }} is not in effect"
           description: "Look for a typo in the rule. The dashboard's Health page gives the reason."
+      - alert: QresUnprotected
+        expr: |
+          qres_unprotected{cause!~"target:.*|rule:[^:]*"} == 1 unless on (instance, cause)
+          label_replace(qres_alert_silenced{kind="unprotected"}, "cause", "$1", "series", "(.*)")
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the site is not fully watched ({{ $labels.cause }})"
+          description: "The dashboard's Health page and /api/status give the problem and its remedy."
       - alert: QresAlone
         expr: qres_peers == 0
         for: 15m

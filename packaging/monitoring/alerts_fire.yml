@@ -207,3 +207,14 @@ tests:
         exp_samples:
           - {labels: '{alertname="QresNotificationsFailing"}', value: 1}
           - {labels: '{alertname="QresNotificationsDropped"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'qres_unprotected{instance="hut", cause="disk"}', values: '1x5'}
+      - {series: 'qres_unprotected{instance="hut", cause="reload"}', values: '1x5'}
+      - {series: 'qres_unprotected{instance="hut", cause="rule:typo"}', values: '1x5'}
+      - {series: 'qres_alert_silenced{instance="hut", stream="recorder", kind="unprotected", series="reload"}', values: '1x5'}
+    promql_expr_test:
+      - expr: count by (alertname, cause) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="QresUnprotected", cause="disk"}', value: 1}

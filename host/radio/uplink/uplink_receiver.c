@@ -79,7 +79,7 @@ static int wait_for_schema(struct uplink_receiver *receiver,
     receiver->waiting_count--;
     uplink_device_discard(receiver, device,
                           uplink_list_take(&device->lists[UPLINK_WAITING], 0),
-                          "too many frames are waiting for an unknown schema");
+                          UPLINK_WAITING_LIMIT_TEXT);
     return QRES_OK;
 }
 
@@ -347,8 +347,7 @@ int uplink_receiver_put(struct uplink_receiver *receiver,
     device = lookup(receiver, named.device);
     is_new = device == NULL;
     if (is_new && !make_room(receiver, &named)) {
-        config->discard(config->context, &named,
-                        "the limit on devices is reached");
+        config->discard(config->context, &named, UPLINK_DEVICE_LIMIT_TEXT);
         return QRES_OK;
     }
     if (is_new) {

@@ -73,6 +73,11 @@ struct uplink_doubt {
     int64_t uncertainty_ns;
 };
 
+/* The reasons of frames that are discarded at a limit. */
+#define UPLINK_DEVICE_LIMIT_TEXT "the limit on devices is reached"
+#define UPLINK_WAITING_LIMIT_TEXT                                              \
+    "too many frames are waiting for an unknown schema"
+
 struct uplink_receiver_config {
     /* Receives each row once, with the tag `device` and its own time. */
     series_row_put *put_row;

@@ -7,6 +7,7 @@
 #include "recorder_daemon_private.h"
 
 #include <inttypes.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -20,7 +21,8 @@
 
 #define NOTE_PATH(state, slot) STATE_PATH("%s/run/.alive-%u", state, slot)
 #define NOTE_MAGIC             "qres-alive 1\n"
-#define NOTE_TEXT_SIZE         503 /* one sector with the checksum */
+#define NOTE_SIZE              512             /* one sector */
+#define NOTE_TEXT_SIZE         (NOTE_SIZE - 9) /* before the checksum line */
 #define SLOT_COUNT             64
 
 #define BUSY_NOTE_S   60
@@ -87,15 +89,18 @@ static void write_note(struct gap_watch *watch, int64_t next_in_s) {
     qres_buffer_free(&text);
 }
 
+static bool is_own_note(const struct recorder *recorder, const int64_t *note) {
+    return settings_is_same_recorder((uint64_t)note[LIFE_OWNER],
+                                     recorder->hook.identity);
+}
+
 /* Locks this recorder's file, or else a free one. Leaves its note in `last`. */
 static int claim_file(const struct recorder *recorder,
                       int64_t last[LIFE_FIELD_COUNT]) {
     for (unsigned i = 0; i < 2 * SLOT_COUNT; i++) {
         const char *path = NOTE_PATH(recorder->state, i % SLOT_COUNT);
         bool is_used = read_note(path, last);
-        bool is_own =
-            is_used && settings_is_same_recorder((uint64_t)last[LIFE_OWNER],
-                                                 recorder->hook.identity);
+        bool is_own = is_used && is_own_note(recorder, last);
         bool is_free = !is_used || last[LIFE_END] == END_STOP ||
                        llabs(wall_clock_s() - last[LIFE_SEEN]) > ALERT_EXPIRY_S;
         int file = (i < SLOT_COUNT ? is_own : is_free)
@@ -275,6 +280,22 @@ static bool reads_standard_input(const struct settings *settings) {
     return false;
 }
 
+bool gap_watch_is_missed(const struct recorder *recorder) {
+    bool is_running = reads_standard_input(&recorder->settings);
+
+    for (unsigned i = 0; i < SLOT_COUNT && !is_running; i++) {
+        int64_t note[LIFE_FIELD_COUNT];
+
+        is_running = read_note(NOTE_PATH(recorder->state, i), note) &&
+                     is_own_note(recorder, note) &&
+                     note[LIFE_END] != END_STOP &&
+                     note[LIFE_PROCESS] != getpid() && note[LIFE_PROCESS] > 0 &&
+                     note[LIFE_PROCESS] <= INT32_MAX &&
+                     kill((pid_t)note[LIFE_PROCESS], 0) == 0;
+    }
+    return !is_running;
+}
+
 void gap_watch_open(struct recorder *recorder) {
     struct gap_watch *watch = &recorder->gaps;
     char boot[BOOT_ID_SIZE + 1] = "";
@@ -289,6 +310,9 @@ void gap_watch_open(struct recorder *recorder) {
         return;
     }
     (void)fstat(watch->file, &facts);
+    if (facts.st_size > NOTE_SIZE) {
+        (void)!ftruncate(watch->file, NOTE_SIZE);
+    }
     (void)boot_id_read((uint8_t *)boot);
     watch->note[LIFE_OWNER] = (int64_t)recorder->hook.identity;
     watch->note[LIFE_INODE] = (int64_t)facts.st_ino;

@@ -484,6 +484,26 @@ static bool open_web(struct recorder *recorder) {
     return recorder->settings.http == NULL || web_open(&recorder->web, &config);
 }
 
+static bool start_services(struct recorder *recorder) {
+    recorder->status.set = &recorder->set;
+    recorder->status.mqtt = recorder->mqtt;
+    recorder->status.tending = &recorder->tending;
+    recorder->status.continuous = &recorder->continuous;
+    status_open(&recorder->status, &recorder->loop, recorder->state);
+    start_alerting(recorder);
+    row_inbox_open(&recorder->inbox, &recorder->set);
+    if (release_defaults_secure(recorder->state)) {
+        space_reserve_create(recorder->state);
+    }
+    settings_log_retention(&recorder->settings, NULL);
+    news("recording to %s", recorder->state);
+    if (!open_web(recorder)) {
+        return false;
+    }
+    self_check_open(recorder);
+    return true;
+}
+
 int recorder_open(struct recorder *recorder) {
     int bad;
 
@@ -531,27 +551,12 @@ int recorder_open(struct recorder *recorder) {
     if (bad == 0 && recorder->settings.join_count != 0 && !recorder->is_test) {
         bad = !join_swarm(recorder);
     }
+    if (bad == 0 && !recorder->is_test) {
+        bad = !start_services(recorder);
+    }
     if (bad != 0) {
+        self_check_report_lockout(recorder);
         recorder_stop(recorder);
-    } else if (!recorder->is_test) {
-        recorder->status.set = &recorder->set;
-        recorder->status.mqtt = recorder->mqtt;
-        recorder->status.tending = &recorder->tending;
-        recorder->status.continuous = &recorder->continuous;
-        status_open(&recorder->status, &recorder->loop, recorder->state);
-        start_alerting(recorder);
-        row_inbox_open(&recorder->inbox, &recorder->set);
-        if (release_defaults_secure(recorder->state)) {
-            space_reserve_create(recorder->state);
-        }
-        settings_log_retention(&recorder->settings, NULL);
-        news("recording to %s", recorder->state);
-        bad = !open_web(recorder);
-        if (bad != 0) {
-            recorder_stop(recorder);
-        } else {
-            self_check_open(recorder);
-        }
     }
     return bad;
 }

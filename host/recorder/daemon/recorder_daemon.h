@@ -267,6 +267,7 @@ struct self_check {
     uint64_t start_ms;
     int64_t run_s; /* unaffected by steps of the clock */
     int64_t due_s;
+    int64_t rules_due_s;
     uint64_t dropped_alerts;
     bool was_disk_low;
     bool is_open;

@@ -43,6 +43,8 @@ bool status_writes(const struct status *status, char reason[STATUS_REASON]);
 
 /* ==== Gaps in recording (gap_watch.c) ===================================== */
 
+/* For a failed start: false for a pipeline, or if it is running already. */
+bool gap_watch_is_missed(const struct recorder *recorder);
 void gap_watch_open(struct recorder *recorder);
 /* With `is_over`, it notes a clean stop or a reload, and closes the file. */
 void gap_watch_tick(struct recorder *recorder, bool is_over);
@@ -53,6 +55,8 @@ void gap_watch_tick(struct recorder *recorder, bool is_over);
 void self_check_open(struct recorder *recorder);
 /* Once a second. */
 void self_check_tick(struct recorder *recorder, bool is_over);
+/* After a failed start, whose cause may be another recorder with rules. */
+void self_check_report_lockout(struct recorder *recorder);
 /* Modifies `reason`. */
 void self_check_refuse_reload(struct recorder *recorder, char *reason);
 /*

@@ -1,7 +1,7 @@
 /*
  * self_check.c: watches the recorder's disk, limits and reloads.
  *
- * Module: recorder/daemon. Spec: spec/notification-targets.md 6.1.
+ * Module: recorder/daemon. Spec: spec/notification-targets.md 6.2.
  */
 #include "recorder_daemon_private.h"
 
@@ -13,6 +13,7 @@
 #include "wall_clock.h"
 
 #define CHECK_INTERVAL_S 60
+#define RULE_INTERVAL_S  10
 #define MEGABYTE         UINT64_C(1000000)
 #define LOW_SIZE_MIN     (64 * MEGABYTE) /* a log, and room to compact */
 #define LOW_SIZE_MAX     (1000 * MEGABYTE)
@@ -156,8 +157,23 @@ void self_check_open(struct recorder *recorder) {
     recorder->check.start_ms = monotonic_ms();
     recorder->check.is_open = true;
     gap_watch_open(recorder);
+    rule_watch_open(&recorder->rules, &recorder->hook);
     unprotected_end(&recorder->hook, "reload", "The configuration is in effect",
                     "the configuration has been loaded");
+}
+
+/* A service manager restarts it in vain, and nobody reads its log. */
+void self_check_report_lockout(struct recorder *recorder) {
+    if (recorder->rules.lock == QRES_E_STATE &&
+        recorder->settings.rules != NULL && gap_watch_is_missed(recorder)) {
+        unprotected_raise(&recorder->hook, RULES_LOCKED_CAUSE,
+                          "A recorder cannot start",
+                          "this recorder and its rules are not running, "
+                          "because another recorder with rules uses %.200s; "
+                          "combine them, or use separate directories",
+                          recorder->state);
+        notifier_start(&recorder->notifier);
+    }
 }
 
 void self_check_tick(struct recorder *recorder, bool is_over) {
@@ -175,6 +191,10 @@ void self_check_tick(struct recorder *recorder, bool is_over) {
                           "10,000 alerts are active, so further ones are not "
                           "listed; repair or drop the faulty series");
         check->dropped_alerts = hook->alerts.dropped_count;
+    }
+    if (check->run_s >= check->rules_due_s) {
+        check->rules_due_s = check->run_s + RULE_INTERVAL_S;
+        rule_watch_review(&recorder->rules, check->run_s);
     }
     if (check->run_s >= check->due_s) {
         check->due_s = check->run_s + CHECK_INTERVAL_S;

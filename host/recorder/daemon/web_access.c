@@ -10,6 +10,7 @@
 #include "protocol_http.h"
 #include "recorder_daemon_private.h"
 #include "swarm_crypto.h"
+#include "unprotected.h"
 #include "wall_clock.h"
 
 #define TOKEN_LEAST        16
@@ -141,6 +142,12 @@ void web_log_refusal(void *context, const struct http_exchange *exchange,
         return;
     }
     web->refusals.write_count += is_write && refusal->status < 500;
+    if (is_write && refusal->status == 413) {
+        unprotected_limit(
+            web->config.hook, "max-body", "HTTP",
+            "a write was refused as too large, and the log names its client; "
+            "send smaller requests, or raise max-body");
+    }
     client = http_peer(exchange);
     if (is_refusal_due(&web->refusals, refusal->code, client.host)) {
         (void)snprintf(message, sizeof message, "%s", refusal->message);

@@ -19,6 +19,7 @@
 #include "recorder_stream.h"
 #include "remote_write.h"
 #include "source_type.h"
+#include "unprotected.h"
 #include "wall_clock.h"
 
 #define SLICE_SIZE        ((size_t)512 << 10)
@@ -393,6 +394,8 @@ static bool select_database(struct web_write *write,
         return true;
     }
     if (fault.result == QRES_E_LIMIT) {
+        unprotected_limit(write->web->config.hook, "databases", "HTTP",
+                          fault.reason);
         refuse(write, 400, "invalid", fault.reason);
     } else {
         refuse(write, 503, "unwritten", fault.reason);

@@ -365,10 +365,13 @@ static struct rule_series *check_field(struct rule_set *set,
         return NULL;
     }
     (void)series_name_label(field->name, key, label);
+    if (sample.is_unknown && !has_type) {
+        rule_note_misfit(binding, &sample, label);
+    }
     /* A rule does not miss the readings of a field that it never applied to. */
     series = sample.is_unknown && (!has_type || binding->is_pattern)
                  ? find_series(set, binding->rule, row->stream, label)
-                 : rule_claim_series(set, binding->rule, row->stream, label);
+                 : rule_admit_series(set, binding->rule, &sample, key, label);
     if (series != NULL) {
         set->on_sample(set, series, &sample);
     }
@@ -379,6 +382,7 @@ static struct rule_series *check_field(struct rule_set *set,
 static void check_presence(struct rule_set *set, struct rule *rule,
                            const struct rule_row *row, struct qres_cell key) {
     static const struct series_value null = {.type = SERIES_NULL};
+    const struct rule_sample sample = {.row = row, .value = &null};
     char label[SERIES_LABEL_SIZE] = "";
     struct rule_series *series;
 
@@ -389,10 +393,9 @@ static void check_presence(struct rule_set *set, struct rule *rule,
         (void)series_name_label(qres_cell_of(""), key, label);
     }
     rule_note_match(rule, MATCH_VALUE);
-    series = rule_claim_series(set, rule, row->stream, label);
+    series = rule_admit_series(set, rule, &sample, key, label);
     if (series != NULL) {
-        set->on_sample(set, series,
-                       &(struct rule_sample){.row = row, .value = &null});
+        set->on_sample(set, series, &sample);
     }
 }
 
@@ -477,11 +480,37 @@ static void check_fields(struct rule_set *set, struct rule_binding *binding,
     }
 }
 
+/* Refused measurements can have any number of names, so none is kept. */
+static void check_unbound(struct rule_set *set, const struct rule_row *row,
+                          const struct series_row *values) {
+    for (struct rule *rule = rule_set_next(set, NULL); rule != NULL;
+         rule = rule_set_next(set, rule)) {
+        const char *field =
+            find_field(rule->setting, set->directory, row->stream);
+
+        if (field != NULL) {
+            struct rule_binding binding = {rule, qres_cell_of(field),
+                                           strchr(field, PATTERN_ANY) != NULL,
+                                           false};
+
+            if (check_device(set, &binding, row, values->key)) {
+                check_fields(set, &binding, row, values);
+            }
+        }
+    }
+}
+
 void rule_set_put_series(struct rule_set *set, const struct rule_row *row,
                          const struct series_row *values) {
     uint32_t end;
 
     set->losses_since_row = 0;
+    if (row->is_refused &&
+        name_table_find(&set->streams, qres_cell_of(row->stream)) ==
+            NAME_NONE) {
+        check_unbound(set, row, values);
+        return;
+    }
     for (uint32_t i = find_bindings(set, row->stream, &end); i < end; i++) {
         if (check_device(set, &set->bindings.items[i], row, values->key)) {
             check_fields(set, &set->bindings.items[i], row, values);

@@ -68,6 +68,19 @@ bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
 /* Whether only a * that has since been quoted can have matched the subject. */
 bool rule_was_narrowed(const struct rule *rule, struct rule_subject subject);
 
+/* ==== Admission (rule_admission.c) ======================================== */
+
+/* As rule_claim_series(), within the limits. `key` has the series' tags. */
+struct rule_series *rule_admit_series(struct rule_set *set, struct rule *rule,
+                                      const struct rule_sample *sample,
+                                      struct qres_cell key, const char *label);
+
+/* ==== Rules that cannot fire (rule_watch.c) =============================== */
+
+/* For a value that a threshold cannot be compared with. */
+void rule_note_misfit(const struct rule_binding *binding,
+                      const struct rule_sample *sample, const char *label);
+
 /* ==== Stored values (rule_scan.c) ========================================= */
 
 void rule_scan_start(struct rule_set *set, const struct string_array *streams);

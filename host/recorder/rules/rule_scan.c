@@ -186,7 +186,8 @@ static void restore_value(struct rule_set *set, struct rule *rule,
     if (!scalar_read_real(value.text, &sample.number)) {
         sample.number = worst; /* such as a Boolean */
     }
-    series = rule_claim_series(set, rule, row.stream, fields[SCAN_SERIES]);
+    series = rule_admit_series(set, rule, &sample, qres_cell_of(""),
+                               fields[SCAN_SERIES]);
     if (series != NULL) {
         rule_series_put_stored(set, series, &sample, since_ms, worst);
     }

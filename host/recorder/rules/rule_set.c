@@ -195,11 +195,31 @@ static void restore_state(struct rule_set *set, const char *path) {
     rule_state_sweep(&set->state);
 }
 
+static int lock_rules(const char *state, bool is_needed) {
+    int lock = state_file_lock(STATE_PATH("%s/alerts/.lock-rules", state),
+                               "locked", &(struct fault){0});
+
+    if (lock == QRES_E_STATE && is_needed) {
+        news("%s: another recorder with rules uses this state directory; "
+             "combine them, or use separate directories",
+             state);
+    }
+    return lock;
+}
+
+bool rule_set_can_lock(const struct rule_set *set, const char *state) {
+    int lock = set->state.directory == NULL ? lock_rules(state, true) : -1;
+
+    if (lock >= 0) {
+        (void)close(lock);
+    }
+    return lock != QRES_E_STATE;
+}
+
 bool rule_set_open(struct rule_set *set, const struct settings *settings,
                    struct hook *hook) {
     const char *state = hook->alerts.state;
     const char *path = STATE_PATH(RULE_STATE_PATH, state);
-    struct fault fault = {0};
 
     for (const struct rule_setting *each = settings->rules; each != NULL;
          each = each->next) {
@@ -218,14 +238,8 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
             return true;
         }
         /* A full disk, which prevents the lock, must not prevent alerts. */
-        set->lock = state_file_lock(STATE_PATH("%s/alerts/.lock-rules", state),
-                                    "locked", &fault);
+        set->lock = lock_rules(state, settings->rules != NULL);
         if (set->lock == QRES_E_STATE) {
-            if (settings->rules != NULL) {
-                news("%s: another recorder with rules uses this state "
-                     "directory; combine them, or use separate directories",
-                     state);
-            }
             return settings->rules == NULL;
         }
         set->hook = hook;
@@ -395,6 +409,10 @@ void rule_set_close(struct rule_set *set) {
     }
     release_state(set);
     rule_state_free(&set->state);
+    for (struct rule *rule = rule_set_next(set, NULL); rule != NULL;
+         rule = rule_set_next(set, rule)) {
+        free(rule->misfit);
+    }
     rule_gates_close(set);
     name_table_free(&set->streams);
     ARRAY_FREE(&set->binding_ends);

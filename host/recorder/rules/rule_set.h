@@ -18,6 +18,7 @@
 struct child;
 struct late_load;
 struct rule_gate;
+struct rule_misfit;
 struct rule_sample;
 struct rule_setting;
 struct time_zone;
@@ -34,6 +35,7 @@ struct unset_clock;
 
 #define RULE_STATE_PATH "%s/alerts/rules"
 #define RULE_SERIES_MAX 200000 /* of all rules together */
+#define RULE_SPARE_MAX  20000  /* further ones that meet their condition */
 #define RULE_VALUE_SIZE 40
 /* Precedes the worst value at the end of the text of a past alert. */
 #define RULE_WORST_WORDS ", worst value "
@@ -185,6 +187,16 @@ struct rule_window {
     bool is_open;
 };
 
+#define RULE_SHAPE_COUNT 64
+
+/* The series that a rule has admitted beyond a limit. */
+struct rule_spares {
+    uint8_t counts[RULE_SHAPE_COUNT]; /* by their stream and tag names */
+    uint16_t total;
+    int64_t wanted_s;
+    int64_t denied_s; /* or 0 */
+};
+
 struct rule {
     const struct rule_setting *setting;
     uint32_t counts[RULE_PHASE_COUNT]; /* of series */
@@ -196,6 +208,10 @@ struct rule {
     bool is_overfull; /* a series found no room */
     bool has_placeholder;
     bool has_warned;
+    struct rule_spares spares;
+    struct rule_misfit *misfit; /* or NULL */
+    int64_t sound_s;            /* in the run, when it last had no problem */
+    int64_t streamless_s;       /* the same, when its stream had had no rows */
     struct rule_window windows[2]; /* a cache */
     struct rule *second; /* hidden; it has the series of the second condition */
     struct rule *first;  /* of such a hidden rule; or NULL */
@@ -258,6 +274,7 @@ struct rule_row {
     bool has_own_time;
     bool is_history;
     bool is_retained; /* by a broker, so its time is unknown */
+    bool is_refused;  /* by a limit, so it is not stored */
 };
 
 /* Without a clock, a device counts from 1970 or 2000, in any time zone. */
@@ -282,6 +299,8 @@ enum rule_input {
  */
 bool rule_set_open(struct rule_set *set, const struct settings *settings,
                    struct hook *hook);
+/* For a reload: false, after logging why, if another recorder has the lock. */
+bool rule_set_can_lock(const struct rule_set *set, const char *state);
 /* Starts saving changes, and reading the stored values of these streams. */
 void rule_set_start(struct rule_set *set, const struct string_array *streams);
 /* Once a second. */
@@ -318,6 +337,15 @@ static inline uint32_t rule_count_series(const struct rule *rule) {
 /* The window that contains the time. A rule without a schedule has one. */
 struct rule_window rule_find_window(const struct rule_set *set,
                                     struct rule *rule, int64_t time_s);
+
+/* ---- rule_watch.c ------------------------------------------------------- */
+
+#define RULES_LOCKED_CAUSE "rule:*"
+
+/* After a successful start, also without rules. */
+void rule_watch_open(struct rule_set *set, struct hook *hook);
+/* Raises and ends the alerts of rules. `run_s` is the length of this run. */
+void rule_watch_review(struct rule_set *set, int64_t run_s);
 
 /* ---- rule_scan.c -------------------------------------------------------- */
 

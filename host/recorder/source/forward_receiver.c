@@ -187,6 +187,21 @@ static int store_rows(struct forward_receiver *receiver,
     return fault_code(fault, result);
 }
 
+static void check_refused_rows(struct source_set *set,
+                               const struct forward_request *request) {
+    struct row_batch batch = {0};
+    struct forward_rows rows = {.fields = {0}};
+    struct fault ignored = {0};
+
+    if (set->refused[0] != '\0' &&
+        forward_batch_decode(request->rows, &rows) == QRES_OK &&
+        forward_rows_batch(&rows, request->site, &batch, &ignored) == QRES_OK) {
+        (void)row_batch_visit(&batch, source_set_check_refused, set, &ignored);
+    }
+    forward_rows_free(&rows);
+    row_batch_free(&batch);
+}
+
 static int load_receipts(struct forward_receiver *receiver,
                          struct fault *fault) {
     if (!receiver->has_receipts) {
@@ -211,6 +226,7 @@ static int take_batch(struct forward_receiver *receiver,
     reply->stream =
         source_set_stream(receiver->set, NULL, 0, request->measurement, fault);
     if (reply->stream == NULL) {
+        check_refused_rows(receiver->set, request);
         return fault->result != QRES_OK ? fault->result : QRES_E_STATE;
     }
     ((struct source *)reply->stream->config.context)->last_input = "receive";

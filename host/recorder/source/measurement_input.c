@@ -171,6 +171,7 @@ int measurement_input_put(struct measurement_input *input,
     }
     input->last = into = memo->stream;
     if (into == NULL) {
+        (void)source_set_check_refused(input->set, row, fault);
         return fault->result;
     }
     /* Every retry of a request would buffer the same rows again. */

@@ -11,6 +11,7 @@
 
 #include "base_json.h"
 #include "recorder_alerts.h"
+#include "unprotected.h"
 #include "wall_clock.h"
 
 #define STORM_GROUP_S 3600 /* closer storms are one incident */
@@ -102,6 +103,12 @@ static void on_notice(void *context, enum predictive_notice notice,
     const char *stream = input->stream->config.name;
 
     input->rejected += notice < NOTICE_SHARED;
+    if (notice == NOTICE_DEVICE_LIMIT || notice == NOTICE_MEMORY_LIMIT) {
+        unprotected_limit(input->stream->config.hook,
+                          notice == NOTICE_DEVICE_LIMIT ? "predictive-devices"
+                                                        : "predictive-rows",
+                          stream, describe(notice));
+    }
     if (!news_is_due(&input->logged_s[notice], LOG_INTERVAL_S)) {
         return;
     }

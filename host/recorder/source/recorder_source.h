@@ -244,6 +244,8 @@ struct source_set {
     size_t restored_count; /* see source_set_restore() */
     size_t
         dormant_count; /* of those, and dropped ones; exempt from max-streams */
+    /* The stream, if max-streams made the last source_set_stream() fail. */
+    char refused[STREAM_NAME_SIZE];
     struct series_budget budget;
     struct name_table names; /* of the streams, numbered like the sources */
     struct stream_locator locator;
@@ -283,6 +285,12 @@ struct stream *source_set_named(struct source_set *set, const char *name,
  * if that is not possible.
  */
 struct source *source_set_restore(struct source_set *set, const char *name);
+/*
+ * After source_set_stream() has failed: passes a row to the rules, if the cause
+ * was max-streams. A row visitor, with the set as its context. Returns 0.
+ */
+int source_set_check_refused(void *context, const struct series_row *row,
+                             struct fault *fault);
 /* The streams that count towards max-streams. */
 static inline size_t
 source_set_measurement_count(const struct source_set *set) {

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "rule_set.h"
+#include "unprotected.h"
 #include "wall_clock.h"
 
 #define SWEEP_INTERVAL_S 86400
@@ -266,6 +268,26 @@ void source_set_drop(struct source_set *set, struct source *source) {
     row_numbering_reset(&source->stream.numbering);
 }
 
+/* A new measurement would have got its plain name, which rules refer to. */
+static void note_refusal(struct source_set *set, const char *name) {
+    const char *state = set->config.state;
+    const char *plain = STATE_PATH("%.*s", (int)strcspn(name, "@"), name);
+    struct stream_owner owner;
+
+    if (strchr(name, '@') != NULL && !series_store_exists(state, name) &&
+        stream_owner_read(state, plain, &owner, &(struct fault){0}) ==
+            QRES_OK &&
+        owner.database[0] == '\0') {
+        name = plain;
+    }
+    (void)snprintf(set->refused, sizeof set->refused, "%.*s",
+                   STREAM_NAME_SIZE - 1, name);
+    unprotected_limit(set->config.hook, "max-streams", name,
+                      "max-streams is reached, so rows of further measurements "
+                      "are refused, and only rules see them; use tags instead "
+                      "of many measurements, or raise max-streams");
+}
+
 /* `source` has that name, or is NULL if there is none yet. */
 static struct stream *activate_stream(struct source_set *set,
                                       const struct source *origin,
@@ -279,6 +301,7 @@ static struct stream *activate_stream(struct source_set *set,
     }
     if ((source == NULL || source->is_dormant) &&
         check_stream_limit(set, fault) != QRES_OK) {
+        note_refusal(set, name);
         return NULL;
     }
     if (source == NULL &&
@@ -363,6 +386,7 @@ struct stream *source_set_stream(struct source_set *set,
     char name[STREAM_NAME_SIZE];
     struct stream *stream;
 
+    set->refused[0] = '\0';
     if (number != NAME_NONE) {
         return activate_stream(set, origin, &set->sources[number],
                                set->sources[number].stream.config.name, fault);
@@ -382,6 +406,20 @@ struct stream *source_set_stream(struct source_set *set,
     database_routes_add(set->routes, writer, measurement,
                         name_table_find(&set->names, qres_cell_of(name)));
     return stream;
+}
+
+int source_set_check_refused(void *context, const struct series_row *row,
+                             struct fault *fault) {
+    const struct source_set *set = context;
+    const struct rule_row origin = {set->refused, row->time_ns / 1000000,
+                                    wall_clock_s(), row->has_own_time,
+                                    .is_refused = true};
+
+    (void)fault;
+    if (set->refused[0] != '\0' && set->config.hook->rules != NULL) {
+        rule_set_put_series(set->config.hook->rules, &origin, row);
+    }
+    return QRES_OK;
 }
 
 bool source_set_is_full(const struct source_set *set) {

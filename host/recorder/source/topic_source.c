@@ -10,6 +10,7 @@
 
 #include "setting_keys.h"
 #include "rule_set.h"
+#include "unprotected.h"
 #include "wall_clock.h"
 
 #define PAYLOAD_SIZE_MAX ((size_t)1 << 20)
@@ -236,6 +237,15 @@ static void deliver(struct delivery *delivery, const struct mqtt_match *match) {
                         "the message has %zu bytes, and the limit is %zu; "
                         "only its first %d are kept",
                         payload.size, PAYLOAD_SIZE_MAX, STREAM_TEXT_SIZE_MAX);
+        if (!delivery->message->is_retained) {
+            const struct stream_config *config =
+                &delivery->source->stream.config;
+
+            unprotected_limit(
+                config->hook, "mqtt-payload", config->name,
+                "an MQTT message of over 1 MiB was rejected, and the log names "
+                "its topic; send smaller messages, or select fewer topics");
+        }
         payload.size = STREAM_TEXT_SIZE_MAX;
         reject(delivery, payload, &fault);
         return;

@@ -12,6 +12,7 @@
 
 #include "listening.h"
 #include "recorder_source_private.h"
+#include "unprotected.h"
 
 #define REPORT_INTERVAL_MS 60000
 
@@ -21,7 +22,8 @@
 struct udp_reader {
     uv_udp_t socket;
     bool has_handle;
-    uint64_t overflowed; /* of the dropped datagrams, those by the kernel */
+    uint64_t overflowed;  /* of the dropped datagrams, those by the kernel */
+    uint64_t drops_noted; /* in the alert */
     uint64_t drops_reported;
     uint64_t drops_reported_ms; /* time of the loop */
 };
@@ -126,6 +128,14 @@ static void count_drops(struct source *source) {
     uint64_t now_ms = uv_now(source->loop);
 
     add_kernel_drops(source);
+    if (source->stream.stats.dropped != reader->drops_noted) {
+        reader->drops_noted = source->stream.stats.dropped;
+        unprotected_limit(source->stream.config.hook, "udp-buffer",
+                          source->stream.config.name,
+                          "datagrams were dropped unread, because a buffer was "
+                          "full; send more slowly, raise net.core.rmem_max, or "
+                          "check that the disk keeps up");
+    }
     if (source->stream.stats.dropped == reader->drops_reported ||
         (reader->drops_reported != 0 &&
          now_ms < reader->drops_reported_ms + REPORT_INTERVAL_MS)) {

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "uplink_message.h"
+#include "unprotected.h"
 
 /* ---- output ------------------------------------------------------------- */
 
@@ -44,6 +45,21 @@ static int reject(struct uplink_executor *executor, struct qres_cell text,
                                : stream_put_text(executor->stream, NULL, text);
 }
 
+/* Without the state of its device, a frame cannot be decoded for the rules. */
+static void report_limit(const struct stream *stream, const char *reason) {
+    if (strcmp(reason, UPLINK_DEVICE_LIMIT_TEXT) == 0) {
+        unprotected_limit(
+            stream->config.hook, "max-devices", stream->config.name,
+            "max-devices is reached, so frames of further devices are neither "
+            "decoded nor checked by rules; raise max-devices");
+    } else if (strcmp(reason, UPLINK_WAITING_LIMIT_TEXT) == 0) {
+        unprotected_limit(
+            stream->config.hook, "waiting-frames", stream->config.name,
+            "too many frames wait for an unknown schema, so the oldest are "
+            "rejected; add the schema of the firmware with --schema");
+    }
+}
+
 static void on_discard(void *context, const struct uplink_frame *frame,
                        const char *reason) {
     struct uplink_executor *executor = context;
@@ -52,6 +68,9 @@ static void on_discard(void *context, const struct uplink_frame *frame,
     (void)snprintf(text, sizeof text, "frame of device %.*s: %s",
                    (int)frame->device.size, (const char *)frame->device.text,
                    reason);
+    if (!executor->is_replaying) {
+        report_limit(executor->stream, reason);
+    }
     executor->line.size = 0;
     if (uplink_message_write(frame, UPLINK_FORMAT_TIMED_LINE,
                              &executor->line) != QRES_OK ||

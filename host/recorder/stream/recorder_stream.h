@@ -220,7 +220,7 @@ struct stream {
     int64_t reject_logged_s;
     bool has_logged_columns;
     bool has_logged_text;
-    bool has_logged_series_limit;
+    int64_t series_limit_s; /* when a stored row first exceeded it; or 0 */
 };
 
 void stream_init(struct stream *stream, const struct stream_config *config);

@@ -16,6 +16,7 @@
 #include "text_time.h"
 #include "utf8.h"
 #include "visible.h"
+#include "unprotected.h"
 #include "wall_clock.h"
 
 #define BUFFER_SIZE         ((size_t)1 << 20)
@@ -23,6 +24,7 @@
 
 #define TEXT_LINES_LOGGED 3 /* a banner has fewer */
 
+#define UNCHECKED_MIN_S       60
 #define REJECT_LOG_INTERVAL_S 60
 
 void stream_archive_name(const char *stream, enum stream_content content,
@@ -137,9 +139,9 @@ static void observe_cells(struct stream *stream, const struct stream_row *row) {
 
     if (stream->config.hook->rules != NULL &&
         llabs(row->time_s) < ALERT_TIME_MAX_S) {
-        const struct rule_row origin = {stream->config.name, row->time_s * 1000,
-                                        check.now_s,         row->has_own_time,
-                                        stream->is_history,  false};
+        const struct rule_row origin = {
+            stream->config.name, row->time_s * 1000, check.now_s,
+            row->has_own_time,   stream->is_history, .is_retained = false};
 
         rule_set_put_cells(stream->config.hook->rules, &origin, row->header,
                            row->cells);
@@ -219,13 +221,41 @@ static void observe_series(struct stream *stream, const struct series_row *row,
 }
 
 static inline void apply_rules(const struct stream *stream,
-                               const struct series_row *row, int64_t now_s) {
+                               const struct series_row *row, int64_t now_s,
+                               bool is_refused) {
     if (stream->config.hook->rules != NULL) {
-        const struct rule_row origin = {
-            stream->config.name, row->time_ns / 1000000, now_s,
-            row->has_own_time,   stream->is_history,     false};
+        const struct rule_row origin = {stream->config.name,
+                                        row->time_ns / 1000000,
+                                        now_s,
+                                        row->has_own_time,
+                                        stream->is_history,
+                                        .is_refused = is_refused};
 
         rule_set_put_series(stream->config.hook->rules, &origin, row);
+    }
+}
+
+/* A stored row loses only its checks, which matters if the input goes on. */
+static void report_series_limit(struct stream *stream, bool is_stored,
+                                const struct fault *fault) {
+    const struct stream_config *config = &stream->config;
+
+    if (!is_stored) {
+        unprotected_limit(config->hook, "max-series", config->name,
+                          "max-series is reached, so rows of further series "
+                          "are refused, and only rules see them; remove tags "
+                          "whose values keep changing, or raise max-series");
+    } else if (stream->series_limit_s == 0) {
+        stream->series_limit_s = wall_clock_s();
+        news("%s: rows of further series are stored without sensor checks "
+             "or hourly rollups: %s",
+             config->name, fault->reason);
+    } else if (llabs(wall_clock_s() - stream->series_limit_s) >=
+               UNCHECKED_MIN_S) {
+        unprotected_limit(config->hook, "max-series", config->name,
+                          "max-series is reached, so further series are stored "
+                          "without sensor checks; remove tags whose values "
+                          "keep changing, or raise max-series");
     }
 }
 
@@ -254,13 +284,10 @@ static int index_row(struct stream *stream, const struct series_row *row,
         return QRES_OK;
     }
     *numbers = NULL;
+    if (fault->result == QRES_E_LIMIT) {
+        report_series_limit(stream, may_exceed, fault);
+    }
     if (may_exceed && fault->result == QRES_E_LIMIT) {
-        if (!stream->has_logged_series_limit) {
-            news("%s: rows of further series are stored without sensor checks "
-                 "or hourly rollups: %s",
-                 stream->config.name, fault->reason);
-        }
-        stream->has_logged_series_limit = true;
         *fault = (struct fault){0};
     }
     return fault->result;
@@ -289,7 +316,10 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
         }
         return QRES_OK;
     }
-    RETURN_IF_ERROR(index_row(stream, row, memo, may_exceed, &numbers, fault));
+    if (index_row(stream, row, memo, may_exceed, &numbers, fault) != QRES_OK) {
+        apply_rules(stream, row, now_s, true);
+        return fault->result;
+    }
     RETURN_IF_ERROR(
         fault_code(fault, row_buffer_add_series(stream, row, memo)));
     stream->stats.read[STREAM_ROWS]++;
@@ -299,7 +329,7 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
         display_names_note(&stream->config.hook->names, stream->config.name,
                            row);
     }
-    apply_rules(stream, row, now_s);
+    apply_rules(stream, row, now_s, false);
     if (numbers != NULL) {
         observe_series(stream, row, numbers, now_s);
     }
@@ -311,7 +341,7 @@ static int index_buffered(void *context, const struct series_row *row,
     int64_t now_s = wall_clock_s();
     const uint32_t *numbers;
 
-    apply_rules(context, row, now_s);
+    apply_rules(context, row, now_s, false);
     RETURN_IF_ERROR(
         index_row(context, row, &(struct row_memo){0}, true, &numbers, fault));
     if (numbers != NULL) {

@@ -8,7 +8,8 @@
  * as it is idle, with a struct report. The test advances the time only when all
  * programs are idle, so a slow machine does not change what they do.
  * STEPPED_LOSS=PERCENT,SEED drops that share of the datagrams.
- * A second number in `clock` sets the time of day ahead of the timers' clock.
+ * A second number in `clock` sets the time of day ahead of the timers' clock,
+ * and a third adds time in which the machine was suspended.
  *
  * Child processes fail to start unless STEPPED_CHILDREN is set. They then read
  * the same time of day, and the program is not idle until they have exited. A
@@ -74,7 +75,7 @@ __attribute__((constructor)) static void connect_to_test(void) {
     (void)snprintf(path, sizeof path, "%s/clock", directory);
     (void)snprintf(address.sun_path, sizeof address.sun_path, "%s/control",
                    directory);
-    clock_us = mmap(NULL, 2 * sizeof *clock_us, PROT_READ, MAP_SHARED,
+    clock_us = mmap(NULL, 3 * sizeof *clock_us, PROT_READ, MAP_SHARED,
                     open(path, O_RDONLY | O_CLOEXEC), 0);
     /* A reload executes the recorder again in the same process. */
     (void)snprintf(process, sizeof process, "%d", (int)getpid());
@@ -112,6 +113,10 @@ int gettimeofday(struct timeval *restrict now, void *restrict zone) {
 }
 
 int clock_gettime(clockid_t id, struct timespec *now) {
+    if (is_main_thread && id == CLOCK_BOOTTIME) {
+        *now = (struct timespec){1 + clock_us[2] / 1000000, 0};
+        return 0;
+    }
     if (!is_main_thread ||
         (id != CLOCK_MONOTONIC && id != CLOCK_MONOTONIC_COARSE)) {
         return NEXT(clock_gettime)(id, now);

@@ -1,0 +1,268 @@
+/*
+ * rule_watch.c: reports the rules that cannot fire.
+ *
+ * Module: recorder/rules. Spec: spec/notification-targets.md 6.2. The alerts
+ * are the only record of what was reported, so a restart repeats nothing.
+ */
+#include <ctype.h>
+
+#include "rule_private.h"
+#include "settings.h"
+#include "unprotected.h"
+#include "wall_clock.h"
+
+#define PREFIX         "rule:"
+#define ROWS_WAIT_S    3600
+#define STREAM_WAIT_S  21600 /* a stream may consist of a leak sensor */
+#define PAIRING_S      300   /* until a missing partner has been noticed */
+#define DENIAL_S       86400
+#define MISFIT_GONE_S  (INT64_C(7) * 86400)
+#define QUOTATION_SIZE 140
+#define TITLE_SIZE     160
+
+/* The first series of a rule that has sent only text for a threshold. */
+struct rule_misfit {
+    int64_t seen_s;
+    int64_t noticed_s; /* in the run; or -1 */
+    char stream[STREAM_NAME_SIZE];
+    char label[ALERT_TEXT_SIZE];
+    char value[RULE_VALUE_SIZE]; /* empty until it has been seen in this run */
+};
+
+struct rule_review {
+    struct rule_set *set;
+    struct hook *hook;
+};
+
+/* ---- text in place of numbers ------------------------------------------- */
+
+static bool has_decimal_comma(struct qres_cell text) {
+    const uint8_t *comma = memchr(text.text, ',', text.size);
+
+    return comma != NULL && comma != text.text &&
+           comma + 1 != text.text + text.size && isdigit(comma[-1]) &&
+           isdigit(comma[1]) && (isdigit(*text.text) || *text.text == '-');
+}
+
+static bool choose_misfit(struct rule *rule, const char *stream,
+                          const char *label, int64_t seen_s) {
+    struct rule_misfit *misfit = rule->misfit;
+
+    if (misfit == NULL && (misfit = malloc(sizeof *misfit)) == NULL) {
+        return false;
+    }
+    *misfit = (struct rule_misfit){seen_s, .noticed_s = -1};
+    (void)snprintf(misfit->stream, sizeof misfit->stream, "%s", stream);
+    (void)snprintf(misfit->label, sizeof misfit->label, "%s", label);
+    rule->misfit = misfit;
+    return true;
+}
+
+static bool is_misfit(const struct rule *rule, const char *stream,
+                      const char *label) {
+    return rule->misfit != NULL && strcmp(rule->misfit->label, label) == 0 &&
+           strcmp(rule->misfit->stream, stream) == 0;
+}
+
+void rule_note_misfit(const struct rule_binding *binding,
+                      const struct rule_sample *sample, const char *label) {
+    struct rule *rule = binding->rule;
+    const struct rule_row *row = sample->row;
+    struct rule_value value;
+    char text[RULE_VALUE_SIZE];
+
+    /* A pattern also matches fields that are meant to be text. */
+    if (sample->value->type != SERIES_STRING ||
+        (binding->is_pattern && !has_decimal_comma(sample->value->text)) ||
+        !(rule->misfit == NULL ? choose_misfit(rule, row->stream, label, 0)
+                               : is_misfit(rule, row->stream, label))) {
+        return;
+    }
+    rule->misfit->seen_s = row->now_s;
+    if (rule->misfit->value[0] == '\0') {
+        rule_value_keep(&value, sample->value);
+        (void)snprintf(rule->misfit->value, sizeof rule->misfit->value, "%s",
+                       rule_value_text(&value, text));
+    }
+}
+
+static void forget_misfit(struct rule *rule) {
+    free(rule->misfit);
+    rule->misfit = NULL;
+}
+
+/* ---- alerts ------------------------------------------------------------- */
+
+/* Each text starts with this, which tells later runs whether it was edited. */
+static const char *quote_rule(const struct rule *rule,
+                              char out[QUOTATION_SIZE]) {
+    char text[QUOTATION_SIZE - sizeof "the rule \"\" "];
+
+    rule_text_copy(rule->setting->text, text, sizeof text);
+    for (char *at; (at = strpbrk(text, "\t\n")) != NULL;) {
+        *at = ' ';
+    }
+    (void)snprintf(out, QUOTATION_SIZE, "the rule \"%s\" ", text);
+    return out;
+}
+
+static const char *word_title(struct qres_cell name, const char *words,
+                              char out[TITLE_SIZE]) {
+    (void)snprintf(out, TITLE_SIZE, "The rule %.*s %s", (int)name.size,
+                   (const char *)name.text, words);
+    return out;
+}
+
+static void raise_problem(struct hook *hook, const struct rule *rule,
+                          const char *cause, bool is_partial,
+                          const char *problem) {
+    const char *words = is_partial ? "misses some series" : "cannot fire";
+    char quotation[QUOTATION_SIZE];
+    char title[TITLE_SIZE];
+
+    unprotected_raise(
+        hook, cause,
+        word_title(qres_cell_of(rule->setting->name), words, title), "%s%s: %s",
+        quote_rule(rule, quotation), words, problem);
+}
+
+static void end_problem(struct hook *hook, const char *cause, const char *words,
+                        const char *remark) {
+    const char *start = cause + strlen(PREFIX);
+    const struct qres_cell name = {(const uint8_t *)start, strcspn(start, ":")};
+    char title[TITLE_SIZE];
+
+    unprotected_end(hook, cause, word_title(name, words, title),
+                    "the rule %.*s %s%s", (int)name.size, start, words, remark);
+}
+
+/* Ends the alert of an edited rule, and recalls the series of any other. */
+static void restore_alert(void *context, struct alert *alert) {
+    const struct rule_review *review = context;
+    const char *name = alert->key.series + strlen(PREFIX);
+    const char *stream = strchr(name, ':');
+    const char *label = stream != NULL ? strchr(++stream, ':') : NULL;
+    char quotation[QUOTATION_SIZE];
+
+    if (strcmp(alert->key.series, RULES_LOCKED_CAUSE) == 0) {
+        unprotected_end(review->hook, RULES_LOCKED_CAUSE,
+                        "The recorder has started",
+                        "no other recorder keeps this one from starting");
+        return;
+    }
+    for (size_t i = 0; i < review->set->rules.count; i++) {
+        struct rule *rule = &review->set->rules.items[i];
+
+        (void)quote_rule(rule, quotation);
+        if (strncmp(alert->text, quotation, strlen(quotation)) == 0) {
+            if (label != NULL) {
+                (void)choose_misfit(
+                    rule, STATE_PATH("%.*s", (int)(label - stream), stream),
+                    label + 1, alert->raised_s);
+            }
+            return;
+        }
+    }
+    end_problem(review->hook, alert->key.series, "was changed or removed",
+                "; if it still cannot fire, that will be reported again");
+}
+
+void rule_watch_open(struct rule_set *set, struct hook *hook) {
+    struct rule_review review = {set, hook};
+
+    unprotected_visit(hook, PREFIX, restore_alert, &review);
+}
+
+/* ---- reviews ------------------------------------------------------------ */
+
+static void review_misfit(struct rule_set *set, struct rule *rule,
+                          int64_t run_s) {
+    struct rule_misfit *misfit = rule->misfit;
+    const struct rule_subject subject = {rule->setting->fingerprint,
+                                         rule->setting->name, misfit->stream,
+                                         misfit->label};
+    const char *cause = STATE_PATH(PREFIX "%s:%s:%s", subject.rule,
+                                   subject.stream, subject.series);
+    const char *series = cause + strlen(PREFIX) + strlen(subject.rule) + 1;
+
+    misfit->noticed_s = misfit->noticed_s < 0 ? run_s : misfit->noticed_s;
+    if (rule_state_find(&set->state, &subject) != NULL) {
+        end_problem(set->hook, cause, "checks a further series",
+                    STATE_PATH(": %s no longer sends text", series));
+        forget_misfit(rule);
+    } else if (wall_clock_s() - misfit->seen_s > MISFIT_GONE_S &&
+               run_s >= ROWS_WAIT_S) {
+        end_problem(set->hook, cause, "has lost a series that sent text",
+                    STATE_PATH(": %s has sent nothing for a week", series));
+        forget_misfit(rule);
+    } else if (run_s - misfit->noticed_s >= ROWS_WAIT_S &&
+               misfit->value[0] != '\0' && rule->match == MATCH_VALUE) {
+        raise_problem(set->hook, rule, cause, true,
+                      STATE_PATH("%.100s sends text such as \"%s\", as others "
+                                 "may; make it send numbers, or exclude it "
+                                 "with a tag",
+                                 series, misfit->value));
+    }
+}
+
+/* NULL also if the rule's own events tell the problem. */
+static const char *find_problem(const struct rule *rule,
+                                char text[HOOK_TEXT_SIZE]) {
+    const char *problem = rule_explain(rule, text);
+
+    if (rule->spares.denied_s != 0 &&
+        llabs(wall_clock_s() - rule->spares.denied_s) < DENIAL_S) {
+        return "too many of its series are beyond a limit of the recorder; "
+               "raise that limit, or remove tags whose values keep changing";
+    }
+    if (!rule->is_overfull && rule->match != MATCH_VALUE &&
+        (rule->setting->is_no_data || rule->lost_count != 0)) {
+        return NULL;
+    }
+    if (problem == text && rule->match == MATCH_FIELD && rule->misfit != NULL &&
+        rule->misfit->value[0] != '\0') {
+        (void)snprintf(strchr(text, '\0'), HOOK_TEXT_SIZE - strlen(text),
+                       "; it has had text such as \"%s\"", rule->misfit->value);
+    }
+    return problem;
+}
+
+static void review_rule(struct rule_set *set, struct rule *rule,
+                        int64_t run_s) {
+    const char *cause = STATE_PATH(PREFIX "%s", rule->setting->name);
+    bool is_full = set->state.series.count >= RULE_SERIES_MAX;
+    bool lacks_room = rule->is_overfull || rule->spares.denied_s != 0;
+    bool is_suspect = rule->match != MATCH_NOTHING || rule->near.hint[0] != 0;
+    char text[HOOK_TEXT_SIZE];
+    const char *problem;
+
+    rule->is_overfull &= is_full;
+    rule->streamless_s = is_suspect ? rule->streamless_s : run_s;
+    problem = find_problem(rule, text);
+    if (problem == NULL) {
+        rule->sound_s = run_s;
+        rule->spares.denied_s = 0;
+        /* Only a value of this run shows that a restored problem is over. */
+        if (rule->match == MATCH_VALUE && !is_full &&
+            (rule->second == NULL ||
+             (rule->second->match == MATCH_VALUE && run_s >= PAIRING_S))) {
+            end_problem(set->hook, cause, "is in effect",
+                        ": it receives values that it can check");
+        }
+    } else if (lacks_room || run_s - rule->sound_s >= STREAM_WAIT_S ||
+               run_s - rule_max(rule->sound_s, rule->streamless_s) >=
+                   ROWS_WAIT_S) {
+        raise_problem(set->hook, rule, cause, lacks_room, problem);
+    }
+}
+
+void rule_watch_review(struct rule_set *set, int64_t run_s) {
+    for (size_t i = 0; set->scan == NULL && i < set->rules.count; i++) {
+        struct rule *rule = &set->rules.items[i];
+
+        review_rule(set, rule, run_s);
+        if (rule->misfit != NULL) {
+            review_misfit(set, rule, run_s);
+        }
+    }
+}
