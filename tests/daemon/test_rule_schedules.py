@@ -323,6 +323,16 @@ def batches_can_arrive_in_any_order(site):
                     *([f"T0{hour}:35:00Z", "has recovered"] if hour % 2 else []))
 
 
+def a_repaired_flag_moves_the_start(site):
+    site.begin(APART)
+    site.send(1, "c defrost=1", "k temp=-5")
+    site.send(20, "c defrost=0")
+    site.send(21, ("c defrost=0", 15))
+    site.until(21.5)
+    site.expect(24.9)
+    site.expect(25.1, "since 2027-03-26T00:15")
+
+
 def a_fast_sender_waits_within_fixed_state(site):
     site.begin(APART)
     site.send(60, *((f"k temp={-2 if step == 777 else -5 if step < 1500 else -20}",
@@ -419,6 +429,7 @@ CASES = (
     a_single_series_applies_to_all,
     a_flag_that_reports_only_changes_survives,
     batches_can_arrive_in_any_order,
+    a_repaired_flag_moves_the_start,
     a_fast_sender_waits_within_fixed_state,
     no_data_accepts_a_second_condition,
     a_rule_is_not_disabled_in_silence,

@@ -264,8 +264,9 @@ static bool extend_condition(struct rule_set *set, struct rule_series *series,
         open->start_ms < series->ended_ms || rule_gate_is_closed(series)) {
         return true;
     }
-    if (series->phase == RULE_OK ? open->end_ms < series->last_ms
-                                 : open->end_ms < series->since_ms) {
+    /* A gate can start the condition after the last sample. */
+    if (open->end_ms < series->last_ms &&
+        (series->phase == RULE_OK || open->end_ms < series->since_ms)) {
         return false;
     }
     if (series->phase == RULE_OK ||
