@@ -126,9 +126,36 @@ bool rule_is_worse(const struct rule_setting *setting, double a, double b);
 
 /* ==== Error codes (rule_probe.c) ========================================== */
 
+#define RULE_RESTLESS_CHANGES 4
+
+static inline void rule_probe_note_last(struct rule_probe *probe,
+                                        float number) {
+    if (number == probe->last) {
+        probe->changes = 0;
+    } else if (probe->changes < RULE_RESTLESS_CHANGES) {
+        probe->changes++;
+    }
+    probe->last = number;
+}
+
+/* rule_probe_accept() without its shortcut. */
+bool rule_probe_examine(const struct rule_set *set, struct rule_series *series,
+                        const struct rule_sample *sample);
+
 /* False if the sample is an error code, or a jump that awaits confirmation. */
-bool rule_probe_accept(const struct rule_set *set, struct rule_series *series,
-                       const struct rule_sample *sample);
+static inline bool rule_probe_accept(const struct rule_set *set,
+                                     struct rule_series *series,
+                                     const struct rule_sample *sample) {
+    struct rule_probe *probe = &series->probe;
+
+    if (sample->number > probe->low && sample->number < probe->high &&
+        !probe->is_doubted) {
+        rule_probe_note_last(probe, (float)sample->number);
+        return true;
+    }
+    return rule_probe_examine(set, series, sample);
+}
+
 /* Adds a reading. */
 void rule_probe_learn(struct rule_probe *probe, double value);
 

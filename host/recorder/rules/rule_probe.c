@@ -12,9 +12,8 @@
 #include "series_role.h"
 #include "settings.h"
 
-#define JUMP_MIN         30 /* exceeds the pull-down of a thawed freezer */
-#define RESTLESS_CHANGES 4
-#define RESET_CELSIUS    85 /* a DS18B20 that has lost power */
+#define JUMP_MIN      30 /* exceeds the pull-down of a thawed freezer */
+#define RESET_CELSIUS 85 /* a DS18B20 that has lost power */
 
 enum verdict {
     VERDICT_READING,
@@ -109,7 +108,8 @@ static enum verdict judge_jump(const struct rule_set *set,
     const enum quantity quantity = find_quantity(set, series);
     double limit = value_to_real(&series->rule->setting->limit);
     double margin = fmax(high - low, JUMP_MIN);
-    bool is_restless = probe->changes == RESTLESS_CHANGES && probe->low > 0;
+    bool is_restless =
+        probe->changes == RULE_RESTLESS_CHANGES && probe->low > 0;
 
     /* A dimmer or a valve moves from 0 to the end of its scale. */
     if (is_code(value) && !(value > 0 && value < 1000 && probe->low == 0 &&
@@ -158,12 +158,7 @@ static enum verdict judge_value(const struct rule_set *set,
 void rule_probe_learn(struct rule_probe *probe, double value) {
     float number = fabs(value) < FLT_MAX ? (float)value : probe->last;
 
-    if (number == probe->last) {
-        probe->changes = 0;
-    } else if (probe->changes < RESTLESS_CHANGES) {
-        probe->changes++;
-    }
-    probe->last = number;
+    rule_probe_note_last(probe, number);
     probe->is_doubted = false;
     /* A code that fires a rule must not hide the next one. */
     if ((!probe->has_range || is_outside(number, probe->low, probe->high)) &&
@@ -176,8 +171,8 @@ void rule_probe_learn(struct rule_probe *probe, double value) {
     probe->has_range = true;
 }
 
-bool rule_probe_accept(const struct rule_set *set, struct rule_series *series,
-                       const struct rule_sample *sample) {
+bool rule_probe_examine(const struct rule_set *set, struct rule_series *series,
+                        const struct rule_sample *sample) {
     struct rule_probe *probe = &series->probe;
     double value = sample->number;
     enum verdict verdict = VERDICT_READING;

@@ -233,8 +233,8 @@ bool rule_is_worse(const struct rule_setting *setting, double a, double b) {
            ((setting->comparison->orders & RULE_ABOVE) != 0 ? a > b : a < b);
 }
 
-static bool is_met(const struct rule_series *series,
-                   const struct rule_sample *sample) {
+static inline bool is_met(const struct rule_series *series,
+                          const struct rule_sample *sample) {
     return rule_sample_meets(sample, series->rule->setting, series->phase) &&
            (series->phase != RULE_OK || !rule_gate_is_closed(series));
 }
@@ -258,8 +258,8 @@ static void hold_until_row(struct rule_set *set, struct rule_series *series,
     }
 }
 
-static void note_worst(struct rule_set *set, struct rule_series *series,
-                       double number) {
+static inline void note_worst(struct rule_set *set, struct rule_series *series,
+                              double number) {
     if (series->phase != RULE_OK &&
         rule_is_worse(series->rule->setting, number, series->worst)) {
         series->worst = number;
@@ -306,14 +306,9 @@ static void put_unknown(struct rule_set *set, struct rule_series *series,
     }
 }
 
-/* An error code counts as an unknown value. Returns whether it is one. */
-static bool reject_code(struct rule_set *set, struct rule_series *series,
-                        const struct rule_sample *sample) {
-    bool was_doubted = series->probe.is_doubted;
-
-    if (rule_probe_accept(set, series, sample)) {
-        return false;
-    }
+/* An error code counts as an unknown value. */
+static void put_code(struct rule_set *set, struct rule_series *series,
+                     const struct rule_sample *sample, bool was_doubted) {
     put_unknown(set, series, sample->row);
     if (series->unknown_s == 0) { /* the sender's clock was set back */
         series->unknown_s = sample->row->now_s;
@@ -332,6 +327,17 @@ static bool reject_code(struct rule_set *set, struct rule_series *series,
                  rule_number_text(sample->number, number), subject.series);
         }
     }
+}
+
+/* Returns whether the sample is an error code. */
+static inline bool reject_code(struct rule_set *set, struct rule_series *series,
+                               const struct rule_sample *sample) {
+    bool was_doubted = series->probe.is_doubted;
+
+    if (rule_probe_accept(set, series, sample)) {
+        return false;
+    }
+    put_code(set, series, sample, was_doubted);
     return true;
 }
 
