@@ -252,7 +252,8 @@ static void review_rule(struct rule_set *set, struct rule *rule,
     } else if (lacks_room || run_s - rule->sound_s >= STREAM_WAIT_S ||
                run_s - rule_max(rule->sound_s, rule->streamless_s) >=
                    ROWS_WAIT_S) {
-        raise_problem(set->hook, rule, cause, lacks_room, problem);
+        raise_problem(set->hook, rule, cause,
+                      lacks_room || problem == rule->unpaired, problem);
     }
 }
 
