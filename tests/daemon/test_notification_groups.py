@@ -242,6 +242,29 @@ def firings_beyond_the_rate_limit_are_counted(node):
         site.check_accounts()
 
 
+def late_excursions_are_counted_but_do_not_flap(node):
+    with running(node, WARM, "series = k:t hold=1d") as site:
+        for value in 1, 1, 1, 9:
+            site.wait(10 * MINUTE, HOUR)
+            site.put(value, "a")
+        site.wait(MINUTE)
+        site.recorder.write("".join(
+            f"k,d=a t={value} {(START + 10 * MINUTE + 100 * i) * 10**9}\n"
+            for i, value in enumerate([9, 1] * 3, 1) if i != 6))
+        site.starts["t{d=a}"] += 3
+        site.wait(15 * MINUTE, 10)
+        site.check_accounts()
+        assert not any("flapping" in each["message"] for each in site.posts), site.posts
+
+
+def a_clock_that_is_set_back_prolongs_no_hold(node):
+    with running(node, WARM, "series = k:t hold=1d") as site:
+        site.flap(5 * MINUTE, 30, "a")
+        site.recorder.clock_us[1] -= DAY * 10**6
+        site.wait(6 * MINUTE)
+        site.check_accounts()
+
+
 # ---- reminders --------------------------------------------------------------
 
 
@@ -280,6 +303,8 @@ CASES = [
     a_flapping_alert_is_summarised_until_it_settles,
     counts_survive_crashes_reloads_and_failures,
     firings_beyond_the_rate_limit_are_counted,
+    late_excursions_are_counted_but_do_not_flap,
+    a_clock_that_is_set_back_prolongs_no_hold,
     reminders_share_a_message,
     an_acknowledgement_withdraws_a_held_reminder,
 ]

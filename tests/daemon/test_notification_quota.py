@@ -20,7 +20,7 @@ from test_notification_groups import (
 
 
 def a_day_of_flapping_does_not_fill_the_queue(node):
-    with running(node, WARM, LEAK) as site:
+    with running(node, WARM) as site:
         site.hook.status = 500
         for minute in range(0, DAY, 10 * MINUTE):
             site.wait(10 * MINUTE, HOUR)
@@ -52,12 +52,21 @@ def many_noisy_rules_leave_room_for_a_new_alert(node):
             site.wait(2 * MINUTE, HOUR)
             if step % 100 == 99:
                 site.check_leak_is_prompt()
-        assert len(site.posts) <= 205, len(site.posts)
+        assert len(site.posts) <= 194, len(site.posts)
         site.wait(20 * MINUTE)
         site.check_accounts()
 
 
+def a_rare_rule_has_a_reserve(node):
+    with running(node, *own_rules(60), LEAK) as site:
+        for _ in range(3):
+            site.flap(40 * MINUTE, 5 * MINUTE, *range(60))
+            site.check_leak_is_prompt()
+        assert len(site.posts) <= 80, site.titles()
+
+
 CASES = [
+    a_rare_rule_has_a_reserve,
     a_day_of_flapping_does_not_fill_the_queue,
     slow_flapping_is_summarised,
     many_noisy_rules_leave_room_for_a_new_alert,

@@ -125,7 +125,7 @@ void hook_pass_event(struct hook *hook, struct hook_event event) {
         hook->queue(hook->queue_context, &event);
     }
     if ((hook->omitted_classes >> hook_event_class(&event) & 1) != 0 ||
-        event.reach == EVENT_LATE ||
+        event.reach == EVENT_LATE || event.reach == EVENT_TALLY ||
         (event.reach == EVENT_ESCALATION &&
          (hook->omitted_classes >> NOTIFY_NOTICE & 1) == 0)) {
         return;

@@ -33,7 +33,8 @@ enum event_reach {
     EVENT_DETAIL,     /* it is routed as a notice */
     EVENT_REDUNDANT,  /* only for those who also receive notices */
     EVENT_ESCALATION, /* follows a detail, for those who receive no notices */
-    EVENT_LATE /* only for ntfy, e-mail and webhooks, which control nothing */
+    EVENT_LATE, /* only for ntfy, e-mail and webhooks, which control nothing */
+    EVENT_TALLY /* only for grouping targets, which count its `unsent_count` */
 };
 
 struct hook_event {

@@ -75,6 +75,7 @@ struct grouping_census {
     size_t flapping_count; /* the rest have ended */
     uint64_t excursion_count;
     int64_t latest_ms;
+    bool has_other_rules;
     bool is_mixed; /* they differ in their group or in the sort of event */
 };
 

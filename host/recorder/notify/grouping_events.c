@@ -20,6 +20,7 @@
 #define SETTLE_MAX_MS   (31 * MINUTE_MS) /* a half-hourly cycle, with jitter */
 #define STAY_DECAY      8 /* a stay is forgotten in so many times its length */
 
+#define RARE_STARTS    5
 #define QUIET_GROUP_MS (180 * MINUTE_MS)
 #define NEW_GROUP_MS   (720 * MINUTE_MS)
 
@@ -76,7 +77,7 @@ static void note_stay(struct notify_history *history, int64_t stay_ms) {
 
 /* Returns whether the event is held because its alert is known to flap. */
 static bool track_subject(struct notifier *notifier, struct notify_entry *model,
-                          bool is_excursion) {
+                          bool is_excursion, bool is_past) {
     struct notify_pacing *pacing = &model->pacing;
     const int64_t now_ms = pacing->queued_ms;
     const bool is_end = model->notification.is_end;
@@ -89,7 +90,7 @@ static bool track_subject(struct notifier *notifier, struct notify_entry *model,
 
     note_stay(&history, stay_ms);
     history.is_end = is_end;
-    if (is_excursion && history.since_ms == 0 &&
+    if (is_excursion && !is_past && history.since_ms == 0 &&
         ++history.start_count >= FLAPPING_STARTS) {
         history.since_ms = now_ms;
     }
@@ -174,26 +175,30 @@ static enum notify_urgency rate_start(struct notifier *notifier,
     const int64_t now_ms = pacing->queued_ms;
     struct notify_history starts =
         recall(&notifier->queue, pacing->group + GROUP_ANY_START, now_ms);
-    const int64_t last_ms = starts.last_ms;
-    const bool is_quiet = starts.start_count < FLAPPING_STARTS ||
-                          now_ms - last_ms > QUIET_GROUP_MS;
+    const int64_t pause_ms = now_ms - starts.last_ms;
+    const bool is_rare =
+        pause_ms > SETTLE_MAX_MS && starts.start_count < RARE_STARTS;
 
-    starts.start_count += starts.start_count < FLAPPING_STARTS;
+    starts.start_count += is_rare;
     (void)remember(notifier, &starts, now_ms, NEW_GROUP_MS);
-    return last_ms == 0 ? URGENCY_NEW
-           : is_quiet   ? URGENCY_QUIET
-                        : URGENCY_START;
+    return pause_ms > NEW_GROUP_MS     ? URGENCY_NEW
+           : pause_ms > QUIET_GROUP_MS ? URGENCY_QUIET
+           : is_rare                   ? URGENCY_RARE
+                                       : URGENCY_START;
 }
 
 /* ---- tallies ------------------------------------------------------------ */
 
 /* A much worse finding, or the end of a silence, raises a start again. */
 static bool is_new_excursion(struct notify_queue *queue,
+                             const struct hook_event *event,
                              const struct notify_entry *model) {
     const struct notify_entry *latest =
         notify_queue_find(queue, model->subject);
 
+    /* After late excursions, a rule repeats its present alert. */
     return !model->notification.is_end &&
+           !(event->is_repeat && event->report != NULL) &&
            (latest == NULL || latest->notification.is_end ||
             !notify_entry_is_alert(latest) ||
             latest->notification.alert_id != model->notification.alert_id);
@@ -204,10 +209,11 @@ struct notify_tally grouping_assess(struct notifier *notifier,
                                     struct notify_entry *model) {
     const struct notification *own = &model->notification;
     const int64_t now_ms = (int64_t)(wall_clock_us() / 1000);
-    const bool is_excursion = is_new_excursion(&notifier->queue, model);
+    const bool is_excursion = is_new_excursion(&notifier->queue, event, model);
     struct notify_tally tally = {
         .id = model->serial, .opened_ms = now_ms, .first_ms = own->time_ms};
     enum notify_urgency urgency;
+    bool is_returning;
     bool is_held;
 
     if ((model->waiting & notifier->grouping_targets) == 0) {
@@ -227,10 +233,16 @@ struct notify_tally grouping_assess(struct notifier *notifier,
         event->alert->start_s <= now_ms / 1000) {
         tally.first_ms = 1000 * event->alert->start_s;
     }
-    is_held = !model->is_single && track_subject(notifier, model, is_excursion);
+    is_returning =
+        recall(&notifier->queue, model->subject, now_ms).last_ms != 0;
+    is_held = !model->is_single &&
+              track_subject(notifier, model, is_excursion,
+                            event->report != NULL && event->report->is_past);
     urgency = own->is_end ? URGENCY_NONE : rate_start(notifier, &model->pacing);
     if (!is_held) {
-        tally.urgency = urgency;
+        /* An alert that may be about to flap leaves the reserve to others. */
+        tally.urgency =
+            urgency == URGENCY_RARE && is_returning ? URGENCY_START : urgency;
         tally.window_ms = join_window(notifier, &model->pacing, own->is_end);
     }
     return tally;

@@ -12,10 +12,13 @@
 /* A review queues a reminder a few seconds after it is due. */
 #define REMINDER_SLACK_MS MINUTE_MS
 
-/* About 60 + 144 messages a day, of the 250 that ntfy.sh accepts. */
-#define MESSAGE_COST_MS    (10 * MINUTE_MS)
-#define LOAD_MAX           60
-#define DEBT_MAX_MS        ((LOAD_MAX + 10) * MESSAGE_COST_MS)
+/* At most 46 + 120 + 16 + 12 a day, of the 250 that ntfy.sh accepts. */
+#define MESSAGE_COST_MS    (12 * MINUTE_MS)
+#define USUAL_LOAD_MAX     30
+#define START_LOAD_MAX     45
+#define LOAD_MAX           50
+#define RESERVE_COST_MS    (120 * MINUTE_MS)
+#define RESERVE_MAX        16
 #define SHARED_INTERVAL_MS (15 * MINUTE_MS)
 
 #define SHARED_REJECTION_MAX 3
@@ -127,40 +130,64 @@ static int64_t find_due_time(const struct notifier_target *target,
 
 /* ---- budget ------------------------------------------------------------- */
 
-/* The time that the recent messages need to be paid off. */
-static int64_t find_debt_ms(const struct notifier_target *target) {
-    int64_t debt_ms = budget_of(target)->paid_ms - time_of_day_ms(target);
+/* The time until earlier messages no longer count. */
+static int64_t find_debt_ms(const struct notifier_target *target,
+                            int64_t paid_ms, int64_t max_ms) {
+    int64_t debt_ms = paid_ms - time_of_day_ms(target);
 
     /* Twice the limit is possible only if the clock was set back. */
-    return debt_ms > 0 && debt_ms <= 2 * DEBT_MAX_MS ? debt_ms : 0;
+    return debt_ms > 0 && debt_ms <= 2 * max_ms ? debt_ms : 0;
+}
+
+static int64_t find_load_ms(const struct notifier_target *target) {
+    return find_debt_ms(target, budget_of(target)->paid_ms,
+                        LOAD_MAX * MESSAGE_COST_MS);
+}
+
+static int64_t find_reserve_ms(const struct notifier_target *target) {
+    return find_debt_ms(target, budget_of(target)->reserve_ms,
+                        RESERVE_MAX * RESERVE_COST_MS);
 }
 
 /* `running` counts the other attempts, which are charged when they succeed. */
-static bool can_afford(const struct notifier_target *target,
-                       const struct notify_entry *entry, unsigned running) {
-    static const int64_t load_limits[] = {[URGENCY_NONE] = LOAD_MAX / 2,
-                                          [URGENCY_START] = LOAD_MAX * 3 / 4,
-                                          [URGENCY_QUIET] = LOAD_MAX};
+static enum notify_funding find_funding(const struct notifier_target *target,
+                                        const struct notify_entry *entry,
+                                        unsigned running) {
     enum notify_urgency urgency = entry->progress[target->lane].tally.urgency;
+    int64_t load_max =
+        urgency == URGENCY_NONE ? USUAL_LOAD_MAX : START_LOAD_MAX;
+    int64_t reserve_max =
+        urgency == URGENCY_QUIET ? RESERVE_MAX : RESERVE_MAX / 2;
 
-    return urgency == URGENCY_NEW ||
-           find_debt_ms(target) + (running + 1) * MESSAGE_COST_MS <=
-               load_limits[urgency] * MESSAGE_COST_MS;
+    if (urgency == URGENCY_NEW ||
+        find_load_ms(target) <= (load_max - running - 1) * MESSAGE_COST_MS) {
+        return FUNDING_LOAD;
+    }
+    return urgency >= URGENCY_RARE &&
+                   find_reserve_ms(target) <=
+                       (reserve_max - running - 1) * RESERVE_COST_MS
+               ? FUNDING_RESERVE
+               : FUNDING_SHARED;
 }
 
-static void charge_message(struct notifier_target *target, bool is_shared,
-                           int64_t reminded_ms) {
+static void charge_message(struct notifier_target *target,
+                           enum notify_funding funding, int64_t reminded_ms) {
+    const int64_t now_ms = time_of_day_ms(target);
+    const int64_t max_ms = LOAD_MAX * MESSAGE_COST_MS;
+    const int64_t load_ms = find_load_ms(target) + MESSAGE_COST_MS;
     struct notify_budget *budget = budget_of(target);
     struct notify_file *file = &target->notifier->file;
-    int64_t debt_ms = find_debt_ms(target) + MESSAGE_COST_MS;
 
-    budget->paid_ms = time_of_day_ms(target) +
-                      (debt_ms < DEBT_MAX_MS ? debt_ms : DEBT_MAX_MS);
+    if (funding == FUNDING_RESERVE) {
+        budget->reserve_ms = now_ms + find_reserve_ms(target) + RESERVE_COST_MS;
+    } else {
+        budget->paid_ms = now_ms + (load_ms < max_ms ? load_ms : max_ms);
+    }
     if (reminded_ms != 0) {
         budget->reminded_ms = reminded_ms;
     }
-    if (is_shared) {
-        budget->shared_ms = time_of_day_ms(target);
+    if (funding == FUNDING_SHARED) {
+        budget->shared_ms = now_ms;
     }
     notify_file_append(
         file, notify_print_budget(file->queue, target->lane, &file->records));
@@ -177,7 +204,7 @@ bool grouping_holds(struct notifier_target *target,
     }
     due_ms = find_due_time(target, entry);
     if (due_ms <= now_ms && !is_flushing(target) &&
-        !can_afford(target, entry, target->running)) {
+        find_funding(target, entry, target->running) == FUNDING_SHARED) {
         due_ms =
             end_wait(target, budget_of(target)->shared_ms, SHARED_INTERVAL_MS);
     }
@@ -249,8 +276,9 @@ static void enlist(const struct notifier_target *target,
     if (entry->notification.time_ms > census->latest_ms) {
         census->latest_ms = entry->notification.time_ms;
     }
+    census->has_other_rules |= entry->pacing.group != lead->pacing.group;
     census->is_mixed |=
-        entry->pacing.group != lead->pacing.group ||
+        census->has_other_rules ||
         progress->is_interim != lead->progress[target->lane].is_interim ||
         (!progress->is_interim && entry->pacing.sort != lead->pacing.sort);
 }
@@ -263,14 +291,15 @@ static void select_members(struct notifier_target *target,
     size_t size = measure_part(&lead->notification);
 
     enlist(target, lead, lead, census);
-    own->is_shared = !can_afford(target, lead, target->running - 1);
+    own->funding = find_funding(target, lead, target->running - 1);
     own->is_continued = false;
     for (struct notify_entry *entry = target->notifier->queue.first;
          entry != NULL && can_share(target, lead); entry = entry->next) {
         if (!is_first_waiting(target, entry) || !can_share(target, entry) ||
             target_report_is_held(target, entry) ||
-            (own->is_shared ? find_topic(target, entry) == TOPIC_NONE
-                            : find_topic(target, entry) != topic)) {
+            (own->funding == FUNDING_SHARED
+                 ? find_topic(target, entry) == TOPIC_NONE
+                 : find_topic(target, entry) != topic)) {
             continue;
         }
         size += measure_part(&entry->notification);
@@ -461,7 +490,7 @@ bool grouping_settle(struct notifier_target *target, struct notify_entry *lead,
     is_waiting = is_delivered && confirm_member(target, lead, &reminded_ms);
     /* A list that needs several requests counts as one message. */
     if (is_delivered && !own.is_continued) {
-        charge_message(target, own.is_shared, reminded_ms);
+        charge_message(target, own.funding, reminded_ms);
     }
     return is_waiting;
 }

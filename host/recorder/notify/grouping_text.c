@@ -106,7 +106,9 @@ bool grouping_word_one(const struct display_names *names, bool has_flapped,
     if (has_flapped) {
         append_text(texts.message, sizeof texts.message, "\n%s",
                     part->is_flapping ? FLAPPING_NOTE
-                                      : "It has stopped flapping.");
+                    : part->is_active
+                        ? "It has stopped flapping, and is still active."
+                        : "It has stopped flapping.");
     }
     adopt_texts(&texts, out);
     return true;
@@ -131,7 +133,7 @@ void grouping_list_add(struct grouping_list *list,
 
     append_text(line, sizeof line, "\n%s%.*s", word_state(census, part),
                 measure_line(present->message, HEADLINE_MAX), present->message);
-    if (census->is_mixed && present->rule != NULL) {
+    if (census->has_other_rules && present->rule != NULL) {
         append_text(line, sizeof line, " [%s]", present->rule);
     }
     if (has_untold(part) || (part->is_flapping && part->excursion_count != 0)) {

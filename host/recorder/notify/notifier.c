@@ -198,6 +198,8 @@ static void on_hook_event(void *context, const struct hook_event *event) {
     }
     if (event->reach == EVENT_ESCALATION) {
         targets &= ~notify_queue_route(&notifier->queue, NOTIFY_NOTICE);
+    } else if (event->reach == EVENT_TALLY) {
+        targets &= notifier->grouping_targets;
     } else if (event->reach == EVENT_REDUNDANT) {
         targets &= notify_queue_route(&notifier->queue, NOTIFY_NOTICE);
     }

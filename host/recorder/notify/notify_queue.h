@@ -32,9 +32,13 @@
 enum notify_urgency {
     URGENCY_NONE, /* an end, a reminder, or a start that is held for flapping */
     URGENCY_START,
-    URGENCY_QUIET, /* its group has had few, or none for hours */
+    URGENCY_RARE,  /* its group has had only a few */
+    URGENCY_QUIET, /* its group has had none for hours */
     URGENCY_NEW    /* its group has had none for half a day */
 };
+
+/* The part of a target's budget that allows a message. */
+enum notify_funding { FUNDING_LOAD, FUNDING_RESERVE, FUNDING_SHARED };
 
 struct notify_worst {
     double severity;
@@ -71,8 +75,8 @@ struct notify_progress {
     bool is_extra;    /* an attempt outside the schedule is due or running */
     /* The rest is for grouping targets; the flags, for a running attempt. */
     bool is_interim;   /* the message marks the entry as flapping */
-    bool is_shared;    /* it is the shared message of a target over budget */
     bool is_continued; /* it lacks room for some entries */
+    enum notify_funding funding;
     const struct notify_entry *lead; /* whose attempt includes this entry */
     struct notify_tally tally;
 };
@@ -99,6 +103,7 @@ struct notify_budget {
     int64_t paid_ms; /* when they no longer count */
     int64_t shared_ms;
     int64_t reminded_ms;
+    int64_t reserve_ms; /* when the reserve is full again */
 };
 
 /* The recent events of a subject or a group. */

@@ -34,7 +34,7 @@ enum record_type {
     RECORD_TYPE_COUNT
 };
 enum { FLAG_END = 1, FLAG_SINGLE = 2 };
-enum { TALLY_URGENCY = 3, TALLY_REMINDER = 4 };
+enum { TALLY_URGENCY = 7, TALLY_REMINDER = 8 };
 
 static const struct {
     const char *name;
@@ -43,7 +43,7 @@ static const struct {
 } layouts[RECORD_TYPE_COUNT] = {
     {"owner", 2, 0},   {"target", 3, 1},  {"entry", 10, 7}, {"state", 5, 0},
     {"attempt", 6, 0}, {"route", 4, 2},   {"report", 1, 1}, {"pacing", 7, 0},
-    {"tally", 11, 1},  {"history", 8, 0}, {"budget", 4, 0}};
+    {"tally", 11, 1},  {"history", 8, 0}, {"budget", 5, 0}};
 
 struct queue_record {
     enum record_type type;
@@ -195,9 +195,10 @@ int notify_print_budget(const struct notify_queue *queue, size_t lane,
                         struct qres_buffer *out) {
     const struct notify_budget *budget = &queue->lanes[lane].budget;
     const struct queue_record record = {
-        BUDGET, .numbers = {lane, (uint64_t)budget->paid_ms,
-                            (uint64_t)budget->shared_ms,
-                            (uint64_t)budget->reminded_ms}};
+        BUDGET,
+        .numbers = {lane, (uint64_t)budget->paid_ms,
+                    (uint64_t)budget->shared_ms, (uint64_t)budget->reminded_ms,
+                    (uint64_t)budget->reserve_ms}};
 
     return budget->paid_ms != 0 ? print_record(&record, out) : QRES_OK;
 }
@@ -456,7 +457,8 @@ static void load_tally(const struct queue_loader *loader,
         .first_ms = limit_ms(numbers[6]),
         .opened_ms = limit_ms(numbers[7]),
         .window_ms = limit_ms(numbers[8]),
-        .urgency = (enum notify_urgency)(numbers[9] & TALLY_URGENCY),
+        .urgency = (enum notify_urgency)limit_number(numbers[9] & TALLY_URGENCY,
+                                                     URGENCY_NEW),
         .is_reminder = (numbers[9] & TALLY_REMINDER) != 0};
 
     memcpy(&tally.worst.severity, &numbers[10], sizeof(double));
@@ -494,7 +496,7 @@ static void load_budget(const struct queue_loader *loader,
             (loader->lanes[numbers[0]] >> i & 1) != 0) {
             loader->queue->lanes[i].budget = (struct notify_budget){
                 limit_ms(numbers[1]), limit_ms(numbers[2]),
-                limit_ms(numbers[3])};
+                limit_ms(numbers[3]), limit_ms(numbers[4])};
         }
     }
 }

@@ -312,6 +312,20 @@ static void send_phase(struct rule_set *set, struct rule_series *series,
                          .report = &report});
 }
 
+void rule_series_tally_unsent(struct rule_set *set,
+                              struct rule_series *series) {
+    const struct alert_key key = rule_series_key(set, series);
+    struct rule_report report = report_phase(set, series);
+    char text[HOOK_TEXT_SIZE];
+
+    report.unsent_count = series->unsent_count;
+    series->unsent_count = 0;
+    hook_pass_event(
+        hook_for(set->hook, key),
+        (struct hook_event){"recovered", rule_report_text(&report, text), key,
+                            .reach = EVENT_TALLY, .report = &report});
+}
+
 bool rule_series_notify(struct rule_set *set, struct rule_series *series) {
     bool is_firing = series->phase == RULE_FIRING;
 
@@ -500,6 +514,7 @@ void rule_series_report_present(struct rule_set *set,
         rule_series_send(set, series,
                          (struct hook_event){.kind = "firing",
                                              .key = key,
+                                             .is_repeat = true,
                                              .reach = reach,
                                              .report = &report});
     }

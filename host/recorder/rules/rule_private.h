@@ -203,6 +203,8 @@ struct rule_report rule_series_report_end(const struct rule_set *set,
 /* The text of the event comes from its report. */
 void rule_series_send(struct rule_set *set, struct rule_series *series,
                       struct hook_event event);
+/* For a recovered series: has summaries count the firings that it withheld. */
+void rule_series_tally_unsent(struct rule_set *set, struct rule_series *series);
 /* Sends its phase. False if that is not due, or has to wait. */
 bool rule_series_notify(struct rule_set *set, struct rule_series *series);
 void rule_series_set_phase(struct rule_set *set, struct rule_series *series,

@@ -552,6 +552,10 @@ void rule_series_tick(struct rule_set *set, struct rule_series *series,
     if (series->rule != NULL && rule_gate_has_waiting(series)) {
         rule_waiting_release(set, series, now_s);
     }
+    if (series->unsent_count != 0 && series->rule != NULL &&
+        series->phase == RULE_OK && !series->is_reported) {
+        rule_series_tally_unsent(set, series);
+    }
     if (series->rule == NULL ||
         (series->phase == RULE_OK && !series->is_reported &&
          !series->rule->setting->is_no_data &&
