@@ -223,7 +223,8 @@ def limits_labels_and_names_stuck_series(node):
         "Küche +1101 series, 12 devices, .*1 series stuck", status_text(node)
     )
     assert node.end(process) == 0, node.said
-    *anomalies, stuck = sorted((node.folder / "events").read_text().splitlines())
+    *anomalies, stuck, limit = sorted((node.folder / "events").read_text().splitlines())
+    assert limit.startswith("unprotected recorder ") and "max-series" in limit, limit
     series = 'K%C3%BCche series t{d=a"\\x1b}'
     assert stuck == f"still {series} is stuck at 3"
     assert {text.split(" at ")[0] for text in anomalies} == {f"anomaly {series}"}

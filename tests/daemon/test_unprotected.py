@@ -16,8 +16,7 @@ import threading
 from contextlib import contextmanager
 from pathlib import Path
 
-from free_ports import free_ports
-from harness import BUILD, NAMES, NOON
+from harness import BUILD, NAMES, NOON, free_ports
 from mqtt_peers import Broker
 from mqtt_recorder import MOSQUITTO, expect
 from notification_peers import Webhook
@@ -133,6 +132,7 @@ def make_site():
 
 
 def expect_gap(site, start_s, length_s, within_s=MINUTE):
+    site.run(20)
     (post,) = site.news()
     expect((post["kind"], post["series"]), ("interrupted", "gap"))
     assert "uncertain times" in post["message"], post

@@ -31,7 +31,7 @@
 #define STABLE_RUN_S  120
 #define LOOP_CRASHES  3
 #define LOOP_REPORT_S 3600
-#define RULE_LEAD_S   15
+#define CATCH_UP_S    15
 #define LONG_STOP_S   600
 #define CLOCK_WAIT_S  900   /* for NTP, if the clock is known to be wrong */
 #define CLOCK_WATCH_S 86400 /* for NTP, if the clock may be wrong */
@@ -178,16 +178,21 @@ static int64_t measure_run_s(const struct gap_watch *watch) {
                      wall_clock_speed() / 1000);
 }
 
-/* A rule whose duration ran out in the gap has the more urgent message. */
-static bool awaits_rule(const struct recorder *recorder) {
+/*
+ * Queued rows, and rules whose duration ran out in the gap, have more urgent
+ * messages. After a second crash, this run may not last either.
+ */
+static bool is_catching_up(const struct recorder *recorder, int64_t run_s) {
     const struct rule_set *set = &recorder->rules;
     bool has_pending = false;
 
     for (size_t i = 0; i < set->rules.count; i++) {
         has_pending |= set->rules.items[i].counts[RULE_PENDING] != 0;
     }
-    return has_pending && recorder->gaps.note[LIFE_CRASHES] == 1 &&
-           llabs(recorder->gaps.tick_s - set->ready_s) < RULE_LEAD_S;
+    return recorder->gaps.note[LIFE_CRASHES] == 1 &&
+           (run_s < CATCH_UP_S ||
+            (has_pending &&
+             llabs(recorder->gaps.tick_s - set->ready_s) < CATCH_UP_S));
 }
 
 /*
@@ -208,7 +213,7 @@ static void judge_gap(struct recorder *recorder) {
 
     note[LIFE_HELD] =
         (is_wrong && run_s < CLOCK_WAIT_S) ||
-        (is_long && awaits_rule(recorder)) ||
+        (is_long && is_catching_up(recorder, run_s)) ||
         (is_looping &&
          (!is_long ||
           llabs(wall_clock_s() - note[LIFE_REPORTED]) < LOOP_REPORT_S));
