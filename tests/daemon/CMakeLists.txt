@@ -259,6 +259,7 @@ if(curl AND mosquitto AND http_server)
   recorder_test(notification_groups GROUP peers)
   recorder_test(notification_quota GROUP slow)
   recorder_test(unprotected GROUP peers)
+  recorder_test(incident_truth GROUP slow)
   long_recorder_test(ntfy recorder test_ntfy.py)
   sized_recorder_test(forward.kills forward test_forward.py 60 500
     kills_lose_and_duplicate_nothing)

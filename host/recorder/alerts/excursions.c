@@ -142,6 +142,7 @@ static void follow_state(struct alert *alert, struct excursion *excursion,
     if (was_far || is_far ||
         (distance > 0 &&
          reading->time_s <= alert->start_s + INCIDENT_ONSET_S)) {
+        excursion->held_s = reading->time_s;
         incident_prolong(alert, alert->incident.until_s, reading->hold_s);
     }
 }
@@ -217,6 +218,17 @@ static void report_again(struct alert_store *store, const struct alert *found,
     alert_store_put(store, &alert);
 }
 
+/* A backlog arrives faster than holds pass, so its timestamps must decide. */
+static bool is_after_end(const struct incident *incident,
+                         const struct excursion *excursion,
+                         const struct incident_reading *reading) {
+    return incident->faults[0] == '\0' && incident->cleared_s == 0 &&
+           (excursion->flags & EXCURSION_FAR) == 0 &&
+           reading->time_s > incident->until_s &&
+           reading->time_s > excursion->held_s + reading->hold_s &&
+           !excursions_have(incident, EXCURSION_FAR);
+}
+
 void excursion_observe(struct alert_store *store, struct alert *alert,
                        const char *column,
                        const struct incident_reading *reading) {
@@ -225,7 +237,7 @@ void excursion_observe(struct alert_store *store, struct alert *alert,
     unsigned flags;
     bool is_first;
 
-    if (excursion == NULL) {
+    if (excursion == NULL || is_after_end(incident, excursion, reading)) {
         return;
     }
     incident->is_observed = true;
@@ -364,6 +376,7 @@ static bool parse_excursion(char *text, struct excursion *excursion) {
     *excursion = (struct excursion){.column = (uint32_t)words[0],
                                     .flags = (unsigned)words[1],
                                     .last_s = (int64_t)words[2],
+                                    .held_s = (int64_t)words[2],
                                     .far_s = (int64_t)words[3],
                                     .back_s = (int64_t)words[4]};
     list_reals(excursion, reals);

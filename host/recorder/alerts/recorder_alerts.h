@@ -80,6 +80,7 @@ struct excursion {
     int64_t last_s;     /* timestamps */
     int64_t far_s;      /* when it last went far from the range */
     int64_t back_s;     /* and returned; or 0 */
+    int64_t held_s;     /* the last reading that prolonged its incident */
     uint32_t column;    /* a hash of its name */
     unsigned flags;
 };

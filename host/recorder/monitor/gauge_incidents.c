@@ -12,6 +12,7 @@
 #define HOLD_S                3600
 #define HOLD_SAMPLES          4
 #define DETECTOR_COUNTER_MODE 3 /* spec/anomaly.md 3 */
+#define PEAK_FACTOR           3
 #define NOISE_MARGIN          4 /* mean steps around the hourly means */
 
 /*
@@ -56,6 +57,22 @@ static void find_usual_range(const struct qres_anomaly *detector, double offset,
     reading->expected = ldexp(expected, detector->exponent) + offset;
 }
 
+/* Dust and power have peaks that exceed all earlier ones in ordinary use. */
+static void allow_peaks(const struct qres_anomaly *detector,
+                        struct incident_reading *reading) {
+    const struct qres_anomaly_baseline *baseline = &detector->baseline;
+    double peak;
+
+    if (baseline->known_count == 0 || baseline->known[0].low < 0) {
+        return;
+    }
+    peak = ldexp((double)baseline->known[baseline->known_count - 1].high,
+                 detector->exponent);
+    if (peak > PEAK_FACTOR * (reading->low + reading->high) / 2) {
+        reading->high = fmax(reading->high, PEAK_FACTOR * peak);
+    }
+}
+
 static struct incident_reading read_gauge(const struct row_check *check,
                                           const struct gauge *gauge) {
     const struct behaviour behaviour = gauge_behaviour(check, gauge);
@@ -83,6 +100,9 @@ static struct incident_reading read_gauge(const struct row_check *check,
         find_usual_range(&copy->state, copy->offset, &reading);
     } else {
         find_usual_range(&own->state, 0, &reading);
+        if (!gauge->is_temperature) {
+            allow_peaks(&own->state, &reading);
+        }
     }
     return reading;
 }
@@ -110,8 +130,11 @@ void gauge_inform_incidents(const struct row_check *check,
     if (!gauge->has_incident || check->is_late || !gauge->has_sample) {
         return;
     }
+    if (gauge_is_ignored(check, gauge)) {
+        gauge->has_incident = false;
+        return;
+    }
     reading = read_gauge(check, gauge);
     reading.key = key;
-    gauge->has_incident =
-        !gauge_is_ignored(check, gauge) && incident_observe(store, &reading);
+    gauge->has_incident = incident_observe(store, &reading);
 }
