@@ -67,7 +67,8 @@ class Site(SteppedRecorder):
         with socket.create_connection(("127.0.0.1", self.port)) as peer:
             head = (f"POST {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: "
                     f"text/plain\r\nContent-Length: {len(rows)}\r\n\r\n")
-            sender = threading.Thread(target=peer.sendall, args=[(head + rows).encode()])
+            request = (head + rows).encode()
+            sender = threading.Thread(target=peer.sendall, args=[request])
             sender.start()
             peer.settimeout(0.02)
             while True:
@@ -309,6 +310,16 @@ def rules_that_cannot_fire_are_reported_once(site):
     expect(site.told(), [("protected", "rule:field"), ("protected", "rule:tag")])
 
 
+def the_first_target_learns_of_earlier_problems(site):
+    (site.folder / "q.ini").write_text("rule = typo: k:tmp > 5\n")
+    site.start("--config", "q.ini")
+    site.run(2 * HOUR, "k temp=1", step_s=1800)
+    site.configure("typo: k:tmp > 5")
+    for expected in ([("unprotected", "rule:typo")], []):
+        site.restart()
+        expect(site.told(), expected)
+
+
 def text_of_one_series_among_numbers_is_reported(site):
     rows = 'k,d=a temp=-20,state="ok"\nk,d=b temp="-5,5"'
     site.begin("warm: k:temp > -15", "any: k:*{d=a} > 100")
@@ -524,6 +535,7 @@ CASES = [
     recorders_of_one_directory_have_their_own_gaps,
     a_damaged_note_does_no_harm,
     rules_that_cannot_fire_are_reported_once,
+    the_first_target_learns_of_earlier_problems,
     text_of_one_series_among_numbers_is_reported,
     a_recorder_that_is_locked_out_of_its_rules_tells_once,
     a_refused_reload_lasts_until_one_succeeds,
