@@ -6,6 +6,7 @@
 #include "recorder_alerts_private.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -426,9 +427,16 @@ static bool follows_column(struct observation *seen,
 
 static void begin_following(void *context, struct alert *alert) {
     struct observation *seen = context;
+    struct incident_reading reading = *seen->reading;
 
+    /* By now, the profile may describe the fault instead of normal readings. */
+    if ((alert->incident.kinds & STUCK_KINDS) != 0 ||
+        reading.time_s > alert->start_s + DAY_S) {
+        reading.low = fmin(reading.low, reading.known_low);
+        reading.high = fmax(reading.high, reading.known_high);
+    }
     if (follows_column(seen, alert)) {
-        excursion_begin(seen->store, alert, seen->match.column, seen->reading);
+        excursion_begin(seen->store, alert, seen->match.column, &reading);
     }
 }
 

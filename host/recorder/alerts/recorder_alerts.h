@@ -319,6 +319,8 @@ struct incident_reading {
     double expected; /* at this time of day */
     double low;      /* the usual range, as the detector knows it now */
     double high;
+    double known_low; /* that range, extended to all values that it knows */
+    double known_high;
     int64_t time_s;
     int64_t hold_s; /* how long it must be back before its incident ends */
 };

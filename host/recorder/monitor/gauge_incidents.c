@@ -54,6 +54,13 @@ static void find_usual_range(const struct qres_anomaly *detector, double offset,
     }
     reading->low = ldexp(low, detector->exponent) + offset;
     reading->high = ldexp(high, detector->exponent) + offset;
+    if (baseline->known_count != 0) {
+        low = fmin(low, (double)baseline->known[0].low);
+        high =
+            fmax(high, (double)baseline->known[baseline->known_count - 1].high);
+    }
+    reading->known_low = ldexp(low, detector->exponent) + offset;
+    reading->known_high = ldexp(high, detector->exponent) + offset;
     reading->expected = ldexp(expected, detector->exponent) + offset;
 }
 
