@@ -272,7 +272,8 @@ def measure_fleet(args: argparse.Namespace, period: int) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=lambda text: Path(text).resolve())
-    parser.add_argument("part", choices=("tuning", "held-out", "import", "nab", "fleet"))
+    parser.add_argument("part",
+                        choices=("nab", "fleet", "tuning", "held-out", "import"))
     parser.add_argument("--neighbours", nargs="+", choices=NEIGHBOURS,
                         default=list(NEIGHBOURS), help="of nab")
     parser.add_argument("--periods", nargs="+", type=int, default=FLEET_PERIODS,
