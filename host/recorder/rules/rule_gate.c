@@ -327,6 +327,16 @@ void rule_gate_note_value(struct rule_set *set, struct rule_series *series,
     }
 }
 
+void rule_gate_refresh(struct rule_set *set, struct rule_series *series) {
+    int64_t next_ms;
+
+    if (series->gate != NULL && !is_armed(series)) {
+        series->gate->at_ms = series->last_ms;
+        series->gate->is_open =
+            find_state(set, series, series->last_ms, &next_ms) == GATE_OPEN;
+    }
+}
+
 void rule_gate_settle(struct rule_set *set, struct rule_series *series) {
     move_gate(set, series, series->gate->at_ms, INT64_MIN);
 }

@@ -92,6 +92,8 @@ void rule_gate_note_value(struct rule_set *set, struct rule_series *series,
                           const struct rule_sample *sample, int64_t since_ms);
 /* Follows a sample. */
 void rule_gate_settle(struct rule_set *set, struct rule_series *series);
+/* Updates a gate that was left alone because no value met the limit. */
+void rule_gate_refresh(struct rule_set *set, struct rule_series *series);
 /* Applies the changes that the clock has passed. Returns `held_ms` or less. */
 int64_t rule_gate_pass_time(struct rule_set *set, struct rule_series *series,
                             int64_t held_ms, int64_t now_s);

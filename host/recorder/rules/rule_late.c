@@ -260,6 +260,7 @@ static void report_excursion(struct late_review *review,
 /* Returns false if the store lacks the rows that decide it. */
 static bool extend_condition(struct rule_set *set, struct rule_series *series,
                              const struct late_excursion *open) {
+    rule_gate_refresh(set, series);
     if (open->start_ms > series->late->to_ms ||
         open->start_ms < series->ended_ms || rule_gate_is_closed(series)) {
         return true;
