@@ -15,25 +15,33 @@ import re
 import signal
 import sys
 import threading
-from collections import defaultdict
+from bisect import bisect
+from collections import Counter, defaultdict
 from contextlib import contextmanager, nullcontext, suppress
 from datetime import datetime
 from http.server import BaseHTTPRequestHandler, HTTPServer
-from itertools import groupby, pairwise
+from itertools import groupby, pairwise, takewhile
 from typing import NamedTuple
 
 from harness import BUILD, COUNT, NOON, main
 from held_values import (
     LEARNING_S,
+    OPERATORS,
     STEP_S,
     UNKNOWN,
     VALUES,
+    ZONE,
     Row,
     Rule,
     draw_backlogs,
     draw_batches,
+    draw_business_rules,
     draw_changes,
+    draw_flaps,
+    draw_repairs,
     draw_rules,
+    find_spans,
+    keep_samples,
 )
 from stepped_recorder import SteppedRecorder
 
@@ -41,6 +49,10 @@ SPAN = range(NOON, NOON + 3 * 3600)  # of the readings and the failures
 END_S = SPAN.stop + 2 * 3600
 REPEAT_S = 3600
 SENDERS = {"live": draw_changes, "patchy": draw_backlogs, "logger": draw_batches}
+BUSINESS_SENDERS = {"live": draw_changes, "logger": draw_batches,
+                    "radio": draw_repairs, "restless": draw_flaps}
+LATE_WORDS = "; from late rows"
+FAILURES = ("interrupted", "unprotected", "protected")  # differ between the targets
 TROUBLES = (None, "down", "refuses doors", "loses answers", "crash before the answer")
 # A program has a limited number of attempts, so this one fails only the first three.
 PROGRAM = """[ -e failing ] && [ "$QRES_ATTEMPT" -le 3 ] && exit 1
@@ -59,9 +71,13 @@ class Call(NamedTuple):
         found = self.kind == "firing" and re.search(r"since (\S+Z)", self.text)
         return int(datetime.fromisoformat(found[1]).timestamp()) if found else None
 
+    @property
+    def change(self):
+        return "ended" if " ended for " in self.text else self.kind
+
 
 class Webhook(BaseHTTPRequestHandler):
-    """/steady accepts everything, and /flaky behaves as Site.trouble says."""
+    """/steady accepts everything. The others behave as Site.trouble says."""
 
     def do_POST(self):
         site = self.server.site
@@ -69,10 +85,13 @@ class Webhook(BaseHTTPRequestHandler):
         if size < 0 or len(body := self.rfile.read(size)) != size:
             return  # the sender was killed
         message = json.loads(body)
-        trouble = site.trouble if self.path == "/flaky" else None
+        trouble = site.trouble if self.path != "/steady" else None
         is_refused = trouble == "down" or (
             trouble == "refuses doors" and "door" in message["series"])
-        if not is_refused:
+        if not is_refused and self.path == "/people":
+            site.summaries.append(message)
+        elif not is_refused and message["kind"] not in FAILURES:
+            site.webhook_calls[message["notification_id"]] = message
             site.received[self.path].append((message["notification_id"], site.now_s))
         if trouble == "crash before the answer":
             site.trouble = None
@@ -87,14 +106,18 @@ class Site(SteppedRecorder):
     def __init__(self, folder, rules, *options):
         super().__init__(BUILD, folder, NOON)
         self.refuse_child("--tend")
+        self.environment["TZ"] = ZONE.key
         (self.folder / "program").write_text(PROGRAM)
         (self.folder / "calls").touch()
+        self.call_file = (self.folder / "calls").open()
         self.options = [*(f"--rule={rule}" for rule in rules), "--exec=sh program",
                         "--notify=alerts", *options]
         self.trouble = None
         self.is_running = False
         self.calls = []
         self.received = defaultdict(list)  # identifiers and times, by target
+        self.webhook_calls = {}  # by identifier
+        self.summaries = []  # the messages of the webhook that groups them
         self.steady = "program"  # a target that never fails
         self.uptime = []  # the steps in which it ran without interruption
 
@@ -123,9 +146,10 @@ class Site(SteppedRecorder):
             except (AssertionError, ConnectionError):
                 if self.is_running:
                     raise
-        for line in (self.folder / "calls").read_text().splitlines()[len(self.calls) :]:
-            self.calls.append(Call(*line.split("|")))
-            self.received["program"].append((self.calls[-1].id, self.now_s))
+        for line in self.call_file:
+            if (call := Call(*line.rstrip("\n").split("|"))).kind not in FAILURES:
+                self.calls.append(call)
+                self.received["program"].append((call.id, self.now_s))
 
     @contextmanager
     def serve_webhooks(self):
@@ -138,6 +162,8 @@ class Site(SteppedRecorder):
                 self.received[path] = []
                 url = f"http://127.0.0.1:{server.server_port}{path}"
                 self.options.append(f"--webhook={url}")
+            self.options += [f"--webhook=http://127.0.0.1:{server.server_port}/people",
+                             "--webhook-group=yes"]
             threading.Thread(target=server.serve_forever).start()
             try:
                 yield
@@ -158,13 +184,16 @@ def play(site, devices, chance):
             is_null = field == "temp" and row.value in UNKNOWN
             lines[row.sent_s] += format_line(
                 field, device, row._replace(value=None) if is_null else row)
-    backlog, down_until_s = "", 0
+    backlog, down_until_s, trouble_s = "", 0, 0
     for now_s in range(NOON, END_S, STEP_S):
         backlog += lines[now_s]
         if now_s < down_until_s:
             continue
         site.step(now_s, backlog)
         backlog = ""
+        # A message that is refused for longer is given up if others get through.
+        if site.trouble == "refuses doors" and now_s - trouble_s > 1800:
+            site.trouble = None
         if now_s not in SPAN[LEARNING_S:]:
             site.trouble = None
             (site.folder / "failing").unlink(missing_ok=True)
@@ -174,12 +203,15 @@ def play(site, devices, chance):
             site.is_running = False
             down_until_s = now_s + chance.choice((0, 0, 0, 120, 120, 600, 900, 3900))
         elif draw < 0.06:
-            site.trouble = chance.choice(TROUBLES)
+            site.trouble, trouble_s = chance.choice(TROUBLES), now_s
         elif draw < 0.07 and site.steady != "program":
             (site.folder / "failing").touch()
         elif draw < 0.10:
             (site.folder / "failing").unlink(missing_ok=True)
-    assert site.status()["notifications"]["queued"] == 0, site.status()["notifications"]
+    for target in site.status()["notifications"]["targets"]:
+        # Reminders wait for each other at the webhook that groups them.
+        assert target["queued"] == 0 or target["name"] == "webhook-3", target
+    site.alerts = site.request("GET", "/api/v1/alerts").json()["alerts"]
     site.stop()
 
 
@@ -205,18 +237,100 @@ def describe(site, rule, device, rows, changes, calls):
             f"expected: {expected}\ndelivered: {found}")
 
 
-def check_alert(site, rule, device, rows, calls):
-    changes = list(rule.predict(rows, {call.since_s for call in calls}))
+def drop_late_reports(calls):
+    """Also the `firing` that follows them if the series fires at the time."""
+    kept = []
+    for call in calls:
+        if LATE_WORDS not in call.text and not (
+                kept and call.since_s and call.since_s == kept[-1].since_s):
+            kept.append(call)
+    return kept
+
+
+def admit_older_rows(rows, starts, meets):
+    """Puts in order the older rows that can have moved an alert to such a start."""
+    samples = list(keep_samples(rows))
+    known = sorted((row for row in rows if row.value not in UNKNOWN),
+                   key=lambda row: row.time_s)
+    for start_s in starts:
+        first = max(bisect(known, start_s, key=lambda row: row.time_s) - 1, 0)
+        samples += takewhile(lambda row: meets(row.value), known[first:])
+    return sorted(set(samples), key=lambda row: row.time_s)
+
+
+def check_alert(site, rule, devices, device, calls):
+    assert calls[-1:] == [] or calls[-1].kind == (
+        drop_late_reports(calls) or calls)[-1].kind, calls
+    last_calls = calls[-1:]
+    calls = drop_late_reports(calls)
+    starts = {call.since_s for call in calls}
+    rows, doors = devices[rule.field, device], devices["door", device]
+    changes = list(rule.predict(rows, starts, doors, END_S))
+    # An older row that arrives in time moves the start of an alert back.
+    moved = starts - {change.since_s for change in changes} - {None}
+    if moved:
+        rows = admit_older_rows(rows, moved, lambda value: OPERATORS[rule.operator](
+            value, rule.clear or rule.limit))
+        doors = admit_older_rows(doors, moved, lambda value: value == "closed")
+        changes = list(rule.predict(rows, starts, doors, END_S))
     story = describe(site, rule, device, rows, changes, calls)
-    assert [(c.kind, c.since_s) for c in calls] == [c[:2] for c in changes], story
+    assert [(c.change, c.since_s) for c in calls] == [c[:2] for c in changes], story
     for call, change in zip(calls, changes):
         times = [at for id_, at in site.received[site.steady] if id_ == call.id]
         assert times[0] >= change.due_s or device == "patchy", f"early: {call}\n{story}"
-        if device == "live":  # whatever the other targets do
+        if device == "live" and call.since_s not in moved:
+            # Whatever the other targets do.
             steps = sum(change.due_s < at <= times[0] for at in site.uptime)
-            assert steps * STEP_S <= 60, f"late, at {times[0] - NOON}: {story}"
-        if call is calls[-1] and call.kind == "firing":
+            limit_s = 120 if rule.needs_closed_door else 60  # it awaits the door's row
+            assert steps * STEP_S <= limit_s, f"late, at {times[0] - NOON}: {story}"
+    for call in last_calls:
+        if call.kind == "firing":
+            times = [at for id_, at in site.received[site.steady] if id_ == call.id]
             assert times[-1] > END_S - REPEAT_S - 120, f"no reminder: {call}\n{story}"
+    check_late_rows(site, rule, devices, device, changes)
+
+
+def check_late_rows(site, rule, devices, device, changes):
+    """In whatever order its rows arrive, each excursion has an alert."""
+    rows, doors = devices[rule.field, device], devices["door", device]
+    alerts = [alert for alert in site.alerts
+              if alert.get("rule") == rule.name and not alert["no_readings"]
+              and alert["series"] == f"{rule.field}{{id={device}}}"]
+    # A crash can lose the newest alert of the list, but not its notifications.
+    spans = find_spans(changes, END_S) + [
+        range(a["start_ms"] // 1000, (a["end_ms"] or END_S * 1000) // 1000)
+        for a in alerts]
+    story = describe(site, rule, device, rows, [], [])
+    for excursion in rule.find_excursions(rows, doors, END_S):
+        assert any(span.start <= excursion.stop and excursion.start <= span.stop
+                   for span in spans), f"missed {excursion} in {spans}: {story}"
+
+
+def check_summaries(site):
+    """A person is told of every excursion, and last of the state in which it ended."""
+    def subject(event):
+        return (event.get("rule"), event["stream"], event["series"],
+                event["kind"] in ("firing", "recovered"))
+
+    events = [event for event in site.webhook_calls.values() if "rule" in event]
+    parts = [part for message in site.summaries for part in message["alerts"]
+             if part["rule"] is not None]
+    counted = Counter()
+    for part in {part["part_id"]: part for part in parts}.values():
+        counted[subject(part)] += part["excursions"]
+    # After a crash, rows that are sent again can repeat an alert as a late one.
+    starts = {(subject(event), event["alert_id"], "late rows" in event["message"])
+              for event in events if not event["is_end"]}
+    expected = Counter(start[0] for start in starts)
+    assert counted == expected, (counted - expected, expected - counted)
+    assert {subject(part): (part["state"], part["is_flapping"]) for part in parts} == {
+        subject(event): ("ended" if event["is_end"] else "active", False)
+        for event in events}
+    for message in site.summaries:
+        assert message["is_end"] <= all(
+            part["state"] == "ended" and not part["is_flapping"]
+            for part in message["alerts"]), message
+    assert len({message["notification_id"] for message in site.summaries}) <= 125
 
 
 def check_site(site, rules, devices):
@@ -226,16 +340,23 @@ def check_site(site, rules, devices):
     ids = [call.id for own in alerts.values() for call in own]
     assert ids and len(ids) == len(set(ids)), calls
     for path, received in site.received.items():
-        assert {id_ for id_, _ in received} == by_id.keys(), path
-        assert group_by_alert(by_id[id_] for id_, _ in received) == alerts, path
+        # Programs receive no excursions of rows that are older than `late-after`.
+        extra = set() if path == "program" else site.webhook_calls.keys() - by_id.keys()
+        assert {id_ for id_, _ in received} == by_id.keys() | extra, path
+        own = (by_id[id_] for id_, _ in received if id_ in by_id)
+        assert group_by_alert(own) == alerts, path
     for rule in rules:
-        for device in SENDERS:
+        for device in {device for _, device in devices}:
             own = alerts.pop((rule.name, f"{rule.field}{{id={device}}}"), [])
-            check_alert(site, rule, device, devices[rule.field, device], own)
+            check_alert(site, rule, devices, device, own)
     assert not alerts, alerts
+    if site.steady != "program":
+        check_summaries(site)
     # Otherwise there are only incidents, and rules that have lost their readings.
     for id_, time_s in dict(reversed(site.received[site.steady])).items():
-        call = by_id[id_]
+        if (call := by_id.get(id_)) is None:
+            assert site.webhook_calls[id_]["kind"] in ("firing", "recovered")
+            continue
         assert call.kind in ("firing", "recovered", "missing", "healthy",
                              "incident", "resolved"), call
         if call.kind == "missing":
@@ -244,19 +365,21 @@ def check_site(site, rules, devices):
                            for row in rows if row.value not in UNKNOWN), (time_s, call)
 
 
-def make_case(seed):
+def make_case(seed, is_business=False):
     def case(node):
         chance = random.Random(seed)
-        rules = draw_rules(chance)
+        rules = (draw_business_rules if is_business else draw_rules)(chance)
+        senders = BUSINESS_SENDERS if is_business else SENDERS
         devices = {(field, device): draw(chance, field, SPAN)
-                   for field in VALUES for device, draw in SENDERS.items()}
+                   for field in VALUES for device, draw in senders.items()}
         # Webhooks take four times as long as everything else.
         with (Site(node.folder, rules, f"--notify-repeat={REPEAT_S}s") as site,
               site.serve_webhooks() if seed % 8 == 0 else nullcontext()):
             play(site, devices, chance)
             check_site(site, rules, devices)
 
-    case.__name__ = f"deliveries_match_the_model_with_seed_{seed}"
+    subject = "business_rules" if is_business else "deliveries"
+    case.__name__ = f"{subject}_match_the_model_with_seed_{seed}"
     return case
 
 
@@ -292,6 +415,7 @@ def a_full_queue_keeps_the_latest_state_of_each_alert(node):
 
 
 CASES = [make_case(seed) for seed in range(COUNT or 8)]
+CASES += [make_case(seed, is_business=True) for seed in range((COUNT or 8) // 2)]
 if COUNT:  # it runs the program 10,000 times
     CASES.append(a_full_queue_keeps_the_latest_state_of_each_alert)
 
