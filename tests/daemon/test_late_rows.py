@@ -105,6 +105,23 @@ def with_values(rows, first, last, value):
 # ---- older rows -------------------------------------------------------------
 
 
+def a_failing_review_is_reported_and_repeated(site):
+    def causes():
+        listed = site.request("GET", "/api/v1/alerts").json()["alerts"]
+        return [each["series"] for each in listed
+                if each["kind"] == "unprotected" and not each["end_ms"]]
+
+    site.watch(WET)
+    site.refuse_child("--replay-rule")
+    site.put(5, [(1, 0), (3, 0), (4, 0), (5, 0), (2, 1)])
+    site.wait(14)
+    assert causes() == ["rule:wet:late-rows"]
+    assert site.log.count("cannot check the late rows") == 6
+    (site.directory / "--replay-rule").unlink()
+    site.wait(10)
+    assert causes() == [] and site.alerts() == [(2, 3, None)]
+
+
 def a_repaired_row_reaches_everyone_once(site):
     site.watch(WET)
     site.put(5, [(1, 0), (3, 0), (4, 0), (5, 0), (2, 1)])
@@ -262,6 +279,7 @@ def without_late_after_old_rows_reach_everyone(site):
 
 
 CASES = (
+    a_failing_review_is_reported_and_repeated,
     a_repaired_row_reaches_everyone_once,
     a_buffered_upload_reaches_no_program_and_ends_no_alert,
     a_duration_spans_late_and_punctual_rows,

@@ -142,6 +142,30 @@ def no_readings_reaches_the_targets_of_every_rule(site):
     assert hooks["porter"].accepted == []
 
 
+def a_no_data_rule_speaks_only_to_its_targets(site):
+    owner, service = Web(), Web()
+    for device, to, expected in ("a", "service", ["missing"]), ("b", "all", ["firing"]):
+        restart(site, [f"warm: m:v{{d={device}}} > 5",
+                       f"gone: m:v{{d={device}}} no data for 20m to {to}"],
+                *named(owner=owner, service=service), "--notify-to", "owner",
+                "--series", "m:v hold=10m")
+        owner.accepted.clear()
+        service.accepted.clear()
+        site.write(f"m,d={device} v=1")
+        site.wait(30 * MINUTE, MINUTE)
+        assert (owner.kinds(), service.kinds()) == (expected, ["firing"])
+
+
+def a_lost_second_series_reaches_its_own_rule(site):
+    owner, service = Web(), Web()
+    restart(site, ["warm: k:v > 5 and m:flag = 0 to service", "high: m:v > 5"],
+            *named(owner=owner, service=service), "--notify-to", "owner",
+            "--series", "m hold=10m")
+    site.write("m flag=0,v=1\nk v=1")
+    site.wait(15 * MINUTE, MINUTE)
+    assert owner.kinds() == service.kinds() == ["missing"]
+
+
 def the_failure_of_the_usual_target_reaches_another(site):
     owner, service = Web(401), Web()
     restart(site, [WARM], *named(owner=owner, service=service), "--notify-to", "owner")
@@ -183,6 +207,8 @@ CASES = [
     an_edit_of_to_leaves_nobody_with_a_stale_alert,
     only_the_replacement_inherits_a_backlog,
     no_readings_reaches_the_targets_of_every_rule,
+    a_no_data_rule_speaks_only_to_its_targets,
+    a_lost_second_series_reaches_its_own_rule,
     the_failure_of_the_usual_target_reaches_another,
     wrong_names_and_addresses_are_refused,
 ]

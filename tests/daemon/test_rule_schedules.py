@@ -237,6 +237,17 @@ def no_data_counts_only_the_present_window(site):
     site.expect(at("10:01", 1), "has recovered")
 
 
+def a_stale_sample_starts_nothing(site):
+    site.begin("stop: pv:power = 0 for 45m during 09:00-16:00")
+    for minute in range(15, 300, 15):
+        site.send(minute, f"pv power={max(200 - minute, 0)}")
+    site.expect(at("09:44"))
+    site.expect(at("09:46"), "no readings")
+    site.send(at("11:00"), "pv power=0")
+    site.expect(at("11:44"), "healthy")
+    site.expect(at("11:46"), "is 0 since 2027-03-26T11:00")
+
+
 def readings_are_missed_only_in_the_schedule(site):
     site.begin("a: k:temp > 5 during 08:00-18:00")
     for minute in range(5, 100, 5):
@@ -274,6 +285,18 @@ def each_stream_has_its_own_flag(site):
     site.begin("warm: *:temp > -15 and *:defrost = 0")
     site.send(1, "a temp=-5,defrost=1", "b temp=-6,defrost=0")
     site.expect(2, "(value -6)")
+
+
+def a_fleet_is_paired_by_its_shared_tags(site):
+    site.begin("warm: k:temp > -15 and c:defrost = 0")
+    fleet = range(200)
+    for devices in fleet[:100], fleet[100:]:
+        site.send(1, *(f"k,d={d},probe=a,shop={d % 2} temp=-20" for d in devices),
+                  *(f"c,d={d},relay=b,shop={d % 2} defrost={int(d % 100 != 7)}"
+                    for d in devices))
+    site.send(2, *(f"k,d={d},probe=a,shop={d % 2} temp=-5" for d in fleet))
+    site.expect(3, "{d=7,", "{d=107,")
+    assert site.rule()["problem"] is None
 
 
 def a_single_series_applies_to_all(site):
@@ -368,6 +391,16 @@ def a_rule_is_not_disabled_in_silence(site):
     site.expect(19.1, "temp{d=2} is above")
 
 
+def a_flag_is_missed_after_its_hold_time(site):
+    site.begin(APART, options=("--series", "c:defrost hold=2h"))
+    site.send(1, "c defrost=0")
+    site.send(8, "c defrost=1")
+    for minute in range(10, 130, 10):
+        site.send(minute, f"k temp=-5.{minute}")
+    site.expect(127)
+    site.expect(129, "no readings: defrost")
+
+
 def only_a_partner_reports_lost_readings(site):
     site.begin("a: pv:power = 0 and sun:lux > 100")
     for minute in range(5, 150, 5):
@@ -422,10 +455,12 @@ CASES = (
     an_old_value_does_not_report_past_windows,
     a_silence_does_not_turn_an_end_into_a_recovery,
     no_data_counts_only_the_present_window,
+    a_stale_sample_starts_nothing,
     readings_are_missed_only_in_the_schedule,
     each_cabinet_has_its_own_flag,
     rows_of_one_time_are_judged_together,
     each_stream_has_its_own_flag,
+    a_fleet_is_paired_by_its_shared_tags,
     a_single_series_applies_to_all,
     a_flag_that_reports_only_changes_survives,
     batches_can_arrive_in_any_order,
@@ -433,6 +468,7 @@ CASES = (
     a_fast_sender_waits_within_fixed_state,
     no_data_accepts_a_second_condition,
     a_rule_is_not_disabled_in_silence,
+    a_flag_is_missed_after_its_hold_time,
     only_a_partner_reports_lost_readings,
     irregular_uploads_do_not_flap,
     a_steady_sender_is_missed_as_early_as_before,

@@ -48,7 +48,7 @@ void rule_gates_close(struct rule_set *set) {
     for (size_t i = 0; i < set->rules.count; i++) {
         struct rule *rule = &set->rules.items[i];
 
-        ARRAY_FREE(&rule->seconds);
+        rule_partner_forget(rule);
         free(rule->unpaired);
         free(rule->second);
     }
@@ -204,7 +204,8 @@ static void apply_state(struct rule_set *set, struct rule_series *series,
         gate->end = state;
         rule_series_set_phase(set, series, RULE_OK);
     } else if (state == GATE_OPEN && series->phase == RULE_OK &&
-               gate->meets_limit) {
+               gate->meets_limit &&
+               !rule_readings_is_stale(set, series, gate->at_ms)) {
         series->since_ms = gate->at_ms;
         series->worst = rule_value_number(&series->value);
         rule_series_set_phase(set, series, RULE_PENDING);

@@ -106,6 +106,8 @@ void rule_gate_amend_report(const struct rule_series *series, const char *value,
 /* NULL if the series has none. */
 struct rule_series *rule_partner_find(struct rule_set *set,
                                       struct rule_series *series);
+/* Frees the list of the rule's second series. */
+void rule_partner_forget(struct rule *rule);
 /* Notes for rule_explain() which series lack a partner. */
 void rule_partner_survey(struct rule_set *set, int64_t now_s);
 

@@ -286,10 +286,11 @@ static bool extend_condition(struct rule_set *set, struct rule_series *series,
 /* A review that is not finished is repeated. */
 static void finish_review(struct rule_set *set, struct rule_series *series,
                           bool is_complete) {
-    if (series->late->is_in_review &&
-        (is_complete || series->late->attempts > ATTEMPT_MAX)) {
+    if ((series->late->is_in_review && is_complete) ||
+        series->late->attempts > ATTEMPT_MAX) {
         forget_samples(series->late);
     }
+    rule_note_review(set, series->rule, true);
     rule_state_touch(&set->state, series);
 }
 
@@ -402,6 +403,9 @@ static bool is_due(const struct rule_set *set, const struct rule_series *series,
     if (set->has_input_ended) {
         return true;
     }
+    if (load->attempts > ATTEMPT_MAX) { /* the child has kept failing */
+        return llabs(now_s - load->first_s) >= LOAD_PAUSE_S;
+    }
     if (load->is_in_review) {
         return llabs(now_s - load->first_s) >= set->sync_s + BURST_PAUSE_S;
     }
@@ -409,46 +413,72 @@ static bool is_due(const struct rule_set *set, const struct rule_series *series,
            llabs(now_s - load->first_s) >= LOAD_PAUSE_S;
 }
 
+static bool belongs_to_import(struct rule_set *set,
+                              const struct rule_series *series) {
+    const int64_t *import_s =
+        find_import_s(set, rule_state_subject(&set->state, series).stream);
+
+    return series->late->is_late && import_s != NULL &&
+           *import_s > series->late->first_s - LOAD_PAUSE_S;
+}
+
 /* A late sample of a second series can complete the condition of others. */
-static void pass_to_partners(struct rule_set *set, struct rule_series *second) {
-    const struct late_load *load = second->late;
+static void take_from_partner(struct rule_set *set, struct rule_series *series,
+                              int64_t now_s) {
+    const struct rule_series *second = rule_partner_find(set, series);
 
-    for (size_t i = 0; i < set->state.series.count; i++) {
-        struct rule_series *series = &set->state.series.items[i];
-
-        if (series->rule == second->rule->first &&
-            !series->rule->setting->is_no_data &&
-            rule_partner_find(set, series) == second &&
-            claim_load(set, series, load->seen_s) != NULL &&
-            !series->late->is_import) {
-            await_review(set, series, load->from_ms, second->last_ms);
-            series->late->mark_ms = series->last_ms;
-            series->late->is_late |= load->is_late;
-            series->late->prompt_ms =
-                rule_min(series->late->prompt_ms, load->prompt_ms);
-        }
+    if (second != NULL && !series->rule->setting->is_no_data &&
+        is_due(set, second, now_s) && !belongs_to_import(set, second) &&
+        claim_load(set, series, second->late->seen_s) != NULL &&
+        !series->late->is_import) {
+        await_review(set, series, second->late->from_ms, second->last_ms);
+        series->late->mark_ms = series->last_ms;
+        series->late->is_late |= second->late->is_late;
+        series->late->prompt_ms =
+            rule_min(series->late->prompt_ms, second->late->prompt_ms);
     }
 }
 
 /* Returns whether the samples that are due need the child. */
 static bool prepare_review(struct rule_set *set, struct rule_series *series) {
     struct late_load *load = series->late;
-    const int64_t *import_s =
-        find_import_s(set, rule_state_subject(&set->state, series).stream);
 
-    if (load->is_late && import_s != NULL &&
-        *import_s > load->first_s - LOAD_PAUSE_S) {
+    if (belongs_to_import(set, series)) {
         load->is_import = true;
-    } else if (series->rule->first != NULL) {
-        pass_to_partners(set, series);
-    } else if (load->attempts <= ATTEMPT_MAX &&
+    } else if (series->rule->first == NULL &&
                (series->rule->second == NULL ||
                 rule_partner_find(set, series) != NULL)) {
-        return true;
+        if (load->attempts > ATTEMPT_MAX) {
+            rule_note_review(set, series->rule, false);
+        }
+        if (load->attempts <= ATTEMPT_MAX || !set->has_input_ended) {
+            return true;
+        }
     }
     forget_samples(load);
     rule_state_touch(&set->state, series);
     return false;
+}
+
+/* One pass serves all second series, of which thousands can be due at once. */
+static void pass_to_partners(struct rule_set *set, int64_t now_s) {
+    struct rule_series *all = set->state.series.items;
+    size_t first = 0;
+
+    while (
+        first < set->state.series.count &&
+        !(is_due(set, &all[first], now_s) && all[first].rule->first != NULL)) {
+        first++;
+    }
+    for (size_t i = 0;
+         first < set->state.series.count && i < set->state.series.count; i++) {
+        take_from_partner(set, &all[i], now_s);
+    }
+    for (size_t i = first; i < set->state.series.count; i++) {
+        if (is_due(set, &all[i], now_s) && all[i].rule->first != NULL) {
+            (void)prepare_review(set, &all[i]);
+        }
+    }
 }
 
 static struct rule_subject name_partner(struct rule_set *set,
@@ -480,7 +510,9 @@ static void add_series(struct rule_set *set, struct rule_series *series,
 
     /* The last attempt uses whatever is stored. */
     load->attempts =
-        (uint8_t)(set->has_input_ended ? ATTEMPT_MAX + 1 : load->attempts + 1);
+        (uint8_t)(set->has_input_ended || load->attempts > ATTEMPT_MAX
+                      ? ATTEMPT_MAX + 1
+                      : load->attempts + 1);
     load->is_in_review = true;
     load->first_s = now_s;
     words[0] = rule_state_subject(&set->state, series).series;
@@ -558,6 +590,9 @@ void rule_late_tick(struct rule_set *set, int64_t now_s) {
     struct rule_state *state = &set->state;
     bool has_loads = state->has_loads;
 
+    if (has_loads && set->review == NULL) {
+        pass_to_partners(set, now_s);
+    }
     state->has_loads = false;
     for (size_t i = 0; has_loads && i < state->series.count; i++) {
         struct rule_series *series = &state->series.items[i];

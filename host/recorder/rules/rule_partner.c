@@ -7,6 +7,7 @@
 #include <limits.h>
 
 #include "analysis_hourly.h"
+#include "qres/bits.h"
 #include "rule_gate_private.h"
 #include "settings.h"
 
@@ -62,6 +63,86 @@ static unsigned score_tags(const struct series_selector *selector,
     return score;
 }
 
+/* ---- the index of tags -------------------------------------------------- */
+
+/* The list for the name, with `has_value` also for the value; or NULL. */
+static struct tag_list *find_list(struct tag_index *index,
+                                  const struct series_tag *tag, bool has_value,
+                                  bool must_add) {
+    const uint32_t hashes[] = {
+        qres_crc32c(0, tag->name.text, tag->name.size),
+        qres_crc32c(0, tag->value.text, tag->value.size)};
+    const struct qres_cell key = {(const uint8_t *)hashes,
+                                  has_value ? sizeof hashes : sizeof *hashes};
+    uint32_t number = name_table_find(&index->hashes, key);
+
+    if (number == NAME_NONE && must_add &&
+        ARRAY_PAD(&index->lists, (size_t)index->hashes.count + 1) == QRES_OK) {
+        number = name_table_add(&index->hashes, key);
+    }
+    return number != NAME_NONE ? &index->lists.items[number] : NULL;
+}
+
+/* For the newest second series. A name counts only if its value is listed. */
+static void index_tags(struct rule *rule, struct qres_cell tags) {
+    struct tag_index *index = &rule->tags;
+    struct series_key_reader reader;
+    struct series_tag tag;
+
+    for (reader.rest = tags; series_key_next(&reader, &tag);) {
+        struct tag_list *list = find_list(index, &tag, true, true);
+
+        if (list == NULL || ARRAY_RESERVE(&index->links, 1) != QRES_OK) {
+            continue;
+        }
+        index->links.items[index->links.count++] =
+            (struct tag_link){(uint32_t)rule->seconds.count - 1, list->newest};
+        list->newest = (uint32_t)index->links.count;
+        list->count++;
+        list = find_list(index, &tag, false, true);
+        if (list != NULL) {
+            list->count++;
+        }
+    }
+}
+
+/*
+ * A tag that all second series have rules out those with another value. Sets
+ * `shortest` to the fewest that remain, and returns whether any tag is shared.
+ */
+static bool find_candidates(struct rule *rule, struct qres_cell own,
+                            struct tag_list *shortest) {
+    struct series_key_reader reader;
+    struct series_tag tag;
+    bool is_shared = false;
+
+    for (reader.rest = own; series_key_next(&reader, &tag);) {
+        const struct tag_list *list =
+            find_list(&rule->tags, &tag, false, false);
+
+        if (list == NULL ||
+            is_fixed(&rule->setting->second->selector, tag.name)) {
+            continue;
+        }
+        is_shared = true;
+        if (list->count != rule->seconds.count) {
+            continue;
+        }
+        list = find_list(&rule->tags, &tag, true, false);
+        if (list == NULL || list->count < shortest->count) {
+            *shortest = list != NULL ? *list : (struct tag_list){0};
+        }
+    }
+    return is_shared;
+}
+
+void rule_partner_forget(struct rule *rule) {
+    ARRAY_FREE(&rule->seconds);
+    name_table_free(&rule->tags.hashes);
+    ARRAY_FREE(&rule->tags.lists);
+    ARRAY_FREE(&rule->tags.links);
+}
+
 /* ---- pairing ------------------------------------------------------------ */
 
 /* Spares a large fleet the comparison of every pair. */
@@ -89,32 +170,52 @@ static bool pair_by_name(struct rule_set *set, struct rule_series *series) {
     return true;
 }
 
-static void compare_seconds(struct rule_set *set, struct rule_series *series) {
-    const struct rule *rule = series->rule;
+static void compare_second(struct rule_set *set, struct rule_series *series,
+                           size_t position) {
+    const uint32_t number = series->rule->seconds.items[position];
+    const struct rule_series *second = &set->state.series.items[number];
     const struct qres_cell own = find_tags(set, series);
-    const char *stream = rule_state_subject(&set->state, series).stream;
+    const struct qres_cell tags = find_tags(set, second);
     struct rule_gate *gate = series->gate;
+    unsigned score =
+        qres_cell_same(own, tags)
+            ? SCORE_SAME_TAGS
+            : score_tags(&series->rule->setting->second->selector, own, tags);
 
-    for (size_t i = gate->examined; i < rule->seconds.count; i++) {
-        uint32_t number = rule->seconds.items[i];
-        const struct rule_series *second = &set->state.series.items[number];
-        const struct qres_cell tags = find_tags(set, second);
-        unsigned score =
-            qres_cell_same(own, tags)
-                ? SCORE_SAME_TAGS
-                : score_tags(&rule->setting->second->selector, own, tags);
+    if (score == 0) {
+        return;
+    }
+    /* Where each device has a stream, that decides between equals. */
+    score = 2 * score +
+            (strcmp(rule_state_subject(&set->state, second).stream,
+                    rule_state_subject(&set->state, series).stream) == 0);
+    if (score >= gate->score) {
+        gate->is_tied = score == gate->score;
+        gate->score = score;
+        gate->best = number + 1;
+    }
+}
 
-        /* Where each device has a stream, that decides between equals. */
-        if (score != 0) {
-            score = 2 * score +
-                    (strcmp(rule_state_subject(&set->state, second).stream,
-                            stream) == 0);
-        }
-        if (score != 0 && score >= gate->score) {
-            gate->is_tied = score == gate->score;
-            gate->score = score;
-            gate->best = number + 1;
-        }
+static void compare_seconds(struct rule_set *set, struct rule_series *series) {
+    struct rule *rule = series->rule;
+    const struct tag_link *links = rule->tags.links.items;
+    const struct rule_gate *gate = series->gate;
+    struct tag_list list = {.count = UINT32_MAX};
+    /* Without a shared tag, only its stream can set a second series apart. */
+    bool can_differ =
+        find_candidates(rule, find_tags(set, series), &list) ||
+        strchr(rule->setting->second->selector.target, PATTERN_ANY) != NULL;
+
+    for (uint32_t link = list.newest;
+         link != 0 && links[link - 1].position >= gate->examined;
+         link = links[link - 1].previous) {
+        compare_second(set, series, links[link - 1].position);
+    }
+    for (size_t i = gate->examined;
+         list.count == UINT32_MAX && i < rule->seconds.count &&
+         (can_differ || !gate->is_tied);
+         i++) {
+        compare_second(set, series, i);
     }
 }
 
@@ -151,7 +252,7 @@ static void list_new_series(struct rule_set *set) {
     const size_t first = state->paired_count;
 
     for (size_t i = 0; first == 0 && i < set->rules.count; i++) {
-        set->rules.items[i].seconds.count = 0;
+        rule_partner_forget(&set->rules.items[i]);
     }
     for (size_t i = first; i < state->series.count; i++) {
         const struct rule *rule = state->series.items[i].rule;
@@ -162,8 +263,9 @@ static void list_new_series(struct rule_set *set) {
         }
         gate->examined = gate->best = gate->score = 0;
         gate->is_tied = gate->is_owned = false;
-        if (rule->first != NULL) {
-            (void)ARRAY_PUSH(&rule->first->seconds, (uint32_t)i);
+        if (rule->first != NULL &&
+            ARRAY_PUSH(&rule->first->seconds, (uint32_t)i) == QRES_OK) {
+            index_tags(rule->first, find_tags(set, &state->series.items[i]));
         }
     }
     state->paired_count = state->series.count;

@@ -80,6 +80,9 @@ struct rule_series *rule_admit_series(struct rule_set *set, struct rule *rule,
 /* For a value that a threshold cannot be compared with. */
 void rule_note_misfit(const struct rule_binding *binding,
                       const struct rule_sample *sample, const char *label);
+/* For a review of late rows that has finished, or that keeps failing. */
+void rule_note_review(struct rule_set *set, const struct rule *rule,
+                      bool has_finished);
 
 /* ==== Stored values (rule_scan.c) ========================================= */
 
@@ -224,6 +227,9 @@ int64_t rule_readings_extra_delay_s(const struct rule_series *series);
 /* The time after which the next value is overdue; 0: never. */
 int64_t rule_readings_hold_s(const struct rule_set *set,
                              const struct rule_series *series);
+/* Whether a series that repeats its value had stopped doing so by then. */
+bool rule_readings_is_stale(const struct rule_set *set,
+                            const struct rule_series *series, int64_t time_ms);
 void rule_readings_check(struct rule_set *set, int64_t now_s);
 /* For hook->is_redundant. */
 bool rule_readings_cover_incident(const struct rule_set *set,

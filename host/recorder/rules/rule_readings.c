@@ -26,8 +26,10 @@
 #define DEVICE_NAME_SIZE    ((size_t)2 * ALERT_TEXT_SIZE)
 
 struct device_loss {
-    int64_t reported_s; /* the latest report; or 0 */
-    uint32_t count;     /* of series without readings */
+    int64_t reported_s;      /* the latest report; or 0 */
+    int64_t ruled_s;         /* the same for `no data` rules */
+    const struct rule *rule; /* one of those */
+    uint32_t count;          /* of series without readings */
 };
 
 /* The devices with a series that lacks data. */
@@ -81,6 +83,17 @@ static void name_device(const char *stream, const char *series,
 
 /* ---- audience ----------------------------------------------------------- */
 
+/* A second condition has the targets and the priority of its rule. */
+static const struct rule_setting *find_route(const struct rule *rule) {
+    return (rule->first != NULL ? rule->first : rule)->setting;
+}
+
+static bool reaches_targets(const struct rule_set *set, const struct rule *rule,
+                            const struct rule *other) {
+    return target_names_cover(rule->setting->targets, set->usual_targets,
+                              find_route(other)->targets);
+}
+
 static bool is_routed(const struct rule_set *set) {
     for (size_t i = 0; i < set->rules.count; i++) {
         const struct rule_setting *setting = set->rules.items[i].setting;
@@ -126,20 +139,21 @@ static void widen_audience(struct rule_set *set,
     }
     name_device(own.stream, own.series, device);
     set->loss_targets[0] = '\0';
-    report->priority = series->rule->setting->priority;
+    report->priority = find_route(series->rule)->priority;
     for (size_t i = 0; i < set->state.series.count; i++) {
         const struct rule_series *other = &set->state.series.items[i];
         struct rule_subject subject;
 
         if (other->rule == NULL || other->rule->setting->is_no_data ||
-            other->rule->first != NULL ||
+            (other->rule->first != NULL && other->loss == LOSS_NONE &&
+             (other->gate == NULL || !other->gate->is_partner)) ||
             rule_readings_since_s(other) > latest_s) {
             continue;
         }
         subject = rule_state_subject(&set->state, other);
         name_device(subject.stream, subject.series, name);
         if (is_outage || strcmp(name, device) == 0) {
-            add_audience(set, other->rule->setting, report);
+            add_audience(set, find_route(other->rule), report);
         }
     }
 }
@@ -343,11 +357,27 @@ int64_t rule_readings_hold_s(const struct rule_set *set,
                        : 0;
 }
 
+bool rule_readings_is_stale(const struct rule_set *set,
+                            const struct rule_series *series, int64_t time_ms) {
+    int64_t age_s = (time_ms - series->last_ms) / 1000;
+    struct behaviour known;
+    int64_t hold_s;
+
+    if (age_s <= HOLD_MIN_S) {
+        return false;
+    }
+    known = rule_readings_behaviour(set, series);
+    hold_s = rule_readings_hold_s(set, series);
+    return (known.is_paced || known.has_heartbeat || known.has_set_hold) &&
+           hold_s != 0 && age_s > hold_s;
+}
+
 /* A device may be off outside the schedule, so it gets the time to report. */
 static bool is_expected(const struct rule_set *set,
                         const struct rule_series *series, int64_t now_s) {
     struct rule_window window;
     int64_t open_s;
+    int64_t wait_s;
 
     if (series->gate == NULL) {
         return true;
@@ -358,11 +388,16 @@ static bool is_expected(const struct rule_set *set,
     }
     window = rule_find_window(set, series->rule, now_s);
     open_s = now_s - window.start_s;
-    return window.is_open &&
-           (open_s >= window.end_s - now_s ||
-            open_s >
-                rule_max(rule_readings_hold_s(set, series), UNKNOWN_MAX_S) +
-                    rule_series_delay_s(series));
+    if (!window.is_open || open_s >= window.end_s - now_s) {
+        return window.is_open;
+    }
+    wait_s = rule_readings_hold_s(set, series);
+    /* The report replaces the alert that the old value would have raised. */
+    if (series->gate->meets_limit && series->rule->first == NULL) {
+        wait_s = rule_min(wait_s, series->rule->setting->duration_ms / 1000);
+    }
+    return open_s >
+           rule_max(wait_s, UNKNOWN_MAX_S) + rule_series_delay_s(series);
 }
 
 /* In a sparse table, nulls fill the rows before and after each value. */
@@ -422,9 +457,9 @@ static bool governs_outage(const struct rule_series *series, int64_t start_s) {
            rule_readings_since_s(series) <= start_s + TOGETHER_S;
 }
 
-/* By a rule on the same series, on its device or on its stream. */
-static bool is_governed(struct rule_set *set,
-                        const struct rule_series *series) {
+/* A rule on the same series, on its device or on its stream; or NULL. */
+static const struct rule *find_governor(struct rule_set *set,
+                                        const struct rule_series *series) {
     const struct rule_subject own = rule_state_subject(&set->state, series);
     const char *labels[] = {own.series, incident_find_device(own.series), ""};
 
@@ -439,12 +474,13 @@ static bool is_governed(struct rule_set *set,
                 rule_state_find(&set->state, &subject);
 
             if (other != NULL && !rule_gate_is_closed(other) &&
-                governs_outage(other, rule_readings_since_s(series))) {
-                return true;
+                governs_outage(other, rule_readings_since_s(series)) &&
+                reaches_targets(set, other->rule, series->rule)) {
+                return other->rule;
             }
         }
     }
-    return false;
+    return NULL;
 }
 
 /* NULL without memory. */
@@ -468,6 +504,7 @@ static struct device_loss *claim_device(struct loss_survey *survey,
 static void survey_series(struct loss_survey *survey, struct rule_set *set,
                           const struct rule_series *series) {
     bool is_silent = reports_no_data(series);
+    const struct rule *rule = NULL;
     struct rule_subject subject;
     struct device_loss *device;
 
@@ -479,17 +516,33 @@ static void survey_series(struct loss_survey *survey, struct rule_set *set,
     }
     subject = rule_state_subject(&set->state, series);
     device = claim_device(survey, subject.stream, subject.series);
-    if (device != NULL) {
-        bool has_rule = is_silent ||
-                        (series->loss == LOSS_UNREPORTED &&
-                         !series->probe.is_doubted && is_governed(set, series));
-        int64_t reported_s = has_rule ? series->seen_s + HOLD_MIN_S
-                             : series->loss == LOSS_REPORTED ? series->lost_s
-                                                             : 0;
-
-        device->reported_s = rule_max(device->reported_s, reported_s);
-        device->count += !is_silent;
+    if (device == NULL) {
+        return;
     }
+    device->count += !is_silent;
+    if (is_silent) {
+        rule = series->rule;
+    } else if (series->loss == LOSS_REPORTED) {
+        device->reported_s = rule_max(device->reported_s, series->lost_s);
+    } else if (!series->probe.is_doubted) {
+        rule = find_governor(set, series);
+    }
+    if (rule != NULL) {
+        device->ruled_s =
+            rule_max(device->ruled_s, series->seen_s + HOLD_MIN_S);
+        if (device->rule == NULL || reaches_targets(set, rule, device->rule)) {
+            device->rule = rule;
+        }
+    }
+}
+
+/* Whether the targets of its rule learn of the loss in another way. */
+static bool is_covered(struct rule_set *set, const struct device_loss *device,
+                       const struct rule_series *series) {
+    return series->seen_s <= device->reported_s ||
+           (device->rule != NULL && series->seen_s <= device->ruled_s &&
+            (reaches_targets(set, device->rule, series->rule) ||
+             find_governor(set, series) != NULL));
 }
 
 /* The reports of its rule for devices that stopped with it, as behind a hub. */
@@ -529,7 +582,7 @@ static void report_loss(struct loss_survey *survey, struct rule_set *set,
         hook_is_cut_off(set->hook, rule_readings_key(set, series))) {
         return;
     }
-    if (series->seen_s <= device->reported_s || outage_count >= IN_OUTAGE_MAX) {
+    if (is_covered(set, device, series) || outage_count >= IN_OUTAGE_MAX) {
         series->lost_s = now_s;
         return;
     }

@@ -243,6 +243,7 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
             return settings->rules == NULL;
         }
         set->hook = hook;
+        set->usual_targets = settings->notify_to;
         set->late_after_s = settings_late_after_s(settings);
         set->sync_s = (int64_t)settings_sync_ms(settings) / 1000;
         set->start_s = set->ready_s = wall_clock_s();

@@ -197,6 +197,23 @@ struct rule_spares {
     int64_t denied_s; /* or 0 */
 };
 
+/* The second series with one tag name, or with one name and value. */
+struct tag_list {
+    uint32_t count;
+    uint32_t newest; /* for a value: the number + 1 of its last link */
+};
+
+struct tag_link {
+    uint32_t position; /* among the second series */
+    uint32_t previous; /* as `newest`; 0 ends the list */
+};
+
+struct tag_index {
+    struct name_table hashes;
+    ARRAY(struct tag_list) lists; /* numbered likewise */
+    ARRAY(struct tag_link) links;
+};
+
 struct rule {
     const struct rule_setting *setting;
     uint32_t counts[RULE_PHASE_COUNT]; /* of series */
@@ -216,6 +233,7 @@ struct rule {
     struct rule *second; /* hidden; it has the series of the second condition */
     struct rule *first;  /* of such a hidden rule; or NULL */
     struct u32_array seconds; /* the numbers of those series */
+    struct tag_index tags;    /* of those series */
     char *unpaired;           /* why a series lacks a partner; or NULL */
 };
 
@@ -260,6 +278,7 @@ struct rule_set {
     bool is_started;
     bool has_input_ended;
     unsigned losses_since_row; /* that were reported */
+    const char *usual_targets; /* `notify-to`; or NULL */
     char loss_targets[512];    /* of the latest such report */
     struct hook_quota loss_quota;
     struct hook_quota log_quota; /* of changes that send no event */

@@ -136,6 +136,25 @@ static void end_problem(struct hook *hook, const char *cause, const char *words,
                     "the rule %.*s %s%s", (int)name.size, start, words, remark);
 }
 
+void rule_note_review(struct rule_set *set, const struct rule *rule,
+                      bool has_finished) {
+    const char *name = rule->setting->name;
+    const char *cause = STATE_PATH(PREFIX "%s:late-rows", name);
+    char quotation[QUOTATION_SIZE];
+    char title[TITLE_SIZE];
+
+    if (has_finished) {
+        end_problem(set->hook, cause, "checks late rows again", "");
+        return;
+    }
+    unprotected_raise(
+        set->hook, cause,
+        word_title(qres_cell_of(name), "cannot check late rows", title),
+        "%scannot check late rows, because the process that reads them keeps "
+        "failing; see the log, and check the free memory",
+        quote_rule(rule, quotation));
+}
+
 /* Ends the alert of an edited rule, and recalls the series of any other. */
 static void restore_alert(void *context, struct alert *alert) {
     const struct rule_review *review = context;
