@@ -243,9 +243,20 @@ def a_stale_sample_starts_nothing(site):
         site.send(minute, f"pv power={max(200 - minute, 0)}")
     site.expect(at("09:44"))
     site.expect(at("09:46"), "no readings")
+    site.send(at("10:00"), ("pv power=0", 285))  # a poller repeats the last row
+    site.expect(at("10:59"))
     site.send(at("11:00"), "pv power=0")
     site.expect(at("11:44"), "healthy")
     site.expect(at("11:46"), "is 0 since 2027-03-26T11:00")
+
+
+def a_backlog_replaces_a_stale_sample(site):
+    site.begin("stop: pv:power = 0 for 45m during 09:00-16:00")
+    for minute in range(15, 300, 15):
+        site.send(minute, f"pv power={max(200 - minute, 0)}")
+    site.expect(at("17:00"), "no readings")
+    site.send(at("18:00"), *(("pv power=0", time) for time in range(300, 1081, 15)))
+    site.expect(at("18:10"), "healthy", "is 0 since 2027-03-26T09:00", "has closed")
 
 
 def readings_are_missed_only_in_the_schedule(site):
@@ -456,6 +467,7 @@ CASES = (
     a_silence_does_not_turn_an_end_into_a_recovery,
     no_data_counts_only_the_present_window,
     a_stale_sample_starts_nothing,
+    a_backlog_replaces_a_stale_sample,
     readings_are_missed_only_in_the_schedule,
     each_cabinet_has_its_own_flag,
     rows_of_one_time_are_judged_together,

@@ -204,8 +204,12 @@ static void apply_state(struct rule_set *set, struct rule_series *series,
         gate->end = state;
         rule_series_set_phase(set, series, RULE_OK);
     } else if (state == GATE_OPEN && series->phase == RULE_OK &&
-               gate->meets_limit &&
-               !rule_readings_is_stale(set, series, gate->at_ms)) {
+               gate->meets_limit) {
+        if (rule_readings_is_stale(set, series, gate->at_ms)) {
+            gate->stale_ms = gate->stale_ms != 0 ? gate->stale_ms : gate->at_ms;
+            return;
+        }
+        gate->stale_ms = 0;
         series->since_ms = gate->at_ms;
         series->worst = rule_value_number(&series->value);
         rule_series_set_phase(set, series, RULE_PENDING);
@@ -274,6 +278,12 @@ void rule_gate_reach(struct rule_set *set, struct rule_series *series,
     bool has_clock_jumped = series->last_ms + held_ms != time_ms;
     int64_t next_ms;
 
+    /* A backlog can show what the clock could not assume. */
+    if (rule_gate_is_stale(series) ||
+        (gate->stale_ms != 0 && series->phase == RULE_OK)) {
+        gate->at_ms = gate->stale_ms != 0 ? gate->stale_ms : gate->at_ms;
+        gate->is_open = false;
+    }
     if (series->seen_s != 0) {
         move_gate(set, series, series->last_ms + held_ms - 1,
                   !can_fire            ? INT64_MAX
@@ -291,6 +301,7 @@ void rule_gate_reach(struct rule_set *set, struct rule_series *series,
         can_fire = false;
     }
     gate->at_ms = time_ms;
+    gate->stale_ms = 0;
     if (is_armed(series) || sample->meets_limit) {
         turn_gate(set, series,
                   find_state(set, series, time_ms, &next_ms) == GATE_OPEN,

@@ -35,7 +35,8 @@ struct rule_gate {
     int64_t opened_ms; /* for `no data` */
     int64_t level_ms;  /* when `meets_limit` last changed */
     int64_t known_ms;  /* the newest change of the partner that it has seen */
-    int64_t created_s; /* if the series is new in this run; or 0 */
+    int64_t stale_ms; /* an opening that the held value was too old for; or 0 */
+    int64_t created_s;   /* if the series is new in this run; or 0 */
     enum gate_state end; /* what ended its last alert; GATE_OPEN: a recovery */
     bool is_open;
     bool meets_limit;  /* the held value does */
@@ -57,6 +58,12 @@ struct rule_gate {
 /* Whether the series cannot start its condition. */
 static inline bool rule_gate_is_closed(const struct rule_series *series) {
     return series->gate != NULL && !series->gate->is_open;
+}
+
+/* Whether only the age of the held value keeps the condition from starting. */
+static inline bool rule_gate_is_stale(const struct rule_series *series) {
+    return series->gate != NULL && series->gate->is_open &&
+           series->gate->meets_limit && series->phase == RULE_OK;
 }
 
 static inline bool rule_gate_has_waiting(const struct rule_series *series) {

@@ -83,15 +83,10 @@ static void name_device(const char *stream, const char *series,
 
 /* ---- audience ----------------------------------------------------------- */
 
-/* A second condition has the targets and the priority of its rule. */
-static const struct rule_setting *find_route(const struct rule *rule) {
-    return (rule->first != NULL ? rule->first : rule)->setting;
-}
-
 static bool reaches_targets(const struct rule_set *set, const struct rule *rule,
                             const struct rule *other) {
     return target_names_cover(rule->setting->targets, set->usual_targets,
-                              find_route(other)->targets);
+                              other->setting->targets);
 }
 
 static bool is_routed(const struct rule_set *set) {
@@ -139,7 +134,7 @@ static void widen_audience(struct rule_set *set,
     }
     name_device(own.stream, own.series, device);
     set->loss_targets[0] = '\0';
-    report->priority = find_route(series->rule)->priority;
+    report->priority = series->rule->setting->priority;
     for (size_t i = 0; i < set->state.series.count; i++) {
         const struct rule_series *other = &set->state.series.items[i];
         struct rule_subject subject;
@@ -153,7 +148,7 @@ static void widen_audience(struct rule_set *set,
         subject = rule_state_subject(&set->state, other);
         name_device(subject.stream, subject.series, name);
         if (is_outage || strcmp(name, device) == 0) {
-            add_audience(set, find_route(other->rule), report);
+            add_audience(set, other->rule->setting, report);
         }
     }
 }

@@ -344,7 +344,8 @@ static inline bool reject_code(struct rule_set *set, struct rule_series *series,
 static bool confirms_phase(const struct rule_series *series,
                            const struct rule_sample *sample) {
     return series->seen_s != 0 && series->unknown_s == 0 &&
-           is_met(series, sample) == (series->phase != RULE_OK) &&
+           is_met(series, sample) ==
+               (series->phase != RULE_OK || rule_gate_is_stale(series)) &&
            (series->gate == NULL ||
             series->gate->meets_limit == sample->meets_limit);
 }
