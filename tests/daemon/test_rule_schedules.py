@@ -367,6 +367,27 @@ def a_repaired_flag_moves_the_start(site):
     site.expect(25.1, "since 2027-03-26T00:15")
 
 
+def a_repaired_value_holds_until_the_opening(site):
+    site.begin("a: h:door = open during 00:10-01:00")
+    site.send(1, 'h door="closed"')
+    site.send(20, 'h door="closed"')
+    site.send(21, ('h door="open"', 5))
+    site.until(21.5)
+    site.expect(23, "since 2027-03-26T00:10", "has recovered")
+
+
+def a_crash_does_not_repeat_an_ended_alert(site):
+    rule = "warm: k:temp > -15 and k:defrost = 0 clear -17 always"
+    site.begin(rule)
+    for minute, temp, defrost in (1, -5, 0), (2, -5, 1), (3, -16, 1), (4, -16, 1):
+        site.send(minute, f"k temp={temp},defrost={defrost}")
+    site.expect(5, "firing", "ended")
+    site.kill()
+    site.begin(rule)
+    site.send(7, "k defrost=0")
+    site.expect(9)
+
+
 def a_fast_sender_waits_within_fixed_state(site):
     site.begin(APART)
     site.send(60, *((f"k temp={-2 if step == 777 else -5 if step < 1500 else -20}",
@@ -477,6 +498,8 @@ CASES = (
     a_flag_that_reports_only_changes_survives,
     batches_can_arrive_in_any_order,
     a_repaired_flag_moves_the_start,
+    a_repaired_value_holds_until_the_opening,
+    a_crash_does_not_repeat_an_ended_alert,
     a_fast_sender_waits_within_fixed_state,
     no_data_accepts_a_second_condition,
     a_rule_is_not_disabled_in_silence,

@@ -138,7 +138,9 @@ void rule_late_note(struct rule_set *set, struct rule_series *series,
     if (is_older && sample->meets_limit && !load->is_import &&
         series->last_ms - row->time_ms <= ALERT_EXPIRY_S * 1000 &&
         (series->phase == RULE_OK || row->time_ms < series->since_ms)) {
-        await_review(set, series, row->time_ms, row->time_ms);
+        /* A gate can open at any time while the value holds. */
+        await_review(set, series, row->time_ms,
+                     series->gate != NULL ? series->last_ms : row->time_ms);
         if (!is_late) {
             load->prompt_ms = rule_min(load->prompt_ms, row->time_ms);
         }

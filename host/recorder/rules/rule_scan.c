@@ -52,7 +52,10 @@ static void keep_sample(struct rule_set *set, struct rule_series *series,
     struct u32_array *levels = &((struct rule_scan *)set)->levels;
     const struct rule_setting *setting = series->rule->setting;
     size_t number = (size_t)(series - set->state.series.items);
-    bool is_met = rule_sample_meets(sample, setting, series->phase);
+    /* A gate may have ended the condition that `clear` would continue. */
+    bool is_met = series->gate != NULL
+                      ? sample->meets_limit
+                      : rule_sample_meets(sample, setting, series->phase);
 
     if (sample->is_unknown || sample->row->time_ms < series->last_ms ||
         !rule_probe_accept(set, series, sample) ||
