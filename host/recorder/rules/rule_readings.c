@@ -12,9 +12,10 @@
 
 #define UNKNOWN_MAX_S      900 /* outlasts a bad reading or a hub's restart */
 #define HOLD_MIN_S         300
-#define MISSED_MAX         4     /* samples in a row */
-#define IN_OUTAGE_MAX      3     /* reports of devices that stopped together */
-#define TOGETHER_S         60    /* between series that stop together */
+#define STALE_MIN_S        3600 /* a newer value is better evidence than none */
+#define MISSED_MAX         4    /* samples in a row */
+#define IN_OUTAGE_MAX      3    /* reports of devices that stopped together */
+#define TOGETHER_S         60   /* between series that stop together */
 #define GOVERNING_MAX_S    86400 /* a longer `no data` rule is a last resort */
 #define UPLOAD_SLACK_S     10    /* between delays that count as equal */
 #define UPLOAD_HABIT_COUNT 64    /* bursts for which a slow one counts */
@@ -358,7 +359,7 @@ bool rule_readings_is_stale(const struct rule_set *set,
     struct behaviour known;
     int64_t hold_s;
 
-    if (age_s <= HOLD_MIN_S) {
+    if (age_s <= STALE_MIN_S) {
         return false;
     }
     known = rule_readings_behaviour(set, series);
@@ -388,7 +389,7 @@ static bool is_expected(const struct rule_set *set,
     }
     wait_s = rule_readings_hold_s(set, series);
     /* The report replaces the alert that the old value would have raised. */
-    if (series->gate->meets_limit && series->rule->first == NULL) {
+    if (rule_gate_is_stale(series)) {
         wait_s = rule_min(wait_s, series->rule->setting->duration_ms / 1000);
     }
     return open_s >
