@@ -71,7 +71,7 @@ class LateSite(Site):
 
 def abridge(kind, text):
     """Such as "f10" for a firing since minute 10, and "r" for a present recovery."""
-    if found := re.search(r"Since \w+ (.* UTC)", text):
+    if found := re.search(r"(?:Since|UTC to) \w+ (.* UTC)", text):
         time = datetime.strptime(f"{stamp(NOON)[:4]} {found[1]} +0000",
                                  "%Y %d %b %H:%M UTC %z")
     elif found := re.search(r"since (\S+Z)", text):

@@ -257,6 +257,24 @@ def late_excursions_are_counted_but_do_not_flap(node):
         assert not any("flapping" in each["message"] for each in site.posts), site.posts
 
 
+def ends_have_the_times_of_their_rows(node):
+    with running(node, WARM, "series = k:t hold=1d",
+                 targets="webhook = URL/a\nntfy = URL/topic") as site:
+        site.put(9, "a")
+        site.put(1, "b", "c")
+        site.wait(2 * HOUR, HOUR)
+        site.recorder.write(f"k,d=a t=1 {(START + 20 * MINUTE) * 10**9}\n")
+        site.put(1, *"abc")
+        site.recorder.write("".join(
+            f"k,d={each} t={value} {(START + minute * MINUTE) * 10**9}\n"
+            for minute, value in ((8, 9), (56, 1)) for each in "bc"))
+        site.wait(15 * MINUTE)
+        text = "\n".join(each["message"] for each in site.posts)
+        for line in ("\nAt Sat 24 Oct 00:20 UTC\n", ", until Sat 24 Oct 00:56 UTC\n",
+                     "\nFrom Sat 24 Oct 00:08 UTC to Sat 24 Oct 00:56 UTC\n"):
+            assert line in text, text
+
+
 def a_clock_that_is_set_back_prolongs_no_hold(node):
     with running(node, WARM, "series = k:t hold=1d") as site:
         site.flap(5 * MINUTE, 30, "a")
@@ -304,6 +322,7 @@ CASES = [
     counts_survive_crashes_reloads_and_failures,
     firings_beyond_the_rate_limit_are_counted,
     late_excursions_are_counted_but_do_not_flap,
+    ends_have_the_times_of_their_rows,
     a_clock_that_is_set_back_prolongs_no_hold,
     reminders_share_a_message,
     an_acknowledgement_withdraws_a_held_reminder,

@@ -32,6 +32,7 @@ struct rule_report {
     /* The alert was over when its rows arrived; an end has `since_s` too. */
     bool is_past;
     int64_t duration_s;            /* of an alert that is over; 0: unknown */
+    int64_t end_s;                 /* likewise, by its rows */
     char worst[DISPLAY_TEXT_SIZE]; /* value of the alert, with its unit */
     double severity;       /* that value, negated if a lower one is worse */
     unsigned unsent_count; /* firings before this one that were too frequent */

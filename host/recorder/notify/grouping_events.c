@@ -222,7 +222,8 @@ struct notify_tally grouping_assess(struct notifier *notifier,
     model->pacing = (struct notify_pacing){
         .group = identify_group(event, own),
         .sort = event->report != NULL ? event->report->kind : own->is_end,
-        .queued_ms = now_ms};
+        .queued_ms = now_ms,
+        .ended_ms = 1000 * message_find_end_s(own, event->report)};
     tally.count = is_excursion;
     if (event->report != NULL) {
         tally.count += event->report->unsent_count;

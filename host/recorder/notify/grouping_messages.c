@@ -322,6 +322,7 @@ describe_member(const struct notifier_target *target,
     struct notification_part part = {&entry->notification,
                                      .id = progress->tally.id,
                                      .first_ms = progress->tally.first_ms,
+                                     .ended_ms = entry->pacing.ended_ms,
                                      .excursion_count = progress->tally.count,
                                      .is_active = !entry->notification.is_end &&
                                                   !entry->is_single,

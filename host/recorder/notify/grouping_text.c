@@ -141,7 +141,7 @@ void grouping_list_add(struct grouping_list *list,
     }
     if (has_untold(part) && !part->is_active && !part->is_flapping) {
         append_text(line, sizeof line, ", until %s",
-                    message_format_time(present->time_ms / 1000, time));
+                    message_format_time(part->ended_ms / 1000, time));
     }
     list->is_full |= strlen(list->text) + strlen(line) >= LIST_MAX;
     if (!list->is_full) {

@@ -175,14 +175,24 @@ static void put_time_line(struct prose *out, const char *label,
     put_words(out, message_format_time(time_s, time));
 }
 
+static bool is_plausible(const struct notification *event, int64_t time_s) {
+    return time_s >= UNSET_CLOCK_END_S &&
+           time_s <= event->time_ms / 1000 + AHEAD_MAX_S;
+}
+
+int64_t message_find_end_s(const struct notification *event,
+                           const struct rule_report *report) {
+    return report != NULL && is_plausible(event, report->end_s)
+               ? report->end_s
+               : event->time_ms / 1000;
+}
+
 /* A start that only a wrong clock can explain is left out. */
 static void put_start_line(struct message_draft *draft, int64_t start_s) {
-    int64_t now_s = draft->event->time_ms / 1000;
-
-    if (start_s >= UNSET_CLOCK_END_S && start_s <= now_s + AHEAD_MAX_S) {
+    if (is_plausible(draft->event, start_s)) {
         put_time_line(&draft->body, "Since ", start_s);
     } else if (!draft->event->is_end) {
-        put_time_line(&draft->body, "At ", now_s);
+        put_time_line(&draft->body, "At ", draft->event->time_ms / 1000);
     }
 }
 
@@ -300,6 +310,23 @@ static void word_rule_title(struct message_draft *draft,
     }
 }
 
+static void put_rule_times(struct message_draft *draft,
+                           const struct rule_report *report) {
+    const int64_t start_s = report->end_s - report->duration_s;
+    const int64_t end_s = message_find_end_s(draft->event, report);
+    char time[PIECE_SIZE];
+
+    if (rule_report_is_start(report)) {
+        put_start_line(draft, report->since_s);
+    } else if (report->is_past && is_plausible(draft->event, start_s)) {
+        put_time_line(&draft->body, "From ", start_s);
+        put_words(&draft->body, " to ");
+        put_words(&draft->body, message_format_time(end_s, time));
+    } else {
+        put_time_line(&draft->body, "At ", end_s);
+    }
+}
+
 static void word_rule(struct message_draft *draft,
                       const struct rule_report *report) {
     const char *name = report->series[0] != '\0' ? draft->subject.name : "";
@@ -324,11 +351,7 @@ static void word_rule(struct message_draft *draft,
         put_words(body, statement);
     }
     put_words(body, report->remark);
-    if (rule_report_is_start(report) || report->is_past) {
-        put_start_line(draft, report->since_s);
-    } else {
-        put_time_line(body, "At ", draft->event->time_ms / 1000);
-    }
+    put_rule_times(draft, report);
     begin_line(body, "Rule: ");
     put_words(body, report->rule);
 }

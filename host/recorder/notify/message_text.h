@@ -35,6 +35,9 @@ void message_compose_heading(const struct display_names *names,
 
 /* Such as "Sun 20 Dec 12:59 CET". Returns `out`. */
 const char *message_format_time(int64_t time_s, char out[MESSAGE_TIME_SIZE]);
+/* When an alert ended: by the rows of `report`, which may be NULL. */
+int64_t message_find_end_s(const struct notification *event,
+                           const struct rule_report *report);
 
 struct message_address {
     char site[NOTIFICATION_SITE_SIZE];

@@ -64,6 +64,7 @@ struct notify_pacing {
     int64_t queued_ms;
     int64_t flapping_ms; /* when its subject began to flap; or 0 */
     int64_t settle_ms;   /* after `queued_ms`, the state is final */
+    int64_t ended_ms;    /* by its rows, which may be older than the event */
 };
 
 /* The state of one notification for one target. */

@@ -42,7 +42,7 @@ static const struct {
     size_t string_count;
 } layouts[RECORD_TYPE_COUNT] = {
     {"owner", 2, 0},   {"target", 3, 1},  {"entry", 10, 7}, {"state", 5, 0},
-    {"attempt", 6, 0}, {"route", 4, 2},   {"report", 1, 1}, {"pacing", 7, 0},
+    {"attempt", 6, 0}, {"route", 4, 2},   {"report", 1, 1}, {"pacing", 8, 0},
     {"tally", 11, 1},  {"history", 8, 0}, {"budget", 5, 0}};
 
 struct queue_record {
@@ -119,7 +119,7 @@ static int print_pacing(const struct notify_entry *entry,
         PACING,
         .numbers = {entry->subject, entry->serial, pacing->group, pacing->sort,
                     (uint64_t)pacing->queued_ms, (uint64_t)pacing->flapping_ms,
-                    (uint64_t)pacing->settle_ms}};
+                    (uint64_t)pacing->settle_ms, (uint64_t)pacing->ended_ms}};
 
     return pacing->group != 0 ? print_record(&record, out) : QRES_OK;
 }
@@ -521,7 +521,8 @@ static void load_change(const struct queue_loader *loader,
             .sort = (unsigned)limit_number(numbers[3], INT_MAX),
             .queued_ms = limit_ms(numbers[4]),
             .flapping_ms = limit_ms(numbers[5]),
-            .settle_ms = limit_ms(numbers[6])};
+            .settle_ms = limit_ms(numbers[6]),
+            .ended_ms = limit_ms(numbers[7])};
     } else if (record->type == TALLY) {
         load_tally(loader, entry, record);
     } else {

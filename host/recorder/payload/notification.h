@@ -32,6 +32,7 @@ struct notification_part {
     const struct notification *latest; /* its event */
     uint64_t id;
     int64_t first_ms;
+    int64_t ended_ms; /* unless it is active */
     unsigned excursion_count;
     bool is_active;
     bool is_flapping;

@@ -126,7 +126,8 @@ static void report_extent(const struct rule_series *series, const char *unit,
                                : -series->worst;
     }
     if (series->phase != RULE_FIRING) {
-        report->duration_s = series->ended_ms / 1000 - series->since_ms / 1000;
+        report->end_s = series->ended_ms / 1000;
+        report->duration_s = report->end_s - series->since_ms / 1000;
         (void)snprintf(
             report->remark, sizeof report->remark, " (lasted %s%s%s)",
             alert_duration(report->duration_s, text),
