@@ -320,6 +320,20 @@ def the_first_target_learns_of_earlier_problems(site):
         expect(site.told(), expected)
 
 
+def an_added_target_learns_of_active_problems(site):
+    added = Webhook()
+    site.begin("typo: k:tmp > 5", "mended: k:tpm > 5")
+    site.run(2 * HOUR, "k temp=1", step_s=1800)
+    expect(len(site.told()), 2)
+    site.configure("typo: k:tmp > 5", "mended: k:temp > 5",
+                   extra=f"webhook = {added.url}")
+    for expected in ([("protected", "rule:mended")], []):
+        site.restart()
+        expect(site.told(), expected)
+        expect([each["series"] for each in added.posts if not each["is_end"]],
+               ["rule:typo"])
+
+
 def text_of_one_series_among_numbers_is_reported(site):
     rows = 'k,d=a temp=-20,state="ok"\nk,d=b temp="-5,5"'
     site.begin("warm: k:temp > -15", "any: k:*{d=a} > 100")
@@ -536,6 +550,7 @@ CASES = [
     a_damaged_note_does_no_harm,
     rules_that_cannot_fire_are_reported_once,
     the_first_target_learns_of_earlier_problems,
+    an_added_target_learns_of_active_problems,
     text_of_one_series_among_numbers_is_reported,
     a_recorder_that_is_locked_out_of_its_rules_tells_once,
     a_refused_reload_lasts_until_one_succeeds,

@@ -153,17 +153,10 @@ void self_check_refuse_reload(struct recorder *recorder, char *reason) {
 
 /* ---- life cycle --------------------------------------------------------- */
 
-/* The first target may have been configured after the problem began. */
-static void send_if_unsent(void *context, struct alert *alert) {
-    struct recorder *recorder = context;
-    struct hook *hook = &recorder->hook;
-
-    if (strncmp(alert->key.series, "target:", strlen("target:")) != 0 &&
-        !notifier_has_reported(&recorder->notifier, alert) &&
-        alert_marks_find(&hook->alerts.marks, alert_id(alert)) == NULL) {
-        hook_send(hook_for(hook, alert->key),
-                  &(struct hook_event){"unprotected", alert->text, alert->key,
-                                       .alert = alert});
+/* The notifier itself announces the reports of failing targets. */
+static void announce_problem(void *context, struct alert *alert) {
+    if (!target_report_owns(context, alert)) {
+        notifier_announce(context, alert);
     }
 }
 
@@ -174,9 +167,8 @@ void self_check_open(struct recorder *recorder) {
     rule_watch_open(&recorder->rules, &recorder->hook);
     unprotected_end(&recorder->hook, "reload", "The configuration is in effect",
                     "the configuration has been loaded");
-    if (notify_queue_route(&recorder->notifier.queue, NOTIFY_FAILURE) != 0) {
-        unprotected_visit(&recorder->hook, "", send_if_unsent, recorder);
-    }
+    unprotected_visit(&recorder->hook, "", announce_problem,
+                      &recorder->notifier);
 }
 
 /* A service manager restarts it in vain, and nobody reads its log. */

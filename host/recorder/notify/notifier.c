@@ -438,6 +438,35 @@ static unsigned find_uninformed(const struct notify_queue *queue,
     return targets & ~entry->audience;
 }
 
+static void inform_new_targets(struct notifier *notifier,
+                               const struct alert *alert,
+                               struct notify_entry *entry) {
+    unsigned targets =
+        find_new_targets(notifier) | find_uninformed(&notifier->queue, entry);
+
+    targets &= targets != 0 ? route_alert(notifier, alert, entry) : 0;
+    if (targets != 0) {
+        notifier_set_waiting(notifier, entry, entry->waiting | targets);
+    }
+}
+
+void notifier_announce(struct notifier *notifier, const struct alert *alert) {
+    struct notify_entry *entry = find_start(notifier, alert);
+
+    if (notify_queue_route(&notifier->queue, NOTIFY_FAILURE) == 0 ||
+        !needs_attention(notifier, alert)) {
+        return;
+    }
+    if (entry != NULL) {
+        inform_new_targets(notifier, alert, entry);
+        notifier_wake(notifier);
+    } else {
+        hook_send(notifier->hook,
+                  &(struct hook_event){"unprotected", alert->text, alert->key,
+                                       .alert = alert});
+    }
+}
+
 /*
  * New targets learn of the rules that are firing, and of failing targets. An
  * alert from before there was a queue has no entry yet, which reminders need.
@@ -455,11 +484,7 @@ static void adopt_alert(void *context, struct alert *alert) {
         return;
     }
     if (entry != NULL && !entry->notification.is_end) {
-        targets |= find_uninformed(&notifier->queue, entry);
-        targets &= targets != 0 ? route_alert(notifier, alert, entry) : 0;
-        if (targets != 0) {
-            notifier_set_waiting(notifier, entry, entry->waiting | targets);
-        }
+        inform_new_targets(notifier, alert, entry);
     } else if (entry == NULL && store->on_unsilenced != NULL &&
                (notifier->repeat_s != 0 || targets != 0) &&
                !adopt_old_event(notifier, alert, targets)) {
