@@ -6,7 +6,7 @@ Usage: test_notification_quota.py BUILD [CASE...]. Prints TAP. The clock is step
 
 import sys
 
-from mqtt_recorder import run_cases
+from mqtt_recorder import expect, run_cases
 from test_notification_groups import (
     DAY,
     HOUR,
@@ -53,8 +53,38 @@ def many_noisy_rules_leave_room_for_a_new_alert(node):
             if step % 100 == 99:
                 site.check_leak_is_prompt()
         assert len(site.posts) <= 194, len(site.posts)
-        site.wait(20 * MINUTE)
+        site.wait(46 * MINUTE)
         site.check_accounts()
+
+
+def a_relapse_does_not_wait_behind_good_news(node):
+    def told():
+        return [each["state"] for each in site.parts() if each["series"] == "t{d=0}"]
+
+    with running(node, *own_rules(50), "series = k:t hold=1d") as site:
+        site.put(9, *range(50))
+        site.put(1, 0)
+        site.wait(20 * MINUTE)
+        site.put(9, 0)
+        site.wait(MINUTE)
+        assert "ended" not in told(), told()
+        site.wait(HOUR, 5 * MINUTE)
+        site.put(1, 0)
+        site.wait(46 * MINUTE)
+        site.check_accounts()
+        assert "15 minutes late" in site.posts[-1]["message"], site.posts[-1]
+
+
+def a_shared_message_is_good_news_only_if_all_parts_are(node):
+    ntfy = {"targets": "ntfy = URL/topic"}
+    with running(node, *own_rules(50), "series = k:t hold=1d", **ntfy) as site:
+        site.put(9, *range(50))
+        site.put(1, 0)
+        site.configure(*own_rules(49), "series = k:t hold=1d", **ntfy)
+        site.recorder.reload()
+        site.wait(46 * MINUTE, 46 * MINUTE)
+        last = site.posts[-1]
+        expect((last["title"], last["tags"]), ("2 alerts have ended", ["warning"]))
 
 
 def a_rare_rule_has_a_reserve(node):
@@ -67,6 +97,8 @@ def a_rare_rule_has_a_reserve(node):
 
 CASES = [
     a_rare_rule_has_a_reserve,
+    a_shared_message_is_good_news_only_if_all_parts_are,
+    a_relapse_does_not_wait_behind_good_news,
     a_day_of_flapping_does_not_fill_the_queue,
     slow_flapping_is_summarised,
     many_noisy_rules_leave_room_for_a_new_alert,

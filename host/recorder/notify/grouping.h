@@ -10,7 +10,8 @@
 
 #include "notifier.h"
 
-#define MINUTE_MS INT64_C(60000)
+#define MINUTE_MS     INT64_C(60000)
+#define SETTLE_MAX_MS (31 * MINUTE_MS) /* a half-hourly cycle, with jitter */
 
 /* ==== Events (grouping_events.c) ========================================== */
 
@@ -99,5 +100,7 @@ void grouping_list_add(struct grouping_list *list,
 void grouping_word_many(const struct grouping_list *list,
                         const struct grouping_census *census,
                         struct outgoing_notification *out);
+/* Warns that the message may be outdated before the next one can be sent. */
+void grouping_word_delay(struct outgoing_notification *out);
 
 #endif

@@ -17,7 +17,6 @@
 
 #define FLAPPING_STARTS 3
 #define SETTLE_MIN_MS   (5 * MINUTE_MS)
-#define SETTLE_MAX_MS   (31 * MINUTE_MS) /* a half-hourly cycle, with jitter */
 #define STAY_DECAY      8 /* a stay is forgotten in so many times its length */
 
 #define RARE_STARTS    5

@@ -193,6 +193,23 @@ static void charge_message(struct notifier_target *target,
         file, notify_print_budget(file->queue, target->lane, &file->records));
 }
 
+/*
+ * The time of day from which a shared message may include an entry. A relapse
+ * would have to wait for the next one, so an end must first have lasted.
+ */
+static int64_t find_sharing_time(const struct notifier_target *target,
+                                 const struct notify_entry *entry) {
+    const int64_t opened_ms = entry->progress[target->lane].tally.opened_ms;
+    const int64_t queued_ms = entry->pacing.queued_ms;
+
+    if (!entry->notification.is_end || is_flapping(target, entry) ||
+        is_flushing(target)) {
+        return 0;
+    }
+    return end_wait(target, opened_ms < queued_ms ? opened_ms : queued_ms,
+                    SETTLE_MAX_MS);
+}
+
 bool grouping_holds(struct notifier_target *target,
                     struct notify_entry *entry) {
     const int64_t now_ms = time_of_day_ms(target);
@@ -205,8 +222,11 @@ bool grouping_holds(struct notifier_target *target,
     due_ms = find_due_time(target, entry);
     if (due_ms <= now_ms && !is_flushing(target) &&
         find_funding(target, entry, target->running) == FUNDING_SHARED) {
+        const int64_t sharing_ms = find_sharing_time(target, entry);
+
         due_ms =
             end_wait(target, budget_of(target)->shared_ms, SHARED_INTERVAL_MS);
+        due_ms = sharing_ms > due_ms ? sharing_ms : due_ms;
     }
     if (due_ms <= now_ms) {
         return false;
@@ -298,7 +318,8 @@ static void select_members(struct notifier_target *target,
         if (!is_first_waiting(target, entry) || !can_share(target, entry) ||
             target_report_is_held(target, entry) ||
             (own->funding == FUNDING_SHARED
-                 ? find_topic(target, entry) == TOPIC_NONE
+                 ? find_topic(target, entry) == TOPIC_NONE ||
+                       find_sharing_time(target, entry) > time_of_day_ms(target)
                  : find_topic(target, entry) != topic)) {
             continue;
         }
@@ -433,6 +454,10 @@ void grouping_prepare(struct notifier_target *target, struct notify_entry *lead,
                                       message->repeat == 0,
                                   out->parts, &out->outgoing)) {
         message->id = lead->notification.id;
+    }
+    if (lead->progress[target->lane].funding == FUNDING_SHARED &&
+        message->is_end && can_share(target, lead)) {
+        grouping_word_delay(&out->outgoing);
     }
     message_address(target->notifier->queue.settings, message, address);
     if (target->config.type->lists_parts) {

@@ -208,3 +208,14 @@ void grouping_word_many(const struct grouping_list *list,
     }
     adopt_texts(&texts, out);
 }
+
+void grouping_word_delay(struct outgoing_notification *out) {
+    struct message_texts texts = {"", "", ""};
+
+    append_text(texts.title, sizeof texts.title, "%s", out->notification.title);
+    append_text(texts.message, sizeof texts.message, "%s",
+                out->notification.message);
+    append_text(texts.message, sizeof texts.message,
+                "\nMany alerts: the next message can be 15 minutes late.");
+    adopt_texts(&texts, out);
+}

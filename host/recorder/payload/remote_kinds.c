@@ -217,16 +217,27 @@ static void write_ntfy_title(const char *title, struct json *json) {
     json_text(json, "title", title);
 }
 
-static bool ends_without_recovery(const struct notification *notification) {
+static bool has_end_title(const struct notification *notification) {
     return strstr(notification->title, TITLE_RULE_ENDED) != NULL ||
            strstr(notification->title, TITLE_ALERT_ENDED) != NULL;
 }
 
+static bool ends_without_recovery(const struct notification *notification) {
+    bool is_found = has_end_title(notification);
+
+    for (size_t i = 0; i < notification->part_count; i++) {
+        is_found |= has_end_title(notification->parts[i].latest);
+    }
+    return is_found;
+}
+
 static void write_ntfy(const struct remote_request *request,
                        const struct notification *notification, FILE *out) {
+    /* A shared message has the kind of its first part. */
     bool is_good = notification->is_end ||
                    notification->class == NOTIFY_NOTICE ||
-                   strcmp(notification->kind, "watching") == 0;
+                   (strcmp(notification->kind, "watching") == 0 &&
+                    notification->part_count <= 1);
     bool is_urgent = !is_good && notification->class != NOTIFY_INCIDENT;
     struct json json = {.to = out};
     char message[NOTIFICATION_MESSAGE_SIZE];
