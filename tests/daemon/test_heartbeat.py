@@ -11,6 +11,9 @@ import sys
 from http.server import BaseHTTPRequestHandler
 
 from harness import NAMES, NOON, run_program
+from mqtt_peers import MOSQUITTO, Broker
+from preload_library import named_library
+from recorder_fixture import wait_until
 from tap import run
 from test_failing_targets import HOUR, MINUTE, RULE, Server, Web, make_site
 
@@ -77,6 +80,59 @@ def it_stops_while_rows_cannot_be_written(site):
     assert (service.count(site, 3 * MINUTE), state(site)) == (0, "withheld")
     resource.prlimit(*limit, (resource.RLIM_INFINITY,) * 2)
     assert (service.count(site, 10, 1), state(site)) == (1, "ok")
+
+
+def it_stops_while_the_disk_is_full(site):
+    service, quota = DeadMan(), site.folder / "quota"
+    site.environment = {
+        **site.environment, "QUOTA_FILE": str(quota), "QUOTA_ROOT": str(site.state),
+        "LD_PRELOAD": f"{site.environment['LD_PRELOAD']} {named_library('disk_quota')}"}
+    site.start(*service.options)
+    site.wait(10, 1)
+    quota.write_bytes(b"1")
+    assert (service.count(site, 3 * MINUTE), state(site)) == (0, "withheld")
+    quota.unlink()
+    assert (service.count(site, 10, 1), state(site)) == (1, "ok")
+
+
+def it_stops_when_the_broker_is_lost(site):
+    def has_state(name):
+        site.wait(2, 1)
+        return state(site) == name
+
+    service = DeadMan()
+    with Broker(site.folder) as broker:
+        site.start(*service.options, "--heartbeat-interval", "2s", "--topic", "t=#",
+                   "--mqtt", broker.url)
+        wait_until(lambda: has_state("ok") and service.paths, lambda: site.log)
+        broker.stop()
+        wait_until(lambda: has_state("withheld"), lambda: site.log)
+        assert service.count(site, 3 * MINUTE) == 0
+        broker.start()
+        wait_until(lambda: has_state("ok"), lambda: site.log)
+
+
+def it_stops_in_a_loop_of_crashes(site):
+    service = DeadMan()
+    for expected in 1, 1, 1, 0, 0:
+        site.start(*service.options)
+        assert service.count(site, 10, 2) == expected
+        site.kill()
+    site.start(*service.options)
+    assert service.count(site, 140) == 1
+
+
+def it_resumes_once_a_redirect_is_accepted(site):
+    service, hook = DeadMan(), Web(302, Location="/done")
+    site.start(*RULE, *service.options, *hook.options)
+    site.report(1, "a")
+    site.wait(3 * MINUTE, 20)
+    assert state(site) == "withheld"
+    site.stop()
+    site.start(*RULE, *service.options, *hook.options,
+               "--webhook-accept-redirect", "yes")
+    assert (service.count(site, 4, 1), state(site)) == (1, "ok")
+    assert site.request("GET", "/api/status").json()["unprotected"] == []
 
 
 def it_never_starts_without_the_broker(site):
@@ -173,6 +229,10 @@ def the_daily_message_has_its_local_time(site):
 CASES = [
     it_is_regular_and_secret,
     *[it_stops_while_rows_cannot_be_written] * hasattr(resource, "prlimit"),
+    it_stops_while_the_disk_is_full,
+    *[it_stops_when_the_broker_is_lost] * (MOSQUITTO is not None),
+    it_stops_in_a_loop_of_crashes,
+    it_resumes_once_a_redirect_is_accepted,
     it_never_starts_without_the_broker,
     it_stops_while_nobody_can_be_notified,
     a_lasting_failure_is_reported,

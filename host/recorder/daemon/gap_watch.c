@@ -208,13 +208,11 @@ static void judge_gap(struct recorder *recorder) {
     bool is_wrong = !is_reported && end_s < note[LIFE_FROM] - GAP_MIN_S;
     bool is_undated = note[LIFE_FROM] < CLOCK_SET_S && end_s >= CLOCK_SET_S;
     bool is_long = end_s >= note[LIFE_UNTIL] + GAP_MIN_S;
-    bool is_looping =
-        note[LIFE_CRASHES] >= LOOP_CRASHES && run_s < STABLE_RUN_S;
 
     note[LIFE_HELD] =
         (is_wrong && run_s < CLOCK_WAIT_S) ||
         (is_long && is_catching_up(recorder, run_s)) ||
-        (is_looping &&
+        (gap_watch_is_looping(watch) &&
          (!is_long ||
           llabs(wall_clock_s() - note[LIFE_REPORTED]) < LOOP_REPORT_S));
     if (note[LIFE_HELD]) {
@@ -283,6 +281,11 @@ static bool reads_standard_input(const struct settings *settings) {
         }
     }
     return false;
+}
+
+bool gap_watch_is_looping(const struct gap_watch *watch) {
+    return watch->note[LIFE_CRASHES] >= LOOP_CRASHES &&
+           measure_run_s(watch) < STABLE_RUN_S;
 }
 
 bool gap_watch_is_missed(const struct recorder *recorder) {

@@ -100,6 +100,8 @@ static bool is_protecting(struct recorder *recorder,
     if (recorder->mqtt != NULL &&
         mqtt_link_stats(recorder->mqtt)->protocol == NULL) {
         problem = "the MQTT broker is not connected";
+    } else if (gap_watch_is_looping(&recorder->gaps)) {
+        problem = "qresd keeps crashing";
     } else if (!notifier_can_notify(&recorder->notifier)) {
         problem = "notifications cannot be delivered";
     }

@@ -45,6 +45,8 @@ bool status_writes(const struct status *status, char reason[STATUS_REASON]);
 
 /* For a failed start: false for a pipeline, or if it is running already. */
 bool gap_watch_is_missed(const struct recorder *recorder);
+/* Whether several runs in a row have crashed, and this one is still young. */
+bool gap_watch_is_looping(const struct gap_watch *watch);
 void gap_watch_open(struct recorder *recorder);
 /* With `is_over`, it notes a clean stop or a reload, and closes the file. */
 void gap_watch_tick(struct recorder *recorder, bool is_over);

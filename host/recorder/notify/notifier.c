@@ -654,6 +654,16 @@ void notifier_open(struct notifier *notifier, const struct settings *settings,
     hook->queue_path = notifier->file.path;
 }
 
+/* Nothing waits after an unconfirmed delivery, so no attempt would show it. */
+static void apply_remedy(struct notifier_target *target) {
+    const char *remedy = target->config.type->remedy;
+
+    if (remedy != NULL &&
+        strstr(notifier_lane(target)->problem, remedy) != NULL) {
+        notifier_target_recover(target);
+    }
+}
+
 void notifier_start(struct notifier *notifier) {
     if (notifier->hook != NULL) {
         target_report_end_removed(notifier);
@@ -663,6 +673,9 @@ void notifier_start(struct notifier *notifier) {
         notifier->timer.data = notifier;
         notifier->phase = NOTIFIER_RUNNING;
         advance_clock(notifier);
+        for (size_t i = 0; i < notifier->target_count; i++) {
+            apply_remedy(&notifier->targets[i]);
+        }
         /* Input that waited for this start may end the restored alerts. */
         notifier->review_ms = notifier->now_ms + REVIEW_INTERVAL_MS;
         alert_list_visit_active(&notifier->hook->alerts.list, adopt_alert,

@@ -13,6 +13,7 @@
 #include "notifier.h"
 #include "own_program.h"
 #include "protocol_mqtt.h"
+#include "setting_keys.h"
 
 #define REMOTE_RUNNING_MAX 2 /* each process maps libcurl and a TLS library */
 #define KILL_DELAY_MS      3000 /* libcurl cannot interrupt a name lookup */
@@ -269,6 +270,10 @@ bool remote_target_open(struct notify_target *opened,
         .label = target->request.server.label,
         .classes = wants_only_rules ? 1u << NOTIFY_RULE | 1u << NOTIFY_FAILURE
                                     : NOTIFY_ALERTS};
+    if (target->request.accepts_redirect) {
+        target->type.remedy =
+            remote_settings_key(setting->kind, REMOTE_ACCEPT_REDIRECT)->name;
+    }
     if (type->is_mail) {
         address_email(target, settings, recipient);
         opened->address = opened->label = target->request.recipient;

@@ -128,6 +128,8 @@ struct target_type {
     bool is_grouping;  /* people read it, so notifications share messages */
     bool lists_parts;  /* a message must have room for all of its parts */
     const void *login; /* equal for the recipients of one account; or NULL */
+    /* A stored problem that mentions this setting is over; or NULL. */
+    const char *remedy;
 };
 
 /* The strings are valid until close(). */
