@@ -44,29 +44,38 @@ enum run_end { END_UNKNOWN, END_STOP, END_RELOAD };
 
 /* ---- the file ----------------------------------------------------------- */
 
-static bool read_note(const char *path, int64_t note[LIFE_FIELD_COUNT]) {
-    struct qres_buffer text = {0};
+bool gap_note_parse(const struct qres_buffer *text,
+                    int64_t note[LIFE_FIELD_COUNT]) {
     size_t at = 0;
     char *fields[2];
     char *line;
 
     memset(note, 0, LIFE_FIELD_COUNT * sizeof *note);
-    (void)checked_file_read(path, NOTE_MAGIC, &text, &(struct fault){0});
-    while ((line = state_file_line(&text, &at)) != NULL) {
+    while ((line = state_file_line(text, &at)) != NULL) {
         bool has_value = alert_split(line, fields, 2);
 
         for (size_t i = 0; has_value && i < LIFE_FIELD_COUNT; i++) {
             bool is_name = i <= LIFE_BOOT;
+            int64_t max = ALERT_TIME_MAX_S * (i == LIFE_RESUMED ? 1000 : 1);
 
-            if (strcmp(line, field_names[i]) == 0) {
-                (void)scalar_parse_integer(
-                    fields[1], is_name ? INT64_MIN : 0,
-                    is_name ? INT64_MAX : 1000 * ALERT_TIME_MAX_S, &note[i]);
+            if (strcmp(line, field_names[i]) == 0 &&
+                !scalar_parse_integer(fields[1], is_name ? INT64_MIN : 0,
+                                      is_name ? INT64_MAX : max, &note[i])) {
+                note[i] = 0;
             }
         }
     }
-    qres_buffer_free(&text);
     return note[LIFE_DUE] != 0;
+}
+
+static bool read_note(const char *path, int64_t note[LIFE_FIELD_COUNT]) {
+    struct qres_buffer text = {0};
+    bool is_valid;
+
+    (void)checked_file_read(path, NOTE_MAGIC, &text, &(struct fault){0});
+    is_valid = gap_note_parse(&text, note);
+    qres_buffer_free(&text);
+    return is_valid;
 }
 
 /* Overwriting in place needs no free space, and dirties only one block. */

@@ -43,6 +43,9 @@ bool status_writes(const struct status *status, char reason[STATUS_REASON]);
 
 /* ==== Gaps in recording (gap_watch.c) ===================================== */
 
+/* Modifies the lines, which are from checked_file_read(). False if unusable. */
+bool gap_note_parse(const struct qres_buffer *text,
+                    int64_t note[LIFE_FIELD_COUNT]);
 /* For a failed start: false for a pipeline, or if it is running already. */
 bool gap_watch_is_missed(const struct recorder *recorder);
 /* Whether several runs in a row have crashed, and this one is still young. */
