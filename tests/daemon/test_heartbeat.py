@@ -177,6 +177,12 @@ def a_lasting_failure_is_reported(site):
     site.wait_for_log("stays in effect")
     site.wait(3, 1)
     assert "s3cret" not in hook.accepted[2]["message"] + site.log, site.log
+    config.write_text("heartbeat = hc.example/s3cret\n")
+    site.process.send_signal(signal.SIGHUP)
+    site.wait_for_log("invalid heartbeat setting")
+    site.wait(3, 1)
+    alerts = site.request("GET", "/api/v1/alerts").text
+    assert "://HOST[:PORT]" in alerts and "s3cret" not in alerts, alerts
 
 
 def the_check_sends_one(site):

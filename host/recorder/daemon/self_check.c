@@ -127,7 +127,8 @@ static void hide_urls(char *text) {
     while ((text = strstr(text, "://")) != NULL) {
         size_t size = strcspn(text += strlen("://"), " \"");
 
-        if (size != 0) {
+        /* A remedy gives the form of a URL. */
+        if (size != 0 && strncmp(text, "HOST[", strlen("HOST[")) != 0) {
             *text = '*';
             memmove(text + 1, text + size, strlen(text + size) + 1);
         }
