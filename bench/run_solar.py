@@ -132,7 +132,7 @@ def record(args: argparse.Namespace, plant: Plant, form: str,
 def measure_added(args: argparse.Namespace, plant: Plant, form: str) -> list[str]:
     events = record(args, add_faults(plant), form, ADDED_S + 2 * DAY)
     return [next((f"{(event.time_s - ADDED_S) / HOUR:.1f} h" for event in events
-                  if event.kind == "incident" and event.time_s > ADDED_S
+                  if event.kind in ("suspect", "incident") and event.time_s > ADDED_S
                   and inverter in list_inverters(event)), "Missed")
             for inverter, _ in ADDED.values()]
 
