@@ -272,10 +272,82 @@ def an_import_is_silent_in_any_order(site):
     site.check(["f75", "r80"])
 
 
+def a_buffer_that_fills_a_long_gap_is_no_import(site):
+    site.watch(WARM)
+    site.put(1, [(1, 0)])
+    site.stop()
+    site.set_clock(NOON + 60 * 1700)
+    site.watch(WARM)
+    site.put(1701, [(1701, 0)])
+    site.stop()
+    site.watch(WARM)
+    site.put(1702, with_values(with_values(calm(0, 1700), 20, 50, 9), 1500, 1599, 9))
+    site.check(["f1500", "r1600"], [])
+
+
 def without_late_after_old_rows_reach_everyone(site):
     site.watch(WET, options=("--late-after=off",))
     site.put(1, [(1, 0), (-2 * DAY, 1), (-2 * DAY + 5, 0)])
     site.check([f"f{-2 * DAY}", f"r{-2 * DAY + 5}"])
+
+
+# ---- further news for people ------------------------------------------------
+
+
+def tell(site):
+    """What a target for people has received since the last call."""
+    site.until((site.now_s - NOON) / 60 + 2)
+    site.wait(1)
+    posts, site.server.posts = site.server.posts, []
+    return [f"{post['title']} | {post['message']}" for post in posts]
+
+
+def a_much_worse_value_is_news_only_for_people(site):
+    site.watch("warm: k:v > -15", options=("--webhook-group=yes",))
+    told = []
+    for step, value in enumerate((-21, -14, -10, -5, -4, 20, 70, 200, 500)):
+        site.put(20 * step + 1, [(20 * step + 1, value)])
+        told += [(value, text.startswith("Much worse")) for text in tell(site)]
+    assert told == [(-14, False), (-5, True), (20, True), (70, True)], told
+    site.expect(170, "firing")
+
+
+def late_rows_correct_the_worst_value(site):
+    site.watch("warm: k:v > 5", options=("--webhook-group=yes",))
+    site.put(1, [(0, 2), (1, 6)])
+    site.put(30, [(30, 2)])
+    assert len(tell(site)) == 2
+    for count in (1, 0):
+        site.put(40 - 5 * count, [(10, 25), (20, 24)])
+        told = tell(site)
+        assert [text.split(" |")[0] for text in told] == [
+            "Correction: k v reached 25"] * count, told
+    site.put(90, [(90, 6), (95, 6)])
+    site.put(96, [(92, 30)])
+    assert "(worst value 30)" in tell(site)[-1]
+    site.kill()
+    site.watch("warm: k:v > 5")
+    assert site.alerts() == [(1, 30, "25"), (90, None, None)], site.alerts()
+    site.expect(100, "firing", "recovered", "firing")
+
+
+def data_that_returns_warm_is_no_good_news(site):
+    site.watch("lost: k:v no data for 1h", "warm: k:v > 5")
+    for minute, value, title in ((70, 8, "Still firing"), (140, 0, "Recovered")):
+        site.put(minute - 69, [(minute - 69, 7)])
+        site.put(minute, [(minute, value)])
+        (text,) = (text for text in tell(site) if "sending data again" in text)
+        assert text.startswith(title), text
+        assert ("still above 5: 8" in text) == (value == 8), text
+
+
+def values_are_rounded_only_for_people(site):
+    site.watch("warm: k:v > 5")
+    site.put(1, enumerate(("1020.5399999999998", "-0.0", "5.00000001234"), -1))
+    told = "".join(tell(site))
+    assert re.findall(r"(?:: |is |value )(-?\d[\d.]*)", told) == [
+        "1020.54", "0", "0", "1020.54", "5.00000001"], told
+    site.expect(5, "(value 1020.5399999999998)", "is -0", "5.00000001234")
 
 
 CASES = (
@@ -290,7 +362,12 @@ CASES = (
     every_stored_event_of_a_lossy_uplink_fires,
     a_first_batch_reports_its_excursions_to_people,
     an_import_is_silent_in_any_order,
+    a_buffer_that_fills_a_long_gap_is_no_import,
     without_late_after_old_rows_reach_everyone,
+    a_much_worse_value_is_news_only_for_people,
+    late_rows_correct_the_worst_value,
+    data_that_returns_warm_is_no_good_news,
+    values_are_rounded_only_for_people,
 )
 
 if __name__ == "__main__":

@@ -433,6 +433,16 @@ def a_flag_is_missed_after_its_hold_time(site):
     site.expect(129, "no readings: defrost")
 
 
+def readings_are_missed_only_under_the_second_condition(site):
+    site.begin("a: pv:power = 0 and sun:lux > 100")
+    for minute in range(5, 205, 5):
+        site.send(minute, f"sun lux={minute + 1000 * (minute >= 170) - 100}.5",
+                  *[f"pv power={minute}"] * (minute < 100))
+        if minute == 185:
+            site.expect(minute)
+    site.expect(201, "no readings: power")
+
+
 def only_a_partner_reports_lost_readings(site):
     site.begin("a: pv:power = 0 and sun:lux > 100")
     for minute in range(5, 150, 5):
@@ -504,6 +514,7 @@ CASES = (
     no_data_accepts_a_second_condition,
     a_rule_is_not_disabled_in_silence,
     a_flag_is_missed_after_its_hold_time,
+    readings_are_missed_only_under_the_second_condition,
     only_a_partner_reports_lost_readings,
     irregular_uploads_do_not_flap,
     a_steady_sender_is_missed_as_early_as_before,

@@ -349,6 +349,20 @@ def text_of_one_series_among_numbers_is_reported(site):
     expect(site.told(), [("protected", post["series"])])
 
 
+def a_state_that_changes_its_type_is_reported(site):
+    site.begin("door: k:door = true")
+    site.write("k door=false")
+    site.run(70 * MINUTE, 'k door="OPEN"')
+    (post,) = site.news()
+    assert 'cannot fire: k:door sends "OPEN"' in post["text"], post
+    site.restart()
+    site.run(70 * MINUTE, 'k door="CLOSED"')
+    expect(site.told(), [])
+    site.write("k door=false")
+    site.run(20)
+    expect(site.told(), [("protected", post["series"])])
+
+
 def a_recorder_that_is_locked_out_of_its_rules_tells_once(site):
     site.begin(WET)
     hook = Webhook()
@@ -552,6 +566,7 @@ CASES = [
     the_first_target_learns_of_earlier_problems,
     an_added_target_learns_of_active_problems,
     text_of_one_series_among_numbers_is_reported,
+    a_state_that_changes_its_type_is_reported,
     a_recorder_that_is_locked_out_of_its_rules_tells_once,
     a_refused_reload_lasts_until_one_succeeds,
     a_nearly_full_disk_is_reported_with_hysteresis,

@@ -271,11 +271,15 @@ static void enqueue(struct alert_queue *queue, struct alert *alert) {
     }
 }
 
-/* An incident that continues leaves the past. */
+/* An incident that continues leaves the past, as does a corrected alert. */
 static void dequeue(struct alert_queue *queue, const struct alert *alert) {
     struct alert **link =
         find_link(&queue->oldest, &alert->key, alert->incident.number);
 
+    while (*link != NULL && alert->key.kind == ALERT_RULE &&
+           (*link)->start_s != alert->start_s) {
+        link = find_link(&(*link)->next, &alert->key, alert->incident.number);
+    }
     if (*link != NULL) {
         unlink_alert(link);
         queue->count--;
@@ -306,6 +310,10 @@ bool alert_list_put(struct alert_list *list, const struct alert *alert) {
         list->incident_count -= is_incident;
     } else if (is_incident) {
         dequeue(&list->past[INCIDENT_QUEUE], copy);
+    }
+    if (copy->key.kind == ALERT_RULE &&
+        strstr(copy->text, ALERT_CORRECTED_WORDS) != NULL) {
+        dequeue(&list->past[RULE_QUEUE], copy);
     }
     if (is_active) {
         copy->next = *link;

@@ -156,6 +156,9 @@ size_t alert_format(const struct alert *alert, char out[ALERT_RECORD_SIZE]);
 /* Splits a line in place; `alert` points into it. False if it is invalid. */
 bool alert_parse(char *line, struct alert *alert);
 
+/* A rule's past alert with this in its text replaces the one with its start. */
+#define ALERT_CORRECTED_WORDS "; corrected by late rows"
+
 /* The active alert, or NULL. */
 struct alert *alert_list_find(struct alert_list *list,
                               const struct alert_key *key);

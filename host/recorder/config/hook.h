@@ -34,7 +34,7 @@ enum event_reach {
     EVENT_REDUNDANT,  /* only for those who also receive notices */
     EVENT_ESCALATION, /* follows a detail, for those who receive no notices */
     EVENT_LATE, /* only for ntfy, e-mail and webhooks, which control nothing */
-    EVENT_TALLY /* only for grouping targets, which count its `unsent_count` */
+    EVENT_TALLY /* only for people's targets, which count `unsent_count` */
 };
 
 struct hook_event {

@@ -25,10 +25,14 @@ struct rule_report {
     char statement[HOOK_TEXT_SIZE]; /* follows the series: " is above 5 °C" */
     int64_t since_s;                /* of a start */
     char value[DISPLAY_TEXT_SIZE];  /* of a start, with its unit */
+    char shown[DISPLAY_TEXT_SIZE];  /* that, or one that ends it, for people */
     bool is_stale;                  /* readings have stopped since that value */
     bool is_reported;               /* its `firing` event has been raised */
     char state[6];                  /* the value, if as short as "false" */
     char remark[HOOK_TEXT_SIZE];    /* with its punctuation: ": removed" */
+    /* A title in place of the usual one, before and after the series. */
+    const char *heading; /* or NULL */
+    char headline[DISPLAY_TEXT_SIZE];
     /* The alert was over when its rows arrived; an end has `since_s` too. */
     bool is_past;
     int64_t duration_s;            /* of an alert that is over; 0: unknown */

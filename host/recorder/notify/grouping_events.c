@@ -220,7 +220,10 @@ struct notify_tally grouping_assess(struct notifier *notifier,
     }
     model->pacing = (struct notify_pacing){
         .group = identify_group(event, own),
-        .sort = event->report != NULL ? event->report->kind : own->is_end,
+        .sort = event->report == NULL ? own->is_end
+                : event->report->heading != NULL && own->is_end
+                    ? REPORT_ENDED
+                    : event->report->kind,
         .queued_ms = now_ms,
         .ended_ms = 1000 * message_find_end_s(own, event->report)};
     tally.count = is_excursion;

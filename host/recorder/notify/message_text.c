@@ -300,6 +300,10 @@ static void word_rule_title(struct message_draft *draft,
     if (report->series[0] == '\0') {
         put_words(&draft->title, "No data for the rule ");
         put_words(&draft->title, report->rule);
+    } else if (report->heading != NULL) {
+        put_words(&draft->title, report->heading);
+        put_words(&draft->title, draft->subject.name);
+        put_words(&draft->title, report->headline);
     } else if (report->kind == REPORT_NO_READINGS) {
         put_words(&draft->title, "No readings from ");
         put_words(&draft->title, draft->subject.name);
@@ -336,8 +340,14 @@ static void word_rule(struct message_draft *draft,
     const char *statement = state != NULL ? state : report->statement;
     struct prose *body = &draft->body;
     char sentence[ALERT_RECORD_SIZE];
+    char rounded[sizeof report->shown + sizeof " is "];
     char since[PIECE_SIZE];
 
+    if (state == NULL && report->shown[0] != '\0' &&
+        !rule_report_is_start(report)) {
+        (void)snprintf(rounded, sizeof rounded, " is %s", report->shown);
+        statement = rounded;
+    }
     rule_report_join(report, name, message_format_time(report->since_s, since),
                      sentence);
     put_words(&draft->line, sentence);
@@ -346,7 +356,8 @@ static void word_rule(struct message_draft *draft,
     put_words(body, name);
     if (report->value[0] != '\0' && (state == NULL || report->is_stale)) {
         put_words(body, report->is_stale ? ": no readings, last value " : ": ");
-        put_words(body, report->value);
+        put_words(body,
+                  report->shown[0] != '\0' ? report->shown : report->value);
     } else {
         put_words(body, statement);
     }

@@ -13,8 +13,13 @@
 #include "event_kinds.h"
 
 /* Only these beginnings of a title mark an end that is no recovery. */
-#define TITLE_RULE_ENDED  "Rule ended: "
-#define TITLE_ALERT_ENDED "Alert ended: "
+#define TITLE_RULE_ENDED   "Rule ended: "
+#define TITLE_ALERT_ENDED  "Alert ended: "
+#define TITLE_STILL_FIRING "Still firing: "
+#define TITLE_CORRECTION   "Correction: "
+
+/* A repetition with this title is news, and is not marked as a reminder. */
+#define TITLE_MUCH_WORSE "Much worse: "
 
 #define NOTIFICATION_TITLE_SIZE   256
 #define NOTIFICATION_MESSAGE_SIZE 1024

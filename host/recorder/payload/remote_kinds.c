@@ -219,7 +219,9 @@ static void write_ntfy_title(const char *title, struct json *json) {
 
 static bool has_end_title(const struct notification *notification) {
     return strstr(notification->title, TITLE_RULE_ENDED) != NULL ||
-           strstr(notification->title, TITLE_ALERT_ENDED) != NULL;
+           strstr(notification->title, TITLE_ALERT_ENDED) != NULL ||
+           strstr(notification->title, TITLE_STILL_FIRING) != NULL ||
+           strstr(notification->title, TITLE_CORRECTION) != NULL;
 }
 
 static bool ends_without_recovery(const struct notification *notification) {
@@ -447,7 +449,10 @@ void remote_payload_write(const struct remote_request *request,
     char title[TITLE_SIZE];
 
     (void)snprintf(title, sizeof title, "%s%s",
-                   notification->repeat != 0 ? "Reminder: " : "",
+                   notification->repeat != 0 &&
+                           strstr(notification->title, TITLE_MUCH_WORSE) == NULL
+                       ? "Reminder: "
+                       : "",
                    notification->title);
     marked.title = title;
     if (remote_types[request->kind].write_payload != NULL) {

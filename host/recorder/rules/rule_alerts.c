@@ -4,9 +4,11 @@
  * Module: recorder/rules. Spec: spec/alerts.md 7.2.
  */
 #include <inttypes.h>
+#include <math.h>
 
 #include "analysis_hourly.h"
 #include "device_message.h"
+#include "notification.h"
 #include "rule_gate_private.h"
 #include "rule_late_private.h"
 #include "settings.h"
@@ -15,6 +17,7 @@
 #include "wall_clock.h"
 
 #define FIRINGS_MAX 30 /* per minute; only a rule without `for` flaps so fast */
+#define WORSENED_S  900 /* outlasts the wait of a grouped message */
 
 /* ---- values ------------------------------------------------------------- */
 
@@ -86,6 +89,27 @@ const char *rule_number_text(double number, char out[RULE_VALUE_SIZE]) {
     return out;
 }
 
+static bool is_on_same_side(double a, double b,
+                            const struct series_value *threshold) {
+    double limit = value_is_number(threshold) ? value_to_real(threshold) : 0;
+
+    return (a < limit) == (b < limit) && (a > limit) == (b > limit);
+}
+
+const char *rule_number_round(const struct rule_setting *setting, double number,
+                              char out[RULE_VALUE_SIZE]) {
+    /* Seven digits hide the rounding of a 32-bit float. */
+    for (int digits = fabs(number) < 1e6 ? 7 : 15; digits <= 17; digits++) {
+        (void)snprintf(out, RULE_VALUE_SIZE, "%.*g", digits,
+                       number != 0 ? number : 0);
+        if (is_on_same_side(strtod(out, NULL), number, &setting->limit) &&
+            is_on_same_side(strtod(out, NULL), number, &setting->clear)) {
+            break;
+        }
+    }
+    return out;
+}
+
 /* ---- texts -------------------------------------------------------------- */
 
 struct rule_words rule_series_words(const struct rule_set *set,
@@ -95,6 +119,7 @@ struct rule_words rule_series_words(const struct rule_set *set,
     char number[RULE_VALUE_SIZE];
     const char *value = rule_value_text(&series->value, number);
     struct display_name name;
+    double real;
 
     if (subject.series[0] == '\0' || series->is_placeholder) {
         words.series = "the stream";
@@ -104,6 +129,14 @@ struct rule_words rule_series_words(const struct rule_set *set,
         (void)snprintf(words.unit, sizeof words.unit, " %s", name.unit);
     }
     (void)snprintf(words.value, sizeof words.value, "%s%s", value, words.unit);
+    /* Integers and states keep all their digits. */
+    if (series->rule != NULL &&
+        value_is_number(&series->rule->setting->limit) &&
+        (strchr(value, '.') != NULL || strcmp(value, "-0") == 0) &&
+        scalar_read_real(qres_cell_of(value), &real)) {
+        value = rule_number_round(series->rule->setting, real, number);
+    }
+    (void)snprintf(words.shown, sizeof words.shown, "%s%s", value, words.unit);
     return words;
 }
 
@@ -119,8 +152,10 @@ static void report_extent(const struct rule_series *series, const char *unit,
     char text[DISPLAY_TEXT_SIZE];
 
     if (!comparison->is_for_states) {
-        (void)snprintf(report->worst, sizeof report->worst, "%.40s%s",
-                       rule_number_text(series->worst, text), unit);
+        (void)snprintf(
+            report->worst, sizeof report->worst, "%.40s%s",
+            rule_number_round(series->rule->setting, series->worst, text),
+            unit);
         report->severity = (comparison->orders & RULE_ABOVE) != 0
                                ? series->worst
                                : -series->worst;
@@ -132,6 +167,10 @@ static void report_extent(const struct rule_series *series, const char *unit,
             report->remark, sizeof report->remark, " (lasted %s%s%s)",
             alert_duration(report->duration_s, text),
             comparison->is_for_states ? "" : RULE_WORST_WORDS, report->worst);
+    } else if (llabs(wall_clock_s() - series->worsened_s) < WORSENED_S) {
+        report->heading = TITLE_MUCH_WORSE;
+        (void)snprintf(report->remark, sizeof report->remark,
+                       " (worst value %s)", report->worst);
     }
 }
 
@@ -148,6 +187,9 @@ static struct rule_report report_phase(const struct rule_set *set,
     if (!setting->is_no_data && strlen(words.value) < sizeof report.state) {
         rule_text_copy(words.value, report.state, sizeof report.state);
     }
+    if (!setting->is_no_data) {
+        rule_text_copy(words.shown, report.shown, sizeof report.shown);
+    }
     if (series->phase == RULE_FIRING || has_just_ended(series)) {
         report_extent(series, words.unit, &report);
     }
@@ -157,7 +199,7 @@ static struct rule_report report_phase(const struct rule_set *set,
                        setting->is_no_data ? "sending data again"
                                            : words.value);
         if (series->gate != NULL) {
-            rule_gate_amend_report(series, words.value, &report);
+            rule_gate_amend_report(series, words.shown, &report);
         }
     } else if (series->is_placeholder) {
         const char *problem = rule_explain(series->rule, hint);
@@ -173,6 +215,8 @@ static struct rule_report report_phase(const struct rule_set *set,
                        setting->comparison->phrase, setting->limit_text,
                        words.unit);
         rule_text_copy(words.value, report.value, sizeof report.value);
+        rule_text_copy(report.statement, report.headline,
+                       sizeof report.headline);
     }
     return report;
 }
@@ -304,6 +348,11 @@ void rule_series_send(struct rule_set *set, struct rule_series *series,
 static void send_phase(struct rule_set *set, struct rule_series *series,
                        struct rule_report report) {
     series->is_reported = series->phase == RULE_FIRING;
+    if (series->is_reported) {
+        rule_update_begin(series);
+    } else if (report.kind == REPORT_RECOVERED) {
+        rule_update_end(set, series, &report);
+    }
     report.unsent_count = series->unsent_count;
     series->unsent_count = 0;
     rule_series_send(set, series,
@@ -370,6 +419,7 @@ void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
     rule_state_touch(&set->state, series);
     if (phase == RULE_FIRING) {
         series->rule->fired_count += !(series->is_late && series->is_backlog);
+        series->worsened_s = 0;
         series->is_withheld = series->is_backlog && series->late != NULL;
         rule_series_list(set, series);
         if (series->gate != NULL) {
@@ -445,6 +495,7 @@ static void describe_past(const struct rule_set *set,
 
     series->gate = &gate;
     series->loss = LOSS_NONE;
+    series->worsened_s = 0;
     series->since_ms = excursion->start_ms;
     series->ended_ms = excursion->end_ms;
     series->worst = excursion->worst;
@@ -499,6 +550,48 @@ void rule_series_report_past(struct rule_set *set, struct rule_series *series,
                                 .alert = listed != NULL ? listed : &past,
                                 .reach = reach,
                                 .report = report});
+    }
+}
+
+void rule_series_correct_past(struct rule_set *set, struct rule_series *series,
+                              const struct late_excursion *excursion,
+                              const struct alert *listed) {
+    const struct rule_words words = rule_series_words(set, series);
+    struct rule_report report = {REPORT_RECOVERED,
+                                 words.rule,
+                                 words.series,
+                                 " was much worse than reported",
+                                 .since_s = listed->end_s,
+                                 .end_s = listed->end_s,
+                                 .duration_s = listed->end_s - listed->start_s,
+                                 .heading = TITLE_CORRECTION,
+                                 .is_past = true};
+    const char *end = strstr(listed->text, ALERT_CORRECTED_WORDS);
+    struct alert past = *listed;
+    char number[RULE_VALUE_SIZE];
+    char text[ALERT_TEXT_SIZE];
+
+    end = end != NULL ? end : strstr(listed->text, RULE_WORST_WORDS);
+    (void)snprintf(text, sizeof text,
+                   "%.*s" ALERT_CORRECTED_WORDS RULE_WORST_WORDS "%s%s",
+                   (int)(end - listed->text), listed->text,
+                   rule_number_text(excursion->worst, number), words.unit);
+    (void)snprintf(
+        report.headline, sizeof report.headline, " reached %.30s%s",
+        rule_number_round(series->rule->setting, excursion->worst, number),
+        words.unit);
+    (void)snprintf(report.remark, sizeof report.remark, ": it%s" LATE_WORDS,
+                   report.headline);
+    past.key = rule_series_key(set, series); /* the list frees `listed` */
+    past.text = text;
+    list_past_alert(&set->hook->alerts, &past);
+    if (!hook_is_silenced(set->hook, past.key)) {
+        rule_series_send(set, series,
+                         (struct hook_event){.kind = "recovered",
+                                             .key = past.key,
+                                             .alert = &past,
+                                             .reach = EVENT_TALLY,
+                                             .report = &report});
     }
 }
 

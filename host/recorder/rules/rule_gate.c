@@ -391,7 +391,7 @@ void rule_gate_amend_report(const struct rule_series *series, const char *value,
         return;
     }
     report->kind = REPORT_ENDED;
-    report->statement[0] = report->state[0] = '\0';
+    report->statement[0] = report->state[0] = report->shown[0] = '\0';
     (void)snprintf(report->remark, sizeof report->remark, ": %.200s%s; %s%s",
                    end == GATE_OUTSIDE || setting->second == NULL
                        ? "its schedule"

@@ -111,6 +111,10 @@ void rule_late_note(struct rule_set *set, struct rule_series *series,
     const struct rule_row *row = sample->row;
     int64_t delay_s = row->now_s - row->time_ms / 1000;
     bool is_late = set->late_after_s != 0 && delay_s > set->late_after_s;
+    /* A buffer can begin with rows that the device had already sent. */
+    bool fills_gap =
+        is_older && row->time_ms / 1000 > series->gap_s[0] - LOOKBACK_S &&
+        row->time_ms / 1000 < series->gap_s[1] && series->gap_s[1] != 0;
     struct late_load *load = series->late;
 
     /* Repaired rows must not prolong an import. */
@@ -124,8 +128,9 @@ void rule_late_note(struct rule_set *set, struct rule_series *series,
         (load = claim_load(set, series, row->now_s)) == NULL) {
         return;
     }
-    if (set->late_after_s != 0 && (row->is_history || delay_s > LATE_MAX_S ||
-                                   (is_late && load->is_import))) {
+    if (set->late_after_s != 0 &&
+        (row->is_history || (delay_s > LATE_MAX_S && !fills_gap) ||
+         (is_late && load->is_import))) {
         note_import(set, series, row);
     }
     load->mark_ms = row->time_ms;
@@ -134,10 +139,11 @@ void rule_late_note(struct rule_set *set, struct rule_series *series,
         load->newest_ms = row->time_ms;
         load->newest_meets = is_older && sample->meets_limit;
     }
-    /* A sample within the present condition adds no excursion. */
+    /* A sample within the present condition can only make it worse. */
     if (is_older && sample->meets_limit && !load->is_import &&
         series->last_ms - row->time_ms <= ALERT_EXPIRY_S * 1000 &&
-        (series->phase == RULE_OK || row->time_ms < series->since_ms)) {
+        (series->phase == RULE_OK || row->time_ms < series->since_ms ||
+         rule_is_worse(series->rule->setting, sample->number, series->worst))) {
         /* A gate can open at any time while the value holds. */
         await_review(set, series, row->time_ms,
                      series->gate != NULL ? series->last_ms : row->time_ms);
@@ -186,14 +192,17 @@ void rule_late_cancel(struct rule_set *set, struct rule_series *series) {
 /* ---- results ------------------------------------------------------------ */
 
 struct overlap_search {
+    const struct rule_setting *setting;
     struct alert_key key;
     int64_t start_s;
     int64_t end_s;
     int64_t withheld_ms;
     const struct alert *withheld;
     bool is_reported;
-    size_t past_count;       /* of all rules */
-    int64_t oldest_raised_s; /* of the first of those */
+    const struct alert *worst_alert; /* of the reported ones that are over */
+    double worst;                    /* its value */
+    size_t past_count;               /* of all rules */
+    int64_t oldest_raised_s;         /* of the first of those */
 };
 
 static void check_overlap(void *context, struct alert *alert) {
@@ -216,7 +225,33 @@ static void check_overlap(void *context, struct alert *alert) {
         strstr(alert->text, LATE_WORDS) != NULL) {
         search->withheld = alert;
     } else {
+        const char *words = strstr(alert->text, RULE_WORST_WORDS);
+        double worst =
+            words != NULL ? strtod(words + strlen(RULE_WORST_WORDS), NULL) : 0;
+
         search->is_reported = true;
+        if (words != NULL &&
+            (search->worst_alert == NULL ||
+             rule_is_worse(search->setting, worst, search->worst))) {
+            search->worst_alert = alert;
+            search->worst = worst;
+        }
+    }
+}
+
+/* For an excursion that people know of, but perhaps not how bad it was. */
+static void correct_worst(struct late_review *review,
+                          struct rule_series *series,
+                          const struct late_excursion *excursion,
+                          const struct overlap_search *search) {
+    if (series->phase == RULE_FIRING && excursion->end_ms > series->since_ms) {
+        rule_update_value(review->set, series, excursion->worst);
+    } else if (search->worst_alert != NULL &&
+               rule_is_much_worse(series, excursion->worst, search->worst)) {
+        rule_series_correct_past(review->set, series, excursion,
+                                 search->worst_alert);
+        review->reach = review->has_reported ? review->reach : EVENT_TALLY;
+        review->has_reported = true;
     }
 }
 
@@ -226,25 +261,31 @@ static void report_excursion(struct late_review *review,
     struct alert_list *list = &review->set->hook->alerts.list;
     struct late_load *load = series->late;
     struct overlap_search search = {
-        rule_series_key(review->set, series), excursion->start_ms / 1000,
-        excursion->end_ms / 1000, .withheld_ms = load->withheld_ms};
+        series->rule->setting, rule_series_key(review->set, series),
+        excursion->start_ms / 1000, excursion->end_ms / 1000,
+        .withheld_ms = load->withheld_ms};
     struct alert *active = alert_list_find(list, &search.key);
     const enum event_reach reach =
         load->prompt_ms <= excursion->end_ms ? EVENT_FOR_ALL : EVENT_LATE;
 
     if (excursion->start_ms > load->to_ms ||
-        excursion->end_ms < load->from_ms) {
+        excursion->end_ms < load->from_ms ||
+        (review->set->late_after_s != 0 &&
+         search.end_s < load->seen_s - LATE_MAX_S - LOOKBACK_S)) {
         return;
     }
     alert_list_visit_past(list, check_overlap, &search);
     if (active != NULL) {
         check_overlap(&search, active);
     }
+    if (search.is_reported) {
+        correct_worst(review, series, excursion, &search);
+        return;
+    }
     /* A full list may have dropped the alert. */
-    if (search.is_reported ||
-        (search.past_count == ALERT_PAST_MAX &&
-         search.end_s <= search.oldest_raised_s &&
-         excursion->start_ms < rule_min(series->ended_ms, load->withheld_ms))) {
+    if (search.past_count == ALERT_PAST_MAX &&
+        search.end_s <= search.oldest_raised_s &&
+        excursion->start_ms < rule_min(series->ended_ms, load->withheld_ms)) {
         return;
     }
     if (load->withheld_ms < excursion->end_ms + 1000) {
@@ -253,7 +294,7 @@ static void report_excursion(struct late_review *review,
     }
     rule_series_report_past(review->set, series, excursion, search.withheld,
                             reach);
-    if (!review->has_reported || reach == EVENT_FOR_ALL) {
+    if (!review->has_reported || review->reach != EVENT_FOR_ALL) {
         review->reach = reach;
     }
     review->has_reported = true;
@@ -272,8 +313,11 @@ static bool extend_condition(struct rule_set *set, struct rule_series *series,
         (series->phase == RULE_OK || open->end_ms < series->since_ms)) {
         return false;
     }
-    if (series->phase == RULE_OK ||
-        rule_is_worse(series->rule->setting, open->worst, series->worst)) {
+    if (series->phase == RULE_FIRING) {
+        rule_update_value(set, series, open->worst);
+    } else if (series->phase == RULE_OK ||
+               rule_is_worse(series->rule->setting, open->worst,
+                             series->worst)) {
         series->worst = open->worst;
     }
     if (series->phase == RULE_OK ||

@@ -90,6 +90,10 @@ void rule_series_report_past(struct rule_set *set, struct rule_series *series,
                              const struct late_excursion *excursion,
                              const struct alert *listed,
                              enum event_reach reach);
+/* Gives a past alert the worst value of the excursion, and tells people. */
+void rule_series_correct_past(struct rule_set *set, struct rule_series *series,
+                              const struct late_excursion *excursion,
+                              const struct alert *listed);
 /* Sends `firing` again, which must be the last event of a firing series. */
 void rule_series_report_present(struct rule_set *set,
                                 struct rule_series *series,

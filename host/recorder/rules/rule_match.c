@@ -339,6 +339,27 @@ static bool compare_sample(struct rule *rule, struct rule_sample *sample) {
     return is_comparable || value.type == SERIES_NULL;
 }
 
+enum rule_fit rule_try_value(const struct rule_set *set,
+                             struct rule_series *series,
+                             const struct rule_value *kept) {
+    const struct series_value value =
+        kept->is_number ? kept->number
+                        : value_of_text(qres_cell_of(kept->text));
+    const struct rule_probe probe = series->probe;
+    struct rule rule = *series->rule; /* a trial is no match */
+    struct rule_sample sample = {.value = &value};
+    bool is_reading;
+
+    if (!compare_sample(&rule, &sample) && !sample.meets_clear) {
+        return sample.is_unknown ? FIT_UNKNOWN : FIT_OTHER_TYPE;
+    }
+    is_reading = !sample.is_unknown && rule_probe_accept(set, series, &sample);
+    series->probe = probe;
+    return !is_reading          ? FIT_UNKNOWN
+           : sample.meets_clear ? FIT_CONTINUES
+                                : FIT_ENDS;
+}
+
 static struct rule_series *find_series(struct rule_set *set,
                                        const struct rule *rule,
                                        const char *stream, const char *label) {
@@ -365,7 +386,9 @@ static struct rule_series *check_field(struct rule_set *set,
         return NULL;
     }
     (void)series_name_label(field->name, key, label);
-    if (sample.is_unknown && !has_type) {
+    if (!has_type &&
+        (sample.is_unknown ||
+         (!sample.meets_limit && binding->rule->match == MATCH_VALUE))) {
         rule_note_misfit(binding, &sample, label);
     }
     /* A rule does not miss the readings of a field that it never applied to. */

@@ -68,6 +68,12 @@ bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
 /* Whether only a * that has since been quoted can have matched the subject. */
 bool rule_was_narrowed(const struct rule *rule, struct rule_subject subject);
 
+/* How a kept value, also of another rule, would compare for a series. */
+enum rule_fit { FIT_OTHER_TYPE, FIT_UNKNOWN, FIT_ENDS, FIT_CONTINUES };
+enum rule_fit rule_try_value(const struct rule_set *set,
+                             struct rule_series *series,
+                             const struct rule_value *kept);
+
 /* ==== Admission (rule_admission.c) ======================================== */
 
 /* As rule_claim_series(), within the limits. `key` has the series' tags. */
@@ -77,7 +83,7 @@ struct rule_series *rule_admit_series(struct rule_set *set, struct rule *rule,
 
 /* ==== Rules that cannot fire (rule_watch.c) =============================== */
 
-/* For a value that a threshold cannot be compared with. */
+/* For a value that its rule cannot be compared with. */
 void rule_note_misfit(const struct rule_binding *binding,
                       const struct rule_sample *sample, const char *label);
 /* For a review of late rows that has finished, or that keeps failing. */
@@ -179,6 +185,7 @@ struct rule_words {
     const char *series;
     char unit[DISPLAY_UNIT_SIZE + 1];                /* after a space; or "" */
     char value[RULE_VALUE_SIZE + DISPLAY_UNIT_SIZE]; /* with the unit */
+    char shown[RULE_VALUE_SIZE + DISPLAY_UNIT_SIZE]; /* the same, rounded */
 };
 
 /* Truncates between UTF-8 characters. */
@@ -189,6 +196,9 @@ void rule_value_keep(struct rule_value *kept, const struct series_value *value);
 double rule_value_number(const struct rule_value *kept);
 /* Returns `out`. */
 const char *rule_number_text(double number, char out[RULE_VALUE_SIZE]);
+/* Rounds it for people, but never to or across a threshold. Returns `out`. */
+const char *rule_number_round(const struct rule_setting *setting, double number,
+                              char out[RULE_VALUE_SIZE]);
 struct rule_words rule_series_words(const struct rule_set *set,
                                     const struct rule_series *series);
 
@@ -215,6 +225,19 @@ void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
 /* Ends its alerts, and leaves it to rule_state_sweep(). */
 void rule_series_retire(struct rule_set *set, struct rule_series *series,
                         const char *reason);
+
+/* ==== Further news of an alert (rule_updates.c) =========================== */
+
+/* Adds to the report of an end that a rule still fires for the series. */
+void rule_update_end(struct rule_set *set, const struct rule_series *series,
+                     struct rule_report *report);
+/* Notes the value with which `firing` is being sent. */
+void rule_update_begin(struct rule_series *series);
+bool rule_is_much_worse(const struct rule_series *series, double value,
+                        double told);
+/* For a value of a firing series. Tells people if it is much worse. */
+void rule_update_value(struct rule_set *set, struct rule_series *series,
+                       double value);
 
 /* ==== Lost readings (rule_readings.c) ===================================== */
 

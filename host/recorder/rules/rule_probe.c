@@ -13,6 +13,7 @@
 #include "settings.h"
 
 #define JUMP_MIN      30 /* exceeds the pull-down of a thawed freezer */
+#define JITTER_SHARE  10 /* a broken probe stays within a tenth of its jump */
 #define RESET_CELSIUS 85 /* a DS18B20 that has lost power */
 
 enum verdict {
@@ -48,6 +49,9 @@ static bool has_digits_of_code(double value) {
                 return true;
             }
         }
+        if (decimals == 1 && whole == 8888) { /* all segments of a display */
+            return true;
+        }
         /* 99.9 is a full battery. */
         return (value <= -99 || value > 100) && whole < 1e15 &&
                is_about(whole + 1, pow(10, round(log10(whole))));
@@ -74,13 +78,18 @@ static bool is_outside(double value, double low, double high) {
 
 /* ---- judging ------------------------------------------------------------ */
 
-enum quantity { QUANTITY_OTHER, QUANTITY_TEMPERATURE, QUANTITY_LOAD };
+enum quantity {
+    QUANTITY_OTHER,
+    QUANTITY_TEMPERATURE,
+    QUANTITY_LOAD,
+    QUANTITY_LIGHT
+};
 
 static enum quantity find_quantity(const struct rule_set *set,
                                    const struct rule_series *series) {
     static const char *const temperatures[] = {"temp", "temperature", NULL};
-    static const char *const loads[] = {"power", "current", "illuminance",
-                                        "lux", NULL};
+    static const char *const loads[] = {"power", "current", NULL};
+    static const char *const lights[] = {"illuminance", "lux", NULL};
     const struct rule_subject subject = rule_state_subject(&set->state, series);
     struct display_name name = {0};
 
@@ -95,9 +104,19 @@ static enum quantity find_quantity(const struct rule_set *set,
     if (series_is_named(subject.stream, subject.series, loads)) {
         return QUANTITY_LOAD;
     }
+    if (series_is_named(subject.stream, subject.series, lights)) {
+        return QUANTITY_LIGHT;
+    }
     return series_is_named(subject.stream, subject.series, temperatures)
                ? QUANTITY_TEMPERATURE
                : QUANTITY_OTHER;
+}
+
+/* A house can export 127 W, and the sun saturates a light sensor. */
+static bool is_code_of(enum quantity quantity, double value) {
+    return is_code(value) &&
+           !(quantity == QUANTITY_LOAD && fabs(value) < 1000) &&
+           !(quantity == QUANTITY_LIGHT && value > 0 && value <= 0x1p16);
 }
 
 /* `low` and `high` include the thresholds, and `value` is outside them. */
@@ -112,8 +131,9 @@ static enum verdict judge_jump(const struct rule_set *set,
         probe->changes == RULE_RESTLESS_CHANGES && probe->low > 0;
 
     /* A dimmer or a valve moves from 0 to the end of its scale. */
-    if (is_code(value) && !(value > 0 && value < 1000 && probe->low == 0 &&
-                            quantity != QUANTITY_TEMPERATURE)) {
+    if (is_code_of(quantity, value) &&
+        !(value > 0 && value < 1000 && probe->low == 0 &&
+          quantity != QUANTITY_TEMPERATURE)) {
         return VERDICT_CODE;
     }
     if (quantity == QUANTITY_TEMPERATURE) {
@@ -121,14 +141,15 @@ static enum verdict judge_jump(const struct rule_set *set,
             (fabs(limit) < 50 && (value < -60 || value > 500))) {
             return VERDICT_CODE;
         }
-        return value < low - margin || value > high + 3 * margin
+        return value < low - fmax(high - low, JUMP_MIN / 2.0) ||
+                       value > high + 3 * margin
                    ? VERDICT_JUMP
                    : VERDICT_READING;
     }
-    return quantity != QUANTITY_LOAD && (value < low - margin ||
-                                         (is_restless && value > 100 * high) ||
-                                         (is_reset_value(value) &&
-                                          probe->last != roundf(probe->last)))
+    return quantity == QUANTITY_OTHER && (value < low - margin ||
+                                          (is_restless && value > 100 * high) ||
+                                          (is_reset_value(value) &&
+                                           probe->last != roundf(probe->last)))
                ? VERDICT_JUMP
                : VERDICT_READING;
 }
@@ -144,7 +165,8 @@ static enum verdict judge_value(const struct rule_set *set,
     double high = fmax(limit, clear);
 
     if (!probe->has_range) {
-        return value < fmin(low - JUMP_MIN, 0) && is_code(value)
+        return value < fmin(low - JUMP_MIN, 0) &&
+                       is_code_of(find_quantity(set, series), value)
                    ? VERDICT_CODE
                    : VERDICT_READING;
     }
@@ -171,6 +193,19 @@ void rule_probe_learn(struct rule_probe *probe, double value) {
     probe->has_range = true;
 }
 
+/* A tank or a load can rise to a steady level, so that needs no more proof. */
+static bool stays_doubted(const struct rule_set *set,
+                          const struct rule_series *series, double value) {
+    const struct rule_probe *probe = &series->probe;
+
+    return probe->is_doubted &&
+           fabs(value - probe->doubted) <
+               fabs(probe->doubted - probe->last) / JITTER_SHARE &&
+           (probe->doubted < 0 ||
+            (probe->is_jump &&
+             find_quantity(set, series) == QUANTITY_TEMPERATURE));
+}
+
 bool rule_probe_examine(const struct rule_set *set, struct rule_series *series,
                         const struct rule_sample *sample) {
     struct rule_probe *probe = &series->probe;
@@ -181,10 +216,14 @@ bool rule_probe_examine(const struct rule_set *set, struct rule_series *series,
         return true;
     }
     /* A value that starts a condition is believed: the alert shows it. */
-    if ((!probe->has_range || fabs(value - probe->last) > JUMP_MIN) &&
-        !(sample->meets_limit &&
-          (series->phase != RULE_FIRING || !probe->has_range))) {
-        verdict = judge_value(set, series, value);
+    if (!sample->meets_limit ||
+        (series->phase == RULE_FIRING && probe->has_range)) {
+        if (stays_doubted(set, series, value)) {
+            return false;
+        }
+        if (!probe->has_range || fabs(value - probe->last) > JUMP_MIN) {
+            verdict = judge_value(set, series, value);
+        }
     }
     if (verdict == VERDICT_READING ||
         (verdict == VERDICT_JUMP && probe->is_doubted && probe->is_jump &&

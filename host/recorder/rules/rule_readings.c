@@ -206,13 +206,15 @@ struct rule_report rule_readings_report(struct rule_set *set,
                    series->unknown_s != 0 ? "valid " : "");
     rule_text_copy(words.value[0] != '\0' ? words.value : "unknown",
                    report.value, sizeof report.value);
+    rule_text_copy(words.shown, report.shown, sizeof report.shown);
     if (series->probe.is_doubted) {
         char number[RULE_VALUE_SIZE];
 
         (void)snprintf(report.remark, sizeof report.remark,
                        "; it now sends %s, which looks like an error code, so "
                        "check the probe",
-                       rule_number_text(series->probe.doubted, number));
+                       rule_number_round(series->rule->setting,
+                                         series->probe.doubted, number));
     }
     widen_audience(set, series, false, &report);
     return report;
@@ -241,6 +243,8 @@ void rule_readings_end_loss(struct rule_set *set, struct rule_series *series,
         } else {
             (void)snprintf(report.statement, sizeof report.statement, " is %s",
                            words.value);
+            rule_text_copy(words.shown, report.shown, sizeof report.shown);
+            rule_update_end(set, series, &report);
         }
         alert_store_end(&set->hook->alerts, rule_readings_key(set, series),
                         wall_clock_s());
@@ -368,9 +372,37 @@ bool rule_readings_is_stale(const struct rule_set *set,
            hold_s != 0 && age_s > hold_s;
 }
 
-/* A device may be off outside the schedule, so it gets the time to report. */
-static bool is_expected(const struct rule_set *set,
-                        const struct rule_series *series, int64_t now_s) {
+/*
+ * Narrows the window to the second condition. A condition that is stuck, or
+ * that keeps changing, must not hide a loss for long.
+ */
+static void apply_partner(struct rule_set *set, struct rule_series *series,
+                          int64_t now_s, struct rule_window *window) {
+    const struct rule_series *partner = rule_partner_find(set, series);
+    const struct gate_change *last;
+
+    if (partner == NULL || partner->gate->changes.count == 0) {
+        return;
+    }
+    last = &partner->gate->changes.items[partner->gate->changes.count - 1];
+    if (!last->is_met) {
+        bool has_stopped_too =
+            partner->seen_s <= series->seen_s + TOGETHER_S &&
+            strcmp(rule_state_subject(&set->state, partner).stream,
+                   rule_state_subject(&set->state, series).stream) == 0;
+
+        window->is_open &=
+            has_stopped_too || now_s - partner->seen_s > GOVERNING_MAX_S;
+    } else if (partner->gate->changes.count > 1 &&
+               last->time_ms - last[-1].time_ms > UNKNOWN_MAX_S * 1000 &&
+               now_s - series->seen_s < GOVERNING_MAX_S) {
+        window->start_s = rule_max(window->start_s, last->time_ms / 1000);
+    }
+}
+
+/* A device may be off while its gate is closed, so it gets time to report. */
+static bool is_expected(struct rule_set *set, struct rule_series *series,
+                        int64_t now_s) {
     struct rule_window window;
     int64_t open_s;
     int64_t wait_s;
@@ -383,6 +415,7 @@ static bool is_expected(const struct rule_set *set,
         return false;
     }
     window = rule_find_window(set, series->rule, now_s);
+    apply_partner(set, series, now_s, &window);
     open_s = now_s - window.start_s;
     if (!window.is_open || open_s >= window.end_s - now_s) {
         return window.is_open;
@@ -402,8 +435,8 @@ static bool is_sparse(const struct rule_series *series) {
            series->unknown_s - series->last_ms / 1000 <= UNKNOWN_MAX_S;
 }
 
-static bool has_lost_readings(const struct rule_set *set,
-                              const struct rule_series *series, int64_t now_s) {
+static bool has_lost_readings(struct rule_set *set, struct rule_series *series,
+                              int64_t now_s) {
     int64_t held_s = rule_min(rule_series_held_s(series, now_s),
                               rule_series_awaited_s(set, series, now_s));
     int64_t hold_s;

@@ -16,7 +16,9 @@
 #define BURST_MAX_S     300  /* or only outages would start a fast sender's */
 #define AWAIT_MIN_S     3600 /* for a row that a short downtime has cost */
 #define UNDATED_PAUSE_S 2    /* ends the backlog of a file without timestamps */
-#define IMPORT_WAIT_S   600  /* for the late rows of other series to end */
+#define GAP_MIN_S       7200 /* of a gap that a buffer may fill days later */
+#define GAP_KEPT_S      86400
+#define IMPORT_WAIT_S   600 /* for the late rows of other series to end */
 
 /* ---- the sender's delay ------------------------------------------------- */
 
@@ -181,6 +183,22 @@ static void note_lateness(struct rule_set *set, struct rule_series *series,
         (series->late != NULL && rule_late_continues_import(series, row));
 }
 
+/* A device may send a live row before its buffer. A short gap can follow. */
+static void note_gap(struct rule_set *set, struct rule_series *series,
+                     const struct rule_row *row) {
+    int64_t *gap_s = series->gap_s;
+    int64_t from_s = series->last_ms / 1000;
+    int64_t to_s = row->time_ms / 1000;
+
+    if (from_s > 0 && !rule_time_is_unset(series->last_ms) &&
+        (to_s - from_s > gap_s[1] - gap_s[0] ||
+         from_s - gap_s[1] > GAP_KEPT_S)) {
+        gap_s[0] = from_s;
+        gap_s[1] = to_s;
+        rule_state_touch(&set->state, series);
+    }
+}
+
 static void note_arrival(struct rule_set *set, struct rule_series *series,
                          const struct rule_row *row) {
     int64_t idle_s = llabs(row->now_s - series->seen_s);
@@ -260,8 +278,10 @@ static void hold_until_row(struct rule_set *set, struct rule_series *series,
 
 static inline void note_worst(struct rule_set *set, struct rule_series *series,
                               double number) {
-    if (series->phase != RULE_OK &&
-        rule_is_worse(series->rule->setting, number, series->worst)) {
+    if (series->phase == RULE_FIRING) {
+        rule_update_value(set, series, number);
+    } else if (series->phase != RULE_OK &&
+               rule_is_worse(series->rule->setting, number, series->worst)) {
         series->worst = number;
         rule_state_touch(&set->state, series);
     }
@@ -432,9 +452,13 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
     }
     /* Pollers and brokers repeat a reading, whose age is then no delay. */
     if (row->time_ms == series->last_ms && confirms_phase(series, sample)) {
-        note_worst(set, series, sample->number);
         rule_value_keep(&series->value, sample->value);
+        note_worst(set, series, sample->number);
         return;
+    }
+    if (row->time_ms - series->last_ms > GAP_MIN_S * 1000 && !is_first &&
+        !series->is_late) {
+        note_gap(set, series, row);
     }
     note_lateness(set, series, row);
     if (series->is_late) {

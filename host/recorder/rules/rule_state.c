@@ -252,6 +252,14 @@ static void parse_uploads(struct rule_series *series, char *text) {
     }
 }
 
+static void print_gap(struct rule_state *state, const int64_t gap_s[2]) {
+    if (gap_s[1] != 0) {
+        state->needs_rewrite |=
+            state_file_print(&state->records, "gap\t%" PRId64 "\t%" PRId64 "\n",
+                             gap_s[0], gap_s[1]) != QRES_OK;
+    }
+}
+
 static void print_load(struct rule_state *state, const struct late_load *load) {
     if (load != NULL) {
         state->needs_rewrite |=
@@ -323,6 +331,7 @@ static void print_series(struct rule_state *state, struct rule_series *series,
     print_timing(state, series);
     print_values(state, series);
     print_load(state, series->late);
+    print_gap(state, series->gap_s);
     print_uploads(state, series);
     rule_gate_print(state, series, is_complete);
     series->is_unknown_saved = series->unknown_s != 0;
@@ -401,6 +410,11 @@ void rule_state_parse(struct rule_state *state,
             state->listening_s = times_s[0];
             state->saved_s = times_s[1];
             state->downtime_s = times_s[2];
+        } else if (strcmp(line, "gap") == 0 && series != NULL) {
+            if (parse_numbers(fields[1], times_s, 2)) {
+                memcpy(series->gap_s, times_s, sizeof series->gap_s);
+            }
+            previous = series;
         } else if (strcmp(line, "uploads") == 0 && series != NULL) {
             parse_uploads(series, fields[1]);
             previous = series;

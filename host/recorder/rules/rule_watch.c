@@ -20,7 +20,7 @@
 #define QUOTATION_SIZE 140
 #define TITLE_SIZE     160
 
-/* The first series of a rule that has sent only text for a threshold. */
+/* The first series of a rule whose values have the wrong type. */
 struct rule_misfit {
     int64_t seen_s;
     int64_t noticed_s; /* in the run; or -1 */
@@ -72,8 +72,9 @@ void rule_note_misfit(const struct rule_binding *binding,
     char text[RULE_VALUE_SIZE];
 
     /* A pattern also matches fields that are meant to be text. */
-    if (sample->value->type != SERIES_STRING ||
-        (binding->is_pattern && !has_decimal_comma(sample->value->text)) ||
+    if ((sample->value->type == SERIES_STRING
+             ? binding->is_pattern && !has_decimal_comma(sample->value->text)
+             : binding->is_pattern || sample->is_unknown) ||
         !(rule->misfit == NULL ? choose_misfit(rule, row->stream, label, 0)
                                : is_misfit(rule, row->stream, label))) {
         return;
@@ -203,11 +204,18 @@ static void review_misfit(struct rule_set *set, struct rule *rule,
     const char *cause = STATE_PATH(PREFIX "%s:%s:%s", subject.rule,
                                    subject.stream, subject.series);
     const char *series = cause + strlen(PREFIX) + strlen(subject.rule) + 1;
+    struct rule_series *known = rule_state_find(&set->state, &subject);
 
     misfit->noticed_s = misfit->noticed_s < 0 ? run_s : misfit->noticed_s;
-    if (rule_state_find(&set->state, &subject) != NULL) {
+    /* Under a threshold, a known series loses its readings instead. */
+    if (known != NULL &&
+        (known->rule == NULL ||
+         rule_try_value(set, known, &known->value) != FIT_OTHER_TYPE)) {
         end_problem(set->hook, cause, "checks a further series",
-                    STATE_PATH(": %s no longer sends text", series));
+                    STATE_PATH(": %s no longer sends %s", series,
+                               rule->setting->comparison->is_for_states
+                                   ? "another type"
+                                   : "text"));
         forget_misfit(rule);
     } else if (wall_clock_s() - misfit->seen_s > MISFIT_GONE_S &&
                run_s >= ROWS_WAIT_S) {
@@ -216,11 +224,18 @@ static void review_misfit(struct rule_set *set, struct rule *rule,
         forget_misfit(rule);
     } else if (run_s - misfit->noticed_s >= ROWS_WAIT_S &&
                misfit->value[0] != '\0' && rule->match == MATCH_VALUE) {
-        raise_problem(set->hook, rule, cause, true,
-                      STATE_PATH("%.100s sends text such as \"%s\", as others "
-                                 "may; make it send numbers, or exclude it "
-                                 "with a tag",
-                                 series, misfit->value));
+        raise_problem(
+            set->hook, rule, cause,
+            known == NULL || rule_count_series(rule) > 1,
+            known != NULL
+                ? STATE_PATH(
+                      "%.100s sends \"%s\", which has another type than the "
+                      "rule's value; check the sensor and that value",
+                      series, misfit->value)
+                : STATE_PATH("%.100s sends text such as \"%s\", as others "
+                             "may; make it send numbers, or exclude it "
+                             "with a tag",
+                             series, misfit->value));
     }
 }
 
@@ -235,7 +250,8 @@ static const char *find_problem(const struct rule *rule,
                "raise that limit, or remove tags whose values keep changing";
     }
     if (!rule->is_overfull && rule->match != MATCH_VALUE &&
-        (rule->setting->is_no_data || rule->lost_count != 0)) {
+        (rule->setting->is_no_data || rule->lost_count != 0 ||
+         (rule->misfit != NULL && rule->setting->comparison->is_for_states))) {
         return NULL;
     }
     if (problem == text && rule->match == MATCH_FIELD && rule->misfit != NULL &&
