@@ -349,10 +349,14 @@ describe_member(const struct notifier_target *target,
                                                   !entry->is_single,
                                      .is_flapping = progress->is_interim};
     struct notify_worst worst = progress->tally.worst;
+    /* The present report of a rule would make it an ordinary reminder. */
+    bool is_update =
+        !progress->tally.is_reminder &&
+        strstr(entry->notification.title, TITLE_MUCH_WORSE) != NULL;
 
     notifier_describe(target->notifier, entry,
-                      entry->notification.repeat != 0 ||
-                          entry->pacing.flapping_ms != 0,
+                      !is_update && (entry->notification.repeat != 0 ||
+                                     entry->pacing.flapping_ms != 0),
                       present);
     grouping_keep_worst(&worst, &present->worst);
     memcpy(part.worst, worst.text, sizeof part.worst);

@@ -63,6 +63,10 @@ static void identify_entry(struct notifier *notifier,
          strcmp(latest->notification.text, own->text) == 0)) {
         own->id = latest->notification.id;
         own->repeat = latest->notification.repeat + 1;
+        /* News for people must not postpone the reminders of programs. */
+        if (event->reach == EVENT_TALLY) {
+            entry->sent_s = latest->sent_s;
+        }
     }
 }
 

@@ -17,7 +17,6 @@
 #include "wall_clock.h"
 
 #define FIRINGS_MAX 30 /* per minute; only a rule without `for` flaps so fast */
-#define WORSENED_S  900 /* outlasts the wait of a grouped message */
 
 /* ---- values ------------------------------------------------------------- */
 
@@ -167,10 +166,6 @@ static void report_extent(const struct rule_series *series, const char *unit,
             report->remark, sizeof report->remark, " (lasted %s%s%s)",
             alert_duration(report->duration_s, text),
             comparison->is_for_states ? "" : RULE_WORST_WORDS, report->worst);
-    } else if (llabs(wall_clock_s() - series->worsened_s) < WORSENED_S) {
-        report->heading = TITLE_MUCH_WORSE;
-        (void)snprintf(report->remark, sizeof report->remark,
-                       " (worst value %s)", report->worst);
     }
 }
 
@@ -215,8 +210,6 @@ static struct rule_report report_phase(const struct rule_set *set,
                        setting->comparison->phrase, setting->limit_text,
                        words.unit);
         rule_text_copy(words.value, report.value, sizeof report.value);
-        rule_text_copy(report.statement, report.headline,
-                       sizeof report.headline);
     }
     return report;
 }
@@ -419,7 +412,6 @@ void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
     rule_state_touch(&set->state, series);
     if (phase == RULE_FIRING) {
         series->rule->fired_count += !(series->is_late && series->is_backlog);
-        series->worsened_s = 0;
         series->is_withheld = series->is_backlog && series->late != NULL;
         rule_series_list(set, series);
         if (series->gate != NULL) {
@@ -495,7 +487,6 @@ static void describe_past(const struct rule_set *set,
 
     series->gate = &gate;
     series->loss = LOSS_NONE;
-    series->worsened_s = 0;
     series->since_ms = excursion->start_ms;
     series->ended_ms = excursion->end_ms;
     series->worst = excursion->worst;

@@ -110,20 +110,19 @@ struct rule_series {
     uint32_t burst_s;       /* the length of the last burst so far */
     uint32_t pause_s;       /* before the last burst of rows */
     uint32_t
-        delays_s[2];    /* of the first row of that burst, and the one before */
-    int64_t since_ms;   /* the timestamp at which the condition began */
-    int64_t last_ms;    /* that of the last sample */
-    int64_t newest_ms;  /* later than that if the clock was set back */
-    int64_t seen_s;     /* the arrival of the last sample; 0: none */
-    int64_t behind_ms;  /* of an older sample since then */
-    int64_t behind_s;   /* its arrival; or 0 */
-    int64_t unknown_s;  /* the first unknown value since then; or 0 */
-    int64_t lost_s;     /* when the loss was reported, or last covered; or 0 */
-    int64_t ended_ms;   /* the end of its latest alert; or 0 */
-    double worst;       /* since the condition began */
-    double told;        /* the value of the last of those reports */
-    int64_t worsened_s; /* when that was an update of this alert; or 0 */
-    int64_t gap_s[2]; /* the ends of a recent gap between live samples; or 0 */
+        delays_s[2];   /* of the first row of that burst, and the one before */
+    int64_t since_ms;  /* the timestamp at which the condition began */
+    int64_t last_ms;   /* that of the last sample */
+    int64_t newest_ms; /* later than that if the clock was set back */
+    int64_t seen_s;    /* the arrival of the last sample; 0: none */
+    int64_t behind_ms; /* of an older sample since then */
+    int64_t behind_s;  /* its arrival; or 0 */
+    int64_t unknown_s; /* the first unknown value since then; or 0 */
+    int64_t lost_s;    /* when the loss was reported, or last covered; or 0 */
+    int64_t ended_ms;  /* the end of its latest alert; or 0 */
+    double worst;      /* since the condition began */
+    double told;       /* the value of the last of those reports */
+    int64_t gap_s[2];  /* the ends of a recent gap between live samples; or 0 */
     struct late_load *late; /* or NULL */
     struct rule_probe probe;
     struct rule_gate *gate; /* for a schedule or a second condition; or NULL */

@@ -8,7 +8,6 @@
 #include "notification.h"
 #include "rule_late_private.h"
 #include "settings.h"
-#include "wall_clock.h"
 
 #define TOLD_MAX   4       /* the start of an alert, and three updates */
 #define RELAPSE_MS 3600000 /* a flapping alert must not repeat its updates */
@@ -109,6 +108,25 @@ bool rule_is_much_worse(const struct rule_series *series, double value,
            fabs(told - limit) + fmax(room, fabs(limit) / 4);
 }
 
+static void send_update(struct rule_set *set, struct rule_series *series) {
+    const struct alert_key key = rule_series_key(set, series);
+    struct rule_report report;
+
+    if (rule_set_report(set, &key, &report)) {
+        report.heading = TITLE_MUCH_WORSE;
+        rule_text_copy(report.statement, report.headline,
+                       sizeof report.headline);
+        (void)snprintf(report.remark, sizeof report.remark, " (worst value %s)",
+                       report.worst);
+        rule_series_send(set, series,
+                         (struct hook_event){.kind = "firing",
+                                             .key = key,
+                                             .is_repeat = true,
+                                             .reach = EVENT_TALLY,
+                                             .report = &report});
+    }
+}
+
 void rule_update_value(struct rule_set *set, struct rule_series *series,
                        double value) {
     if (series->told_count == 0) { /* an earlier run has sent `firing` */
@@ -125,7 +143,6 @@ void rule_update_value(struct rule_set *set, struct rule_series *series,
         !hook_is_silenced(set->hook, rule_series_key(set, series))) {
         series->told_count++;
         series->told = value;
-        series->worsened_s = wall_clock_s();
-        rule_series_report_present(set, series, EVENT_TALLY);
+        send_update(set, series);
     }
 }
