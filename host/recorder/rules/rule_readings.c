@@ -693,6 +693,36 @@ static bool is_same_device(const struct rule_set *set,
     return strcmp(names[0], names[1]) == 0;
 }
 
+/* Whether `no data` rules report every device of a silent stream. */
+static bool covers_stream(const struct rule_set *set,
+                          const struct alert *incident) {
+    const struct behaviour_table *table =
+        behaviour_set_claim(set->hook->behaviours, incident->key.stream);
+    struct name_table devices = {0};
+    bool is_complete;
+
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        const struct rule_series *series = &set->state.series.items[i];
+        struct rule_subject subject;
+        struct qres_cell device;
+
+        if (!reports_no_data(series) &&
+            !governs_outage(series, incident->start_s)) {
+            continue;
+        }
+        subject = rule_state_subject(&set->state, series);
+        device = qres_cell_of(incident_find_device(subject.series));
+        if (strcmp(subject.stream, incident->key.stream) == 0 &&
+            name_table_find(&devices, device) == NAME_NONE) {
+            (void)name_table_add(&devices, device);
+        }
+    }
+    is_complete = table != NULL && devices.count != 0 &&
+                  devices.count >= table->keys.count;
+    name_table_free(&devices);
+    return is_complete;
+}
+
 bool rule_readings_cover_incident(const struct rule_set *set,
                                   const struct alert *incident) {
     /* Any other text names further devices or columns. */
@@ -712,5 +742,5 @@ bool rule_readings_cover_incident(const struct rule_set *set,
             return true;
         }
     }
-    return false;
+    return incident->key.series[0] == '\0' && covers_stream(set, incident);
 }
