@@ -160,14 +160,13 @@ def a_crash_is_reported_once_with_its_start_and_length(site):
     expect(len(site.gaps()), 2)
 
 
-def planned_and_brief_stops_are_no_gaps(site):
+def brief_stops_and_copies_are_no_gaps(site):
     site.begin()
     site.run(2 * MINUTE, "k t=1", step_s=20)
     site.restart(MINUTE, crash=True)
     site.run(HOUR + 4 * MINUTE, step_s=MINUTE)
     site.restart(MINUTE, crash=True)
-    site.restart(2 * DAY)
-    assert "recording was stopped for 48 h 0 min" in site.log, site.log
+    site.restart(9 * MINUTE)
     site.kill()
     site.state.rename(site.folder / "original")
     shutil.copytree(site.folder / "original", site.state,
@@ -175,6 +174,31 @@ def planned_and_brief_stops_are_no_gaps(site):
     site.set_clock(site.now_s + DAY)
     site.start("--config", "q.ini")
     expect((site.told(), site.gaps()), ([], []))
+
+
+def a_long_stop_is_reported_to_people(site):
+    program = site.folder / "program"
+    program.write_text('#!/bin/sh\necho "$1" >> "$0.calls"\n')
+    program.chmod(0o755)
+    site.begin(extra=f"exec = {program}")
+    site.stop()
+    start_s = site.now_s
+    site.set_clock(start_s + 2 * DAY)
+    site.start("--config", "q.ini")
+    expect(expect_gap(site, start_s, 2 * DAY)["title"], "Recording was stopped")
+    # A UPS shuts down a machine whose clock then resumes where it was saved.
+    site.stop()
+    start_s = site.now_s
+    site.edit_note(boot=1)
+    site.set_clock(site.now_s + 9 * HOUR)
+    site.step_clock(-9 * HOUR)
+    site.start("--config", "q.ini")
+    site.run(3 * MINUTE, step_s=MINUTE)
+    expect(site.told(), [])
+    site.step_clock(9 * HOUR)
+    site.run(2, step_s=1)
+    assert "machine was shut down" in expect_gap(site, start_s, 9 * HOUR)["text"]
+    assert not program.with_suffix(".calls").exists()
 
 
 def an_idle_recorder_rarely_writes(site):
@@ -217,10 +241,11 @@ def a_crash_loop_sends_few_messages(site):
         site.restart(20, crash=True)
         site.advance(site.now_s + 1)
     assert "times in a row" in site.news()[0]["text"]
-    for _ in range(8):
+    for _ in range(5):
         site.restart(5 * MINUTE, crash=True)
+        site.run(5 * MINUTE, "k t=1", step_s=MINUTE)
     expect(site.told(), [])
-    site.run(10 * MINUTE, step_s=MINUTE)
+    site.run(30 * MINUTE)
     expect(site.told(), [("interrupted", "gap")])
     assert site.gaps()[-1][1] > 40 * MINUTE, site.gaps()
 
@@ -555,7 +580,8 @@ def other_inputs_report_their_limits(site):
 
 CASES = [
     a_crash_is_reported_once_with_its_start_and_length,
-    planned_and_brief_stops_are_no_gaps,
+    brief_stops_and_copies_are_no_gaps,
+    a_long_stop_is_reported_to_people,
     an_idle_recorder_rarely_writes,
     a_gap_waits_for_the_clock_to_be_set,
     a_crash_loop_sends_few_messages,

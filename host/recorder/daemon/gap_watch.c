@@ -25,22 +25,27 @@
 #define NOTE_TEXT_SIZE         (NOTE_SIZE - 9) /* before the checksum line */
 #define SLOT_COUNT             64
 
-#define BUSY_NOTE_S   60
-#define IDLE_NOTE_S   300
-#define GAP_MIN_S     90 /* longer than a restart */
-#define STABLE_RUN_S  120
-#define LOOP_CRASHES  3
-#define LOOP_REPORT_S 3600
-#define CATCH_UP_S    15
-#define LONG_STOP_S   600
-#define CLOCK_WAIT_S  900   /* for NTP, if the clock is known to be wrong */
-#define CLOCK_WATCH_S 86400 /* for NTP, if the clock may be wrong */
+#define BUSY_NOTE_S       60
+#define IDLE_NOTE_S       300
+#define GAP_MIN_S         90 /* longer than a restart */
+#define STABLE_RUN_S      120
+#define LOOP_CRASHES      3
+#define LOOP_RUN_S        1800 /* such a run ends a series of crashes */
+#define LOOP_STEP_S       300  /* for each crash, between its reports */
+#define LOOP_REPORT_MIN_S 3600
+#define LOOP_REPORT_MAX_S 14400
+#define CATCH_UP_S        15
+#define LONG_STOP_S       600
+#define CLOCK_WAIT_S      900   /* for NTP, if the clock is known to be wrong */
+#define CLOCK_WATCH_S     86400 /* for NTP, if the clock may be wrong */
 
 static const char *const field_names[LIFE_FIELD_COUNT] = {
-    "owner", "inode", "boot",       "process",  "end",     "seen", "due",
-    "from",  "until", "resumed_ms", "rebooted", "crashes", "held", "reported"};
+    "owner",    "inode",   "boot",    "process", "end",
+    "seen",     "due",     "from",    "until",   "resumed_ms",
+    "rebooted", "stopped", "crashes", "held",    "reported"};
 
 enum run_end { END_UNKNOWN, END_STOP, END_RELOAD };
+enum gap_kind { GAP_SINGLE, GAP_LOOP, GAP_STOP };
 
 /* ---- the file ----------------------------------------------------------- */
 
@@ -139,7 +144,9 @@ static const char *word_length(int64_t length_s, char out[48]) {
 
 /* `end_s` is 0 if the clock does not tell it. */
 static void report_gap(struct hook *hook, int64_t start_s, int64_t end_s,
-                       const char *cause) {
+                       enum gap_kind kind, const char *cause) {
+    static const char *const verbs[] = {"interrupted", "interrupted repeatedly",
+                                        "stopped"};
     const struct alert_key key = unprotected_key(hook, "gap");
     bool has_start = start_s >= CLOCK_SET_S;
     char text[ALERT_TEXT_SIZE];
@@ -147,19 +154,42 @@ static void report_gap(struct hook *hook, int64_t start_s, int64_t end_s,
 
     (void)snprintf(
         text, sizeof text,
-        "recording was interrupted for %s%s%s: %s. Alerts may have been "
+        "recording was %s for %s%s%s: %s. Alerts may have been "
         "missed, and queued rows without timestamps have uncertain times, "
         "so check the site",
+        verbs[kind],
         end_s != 0 ? word_length(end_s - start_s, length)
                    : "an unknown time (the clock was wrong)",
         has_start ? " from about " : "",
         has_start ? UTC_TEXT(start_s, SECOND) : "", cause);
     alert_store_raise(&hook->alerts, key, has_start ? start_s : wall_clock_s(),
                       text);
+    /* A program does not expect an event after a stop. */
     hook_send(hook_for(hook, key),
-              &(struct hook_event){"interrupted", text, .key = key});
+              &(struct hook_event){
+                  "interrupted", text, .key = key,
+                  .reach = kind == GAP_STOP ? EVENT_LATE : EVENT_FOR_ALL,
+                  .title = kind == GAP_STOP ? "Recording was stopped" : NULL});
     alert_store_end(&hook->alerts, key, end_s);
     alert_store_flush(&hook->alerts, hook->loop);
+}
+
+/* A recorder without rules or people to notify may be run only at times. */
+static void report_stop(struct recorder *recorder, int64_t end_s) {
+    const int64_t *note = recorder->gaps.note;
+    char length[48];
+
+    if (recorder->settings.rules == NULL &&
+        recorder->settings.remotes == NULL) {
+        news("recording was stopped for %s from %s",
+             word_length(end_s - note[LIFE_FROM], length),
+             UTC_TEXT(note[LIFE_FROM], SECOND));
+        return;
+    }
+    report_gap(&recorder->hook, note[LIFE_FROM], end_s, GAP_STOP,
+               note[LIFE_REBOOTED] ? "the machine was shut down, by a person "
+                                     "or by a UPS in a power cut"
+                                   : "qresd was shut down");
 }
 
 static void report_crash(struct gap_watch *watch, struct hook *hook,
@@ -172,6 +202,7 @@ static void report_crash(struct gap_watch *watch, struct hook *hook,
                    "stop; its log may give the reason",
                    note[LIFE_CRASHES]);
     report_gap(hook, note[LIFE_FROM], end_s,
+               note[LIFE_CRASHES] >= LOOP_CRASHES ? GAP_LOOP : GAP_SINGLE,
                note[LIFE_CRASHES] >= LOOP_CRASHES ? loop
                : note[LIFE_REBOOTED] != 0
                    ? "the machine lost power or crashed"
@@ -204,6 +235,15 @@ static bool is_catching_up(const struct recorder *recorder, int64_t run_s) {
              llabs(recorder->gaps.tick_s - set->ready_s) < CATCH_UP_S));
 }
 
+/* The reports of a series of crashes become rarer as it goes on. */
+static bool is_report_due(const int64_t *note) {
+    int64_t age_s = llabs(wall_clock_s() - note[LIFE_REPORTED]);
+
+    return age_s >= LOOP_REPORT_MAX_S ||
+           (age_s >= LOOP_REPORT_MIN_S &&
+            age_s >= note[LIFE_CRASHES] * LOOP_STEP_S);
+}
+
 /*
  * Recording resumed a known time ago. When NTP sets the clock, the date of that
  * moment moves, and a restart that looked quick can turn out to be a long gap.
@@ -221,19 +261,23 @@ static void judge_gap(struct recorder *recorder) {
     note[LIFE_HELD] =
         (is_wrong && run_s < CLOCK_WAIT_S) ||
         (is_long && is_catching_up(recorder, run_s)) ||
-        (gap_watch_is_looping(watch) &&
-         (!is_long ||
-          llabs(wall_clock_s() - note[LIFE_REPORTED]) < LOOP_REPORT_S));
+        (note[LIFE_CRASHES] >= LOOP_CRASHES && run_s < LOOP_RUN_S &&
+         (!is_long || !is_report_due(note)));
     if (note[LIFE_HELD]) {
         return;
     }
     if (is_wrong || is_undated) {
-        if (note[LIFE_REBOOTED] || end_s < CLOCK_SET_S) {
+        if (!note[LIFE_STOPPED] &&
+            (note[LIFE_REBOOTED] || end_s < CLOCK_SET_S)) {
             report_crash(watch, &recorder->hook, 0);
         }
         note[LIFE_UNTIL] = 0;
     } else if (is_long) {
-        report_crash(watch, &recorder->hook, end_s);
+        if (note[LIFE_STOPPED]) {
+            report_stop(recorder, end_s);
+        } else {
+            report_crash(watch, &recorder->hook, end_s);
+        }
         note[LIFE_FROM] = note[LIFE_UNTIL] = end_s;
     }
     /* Only after a boot can the clock be behind, until it is set. */
@@ -258,25 +302,28 @@ static void continue_from(struct gap_watch *watch, const int64_t *last) {
     /* The earlier gap is still unreported, and the new one continues it. */
     bool is_open = last[LIFE_HELD] && last[LIFE_UNTIL] != 0;
     int64_t pause_s = wall_clock_s() - last[LIFE_SEEN];
-    char length[48];
+    bool is_series = is_open || (pause_s > -GAP_MIN_S && pause_s < LOOP_RUN_S);
 
     note[LIFE_REPORTED] = last[LIFE_REPORTED];
-    if (is_planned && is_same_boot) {
+    /* After a boot, a stop can turn out to be long once the clock is set. */
+    if (last[LIFE_END] == END_STOP && !is_open &&
+        (!is_same_boot || pause_s >= LONG_STOP_S)) {
+        note[LIFE_FROM] = last[LIFE_SEEN];
+        note[LIFE_UNTIL] = last[LIFE_SEEN] + LONG_STOP_S - GAP_MIN_S;
+        note[LIFE_REBOOTED] = !is_same_boot;
+        note[LIFE_STOPPED] = true;
+    } else if (is_planned && is_same_boot) {
         for (size_t i = LIFE_FROM; last[LIFE_UNTIL] != 0 && i <= LIFE_CRASHES;
              i++) {
             note[i] = last[i];
         }
-    } else if (!is_planned || is_open) {
+    } else {
+        note[LIFE_STOPPED] = is_planned && last[LIFE_STOPPED];
         note[LIFE_FROM] = last[is_open ? LIFE_FROM : LIFE_SEEN];
         note[LIFE_UNTIL] = last[is_open ? LIFE_UNTIL : LIFE_DUE];
-        note[LIFE_CRASHES] = last[LIFE_CRASHES] + !is_planned;
+        note[LIFE_CRASHES] = (is_series ? last[LIFE_CRASHES] : 0) + !is_planned;
         note[LIFE_REBOOTED] =
             !is_same_boot || (is_open && last[LIFE_REBOOTED] != 0);
-    }
-    if (last[LIFE_END] == END_STOP && pause_s >= LONG_STOP_S &&
-        last[LIFE_SEEN] >= CLOCK_SET_S) {
-        news("recording was stopped for %s from %s",
-             word_length(pause_s, length), UTC_TEXT(last[LIFE_SEEN], SECOND));
     }
 }
 
@@ -365,7 +412,7 @@ static void detect_pause(struct gap_watch *watch, struct hook *hook) {
     int64_t pause_s = uptime_s - watch->uptime_s;
 
     if (watch->uptime_s != 0 && pause_s >= GAP_MIN_S) {
-        report_gap(hook, wall_clock_s() - pause_s, wall_clock_s(),
+        report_gap(hook, wall_clock_s() - pause_s, wall_clock_s(), GAP_SINGLE,
                    "the machine was suspended, or qresd was frozen");
         watch->note[LIFE_UNTIL] = 0; /* it would look like a step by NTP */
     }
@@ -387,7 +434,7 @@ void gap_watch_tick(struct recorder *recorder, bool is_over) {
     if (note[LIFE_UNTIL] != 0) {
         judge_gap(recorder);
     }
-    if (measure_run_s(watch) >= STABLE_RUN_S) {
+    if (measure_run_s(watch) >= LOOP_RUN_S) {
         note[LIFE_CRASHES] = 0;
     }
     watch->tick_s = wall_clock_s();

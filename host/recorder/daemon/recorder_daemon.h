@@ -243,11 +243,12 @@ enum life_field {
     LIFE_END,
     LIFE_SEEN,
     LIFE_DUE,
-    /* These six describe the last interruption. */
+    /* These seven describe the last interruption. */
     LIFE_FROM,
     LIFE_UNTIL, /* 0 once it has been judged */
     LIFE_RESUMED,
     LIFE_REBOOTED,
+    LIFE_STOPPED,
     LIFE_CRASHES,
     LIFE_HELD,
     LIFE_REPORTED,
