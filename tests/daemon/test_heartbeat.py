@@ -147,7 +147,7 @@ def it_never_starts_without_the_broker(site):
 
 def it_stops_while_nobody_can_be_notified(site):
     service, hook = DeadMan(), Web(503)
-    site.start(*RULE, *service.options, *hook.options)
+    site.start(*RULE, *service.options, *hook.options, "--exec", "true")
     site.report(1, "a")
     site.wait(2 * MINUTE, 20)
     assert (service.count(site, 3 * MINUTE), state(site)) == (0, "withheld")
@@ -232,6 +232,18 @@ def the_daily_message_has_its_local_time(site):
         assert hook.kinds().count("watching") == count, hook.kinds()
 
 
+def the_daily_message_warns_of_problems(site):
+    hook = Web()
+    site.start(*RULE, "--rule", "typo: nowhere:x > 0", "--notify-daily", "12:05",
+               "--ntfy", f"http://{hook.place}/topic", TZ="UTC")
+    site.report(1, "a")
+    site.wait(6 * MINUTE, MINUTE)
+    start, daily = hook.accepted[0], hook.accepted[-1]
+    assert daily["title"] == "Daily check: 1 active alert, 1 of 2 rules in effect"
+    assert daily["tags"] == ["warning"] and "cannot fire: typo" in daily["message"]
+    assert start["title"].split(" is ")[0] in daily["message"], daily
+
+
 CASES = [
     it_is_regular_and_secret,
     *[it_stops_while_rows_cannot_be_written] * hasattr(resource, "prlimit"),
@@ -245,6 +257,7 @@ CASES = [
     the_check_sends_one,
     wrong_settings_are_refused,
     the_daily_message_has_its_local_time,
+    the_daily_message_warns_of_problems,
 ]
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@
 
 #include "remote_target.h"
 #include "unprotected.h"
+#include "utf8.h"
 #include "wall_clock.h"
 
 #define HEARTBEAT_CAUSE       "heartbeat"
@@ -131,30 +132,78 @@ static void tick_heartbeat(struct recorder *recorder, struct heartbeat *own) {
 
 /* ---- the daily message -------------------------------------------------- */
 
-static void count_open_alert(void *context, struct alert *alert) {
-    *(size_t *)context += alert->key.kind == ALERT_RULE ||
-                          alert->key.kind == ALERT_UNPROTECTED ||
-                          (alert->key.kind == ALERT_INCIDENT &&
-                           alert->incident.state == INCIDENT_REPORTED);
+struct daily_problems {
+    const struct display_names *names;
+    char text[HOOK_TEXT_SIZE - 100]; /* follows the counts */
+    size_t alert_count;
+    bool is_full;
+};
+
+static void name_problem(struct daily_problems *problems, const char *subject,
+                         const char *problem) {
+    const size_t used = strlen(problems->text);
+    const size_t room = sizeof problems->text - used;
+    const char *value = strstr(problem, " (value "); /* that of its start */
+    const size_t size =
+        value != NULL ? (size_t)(value - problem) : strcspn(problem, ";");
+
+    if ((size_t)snprintf(
+            problems->text + used, room, "; %s: %.*s", subject,
+            (int)utf8_prefix_size((const uint8_t *)problem, size, 100),
+            problem) >= room) {
+        problems->text[used] = '\0';
+        problems->is_full = true;
+    }
+}
+
+static void name_open_alert(void *context, struct alert *alert) {
+    struct daily_problems *problems = context;
+    struct display_name subject;
+
+    if (alert->key.kind == ALERT_RULE || alert->key.kind == ALERT_UNPROTECTED ||
+        (alert->key.kind == ALERT_INCIDENT &&
+         alert->incident.state == INCIDENT_REPORTED)) {
+        problems->alert_count++;
+        display_name_find(problems->names, alert->key.stream, alert->key.series,
+                          &subject);
+        name_problem(problems,
+                     alert->key.kind == ALERT_UNPROTECTED ? "recorder"
+                                                          : subject.name,
+                     alert->text);
+    }
 }
 
 static void send_daily_message(struct recorder *recorder) {
     const struct rule_set *rules = &recorder->rules;
+    const size_t total = rules->rules.count;
+    struct daily_problems problems = {.names = &recorder->hook.names};
     char text[HOOK_TEXT_SIZE];
-    char title[64];
-    size_t rule_count = 0;
-    size_t alert_count = 0;
+    char title[128];
+    size_t rule_count = total;
 
-    for (size_t i = 0; i < rules->rules.count; i++) {
-        rule_count += rule_explain(&rules->rules.items[i], text) == NULL;
+    alert_list_visit_active(&recorder->hook.alerts.list, name_open_alert,
+                            &problems);
+    for (size_t i = 0; i < total; i++) {
+        if (rule_explain(&rules->rules.items[i], text) != NULL) {
+            rule_count--;
+            name_problem(&problems, "cannot fire",
+                         rules->rules.items[i].setting->name);
+        }
     }
-    alert_list_visit_active(&recorder->hook.alerts.list, count_open_alert,
-                            &alert_count);
-    (void)snprintf(title, sizeof title, "Still watching %zu rule%s", rule_count,
-                   rule_count == 1 ? "" : "s");
+    if (problems.alert_count == 0 && rule_count == total) {
+        (void)snprintf(title, sizeof title, TITLE_ALL_WELL "%zu rule%s", total,
+                       total == 1 ? "" : "s");
+    } else {
+        (void)snprintf(
+            title, sizeof title,
+            "Daily check: %zu active alert%s, %zu of %zu rules in effect",
+            problems.alert_count, problems.alert_count == 1 ? "" : "s",
+            rule_count, total);
+    }
     (void)snprintf(text, sizeof text,
-                   "rules in effect: %zu of %zu; active alerts: %zu",
-                   rule_count, (size_t)rules->rules.count, alert_count);
+                   "rules in effect: %zu of %zu; active alerts: %zu%s%s",
+                   rule_count, total, problems.alert_count, problems.text,
+                   problems.is_full ? "; and more" : "");
     hook_send(&recorder->hook,
               &(struct hook_event){"watching", text, .key.stream = "recorder",
                                    .title = title});

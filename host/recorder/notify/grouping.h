@@ -85,6 +85,10 @@ struct grouping_list {
     char text[NOTIFICATION_MESSAGE_SIZE];
     size_t count;
     bool is_full;
+    /* The alerts that stay active beside those that the message ends. */
+    char others[200];
+    size_t other_count;
+    size_t named_count;
 };
 
 /* Extends the texts of a lone entry, unless they are complete; then false. */
@@ -100,6 +104,14 @@ void grouping_list_add(struct grouping_list *list,
 void grouping_word_many(const struct grouping_list *list,
                         const struct grouping_census *census,
                         struct outgoing_notification *out);
+/* Adds the worst value so far to the first line of a start. */
+void grouping_word_worst(struct outgoing_notification *out);
+/* Counts an alert that stays active, and names it if it fits. */
+void grouping_list_other(struct grouping_list *list,
+                         const struct notification *start);
+/* Puts those alerts before the message, and their number into the title. */
+void grouping_word_others(const struct grouping_list *list,
+                          struct outgoing_notification *out);
 /* Warns that the message may be outdated before the next one can be sent. */
 void grouping_word_delay(struct outgoing_notification *out);
 

@@ -17,7 +17,9 @@
 
 #define FLAPPING_STARTS 3
 #define SETTLE_MIN_MS   (5 * MINUTE_MS)
-#define STAY_DECAY      8 /* a stay is forgotten in so many times its length */
+/* A loose wire repeats more slowly, and its repair is not urgent news. */
+#define READINGS_SETTLE_MAX_MS (75 * MINUTE_MS)
+#define STAY_DECAY             8 /* forgotten in so many times its length */
 
 #define RARE_STARTS    5
 #define QUIET_GROUP_MS (180 * MINUTE_MS)
@@ -56,21 +58,18 @@ static bool remember(struct notifier *notifier, struct notify_history *history,
 
 /* The time without a change after which the present state is final. */
 static int64_t find_settle_ms(const struct notify_history *history) {
+    int64_t max_ms = history->expiry_ms - history->last_ms;
     int64_t settle_ms = history->stays_ms[history->is_end] * 3 / 2;
 
-    return settle_ms < SETTLE_MIN_MS   ? SETTLE_MIN_MS
-           : settle_ms > SETTLE_MAX_MS ? SETTLE_MAX_MS
-                                       : settle_ms;
+    return settle_ms < SETTLE_MIN_MS ? SETTLE_MIN_MS
+           : settle_ms > max_ms      ? max_ms
+                                     : settle_ms;
 }
 
 static void note_stay(struct notify_history *history, int64_t stay_ms) {
     int64_t *longest_ms = &history->stays_ms[history->is_end];
 
-    for (size_t i = 0; i < 2; i++) {
-        int64_t decayed_ms = history->stays_ms[i] - stay_ms / STAY_DECAY;
-
-        history->stays_ms[i] = decayed_ms > 0 ? decayed_ms : 0;
-    }
+    *longest_ms -= stay_ms / STAY_DECAY;
     *longest_ms = stay_ms > *longest_ms ? stay_ms : *longest_ms;
 }
 
@@ -93,7 +92,11 @@ static bool track_subject(struct notifier *notifier, struct notify_entry *model,
         ++history.start_count >= FLAPPING_STARTS) {
         history.since_ms = now_ms;
     }
-    (void)remember(notifier, &history, now_ms, SETTLE_MAX_MS);
+    (void)remember(notifier, &history, now_ms,
+                   is_end && model->notification.class == NOTIFY_RULE &&
+                           strcmp(model->notification.kind, "healthy") == 0
+                       ? READINGS_SETTLE_MAX_MS
+                       : SETTLE_MAX_MS);
     pacing->flapping_ms = history.since_ms;
     pacing->settle_ms = history.since_ms != 0 ? find_settle_ms(&history) : 0;
     return is_known && (is_end || is_excursion);

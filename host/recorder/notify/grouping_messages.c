@@ -7,10 +7,13 @@
 
 #include <string.h>
 
+#include "rule_report.h"
+
 #define SUMMARY_MIN_MS (15 * MINUTE_MS)
 #define SUMMARY_MAX_MS (240 * MINUTE_MS)
 /* A review queues a reminder a few seconds after it is due. */
 #define REMINDER_SLACK_MS MINUTE_MS
+#define OUTDATED_MS       (2 * MINUTE_MS) /* for the value in a start */
 
 /* At most 46 + 120 + 16 + 12 a day, of the 250 that ntfy.sh accepts. */
 #define MESSAGE_COST_MS    (12 * MINUTE_MS)
@@ -334,6 +337,16 @@ static void select_members(struct notifier_target *target,
     }
 }
 
+/* An end that has absorbed a start which no flapping holds. */
+static bool is_missed(const struct notifier_target *target,
+                      const struct notify_entry *entry) {
+    const struct notify_progress *progress = &entry->progress[target->lane];
+
+    return entry->notification.is_end && !progress->is_interim &&
+           progress->tally.count != 0 &&
+           progress->tally.urgency != URGENCY_NONE;
+}
+
 /* Sets `present` to the entry's texts, with the present value of a rule. */
 static struct notification_part
 describe_member(const struct notifier_target *target,
@@ -347,19 +360,36 @@ describe_member(const struct notifier_target *target,
                                      .excursion_count = progress->tally.count,
                                      .is_active = !entry->notification.is_end &&
                                                   !entry->is_single,
-                                     .is_flapping = progress->is_interim};
+                                     .is_flapping = progress->is_interim,
+                                     .is_missed = is_missed(target, entry)};
     struct notify_worst worst = progress->tally.worst;
+    const struct notification *own = &entry->notification;
+    const struct rule_setting *rule =
+        notify_route_find_rule(&target->notifier->queue, own->rule);
     /* The present report of a rule would make it an ordinary reminder. */
-    bool is_update =
-        !progress->tally.is_reminder &&
-        strstr(entry->notification.title, TITLE_MUCH_WORSE) != NULL;
+    const bool is_update = !progress->tally.is_reminder &&
+                           strstr(own->title, TITLE_MUCH_WORSE) != NULL;
+    const bool is_news =
+        is_update || (own->repeat == 0 && entry->pacing.flapping_ms == 0);
+    const bool is_outdated =
+        time_of_day_ms(target) - own->time_ms > OUTDATED_MS;
 
-    notifier_describe(target->notifier, entry,
-                      !is_update && (entry->notification.repeat != 0 ||
-                                     entry->pacing.flapping_ms != 0),
+    notifier_describe(target->notifier, entry, !is_news || is_outdated,
                       present);
+    if (is_update) {
+        present->notification.title = own->title;
+    }
+    if (is_news && part.excursion_count <= 1 &&
+        present->worst.text[0] != '\0') {
+        grouping_word_worst(present);
+    }
     grouping_keep_worst(&worst, &present->worst);
     memcpy(part.worst, worst.text, sizeof part.worst);
+    if (part.is_missed && rule != NULL && entry->pacing.sort != REPORT_ENDED) {
+        message_compose_missed(&target->notifier->hook->names, rule, &part,
+                               present->texts.title);
+        present->notification.title = present->texts.title;
+    }
     return part;
 }
 
@@ -377,11 +407,13 @@ static void merge_member(struct notification *message,
                          const struct notification *own,
                          const struct notification_part *part) {
     const bool is_over = own->is_end && !part->is_flapping;
-    const unsigned priority = rate_priority(own, is_over);
+    const bool is_relief = is_over && !part->is_missed;
+    const unsigned priority = rate_priority(own, is_relief);
 
-    if (priority > rate_priority(message, message->is_end)) {
-        message->priority = is_over ? priority : own->priority;
+    if (priority > rate_priority(message, notification_is_relief(message))) {
+        message->priority = is_relief ? priority : own->priority;
     }
+    message->has_missed |= part->is_missed;
     message->id =
         alert_hash(message->id + part->id, "") + own->id + part->is_flapping;
     message->is_end &= is_over;
@@ -404,10 +436,19 @@ static void merge_member(struct notification *message,
     }
 }
 
-/* Lists the members that are active, or else the others. */
+/* The order of the parts of a message. */
+enum member_rank { RANK_ACTIVE, RANK_MISSED, RANK_ENDED };
+
+static enum member_rank rank_member(const struct notifier_target *target,
+                                    const struct notify_entry *entry) {
+    return !entry->notification.is_end ? RANK_ACTIVE
+           : is_missed(target, entry)  ? RANK_MISSED
+                                       : RANK_ENDED;
+}
+
 static void list_members(const struct notifier_target *target,
-                         const struct grouping_census *census, bool are_active,
-                         struct grouping_list *list,
+                         const struct grouping_census *census,
+                         enum member_rank rank, struct grouping_list *list,
                          struct grouped_notification *out) {
     struct notification *message = &out->outgoing.notification;
 
@@ -415,11 +456,12 @@ static void list_members(const struct notifier_target *target,
          entry != NULL; entry = entry->next) {
         const struct notify_progress *progress = &entry->progress[target->lane];
         struct notification_part part = {.id = progress->tally.id,
-                                         .is_flapping = progress->is_interim};
+                                         .is_flapping = progress->is_interim,
+                                         .is_missed = is_missed(target, entry)};
         struct outgoing_notification present;
 
         if (!is_member(target, entry, out->lead) ||
-            entry->notification.is_end == are_active) {
+            rank_member(target, entry) != rank) {
             continue;
         }
         if (message->part_count == 0) {
@@ -432,6 +474,48 @@ static void list_members(const struct notifier_target *target,
             grouping_list_add(list, census, &present.notification, &part);
         }
         merge_member(message, &entry->notification, &part);
+    }
+}
+
+static bool are_peers(const struct notify_entry *a,
+                      const struct notify_entry *b) {
+    const char *rule = a->notification.rule;
+
+    return rule != NULL && b->notification.rule != NULL
+               ? strcmp(rule, b->notification.rule) == 0
+               : a->pacing.group != 0 && a->pacing.group == b->pacing.group;
+}
+
+/* Lists the alerts that stay active in the rules and groups with an end. */
+static void list_others(const struct notifier_target *target,
+                        const struct notify_entry *lead,
+                        struct grouping_list *list) {
+    const struct notify_entry *first = target->notifier->queue.first;
+    const struct notify_entry *ends[NOTIFICATION_PART_MAX];
+    size_t count = 0;
+
+    for (const struct notify_entry *entry = first;
+         entry != NULL && count < NOTIFICATION_PART_MAX; entry = entry->next) {
+        if (is_member(target, entry, lead) && entry->notification.is_end &&
+            (count == 0 || !are_peers(entry, ends[count - 1]))) {
+            ends[count++] = entry;
+        }
+    }
+    for (const struct notify_entry *entry = first; entry != NULL && count != 0;
+         entry = entry->next) {
+        size_t i = 0;
+
+        if (entry->later != NULL || entry->notification.is_end ||
+            entry->is_single || (entry->audience >> target->lane & 1) == 0 ||
+            is_member(target, entry, lead)) {
+            continue;
+        }
+        while (i < count && !are_peers(entry, ends[i])) {
+            i++;
+        }
+        if (i < count) {
+            grouping_list_other(list, &entry->notification);
+        }
     }
 }
 
@@ -449,8 +533,10 @@ void grouping_prepare(struct notifier_target *target, struct notify_entry *lead,
     select_members(target, lead, &census);
     out->lead = lead;
     message->part_count = 0;
-    list_members(target, &census, true, &list, out);
-    list_members(target, &census, false, &list, out);
+    list_others(target, lead, &list);
+    list_members(target, &census, RANK_ACTIVE, &list, out);
+    list_members(target, &census, RANK_MISSED, &list, out);
+    list_members(target, &census, RANK_ENDED, &list, out);
     if (census.count > 1) {
         grouping_word_many(&list, &census, &out->outgoing);
     } else if (!grouping_word_one(&target->notifier->hook->names,
@@ -458,6 +544,9 @@ void grouping_prepare(struct notifier_target *target, struct notify_entry *lead,
                                       message->repeat == 0,
                                   out->parts, &out->outgoing)) {
         message->id = lead->notification.id;
+    }
+    if (list.other_count != 0 && message->is_end) {
+        grouping_word_others(&list, &out->outgoing);
     }
     if (lead->progress[target->lane].funding == FUNDING_SHARED &&
         message->is_end && can_share(target, lead)) {

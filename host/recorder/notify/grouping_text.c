@@ -56,8 +56,9 @@ static const char *word_excursions(const struct notification_part *part,
                                    char out[PHRASE_SIZE]) {
     char time[MESSAGE_TIME_SIZE];
 
-    (void)snprintf(out, PHRASE_SIZE, "%u excursion%s since %s%s%s",
-                   part->excursion_count, plural(part->excursion_count),
+    (void)snprintf(out, PHRASE_SIZE, "%u %sexcursion%s since %s%s%s",
+                   part->excursion_count, part->is_flapping ? "new " : "",
+                   plural(part->excursion_count),
                    message_format_time(part->first_ms / 1000, time),
                    part->worst[0] != '\0' ? ", worst value " : "", part->worst);
     return out;
@@ -82,7 +83,13 @@ bool grouping_word_one(const struct display_names *names, bool has_flapped,
         return false;
     }
     if (part->is_flapping) {
-        message_compose_heading(names, own, "Flapping: ", texts.title);
+        bool is_loss =
+            own->rule != NULL &&
+            strcmp(own->kind, own->is_end ? "healthy" : "missing") == 0;
+
+        message_compose_heading(
+            names, own,
+            is_loss ? "Readings come and go: " : "Flapping: ", texts.title);
         append_text(texts.message, sizeof texts.message, "%s\n",
                     part->is_active
                         ? "The alert keeps returning, and is active now."
@@ -91,7 +98,8 @@ bool grouping_word_one(const struct display_names *names, bool has_flapped,
         append_text(texts.title, sizeof texts.title, "%.*s",
                     measure_line(own->title, TITLE_START_MAX), own->title);
     }
-    if (!part->is_flapping && has_untold(part)) {
+    if (!part->is_flapping && has_untold(part) &&
+        part->excursion_count > part->is_missed) {
         append_text(texts.title, sizeof texts.title, " (%u excursion%s)",
                     part->excursion_count, plural(part->excursion_count));
     }
@@ -99,7 +107,7 @@ bool grouping_word_one(const struct display_names *names, bool has_flapped,
                 (int)utf8_prefix_size((const uint8_t *)own->message,
                                       strlen(own->message), LIST_MAX),
                 own->message);
-    if (part->excursion_count != 0) {
+    if (has_untold(part)) {
         append_text(texts.message, sizeof texts.message, "\n%s",
                     word_excursions(part, phrase));
     }
@@ -136,14 +144,15 @@ void grouping_list_add(struct grouping_list *list,
     if (census->has_other_rules && present->rule != NULL) {
         append_text(line, sizeof line, " [%s]", present->rule);
     }
-    if (has_untold(part) || (part->is_flapping && part->excursion_count != 0)) {
+    if (has_untold(part)) {
         append_text(line, sizeof line, "; %s", word_excursions(part, phrase));
     }
     if (has_untold(part) && !part->is_active && !part->is_flapping) {
         append_text(line, sizeof line, ", until %s",
                     message_format_time(part->ended_ms / 1000, time));
     }
-    list->is_full |= strlen(list->text) + strlen(line) >= LIST_MAX;
+    list->is_full |=
+        strlen(list->others) + strlen(list->text) + strlen(line) >= LIST_MAX;
     if (!list->is_full) {
         append_text(list->text, sizeof list->text, "%s", line);
         list->count++;
@@ -207,6 +216,52 @@ void grouping_word_many(const struct grouping_list *list,
                     "\nFurther changes are summarised until they settle.");
     }
     adopt_texts(&texts, out);
+}
+
+void grouping_word_worst(struct outgoing_notification *out) {
+    const char *message = out->notification.message;
+    const int size = (int)strcspn(message, "\n");
+    struct message_texts texts = {"", "", ""};
+
+    append_text(texts.title, sizeof texts.title, "%s", out->notification.title);
+    append_text(texts.message, sizeof texts.message, "%.*s (worst value %s)%s",
+                size, message, out->worst.text, message + size);
+    if (texts.message[0] != '\0') {
+        adopt_texts(&texts, out);
+    }
+}
+
+void grouping_list_other(struct grouping_list *list,
+                         const struct notification *start) {
+    const size_t used = strlen(list->others);
+
+    append_text(list->others, sizeof list->others, "%s%.*s",
+                used == 0 ? "Still active: " : "; ",
+                measure_line(start->title, TITLE_START_MAX), start->title);
+    list->named_count += list->others[used] != '\0';
+    list->other_count++;
+}
+
+void grouping_word_others(const struct grouping_list *list,
+                          struct outgoing_notification *out) {
+    const struct notification *own = &out->notification;
+    struct message_texts texts = {"", "", ""};
+
+    append_text(texts.title, sizeof texts.title, "%.*s; %zu still active",
+                measure_line(own->title, HEADLINE_MAX), own->title,
+                list->other_count);
+    append_text(texts.message, sizeof texts.message, "%s", list->others);
+    if (list->named_count < list->other_count) {
+        append_text(texts.message, sizeof texts.message, "; and %zu more",
+                    list->other_count - list->named_count);
+    }
+    append_text(texts.message, sizeof texts.message, "\n%.*s",
+                (int)utf8_prefix_size(
+                    (const uint8_t *)own->message, strlen(own->message),
+                    sizeof texts.message - strlen(texts.message) - 2),
+                own->message);
+    adopt_texts(&texts, out);
+    out->notification.leaves_active = true;
 }
 
 void grouping_word_delay(struct outgoing_notification *out) {

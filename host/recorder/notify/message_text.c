@@ -113,6 +113,21 @@ const char *message_format_time(int64_t time_s, char out[MESSAGE_TIME_SIZE]) {
     return out;
 }
 
+/* For a title: "12:59" if that was today, and otherwise in full. */
+static const char *format_short_time(int64_t time_s, char out[PIECE_SIZE]) {
+    const time_t times[] = {(time_t)time_s, (time_t)wall_clock_s()};
+    struct tm then;
+    struct tm now;
+
+    if (localtime_r(&times[0], &then) == NULL ||
+        localtime_r(&times[1], &now) == NULL || then.tm_year != now.tm_year ||
+        then.tm_yday != now.tm_yday) {
+        return message_format_time(time_s, out);
+    }
+    (void)snprintf(out, PIECE_SIZE, "%02d:%02d", then.tm_hour, then.tm_min);
+    return out;
+}
+
 /* These return the number of bytes that `out` replaces, or 0. */
 
 static size_t localise_time(const char *text, char out[PIECE_SIZE]) {
@@ -556,6 +571,60 @@ void message_compose_heading(const struct display_names *names,
     display_name_find(names, event->stream, event->series, &subject);
     put_words(&title, start);
     put_words(&title, subject.name);
+}
+
+static void put_past_condition(struct message_draft *draft,
+                               const struct rule_setting *rule) {
+    struct rule_report report = {.series = draft->event->series};
+    struct prose *title = &draft->title;
+    const char *state;
+
+    if (strcmp(draft->event->kind, "healthy") == 0 || rule->is_no_data) {
+        put_words(title, " had no readings");
+        return;
+    }
+    if (rule->comparison->phrase[0] == '\0') {
+        (void)snprintf(report.state, sizeof report.state, "%s",
+                       rule->limit_text);
+    }
+    state = word_contact(draft, &report);
+    state = state != NULL ? state : word_binary_state(&draft->subject, &report);
+    if (state != NULL) {
+        put_words(title, state[0] == ' ' ? " was" : "");
+        put_words(title, state[0] == ' ' ? state + strlen(" is") : state);
+        return;
+    }
+    put_words(title, " was ");
+    put_words(title, rule->comparison->phrase);
+    put_with_unit(title, rule->limit_text, draft->subject.unit);
+}
+
+void message_compose_missed(const struct display_names *names,
+                            const struct rule_setting *rule,
+                            const struct notification_part *part,
+                            char out[NOTIFICATION_TITLE_SIZE]) {
+    const struct notification *end = part->latest;
+    struct message_draft draft = {names, end,
+                                  .title = begin_prose(out, TITLE_SHOWN_SIZE)};
+    struct prose *title = &draft.title;
+    char time[PIECE_SIZE];
+    const char *state;
+
+    display_name_find(names, end->stream, end->series, &draft.subject);
+    put_words(title, draft.subject.name);
+    put_past_condition(&draft, rule);
+    put_words(title, " from ");
+    put_words(title, format_short_time(part->first_ms / 1000, time));
+    put_words(title, " to ");
+    put_words(title, format_short_time(part->ended_ms / 1000, time));
+    put_words(title, part->worst[0] != '\0' ? ", worst " : "");
+    put_words(title, part->worst);
+    /* The queue has the final value only in the texts of the recovery. */
+    state = skip_start(end->title + strcspn(end->title, ":"), ": ");
+    state = state != NULL ? skip_start(state, draft.subject.name) : NULL;
+    state = state != NULL ? skip_start(state, " is ") : NULL;
+    put_words(title, state != NULL ? "; now " : "; now over");
+    put_words(title, state != NULL ? state : "");
 }
 
 /* ---- site and link ------------------------------------------------------ */

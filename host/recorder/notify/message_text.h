@@ -30,6 +30,14 @@ void message_compose_heading(const struct display_names *names,
                              const char *start,
                              char out[NOTIFICATION_TITLE_SIZE]);
 
+struct rule_setting;
+
+/* Writes the title of a recovery whose start the reader has not received. */
+void message_compose_missed(const struct display_names *names,
+                            const struct rule_setting *rule,
+                            const struct notification_part *part,
+                            char out[NOTIFICATION_TITLE_SIZE]);
+
 #define MESSAGE_TIME_SIZE 64
 #define UNSET_CLOCK_END_S 978307200 /* 2001 */
 

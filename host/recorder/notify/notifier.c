@@ -275,7 +275,7 @@ static void update_reminder(void *context, struct alert *alert) {
     struct outgoing_notification *out = search->out;
     struct rule_report report;
 
-    if (alert->key.kind == ALERT_INCIDENT && out->notification.repeat != 0 &&
+    if (alert->key.kind == ALERT_INCIDENT &&
         alert->incident.excursion_count != 0 &&
         alert_id(alert) == out->notification.alert_id) {
         update_incident(search->notifier->hook, alert, out);

@@ -171,7 +171,8 @@ bool target_report_is_held(const struct notifier_target *target,
                            const struct notify_entry *entry);
 /*
  * False if a target has been failing for a minute, and no working target
- * receives the recorder's failures. True without targets.
+ * receives the recorder's failures. The program and MQTT count only if there
+ * are no other targets. True without targets.
  */
 bool notifier_can_notify(const struct notifier *notifier);
 

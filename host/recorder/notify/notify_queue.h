@@ -190,6 +190,9 @@ void notify_history_expire(struct notify_queue *queue, int64_t now_ms);
 
 struct rule_report;
 
+/* NULL if `name` is, or if the rule has been removed. */
+const struct rule_setting *
+notify_route_find_rule(const struct notify_queue *queue, const char *name);
 /* Sets the rule, and its targets and priority unless it has been removed. */
 void notify_route_describe(const struct notify_queue *queue,
                            const struct rule_report *report,

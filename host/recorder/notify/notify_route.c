@@ -11,8 +11,8 @@
 #include "settings.h"
 #include "target_names.h"
 
-static const struct rule_setting *find_rule(const struct notify_queue *queue,
-                                            const char *name) {
+const struct rule_setting *
+notify_route_find_rule(const struct notify_queue *queue, const char *name) {
     const struct rule_setting *rule =
         queue->settings != NULL && name != NULL ? queue->settings->rules : NULL;
 
@@ -25,7 +25,8 @@ static const struct rule_setting *find_rule(const struct notify_queue *queue,
 void notify_route_describe(const struct notify_queue *queue,
                            const struct rule_report *report,
                            struct notification *notification) {
-    const struct rule_setting *rule = find_rule(queue, report->rule);
+    const struct rule_setting *rule =
+        notify_route_find_rule(queue, report->rule);
 
     notification->rule = report->rule;
     if (report->targets != NULL) {
@@ -80,7 +81,8 @@ void notify_route_entry(struct notify_queue *queue,
 
     if (start != NULL && !start->notification.is_end) {
         model->audience = start->audience;
-        if (own->rule != NULL && find_rule(queue, own->rule) == NULL) {
+        if (own->rule != NULL &&
+            notify_route_find_rule(queue, own->rule) == NULL) {
             own->to = start->notification.to;
             own->priority = start->notification.priority;
         }
@@ -96,7 +98,7 @@ void notify_route_entry(struct notify_queue *queue,
 unsigned notify_route_heirs(const struct notify_queue *queue,
                             const struct notify_entry *entry) {
     const struct rule_setting *rule =
-        find_rule(queue, entry->notification.rule);
+        notify_route_find_rule(queue, entry->notification.rule);
     struct notification present = entry->notification;
 
     present.to = rule != NULL ? rule->targets : present.to;

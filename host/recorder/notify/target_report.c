@@ -249,10 +249,18 @@ uint64_t target_report_review(struct notifier_target *target) {
 
 bool notifier_can_notify(const struct notifier *notifier) {
     bool has_lasting_failure = false;
+    bool has_remote = false;
 
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        has_remote |= notifier->queue.lanes[i].kind != NULL;
+    }
     for (size_t i = 0; i < notifier->target_count; i++) {
         const struct notify_lane *lane = &notifier->queue.lanes[i];
 
+        /* A program or MQTT may only switch a relay, and tell nobody. */
+        if (has_remote && lane->kind == NULL) {
+            continue;
+        }
         if (lane->problem[0] != '\0') {
             has_lasting_failure |=
                 wall_clock_s() - lane->failing_since_s >= BLOCKED_S;

@@ -20,6 +20,8 @@
 
 /* A repetition with this title is news, and is not marked as a reminder. */
 #define TITLE_MUCH_WORSE "Much worse: "
+/* A daily message without this beginning is a warning. */
+#define TITLE_ALL_WELL "Still watching "
 
 #define NOTIFICATION_TITLE_SIZE   256
 #define NOTIFICATION_MESSAGE_SIZE 1024
@@ -41,6 +43,7 @@ struct notification_part {
     unsigned excursion_count;
     bool is_active;
     bool is_flapping;
+    bool is_missed; /* it has ended before the target learned of its start */
     char worst[NOTIFICATION_WORST_SIZE]; /* empty: unknown */
 };
 
@@ -67,7 +70,14 @@ struct notification {
     const char *link;  /* likewise; it opens the alert in the dashboard */
     const struct notification_part *parts; /* only for a grouping target */
     size_t part_count;
+    bool has_missed;    /* one of the parts is */
+    bool leaves_active; /* it ends only some of the alerts of a rule or group */
 };
+
+/* Whether it is an end that brings no bad news. */
+static inline bool notification_is_relief(const struct notification *own) {
+    return own->is_end && !own->has_missed;
+}
 
 /* Returns the message with a line that names the site, which may be `out`. */
 const char *notification_name_site(const struct notification *notification,

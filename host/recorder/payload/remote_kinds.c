@@ -46,7 +46,8 @@ const char *notification_name_site(const struct notification *notification,
 
 /* Good news is never more urgent than usual. Returns 0 without a priority. */
 static unsigned choose_urgency(const struct notification *notification) {
-    return notification->is_end && notification->priority > PRIORITY_DEFAULT
+    return notification_is_relief(notification) &&
+                   notification->priority > PRIORITY_DEFAULT
                ? PRIORITY_DEFAULT
                : notification->priority;
 }
@@ -77,16 +78,21 @@ static void write_encoded_words(const char *text, const char *separator,
     }
 }
 
-static void write_subject(const char *title, FILE *out) {
-    static const char name[] = "Subject: ";
+static bool needs_encoding(const char *text) {
     size_t size = 0;
 
-    while (title[size] >= ' ' && title[size] <= '~') {
+    while (text[size] >= ' ' && text[size] <= '~') {
         size++;
     }
+    return text[size] != '\0' || strstr(text, "=?") != NULL;
+}
+
+static void write_subject(const char *title, FILE *out) {
+    static const char name[] = "Subject: ";
+
     (void)fputs(name, out);
-    if (title[size] == '\0' && strlen(name) + size <= MAIL_LINE_MAX &&
-        strstr(title, "=?") == NULL) {
+    if (!needs_encoding(title) &&
+        strlen(name) + strlen(title) <= MAIL_LINE_MAX) {
         (void)fputs(title, out);
     } else {
         write_encoded_words(title, "\r\n ", out);
@@ -130,7 +136,11 @@ static void write_importance(unsigned urgency, FILE *out) {
 
 /* The list of a mailbox shows the sender, so that tells sites apart. */
 static void write_sender(const char *address, const char *site, FILE *out) {
-    if (site != NULL && site[0] != '\0') {
+    if (site != NULL && needs_encoding(site)) {
+        (void)fputs("From: QRES\r\n ", out);
+        write_encoded_words(site, "\r\n ", out);
+        (void)fprintf(out, "\r\n <%s>\r\n", address);
+    } else if (site != NULL && site[0] != '\0') {
         (void)fprintf(out, "From: \"QRES %s\"\r\n <%s>\r\n", site, address);
     } else {
         (void)fprintf(out, "From: QRES <%s>\r\n", address);
@@ -236,9 +246,10 @@ static bool ends_without_recovery(const struct notification *notification) {
 static void write_ntfy(const struct remote_request *request,
                        const struct notification *notification, FILE *out) {
     /* A shared message has the kind of its first part. */
-    bool is_good = notification->is_end ||
+    bool is_good = notification_is_relief(notification) ||
                    notification->class == NOTIFY_NOTICE ||
                    (strcmp(notification->kind, "watching") == 0 &&
+                    strstr(notification->title, TITLE_ALL_WELL) != NULL &&
                     notification->part_count <= 1);
     bool is_urgent = !is_good && notification->class != NOTIFY_INCIDENT;
     struct json json = {.to = out};
@@ -254,14 +265,15 @@ static void write_ntfy(const struct remote_request *request,
     /* The key overrides the priority in the user's URL. */
     if (notification->priority != 0) {
         json_count(&json, "priority", choose_urgency(notification));
-    } else if (notification->is_end ||
+    } else if (notification_is_relief(notification) ||
                strstr(request->server.url, "priority=") == NULL) {
         json_count(&json, "priority",
                    is_urgent ? PRIORITY_HIGH : PRIORITY_DEFAULT);
     }
     json_open(&json, "tags", '[');
     json_text(&json, NULL,
-              is_good && !ends_without_recovery(notification)
+              is_good && !notification->leaves_active &&
+                      !ends_without_recovery(notification)
                   ? "white_check_mark"
                   : "warning");
     json_close(&json, ']');
