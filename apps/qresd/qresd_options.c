@@ -12,6 +12,7 @@
 #include "recorder_source.h"
 #include "remote_settings.h"
 #include "setting_keys.h"
+#include "target_names.h"
 
 #define FIELD_OF(name) offsetof(struct qresd_options, name)
 #define HELP_SIZE      512 /* of an option's help with its default */
@@ -390,7 +391,7 @@ static bool complete_settings(const struct qresd_options *options,
     }
     if (options->trust_clock ||
         ((options->show || options->tend) && is_empty)) {
-        return true;
+        return !options->show || target_names_check(settings, reason);
     }
     /* Maintenance opens no socket, and must work without a name server. */
     return settings_check(settings, reason) &&

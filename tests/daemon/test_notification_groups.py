@@ -8,7 +8,7 @@ import sys
 from collections import Counter
 from contextlib import contextmanager
 
-from harness import BUILD
+from harness import BUILD, run_program
 from mqtt_recorder import expect, run_cases
 from notification_peers import Webhook, mail_server
 from stepped_recorder import SteppedRecorder
@@ -191,6 +191,64 @@ def a_stop_sends_what_is_held(node):
         site.check_accounts()
 
 
+def a_recovery_names_what_is_still_active(node):
+    with running(node, WARM, targets="ntfy = URL/topic") as site:
+        site.put(9, *"abc")
+        site.wait(10 * MINUTE, HOUR)
+        site.put(1, *"ab")
+        site.wait(10 * MINUTE, HOUR)
+        site.put(1, "c")
+        expect([(each["title"], *each["tags"]) for each in site.posts[1:]],
+               [("Recovered: k a t is 1, and 1 more; 1 still active", "warning"),
+                ("Recovered: k c t is 1", "white_check_mark")])
+        assert "Still active: k c t is above 5\n" in site.posts[1]["message"]
+
+
+def a_delayed_message_is_as_bad_as_the_facts(node):
+    with running(node, WARM + " priority 5", "rule = b: k:u > 5",
+                 "series = * hold=1d", targets="ntfy = URL/topic") as site:
+        site.hook.status = 503
+        for t, u in (9, 6), (12, 30), (1, 25):
+            site.write(f"k t={t},u={u}")
+            site.wait(10 * MINUTE, HOUR)
+        site.hook.status = 200
+        site.wait(10 * MINUTE, 2 * MINUTE)
+        over, active = sorted(site.posts, key=lambda each: each["title"])
+        expect((over["title"], over["priority"], over["tags"]),
+               ("k t was above 5 from 00:00 to 00:20, worst 12; now 1", 5, ["warning"]))
+        expect(active["message"].splitlines()[0], "k u: 25 (worst value 30)")
+
+
+def rules_for_every_device_replace_the_outage_of_a_stream(node):
+    with SteppedRecorder(BUILD, node.folder, START) as recorder:
+        site = Site(recorder, node.folder)
+        site.config.write_text(f"ntfy = {site.hook.url}/topic\n"
+                               "rule = lost: k:t{d=*} no data for 1h\n")
+        site.start()
+        for step in range(50):
+            site.wait(5 * MINUTE, HOUR)
+            if not 24 <= step < 46:
+                site.put(1, *range(5))
+        expect([title.split()[0] for title in site.titles()], ["k", "Recovered:"])
+
+
+def the_site_can_have_any_name(node):
+    with mail_server() as box, running(
+            node, WARM, "site = Bäckerei am Markt", "email = a@example.org",
+            f"smtp = smtp://127.0.0.1:{box.port}") as site:
+        site.put(9, "a")
+        expect(site.posts[0]["site"], "Bäckerei am Markt")
+        assert "QRES Bäckerei am Markt" in box.messages()[0]["From"]
+    for words, text in (
+            (("--stdin", "s", "--site", "a b", "--forward", "http://127.0.0.1:1"),
+             "forwarding requires letters"),
+            (("--site", "a\nb"), "invalid site value"),
+            (("--ntfy", "http://127.0.0.1:1/t", "--rule", "a: k:t > 5 to anna"),
+             'unknown target "anna"')):
+        done = run_program("qresd", "--show", *words)
+        assert done.returncode == 2 and text in done.stderr, done
+
+
 # ---- flapping ---------------------------------------------------------------
 
 
@@ -212,6 +270,29 @@ def a_flapping_alert_is_summarised_until_it_settles(node):
         site.wait(5 * MINUTE)
         site.check_accounts()
         expect(len({each["notification_id"] for each in site.posts}), len(site.posts))
+
+
+def short_stays_in_a_slow_cycle_do_not_settle(node):
+    with running(node, WARM, "series = k:t hold=1d") as site:
+        for _ in range(12):
+            site.put(9, "a")
+            site.wait(5 * MINUTE + 10, 5 * MINUTE)
+            site.put(1, "a")
+            site.wait(20 * MINUTE, 10 * MINUTE)
+        assert len(site.posts) <= 10, site.titles()
+        assert not any("stopped flapping" in each["message"] for each in site.posts)
+        site.wait(15 * MINUTE, HOUR)
+        site.check_accounts()
+
+
+def a_loose_wire_is_summarised(node):
+    with running(node, WARM, "series = k:t hold=10m") as site:
+        for step in range(9 * 18):
+            site.wait(5 * MINUTE, HOUR)
+            if step % 18 < 13:
+                site.put(1, "a")
+        kinds = [each["kind"] for each in site.posts if each["stream"] == "k"]
+        assert kinds[:2] == ["missing", "healthy"] and len(kinds) <= 11, site.titles()
 
 
 def counts_survive_crashes_reloads_and_failures(node):
@@ -318,6 +399,12 @@ CASES = [
     a_merged_message_respects_priorities_and_targets,
     a_backlog_is_merged_for_a_corrected_target,
     a_stop_sends_what_is_held,
+    a_recovery_names_what_is_still_active,
+    a_delayed_message_is_as_bad_as_the_facts,
+    rules_for_every_device_replace_the_outage_of_a_stream,
+    the_site_can_have_any_name,
+    short_stays_in_a_slow_cycle_do_not_settle,
+    a_loose_wire_is_summarised,
     a_flapping_alert_is_summarised_until_it_settles,
     counts_survive_crashes_reloads_and_failures,
     firings_beyond_the_rate_limit_are_counted,

@@ -420,7 +420,8 @@ const struct setting_key setting_keys[] = {
      .help = "name of this site in notifications, and value of the tag `site` "
              "in forwarded rows",
      .unset = "the host name with a random suffix, kept in the state directory",
-     .details = "Up to 63 letters, digits, `-`, `_` or `.`. The default is in "
+     .details = "Up to 63 bytes; with `forward`, only letters, digits, `-`, "
+                "`_` or `.`. The default is in "
                 "`STATE/forward/site`; notifications use the plain host name."},
     {"receive", "TOPIC", TOPIC_FORWARD, TEXT("topic"), OF(forward.receive),
      .check = settings_forward_check_topic,
@@ -680,8 +681,8 @@ const struct setting_key setting_keys[] = {
      .help = "send the message \"Still watching N rules\" at this local time "
              "each day"},
     {"webhook-group", "yes|no", TOPIC_NOTIFICATION,
-     REMOTE("boolean", WEBHOOK, GROUP), .can_repeat = true,
-     .choices = "yes no", .unset = "no",
+     REMOTE("boolean", WEBHOOK, GROUP), .can_repeat = true, .choices = "yes no",
+     .unset = "no",
      .help = "merge and summarise the notifications for the preceding webhook "
              "URL, as for ntfy and e-mail",
      .details = "See [Grouping and flapping](../guides/send-notifications.md#"

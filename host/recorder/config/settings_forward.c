@@ -10,6 +10,7 @@
 #include "protocol_mqtt.h"
 #include "replica_forward.h"
 #include "settings.h"
+#include "visible.h"
 
 static bool refuse(char reason[REASON_SIZE], const char *subject,
                    const char *problem) {
@@ -81,11 +82,18 @@ bool settings_forward_put(const struct setting_key *key, void *target,
     return is_valid;
 }
 
+/* The name also appears in a header of e-mail, within quotes. */
 bool settings_forward_check_site(const char *value, char reason[REASON_SIZE]) {
-    return forward_site_is_valid(qres_cell_of(value)) ||
+    const size_t size = strcspn(value, "/\\\"");
+    size_t at = 0;
+
+    for (size_t step = 1; at < size && step != 0; at += step) {
+        step = visible_size((const uint8_t *)value + at, size - at);
+    }
+    return (value[at] == '\0' && size != 0 && size < FORWARD_SITE_SIZE) ||
            setting_refuse(reason, "invalid site value", value,
-                          "expected 1 to 63 letters, digits, '-', '_' or '.', "
-                          "not starting with '.'");
+                          "expected 1 to 63 bytes of UTF-8 text without "
+                          "slashes or double quotes");
 }
 
 bool settings_forward_check_topic(const char *value, char reason[REASON_SIZE]) {
@@ -131,6 +139,12 @@ bool settings_forward_check(const struct settings *settings,
                             char reason[REASON_SIZE]) {
     const struct forward_settings *forward = &settings->forward;
 
+    if (forward->count != 0 && forward->site != NULL &&
+        !forward_site_is_valid(qres_cell_of(forward->site))) {
+        return setting_refuse(reason, "invalid site value", forward->site,
+                              "forwarding requires letters, digits, '-', '_' "
+                              "or '.', not starting with '.'");
+    }
     for (size_t i = 0; i < forward->count; i++) {
         const char *conflict = find_conflict(&forward->targets[i]);
 
