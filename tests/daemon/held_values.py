@@ -231,8 +231,8 @@ def draw_repairs(chance: random.Random, field: str, span: range) -> list[Row]:
 
 
 def draw_flaps(chance: random.Random, field: str, span: range) -> list[Row]:
-    """A device whose value changes with nearly every row for two hours."""
+    """A device whose value changes with nearly every row for hours."""
     start_s = chance.randrange(span.start + STEP_S, span.start + 3600, STEP_S)
     return [Row(span.start, span.start, VALUES[field][0]),
             *(Row(time_s, time_s, chance.choice(VALUES[field]))
-              for time_s in range(start_s, start_s + 7200, 2 * STEP_S))]
+              for time_s in range(start_s, span.stop, 2 * STEP_S))]
