@@ -354,8 +354,8 @@ size_t excursions_format(const struct alert *alert,
             size += sprintf(out + size, " %.15g", *reals[k]);
         }
     }
-    return (size_t)(size +
-                    sprintf(out + size, "\t%" PRIu64 "\n", alert_id(alert)));
+    size += sprintf(out + size, "\t%" PRIu64 "\n", alert_id(alert));
+    return (size_t)size;
 }
 
 static bool parse_excursion(char *text, struct excursion *excursion) {

@@ -214,9 +214,11 @@ int witness_faults_save(const struct witness_faults *faults, const char *path,
 
 /* With the digits that show three of `scale`, and no exponent. */
 static const char *format_value(float value, float scale, char out[48]) {
+    float size = fabsf(scale);
     int decimals = 0;
 
-    for (float size = fabsf(scale); size < 100 && decimals < 6; size *= 10) {
+    while (size < 100 && decimals < 6) {
+        size *= 10;
         decimals++;
     }
     if (fabsf(value) > 0) {

@@ -32,13 +32,13 @@ static bool is_about(double value, double wanted) {
 /* The ends of integer types, with any decimal point, and rows of nines. */
 static bool has_digits_of_code(double value) {
     static const double ends[] = {0x1p15, 0x1p16, 0x1p31, 0x1p32};
-    double digits = fabs(value);
 
-    if (is_about(digits, 127) || is_about(digits, 255) ||
+    if (is_about(fabs(value), 127) || is_about(fabs(value), 255) ||
         is_about(value, -128)) {
         return true;
     }
-    for (int decimals = 0; decimals < 4; decimals++, digits *= 10) {
+    for (int decimals = 0; decimals < 4; decimals++) {
+        double digits = fabs(value) * pow(10, decimals);
         double whole = round(digits);
 
         if (!is_about(digits, whole)) {
@@ -68,7 +68,7 @@ static bool is_code(double value) {
 }
 
 static bool is_reset_value(double value) {
-    return value == RESET_CELSIUS || value == RESET_CELSIUS * 9 / 5 + 32;
+    return value == RESET_CELSIUS || value == RESET_CELSIUS * 9.0 / 5 + 32;
 }
 
 /* A fall towards zero is a load, a tank or a counter, however fast. */
