@@ -213,7 +213,7 @@ def a_delayed_message_is_as_bad_as_the_facts(node):
             site.wait(10 * MINUTE, HOUR)
         site.hook.status = 200
         site.wait(10 * MINUTE, 2 * MINUTE)
-        over, active = sorted(site.posts, key=lambda each: each["title"])
+        over, active = sorted(site.posts, key=lambda each: each["message"])
         expect((over["title"], over["priority"], over["tags"]),
                ("k t was above 5 from 00:00 to 00:20, worst 12; now 1", 5, ["warning"]))
         expect(active["message"].splitlines()[0], "k u: 25 (worst value 30)")
