@@ -76,6 +76,8 @@ class Machines(ExitStack):
             f"state-{member}", "--listen", address, "--http", address])
 
     def start_scripts(self, text: str) -> None:
+        for path in self.trial.directory.glob("joined-*"):
+            path.unlink()
         command = self.trial.script(text)
         self.scripts = [self.start(member, "script", command)
                         for member in range(len(self.addresses))]
