@@ -122,6 +122,17 @@ def a_failing_review_is_reported_and_repeated(site):
     assert causes() == [] and site.alerts() == [(2, 3, None)]
 
 
+def rows_sent_again_repeat_no_alert_that_the_journal_lost(site):
+    site.watch(WET)
+    site.put(3, [(1, 0), (2, 1), (3, 0)])
+    site.check(["f2", "r"])
+    site.kill()
+    (site.state / "alerts/journal").unlink()
+    site.watch(WET)
+    site.put(6, [(1, 0), (2, 1), (3, 0)])
+    site.check([])
+
+
 def a_repaired_row_reaches_everyone_once(site):
     site.watch(WET)
     site.put(5, [(1, 0), (3, 0), (4, 0), (5, 0), (2, 1)])
@@ -352,6 +363,7 @@ def values_are_rounded_only_for_people(site):
 
 CASES = (
     a_failing_review_is_reported_and_repeated,
+    rows_sent_again_repeat_no_alert_that_the_journal_lost,
     a_repaired_row_reaches_everyone_once,
     a_buffered_upload_reaches_no_program_and_ends_no_alert,
     a_duration_spans_late_and_punctual_rows,

@@ -282,6 +282,11 @@ static void report_excursion(struct late_review *review,
         correct_worst(review, series, excursion, &search);
         return;
     }
+    /* A crash may have cost the list its newest alert, but not the series. */
+    if (excursion->start_ms < series->ended_ms &&
+        series->ended_ms <= rule_min(excursion->end_ms, load->withheld_ms)) {
+        return;
+    }
     /* A full list may have dropped the alert. */
     if (search.past_count == ALERT_PAST_MAX &&
         search.end_s <= search.oldest_raised_s &&
