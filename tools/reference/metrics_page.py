@@ -28,10 +28,12 @@ NAMED_METRIC = re.compile(r'(name\[\] = ("\w+");.*?metric_begin\( ?out, )name')
 EVENTS = {
     "Stream events": {
         "incident": "One cause has affected a device, whatever the number of columns "
-        "and detectors that found it. It is sent if `notify` selects it. See "
+        "and detectors that found it. It is sent if `notify` selects it, and again if "
+        "the readings get much worse. See "
         "[Automatic alerts](../guides/alerting.md#automatic-alerts).",
-        "resolved": "The faults of such an alert have ended. One that has only "
-        "anomalies ends without a notification.",
+        "resolved": "The faults of such an alert have ended, or its readings have "
+        "returned; the text says if it ends without a recovery. One that has only "
+        "brief anomalies ends without a notification.",
         "anomaly": "One column or series has an "
         "[unusual reading](../guides/find-anomalies.md). The text has its name, the "
         "timestamp, the reason and the score. No event marks its end.",
