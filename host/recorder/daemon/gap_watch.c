@@ -83,7 +83,10 @@ static bool read_note(const char *path, int64_t note[LIFE_FIELD_COUNT]) {
     return is_valid;
 }
 
-/* Overwriting in place needs no free space, and dirties only one block. */
+/*
+ * Overwriting in place needs no free space, and dirties only one block. A sync
+ * could block the loop, and an outdated note only makes a gap look longer.
+ */
 static void write_note(struct gap_watch *watch, int64_t next_in_s) {
     struct qres_buffer text = {0};
     int result = state_file_print(&text, NOTE_MAGIC);
@@ -391,8 +394,6 @@ void gap_watch_open(struct recorder *recorder) {
         judge_gap(recorder);
     }
     write_note(watch, BUSY_NOTE_S);
-    /* Otherwise a power cut could bring back the note of a clean stop. */
-    (void)platform_sync_data(watch->file);
 }
 
 /* Unlike the time of day, this clock is never set, and it counts a suspend. */
@@ -441,7 +442,6 @@ void gap_watch_tick(struct recorder *recorder, bool is_over) {
     if (is_over) {
         note[LIFE_END] = recorder->is_again ? END_RELOAD : END_STOP;
         write_note(watch, BUSY_NOTE_S);
-        (void)platform_sync_data(watch->file);
         (void)close(watch->file);
         watch->is_open = false;
     } else if (memcmp(before, note, sizeof before) != 0 ||
