@@ -7,17 +7,20 @@
 #include "recorder_daemon_private.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    char *lines = string_copy(size != 0 ? (const char *)data : "", size);
-    const struct qres_buffer text = {.data = (uint8_t *)lines, .size = size};
+    struct qres_buffer text = {0};
     int64_t note[LIFE_FIELD_COUNT];
 
-    if (lines != NULL && gap_note_parse(&text, note)) {
+    /* As after checked_file_read(), a NUL byte follows the text. */
+    FUZZ_REQUIRE(qres_buffer_put(&text, data, size) == QRES_OK &&
+                 qres_buffer_put(&text, "", 1) == QRES_OK);
+    text.size--;
+    if (gap_note_parse(&text, note)) {
         for (size_t i = LIFE_PROCESS; i < LIFE_FIELD_COUNT; i++) {
             FUZZ_REQUIRE(note[i] >= 0);
             FUZZ_REQUIRE(note[i] / (i == LIFE_RESUMED ? 1000 : 1) <=
                          ALERT_TIME_MAX_S);
         }
     }
-    free(lines);
+    qres_buffer_free(&text);
     return 0;
 }
