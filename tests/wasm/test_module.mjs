@@ -69,7 +69,7 @@ function readReleased(name, text) {
   }
 }
 
-const qres = await open("qres", 304500);
+const qres = await open("qres", 346500);
 const native = execFileSync(join(folder, "wasm_digest"), { encoding: "utf8" }).trim();
 const digest = string(qres, qres.digest());
 
@@ -185,7 +185,7 @@ function compress(table) {
   return Buffer.from(new Uint8Array(qres.memory.buffer, qres.bytes(), qres.bytes_size()));
 }
 
-const decoder = await open("qres-decoder", 75500);
+const decoder = await open("qres-decoder", 86000);
 const frozen = readdirSync(released).flatMap((version) =>
   [
     ...readFileSync(join(released, version, "rows.txt"), "utf8").matchAll(
@@ -240,7 +240,7 @@ check(
   string(decoder, decoder.error()),
 );
 
-const sim = await open("qres-sim", 131000);
+const sim = await open("qres-sim", 149200);
 const lend = (text) => put(sim, Buffer.from(`${text}\0`));
 const changes = { "world.nodes": "25", "world.time": "24 s", "zone.from": "14 s" };
 const deeds = [

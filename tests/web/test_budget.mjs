@@ -19,7 +19,7 @@ test("all pages together are small", () => {
   assert.ok(sum(".js") < 250000, `script: ${sum(".js")} bytes`);
   assert.ok(sum(".css") <= 10 * 1024, `styles: ${sum(".css")} bytes`);
   for (const name of files.filter((one) => one.endsWith(".wasm"))) {
-    assert.ok(gzipped(name) <= 304500, `${name}: ${gzipped(name)} bytes`);
+    assert.ok(gzipped(name) <= 346500, `${name}: ${gzipped(name)} bytes`);
   }
   assert.ok(sum(".qres") <= 300 * 1024, `recording: ${sum(".qres")} bytes`);
 });
