@@ -39,6 +39,7 @@ nav:
       - guides/recorder-input.md
       - guides/mqtt.md
       - guides/query-the-recorder.md
+      - guides/home-assistant.md
       - guides/migrate-from-influxdb.md
       - guides/dashboard.md
       - guides/alerting.md

@@ -25,5 +25,4 @@ sed "s/@VERSION@/$version/" "$here/config.yaml.in" >"$1/config.yaml"
 cat "$here/../container/Dockerfile" "$here/addon.dockerfile" >"$1/Dockerfile"
 cp -R "$here/translations" "$1"
 # Links into the manual would be broken in Home Assistant.
-awk '/^## / { wanted = /Home Assistant/ } wanted' "$tree/docs/guides/run-the-recorder.md" |
-    sed 's/\[\([^]]*\)\]([^)]*)/\1/g' >"$1/DOCS.md"
+sed 's/\[\([^]]*\)\]([^)]*)/\1/g' "$tree/docs/guides/home-assistant.md" >"$1/DOCS.md"
