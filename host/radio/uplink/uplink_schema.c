@@ -30,6 +30,13 @@ static bool skip(const char **at, char expected) {
     return is_there;
 }
 
+static bool skip_text(const char **at, const char *expected) {
+    bool is_there = strncmp(*at, expected, strlen(expected)) == 0;
+
+    *at += is_there ? strlen(expected) : 0;
+    return is_there;
+}
+
 static bool ends_entry(const char *at) {
     return *at == ' ' || *at == '\0';
 }
@@ -60,8 +67,7 @@ static int64_t read_unit_ns(const char **at) {
         {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
 
     for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
-        if (strncmp(*at, units[i].name, strlen(units[i].name)) == 0) {
-            *at += strlen(units[i].name);
+        if (skip_text(at, units[i].name)) {
             return units[i].ms * 1000000;
         }
     }
@@ -89,6 +95,25 @@ static int64_t read_period_ns(const char **at) {
                : whole * unit_ns + millionths * (unit_ns / 1000000);
 }
 
+static int read_options(const char **at, const char *entry,
+                        struct uplink_schema *schema, struct fault *fault) {
+    schema->splits = skip_text(at, ":split");
+    if (skip_text(at, ":silence=")) {
+        schema->silence_ns = read_period_ns(at);
+        if (schema->silence_ns < schema->period_ns ||
+            schema->silence_ns > PERIOD_MAX_NS) {
+            return refuse(fault, entry,
+                          "expected a silence from the period to 31d, as in "
+                          "60s:silence=1h");
+        }
+    }
+    return ends_entry(*at)
+               ? QRES_OK
+               : refuse(fault, entry,
+                        "expected :split, :silence=DURATION or both in this "
+                        "order, as in 60s+3:split:silence=1h");
+}
+
 static int read_timing(const char **at, struct uplink_schema *schema,
                        struct fault *fault) {
     const char *entry = *at;
@@ -96,20 +121,20 @@ static int read_timing(const char **at, struct uplink_schema *schema,
     schema->period_ns = read_period_ns(at);
     if (schema->period_ns < PERIOD_MIN_NS ||
         schema->period_ns > PERIOD_MAX_NS ||
-        !(**at == '+' || ends_entry(*at))) {
+        !(**at == '+' || **at == ':' || ends_entry(*at))) {
         return refuse(fault, entry,
                       "a schema begins with the sampling period, from 1ms to "
                       "31d, as in \"60s temp/100 hum\"");
     }
     if (skip(at, '+')) {
         if (**at < '1' || **at > '0' + UPLINK_GROUP_MAX ||
-            !ends_entry(*at + 1)) {
+            !((*at)[1] == ':' || ends_entry(*at + 1))) {
             return refuse(fault, entry,
                           "expected +1 to +8 data frames per parity frame");
         }
         schema->group = (uint8_t)(*(*at)++ - '0');
     }
-    return QRES_OK;
+    return read_options(at, entry, schema, fault);
 }
 
 static bool read_name(const char **at, char name[UPLINK_NAME_MAX + 1]) {
