@@ -138,6 +138,7 @@ struct uplink_device {
     uint8_t announced_check;  /* of a schema frame, up to the next data frame */
     bool lacks_clock; /* the newest rows have none, unlike their schema */
     bool was_reported_unverified; /* not saved, so each run reports it */
+    bool was_reported_slow;       /* likewise */
     bool has_legacy_frames;       /* since the last flush */
     uint8_t doubts;               /* frames to be placed under stricter rules */
     uint8_t wrong_check;          /* of a frame with a wrong checksum; or 0 */
@@ -335,6 +336,8 @@ int uplink_boot_open(struct uplink_device *device,
 /* Whether `entry`, which is about to join the boot, is UPLINK_BOUNDED. */
 bool uplink_shows_bounds(const struct uplink_boot *boot,
                          const struct uplink_entry *entry);
+/* The periods between frames, if they exceed the stated silence; or 0. */
+int64_t uplink_exceeded_silence(const struct uplink_boot *boot);
 
 /* ==== Uplink arrival (uplink_arrival.c) =================================== */
 
@@ -581,6 +584,9 @@ void uplink_notice_period(const struct uplink_receiver *receiver,
 void uplink_notice_unverified(const struct uplink_receiver *receiver,
                               const struct uplink_device *device,
                               const struct uplink_schema *schema);
+void uplink_notice_silence(const struct uplink_receiver *receiver,
+                           const struct uplink_device *device,
+                           const struct uplink_boot *boot);
 void uplink_notice_unset_clock(const struct uplink_receiver *receiver,
                                const struct uplink_device *device);
 /* `device` came with the name of `first`, but is another one. */

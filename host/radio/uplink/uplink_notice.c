@@ -96,6 +96,21 @@ void uplink_notice_unverified(const struct uplink_receiver *receiver,
            schema->check, schema->text);
 }
 
+void uplink_notice_silence(const struct uplink_receiver *receiver,
+                           const struct uplink_device *device,
+                           const struct uplink_boot *boot) {
+    char found[DURATION_SIZE];
+    char stated[DURATION_SIZE];
+
+    report(receiver, device, NULL,
+           "is silent for %s between frames, but its schema states %s, so it "
+           "may be reported offline by mistake; shorten the firmware's wait, "
+           "or correct :silence in the schema",
+           format_duration(
+               (double)uplink_exceeded_silence(boot) * boot->period_ns, found),
+           format_duration((double)boot->schema->silence_ns, stated));
+}
+
 void uplink_notice_unset_clock(const struct uplink_receiver *receiver,
                                const struct uplink_device *device) {
     report(receiver, device, NULL,

@@ -167,7 +167,10 @@ bool uplink_receiver_is_overdue(struct uplink_receiver *receiver, size_t index,
 size_t uplink_receiver_device_count(const struct uplink_receiver *receiver);
 struct uplink_device_stats
 uplink_receiver_stats(const struct uplink_receiver *receiver, size_t index);
-/* How long a working device may be silent; 0 if only its cadence tells. */
+/*
+ * How long a working device may be silent; 0 if only its cadence tells.
+ * `has_bounds`: a longer silence is an outage, whatever the cadence is.
+ */
 uint32_t uplink_receiver_quiet_s(const struct uplink_receiver *receiver,
                                  size_t index, bool *has_bounds);
 

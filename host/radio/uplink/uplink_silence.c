@@ -1,8 +1,8 @@
 /*
- * uplink_silence.c: recognises a sender with bounds, and limits its silence.
+ * uplink_silence.c: finds how long a healthy sender may be silent.
  *
- * Module: radio/uplink. Spec: spec/uplink.md 7.8. Frames contain neither the
- * bounds nor the wait, so only their lengths are evidence.
+ * Module: radio/uplink. Spec: spec/uplink.md 7.8. Unless the schema states the
+ * silence, the lengths of frames are the only evidence.
  */
 #include "radio_uplink_private.h"
 
@@ -12,6 +12,93 @@
 #define LOST_FRAMES_MAX 3   /* in succession, that are not an outage */
 #define FULL_FRAMES_MAX 2.5 /* they vary in length, and one may be lost */
 #define SETTLING_ROWS   32  /* more single rows suggest a wait of 0 */
+
+#define MARGIN_SILENCES 0.5 /* for the sender's clock and the link's delay */
+#define LOST_RUN_MAX    7
+#define HELD_SILENCES   8              /* of frames that give no rows */
+#define FALSE_ALERT_NS  (30 * 86400e9) /* the least mean time between two */
+#define STATED_QUIET_S  64             /* at least: rules use 15/16 of it */
+
+/* ---- a stated silence --------------------------------------------------- */
+
+static double count_stated_rows(const struct uplink_schema *schema) {
+    return schema == NULL
+               ? 0
+               : ceil((double)schema->silence_ns / (double)schema->period_ns);
+}
+
+/* Row numbers measure it, because a link can delay an arrival. */
+int64_t uplink_exceeded_silence(const struct uplink_boot *boot) {
+    double stated = count_stated_rows(boot->schema);
+    int64_t longest = 0;
+    int64_t second = 0; /* one outage of the radio is no contradiction */
+
+    for (size_t i = 1; stated != 0 && i < boot->count; i++) {
+        const struct uplink_entry *entry = boot->entries[i];
+        const struct uplink_entry *before = boot->entries[i - 1];
+        int64_t rows = uplink_sent_row(entry) - uplink_sent_row(before);
+
+        if (entry->row == uplink_end_row(before) && rows > second) {
+            second = rows < longest ? rows : longest;
+            longest = rows < longest ? longest : rows;
+        }
+    }
+    return (double)second > stated + 1 ? second : 0;
+}
+
+/* How many frames in succession this link loses too often for an alert. */
+static unsigned count_lost_run(const struct uplink_list *placed,
+                               double silence_ns) {
+    double gaps = 0;
+    double loss;
+    unsigned run = 1;
+
+    for (size_t i = 0; i < placed->count; i++) {
+        gaps += placed->items[i]->gap != 0 ||
+                uplink_has(placed->items[i], UPLINK_REPAIRED);
+    }
+    loss = gaps / (double)placed->count;
+    while (run < LOST_RUN_MAX &&
+           pow(loss, run + 1) > silence_ns / FALSE_ALERT_NS) {
+        run++;
+    }
+    return run;
+}
+
+/* From the newest stored row to the last sign of life, which may be parity. */
+static double measure_lag_ns(const struct uplink_device *device,
+                             double period_ns) {
+    const struct uplink_entry *stored = NULL;
+    int64_t heard_ns = 0;
+
+    for (size_t kind = 0; kind < UPLINK_WAITING; kind++) {
+        for (size_t i = 0; i < device->lists[kind].count; i++) {
+            const struct uplink_entry *each = device->lists[kind].items[i];
+
+            stored = uplink_has(each, UPLINK_STORED) ? each : stored;
+            heard_ns =
+                each->arrival_ns > heard_ns ? each->arrival_ns : heard_ns;
+        }
+    }
+    return stored == NULL ? 0
+                          : (double)(heard_ns - stored->arrival_ns) +
+                                stored->age * period_ns;
+}
+
+static double find_stated_quiet_ns(const struct uplink_device *device,
+                                   const struct uplink_boot *boot) {
+    double silence_ns = fmax(count_stated_rows(boot->schema),
+                             (double)uplink_exceeded_silence(boot)) *
+                        fmax(boot->period_ns, (double)boot->schema->period_ns);
+    unsigned lost = count_lost_run(&device->lists[UPLINK_PLACED], silence_ns);
+
+    return fmax(STATED_QUIET_S * 1e9,
+                (lost + 1 + MARGIN_SILENCES) * silence_ns +
+                    fmin(measure_lag_ns(device, boot->period_ns),
+                         HELD_SILENCES * silence_ns));
+}
+
+/* ---- evidence of bounds ------------------------------------------------- */
 
 /* With bounds, a boot begins with single rows, until its values are calm. */
 static bool is_starting(const struct uplink_entry *entry) {
@@ -38,6 +125,8 @@ bool uplink_shows_bounds(const struct uplink_boot *boot,
     size_t batches = 0;
 
     if (uplink_has(tail, UPLINK_BOUNDED) ||
+        (entry->age == 0 &&
+         2 * entry->count < count_stated_rows(boot->schema)) ||
         (is_starting(tail) && longest == 1 && entry->count > 1)) {
         return true;
     }
@@ -82,6 +171,13 @@ uint32_t uplink_receiver_quiet_s(const struct uplink_receiver *receiver,
         return 0;
     }
     boot = uplink_boot_at(receiver, placed, placed->count - 1);
+    if (count_stated_rows(boot.schema) != 0) {
+        *has_bounds = true;
+        return (uint32_t)fmin(
+            ceil(find_stated_quiet_ns(receiver->devices.items[index], &boot) /
+                 1e9),
+            INT32_MAX);
+    }
     /* The first frame of a boot is no evidence, so the last boot counts. */
     *has_bounds = may_fall_silent(uplink_boot_tail(&boot)) ||
                   (boot.count == 1 && placed->count > 1 &&

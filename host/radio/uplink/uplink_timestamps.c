@@ -68,6 +68,11 @@ static void note_state(const struct storing *storing,
         device->was_reported_unverified = true;
         uplink_notice_unverified(storing->receiver, device, boot->schema);
     }
+    if (!device->was_reported_slow && entry == uplink_boot_tail(boot) &&
+        uplink_exceeded_silence(boot) != 0) {
+        device->was_reported_slow = true;
+        uplink_notice_silence(storing->receiver, device, boot);
+    }
     if (lacks_clock && !device->lacks_clock) {
         uplink_notice_unset_clock(storing->receiver, device);
     }
