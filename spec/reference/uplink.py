@@ -62,7 +62,7 @@ class Schema:
 
     def __init__(self, text: str) -> None:
         timing, *entries = text.split(" ")
-        period, _, group = timing.partition("+")
+        period, _, group = timing.partition(":")[0].partition("+")
         number = period.rstrip("smhd")
         self.text = text
         self.period = float(number) * UNITS[period[len(number) :]]  # seconds
