@@ -46,6 +46,10 @@
 #ifndef QRES_UPLINK_PARITY
 #define QRES_UPLINK_PARITY 1
 #endif
+/* 1: required for a schema with ":split", whose rows may exceed a packet. */
+#ifndef QRES_UPLINK_SPLIT
+#define QRES_UPLINK_SPLIT 0
+#endif
 
 #if QRES_UPLINK_COLUMNS < 1 || QRES_UPLINK_COLUMNS > 32
 #error "QRES_UPLINK_COLUMNS must be 1 to 32"
@@ -55,6 +59,15 @@
 #endif
 #if QRES_UPLINK_ROOM < 8 || QRES_UPLINK_ROOM > 255
 #error "QRES_UPLINK_ROOM must be 8 to 255"
+#endif
+
+/* The largest frame. One that can be split holds any row. */
+#if !QRES_UPLINK_SPLIT || QRES_UPLINK_ROOM > 8 * QRES_UPLINK_COLUMNS + 20
+#define QRES_UPLINK_FRAME_ QRES_UPLINK_ROOM
+#elif QRES_UPLINK_COLUMNS < 30
+#define QRES_UPLINK_FRAME_ (8 * QRES_UPLINK_COLUMNS + 20)
+#else
+#define QRES_UPLINK_FRAME_ 255
 #endif
 
 /* The value of a sensor that returned no reading. */
@@ -82,12 +95,23 @@ typedef struct qres_uplink {
     uint8_t mark_cycle;
     uint8_t last_room; /* when the last data frame was sent */
     uint8_t is_hurried;
+#if QRES_UPLINK_SPLIT
+    uint8_t splits;      /* 1 if the schema has ":split" */
+    uint8_t reports;     /* marks that have yet to report the latest drop */
+    uint8_t piece_count; /* since boot */
+    uint16_t message_at; /* its first unsent byte */
+    uint16_t message_end;
+    uint32_t all_dropped;
+#endif
     uint32_t hash;   /* of the schema */
     uint32_t number; /* of the oldest row in the ring, since boot */
     uint32_t before_ring[QRES_UPLINK_COLUMNS]; /* the last row that left it */
     uint32_t newest[QRES_UPLINK_COLUMNS];
     uint8_t ring[QRES_UPLINK_RING]; /* zigzag varints of the changes */
-    uint8_t sums[QRES_UPLINK_PARITY ? 8 * (QRES_UPLINK_ROOM - 2) : 1];
+    uint8_t sums[QRES_UPLINK_PARITY ? 8 * (QRES_UPLINK_FRAME_ - 2) : 1];
+#if QRES_UPLINK_SPLIT
+    uint8_t message[7 + QRES_UPLINK_FRAME_ + 1]; /* head, frame and padding */
+#endif
 } qres_uplink;
 
 /*
@@ -97,8 +121,14 @@ typedef struct qres_uplink {
  * to fill.
  */
 /* clang-format off */
+#if QRES_UPLINK_SPLIT
+#define QRES_UPLINK(schema, wait) \
+    {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
+     {0}, {0}, {0}, {0}, {0}}
+#else
 #define QRES_UPLINK(schema, wait) \
     {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, {0}, {0}, {0}, {0}}
+#endif
 /* clang-format on */
 
 /* The same at run time, which saves the flash for an image of the struct. */
@@ -122,8 +152,9 @@ static inline void qres_uplink_add(qres_uplink *up, const int32_t *row);
  *
  * If `room` is too small for a row with the checksum of the schema, a packet of
  * 5 bytes without rows precedes the first four packets and every 64th.
- * A row that does not fit in a packet of its own is dropped. If `room` is less
- * than for the last packet, that happens only once the row has to be sent.
+ * A row that does not fit in a packet of its own is dropped, or sent in several
+ * packets if the schema has ":split". If `room` is less than for the last
+ * packet, that happens only once the row has to be sent.
  */
 static inline uint16_t qres_uplink_poll(qres_uplink *up, uint8_t *packet,
                                         uint16_t room);
@@ -276,6 +307,12 @@ static inline void qres_uplink_scan_(qres_uplink *up) {
         } else if (*at == '+') {
             up->group = (uint8_t)(at[1] & 15);
         }
+#if QRES_UPLINK_SPLIT
+        /* No other option or unit before the columns has this letter. */
+        if (*at == 'p' && count == 0) {
+            up->splits = 1;
+        }
+#endif
     }
     up->hash = hash;
     up->columns = (uint8_t)(count <= QRES_UPLINK_COLUMNS ? count : 0);
@@ -518,6 +555,19 @@ static inline uint16_t qres_uplink_wrap_line(char *out, const char *device,
     return at;
 }
 
+/* Tells the receiver that the firmware can split (spec/uplink.md 2.3). */
+#if QRES_UPLINK_SPLIT
+#define QRES_UPLINK_SIGNED_(up, byte) ((byte) ^ (up)->splits)
+#else
+#define QRES_UPLINK_SIGNED_(up, byte) (byte)
+#endif
+
+enum {
+    QRES_UPLINK_REPORTS_ = 3,   /* of each drop, in case of loss */
+    QRES_UPLINK_REPORT_AT_ = 2, /* in the member `message` */
+    QRES_UPLINK_FRAME_AT_ = 7
+};
+
 /* ---- ring --------------------------------------------------------------- */
 
 /* Adds the change that is stored at `at`, and returns its end. */
@@ -556,6 +606,19 @@ static inline void qres_uplink_drop_(qres_uplink *up) {
     if (up->dropped != 0xffff) {
         up->dropped++;
     }
+#if QRES_UPLINK_SPLIT
+    if (up->splits) {
+        /* The next mark comes 16 frames or drops after the last, not 64. */
+        unsigned cycle = up->mark_cycle;
+
+        if (cycle >= 4) {
+            cycle += up->reports == QRES_UPLINK_REPORTS_ ? 1u : 48u;
+            up->mark_cycle = (uint8_t)(cycle < 67 ? cycle : 67);
+        }
+        up->reports = QRES_UPLINK_REPORTS_;
+        up->all_dropped++;
+    }
+#endif
 }
 
 static inline int qres_uplink_is_full_(const qres_uplink *up) {
@@ -641,7 +704,7 @@ static inline unsigned qres_uplink_fill_(const qres_uplink *up,
 static inline unsigned qres_uplink_announce_(qres_uplink *up, uint8_t *out) {
     up->mark_cycle |= 128;
     out[0] = 0;
-    out[1] = (uint8_t)up->hash;
+    out[1] = (uint8_t)QRES_UPLINK_SIGNED_(up, up->hash);
     out[2] = (uint8_t)(up->hash >> 8);
     out[3] = (uint8_t)(up->hash >> 16);
     out[4] = (uint8_t)(up->hash >> 24);
@@ -657,6 +720,16 @@ static inline unsigned qres_uplink_data_(qres_uplink *up,
     int is_marked = needs_mark;
     uint8_t *mark = coder->out + header_size;
     unsigned count = 0;
+#if QRES_UPLINK_SPLIT
+    unsigned room = coder->room;
+    unsigned capacity = room - 4; /* of the pieces, after the checksum */
+    int keeps_mark = up->reports;
+#define QRES_UPLINK_PAYLOAD_    room
+#define QRES_UPLINK_MAY_UNMARK_ (is_marked && !keeps_mark)
+#else
+#define QRES_UPLINK_PAYLOAD_    coder->room
+#define QRES_UPLINK_MAY_UNMARK_ is_marked
+#endif
 
     while (count == 0) {
         int is_due = up->is_hurried || up->row_count > up->wait ||
@@ -667,12 +740,22 @@ static inline unsigned qres_uplink_data_(qres_uplink *up,
         }
         coder->size = (uint16_t)(header_size + (is_marked ? 3 : 0));
         count = qres_uplink_fill_(up, coder, models, is_marked);
-        if (count == 0 && is_marked) {
+        if (count == 0 && QRES_UPLINK_MAY_UNMARK_) {
             is_marked = 0;
-        } else if (!is_due && (count == 0 ? coder->room < up->last_room
+        } else if (!is_due && (count == 0 ? QRES_UPLINK_PAYLOAD_ < up->last_room
                                           : count == up->row_count)) {
             return 0;
         } else if (count == 0) {
+#if QRES_UPLINK_SPLIT
+            if (up->splits && capacity < QRES_UPLINK_FRAME_) {
+                capacity += room - 2;
+                coder->room = (uint16_t)(capacity < QRES_UPLINK_FRAME_
+                                             ? capacity
+                                             : QRES_UPLINK_FRAME_);
+                keeps_mark = is_marked = needs_mark;
+                continue;
+            }
+#endif
             qres_uplink_drop_(up);
         }
     }
@@ -683,14 +766,20 @@ static inline unsigned qres_uplink_data_(qres_uplink *up,
     qres_uplink_pop_(up, count);
     up->mark_cycle &= 127;
     up->mark_cycle = (uint8_t)(up->mark_cycle < 67 ? up->mark_cycle + 1 : 4);
-    up->last_room = (uint8_t)coder->room;
+    up->last_room = (uint8_t)QRES_UPLINK_PAYLOAD_;
     if (is_marked) {
         uint32_t hash = qres_uplink_hash_(up->hash, coder->out, mark);
 
         hash = qres_uplink_hash_(hash, mark + 3, coder->out + coder->size);
         mark[0] = 255;
-        mark[1] = (uint8_t)(hash >> 16);
+        mark[1] = (uint8_t)QRES_UPLINK_SIGNED_(up, hash >> 16);
         mark[2] = (uint8_t)(hash >> 24);
+#if QRES_UPLINK_SPLIT
+        if (up->reports != 0) {
+            up->reports--;
+            up->message_at = QRES_UPLINK_REPORT_AT_;
+        }
+#endif
     }
     return coder->size;
 }
@@ -708,7 +797,7 @@ qres_uplink_protect_(qres_uplink *up, const uint8_t *packet, unsigned size) {
         unsigned term = packet[i] ^ seal;
 
         for (unsigned at = i - 2; at < sizeof up->sums;
-             at += QRES_UPLINK_ROOM - 2) {
+             at += QRES_UPLINK_FRAME_ - 2) {
             unsigned product = 0;
 
             up->sums[at] = (uint8_t)(up->sums[at] ^ term);
@@ -730,9 +819,14 @@ qres_uplink_protect_(qres_uplink *up, const uint8_t *packet, unsigned size) {
 static inline unsigned qres_uplink_take_sum_(qres_uplink *up, uint8_t *packet,
                                              unsigned room) {
     unsigned size = 3;
-    unsigned at = up->next_sum * (QRES_UPLINK_ROOM - 2u);
+    unsigned at = up->next_sum * (QRES_UPLINK_FRAME_ - 2u);
 
-    for (unsigned i = 2; i < QRES_UPLINK_ROOM; i++, at++) {
+#if QRES_UPLINK_SPLIT
+    if (up->splits && up->reports != QRES_UPLINK_REPORTS_) {
+        room = QRES_UPLINK_FRAME_;
+    }
+#endif
+    for (unsigned i = 2; i < QRES_UPLINK_FRAME_; i++, at++) {
         size = up->sums[at] != 0 ? i + 1 : size;
         if (i < room) {
             packet[i] = up->sums[at];
@@ -787,6 +881,80 @@ qres_uplink_frame_(qres_uplink *up, uint8_t *packet, uint16_t room,
     return size;
 }
 
+/* ---- pieces (spec/uplink.md 2.2 and 5.4) -------------------------------- */
+
+#if QRES_UPLINK_SPLIT
+/*
+ * Writes the checksum and the report before the frame, which ends at `end`.
+ * The report is part of the message only if `at` is its place.
+ */
+static inline void qres_uplink_head_(qres_uplink *up, unsigned at,
+                                     unsigned end) {
+    uint8_t *message = up->message;
+    uint32_t word = up->all_dropped;
+
+    message[2] = 0;
+    message[3] = (uint8_t)word;
+    message[4] = (uint8_t)(word >> 8);
+    message[5] = (uint8_t)(word >> 16);
+    message[6] = (uint8_t)(word >> 24);
+    word = qres_uplink_hash_(0, message + at, message + end);
+    message[at - 2] = (uint8_t)(word >> 16);
+    message[at - 1] = (uint8_t)(word >> 24);
+    message[end] = 0; /* may pad the last piece */
+}
+
+/* Returns the next piece, or a whole frame that needs no message. */
+static QRES_UPLINK_NOINLINE_ unsigned
+qres_uplink_piece_(qres_uplink *up, uint8_t *packet, uint16_t room,
+                   struct qres_uplink_model_ *models) {
+    unsigned at = up->message_at;
+    unsigned end = up->message_end;
+    unsigned flags = 0;
+    unsigned header_size = 2;
+    unsigned size;
+
+    if (at >= end) {
+        up->message_at = QRES_UPLINK_FRAME_AT_;
+        size = qres_uplink_frame_(up, up->message + QRES_UPLINK_FRAME_AT_, room,
+                                  models);
+        at = up->message_at;
+        end = QRES_UPLINK_FRAME_AT_ + size;
+        up->message_end = (uint16_t)end;
+        if (size <= room && at == QRES_UPLINK_FRAME_AT_) {
+            header_size = 0;
+        } else {
+            qres_uplink_head_(up, at, end);
+            at -= 2;
+            flags = 128;
+        }
+    }
+    size = header_size + end - at;
+    if (header_size != 0) {
+        /* Only a schema frame has 5 bytes. */
+        if (room == 5) {
+            room = 4;
+        }
+        if (size > room) {
+            size = room;
+        } else {
+            size += size == 5;
+            flags += 64;
+        }
+        packet[0] = 0;
+        packet[1] = (uint8_t)(flags + (up->piece_count++ & 63u));
+    }
+    for (unsigned i = header_size; i < size; i++) {
+        packet[i] = up->message[at++];
+    }
+    up->message_at = (uint16_t)at;
+    return size;
+}
+#define QRES_UPLINK_PACKET_ qres_uplink_piece_
+#else
+#define QRES_UPLINK_PACKET_ qres_uplink_frame_
+#endif
+
 /* ---- public functions --------------------------------------------------- */
 
 static inline void qres_uplink_init(qres_uplink *up, const char *schema,
@@ -825,7 +993,7 @@ static inline uint16_t qres_uplink_poll(qres_uplink *up, uint8_t *packet,
     if (room < 5) {
         return 0;
     }
-    return (uint16_t)qres_uplink_frame_(
+    return (uint16_t)QRES_UPLINK_PACKET_(
         up, packet, room < QRES_UPLINK_ROOM ? room : QRES_UPLINK_ROOM, models);
 }
 

@@ -44,6 +44,10 @@
 #ifndef QRES_UPLINK_PARITY
 #define QRES_UPLINK_PARITY 1
 #endif
+/* 1: required for a schema with ":split", whose rows may exceed a packet. */
+#ifndef QRES_UPLINK_SPLIT
+#define QRES_UPLINK_SPLIT 0
+#endif
 
 #if QRES_UPLINK_COLUMNS < 1 || QRES_UPLINK_COLUMNS > 32
 #error "QRES_UPLINK_COLUMNS must be 1 to 32"
@@ -53,6 +57,15 @@
 #endif
 #if QRES_UPLINK_ROOM < 8 || QRES_UPLINK_ROOM > 255
 #error "QRES_UPLINK_ROOM must be 8 to 255"
+#endif
+
+/* The largest frame. One that can be split holds any row. */
+#if !QRES_UPLINK_SPLIT || QRES_UPLINK_ROOM > 8 * QRES_UPLINK_COLUMNS + 20
+#define QRES_UPLINK_FRAME_ QRES_UPLINK_ROOM
+#elif QRES_UPLINK_COLUMNS < 30
+#define QRES_UPLINK_FRAME_ (8 * QRES_UPLINK_COLUMNS + 20)
+#else
+#define QRES_UPLINK_FRAME_ 255
 #endif
 
 /* The value of a sensor that returned no reading. */
@@ -80,12 +93,23 @@ typedef struct qres_uplink {
     uint8_t mark_cycle;
     uint8_t last_room; /* when the last data frame was sent */
     uint8_t is_hurried;
+#if QRES_UPLINK_SPLIT
+    uint8_t splits;      /* 1 if the schema has ":split" */
+    uint8_t reports;     /* marks that have yet to report the latest drop */
+    uint8_t piece_count; /* since boot */
+    uint16_t message_at; /* its first unsent byte */
+    uint16_t message_end;
+    uint32_t all_dropped;
+#endif
     uint32_t hash;   /* of the schema */
     uint32_t number; /* of the oldest row in the ring, since boot */
     uint32_t before_ring[QRES_UPLINK_COLUMNS]; /* the last row that left it */
     uint32_t newest[QRES_UPLINK_COLUMNS];
     uint8_t ring[QRES_UPLINK_RING]; /* zigzag varints of the changes */
-    uint8_t sums[QRES_UPLINK_PARITY ? 8 * (QRES_UPLINK_ROOM - 2) : 1];
+    uint8_t sums[QRES_UPLINK_PARITY ? 8 * (QRES_UPLINK_FRAME_ - 2) : 1];
+#if QRES_UPLINK_SPLIT
+    uint8_t message[7 + QRES_UPLINK_FRAME_ + 1]; /* head, frame and padding */
+#endif
 } qres_uplink;
 
 /*
@@ -95,8 +119,14 @@ typedef struct qres_uplink {
  * to fill.
  */
 /* clang-format off */
+#if QRES_UPLINK_SPLIT
+#define QRES_UPLINK(schema, wait) \
+    {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
+     {0}, {0}, {0}, {0}, {0}}
+#else
 #define QRES_UPLINK(schema, wait) \
     {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, {0}, {0}, {0}, {0}}
+#endif
 /* clang-format on */
 
 /* The same at run time, which saves the flash for an image of the struct. */
@@ -120,8 +150,9 @@ static inline void qres_uplink_add(qres_uplink *up, const int32_t *row);
  *
  * If `room` is too small for a row with the checksum of the schema, a packet of
  * 5 bytes without rows precedes the first four packets and every 64th.
- * A row that does not fit in a packet of its own is dropped. If `room` is less
- * than for the last packet, that happens only once the row has to be sent.
+ * A row that does not fit in a packet of its own is dropped, or sent in several
+ * packets if the schema has ":split". If `room` is less than for the last
+ * packet, that happens only once the row has to be sent.
  */
 static inline uint16_t qres_uplink_poll(qres_uplink *up, uint8_t *packet,
                                         uint16_t room);

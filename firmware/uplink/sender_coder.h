@@ -92,6 +92,12 @@ static inline void qres_uplink_scan_(qres_uplink *up) {
         } else if (*at == '+') {
             up->group = (uint8_t)(at[1] & 15);
         }
+#if QRES_UPLINK_SPLIT
+        /* No other option or unit before the columns has this letter. */
+        if (*at == 'p' && count == 0) {
+            up->splits = 1;
+        }
+#endif
     }
     up->hash = hash;
     up->columns = (uint8_t)(count <= QRES_UPLINK_COLUMNS ? count : 0);

@@ -4,6 +4,19 @@
  * A part of qres_uplink.h; see tools/make_uplink_header.py.
  */
 
+/* Tells the receiver that the firmware can split (spec/uplink.md 2.3). */
+#if QRES_UPLINK_SPLIT
+#define QRES_UPLINK_SIGNED_(up, byte) ((byte) ^ (up)->splits)
+#else
+#define QRES_UPLINK_SIGNED_(up, byte) (byte)
+#endif
+
+enum {
+    QRES_UPLINK_REPORTS_ = 3,   /* of each drop, in case of loss */
+    QRES_UPLINK_REPORT_AT_ = 2, /* in the member `message` */
+    QRES_UPLINK_FRAME_AT_ = 7
+};
+
 /* ---- ring --------------------------------------------------------------- */
 
 /* Adds the change that is stored at `at`, and returns its end. */
@@ -42,6 +55,19 @@ static inline void qres_uplink_drop_(qres_uplink *up) {
     if (up->dropped != 0xffff) {
         up->dropped++;
     }
+#if QRES_UPLINK_SPLIT
+    if (up->splits) {
+        /* The next mark comes 16 frames or drops after the last, not 64. */
+        unsigned cycle = up->mark_cycle;
+
+        if (cycle >= 4) {
+            cycle += up->reports == QRES_UPLINK_REPORTS_ ? 1u : 48u;
+            up->mark_cycle = (uint8_t)(cycle < 67 ? cycle : 67);
+        }
+        up->reports = QRES_UPLINK_REPORTS_;
+        up->all_dropped++;
+    }
+#endif
 }
 
 static inline int qres_uplink_is_full_(const qres_uplink *up) {
@@ -127,7 +153,7 @@ static inline unsigned qres_uplink_fill_(const qres_uplink *up,
 static inline unsigned qres_uplink_announce_(qres_uplink *up, uint8_t *out) {
     up->mark_cycle |= 128;
     out[0] = 0;
-    out[1] = (uint8_t)up->hash;
+    out[1] = (uint8_t)QRES_UPLINK_SIGNED_(up, up->hash);
     out[2] = (uint8_t)(up->hash >> 8);
     out[3] = (uint8_t)(up->hash >> 16);
     out[4] = (uint8_t)(up->hash >> 24);
@@ -143,6 +169,16 @@ static inline unsigned qres_uplink_data_(qres_uplink *up,
     int is_marked = needs_mark;
     uint8_t *mark = coder->out + header_size;
     unsigned count = 0;
+#if QRES_UPLINK_SPLIT
+    unsigned room = coder->room;
+    unsigned capacity = room - 4; /* of the pieces, after the checksum */
+    int keeps_mark = up->reports;
+#define QRES_UPLINK_PAYLOAD_    room
+#define QRES_UPLINK_MAY_UNMARK_ (is_marked && !keeps_mark)
+#else
+#define QRES_UPLINK_PAYLOAD_    coder->room
+#define QRES_UPLINK_MAY_UNMARK_ is_marked
+#endif
 
     while (count == 0) {
         int is_due = up->is_hurried || up->row_count > up->wait ||
@@ -153,12 +189,22 @@ static inline unsigned qres_uplink_data_(qres_uplink *up,
         }
         coder->size = (uint16_t)(header_size + (is_marked ? 3 : 0));
         count = qres_uplink_fill_(up, coder, models, is_marked);
-        if (count == 0 && is_marked) {
+        if (count == 0 && QRES_UPLINK_MAY_UNMARK_) {
             is_marked = 0;
-        } else if (!is_due && (count == 0 ? coder->room < up->last_room
+        } else if (!is_due && (count == 0 ? QRES_UPLINK_PAYLOAD_ < up->last_room
                                           : count == up->row_count)) {
             return 0;
         } else if (count == 0) {
+#if QRES_UPLINK_SPLIT
+            if (up->splits && capacity < QRES_UPLINK_FRAME_) {
+                capacity += room - 2;
+                coder->room = (uint16_t)(capacity < QRES_UPLINK_FRAME_
+                                             ? capacity
+                                             : QRES_UPLINK_FRAME_);
+                keeps_mark = is_marked = needs_mark;
+                continue;
+            }
+#endif
             qres_uplink_drop_(up);
         }
     }
@@ -169,14 +215,20 @@ static inline unsigned qres_uplink_data_(qres_uplink *up,
     qres_uplink_pop_(up, count);
     up->mark_cycle &= 127;
     up->mark_cycle = (uint8_t)(up->mark_cycle < 67 ? up->mark_cycle + 1 : 4);
-    up->last_room = (uint8_t)coder->room;
+    up->last_room = (uint8_t)QRES_UPLINK_PAYLOAD_;
     if (is_marked) {
         uint32_t hash = qres_uplink_hash_(up->hash, coder->out, mark);
 
         hash = qres_uplink_hash_(hash, mark + 3, coder->out + coder->size);
         mark[0] = 255;
-        mark[1] = (uint8_t)(hash >> 16);
+        mark[1] = (uint8_t)QRES_UPLINK_SIGNED_(up, hash >> 16);
         mark[2] = (uint8_t)(hash >> 24);
+#if QRES_UPLINK_SPLIT
+        if (up->reports != 0) {
+            up->reports--;
+            up->message_at = QRES_UPLINK_REPORT_AT_;
+        }
+#endif
     }
     return coder->size;
 }
@@ -194,7 +246,7 @@ qres_uplink_protect_(qres_uplink *up, const uint8_t *packet, unsigned size) {
         unsigned term = packet[i] ^ seal;
 
         for (unsigned at = i - 2; at < sizeof up->sums;
-             at += QRES_UPLINK_ROOM - 2) {
+             at += QRES_UPLINK_FRAME_ - 2) {
             unsigned product = 0;
 
             up->sums[at] = (uint8_t)(up->sums[at] ^ term);
@@ -216,9 +268,14 @@ qres_uplink_protect_(qres_uplink *up, const uint8_t *packet, unsigned size) {
 static inline unsigned qres_uplink_take_sum_(qres_uplink *up, uint8_t *packet,
                                              unsigned room) {
     unsigned size = 3;
-    unsigned at = up->next_sum * (QRES_UPLINK_ROOM - 2u);
+    unsigned at = up->next_sum * (QRES_UPLINK_FRAME_ - 2u);
 
-    for (unsigned i = 2; i < QRES_UPLINK_ROOM; i++, at++) {
+#if QRES_UPLINK_SPLIT
+    if (up->splits && up->reports != QRES_UPLINK_REPORTS_) {
+        room = QRES_UPLINK_FRAME_;
+    }
+#endif
+    for (unsigned i = 2; i < QRES_UPLINK_FRAME_; i++, at++) {
         size = up->sums[at] != 0 ? i + 1 : size;
         if (i < room) {
             packet[i] = up->sums[at];
@@ -273,6 +330,80 @@ qres_uplink_frame_(qres_uplink *up, uint8_t *packet, uint16_t room,
     return size;
 }
 
+/* ---- pieces (spec/uplink.md 2.2 and 5.4) -------------------------------- */
+
+#if QRES_UPLINK_SPLIT
+/*
+ * Writes the checksum and the report before the frame, which ends at `end`.
+ * The report is part of the message only if `at` is its place.
+ */
+static inline void qres_uplink_head_(qres_uplink *up, unsigned at,
+                                     unsigned end) {
+    uint8_t *message = up->message;
+    uint32_t word = up->all_dropped;
+
+    message[2] = 0;
+    message[3] = (uint8_t)word;
+    message[4] = (uint8_t)(word >> 8);
+    message[5] = (uint8_t)(word >> 16);
+    message[6] = (uint8_t)(word >> 24);
+    word = qres_uplink_hash_(0, message + at, message + end);
+    message[at - 2] = (uint8_t)(word >> 16);
+    message[at - 1] = (uint8_t)(word >> 24);
+    message[end] = 0; /* may pad the last piece */
+}
+
+/* Returns the next piece, or a whole frame that needs no message. */
+static QRES_UPLINK_NOINLINE_ unsigned
+qres_uplink_piece_(qres_uplink *up, uint8_t *packet, uint16_t room,
+                   struct qres_uplink_model_ *models) {
+    unsigned at = up->message_at;
+    unsigned end = up->message_end;
+    unsigned flags = 0;
+    unsigned header_size = 2;
+    unsigned size;
+
+    if (at >= end) {
+        up->message_at = QRES_UPLINK_FRAME_AT_;
+        size = qres_uplink_frame_(up, up->message + QRES_UPLINK_FRAME_AT_, room,
+                                  models);
+        at = up->message_at;
+        end = QRES_UPLINK_FRAME_AT_ + size;
+        up->message_end = (uint16_t)end;
+        if (size <= room && at == QRES_UPLINK_FRAME_AT_) {
+            header_size = 0;
+        } else {
+            qres_uplink_head_(up, at, end);
+            at -= 2;
+            flags = 128;
+        }
+    }
+    size = header_size + end - at;
+    if (header_size != 0) {
+        /* Only a schema frame has 5 bytes. */
+        if (room == 5) {
+            room = 4;
+        }
+        if (size > room) {
+            size = room;
+        } else {
+            size += size == 5;
+            flags += 64;
+        }
+        packet[0] = 0;
+        packet[1] = (uint8_t)(flags + (up->piece_count++ & 63u));
+    }
+    for (unsigned i = header_size; i < size; i++) {
+        packet[i] = up->message[at++];
+    }
+    up->message_at = (uint16_t)at;
+    return size;
+}
+#define QRES_UPLINK_PACKET_ qres_uplink_piece_
+#else
+#define QRES_UPLINK_PACKET_ qres_uplink_frame_
+#endif
+
 /* ---- public functions --------------------------------------------------- */
 
 static inline void qres_uplink_init(qres_uplink *up, const char *schema,
@@ -311,7 +442,7 @@ static inline uint16_t qres_uplink_poll(qres_uplink *up, uint8_t *packet,
     if (room < 5) {
         return 0;
     }
-    return (uint16_t)qres_uplink_frame_(
+    return (uint16_t)QRES_UPLINK_PACKET_(
         up, packet, room < QRES_UPLINK_ROOM ? room : QRES_UPLINK_ROOM, models);
 }
 
