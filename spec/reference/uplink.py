@@ -14,6 +14,7 @@ MASK = 2**32 - 1
 MISSING = -(2**31)
 REPEATS = 18  # the table row for repeated values
 PLAIN = 19  # and for ages and row numbers
+FIRST, LAST = 128, 64  # the flags of a piece
 RATES = (0, 10, 7, 6, 5, 4, 4, 3)
 UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400}
 SPEC = (Path(__file__).parent.parent / "uplink.md").read_text("utf-8")
@@ -62,11 +63,13 @@ class Schema:
 
     def __init__(self, text: str) -> None:
         timing, *entries = text.split(" ")
-        period, _, group = timing.partition(":")[0].partition("+")
+        timing, *options = timing.split(":")
+        period, _, group = timing.partition("+")
         number = period.rstrip("smhd")
         self.text = text
         self.period = float(number) * UNITS[period[len(number) :]]  # seconds
         self.group = int(group or 0)
+        self.splits = "split" in options
         self.header_size = 3 if self.group else 2
         self.hash = mix(0, text.encode())
         self.check = self.hash >> 24 or 1
@@ -85,13 +88,62 @@ class Schema:
         step = self.group + 1
         return step > 1 and frame[0] != 0 and frame[1] % step == self.group
 
-    def frame(self) -> bytes:
-        """Returns its schema frame (2.1)."""
-        return b"\0" + self.hash.to_bytes(4, "little")
+    def frame(self, splits: bool = False) -> bytes:
+        """Returns its schema frame (2.1 and 2.3)."""
+        return b"\0" + (self.hash ^ splits).to_bytes(4, "little")
 
 
 def is_schema_frame(frame: bytes) -> bool:
     return len(frame) == 5 and frame[0] == 0
+
+
+def is_piece(packet: bytes) -> bool:
+    return len(packet) > 2 and packet[0] == 0 and not is_schema_frame(packet)
+
+
+def message(frame: bytes, dropped: int | None) -> bytes:
+    """Returns the bytes that the pieces of a frame carry (2.2)."""
+    report = b"" if dropped is None else b"\0" + (dropped & MASK).to_bytes(4, "little")
+    return (mix(0, report + frame) >> 16).to_bytes(2, "little") + report + frame
+
+
+@dataclass
+class Joined:
+    frame: bytes
+    dropped: int | None  # the report
+    arrival: int  # of the first piece
+
+
+class Joiner:
+    """Joins the pieces of one device (2.2)."""
+
+    def __init__(self) -> None:
+        self.position = 0
+        self.kept: dict[int, tuple[bytes, int]] = {}
+
+    def put(self, piece: bytes, arrival: int) -> Joined | None:
+        self.position += (piece[1] - self.position + 32) % 64 - 32
+        self.kept[self.position] = piece, arrival
+        first = last = self.position
+        while first in self.kept and not self.kept[first][0][1] & FIRST:
+            first -= 1
+        while last in self.kept and not self.kept[last][0][1] & LAST:
+            last += 1
+        if first not in self.kept or last not in self.kept:
+            return None
+        run = [self.kept[position][0] for position in range(first, last + 1)]
+        if sum((part[1] & (FIRST | LAST)).bit_count() for part in run) != 2:
+            return None
+        data = b"".join(part[2:] for part in run).removesuffix(b"\0")
+        has_report = data[2:3] == b"\0"
+        dropped = int.from_bytes(data[3:7], "little") if has_report else None
+        frame = data[7 if has_report else 2 :]
+        if not (3 <= len(frame) <= 255 and frame[0] and frame[-1]):
+            return None
+        if data != message(frame, dropped):
+            return None
+        arrivals = [self.kept.pop(position)[1] for position in range(first, last + 1)]
+        return Joined(frame, dropped, arrivals[0])
 
 
 @dataclass
@@ -205,8 +257,8 @@ def code_row(coder: Coder, models: list[Model], row: Row) -> list[int | None]:
     return [model.cell(coder, row[i], models[:i]) for i, model in enumerate(models)]
 
 
-def checksum(schema: Schema, header: bytes, body: bytes) -> bytes:
-    return (mix(schema.hash, header + body) >> 16).to_bytes(2, "little")
+def checksum(schema: Schema, header: bytes, body: bytes, splits: bool = False) -> bytes:
+    return (mix(schema.hash, header + body) >> 16 ^ splits).to_bytes(2, "little")
 
 
 @dataclass
@@ -242,13 +294,16 @@ def decode(schema: Schema, frame: bytes) -> Decoded:
     high = coder.number(0, PLAIN) if is_marked else coder.bits(0, bits)
     if coder.end() != body or high >> 24 or age >> 16:
         raise Invalid("the body does not end where its rows do")
-    if is_marked and rest[1:3] != checksum(schema, header, body):
+    forms = [checksum(schema, header, body, bit) for bit in (False, schema.splits)]
+    if is_marked and rest[1:3] not in forms:
         raise Invalid("wrong checksum")
     return Decoded(high << 8 | header[-1], 8 + bits, age, rows, coder.decisions)
 
 
 class Sender:
     """Behaves as qres_uplink.h with these limits (section 5.2)."""
+
+    splits = False
 
     def __init__(self, text: str, wait: int, room: int = 51, ring: int = 512) -> None:
         self.schema = Schema(text)
@@ -268,10 +323,13 @@ class Sender:
         del self.rows[:count], self.sizes[:count]
         self.number = self.number + count & MASK
 
+    def drop(self) -> None:
+        self.pop(1)
+        self.dropped += 1
+
     def add(self, row: Row) -> None:
         while self.is_full():
-            self.pop(1)
-            self.dropped += 1
+            self.drop()
         values = [MISSING if value is None else value for value in row]
         codes = [zigzag(signed(a - self.newest[i])) for i, a in enumerate(values)]
         self.sizes.append(sum(((code | 1).bit_length() + 6) // 7 for code in codes))
@@ -296,28 +354,35 @@ class Sender:
             last.number(len(self.rows) - count, PLAIN)
             if is_marked:
                 last.number(self.number >> 8, PLAIN)
-                mark = b"\xff" + checksum(self.schema, header, last.end())
+                mark = b"\xff" + checksum(self.schema, header, last.end(), self.splits)
                 yield header + mark + last.end()
             else:
                 last.bits(self.number >> 8, count.bit_length() - 1)
                 yield header + last.end()
             coder.stop(False, count)
 
+    def fill(self, is_marked: bool, room: int) -> tuple[int, bytes]:
+        """Returns the number of rows that fit, and their frame."""
+        count, frame = 0, b""
+        for candidate in self.candidates(is_marked):
+            if len(candidate) > room:
+                break
+            count, frame = count + 1, candidate
+        return count, frame
+
+    def is_due(self) -> bool:
+        return self.is_hurried or len(self.rows) > self.wait or self.is_full()
+
     def data(self, room: int) -> bytes:
         needs_mark = self.data_frames < 4 or self.data_frames % 64 == 3
         is_marked = needs_mark = needs_mark and not self.has_announced
         while self.rows:
-            is_due = self.is_hurried or len(self.rows) > self.wait or self.is_full()
-            count, frame = 0, b""
-            for candidate in self.candidates(is_marked):
-                if len(candidate) > room:
-                    break
-                count, frame = count + 1, candidate
+            is_due = self.is_due()
+            count, frame = self.fill(is_marked, room)
             if count == 0 and is_marked:
                 is_marked = False
             elif count == 0 and (is_due or room >= self.last_room):
-                self.pop(1)
-                self.dropped += 1
+                self.drop()
             elif is_due or 0 < count < len(self.rows):
                 self.has_announced = needs_mark and not is_marked
                 if self.has_announced:
@@ -370,6 +435,87 @@ class Sender:
         """Returns the frames with all buffered rows."""
         self.hurry()
         return list(iter(lambda: self.poll(room), b""))
+
+
+class SplittingSender(Sender):
+    """The same for a schema with ":split" and QRES_UPLINK_SPLIT (section 5.4)."""
+
+    splits = True
+
+    def __init__(
+        self, text: str, wait: int, room: int = 51, ring: int = 512, columns: int = 8
+    ) -> None:
+        super().__init__(text, wait, room, ring)
+        self.frame_max = min(max(room, 8 * columns + 20), 255)
+        self.sums = [bytearray(self.frame_max - 2) for _ in range(8)]
+        self.since_mark = self.reports = self.pieces = 0
+        self.unreported = 0
+        self.report: int | None = None  # for the frame that was just made
+        self.unsent = b""
+
+    def drop(self) -> None:
+        super().drop()
+        self.reports = 3
+        self.unreported += 1
+        if self.has_announced:  # that mark is due again, and ends those of the boot
+            self.has_announced, self.since_mark = False, 63
+            self.data_frames = max(self.data_frames, 4)
+
+    def data(self, room: int) -> bytes:
+        is_urgent = self.unreported and self.unreported + self.since_mark >= 16
+        needs_mark = bool(self.data_frames < 4 or self.since_mark == 63 or is_urgent)
+        is_marked = needs_mark and not self.has_announced
+        count, frame = self.fill(is_marked, room)
+        announces = False
+        if count == 0 and is_marked and not self.reports:
+            count, frame = self.fill(False, room)
+            announces = count != 0
+        if count == 0 and (not self.rows or room < self.last_room and not self.is_due()):
+            return b""
+        capacity = room - 4
+        while count == 0:
+            assert capacity < self.frame_max
+            capacity += room - 2
+            count, frame = self.fill(is_marked, min(capacity, self.frame_max))
+        if count == len(self.rows) and not self.is_due():
+            return b""
+        self.has_announced = announces
+        if announces:
+            return self.schema.frame(splits=True)
+        if is_marked and self.reports:
+            self.report, self.reports, self.unreported = self.dropped, self.reports - 1, 0
+        self.pop(count)
+        self.data_frames += 1
+        self.since_mark = 0 if needs_mark else self.since_mark + 1
+        self.last_room = room
+        return frame
+
+    def frame(self, room: int) -> bytes:
+        frame = b""
+        if self.schema.is_parity(bytes([self.schema.check, self.sequence])):
+            frame = self.parity()
+        if not frame or (len(frame) > room and self.unreported):
+            frame = self.data(room)
+            if frame and self.schema.group and not is_schema_frame(frame):
+                self.protect(frame)
+        self.is_hurried &= bool(self.rows)
+        return frame
+
+    def poll(self, room: int = 255) -> bytes:
+        if room < 5:
+            return b""
+        room, flags = min(room, self.room), 0
+        if not self.unsent:
+            self.report = None
+            frame = self.frame(room)
+            if len(frame) <= room and self.report is None:
+                return frame
+            self.unsent, flags = message(frame, self.report), FIRST
+        size = 2 if room == 5 else room - 2
+        part, self.unsent = self.unsent[:size], self.unsent[size:]
+        flags |= self.pieces % 64 | (0 if self.unsent else LAST)
+        self.pieces += 1
+        return bytes([0, flags]) + part + b"\0" * (len(part) == 3)
 
 
 def wrap(device: str, frame: bytes) -> bytes:
