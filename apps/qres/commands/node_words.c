@@ -60,6 +60,7 @@ static void print_uplink_device(const char *device) {
     (void)printf(": %lld row%s received, %lld repaired, %lld lost", rows,
                  rows == 1 ? "" : "s", json_number(device, "rows_repaired"),
                  json_number(device, "rows_lost"));
+    print_count(device, "rows_dropped", "row", " dropped by the sensor");
     print_count(device, "frames", "frame", "");
     print_count(device, "frames_duplicate", "duplicate", "");
     print_count(device, "frames_discarded", "frame", " discarded");

@@ -97,6 +97,14 @@ static bool say_device(const struct uplink_device_stats *stats, uint8_t check,
             stats->repaired_rows, stats->lost_rows, stats->frames,
             stats->duplicate_frames, stats->boots);
     }
+    if (stats->dropped_rows != 0) {
+        say("%.*s: rows that the sensor dropped: %" PRIu64, size,
+            stats->device.text, stats->dropped_rows);
+    }
+    if (stats->piece_count != 0 && stats->boots == 0) {
+        say("%.*s: pieces that complete no frame: %zu; capture more frames",
+            size, stats->device.text, stats->piece_count);
+    }
     if (stats->waiting_frames != 0) {
         say("%.*s: frames of another schema: %zu (check byte 0x%02x; --schema "
             "has 0x%02x); pass exactly the text in the firmware",
@@ -108,7 +116,8 @@ static bool say_device(const struct uplink_device_stats *stats, uint8_t check,
             "more frames",
             size, stats->device.text, stats->held_frames);
     }
-    return stats->waiting_frames == 0 && stats->held_frames == 0;
+    return stats->waiting_frames == 0 && stats->held_frames == 0 &&
+           (stats->piece_count == 0 || stats->boots != 0);
 }
 
 static enum exit_code say_summary(const struct decoding *decoding,

@@ -26,6 +26,7 @@ struct uplink_rows {
     unsigned number_bits; /* 8 to 15, or 32 if the frame is marked */
     uint32_t age;         /* of the last row when it was sent, in periods */
     size_t count;
+    bool is_splitting; /* its mark is that of firmware that can split */
     /* Oldest row first; a row has the schema's number of columns. */
     int32_t values[UPLINK_ROW_COUNT_MAX * UPLINK_COLUMN_COUNT_MAX];
 };
@@ -73,7 +74,8 @@ enum uplink_flag {
     UPLINK_VERIFIED = 512,   /* its boot has shown the hash of its schema */
     UPLINK_UNSTAMPED = 1024, /* its arrival is the time at which it was read */
     UPLINK_MISDATED = 2048,  /* its arrival replaces an impossible date */
-    UPLINK_CLOCKED = 4096    /* its clock column gives the times of its rows */
+    UPLINK_CLOCKED = 4096,   /* its clock column gives the times of its rows */
+    UPLINK_COUNTED = 8192    /* its `dropped` is exact, not a lower bound */
 };
 
 /* When the rows of a boot were sampled. */
@@ -102,8 +104,9 @@ struct uplink_entry {
     int64_t uncertainty_ns;          /* of those */
     struct uplink_timeline timeline; /* of its boot, once it is stored */
     uint32_t boot;
-    uint32_t gap;    /* rows that are missing right before it */
-    uint32_t number; /* of its first row, modulo 2^number_bits */
+    uint32_t gap;     /* rows that are missing right before it */
+    uint32_t number;  /* of its first row, modulo 2^number_bits */
+    uint32_t dropped; /* earlier rows of its boot that the sender dropped */
     uint16_t age;
     uint16_t flags;
     uint8_t number_bits;
@@ -122,6 +125,7 @@ enum uplink_list_kind {
     UPLINK_LOOSE,   /* parity frames without a boot yet */
     UPLINK_SUMS,    /* parity frames with a boot and a slot */
     UPLINK_WAITING, /* frames without a schema */
+    UPLINK_PIECES,  /* of incomplete messages, by position */
     UPLINK_LIST_COUNT
 };
 
@@ -133,12 +137,15 @@ struct uplink_device {
     int64_t latest_ns;                /* the highest timestamp of a row */
     struct uplink_identity identity;
     struct uplink_jump jump;
+    int64_t piece_position;     /* of the latest piece */
+    uint64_t excused_rows;      /* of its gaps, that the sender dropped */
     int64_t reported_period_ns; /* 0: the schema's */
     uint64_t silent_since_ms; /* not saved; see uplink_receiver_is_overdue() */
     uint8_t announced_check;  /* of a schema frame, up to the next data frame */
     bool lacks_clock; /* the newest rows have none, unlike their schema */
     bool was_reported_unverified; /* not saved, so each run reports it */
     bool was_reported_slow;       /* likewise */
+    bool was_reported_dropping;   /* likewise */
     bool has_legacy_frames;       /* since the last flush */
     uint8_t doubts;               /* frames to be placed under stricter rules */
     uint8_t wrong_check;          /* of a frame with a wrong checksum; or 0 */
@@ -150,6 +157,7 @@ struct uplink_device {
 struct uplink_receiver {
     struct uplink_receiver_config config;
     struct uplink_schema *schemas[UPLINK_CHECK_COUNT]; /* by check byte */
+    bool joins_pieces; /* one of them has `:split` */
     size_t device_max;
     ARRAY(struct uplink_device *) devices; /* sorted by name */
     size_t waiting_count;
@@ -207,6 +215,8 @@ const struct uplink_entry *uplink_list_twin(const struct uplink_list *list,
 struct uplink_device *uplink_device_create(struct uplink_receiver *receiver,
                                            size_t index, struct qres_cell name);
 void uplink_device_delete(struct uplink_receiver *receiver, size_t index);
+/* The rows in the gaps before its stored frames, less dropped ones. */
+uint64_t uplink_device_lost_rows(const struct uplink_device *device);
 /* Reports an entry that is given up, and frees it. */
 void uplink_device_discard(const struct uplink_receiver *receiver,
                            struct uplink_device *device,
@@ -245,6 +255,18 @@ void uplink_store(struct uplink_receiver *receiver,
 void uplink_forget(const struct uplink_receiver *receiver,
                    struct uplink_device *device);
 
+/* ==== Uplink pieces (uplink_pieces.c) ===================================== */
+
+/* Joins the pieces of a split frame. Spec: spec/uplink.md 2.2. */
+
+bool uplink_is_piece(struct qres_cell packet);
+/*
+ * Takes a piece. Sets `frame` to the one that it completes, which the caller
+ * owns, or to NULL. Returns 0 or QRES_E_MEMORY.
+ */
+int uplink_join_piece(struct uplink_device *device, struct uplink_entry *piece,
+                      struct uplink_entry **frame);
+
 /* ==== Uplink boot (uplink_boot.c) ========================================= */
 
 /*
@@ -270,7 +292,7 @@ struct uplink_fit {
     int64_t row;
     int64_t slot;
     size_t index;     /* of the entry that would follow it in the boot */
-    int64_t distance; /* missing rows up to the nearer neighbour */
+    int64_t distance; /* rows to the nearer neighbour, less dropped ones */
     const struct uplink_entry *reference; /* from which `row` was derived */
 };
 
@@ -352,9 +374,9 @@ int64_t uplink_exceeded_silence(const struct uplink_boot *boot);
 /* How two frames without a position confirm each other. */
 enum uplink_relation { UPLINK_UNRELATED, UPLINK_ADJACENT, UPLINK_ON_TIME };
 
-/* Whether it has row 0, as far as its row number tells. */
+/* Whether no row was sent before it, as far as its row number tells. */
 static inline bool uplink_is_first_frame(const struct uplink_entry *entry) {
-    return entry->number == 0;
+    return entry->number == entry->dropped;
 }
 
 /* Whether it is certain to be a frame of its schema. */
@@ -589,6 +611,10 @@ void uplink_notice_silence(const struct uplink_receiver *receiver,
                            const struct uplink_boot *boot);
 void uplink_notice_unset_clock(const struct uplink_receiver *receiver,
                                const struct uplink_device *device);
+void uplink_notice_dropping(const struct uplink_receiver *receiver,
+                            const struct uplink_device *device);
+void uplink_notice_unsplit(const struct uplink_receiver *receiver,
+                           const struct uplink_device *device);
 /* `device` came with the name of `first`, but is another one. */
 void uplink_notice_namesake(const struct uplink_receiver *receiver,
                             const struct uplink_device *device,

@@ -70,7 +70,7 @@ bool uplink_fit_on_time(const struct uplink_boot *boot,
         double row = timely_row(boot, references[i], entry);
 
         if (fabs(row - (double)references[i]->row) <=
-                OUTAGE_FRAMES_MAX * entry->count &&
+                OUTAGE_FRAMES_MAX * entry->count + entry->dropped &&
             uplink_boot_fit(boot, entry, references[i], llround(row), fit) &&
             fabs(row - (double)fit->row) <= tolerance_rows(boot, fit) &&
             (uplink_is_confirmed(entry) ||

@@ -144,7 +144,7 @@ static bool is_near_start(const struct uplink_schema *schema,
             ? NEAR_FRAMES
             : uplink_data_index(schema, uplink_sequence_count(schema)) / 2;
 
-    return entry->number < frames * entry->count;
+    return entry->number - entry->dropped < frames * entry->count;
 }
 
 int64_t uplink_boot_origin(const struct uplink_boot *boot) {
@@ -175,18 +175,43 @@ static int64_t rows_between(const struct uplink_entry *neighbour, int64_t row,
                                  : neighbour->row - (row + count);
 }
 
+/*
+ * How many of the rows between them the sender has reported as dropped.
+ * Negative if their counts cannot be of one boot.
+ */
+static int64_t dropped_between(const struct uplink_entry *neighbour,
+                               const struct uplink_entry *entry, int64_t row) {
+    const struct uplink_entry *earlier =
+        row > neighbour->row ? neighbour : entry;
+    const struct uplink_entry *later = earlier == entry ? neighbour : entry;
+    int64_t dropped = (int64_t)later->dropped - earlier->dropped;
+
+    if (!uplink_has(later, UPLINK_COUNTED) ||
+        (!uplink_has(earlier, UPLINK_COUNTED) && earlier->boot == 0)) {
+        return 0;
+    }
+    if (dropped > rows_between(neighbour, row, entry->count)) {
+        /* Earlier gaps may have some of them, unless it is a first frame. */
+        return uplink_has(earlier, UPLINK_COUNTED) ||
+                       uplink_is_first_frame(later)
+                   ? -1
+                   : rows_between(neighbour, row, entry->count);
+    }
+    return dropped;
+}
+
 /* Each data frame in between needs a row, and the orders must agree. */
 static bool is_in_sequence(const struct uplink_schema *schema,
                            const struct uplink_entry *neighbour,
                            const struct uplink_entry *entry,
-                           const struct uplink_fit *fit) {
+                           const struct uplink_fit *fit, int64_t nearest) {
     int64_t rows = rows_between(neighbour, fit->row, entry->count);
     int64_t frames = uplink_data_index(schema, fit->slot) -
                      uplink_data_index(schema, neighbour->slot);
 
     frames = (fit->row > neighbour->row ? frames : -frames) - 1;
     return (frames >= 0 && frames <= rows) ||
-           (rows > (int64_t)NEAR_FRAMES * entry->count && rows > fit->distance);
+           (rows > (int64_t)NEAR_FRAMES * entry->count && rows > nearest);
 }
 
 /* Across a long gap, the row count tells how often the sequence wrapped. */
@@ -213,15 +238,24 @@ static bool fit_between(const struct uplink_boot *boot,
         boot->entries[fit->index - (fit->index == boot->count)];
     int64_t rows_before = rows_between(before, fit->row, entry->count);
     int64_t rows_after = rows_between(after, fit->row, entry->count);
+    int64_t dropped_before = dropped_between(before, entry, fit->row);
+    int64_t dropped_after = dropped_between(after, entry, fit->row);
+    int64_t nearest = rows_before < rows_after ? rows_before : rows_after;
 
+    if (nearest < 0 || dropped_before < 0 || dropped_after < 0) {
+        return false;
+    }
+    rows_before -= dropped_before;
+    rows_after -= dropped_after;
     fit->distance = rows_before < rows_after ? rows_before : rows_after;
-    if (fit->distance < 0 || boot->schema->group == 0) {
-        return fit->distance >= 0;
+    if (boot->schema->group == 0) {
+        return true;
     }
     fit->slot = unwrap_slot(
         boot->schema, rows_before <= rows_after ? before : after, entry, fit);
-    return fit->slot > 0 && is_in_sequence(boot->schema, before, entry, fit) &&
-           is_in_sequence(boot->schema, after, entry, fit);
+    return fit->slot > 0 &&
+           is_in_sequence(boot->schema, before, entry, fit, nearest) &&
+           is_in_sequence(boot->schema, after, entry, fit, nearest);
 }
 
 bool uplink_boot_fit(const struct uplink_boot *boot,
@@ -319,6 +353,12 @@ int uplink_boot_insert(struct uplink_device *device,
                      : leading_gap(boot->schema, entry);
     if (fit->index == 0 && continues_previous_boot(device, boot, entry)) {
         entry->gap = 0;
+    }
+    if (fit->index != 0 && !uplink_has(entry, UPLINK_COUNTED)) {
+        const struct uplink_entry *before = boot->entries[fit->index - 1];
+
+        entry->dropped = before->dropped;
+        entry->flags |= entry->gap == 0 ? before->flags & UPLINK_COUNTED : 0;
     }
     if (fit->index != boot->count) {
         boot->entries[fit->index]->gap =

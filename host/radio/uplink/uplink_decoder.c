@@ -255,6 +255,7 @@ int uplink_decode(const struct uplink_schema *schema, struct qres_cell frame,
     }
     hash = uplink_hash(schema->hash, frame.text, header_size);
     hash = uplink_hash(hash, reader.body.text, reader.body.size);
-    return hash >> 16 == (mark[1] | (uint32_t)mark[2] << 8) ? QRES_OK
-                                                            : QRES_E_CHECKSUM;
+    hash = hash >> 16 ^ qres_load16(mark + 1);
+    rows->is_splitting = schema->splits && hash == 1;
+    return hash == 0 || rows->is_splitting ? QRES_OK : QRES_E_CHECKSUM;
 }

@@ -35,6 +35,12 @@ int uplink_entry_decode(struct uplink_entry *entry,
         entry->age = (uint16_t)rows->age;
         entry->count = (uint8_t)rows->count;
         entry->flags |= rows->number_bits == 32 ? UPLINK_MARKED : 0;
+        if (rows->number_bits != 32 || entry->dropped > rows->number) {
+            entry->dropped = 0; /* no sender writes such a report */
+            entry->flags &= (uint16_t)~UPLINK_COUNTED;
+        } else if (schema->splits && rows->number == 0) {
+            entry->flags |= UPLINK_COUNTED;
+        }
     }
     if (result == QRES_OK &&
         uplink_row_times_from_clock(entry, schema, rows, &times)) {
@@ -130,6 +136,18 @@ void uplink_device_delete(struct uplink_receiver *receiver, size_t index) {
     }
     free(device);
     ARRAY_REMOVE(&receiver->devices, index, 1);
+}
+
+uint64_t uplink_device_lost_rows(const struct uplink_device *device) {
+    const struct uplink_list *placed = &device->lists[UPLINK_PLACED];
+    uint64_t rows = device->stats.lost_rows;
+
+    for (size_t i = 0; i < placed->count; i++) {
+        if (uplink_has(placed->items[i], UPLINK_STORED)) {
+            rows += placed->items[i]->gap;
+        }
+    }
+    return rows > device->excused_rows ? rows - device->excused_rows : 0;
 }
 
 void uplink_device_discard(const struct uplink_receiver *receiver,

@@ -118,6 +118,20 @@ void uplink_notice_unset_clock(const struct uplink_receiver *receiver,
            "from arrival times; set its clock to Unix time in UTC");
 }
 
+void uplink_notice_dropping(const struct uplink_receiver *receiver,
+                            const struct uplink_device *device) {
+    report(receiver, device, NULL,
+           "drops rows, because its buffer fills faster than its radio may "
+           "send; " UPLINK_DROPPING_REMEDY);
+}
+
+void uplink_notice_unsplit(const struct uplink_receiver *receiver,
+                           const struct uplink_device *device) {
+    report(receiver, device, NULL,
+           "cannot split frames although its schema has :split, so it drops "
+           "any row that exceeds a packet; " UPLINK_UNSPLIT_REMEDY);
+}
+
 void uplink_notice_namesake(const struct uplink_receiver *receiver,
                             const struct uplink_device *device,
                             const struct uplink_device *first) {

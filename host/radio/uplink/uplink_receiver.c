@@ -129,19 +129,33 @@ static int wait_for_other_schema(struct uplink_receiver *receiver,
     return result;
 }
 
+/* Firmware that can split inverts the lowest bit. */
+static bool is_hash_of(const struct uplink_schema *schema, uint32_t hash) {
+    return schema != NULL && (schema->hash ^ hash) <= schema->splits;
+}
+
+static void note_firmware(const struct uplink_receiver *receiver,
+                          struct uplink_device *device, bool cannot_split) {
+    if (cannot_split && !device->stats.cannot_split) {
+        uplink_notice_unsplit(receiver, device);
+    }
+    device->stats.cannot_split = cannot_split;
+}
+
 static int accept_schema_frame(struct uplink_receiver *receiver,
                                struct uplink_device *device,
                                struct uplink_entry *entry, uint32_t hash) {
     uint8_t check = uplink_check_byte(hash);
     const struct uplink_schema *schema = receiver->schemas[check];
 
-    if (schema == NULL || schema->hash != hash) {
+    if (!is_hash_of(schema, hash)) {
         device->wrong_check = schema != NULL ? check : device->wrong_check;
         return wait_for_other_schema(receiver, device, entry);
     }
     device->wrong_check =
         device->wrong_check != check ? device->wrong_check : 0;
     device->announced_check = check;
+    note_firmware(receiver, device, schema->splits && schema->hash == hash);
     free(entry);
     return QRES_OK;
 }
@@ -194,6 +208,10 @@ static int accept_frame(struct uplink_receiver *receiver,
         entry->flags |= device->announced_check == check ? UPLINK_VERIFIED : 0;
         device->announced_check = 0;
     }
+    if (result == QRES_OK && uplink_has(entry, UPLINK_MARKED)) {
+        note_firmware(receiver, device,
+                      schema->splits && !receiver->rows.is_splitting);
+    }
     RETURN_IF_ERROR(result == QRES_OK ? uplink_place(receiver, device, entry)
                                       : accept_parity(device, entry));
     RETURN_IF_ERROR(repair(receiver, device));
@@ -201,6 +219,21 @@ static int accept_frame(struct uplink_receiver *receiver,
         uplink_store(receiver, device, UPLINK_ON_EVIDENCE);
     }
     return QRES_OK;
+}
+
+/* Without a schema that splits, a piece waits like any unknown frame. */
+static bool is_piece(const struct uplink_receiver *receiver,
+                     const struct uplink_entry *entry) {
+    return receiver->joins_pieces && uplink_is_piece(uplink_bytes(entry));
+}
+
+static int accept_packet(struct uplink_receiver *receiver,
+                         struct uplink_device *device,
+                         struct uplink_entry *entry) {
+    if (is_piece(receiver, entry)) {
+        RETURN_IF_ERROR(uplink_join_piece(device, entry, &entry));
+    }
+    return entry != NULL ? accept_frame(receiver, device, entry) : QRES_OK;
 }
 
 /* ---- devices ------------------------------------------------------------ */
@@ -322,7 +355,7 @@ static int put_entry(struct uplink_receiver *receiver,
         entry->arrival_ns = device->stats.last_frame_ns;
         entry->flags |= UPLINK_MISDATED;
     }
-    result = accept_frame(receiver, device, entry);
+    result = accept_packet(receiver, device, entry);
     if (!device->has_legacy_frames) {
         uplink_forget(receiver, device);
     }
@@ -490,15 +523,11 @@ size_t uplink_receiver_device_count(const struct uplink_receiver *receiver) {
 struct uplink_device_stats
 uplink_receiver_stats(const struct uplink_receiver *receiver, size_t index) {
     const struct uplink_device *device = receiver->devices.items[index];
-    const struct uplink_list *placed = &device->lists[UPLINK_PLACED];
     const struct uplink_list *waiting = &device->lists[UPLINK_WAITING];
     struct uplink_device_stats stats = device->stats;
 
-    for (size_t i = 0; i < placed->count; i++) {
-        if (uplink_has(placed->items[i], UPLINK_STORED)) {
-            stats.lost_rows += placed->items[i]->gap;
-        }
-    }
+    stats.lost_rows = uplink_device_lost_rows(device);
+    stats.piece_count = device->lists[UPLINK_PIECES].count;
     stats.held_frames = count_held(device);
     stats.waiting_frames = waiting->count;
     stats.waiting_check =
@@ -546,7 +575,7 @@ static bool is_known_hash(const struct uplink_receiver *receiver,
     uint32_t hash;
 
     return uplink_is_schema_frame(uplink_bytes(entry), &hash) &&
-           receiver->schemas[uplink_check_byte(hash)]->hash == hash;
+           is_hash_of(receiver->schemas[uplink_check_byte(hash)], hash);
 }
 
 static int release_frames(struct uplink_receiver *receiver,
@@ -559,26 +588,27 @@ static int release_frames(struct uplink_receiver *receiver,
     for (size_t i = 0; i < waiting->count; i++) {
         uint8_t check = check_of(waiting->items[i]);
 
-        are_all_known &= is_changed[check] && receiver->schemas[check] != NULL;
+        are_all_known &=
+            is_piece(receiver, waiting->items[i]) ||
+            (is_changed[check] && receiver->schemas[check] != NULL);
     }
     if (are_all_known) { /* they were not foreign, unless they fail to decode */
         device->doubts = 0;
     }
-    for (size_t i = 0, left = waiting->count; left != 0 && result == QRES_OK;
-         left--) {
-        uint8_t check = check_of(waiting->items[i]);
+    /* All move, so that joined frames which wait again keep their order. */
+    for (size_t left = waiting->count; left != 0 && result == QRES_OK; left--) {
+        struct uplink_entry *entry = uplink_list_take(waiting, 0);
+        uint8_t check = check_of(entry);
 
+        receiver->waiting_count--;
         /* Release 0.4 let all schema frames wait. */
-        if (receiver->schemas[check] != NULL &&
-            (is_changed[check] || is_known_hash(receiver, waiting->items[i]))) {
-            struct uplink_entry *entry = uplink_list_take(waiting, i);
-
-            entry->flags &= UPLINK_UNSTAMPED | UPLINK_MISDATED;
+        if (is_piece(receiver, entry) || is_known_hash(receiver, entry) ||
+            (receiver->schemas[check] != NULL && is_changed[check])) {
+            entry->flags &= UPLINK_UNSTAMPED | UPLINK_MISDATED | UPLINK_COUNTED;
             entry->flags |= UPLINK_RELEASED;
-            receiver->waiting_count--;
-            result = accept_frame(receiver, device, entry);
+            result = accept_packet(receiver, device, entry);
         } else {
-            i++;
+            result = wait_for_schema(receiver, device, entry);
         }
     }
     return result;
@@ -623,6 +653,7 @@ int uplink_receiver_configure(struct uplink_receiver *receiver,
                               size_t device_max, struct fault *fault) {
     struct uplink_schema *others[UPLINK_CHECK_COUNT] = {0};
     bool is_changed[UPLINK_CHECK_COUNT] = {false};
+    bool splits = false;
     int result = parse_schemas(schemas, schema_count, others, fault);
 
     if (result != QRES_OK) {
@@ -635,10 +666,12 @@ int uplink_receiver_configure(struct uplink_receiver *receiver,
         is_changed[check] = old == NULL || others[check] == NULL
                                 ? old != others[check]
                                 : strcmp(old->text, others[check]->text) != 0;
+        splits |= others[check] != NULL && others[check]->splits;
     }
     store_before_change(receiver, is_changed);
     result = uplink_receiver_flush(receiver, fault);
     receiver->device_max = device_max != 0 ? device_max : UPLINK_DEVICE_COUNT;
+    receiver->joins_pieces = splits;
     free_schemas(receiver->schemas);
     memcpy(receiver->schemas, others, sizeof others);
     for (size_t i = 0; i < receiver->devices.count; i++) {

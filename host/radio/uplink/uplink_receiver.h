@@ -78,6 +78,13 @@ struct uplink_doubt {
 #define UPLINK_WAITING_LIMIT_TEXT                                              \
     "too many frames are waiting for an unknown schema"
 
+#define UPLINK_DROPPING_REMEDY                                                 \
+    "sample less often, use coarser steps or a higher data rate, or raise "    \
+    "QRES_UPLINK_RING"
+#define UPLINK_UNSPLIT_REMEDY                                                  \
+    "update qres_uplink.h, and #define QRES_UPLINK_SPLIT 1 before including "  \
+    "it"
+
 struct uplink_receiver_config {
     /* Receives each row once, with the tag `device` and its own time. */
     series_row_put *put_row;
@@ -93,13 +100,16 @@ struct uplink_receiver_config {
 /* Counts since the device was first seen. */
 struct uplink_device_stats {
     struct qres_cell device; /* valid until the next call that changes state */
-    uint64_t frames;
+    uint64_t frames;         /* each piece counts as one */
     uint64_t duplicate_frames;
     uint64_t discarded_frames;
     uint64_t received_rows; /* from frames that arrived */
     uint64_t repaired_rows; /* from parity */
     uint64_t lost_rows;     /* known gaps; falls when one is filled */
+    uint64_t dropped_rows;  /* by the sender; these are not lost rows */
+    int64_t last_drop_ns;   /* arrival of the latest report of further ones */
     uint64_t boots;
+    size_t piece_count;    /* of incomplete frames, among the latest pieces */
     size_t waiting_frames; /* for their schema */
     size_t held_frames;    /* for a frame that confirms position or time */
     uint8_t waiting_check; /* the check byte of the latest waiting frame */
@@ -109,6 +119,7 @@ struct uplink_device_stats {
     int64_t period_ns; /* as measured; 0 before the first row */
     uint64_t period_changes;
     bool is_unverified; /* only a check byte tells its newest rows' schema */
+    bool cannot_split;  /* its schema has `:split`, but its firmware does not */
 };
 
 struct uplink_receiver;

@@ -10,10 +10,10 @@
 #include "qres/bits.h"
 #include "radio_uplink_private.h"
 
-#define VERSION        2
+#define VERSION        3
 #define POSITION_MAX   (INT64_C(1) << 60)
 #define TIMESTAMP_MAX  (INT64_MAX / 8 * 7)
-#define FLAGS_MAX      (2 * UPLINK_CLOCKED - 1)
+#define FLAGS_MAX      (2 * UPLINK_COUNTED - 1)
 #define LIST_COUNT_MAX (1 << 24)
 
 struct transfer {
@@ -88,6 +88,9 @@ static void transfer_entry(struct transfer *io, struct uplink_entry *entry) {
             integer(io, entry->uncertainty_ns, 0, UPLINK_TIME_MAX_NS);
         transfer_timeline(io, &entry->timeline);
     }
+    if (io->version >= 3) {
+        entry->dropped = (uint32_t)natural(io, entry->dropped, UINT32_MAX);
+    }
 }
 
 /* What version 2 adds. */
@@ -145,14 +148,40 @@ static void transfer_device(struct transfer *io, struct uplink_device *device) {
     if (io->version >= 2) {
         transfer_reports(io, device);
     }
+    if (io->version >= 3) {
+        stats->dropped_rows = natural(io, stats->dropped_rows, INT64_MAX);
+        device->excused_rows = natural(io, device->excused_rows, INT64_MAX);
+        stats->last_drop_ns =
+            integer(io, stats->last_drop_ns, 0, UPLINK_TIME_MAX_NS);
+        device->piece_position =
+            integer(io, device->piece_position, -POSITION_MAX, POSITION_MAX);
+        stats->cannot_split = natural(io, stats->cannot_split, 1) != 0;
+    }
+}
+
+static size_t count_lists(const struct transfer *io) {
+    return io->version >= 3 ? UPLINK_LIST_COUNT : UPLINK_PIECES;
 }
 
 /* ---- saving ------------------------------------------------------------- */
 
+/* Otherwise releases 0.5 and 0.6 can read the state. */
+static bool needs_version_3(const struct uplink_device *device) {
+    for (size_t kind = 0; kind < UPLINK_LIST_COUNT; kind++) {
+        for (size_t i = 0; i < device->lists[kind].count; i++) {
+            if (kind == UPLINK_PIECES ||
+                uplink_has(device->lists[kind].items[i], UPLINK_COUNTED)) {
+                return true;
+            }
+        }
+    }
+    return device->stats.dropped_rows != 0 || device->stats.cannot_split;
+}
+
 static void save_device(struct transfer *io, struct uplink_device device) {
     (void)text(io, device.stats.device, UPLINK_DEVICE_NAME_MAX);
     transfer_device(io, &device);
-    for (size_t kind = 0; kind < UPLINK_LIST_COUNT; kind++) {
+    for (size_t kind = 0; kind < count_lists(io); kind++) {
         const struct uplink_list *list = &device.lists[kind];
 
         (void)natural(io, list->count, LIST_COUNT_MAX);
@@ -165,13 +194,17 @@ static void save_device(struct transfer *io, struct uplink_device device) {
 
 int uplink_receiver_save(const struct uplink_receiver *receiver,
                          struct qres_buffer *out) {
-    struct transfer io = {.out = out, .version = VERSION};
+    struct transfer io = {.out = out, .version = 2};
     size_t count = 0;
 
     for (size_t check = 0; check < UPLINK_CHECK_COUNT; check++) {
         count += receiver->schemas[check] != NULL;
     }
-    (void)natural(&io, VERSION, VERSION);
+    for (size_t i = 0; i < receiver->devices.count; i++) {
+        io.version =
+            needs_version_3(receiver->devices.items[i]) ? 3 : io.version;
+    }
+    (void)integer(&io, io.version, 1, VERSION);
     (void)natural(&io, receiver->device_max, INT32_MAX);
     (void)natural(&io, count, UPLINK_CHECK_COUNT);
     for (size_t check = 0; check < UPLINK_CHECK_COUNT; check++) {
@@ -203,6 +236,9 @@ static bool is_consistent(struct uplink_receiver *receiver,
 
     if (kind == UPLINK_WAITING) {
         return true;
+    }
+    if (kind == UPLINK_PIECES) {
+        return uplink_is_piece(uplink_bytes(entry));
     }
     if (kind == UPLINK_LOOSE || kind == UPLINK_SUMS) {
         return schema != NULL && uplink_is_parity(schema, uplink_bytes(entry));
@@ -262,7 +298,7 @@ static void load_device(struct transfer *io, struct uplink_receiver *receiver) {
         return;
     }
     transfer_device(io, device);
-    for (size_t kind = 0; kind < UPLINK_LIST_COUNT; kind++) {
+    for (size_t kind = 0; kind < count_lists(io); kind++) {
         load_list(io, receiver, &device->lists[kind], kind);
     }
     receiver->waiting_count += device->lists[UPLINK_WAITING].count;

@@ -81,6 +81,41 @@ static void note_state(const struct storing *storing,
     note_period(storing, boot->schema, entry->timeline.period_ns);
 }
 
+/*
+ * Counts the dropped rows that a newly stored frame is the first to report.
+ * Those from before the first contact with a boot are in no gap.
+ */
+static void note_drops(const struct storing *storing,
+                       const struct uplink_boot *boot, size_t index) {
+    struct uplink_device *device = storing->device;
+    const struct uplink_entry *entry = boot->entries[index];
+    uint32_t known = 0;
+    uint64_t lost_rows;
+
+    for (size_t i = 0; i < boot->count; i++) {
+        struct uplink_entry *other = boot->entries[i];
+
+        if (i != index && is_stored(other) && other->dropped > known) {
+            known = other->dropped;
+        }
+        if (i > index && other->dropped < entry->dropped) {
+            other->dropped = entry->dropped;
+        }
+    }
+    if (entry->dropped <= known) {
+        return;
+    }
+    lost_rows = uplink_device_lost_rows(device);
+    device->excused_rows +=
+        entry->dropped - known < lost_rows ? entry->dropped - known : lost_rows;
+    device->stats.dropped_rows += entry->dropped - known;
+    device->stats.last_drop_ns = entry->arrival_ns;
+    if (!device->was_reported_dropping) {
+        device->was_reported_dropping = true;
+        uplink_notice_dropping(storing->receiver, device);
+    }
+}
+
 /* ---- rows --------------------------------------------------------------- */
 
 /* The next flush returns the first error. */
@@ -170,6 +205,9 @@ static bool store_frame(struct storing *storing, const struct uplink_boot *boot,
     *(uplink_has(entry, UPLINK_REPAIRED) ? &device->stats.repaired_rows
                                          : &device->stats.received_rows) +=
         entry->count;
+    if (entry->dropped != 0) {
+        note_drops(storing, boot, index);
+    }
     uplink_doubt_note(&storing->doubts, boot->begin + index,
                       storing->times.uncertainty_ns);
     for (size_t i = boot->begin + index + 1;

@@ -223,6 +223,8 @@ struct storage_figures storage_survey(const struct storage_request *request);
 
 /* Writes the member `uplinks` if the source carries frames. */
 void uplink_status_write(const struct source *source, struct json *json);
+/* Raises and ends the alerts about devices that drop rows, or might. */
+void uplink_status_review(const struct source_set *set, struct hook *hook);
 /* Writes nothing unless a source carries frames. */
 void uplink_status_write_metrics(const struct source_set *set, FILE *out);
 

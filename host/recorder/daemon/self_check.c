@@ -205,6 +205,7 @@ void self_check_tick(struct recorder *recorder, bool is_over) {
     if (check->run_s >= check->rules_due_s) {
         check->rules_due_s = check->run_s + RULE_INTERVAL_S;
         rule_watch_review(&recorder->rules, check->run_s);
+        uplink_status_review(&recorder->set, hook);
     }
     if (check->run_s >= check->due_s) {
         check->due_s = check->run_s + CHECK_INTERVAL_S;

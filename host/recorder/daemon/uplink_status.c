@@ -10,10 +10,13 @@
 #include "base_json.h"
 #include "protocol_http.h"
 #include "recorder_source.h"
+#include "unprotected.h"
 #include "uplink_receiver.h"
 #include "wall_clock.h"
 
-enum { FIGURE_COUNT = 12 };
+#define DAY_S INT64_C(86400)
+
+enum { FIGURE_COUNT = 13 };
 
 /* In the order of list_figures(). */
 static const struct {
@@ -28,6 +31,8 @@ static const struct {
      "Rows of lost frames that were restored from parity."},
     {"rows_lost", "qres_uplink_rows_lost", "gauge",
      "Rows known to be missing; it falls when a gap is filled."},
+    {"rows_dropped", "qres_uplink_rows_dropped_total", "counter",
+     "Rows that the device reports as dropped; they do not count as lost."},
     {"frames", "qres_uplink_frames_total", "counter",
      "Frames that arrived from the device."},
     {"frames_duplicate", "qres_uplink_frames_duplicate_total", "counter",
@@ -53,6 +58,7 @@ static void list_figures(const struct uplink_device_stats *stats,
     const int64_t values[FIGURE_COUNT] = {(int64_t)stats->received_rows,
                                           (int64_t)stats->repaired_rows,
                                           (int64_t)stats->lost_rows,
+                                          (int64_t)stats->dropped_rows,
                                           (int64_t)stats->frames,
                                           (int64_t)stats->duplicate_frames,
                                           (int64_t)stats->discarded_frames,
@@ -103,6 +109,7 @@ static void write_device(const struct uplink_device_stats *stats,
                        (uint64_t)(stats->period_ns + 500000) / 1000000);
     write_doubt(&stats->last_doubt, json);
     json_bool(json, "schema_unverified", stats->is_unverified);
+    json_bool(json, "cannot_split", stats->cannot_split);
     json_close(json, '}');
 }
 
@@ -125,6 +132,85 @@ void uplink_status_write(const struct source *source, struct json *json) {
     }
     json_close(json, ']');
     json_close(json, '}');
+}
+
+/* ---- alerts ------------------------------------------------------------- */
+
+static bool is_recent(int64_t time_ns, int64_t age_s) {
+    return wall_clock_s() - series_seconds(time_ns) < age_s;
+}
+
+static bool drops_rows(const struct uplink_device_stats *stats) {
+    return stats->dropped_rows != 0 && is_recent(stats->last_drop_ns, DAY_S);
+}
+
+/* A device that was taken away must not keep the alert active. */
+static bool cannot_split(const struct uplink_device_stats *stats) {
+    return stats->cannot_split && is_recent(stats->last_frame_ns, 7 * DAY_S);
+}
+
+/* Each is one alert, however many devices have the problem. */
+static const struct problem {
+    bool (*affects)(const struct uplink_device_stats *stats);
+    const char *cause;
+    const char *title;
+    const char *text;
+    const char *end_title;
+    const char *end_text;
+} problems[] = {
+    {drops_rows, "uplink:dropped", "A sensor drops readings",
+     "rows are dropped, because the buffer fills faster than the radio may "
+     "send; " UPLINK_DROPPING_REMEDY,
+     "Sensors no longer drop readings",
+     "no device has reported dropped rows for a day"},
+    {cannot_split, "uplink:unsplit", "A sensor's firmware cannot split frames",
+     "the schema has :split, but the firmware drops any row that exceeds a "
+     "packet; " UPLINK_UNSPLIT_REMEDY,
+     "The firmware of all sensors suits their schemas",
+     "no active device has a :split schema and firmware that cannot split"}};
+
+static void review_problem(const struct problem *problem,
+                           const struct source_set *set, struct hook *hook) {
+    char text[ALERT_TEXT_SIZE] = "";
+    size_t count = 0;
+
+    for (size_t i = 0; i < set->settings->count; i++) {
+        const struct source *source = &set->sources[i];
+        const struct uplink_receiver *receiver =
+            source->uplinks != NULL ? uplink_input_receiver(source->uplinks)
+                                    : NULL;
+
+        for (size_t k = 0;
+             receiver != NULL && k < uplink_receiver_device_count(receiver);
+             k++) {
+            struct uplink_device_stats stats =
+                uplink_receiver_stats(receiver, k);
+
+            if (problem->affects(&stats) && count++ == 0) {
+                (void)snprintf(text, sizeof text, "%.100s: device %.*s",
+                               source->stream.config.name,
+                               (int)stats.device.size,
+                               (const char *)stats.device.text);
+            }
+        }
+    }
+    if (count == 0) {
+        unprotected_end(hook, problem->cause, problem->end_title, "%s",
+                        problem->end_text);
+        return;
+    }
+    if (count > 1) {
+        (void)snprintf(strchr(text, '\0'), sizeof text - strlen(text),
+                       " and %zu more", count - 1);
+    }
+    unprotected_raise(hook, problem->cause, problem->title, "%s: %s", text,
+                      problem->text);
+}
+
+void uplink_status_review(const struct source_set *set, struct hook *hook) {
+    for (size_t i = 0; i < sizeof problems / sizeof *problems; i++) {
+        review_problem(&problems[i], set, hook);
+    }
 }
 
 /* ---- metrics ------------------------------------------------------------ */
