@@ -17,6 +17,7 @@
 
 /* Tags whose value names a device without the help of its stream. */
 static const char device_tags[] = " device name sensor topic ";
+/* For text that only may be a unit. */
 static const char unit_symbols[] =
     " A Ah B Bq C EUR F GB GBP GHz GJ GiB Gbit Hz J K KiB L MB MHz MJ MW MWh "
     "Mbit MiB N Pa TB USD V VA W Wh bar bit cm d dB dBA dBm deg degC degF ft g "
@@ -63,7 +64,7 @@ static void add_words(char *out, size_t out_size, struct qres_cell text) {
 }
 
 static bool is_listed_word(const char *list, struct qres_cell word) {
-    char spaced[16];
+    char spaced[24];
 
     return snprintf(spaced, sizeof spaced, " %.*s ", (int)word.size,
                     (const char *)word.text) < (int)sizeof spaced &&
@@ -121,12 +122,16 @@ static struct qres_cell read_attribute(struct naming *naming,
 
 /* ---- devices ------------------------------------------------------------ */
 
+static void replace_underscores(char *text) {
+    while ((text = strchr(text, '_')) != NULL) {
+        *text = ' ';
+    }
+}
+
 /* front_door becomes "Front door". */
 static void name_by_entity(struct naming *naming, struct display_name *out) {
     ADD_WORDS(out->device, read_tag(naming, "entity_id"));
-    for (char *at = out->device; (at = strchr(at, '_')) != NULL;) {
-        *at = ' ';
-    }
+    replace_underscores(out->device);
     if (out->device[0] >= 'a' && out->device[0] <= 'z') {
         out->device[0] = (char)(out->device[0] - 'a' + 'A');
     }
@@ -182,10 +187,36 @@ static void find_device_name(struct naming *naming, struct display_name *out) {
 
 /* ---- units -------------------------------------------------------------- */
 
+/* Whether an option or the lack of a unit has named it after the entity. */
+static bool is_named_after_entity(struct naming *naming,
+                                  const struct display_name *out) {
+    const char *measurement = naming->measurement;
+    struct qres_cell domain = read_tag(naming, "domain");
+    const char *rest = measurement + domain.size;
+
+    return (strncmp(measurement, (const char *)domain.text, domain.size) == 0 &&
+            (rest[0] == '\0' || rest[0] == '.' ||
+             strncmp(rest, "__", 2) == 0)) ||
+           qres_cell_is(read_tag(naming, "entity_id"), measurement) ||
+           strcmp(out->device_class, measurement) == 0 ||
+           strcmp("state", measurement) == 0; /* the usual default */
+}
+
 static void find_entity_unit(struct naming *naming, struct display_name *out) {
+    struct qres_cell role = display_names_attribute(
+        naming->names, naming->stream, qres_cell_of(""), ATTRIBUTE_ROLE);
+    struct qres_cell tag = read_tag(naming, "measurement");
+
+    /* Line protocol in a stream of the configuration has it as a tag. */
+    if (tag.size != 0) {
+        naming->measurement[0] = '\0';
+        ADD_WORDS(naming->measurement, tag);
+    }
     ADD_WORDS(out->unit,
               read_attribute(naming, ATTRIBUTE_UNIT, "unit_of_measurement"));
-    if (out->unit[0] == '\0' && is_unit_symbol(naming->measurement)) {
+    if (out->unit[0] == '\0' && !qres_cell_is(naming->field, "state") &&
+        (qres_cell_is(role, ROLE_UNIT) ? !is_named_after_entity(naming, out)
+                                       : is_unit_symbol(naming->measurement))) {
         ADD_WORDS(out->unit, qres_cell_of(naming->measurement));
     }
 }
@@ -229,18 +260,88 @@ static void find_bracketed_unit(struct display_name *out) {
     }
 }
 
+/* ---- states ------------------------------------------------------------- */
+
+/* As Home Assistant shows them. The last row is for any other class. */
+static const struct binary_words {
+    const char *classes;
+    const char *words[2];
+    bool is_event;
+} binary_words[] = {
+    {" door garage_door opening window ", {"closed", "open"}, false},
+    {" carbon_monoxide gas motion occupancy smoke sound vibration ",
+     {"clear", "detected"},
+     true},
+    {" battery ", {"normal", "low"}, false},
+    {" battery_charging ", {"not charging", "charging"}, false},
+    {" cold ", {"normal", "cold"}, false},
+    {" connectivity ", {"disconnected", "connected"}, false},
+    {" glass_break ", {"clear", "glass break detected"}, true},
+    {" heat ", {"normal", "hot"}, false},
+    {" light ", {"no light", "light detected"}, true},
+    {" lock ", {"locked", "unlocked"}, false},
+    {" moisture ", {"dry", "wet"}, false},
+    {" moving ", {"not moving", "moving"}, false},
+    {" plug ", {"unplugged", "plugged in"}, false},
+    {" presence ", {"away", "home"}, false},
+    {" problem ", {"OK", "problem"}, true},
+    {" running ", {"not running", "running"}, false},
+    {" safety ", {"safe", "unsafe"}, false},
+    {" tamper ", {"clear", "tampering detected"}, true},
+    {" update ", {"up-to-date", "update available"}, true},
+    {NULL, {"off", "on"}, false}};
+
+static void find_state_words(struct naming *naming, struct display_name *out) {
+    bool is_binary = qres_cell_is(read_tag(naming, "domain"), "binary_sensor");
+    const struct binary_words *row = binary_words;
+
+    while (is_binary && row->classes != NULL &&
+           !is_listed_word(row->classes, qres_cell_of(out->device_class))) {
+        row++;
+    }
+    out->is_event = is_binary && row->is_event;
+    for (unsigned i = 0; i < 2; i++) {
+        if (is_binary) {
+            ADD_WORDS(out->states[i], qres_cell_of(row->words[i]));
+        } else if (!qres_cell_is(naming->field, "state")) {
+            ADD_WORDS(out->states[i],
+                      read_attribute(naming, ATTRIBUTE_STATE_0 + i, NULL));
+            replace_underscores(out->states[i]);
+        }
+    }
+}
+
+const char *display_name_state(const struct display_name *name,
+                               const char *value) {
+    bool is_on = strcmp(value, "1") == 0 || strcmp(value, "on") == 0;
+    bool is_off = strcmp(value, "0") == 0 || strcmp(value, "off") == 0;
+
+    return (is_on || is_off) && name->states[is_on][0] != '\0'
+               ? name->states[is_on]
+               : NULL;
+}
+
+/* ---- series ------------------------------------------------------------- */
+
 static void describe_field(struct naming *naming, struct display_name *out) {
     if (out->is_entity && (naming->field.size == 0 ||
                            is_listed_word(" value state ", naming->field))) {
+        struct qres_cell sent =
+            display_names_class(naming->names, naming->stream, naming->key);
+
         ADD_WORDS(out->device_class,
-                  read_attribute(naming, ATTRIBUTE_CLASS, "device_class"));
-        if (!qres_cell_is(naming->field, "state")) {
-            find_entity_unit(naming, out);
-        }
+                  sent.size != 0 ? sent : read_tag(naming, "device_class"));
+        find_entity_unit(naming, out);
+        find_state_words(naming, out);
         return;
     }
     ADD_WORDS(out->field, naming->field);
     find_bracketed_unit(out);
+    if (out->unit[0] == '\0' && out->is_entity) {
+        ADD_WORDS(out->unit,
+                  display_names_field_unit(naming->names, naming->stream,
+                                           naming->key, naming->field));
+    }
     if (out->unit[0] == '\0') {
         find_tasmota_unit(naming, out);
     }
@@ -295,8 +396,7 @@ void display_name_find(const struct display_names *names, const char *stream,
         naming.key = display_names_sole_key(names, stream);
     }
     *out = (struct display_name){0};
-    out->is_entity = read_tag(&naming, "entity_id").size != 0 &&
-                     read_tag(&naming, "domain").size != 0;
+    out->is_entity = display_key_is_entity(naming.key);
     find_device_name(&naming, out);
     describe_field(&naming, out);
     apply_name_settings(&naming, out);

@@ -29,12 +29,21 @@ enum device_attribute {
     ATTRIBUTE_CLASS,
     ATTRIBUTE_TEMPERATURE_UNIT,
     ATTRIBUTE_PRESSURE_UNIT,
+    ATTRIBUTE_STATE_0, /* the `state` that came with the `value` 0 */
+    ATTRIBUTE_STATE_1,
+    ATTRIBUTE_ROLE, /* of a stream, under the empty key */
     ATTRIBUTE_COUNT
 };
+
+/* What the rows of its entities show a measurement to be. */
+#define ROLE_UNIT "unit"
+#define ROLE_NAME "name"
 
 struct device_attributes {
     int64_t time_s; /* of the newest row that had any */
     char *texts[ATTRIBUTE_COUNT];
+    bool is_entity;
+    bool has_shown_role; /* in this run */
 };
 
 /* Zeroed, it has no settings and saves nothing. */
@@ -44,6 +53,7 @@ struct display_names {
     struct name_table ids;                   /* STREAM, a tab and KEY */
     ARRAY(struct device_attributes) devices; /* numbered like the ids */
     uint64_t recent[256];                    /* see display_names_is_due() */
+    uint32_t class_changes;                  /* counts them */
     bool has_changed;
     bool is_saving;
     uint32_t save_count;
@@ -55,6 +65,9 @@ struct display_names {
 
 void display_names_open(struct display_names *names,
                         const struct settings *settings, const char *state);
+/* Whether it has the tags of an entity of Home Assistant. */
+bool display_key_is_entity(struct qres_cell key);
+/* The row need not be stored, and may have a single field. */
 void display_names_note(struct display_names *names, const char *stream,
                         const struct series_row *row);
 /*
@@ -91,6 +104,14 @@ struct qres_cell display_names_attribute(const struct display_names *names,
                                          const char *stream,
                                          struct qres_cell key,
                                          enum device_attribute attribute);
+/* The unit that an entity sends for one of its attributes; or empty. */
+struct qres_cell display_names_field_unit(const struct display_names *names,
+                                          const char *stream,
+                                          struct qres_cell key,
+                                          struct qres_cell field);
+/* The class of a device, if no tag has it; or empty. `names` may be NULL. */
+struct qres_cell display_names_class(const struct display_names *names,
+                                     const char *stream, struct qres_cell key);
 /* The key of the only device with a name in a stream; otherwise empty. */
 struct qres_cell display_names_sole_key(const struct display_names *names,
                                         const char *stream);
@@ -115,6 +136,8 @@ struct display_name {
     char name[2 * DISPLAY_TEXT_SIZE]; /* "Freezer temp" */
     char unit[DISPLAY_UNIT_SIZE];
     char device_class[DISPLAY_UNIT_SIZE];
+    char states[2][DISPLAY_UNIT_SIZE]; /* for 0 and 1: "closed" and "open" */
+    bool is_event;  /* they follow a colon, as in "Smoke: detected" */
     bool is_entity; /* of Home Assistant */
 };
 
@@ -124,6 +147,9 @@ struct display_name {
  */
 void display_name_find(const struct display_names *names, const char *stream,
                        const char *series, struct display_name *out);
+/* The word for the value 0, 1, off or on of a series; or NULL. */
+const char *display_name_state(const struct display_name *name,
+                               const char *value);
 /* Whether the topics of the stream show that. */
 bool display_names_is_zigbee2mqtt(const struct display_names *names,
                                   const char *stream);

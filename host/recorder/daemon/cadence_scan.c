@@ -100,12 +100,15 @@ static void on_named_row(void *context, const struct series_row *row,
 }
 
 static bool has_unnamed_entity(const struct survey *survey) {
+    struct qres_cell role = display_names_attribute(
+        survey->saved_names, survey->stream, qres_cell_of(""), ATTRIBUTE_ROLE);
+
     for (uint32_t i = 0; i < survey->keys.count; i++) {
         struct qres_cell key = name_table_at(&survey->keys, i);
         struct qres_cell name = display_names_attribute(
             survey->saved_names, survey->stream, key, ATTRIBUTE_NAME);
 
-        if (name.size == 0 &&
+        if ((name.size == 0 || role.size == 0) &&
             strstr((const char *)key.text, "entity_id=") != NULL) {
             return true;
         }

@@ -34,6 +34,10 @@ static void write_display_name(const struct display_names *names, char *line,
     json_text(json, "unit", name.unit);
     json_text(json, "device_class", name.device_class);
     json_bool(json, "is_entity", name.is_entity);
+    json_open(json, "states", '[');
+    json_text(json, NULL, name.states[0]);
+    json_text(json, NULL, name.states[1]);
+    json_close(json, ']');
     json_close(json, '}');
 }
 

@@ -262,33 +262,20 @@ static void put_with_unit(struct prose *out, const char *text,
 
 /* ---- rules -------------------------------------------------------------- */
 
-/* Home Assistant sends 1 for an open door. NULL for other kinds of series. */
-static const char *word_binary_state(const struct display_name *subject,
-                                     const struct rule_report *report) {
-    static const char *const phrases[][3] = {
-        {" door garage_door opening window ", " is closed", " is open"},
-        {" carbon_monoxide gas motion occupancy smoke sound tamper vibration ",
-         ": clear", ": detected"},
-        {" battery ", " is normal", " is low"},
-        {" connectivity ", " is disconnected", " is connected"},
-        {" lock ", " is locked", " is unlocked"},
-        {" moisture ", " is dry", " is wet"}};
-    const char *state = report->state;
-    bool is_on = strcmp(state, "1") == 0 || strcmp(state, "on") == 0;
-    bool is_off = strcmp(state, "0") == 0 || strcmp(state, "off") == 0;
-    char word[sizeof subject->device_class + 2];
+#define STATE_PHRASE_SIZE (DISPLAY_UNIT_SIZE + sizeof " is ")
 
-    if (!(is_on || is_off) || subject->field[0] != '\0' ||
-        strstr(report->series, "domain=binary_sensor") == NULL) {
+/* Home Assistant sends 1 for an open door. NULL for other kinds of series. */
+static const char *word_entity_state(const struct display_name *subject,
+                                     const struct rule_report *report,
+                                     char out[STATE_PHRASE_SIZE]) {
+    const char *word = display_name_state(subject, report->state);
+
+    if (word == NULL) {
         return NULL;
     }
-    (void)snprintf(word, sizeof word, " %s ", subject->device_class);
-    for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++) {
-        if (strstr(phrases[i][0], word) != NULL) {
-            return phrases[i][1 + is_on];
-        }
-    }
-    return is_on ? " is on" : " is off";
+    (void)snprintf(out, STATE_PHRASE_SIZE, "%s %s",
+                   subject->is_event ? ":" : " is", word);
+    return out;
 }
 
 /* Zigbee2MQTT sends true for a closed door, but others may not. Or NULL. */
@@ -350,8 +337,10 @@ static void word_rule(struct message_draft *draft,
                       const struct rule_report *report) {
     const char *name = report->series[0] != '\0' ? draft->subject.name : "";
     const char *contact = word_contact(draft, report);
+    char phrase[STATE_PHRASE_SIZE];
     const char *state =
-        contact != NULL ? contact : word_binary_state(&draft->subject, report);
+        contact != NULL ? contact
+                        : word_entity_state(&draft->subject, report, phrase);
     const char *statement = state != NULL ? state : report->statement;
     struct prose *body = &draft->body;
     char sentence[ALERT_RECORD_SIZE];
@@ -577,6 +566,7 @@ static void put_past_condition(struct message_draft *draft,
                                const struct rule_setting *rule) {
     struct rule_report report = {.series = draft->event->series};
     struct prose *title = &draft->title;
+    char phrase[STATE_PHRASE_SIZE];
     const char *state;
 
     if (strcmp(draft->event->kind, "healthy") == 0 || rule->is_no_data) {
@@ -588,7 +578,8 @@ static void put_past_condition(struct message_draft *draft,
                        rule->limit_text);
     }
     state = word_contact(draft, &report);
-    state = state != NULL ? state : word_binary_state(&draft->subject, &report);
+    state = state != NULL ? state
+                          : word_entity_state(&draft->subject, &report, phrase);
     if (state != NULL) {
         put_words(title, state[0] == ' ' ? " was" : "");
         put_words(title, state[0] == ' ' ? state + strlen(" is") : state);
@@ -596,7 +587,11 @@ static void put_past_condition(struct message_draft *draft,
     }
     put_words(title, " was ");
     put_words(title, rule->comparison->phrase);
-    put_with_unit(title, rule->limit_text, draft->subject.unit);
+    state = rule->comparison->is_for_states
+                ? display_name_state(&draft->subject, rule->limit_text)
+                : NULL;
+    put_with_unit(title, state != NULL ? state : rule->limit_text,
+                  draft->subject.unit);
 }
 
 void message_compose_missed(const struct display_names *names,

@@ -118,12 +118,22 @@ struct rule_words rule_series_words(const struct rule_set *set,
     char number[RULE_VALUE_SIZE];
     const char *value = rule_value_text(&series->value, number);
     struct display_name name;
+    const char *word;
     double real;
 
     if (subject.series[0] == '\0' || series->is_placeholder) {
         words.series = "the stream";
     }
     display_name_find(&set->hook->names, subject.stream, subject.series, &name);
+    if (series->rule != NULL && !series->rule->setting->is_no_data &&
+        series->rule->setting->comparison->is_for_states &&
+        (word = display_name_state(&name, series->rule->setting->limit_text)) !=
+            NULL) {
+        rule_text_copy(word, words.limit, sizeof words.limit);
+    }
+    word = display_name_state(&name, value);
+    words.is_state = word != NULL;
+    value = word != NULL ? word : value;
     if (name.unit[0] != '\0' && strspn(value, "+-.0123456789") != 0) {
         (void)snprintf(words.unit, sizeof words.unit, " %s", name.unit);
     }
@@ -139,22 +149,28 @@ struct rule_words rule_series_words(const struct rule_set *set,
     return words;
 }
 
+static const char *word_limit(const struct rule_words *words,
+                              const struct rule_setting *setting) {
+    return words->limit[0] != '\0' ? words->limit : setting->limit_text;
+}
+
 /* Whether `since_ms` and `worst` still describe an alert that has ended. */
 static bool has_just_ended(const struct rule_series *series) {
     return series->phase == RULE_OK && series->ended_ms != 0 &&
            series->ended_ms >= series->since_ms;
 }
 
-static void report_extent(const struct rule_series *series, const char *unit,
+static void report_extent(const struct rule_series *series,
+                          const struct rule_words *words,
                           struct rule_report *report) {
     const struct rule_operator *comparison = series->rule->setting->comparison;
     char text[DISPLAY_TEXT_SIZE];
 
-    if (!comparison->is_for_states) {
+    if (!comparison->is_for_states && !words->is_state) {
         (void)snprintf(
             report->worst, sizeof report->worst, "%.40s%s",
             rule_number_round(series->rule->setting, series->worst, text),
-            unit);
+            words->unit);
         report->severity = (comparison->orders & RULE_ABOVE) != 0
                                ? series->worst
                                : -series->worst;
@@ -165,7 +181,7 @@ static void report_extent(const struct rule_series *series, const char *unit,
         (void)snprintf(
             report->remark, sizeof report->remark, " (lasted %s%s%s)",
             alert_duration(report->duration_s, text),
-            comparison->is_for_states ? "" : RULE_WORST_WORDS, report->worst);
+            report->worst[0] != '\0' ? RULE_WORST_WORDS : "", report->worst);
     }
 }
 
@@ -178,15 +194,18 @@ static struct rule_report report_phase(const struct rule_set *set,
                                  .is_stale = series->loss != LOSS_NONE};
     const size_t size = sizeof report.statement;
     char hint[HOOK_TEXT_SIZE];
+    char number[RULE_VALUE_SIZE];
+    const char *state =
+        words.is_state ? rule_value_text(&series->value, number) : words.value;
 
-    if (!setting->is_no_data && strlen(words.value) < sizeof report.state) {
-        rule_text_copy(words.value, report.state, sizeof report.state);
+    if (!setting->is_no_data && strlen(state) < sizeof report.state) {
+        rule_text_copy(state, report.state, sizeof report.state);
     }
     if (!setting->is_no_data) {
         rule_text_copy(words.shown, report.shown, sizeof report.shown);
     }
     if (series->phase == RULE_FIRING || has_just_ended(series)) {
-        report_extent(series, words.unit, &report);
+        report_extent(series, &words, &report);
     }
     if (series->phase != RULE_FIRING) {
         report.kind = REPORT_RECOVERED;
@@ -207,7 +226,7 @@ static struct rule_report report_phase(const struct rule_set *set,
         rule_text_copy(" has sent no data", report.statement, size);
     } else {
         (void)snprintf(report.statement, size, " is %s%s%s",
-                       setting->comparison->phrase, setting->limit_text,
+                       setting->comparison->phrase, word_limit(&words, setting),
                        words.unit);
         rule_text_copy(words.value, report.value, sizeof report.value);
     }
@@ -276,7 +295,7 @@ static void describe_alert(const struct rule_set *set,
     } else {
         (void)snprintf(text, ALERT_TEXT_SIZE, "%s: %s%s%s%s%s (value %s)",
                        setting->name, setting->comparison->phrase,
-                       setting->limit_text, words.unit,
+                       word_limit(&words, setting), words.unit,
                        has_duration ? " for " : "",
                        has_duration ? setting->duration_text : "", words.value);
     }

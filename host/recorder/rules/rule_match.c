@@ -482,14 +482,28 @@ static void note_field_absent(struct rule_set *set,
     }
 }
 
+/* The stream skips some rows, but a message needs the word of this one. */
+static void note_state_word(struct rule_set *set, const struct rule_row *row,
+                            const struct series_row *values,
+                            const struct series_field *field) {
+    if (field->value.type == SERIES_FLOAT &&
+        (field->value.real == 0 || field->value.real == 1) &&
+        values->field_count > 1 && set->hook != NULL &&
+        qres_cell_is(field->name, "value")) {
+        display_names_note(&set->hook->names, row->stream, values);
+    }
+}
+
 static void check_fields(struct rule_set *set, struct rule_binding *binding,
                          const struct rule_row *row,
                          const struct series_row *values) {
     for (size_t i = 0; i < values->field_count; i++) {
         if (is_field(binding, values->fields[i].name)) {
-            struct rule_series *series =
-                check_field(set, binding, row, values->key, &values->fields[i]);
+            struct rule_series *series;
 
+            note_state_word(set, row, values, &values->fields[i]);
+            series =
+                check_field(set, binding, row, values->key, &values->fields[i]);
             if (series != NULL) {
                 note_field_present(binding, series, values);
             }

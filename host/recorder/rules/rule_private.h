@@ -186,6 +186,8 @@ struct rule_words {
     char unit[DISPLAY_UNIT_SIZE + 1];                /* after a space; or "" */
     char value[RULE_VALUE_SIZE + DISPLAY_UNIT_SIZE]; /* with the unit */
     char shown[RULE_VALUE_SIZE + DISPLAY_UNIT_SIZE]; /* the same, rounded */
+    char limit[DISPLAY_UNIT_SIZE]; /* the word for that of the rule; or "" */
+    bool is_state; /* the value is a word such as "open" in place of 1 */
 };
 
 /* Truncates between UTF-8 characters. */

@@ -322,10 +322,11 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
     }
     RETURN_IF_ERROR(
         fault_code(fault, row_buffer_add_series(stream, row, memo)));
-    stream->stats.read[STREAM_ROWS]++;
-    if (numbers != NULL && row->field_count != 0 &&
-        display_names_is_due(&stream->config.hook->names, stream->config.name,
-                             numbers[0], row, now_s)) {
+    /* The first row shows whether the measurement is a unit, without text. */
+    if (stream->stats.read[STREAM_ROWS]++ == 0 ||
+        (numbers != NULL && row->field_count != 0 &&
+         display_names_is_due(&stream->config.hook->names, stream->config.name,
+                              numbers[0], row, now_s))) {
         display_names_note(&stream->config.hook->names, stream->config.name,
                            row);
     }
