@@ -322,8 +322,8 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
     }
     RETURN_IF_ERROR(
         fault_code(fault, row_buffer_add_series(stream, row, memo)));
-    /* The first row shows whether the measurement is a unit, without text. */
-    if (stream->stats.read[STREAM_ROWS]++ == 0 ||
+    /* Home Assistant dates its rows; even one without text shows the unit. */
+    if ((stream->stats.read[STREAM_ROWS]++ == 0 && row->has_own_time) ||
         (numbers != NULL && row->field_count != 0 &&
          display_names_is_due(&stream->config.hook->names, stream->config.name,
                               numbers[0], row, now_s))) {
