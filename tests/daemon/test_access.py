@@ -66,7 +66,9 @@ def write_only_token_reaches_only_its_routes(node):
     routes = json.loads(server.ask("GET", "/api", None, login(FULL)).text)["routes"]
     for route in [*routes, "GET /"]:
         method, path = re.sub("{.*}", "x", route).split()
-        is_open = re.search("/(write|query|ping|ready|health)$|POST.*samples", route)
+        is_open = re.search(
+            "/(write|write_lp|query|ping|ready|health)$|POST.*samples", route
+        )
         status = server.ask(method, path, None, login(ADD)).status
         assert status not in (401, 403) if is_open else status == 403, (route, status)
     server.stop()

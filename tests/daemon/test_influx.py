@@ -275,6 +275,73 @@ def limits_refuse_only_what_is_new(node):
     server.stop()
 
 
+def version_3_route(node):
+    server = Influx(node)
+    route = "/api/v3/write_lp?db=home&no_sync=true&accept_partial=true"
+    units = {"second": 1, "millisecond": 10**3, "microsecond": 10**6}
+    for unit, per_second in (units | {"nanosecond": 10**9}).items():
+        for name in (unit, "auto", ""):
+            line = f"m,unit={unit},as=_{name} v=1 {T0 * per_second}"
+            assert server.write(line, f"{route}&precision={name}").status == 204
+    assert server.write(f"m v=1 {T0}000", f"{route}&precision=ms").status == 204
+    for path, status, text in (
+        ("write_lp?precision=day", 400, "precision 'day': expected auto"),
+        ("write_lp?accept_partial=false", 400, "only accept_partial=true"),
+        ("query_sql", 404, "SQL is not supported"),
+        ("query_influxql", 404, "send InfluxQL to /query"),
+    ):
+        response = server.write("m v=2", f"/api/v3/{path}")
+        assert response.status == status and text in response.text, response.text
+    times = [datetime.fromisoformat(t).timestamp() for t in column(node, "m", "time")]
+    assert times == [T0] * 13, times
+    assert '"home"' in server.ask("GET", "/query?q=SHOW+DATABASES").text
+    with socket.create_connection(("127.0.0.1", server.port)) as client:
+        client.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+        assert client.recv(12) == b"HTTP/1.1 400"
+    server.stop()
+    assert "nor is SQL over Arrow Flight" in node.said
+
+
+def long_strings_do_not_cost_the_row(node):
+    server = Influx(node)
+    text = '\\"a, b=\n' * 20000
+    kept = "k" * 20000
+    cases = (
+        f'list="{text}",v=1,note="{kept}"',
+        f'v=2,note="{kept}",list="{text * 30}"',
+        f'v=3,list="{"x" * 60000}",note="{kept}",more="{"x" * 60000}"',
+    )
+    for i, fields in enumerate(cases):
+        tags = "id=" + "ü" * 99  # the message truncates it within a character
+        error = partial_write(server.write(f"m,{tags} {fields} {T0 + i}\nm v=0 {i}"))
+        assert re.search("point 1: stored .* string list.* dropped=0$", error), error
+    for line in (f'm list="{text}"', f'm v=x,list="{text}"', f'm v=9,s="{text}" x'):
+        assert "stored" not in partial_write(server.write(line))
+    assert "limit:row-size" in server.ask("GET", "/health").text
+    node.crash(server.process)
+    rows = [(row["v"], row["note"]) for row in table(node, "m")]
+    assert rows == [("0", "")] * 3 + [(v, kept) for v in "123"]
+
+
+def wrong_passwords_in_the_words_of_each_version(node):
+    """Home Assistant chooses the text of its dialog by these words."""
+    for name, token in (("token", TOKEN[::-1]), ("read-token", TOKEN)):
+        (node.folder / name).touch(0o600)
+        (node.folder / name).write_text(token)
+    server = Influx(
+        node,
+        *("--token-file", str(node.folder / "token")),
+        *("--read-token-file", str(node.folder / "read-token")),
+    )
+    for token, host in (("x", "localhost"), ("x", "nas.example"), (TOKEN, "nas")):
+        headers = {"Authorization": f"Token {token}", "Host": host}
+        for route in ("/write", "/api/v2/write", "/api/v3/write_lp"):
+            text = server.write("", route, headers).text
+            assert ("authorization failed" in text) == (route == "/write"), text
+            assert "token" in text, text
+    server.stop()
+
+
 def access_rules_apply(node):
     path = node.folder / "token"
     path.touch(0o600)
@@ -578,6 +645,9 @@ CASES = (
     names_cannot_address_other_streams,
     longest_name_is_readable_over_http,
     limits_refuse_only_what_is_new,
+    version_3_route,
+    long_strings_do_not_cost_the_row,
+    wrong_passwords_in_the_words_of_each_version,
     access_rules_apply,
     full_disk_is_503_until_it_has_room,
     standard_input_feeds_measurements,

@@ -78,6 +78,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
             FUZZ_REQUIRE(fault.result != QRES_OK && fault.reason[0] != '\0');
         }
         check_known(&known, line, fault.result, measurement, &row);
+        if (line_protocol_parse_shortened(&parser, line, &measurement, &row,
+                                          &(struct qres_cell){0})) {
+            check_row(&row);
+        }
         free(copy);
     }
     FUZZ_REQUIRE(rest.size == 0);

@@ -77,21 +77,22 @@ static void refuse_visitor(struct http_exchange *exchange,
                     "too-many",
                     "more than 100 requests per second were rejected; check "
                     "the token and the Host and Origin headers");
-    } else if (verdict == HTTP_WRONG_HOST) {
-        http_refuse(
+    } else if (verdict == HTTP_WRONG_HOST &&
+               exchange->server->config.tokens[HTTP_FULL_ACCESS] != NULL) {
+        http_refuse_token(
             exchange, 403, "host",
-            exchange->server->config.tokens[HTTP_FULL_ACCESS] != NULL
-                ? "missing or wrong token, or invalid Host header; send a "
-                  "valid token, or for a browser's login add the host name to "
-                  "http-hosts"
-                : "invalid Host header: expected an IP address, localhost or "
-                  "the name of this machine; add other names to http-hosts");
+            "missing or wrong token, or invalid Host header; send a valid "
+            "token, or for a browser's login add the host name to http-hosts");
+    } else if (verdict == HTTP_WRONG_HOST) {
+        http_refuse(exchange, 403, "host",
+                    "invalid Host header: expected an IP address, localhost or "
+                    "the name of this machine; add other names to http-hosts");
     } else if (verdict == HTTP_WRONG_ORIGIN) {
         http_refuse(
             exchange, 403, "origin",
             "cross-origin requests are not allowed: Origin must match Host");
     } else {
-        http_refuse(
+        http_refuse_token(
             exchange, 401, "token",
             exchange->flags.route.is_ingest
                 ? "missing or wrong token; send the content of token-file or "

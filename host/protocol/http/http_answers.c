@@ -141,6 +141,17 @@ void http_refuse(struct http_exchange *exchange, unsigned status,
     http_answer(exchange, status, HTTP_JSON, text, json.size);
 }
 
+void http_refuse_token(struct http_exchange *exchange, unsigned status,
+                       const char *code, const char *message) {
+    char text[512];
+
+    (void)snprintf(text, sizeof text, "%s%s",
+                   exchange->flags.route.is_influx_1 ? "authorization failed: "
+                                                     : "",
+                   message);
+    http_refuse(exchange, status, code, text);
+}
+
 void http_wait(struct http_exchange *exchange,
                const struct http_worker *worker) {
     exchange->worker = *worker;

@@ -262,6 +262,7 @@ static void dispatch(struct http_exchange *exchange,
 
 size_t http_request_feed(struct http_exchange *exchange, const char *bytes,
                          size_t size) {
+    static const char preface[] = "PRI * HTTP/2.0";
     enum http_progress progress = HTTP_NO_MEMORY;
     size_t skipped = 0;
     size_t used;
@@ -282,6 +283,14 @@ size_t http_request_feed(struct http_exchange *exchange, const char *bytes,
     if (exchange->syntax != NULL) {
         progress =
             http_syntax_feed(exchange->syntax, bytes + skipped, used, &used);
+    }
+    if (progress == HTTP_MALFORMED && !exchange->flags.is_answered &&
+        size >= sizeof preface - 1 &&
+        memcmp(bytes, preface, sizeof preface - 1) == 0) {
+        exchange->flags.is_last = true;
+        http_refuse(exchange, 400, "http2",
+                    "HTTP/2 is not supported, nor is SQL over Arrow Flight; "
+                    "use HTTP/1.1, and send InfluxQL to /query");
     }
     if (progress != HTTP_INCOMPLETE) {
         dispatch(exchange, progress);

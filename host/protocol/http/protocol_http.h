@@ -85,6 +85,7 @@ struct http_route {
      * and its errors have the member "error".
      */
     bool is_ingest;
+    bool is_influx_1; /* see http_refuse_token() */
     bool adds_rows;
     bool expects_snappy;
 };
@@ -195,6 +196,12 @@ void http_answer(struct http_exchange *exchange, unsigned status,
  */
 void http_refuse(struct http_exchange *exchange, unsigned status,
                  const char *code, const char *message);
+/*
+ * Likewise, if another token is the remedy. On the routes of InfluxDB 1, the
+ * message starts with the words by which its clients detect a wrong password.
+ */
+void http_refuse_token(struct http_exchange *exchange, unsigned status,
+                       const char *code, const char *message);
 /* In the handler: keeps request->body valid until it is returned. */
 struct qres_buffer http_take_body(struct http_exchange *exchange);
 void http_return_body(struct http_exchange *exchange, struct qres_buffer *body);

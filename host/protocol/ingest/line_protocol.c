@@ -24,8 +24,9 @@
 #define QUOTED_SIZE_MAX 40 /* bytes of input in an error message */
 /* Bounds how far an unbalanced quote makes the scanner look ahead. */
 #define MULTI_LINE_COUNT_MAX 64
-#define KNOWN_SIZE_PER_KEY   512 /* bytes, on average */
-#define EPOCH_DIGITS_MIN     9   /* seconds since 1973 */
+#define KNOWN_SIZE_PER_KEY   512  /* bytes, on average */
+#define OMITTED_SIZE_MIN     1536 /* shorter fields are never omitted */
+#define EPOCH_DIGITS_MIN     9    /* seconds since 1973 */
 
 enum scan_mode {
     SCAN_EXTENT, /* finds the end of the line, whatever the values are */
@@ -657,6 +658,65 @@ int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
     return QRES_OK;
 }
 
+static bool put_within_limit(struct qres_buffer *line, const uint8_t *start,
+                             const uint8_t *end) {
+    size_t size = (size_t)(end - start);
+
+    return size <= LINE_PROTOCOL_SIZE_MAX - line->size &&
+           qres_buffer_put(line, start, size) == QRES_OK;
+}
+
+/* Copies a line that scan_line() has accepted, without its long strings. */
+static bool omit_strings(struct qres_cell line, const uint8_t *tags_end,
+                         size_t field_size_max, struct qres_buffer *out,
+                         struct qres_cell *omitted) {
+    struct scan scan = {.at = tags_end, .end = line.text + line.size};
+    const uint8_t *separator = (const uint8_t *)" ";
+    bool fits;
+
+    out->size = 0;
+    *omitted = (struct qres_cell){0};
+    fits = put_within_limit(out, line.text, tags_end);
+    skip_blanks(&scan);
+    do {
+        const uint8_t *start = scan.at;
+
+        (void)scan_field(&scan);
+        if ((size_t)(scan.at - start) <= field_size_max || scan.at[-1] != '"') {
+            fits = fits && put_within_limit(out, separator, separator + 1) &&
+                   put_within_limit(out, start, scan.at);
+            separator = (const uint8_t *)",";
+        } else if (omitted->size == 0) {
+            *omitted = scan.last_field;
+        }
+    } while (fits && skip_byte(&scan, ','));
+    return fits && omitted->size != 0 && *separator == ',' &&
+           put_within_limit(out, scan.at, scan.end);
+}
+
+bool line_protocol_parse_shortened(struct line_protocol *parser,
+                                   struct qres_cell line,
+                                   struct qres_cell *measurement,
+                                   struct series_row *row,
+                                   struct qres_cell *omitted) {
+    struct scan scan = {.at = line.text, .end = line.text + line.size};
+
+    if (!scan_line(&scan)) {
+        return false;
+    }
+    for (size_t size = SERIES_ROW_SIZE_MAX; size >= OMITTED_SIZE_MIN;
+         size /= 2) {
+        if (omit_strings(line, scan.tags_end, size, &parser->shortened,
+                         omitted) &&
+            line_protocol_parse(parser, qres_buffer_view(&parser->shortened),
+                                measurement, row,
+                                &(struct fault){0}) == QRES_OK) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Not a key=value pair, a number, a timestamp, JSON or a quoted cell. */
 static bool is_plausible_name(struct qres_cell name) {
     bool has_letter = false;
@@ -698,5 +758,6 @@ bool line_protocol_detect(struct qres_cell line) {
 void line_protocol_free(struct line_protocol *parser) {
     series_builder_free(&parser->builder);
     qres_buffer_free(&parser->scratch);
+    qres_buffer_free(&parser->shortened);
     forget_prefixes(parser);
 }

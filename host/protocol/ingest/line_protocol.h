@@ -32,6 +32,7 @@ struct line_protocol {
     struct row_memo unsaved;
     struct series_builder builder;
     struct qres_buffer scratch;
+    struct qres_buffer shortened;
     struct name_table prefixes;       /* the text before the fields */
     ARRAY(struct known_prefix) known; /* numbered like them */
     struct name_table texts;          /* which those refer to */
@@ -51,6 +52,16 @@ struct qres_cell line_protocol_next(struct qres_cell *rest);
 int line_protocol_parse(struct line_protocol *parser, struct qres_cell line,
                         struct qres_cell *measurement, struct series_row *row,
                         struct fault *fault);
+/*
+ * After QRES_E_LIMIT: parses the line without its longest strings, and sets
+ * `omitted` to the escaped name of the first such field. False if no row with
+ * at least one field results.
+ */
+bool line_protocol_parse_shortened(struct line_protocol *parser,
+                                   struct qres_cell line,
+                                   struct qres_cell *measurement,
+                                   struct series_row *row,
+                                   struct qres_cell *omitted);
 /*
  * Whether a line of unknown format is line protocol, rather than CSV, key=value
  * pairs or prose that would also parse as such. It must have a tag, a

@@ -271,8 +271,9 @@ const struct setting_key setting_keys[] = {
      .details =
          "See [Dates](input-formats.md#dates-in-the-recorder). " NO_PARTS},
     {"influx", "yes|no", TOPIC_HTTP, 9, BOOLEAN, OF(influx),
-     .help = "accept InfluxDB line protocol at /write and /api/v2/write, and "
-             "InfluxQL at /query; requires --http, but no other source",
+     .help = "accept InfluxDB line protocol at /write, /api/v2/write and "
+             "/api/v3/write_lp, and InfluxQL at /query; requires --http, but "
+             "no other source",
      .details = "See [Line protocol]"
                 "(../guides/recorder-input.md#receive-line-protocol) and "
                 "[InfluxQL](influxql.md)."},

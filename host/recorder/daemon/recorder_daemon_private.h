@@ -414,6 +414,7 @@ const char *web_influx_parameter(const struct http_request *request,
 
 /* web_ingest.c */
 web_page web_ingest_write;
+web_page web_ingest_write_v3;
 web_page web_ingest_prometheus;
 web_page web_post;
 /* Rows were written, or cannot be. */

@@ -86,6 +86,8 @@ static const struct route {
     {HTTP_POST, "/api/v1/pins/remove", .page = post_pin, .kind = HTTP_WRITE},
     {HTTP_POST, "/write", .page = web_ingest_write, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v2/write", .page = web_ingest_write, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v3/write_lp", .page = web_ingest_write_v3,
+     .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/prom/write", .page = web_ingest_prometheus,
      .kind = HTTP_WRITE},
     {HTTP_GET, "/ping", .page = web_influx_ping, .kind = HTTP_HEALTH},
@@ -217,6 +219,7 @@ static bool is_influx_path(void *context, const char *path) {
 
     return web->config.settings->influx &&
            (strcmp(path, "/write") == 0 || strncmp(path, "/api/v2/", 8) == 0 ||
+            strncmp(path, "/api/v3/", 8) == 0 ||
             strncmp(path, "/api/v1/prom/", 13) == 0 ||
             strcmp(path, "/ping") == 0 || strcmp(path, "/query") == 0 ||
             strcmp(path, "/ready") == 0 || strcmp(path, "/health") == 0);
@@ -244,6 +247,7 @@ static const struct route *find_route(const struct http_request *request,
 static bool adds_rows(const struct route *route) {
     return route != NULL &&
            (route->page == web_post || route->page == web_ingest_write ||
+            route->page == web_ingest_write_v3 ||
             route->page == web_ingest_prometheus);
 }
 
@@ -262,6 +266,8 @@ static struct http_route describe_route(void *context,
 
     return (struct http_route){
         .is_ingest = is_influx_path(context, request->path),
+        .is_influx_1 = strcmp(request->path, "/write") == 0 ||
+                       strcmp(request->path, "/query") == 0,
         .adds_rows = adds_rows(route),
         .expects_snappy =
             route != NULL && route->page == web_ingest_prometheus};
@@ -301,13 +307,15 @@ static bool screen_request(void *context, const struct http_request *request,
                     "path, or use the token in token-file");
         return false;
     }
-    if (*kind == HTTP_WRITE &&
-        (request->token == HTTP_READ_ONLY || settings->http_read_only)) {
+    if (*kind == HTTP_WRITE && request->token == HTTP_READ_ONLY) {
+        http_refuse_token(
+            exchange, 403, "read-only",
+            "this token is read-only; use the token in token-file");
+        return false;
+    }
+    if (*kind == HTTP_WRITE && settings->http_read_only) {
         http_refuse(exchange, 403, "read-only",
-                    request->token == HTTP_READ_ONLY
-                        ? "this token is read-only; use the token in token-file"
-                        : "POST requests are disabled by the http-read-only "
-                          "setting");
+                    "POST requests are disabled by the http-read-only setting");
         return false;
     }
     /* Where the size is not the real mistake, 413 would mislead. */

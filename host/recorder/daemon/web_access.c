@@ -133,11 +133,14 @@ void web_log_refusal(void *context, const struct http_exchange *exchange,
     bool is_write = refusal->route.adds_rows;
     bool lacks_right = strcmp(refusal->code, "read-only") == 0 ||
                        strcmp(refusal->code, "write-only") == 0;
+    /* Such a client cannot read the response. */
+    bool is_http2 = strcmp(refusal->code, "http2") == 0;
     struct net_address client;
     char message[512];
 
     /* Streams report their rejected rows and their failures themselves. */
-    if (!(is_write || lacks_right) || strcmp(refusal->code, "unwritten") == 0 ||
+    if (!(is_write || lacks_right || is_http2) ||
+        strcmp(refusal->code, "unwritten") == 0 ||
         strncmp(refusal->message, partial, strlen(partial)) == 0) {
         return;
     }

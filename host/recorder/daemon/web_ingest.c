@@ -55,7 +55,7 @@ struct web_write {
     uint32_t writer;     /* see database_routes.c */
     uint64_t line_count; /* without comments and empty lines */
     uint64_t rejected_count;
-    uint64_t first_rejected; /* counted from 1 */
+    uint64_t first_rejected; /* or shortened; counted from 1, and 0 if none */
     struct fault rejection;  /* of that line */
 };
 
@@ -152,7 +152,7 @@ static void acknowledge(struct web_write *write, bool is_safe) {
         json_close(&json, '}');
         http_answer(write->exchange, is_safe ? 200 : 202, HTTP_JSON, text,
                     json.size);
-    } else if (write->rejected_count == 0) {
+    } else if (write->first_rejected == 0) {
         http_answer(write->exchange, 204, NULL, NULL, 0);
     } else {
         (void)snprintf(
@@ -187,17 +187,53 @@ static void reject(struct web_write *write, struct stream *stream,
     }
 }
 
+/* The status stays 400, so that no importer takes the copy for complete. */
+static void report_shortened(struct web_write *write, struct stream *stream,
+                             struct qres_cell key, struct qres_cell field) {
+    struct fault fault = {0};
+
+    (void)fault_set(&fault, QRES_E_LIMIT,
+                    "stored a row of {%.*s} without the string %.*s, because "
+                    "the row exceeded 96 KiB; stop sending that field",
+                    key.size < 64 ? (int)key.size : 64,
+                    key.size != 0 ? (const char *)key.text : "",
+                    field.size < 36 ? (int)field.size : 36,
+                    (const char *)field.text);
+    if (write->first_rejected == 0) {
+        write->first_rejected = write->line_count;
+        write->rejection = fault;
+    }
+    unprotected_limit(stream->config.hook, "row-size", stream->config.name,
+                      fault.reason);
+    if (news_is_due(&stream->reject_logged_s, LOG_INTERVAL_S)) {
+        news("%s: %s", stream->config.name, fault.reason);
+    }
+}
+
 static void put_next_line(struct web_write *write,
                           struct measurement_input *input,
                           struct fault *fault) {
     struct line_protocol *parser = &write->web->ingest.parser;
     struct qres_cell line = line_protocol_next(&write->rest);
     struct qres_cell name;
+    struct qres_cell omitted;
     struct series_row row;
+    int result;
 
-    if (line.size != 0 &&
-        line_protocol_parse(parser, line, &name, &row, fault) == QRES_OK) {
+    if (line.size == 0) {
+        return;
+    }
+    result = line_protocol_parse(parser, line, &name, &row, fault);
+    if (result == QRES_OK) {
         (void)measurement_input_put(input, name, &row, parser->memo, fault);
+    } else if (result == QRES_E_LIMIT &&
+               line_protocol_parse_shortened(parser, line, &name, &row,
+                                             &omitted)) {
+        fault->result = QRES_OK;
+        if (measurement_input_put(input, name, &row, parser->memo, fault) ==
+            QRES_OK) {
+            report_shortened(write, input->last, row.key, omitted);
+        }
     }
 }
 
@@ -449,26 +485,64 @@ static void begin_slices(const struct web_call *call, int64_t precision_ns,
     }
 }
 
-void web_ingest_write(const struct web_call *call) {
-    const char *precision = web_influx_parameter(call->request, "precision");
+/* `unit` is a symbol such as ms. */
+static void write_in_unit(const struct web_call *call, const char *unit,
+                          const char *expected) {
     int64_t precision_ns =
-        precision[0] == '\0' ? 1 : influxql_unit(qres_cell_of(precision));
+        unit[0] == '\0' ? 1 : influxql_unit(qres_cell_of(unit));
+
+    if (precision_ns == 0 || precision_ns > HOUR_NS) {
+        char text[128];
+
+        (void)snprintf(text, sizeof text,
+                       "invalid precision '%.20s': expected %s", unit,
+                       expected);
+        http_refuse(call->exchange, 400, "invalid", text);
+        return;
+    }
+    begin_slices(call, precision_ns, false);
+}
+
+void web_ingest_write(const struct web_call *call) {
+    if (web_influx_begin(call->web, call->exchange) &&
+        !web_forward_take(call->web, call->request, call->exchange)) {
+        write_in_unit(call, web_influx_parameter(call->request, "precision"),
+                      "ns, us, ms, s, m or h");
+    }
+}
+
+/* `no_sync` permits an early answer, and does not require one. */
+void web_ingest_write_v3(const struct web_call *call) {
+    static const struct {
+        const char *name;
+        int64_t ns; /* 0: chosen by the magnitude of each timestamp */
+    } units[] = {{"", 0},
+                 {"auto", 0},
+                 {"nanosecond", 1},
+                 {"microsecond", 1000},
+                 {"millisecond", 1000000},
+                 {"second", SERIES_SECOND_NS}};
+    const char *precision = web_influx_parameter(call->request, "precision");
+    const char *partial = web_influx_parameter(call->request, "accept_partial");
 
     if (!web_influx_begin(call->web, call->exchange) ||
         web_forward_take(call->web, call->request, call->exchange)) {
         return;
     }
-    if (precision_ns == 0 || precision_ns > HOUR_NS) {
-        char text[128];
-
-        (void)snprintf(text, sizeof text,
-                       "invalid precision '%.20s': expected ns, us, ms, s, m "
-                       "or h",
-                       precision);
-        http_refuse(call->exchange, 400, "invalid", text);
+    if (partial[0] != '\0' && strcmp(partial, "true") != 0) {
+        http_refuse(call->exchange, 400, "invalid",
+                    "only accept_partial=true is supported, because valid "
+                    "lines are always stored; remove the parameter");
         return;
     }
-    begin_slices(call, precision_ns, false);
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+        if (strcmp(precision, units[i].name) == 0) {
+            begin_slices(call, units[i].ns, false);
+            return;
+        }
+    }
+    write_in_unit(call, precision,
+                  "auto, nanosecond, microsecond, millisecond or second");
 }
 
 void web_ingest_prometheus(const struct web_call *call) {
