@@ -23,6 +23,7 @@ from operator import itemgetter
 from pathlib import Path
 from zoneinfo import ZoneInfo
 
+import home_devices
 import public_data
 
 HOUR = 3600
@@ -215,6 +216,12 @@ class Recording:
         start_s = parse_time(self.first_day)
         return range(start_s, start_s + self.days * DAY)
 
+    def format_devices(self, shift_s: int = 0) -> list[tuple[int, str]]:
+        """Times and lines of a shutter, a phone and others that no log contains."""
+        departure_s = self.span.stop - self.absent_days * DAY
+        return [(time_s + shift_s, f"{row} {(time_s + shift_s) * 10**9}\n")
+                for time_s, row in home_devices.list_rows(self.span, departure_s)]
+
     def load(self) -> Home:
         root = public_data.require(f"corpus/homes/{self.repository}")
         span = self.span
@@ -253,13 +260,17 @@ def main() -> None:
     parser.add_argument("recording", choices=RECORDINGS)
     parser.add_argument("--days", type=float, help="convert only the first days")
     parser.add_argument("--now", action="store_true", help="shift the rows to end now")
+    parser.add_argument("--devices", action="store_true",
+                        help="add the entities of home_devices.py")
     parser.add_argument("--post", metavar="URL", help="such as http://localhost:8086")
     args = parser.parse_args()
     recording = RECORDINGS[args.recording]
     end_s = recording.span.start + int((args.days or recording.days) * DAY)
     shift_s = int(time.time()) - end_s if args.now else 0
-    lines = [line for at, line in format_lines(recording.load(), shift_s)
-             if at < end_s + shift_s]
+    rows = format_lines(recording.load(), shift_s)
+    if args.devices:
+        rows = sorted(rows + recording.format_devices(shift_s), key=itemgetter(0))
+    lines = [line for at, line in rows if at < end_s + shift_s]
     for start in range(0, len(lines), 5000):
         body = "".join(lines[start : start + 5000]).encode()
         if args.post:

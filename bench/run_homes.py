@@ -62,6 +62,9 @@ class Trial:
         if folder:
             folder.mkdir(parents=True)
         lines = format_lines(home, force_update=self.args.force_update)
+        lines += [(at, line) for at, line in self.recording.format_devices()
+                  if re.search(self.args.entities, line.partition(",")[0])]
+        lines.sort(key=lambda line: line[0])
         times = range(self.span.start, end_s, self.args.step)
         return replace(self.replay, folder=folder).run(lines, times)
 

@@ -160,7 +160,7 @@ if(sodium AND http_server)
   recorder_tests(main anomalies rule_schedules rule_timing training)
   recorder_tests(main recoveries)
   recorder_tests(heavy anomaly_peers incidents)
-  recorder_tests(extended behaviour quiet_house uplink_bounds)
+  recorder_tests(extended behaviour entities quiet_house uplink_bounds)
   recorder_tests(slow uplink_silence witness)
   recorder_tests(extended alerts display_names first_estimate forecast model_api monitor silence
     array_roles operations python_models swarm_clients traffic)

@@ -62,6 +62,10 @@ static bool is_near_zero(const struct series_habits *habits) {
     return habits->low >= 0 && 20 * habits->last <= (double)habits->high;
 }
 
+static bool is_of_entity(const struct series_habits *habits) {
+    return (habits->traits & TRAIT_ENTITY) != 0;
+}
+
 /* ---- learning ----------------------------------------------------------- */
 
 /* After an outage, a counter catches up. After a rest, it has no need to. */
@@ -282,6 +286,7 @@ void habits_merge(struct series_habits *habits,
                   const struct series_habits *other) {
     struct series_habits newer =
         other->seen_s > habits->seen_s ? *other : *habits;
+    uint8_t named = habits->traits & TRAITS_OF_NAME;
 
     if (habits->seen_s == 0 ||
         (habits->span_s < BEHAVIOUR_SPAN_S && habits->span_s < other->span_s)) {
@@ -293,7 +298,8 @@ void habits_merge(struct series_habits *habits,
     }
     habits->seen_s = newer.seen_s;
     habits->last = newer.last;
-    habits->traits |= newer.traits;
+    habits->traits =
+        (uint8_t)(((habits->traits | newer.traits) & ~TRAITS_OF_NAME) | named);
 }
 
 /* ---- judging ------------------------------------------------------------ */
@@ -317,16 +323,15 @@ static enum reporting judge_reporting(const struct series_habits *habits,
     bool never_repeats = 32 * habits->repeats <= habits->steps;
     int uneven = habits->early + habits->late;
 
-    if (rarely_repeats &&
-        ((habits->traits & TRAIT_ENTITY) != 0 ||
-         (known->kind == VALUE_STATE && 4 * uneven > habits->steps))) {
+    /* A change of any attribute repeats all other fields of an entity. */
+    if (is_of_entity(habits) || (rarely_repeats && known->kind == VALUE_STATE &&
+                                 4 * uneven > habits->steps)) {
         return REPORTING_ON_CHANGE;
     }
     if (habits->steps < STEP_COUNT_MIN) {
         return REPORTING_UNKNOWN;
     }
-    if ((known->gap_s < JITTER_MAX_S || has_timer(habits, known)) &&
-        (habits->traits & TRAIT_ENTITY) == 0) {
+    if (known->gap_s < JITTER_MAX_S || has_timer(habits, known)) {
         return REPORTING_SAMPLED;
     }
     /* Lost samples make steps late, but never early. */
@@ -349,8 +354,7 @@ static bool judge_pace(const struct series_habits *habits,
     if (known->reporting != REPORTING_UNKNOWN) {
         return known->reporting == REPORTING_SAMPLED;
     }
-    return (habits->traits & TRAIT_ENTITY) == 0 &&
-           (known->kind != VALUE_STATE || known->is_constant) &&
+    return (known->kind != VALUE_STATE || known->is_constant) &&
            (habits->early + habits->late == 0 ||
             recurrence_longest_s(&habits->gaps) < JITTER_MAX_S);
 }
@@ -367,7 +371,7 @@ static bool judge_idling(const struct series_habits *habits,
         habits->idle_votes == 0 && habits->steps >= STEP_COUNT_MAX / 4;
 
     if (known->kind == VALUE_STATE || known->is_constant ||
-        (known->rest_s > SPARSE_GAP_S && !is_lively)) {
+        known->is_operated || (known->rest_s > SPARSE_GAP_S && !is_lively)) {
         return true;
     }
     return known->kind == VALUE_MEASUREMENT &&
@@ -400,13 +404,22 @@ static int64_t judge_change_hold(const struct series_habits *habits,
                      is_counter ? gap_s * 3 / 2 : gap_s * 5 / 2);
 }
 
+/* How long it has reported, apart from its longest step. */
+static int64_t measure_busy_s(const struct series_habits *habits) {
+    return habits->span_s -
+           shorter_of(recurrence_longest_s(&habits->gaps), DAY_S);
+}
+
 /* Whether it keeps reporting, even if in bursts or with heavy losses. */
 static bool never_pauses(const struct series_habits *habits,
                          const struct behaviour *known) {
-    int64_t busy_s =
-        habits->span_s - shorter_of(recurrence_longest_s(&habits->gaps), DAY_S);
+    int64_t busy_s = measure_busy_s(habits);
 
-    if (2 * habits->repeats > habits->steps) {
+    if (is_of_entity(habits)) {
+        if (habits->low >= 0 && habits->last <= 0) {
+            return false; /* it was switched off */
+        }
+    } else if (2 * habits->repeats > habits->steps) {
         return known->gap_s <= BEHAVIOUR_BUSY_S && busy_s >= 20 * known->gap_s;
     }
     /* A tariff can run for a whole weekend, and then rest. */
@@ -427,6 +440,13 @@ static int64_t judge_hold(const struct series_habits *habits,
                    ? 0
                    : longer_of(cadence_limit_s(known->interval_s),
                                known->gap_s * 3 / 2);
+    }
+    /* An appliance counts, too, but only for the length of one run. */
+    if (is_of_entity(habits) &&
+        (known->is_operated || known->kind == VALUE_STATE ||
+         (known->kind == VALUE_COUNTER &&
+          measure_busy_s(habits) < BEHAVIOUR_BUSY_S))) {
+        return 0;
     }
     hold_s = known->has_heartbeat
                  ? longer_of(cadence_limit_s(habits->beat_s), 2 * known->gap_s)
@@ -456,10 +476,13 @@ struct behaviour habits_judge(const struct series_habits *habits,
                           ? (enum reporting)overrides.reporting
                           : judge_reporting(habits, &found);
     found.is_paced = judge_pace(habits, &found);
+    found.is_operated =
+        (habits->traits & TRAIT_OPERATED) != 0 && !found.is_paced;
     found.can_idle = judge_idling(habits, &found);
     found.has_heartbeat =
-        habits->beats >= BEATS_MAX ||
-        (habits->beats >= BEATS_MIN && found.gap_s / 4 <= habits->beat_s);
+        !is_of_entity(habits) &&
+        (habits->beats >= BEATS_MAX ||
+         (habits->beats >= BEATS_MIN && found.gap_s / 4 <= habits->beat_s));
     found.hold_s =
         overrides.has_hold ? overrides.hold_s : judge_hold(habits, &found);
     return found;

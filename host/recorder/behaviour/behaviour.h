@@ -23,7 +23,8 @@
 struct behaviour {
     enum reporting reporting;
     enum value_kind kind;
-    bool can_idle; /* it may keep a value for any time, like a lamp */
+    bool can_idle;    /* it may keep a value for any time, like a lamp */
+    bool is_operated; /* like a shutter's position, it changes only with use */
     bool is_mature;
     bool is_constant;   /* it has never changed */
     bool is_paced;      /* sampled, or too new to tell and regular so far */
@@ -51,8 +52,11 @@ enum {
     TRAIT_ENTITY = 1,  /* of Home Assistant, which writes only changes */
     TRAIT_NUMERIC = 2, /* it has had a number other than 0 and 1 */
     TRAIT_CHANGED = 4,
-    TRAIT_CAPTION = 8,     /* a text attribute of an entity; only times count */
-    TRAIT_INTERRUPTED = 16 /* its next step is an outage */
+    TRAIT_CAPTION = 8, /* a text attribute of an entity; only times count */
+    TRAIT_INTERRUPTED = 16, /* its next step is an outage */
+    TRAIT_OPERATED = 32,    /* a field of an entity that no sensor measures */
+    /* These follow from its name, whatever was saved. */
+    TRAITS_OF_NAME = TRAIT_ENTITY | TRAIT_CAPTION | TRAIT_OPERATED
 };
 
 /* The evidence for a behaviour; see the specification. Zeroed is a start. */

@@ -46,20 +46,37 @@ static uint32_t add_device(struct behaviour_table *table,
     return number < table->firsts.count ? number : NAME_NONE;
 }
 
-static bool is_entity(struct qres_cell key) {
+bool behaviour_is_entity(struct qres_cell key) {
     struct series_key_reader reader;
 
     return series_key_value(&reader, key, qres_cell_of("domain")).size != 0 &&
            series_key_value(&reader, key, qres_cell_of("entity_id")).size != 0;
 }
 
+/* Statestream calls the value of a sensor `state`. */
+static bool is_measured(struct qres_cell field, struct qres_cell key) {
+    struct series_key_reader reader;
+    struct qres_cell domain =
+        series_key_value(&reader, key, qres_cell_of("domain"));
+
+    if (qres_cell_is(domain, "sensor")) {
+        return qres_cell_is(field, "value") || qres_cell_is(field, "state");
+    }
+    return qres_cell_is(domain, "weather")
+               ? qres_cell_is(field, "temperature")
+               : qres_cell_is(field, "current_temperature") ||
+                     qres_cell_is(field, "current_humidity");
+}
+
 static uint8_t traits_of(struct qres_cell field, struct qres_cell key) {
     bool is_caption =
         field.size > 4 && memcmp(field.text + field.size - 4, "_str", 4) == 0;
 
-    return !is_entity(key) ? 0
-           : is_caption    ? TRAIT_ENTITY | TRAIT_CAPTION
-                           : TRAIT_ENTITY;
+    if (!behaviour_is_entity(key)) {
+        return 0;
+    }
+    return (uint8_t)(TRAIT_ENTITY | (is_caption ? TRAIT_CAPTION : 0) |
+                     (is_measured(field, key) ? 0 : TRAIT_OPERATED));
 }
 
 uint32_t behaviour_table_add(struct behaviour_table *table,
@@ -210,8 +227,8 @@ void behaviour_table_forget(struct behaviour_table *table, const char *label) {
          i = table->entries.items[i].next) {
         struct series_habits *habits = &table->entries.items[i].habits;
 
-        *habits = (struct series_habits){
-            .traits = habits->traits & (TRAIT_ENTITY | TRAIT_CAPTION)};
+        *habits =
+            (struct series_habits){.traits = habits->traits & TRAITS_OF_NAME};
     }
 }
 

@@ -42,6 +42,8 @@ struct behaviour_table {
     uint32_t backfill_count; /* values older than the history of their series */
 };
 
+/* Whether a device has the tags of Home Assistant. */
+bool behaviour_is_entity(struct qres_cell key);
 /* Finds or adds an entry. NAME_NONE without memory, or beyond the budget. */
 uint32_t behaviour_table_add(struct behaviour_table *table,
                              struct qres_cell field, struct qres_cell key);

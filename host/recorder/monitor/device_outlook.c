@@ -117,7 +117,7 @@ static void consider_field(struct device_outlook *outlook,
                                           .hold_s = field.quiet_s,
                                           .gap_s = field.quiet_s * 2 / 3});
     } else if (is_attribute) {
-        if (field.has_heartbeat && !field.is_paced && !outlook->is_entity) {
+        if (field.has_heartbeat && !field.is_paced) {
             consider_hold(outlook, &field);
         }
     } else if (field.is_paced) {

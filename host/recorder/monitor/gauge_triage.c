@@ -89,7 +89,8 @@ static enum alerting_role find_role(const struct row_check *check,
     }
     role = series_role_of(behaviour, gauge->is_radio);
     /* The model sees one row a second, so a fast import looks constant. */
-    return role == ROLE_IDLE && habits != NULL && habits->steps < STEPS_MIN
+    return role == ROLE_IDLE && !behaviour->is_operated && habits != NULL &&
+                   habits->steps < STEPS_MIN
                ? ROLE_LEVEL
                : role;
 }
@@ -220,6 +221,10 @@ gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
     if (event->kind == ANOMALY_FROZEN) {
         return gauge_may_rest(check, gauge) ? TRIAGE_ORDINARY : TRIAGE_FAULT;
     }
+    if (behaviour.is_operated) {
+        return detector->history.changes == 0 ? TRIAGE_NOTABLE
+                                              : TRIAGE_ORDINARY;
+    }
     if (role == ROLE_IDLE && is_steady_level(gauge)) {
         role = ROLE_LEVEL;
     }
@@ -257,6 +262,15 @@ gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
                : TRIAGE_NOTABLE;
 }
 
+/* The rows of an entity do not show how long it has had each value. */
+static bool is_entity_in_use(const struct row_check *check,
+                             const struct gauge *gauge) {
+    const struct series_habits *habits = gauge_habits(check, gauge);
+
+    return habits != NULL && (habits->traits & TRAIT_ENTITY) != 0 &&
+           gauge->anomaly->history.changes > 2 + habits->span_s / (WEEK_S / 2);
+}
+
 /*
  * A leak or smoke sensor, unlike a lamp, hardly ever changes. This relies on
  * the detector's history, because release 0.5 saved no behaviour.
@@ -271,7 +285,7 @@ bool gauge_has_tripped(const struct row_check *check, struct gauge *gauge) {
            (history->changes < BUSY_CHANGES ||
             gauge_behaviour(check, gauge).kind == VALUE_STATE) &&
            (alike == 1 || alike <= history->samples / RARE_DIVISOR) &&
-           !gauge_is_ignored(check, gauge);
+           !is_entity_in_use(check, gauge) && !gauge_is_ignored(check, gauge);
 }
 
 /* Lists the gauges of the same field in nearby devices. Returns their count. */

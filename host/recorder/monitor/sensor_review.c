@@ -92,7 +92,11 @@ static struct behaviour find_behaviour(struct sensor_review *review,
     }
     sensor->role =
         (uint8_t)series_role_of(&found, series_is_radio(stream, series));
-    sensor->is_held = found.reporting == REPORTING_ON_CHANGE;
+    /* The saved table can be older than a field of an entity. */
+    sensor->is_held =
+        found.reporting == REPORTING_ON_CHANGE ||
+        (found.seen_s == 0 && !is_table &&
+         behaviour_is_entity(name_table_at(&review->keys, sensor->device)));
     return found;
 }
 

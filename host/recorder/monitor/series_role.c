@@ -81,7 +81,7 @@ enum alerting_role series_role_of(const struct behaviour *behaviour,
     if (behaviour->is_exempt || is_radio) {
         return ROLE_IGNORED;
     }
-    if (behaviour->kind == VALUE_COUNTER) {
+    if (behaviour->kind == VALUE_COUNTER && !behaviour->is_operated) {
         return ROLE_COUNTER;
     }
     return behaviour->can_idle && !rests_in_gaps(behaviour) ? ROLE_IDLE
