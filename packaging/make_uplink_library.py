@@ -84,12 +84,12 @@ def arduino_keywords(header: str) -> str:
     kinds = {
         "KEYWORD1": r"^\} (qres_\w+);",
         "KEYWORD2": r"^static inline \w+ \*?(qres_\w+)\(",
-        "LITERAL1": r"^#define (QRES_\w+)[ (]",
+        "LITERAL1": r"^#define (QRES_\w*[A-Z])[ (]",
     }
     return "".join(
         f"{name}\t{kind}\n"
         for kind, pattern in kinds.items()
-        for name in re.findall(pattern, public, re.MULTILINE)
+        for name in dict.fromkeys(re.findall(pattern, public, re.MULTILINE))
     )
 
 

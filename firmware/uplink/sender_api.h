@@ -65,7 +65,7 @@
 #elif QRES_UPLINK_COLUMNS < 30
 #define QRES_UPLINK_FRAME_ (8 * QRES_UPLINK_COLUMNS + 20)
 #else
-#define QRES_UPLINK_FRAME_ 255
+#define QRES_UPLINK_FRAME_ (255)
 #endif
 
 /* The value of a sensor that returned no reading. */
@@ -125,7 +125,8 @@ typedef struct qres_uplink {
      {0}, {0}, {0}, {0}, {0}}
 #else
 #define QRES_UPLINK(schema, wait) \
-    {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, {0}, {0}, {0}, {0}}
+    {schema, wait, QRES_UPLINK_SPLIT_IS_REQUIRED_FOR_(schema), \
+     0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, {0}, {0}, {0}, {0}}
 #endif
 /* clang-format on */
 
@@ -196,6 +197,21 @@ static inline uint16_t qres_uplink_wrap_line(char *out, const char *device,
                                              uint16_t size);
 
 /* ---- implementation: names that end with "_" are private ---------------- */
+
+/* 0, or an error if the compiler finds ":split". Only GCC can search a text. */
+#if defined(__GNUC__) && __GNUC__ >= 7 && !defined(__clang__)
+uint16_t qres_uplink_refuse_(void) __attribute__((
+    error("a schema with :split requires #define QRES_UPLINK_SPLIT 1")));
+#define QRES_UPLINK_HAS_SPLIT_(text) (__builtin_strstr(text, ":split") ? 1 : 0)
+#define QRES_UPLINK_SPLIT_IS_REQUIRED_FOR_(text)                               \
+    (uint16_t)((__builtin_constant_p(QRES_UPLINK_HAS_SPLIT_(text))             \
+                    ? QRES_UPLINK_HAS_SPLIT_(text)                             \
+                    : 0)                                                       \
+                   ? qres_uplink_refuse_()                                     \
+                   : 0)
+#else
+#define QRES_UPLINK_SPLIT_IS_REQUIRED_FOR_(text) 0
+#endif
 
 #include "sender_coder.h"
 #include "sender_envelope.h"
