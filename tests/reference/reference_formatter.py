@@ -202,6 +202,35 @@ def clock_suite():
     return suite
 
 
+def split_suite():
+    text = "60s:split a b"
+    suite = Suite("pieces and both forms of a mark", text, "60s c")
+    schema, plain = suite.schemas
+
+    def add(packet, frame, warnings):
+        suite.add(frame, warnings=warnings)
+        suite.inputs[-1][0] = list(packet)
+
+    sender = uplink.SplittingSender(text, 0, ring=20)
+    pieces = sender.send([LIMIT, -LIMIT], 11)
+    assert len(pieces) > 1
+    for piece in pieces:
+        add(piece, b"", 1)
+    [marked] = sender.send([1, 2])
+    assert suite.add(marked) and suite.add(send(text, [[1, 2]])[0], warnings=1)
+    for _ in range(9):
+        sender.add([1, 2])
+    [report] = sender.finish()
+    add(report, uplink.Joiner().put(report, 0).frame, 1)
+    add(report[:-1], b"", 1)
+    add(schema.frame(splits=True), b"", 0)
+    assert suite.add(schema.frame(), warnings=1)
+    assert not suite.add(plain.frame(splits=True))
+    [frame] = send(plain.text, [[1]])
+    assert not suite.add(frame[:3] + bytes([frame[3] ^ 1]) + frame[4:])
+    return suite
+
+
 def values_suite():
     texts = [
         "31d a*1000000000 b/1000000000 c*999999937/7",
@@ -301,7 +330,7 @@ def evaluate(engine, suites):
 def main():
     check_refusals()
     suites = [*golden_suites(), limits_suite(), values_suite(), times_suite()]
-    suites.append(clock_suite())
+    suites += [clock_suite(), split_suite()]
     suites += [random_suite(seed) for seed in range(24)]
     failures = 0
     for number, engine in enumerate(sys.argv[2:], 1):

@@ -50,8 +50,9 @@ static void print_schema(struct script_printer *printer,
           strlen(schema->text) > TITLE_MAX ? "..." : "");
     print(printer,
           "    check: 0x%02x, hash: 0x%08" PRIx32 ", group: %u, "
-          "periodMs: %" PRId64 " / 1e6,\n    columns: [\n",
-          schema->check, schema->hash, schema->group, schema->period_ns);
+          "periodMs: %" PRId64 " / 1e6,\n    splits: %d, columns: [\n",
+          schema->check, schema->hash, schema->group, schema->period_ns,
+          schema->splits);
     for (size_t i = 0; i < schema->column_count; i++) {
         const struct uplink_column *column = &schema->columns[i];
         const struct uplink_prior *prior = &column->prior;

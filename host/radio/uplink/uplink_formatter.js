@@ -5,6 +5,7 @@
 var QRES_FRAME_MAX = 255; // bytes
 var QRES_ROW_COUNT_MAX = 255;
 var QRES_MARK = 255;
+var QRES_WHOLE = 192; // the flags of a piece that is first and last
 var QRES_MISSING = -2147483648;
 var QRES_REPEAT_ROW = 18; // of QRES_TABLE
 var QRES_PLAIN_ROW = 19; // for ages and row numbers
@@ -193,8 +194,25 @@ function qresDecodeRows(schema, coder) {
   return rows;
 }
 
+function qresLittleEndian(bytes) {
+  return bytes.reduceRight(function (number, byte) {
+    return 256 * number + byte;
+  }, 0);
+}
+
+// Splitting firmware inverts the lowest bit of a checksum or hash (2.3).
+function qresMatches(schema, expected, found, warnings) {
+  if (schema.splits && found === expected) {
+    warnings.push(
+      "the firmware drops rows that exceed a packet; build it with " +
+        "#define QRES_UPLINK_SPLIT 1"
+    );
+  }
+  return found === expected || (found ^ expected) === schema.splits;
+}
+
 // Returns the integer rows, oldest first, and the age of the last (2 and 4).
-function qresDecodeFrame(schema, bytes) {
+function qresDecodeFrame(schema, bytes, warnings) {
   var headerSize = schema.group ? 3 : 2;
   var cycle = 8 * (schema.group + 1);
   var isMarked = bytes[headerSize] === QRES_MARK;
@@ -219,8 +237,12 @@ function qresDecodeFrame(schema, bytes) {
       "its row number is out of range"
     );
     qresRequire(
-      qresHash(schema.hash, bytes.slice(0, headerSize).concat(body)) >>> 16 ===
-        bytes[headerSize + 1] + 256 * bytes[headerSize + 2],
+      qresMatches(
+        schema,
+        qresHash(schema.hash, bytes.slice(0, headerSize).concat(body)) >>> 16,
+        qresLittleEndian(bytes.slice(headerSize + 1, headerSize + 3)),
+        warnings
+      ),
       "its checksum is wrong"
     );
   } else {
@@ -290,14 +312,14 @@ function qresMakeData(schema, frame, arrivalMs) {
 }
 
 // A schema frame has no rows, but the hash of the sensor's schema (2.1).
-function qresCheckSchema(bytes) {
-  var hash = bytes[1] + 256 * (bytes[2] + 256 * (bytes[3] + 256 * bytes[4]));
+function qresCheckSchema(bytes, warnings) {
+  var hash = qresLittleEndian(bytes.slice(1));
   var isKnown = QRES_SCHEMAS.some(function (schema) {
-    return schema.hash === hash;
+    return qresMatches(schema, schema.hash, hash, warnings);
   });
 
   if (isKnown) {
-    return { data: { rows: [] } };
+    return { data: { rows: [] }, warnings: warnings };
   }
   return {
     errors: [
@@ -307,20 +329,60 @@ function qresCheckSchema(bytes) {
   };
 }
 
+function qresIsPiece(bytes) {
+  return (
+    bytes[0] === 0 &&
+    bytes.length >= 3 &&
+    bytes.length !== 5 &&
+    QRES_SCHEMAS.some(function (schema) {
+      return schema.splits;
+    })
+  );
+}
+
+// Returns the frame if the piece is a whole message, or else no bytes (2.2).
+// A formatter has no memory, so it cannot join pieces.
+function qresOpenPiece(bytes, warnings) {
+  var rest = bytes.slice(4);
+
+  if (
+    bytes[1] < QRES_WHOLE ||
+    qresHash(0, rest) >>> 16 !== qresLittleEndian(bytes.slice(2, 4))
+  ) {
+    warnings.push(
+      "this is one piece of a frame that exceeded a packet; a formatter " +
+        "cannot join pieces, so only qresd and qres uplink decode get its rows"
+    );
+    return [];
+  }
+  if (rest[0] !== 0) {
+    return rest;
+  }
+  warnings.push(
+    "rows that the sensor has dropped since boot: " +
+      qresLittleEndian(rest.slice(1, 5))
+  );
+  return rest.slice(5);
+}
+
 function decodeUplink(input) {
   var bytes = Array.prototype.slice.call(input.bytes || []);
   var arrivalMs = input.recvTime ? qresParseTime(input.recvTime) : Date.now();
   var warnings = [];
-  var schema = QRES_SCHEMAS.filter(function (candidate) {
-    return candidate.check === bytes[0];
-  })[0];
+  var schema, frame;
 
+  if (qresIsPiece(bytes)) {
+    bytes = qresOpenPiece(bytes, warnings);
+  }
   if (bytes.length === 0) {
-    return { data: { rows: [] } }; // an uplink with only MAC commands
+    return { data: { rows: [] }, warnings: warnings }; // or only MAC commands
   }
   if (bytes.length === 5 && bytes[0] === 0) {
-    return qresCheckSchema(bytes);
+    return qresCheckSchema(bytes, warnings);
   }
+  schema = QRES_SCHEMAS.filter(function (candidate) {
+    return candidate.check === bytes[0];
+  })[0];
   if (!schema) {
     return {
       errors: [
@@ -337,10 +399,8 @@ function decodeUplink(input) {
     arrivalMs = Date.now();
   }
   try {
-    return {
-      data: qresMakeData(schema, qresDecodeFrame(schema, bytes), arrivalMs),
-      warnings: warnings
-    };
+    frame = qresDecodeFrame(schema, bytes, warnings);
+    return { data: qresMakeData(schema, frame, arrivalMs), warnings: warnings };
   } catch (error) {
     if (!(error instanceof QresInvalid)) {
       throw error;
