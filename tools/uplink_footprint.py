@@ -30,9 +30,11 @@ from uplink_targets import (
 PAGE = TOP / "bench/results/firmware-footprint.md"
 HEADER = (
     "| Uplink CPU | Flash: `QRES_UPLINK` / `qres_uplink_init` | Bounds | RAM "
-    "| Stack | Instructions per value |\n|---|---|---|---|---|---|\n"
+    "| Stack | Instructions per value | Splitting: flash / RAM / stack |\n"
+    "|---|---|---|---|---|---|---|\n"
 )
 SCHEMA = "10m+3 temp/100 hum/100 pressure/100 wind/100"
+SPLIT = "QRES_UPLINK_SPLIT=1"
 ROW_COUNT = 500
 CPUS = {
     "Cortex-M0+": CortexM("cortex-m0plus"),
@@ -40,7 +42,7 @@ CPUS = {
     "ATmega328P": Avr(),
 }
 LIMITS = {
-    "Cortex-M0+": {"flash": 3500, "ram": 1000, "stack": 512},
+    "Cortex-M0+": {"flash": 3500, "ram": 1000, "stack": 512, "split_flash": 400},
     "Cortex-M4": {"flash": 3500},
     "ATmega328P": {"flash": 6144},
 }
@@ -54,12 +56,15 @@ class Footprint:
     ram: int
     stack: int
     instructions: int  # 0: not counted
+    split_flash: int  # these three are additional
+    split_ram: int
+    split_stack: int
 
 
-def sizes(target: Target, sender: int, directory: Path) -> tuple[int, int]:
+def sizes(target: Target, sender: int, directory: Path, *defines: str) -> tuple[int, int]:
     """Returns the flash and the static RAM of a linked image."""
     source, program = FIRMWARE / "footprint_uplink.c", directory / f"sender{sender}"
-    target.build(source, program, f"SENDER={sender}")
+    target.build(source, program, f"SENDER={sender}", *defines)
     report = execute([target.compiler.replace("gcc", "size"), program])
     text, data, bss = map(int, report.splitlines()[1].split()[:3])
     return text + data, data + bss
@@ -69,9 +74,17 @@ def measure(target: Target, directory: Path) -> Footprint:
     empty, macro, init, bounded = (sizes(target, i, directory) for i in range(4))
     values = [value for row in weather_rows()[:ROW_COUNT] for value in row]
     source = FIRMWARE / "measure_uplink.c"
-    program = target.build(source, directory / "measure", f'SCHEMA="{SCHEMA}"')
-    output = target.run(program, struct.pack(f"<{len(values)}i", *values))
-    stack, instructions = (int(word, 16) for word in output.split())
+
+    def run(schema: str, *defines: str) -> list[int]:
+        program = target.build(
+            source, directory / "measure", f'SCHEMA="{schema}"', *defines
+        )
+        output = target.run(program, struct.pack(f"<{len(values)}i", *values))
+        return [int(word, 16) for word in output.split()]
+
+    stack, instructions = run(SCHEMA)
+    split_stack, _ = run(SCHEMA.replace(" ", ":split ", 1), SPLIT)
+    split = sizes(target, 2, directory, SPLIT)
     return Footprint(
         flash=macro[0] - empty[0],
         flash_with_init=init[0] - empty[0],
@@ -79,13 +92,17 @@ def measure(target: Target, directory: Path) -> Footprint:
         ram=macro[1] - empty[1],
         stack=stack,
         instructions=-(-instructions // len(values)),
+        split_flash=split[0] - init[0],
+        split_ram=split[1] - init[1],
+        split_stack=split_stack - stack,
     )
 
 
 def table(footprints: dict[str, Footprint]) -> str:
     return HEADER + "".join(
         f"| {cpu} | {f.flash} / {f.flash_with_init} | {f.bounds} | {f.ram} | {f.stack} "
-        f"| {f.instructions or 'not counted'} |\n"
+        f"| {f.instructions or 'not counted'} "
+        f"| {f.split_flash} / {f.split_ram} / {f.split_stack} |\n"
         for cpu, f in footprints.items()
     )
 

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """uplink_vectors.py: writes or compares tests/golden/1.2/uplink.txt.
 
-Usage: uplink_vectors.py [--check] [FILE]. Each scenario records the calls of an
-application and the frames that the reference sender returns for them.
+Usage: uplink_vectors.py [--check] [--split] [FILE]. Each scenario records the calls
+of an application and the frames that the reference sender returns for them. With
+--split, the file is tests/golden/1.4/uplink_split.txt.
 """
 
 import random
@@ -32,6 +33,13 @@ LEGEND = """\
 #   parity HEX
 #   datagram HEX, line TEXT    the envelopes of the frame before
 #   dropped COUNT
+"""
+SPLIT_LEGEND = """\
+# Split uplink frames (spec/uplink.md 2.2); written by spec/reference/uplink_vectors.py.
+#
+# The lines are those of tests/golden/1.2/uplink.txt, with QRES_UPLINK_SPLIT, and:
+#   packet HEX           what is sent. A line for the frame follows if it is complete
+#   report COUNT         the dropped rows that the message of the next frame states
 """
 
 # Columns, ring, room and parity. Each sender fits in the RAM of an ATmega328P.
@@ -103,6 +111,24 @@ class Scenario:
     def finish(self) -> list[str]:
         self.hurry()
         return [*self.lines, "count", f"dropped {min(self.sender.dropped, 65535)}"]
+
+
+class SplitScenario(Scenario):
+    def __init__(self, title: str, limits: Sequence[int], wait: int, text: str) -> None:
+        super().__init__(title, limits, wait, text)
+        columns, ring, room, _ = limits
+        self.sender = uplink.SplittingSender(text, wait, room, ring, columns)
+        self.joiner = uplink.Joiner()
+
+    def record(self, frames: list[bytes]) -> None:
+        for packet in frames:
+            self.lines.append(f"packet {packet.hex()}")
+            if not uplink.is_piece(packet):
+                super().record([packet])
+            elif joined := self.joiner.put(packet, 0):
+                if joined.dropped is not None:
+                    self.lines.append(f"report {joined.dropped}")
+                super().record([joined.frame])
 
 
 def models() -> Iterator[Scenario]:
@@ -187,11 +213,36 @@ def links() -> Iterator[Scenario]:
     yield scenario
 
 
-def text() -> str:
-    scenarios = [*models(), *links()]
-    return LEGEND + "".join(f"{line}\n" for s in scenarios for line in s.finish())
+def splits() -> Iterator[Scenario]:
+    limits = (4, 100, 16, 1)
+    scenario = SplitScenario("no prior", limits, 5, "60s+3:split t/100 h/100 p")
+    scenario.set_room(11)
+    scenario.send([2150, 4800, 101325], 40)
+    yield scenario
+
+    text = "1s+2:split:silence=1m a=0,0 b=0,0 c=0,0 d=0,0"
+    scenario = SplitScenario("the largest row, and a counter that wraps", limits, 0, text)
+    for room in (5, 6, 7, 8, 9, 16, 5):
+        scenario.set_room(room)
+        scenario.send([LIMIT, -LIMIT, LIMIT, -LIMIT])
+        scenario.send([0, 1, None, 0])
+    yield scenario
+
+    scenario = SplitScenario("rows that fit, and reports", limits, 1, "5m+3:split x y")
+    for room, count in ((8, 12), (0, 48), (16, 40), (0, 70), (11, 270)):
+        scenario.set_room(room)
+        scenario.send([room, 7], count)
+    yield scenario
+
+
+def text(legend: str, scenarios: list[Scenario]) -> str:
+    return legend + "".join(f"{line}\n" for s in scenarios for line in s.finish())
 
 
 if __name__ == "__main__":
-    path = golden.FOLDER.parent / "1.2/uplink.txt"
-    sys.exit(keep(path, text(), sys.argv[1:]))
+    arguments = [argument for argument in sys.argv[1:] if argument != "--split"]
+    if "--split" in sys.argv:
+        name, vectors = "1.4/uplink_split.txt", text(SPLIT_LEGEND, [*splits()])
+    else:
+        name, vectors = "1.2/uplink.txt", text(LEGEND, [*models(), *links()])
+    sys.exit(keep(golden.FOLDER.parent / name, vectors, arguments))

@@ -54,6 +54,8 @@ qres_test(golden.exact GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/exact.py --check)
 qres_test(golden.uplink GROUP extended LABELS golden check
   COMMAND ${Python3_EXECUTABLE} spec/reference/uplink_vectors.py --check)
+qres_test(golden.uplink_split GROUP extended LABELS golden check
+  COMMAND ${Python3_EXECUTABLE} spec/reference/uplink_vectors.py --check --split)
 
 # Write pages.txt, files.txt and errors.txt, lanes.txt, curves.txt, swift.txt,
 # listed.txt, packets.txt and streams.txt, where there are none. What they share

@@ -106,10 +106,66 @@ def script(seed):
     yield f"w {frame.hex()}", f"{uplink.wrap('node-7', frame).hex()} {line}"
 
 
+def split_script(seed):
+    """The same for a splitting sender, which may stop between any two pieces."""
+    rng = random.Random(seed)
+    timing, *entries = draw_schema(rng).split(" ")
+    text = " ".join([f"{timing}:split", *entries[: rng.choice([3, 30])]])
+    wait = rng.choice([0, 3, 15, 1000])
+    sender = uplink.SplittingSender(text, wait, room=255, columns=32)
+    schema, joiner, rows, received = sender.schema, uplink.Joiner(), [], 0
+    row, noise = [0] * len(schema.columns), rng.choice([0.4, 5, 300, 1e9])
+    rooms = rng.choice([[5], [11], [51], [0, 4, 5, 6, 7, 8, 11, 53, 242]])
+    chance = rng.choice([0.02, 0.2, 1])
+    yield f"s {wait} {text}", None
+    for left in reversed(range(300 // max(len(row), 2))):
+        rows.append(row := draw_row(rng, row, noise, 0))
+        sender.add(row)
+        yield (
+            "a " + " ".join(str(uplink.MISSING if v is None else v) for v in row),
+            None,
+        )
+        if not left:
+            sender.hurry()
+            yield "h", None
+        frame = rng.random() < chance or not left
+        while frame:
+            room = rng.choice(rooms) if left else max(rooms)
+            frame = packet = sender.poll(room)
+            assert len(packet) <= room
+            yield f"p {room}", f"{packet.hex()} {sender.dropped}"
+            joined = uplink.Joined(packet, None, len(rows))
+            if uplink.is_piece(packet):
+                joined = joiner.put(packet, len(rows))
+            whole = joined.frame if joined else b""
+            if whole and whole[0] and not schema.is_parity(whole):
+                content = uplink.decode(schema, whole)
+                end = joined.arrival - content.age
+                first = end - len(content.rows)
+                assert content.rows == rows[first:end]
+                assert joined.dropped in (None, first - received)
+                received += len(content.rows)
+                yield f"d {whole.hex()}", describe(schema, whole)
+    assert received + sender.dropped == len(rows)
+
+
+def largest_rows_script():
+    """The worst rows for the most columns, in the smallest pieces."""
+    for count, reach in ((30, 0), (32, 12)):
+        text = "1s+1:split" + "".join(f" c{i}=0,{reach}" for i in range(count))
+        sender = uplink.SplittingSender(text, 0, room=255, columns=32)
+        yield f"s 0 {text}", None
+        yield "a" + f" {LIMIT}" * count, None
+        for packet in sender.send([LIMIT] * count, 5):
+            yield "p 5", f"{packet.hex()} 0"
+
+
 def main():
     failures = 0
-    for seed in range(int(sys.argv[2]) if sys.argv[2:] else 40):
-        steps = list(script(seed))
+    seeds = range(int(sys.argv[2]) if sys.argv[2:] else 40)
+    scripts = [(seed, kind(seed)) for seed in seeds for kind in (script, split_script)]
+    for seed, generator in [*scripts, (0, largest_rows_script())]:
+        steps = list(generator)
         answers = subprocess.run(
             [sys.argv[1]],
             input="".join(f"{command}\n" for command, _ in steps),

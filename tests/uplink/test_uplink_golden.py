@@ -74,6 +74,21 @@ def sends_schema_frames(target):
     assert [line.split()[1] for line in lines] == [frame.hex() for frame in frames]
 
 
+def sends_golden_pieces(target):
+    text = (TOP / "tests/golden/1.4/uplink_split.txt").read_text("ascii")
+    lines = [line.split() for line in text.splitlines() if line and line[0] != "#"]
+    [limits] = {tuple(words[1:]) for words in lines if words[0] == "limits"}
+    names = ("COLUMNS", "RING", "ROOM", "PARITY", "SPLIT")
+    defines = [f"QRES_UPLINK_{n}={v}" for n, v in zip(names, [*limits, 1], strict=True)]
+    inputs = ("boot", "room", "row", "repeat", "hurry", "count")
+    script = "".join(" ".join(words) + "\n" for words in lines if words[0] in inputs)
+    with tempfile.TemporaryDirectory() as directory:
+        program = target.build(DEVICE, Path(directory, "device"), *defines)
+        found = target.run(program, script.encode()).splitlines()
+    expected = [words[1] for words in lines if words[0] in ("packet", "dropped")]
+    assert [line.split()[1] for line in found] == expected
+
+
 def keeps_bounds(target):
     """The distances exceed 16 and 31 bits. The last three values are missing."""
     top = 2**31 - 1
@@ -119,5 +134,6 @@ if __name__ == "__main__":
     }
     for name, target in TARGETS.items():
         cases[f"{name}, schema frames"] = partial(sends_schema_frames, target)
+        cases[f"{name}, pieces"] = partial(sends_golden_pieces, target)
         cases[f"{name}, bounds"] = partial(keeps_bounds, target)
     sys.exit(run_cases({**cases, "host decoder": host_decodes_golden_frames}))
