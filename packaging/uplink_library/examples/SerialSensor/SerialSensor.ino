@@ -6,6 +6,7 @@
 // A row every second, parity after 3 packets; a row waits at most 5 periods.
 qres_uplink up = QRES_UPLINK("1s+3 a0 uptime", 5);
 uint32_t sampled_ms;
+uint16_t dropped;
 
 void setup() { Serial.begin(115200); }
 
@@ -21,5 +22,9 @@ void loop() {
   while (uint16_t size = qres_uplink_poll(&up, packet, sizeof packet)) {
     qres_uplink_wrap_line(line, "sensor-1", packet, size);
     Serial.print(line);
+  }
+  if (qres_uplink_dropped(&up) != dropped) {
+    dropped = qres_uplink_dropped(&up);
+    Serial.println(F("rows were dropped; check the QRES_UPLINK_* limits"));
   }
 }

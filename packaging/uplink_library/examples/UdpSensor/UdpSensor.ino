@@ -2,6 +2,7 @@
 // the same methods. Datagrams are not authenticated: use a trusted network.
 #define QRES_UPLINK_COLUMNS 2  // these two limits leave an Uno enough RAM
 #define QRES_UPLINK_RING 128
+#define QRES_UPLINK_SPLIT 1
 #include <Ethernet.h>
 #include <qres_uplink.h>
 
@@ -11,8 +12,9 @@ const uint16_t PORT = 5150;
 EthernetUDP udp;
 
 // A row every 10 s, parity after 3 packets; a row waits at most 60 periods,
-// unless a pin has moved by more than 8.
-qres_uplink up = QRES_UPLINK("10s+3 a0 a1", 60);
+// unless a pin has moved by more than 8. With ":split", no row is too large,
+// and the recorder learns of dropped ones.
+qres_uplink up = QRES_UPLINK("10s+3:split:silence=11m a0 a1", 60);
 const uint32_t BOUNDS[] = {8, 8};
 uint32_t sampled_ms;
 

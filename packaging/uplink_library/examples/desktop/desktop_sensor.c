@@ -23,5 +23,9 @@ int main(void) {
             printf("2025-06-01T10:%02d:00Z %s", minute, line);
         }
     }
+    if (qres_uplink_dropped(&up) != 0) {
+        fputs("rows were dropped; check the QRES_UPLINK_* limits\n", stderr);
+        return 1;
+    }
     return 0;
 }

@@ -8,6 +8,7 @@
 
 /* A row every second, parity after 3 packets; a row waits at most 5 periods. */
 static qres_uplink up = QRES_UPLINK("1s+3 uptime", 5);
+static uint16_t dropped;
 K_TIMER_DEFINE(sampling, NULL, NULL);
 
 int main(void) {
@@ -22,6 +23,10 @@ int main(void) {
         while ((size = qres_uplink_poll(&up, packet, sizeof packet)) != 0) {
             qres_uplink_wrap_line(line, "sensor-1", packet, size);
             printk("%s", line);
+        }
+        if (qres_uplink_dropped(&up) != dropped) {
+            dropped = qres_uplink_dropped(&up);
+            printk("rows were dropped; check the QRES_UPLINK_* limits\n");
         }
     }
     return 0;

@@ -10,6 +10,7 @@
 
 /* A row every second, parity after 3 packets; a row waits at most 5 periods. */
 static qres_uplink up = QRES_UPLINK("1s+3 uptime", 5);
+static uint16_t dropped;
 
 void app_main(void) {
     TickType_t sampled = xTaskGetTickCount();
@@ -24,6 +25,10 @@ void app_main(void) {
         while ((size = qres_uplink_poll(&up, packet, sizeof packet)) != 0) {
             qres_uplink_wrap_line(line, "sensor-1", packet, size);
             fputs(line, stdout);
+        }
+        if (qres_uplink_dropped(&up) != dropped) {
+            dropped = qres_uplink_dropped(&up);
+            printf("rows were dropped; check the QRES_UPLINK_* limits\n");
         }
         xTaskDelayUntil(&sampled, pdMS_TO_TICKS(1000));
     }
